@@ -73,7 +73,6 @@ export interface CampaignSummary {
   readonly unknown: number;
   readonly simulatedHours: number;
   readonly ops: number;
-  readonly recoveryMsMax: number;
 }
 
 export const campaignsTable = (campaigns: readonly CampaignSummary[]): string =>

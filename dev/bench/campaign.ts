@@ -185,7 +185,6 @@ function write(campaign: Campaign, tally: Tally): void {
     unknown: tally.unknown,
     simulatedHours: Number((tally.simulatedMs / 3_600_000).toFixed(1)),
     ops: tally.ops.invoke,
-    recoveryMsMax: tally.recoveryMs?.max ?? 0,
   };
   const names = [...targets.keys()];
   const others = measured().campaigns.filter((each) => each.target !== target);

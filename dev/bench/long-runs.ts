@@ -11,7 +11,7 @@
  * finding does not reproduce.
  */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, statSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -23,7 +23,6 @@ import { requestedSeeds } from '../../engine/runs/seed-range.ts';
 import type { Results } from '../../harness/results.ts';
 import { targets } from '../../targets/reference/index.ts';
 import { interruptedAfter, parseUsage, reportUsageFlags } from './cpu-time.ts';
-import type { SafeRun } from './long-run-tables.ts';
 import { measured, writeMeasured } from './measured.ts';
 
 /** The options that each target needs, beyond its defaults, to be safe. */
@@ -105,26 +104,24 @@ async function runSafeTests(target: string): Promise<boolean> {
 async function runSafeTestsWith(target: string, options: string): Promise<boolean> {
   // postgres has a single node, so it cannot be partitioned.
   const faults = target === 'postgres' ? 'kill,pause' : 'partition,kill,pause';
-  const runs: SafeRun[] = [];
+  const verdicts: string[] = [];
   let isAsExpected = true;
   for (const seed of [1, 2, 3]) {
     mkdirSync('store', { recursive: true });
     const store = mkdtempSync(join('store', `safe-${target}-${seed}-`));
-    const firstOp = timeFirstLine(join(store, 'latest/history.jsonl'));
     const args = [`--nemesis=${faults}`, `--seed=${seed}`, `--store=${store}`, ...options.split(' ').filter(Boolean)];
     const { exitCode, json } = await ftest([target, ...args]);
-    const startS = firstOp();
     if (exitCode > exitCodes.unknown) return false;
     const results: Results = JSON.parse(json);
     const isUnexpected = ([name, { valid }]: [string, Verdict]): boolean =>
       valid === false && !knownToFail[target]?.includes(name);
     if (results.expected !== 'limit' && Object.entries(results.checkers).some(isUnexpected)) isAsExpected = false;
-    runs.push(safeRunOf(results, startS));
-    console.log(target, seed, JSON.stringify(runs.at(-1)), results.store);
+    verdicts.push(describeVerdict(results));
+    console.log(target, seed, verdicts.at(-1), results.store);
   }
   const otherRows = measured().safe.filter((row) => row.target !== target || row.options !== options);
   writeMeasured({
-    safe: inOrder([...otherRows, { target, options, runs, measured: stamp }], Object.keys(safeOptions)),
+    safe: inOrder([...otherRows, { target, options, verdicts, measured: stamp }], Object.keys(safeOptions)),
   });
   return isAsExpected;
 }
@@ -150,31 +147,10 @@ async function reproduceFindings(target: string): Promise<boolean> {
   return isAsExpected;
 }
 
-/** Polls a file. The returned function stops polling and returns the seconds for which the file was empty. */
-function timeFirstLine(path: string): () => number {
-  const startMs = performance.now();
-  let emptyMs = 0;
-  const timer = setInterval(() => {
-    if (!existsSync(path) || statSync(path).size === 0) emptyMs = performance.now() - startMs;
-  }, 200);
-  return () => {
-    clearInterval(timer);
-    return Math.ceil(emptyMs / 1000);
-  };
-}
-
-function safeRunOf({ valid, expected, checkers }: Results, startS: number): SafeRun {
+function describeVerdict({ valid, expected, checkers }: Results): string {
   const decidingCheckers = Object.keys(checkers).filter((name) => checkers[name]?.valid === valid);
   const kind = valid === 'unknown' ? valid : expected === 'limit' ? 'known limitation' : 'invalid';
-  const recoveryMs = checkers.recovery?.recoveredAfterMs as number | undefined;
-  const phases = (checkers.availability?.phases ?? []) as readonly { readonly after: string; readonly ok: number }[];
-  const healPhase = phases.findIndex(({ after }) => after === 'heal' || after === 'recovery');
-  return {
-    verdict: valid === true ? 'valid' : `${kind} (${decidingCheckers.join(', ')})`,
-    ok: phases.slice(0, healPhase < 0 ? undefined : healPhase).reduce((sum, { ok }) => sum + ok, 0),
-    startS,
-    recoveryS: recoveryMs === undefined ? null : Math.round(recoveryMs / 100) / 10,
-  };
+  return valid === true ? 'valid' : `${kind} (${decidingCheckers.join(', ')})`;
 }
 
 async function main(): Promise<number> {

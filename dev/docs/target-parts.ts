@@ -8,7 +8,6 @@ import {
   type Guarantee,
   type NodeSystem,
   type TargetOption,
-  type Trigger,
   type TuningParameter,
   tuningParametersOf,
 } from '../../node-contract/system.ts';
@@ -56,8 +55,12 @@ function targetSections(system: RegisteredSystem, findings: readonly BugMeasurem
     ...section('Invariants', invariants, invariantsTable),
     ...section('Options', options, optionsTable),
     ...section('Tuning parameters', tuningParametersOf(system), parametersTable),
-    ...section('Operations', system.kind === 'server' ? (system.operations ?? []) : [], operationsTable),
-    ...section('Triggers', triggers, triggersTable),
+    ...section(
+      'Operations',
+      system.kind === 'server' ? (system.operations ?? []) : [],
+      summaryTable('`--operation`', 'effect'),
+    ),
+    ...section('Triggers', triggers, summaryTable('trigger', 'description')),
     ...section('Bugs', bugs, () => bugsTable(system, targetFindings)),
   ].join('\n\n');
 }
@@ -77,11 +80,10 @@ function guaranteesByOptionTable(system: NodeSystem): readonly string[] {
   return rows.length === 0 ? [] : [markdownTable([['with option', ...guaranteeColumns], ...rows])];
 }
 
-const operationsTable = (operations: readonly { readonly name: string; readonly summary: string }[]): string =>
-  markdownTable([['`--operation`', 'effect'], ...operations.map((each) => [code(each.name), each.summary])]);
-
-const triggersTable = (triggers: readonly Trigger[]): string =>
-  markdownTable([['trigger', 'description'], ...triggers.map((each) => [code(each.name), each.summary])]);
+const summaryTable =
+  (...header: readonly string[]) =>
+  (items: readonly { readonly name: string; readonly summary: string }[]): string =>
+    markdownTable([header, ...items.map(({ name, summary }) => [code(name), summary])]);
 
 const invariantsTable = (invariants: RegisteredSystem['invariants']): string =>
   markdownTable([

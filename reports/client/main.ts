@@ -14,7 +14,7 @@ import { numberIn, onRoute, startRouter, whenShown, writeRoute } from './router.
 import { inflate, Run, secondsText } from './run.ts';
 import { mountSequence } from './sequence.ts';
 import { loadVisibleOps } from './server-queries.ts';
-import { mountTimeline, routeTimeline } from './timeline.ts';
+import { mountTimeline } from './timeline.ts';
 
 function legend(run: Run): HTMLElement {
   const names = [...run.head.opTypes, ...(run.head.problems.length > 0 ? ['evidence'] : [])];
@@ -91,7 +91,7 @@ async function start(): Promise<void> {
     if (timeline !== undefined) {
       loadVisibleOps(run, timeline.range);
       mountOpSearch(run, (op) => timeline.find(op));
-      routeTimeline(timeline);
+      onRoute('op-timeline', (params) => timeline.restore(params));
     }
   }
   document.documentElement.dataset.ready = 'true';

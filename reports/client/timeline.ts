@@ -7,7 +7,7 @@ import { Lanes } from './lanes.ts';
 import { messageDetails, messageLane } from './message-lane.ts';
 import { type HighlightState, opLanes } from './op-lanes.ts';
 import { Range } from './range.ts';
-import { numberIn, onRoute, whenShown, writeRoute } from './router.ts';
+import { numberIn, whenShown, writeRoute } from './router.ts';
 import { opDetails, opLabel, type Run } from './run.ts';
 import { CausalSelection } from './selection.ts';
 
@@ -110,10 +110,6 @@ export class Timeline {
 
   start(): void {
     this.#lanes.start();
-  }
-
-  zoom(factor: number): void {
-    this.range.zoom(factor);
   }
 
   showAll(): void {
@@ -257,9 +253,6 @@ export class Timeline {
   }
 }
 
-/** Lets the address control the timeline. */
-export const routeTimeline = (timeline: Timeline): void => onRoute(id, (params) => timeline.restore(params));
-
 /** Mounts the timeline, or returns undefined if the page has none. */
 export function mountTimeline(run: Run): Timeline | undefined {
   const host = document.querySelector<HTMLElement>('#ops');
@@ -271,8 +264,8 @@ export function mountTimeline(run: Run): Timeline | undefined {
   tools.append(
     ...problems.map(({ label }, i) => problemButton(label, i, () => timeline.showProblem(i))),
     button('Whole run', () => timeline.showAll()),
-    button('Zoom in', () => timeline.zoom(0.6)),
-    button('Zoom out', () => timeline.zoom(1 / 0.6)),
+    button('Zoom in', () => timeline.range.zoom(0.6)),
+    button('Zoom out', () => timeline.range.zoom(1 / 0.6)),
   );
   timeline.restore(new URLSearchParams());
   whenShown(id, () => timeline.start());

@@ -7,6 +7,7 @@ import type { Outage } from '../../checkers/properties/outages.ts';
 import { type AssertionsVerdict, describeViolation } from '../../harness/assertions.ts';
 import { displayList, displayMs, displayText, displayValue, truncate } from '../../history/display.ts';
 import { fromLinearizability, fromStaleness, fromTransactions } from './consistency-violations.ts';
+import { asSentence } from './field-text.ts';
 import type { Candidate, CheckedResults } from './headline.ts';
 import { type Lines, lastLineAt, linesOfSpans, spansOf } from './spans.ts';
 import { violationKindOf } from './violation-kinds.ts';
@@ -132,6 +133,7 @@ const reasonHeadlines: Readonly<Record<string, string>> = {
   commands: 'Test command failed',
   'final-checks': 'Final check failed',
   stats: 'Requests never succeeded',
+  thresholds: 'Performance threshold not met',
   'final-reads': 'Final reads failed',
 };
 
@@ -172,19 +174,7 @@ function nameOfFailedRecovery({ reason = '' }: Verdict): string {
 
 /** Describes a verdict that has only a reason, without findings or counterexamples. */
 function fromReason(checker: string, verdict: Verdict, lines: Lines): Candidate {
-  const { reason = '' } = verdict;
-  const evidence = `${reason.charAt(0).toUpperCase()}${reason.slice(1).replace(/\.$/, '')}.`;
-  if (checker === 'thresholds') {
-    const advice = 'See the charts in the report for when ops failed or were slow.';
-    return {
-      violationKind: { name: 'Performance threshold not met', at: 'none' },
-      advice,
-      checker,
-      evidence,
-      lines: [],
-      nodes: [],
-    };
-  }
+  const evidence = asSentence(verdict.reason ?? '');
   const name =
     checker === 'recovery'
       ? nameOfFailedRecovery(verdict)
@@ -192,7 +182,10 @@ function fromReason(checker: string, verdict: Verdict, lines: Lines): Candidate 
         ? nameOfUnavailability(verdict)
         : reasonHeadlines[checker];
   if (name === undefined) return fromCustomVerdict(checker, verdict, evidence, lines);
-  const advice = "The nodes' logs are in the run's folder.";
+  const advice =
+    checker === 'thresholds'
+      ? 'See the charts in the report for when ops failed or were slow.'
+      : "The nodes' logs are in the run's folder.";
   return { violationKind: { name, at: 'none' }, advice, checker, evidence, lines: [], timeNs: null, nodes: [] };
 }
 

@@ -7,7 +7,7 @@ import { explanationOf } from '../../checkers/explained.ts';
 import type { Evidence, TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
 import { displayCount, displayText, plural, truncate } from '../../history/display.ts';
 import { describeAnomaly, worstFirst } from '../explain/anomaly-definitions.ts';
-import { listAtMost } from '../explain/field-text.ts';
+import { lineText, listAtMost } from '../explain/field-text.ts';
 import { describeOutcome, describeWhen, type Lines, type Span, spansOf } from '../explain/spans.ts';
 import { microOpsOf } from '../explain/transaction-text.ts';
 import { casesOf } from '../explain/verdict.ts';
@@ -186,7 +186,7 @@ function renderMinimal(
     names.get(span.index) ?? (hasAllSteps ? 'establishes order' : ''),
     `${span.process}`,
     ...(hasNodes ? [displayText(span.node ?? '')] : []),
-    markup`<span class="unbroken">${lineText(span, lines)}</span>`,
+    markup`<span class="unbroken">${describeLines(span, lines)}</span>`,
     ...(hasTimes ? [markup`<span class="unbroken">${describeWhen(span, lines)}</span>`] : []),
     markup`<code>${transactionText(span)}</code>`,
     describeOutcome(span),
@@ -199,10 +199,8 @@ function renderMinimal(
   return markup`<h4>${title}</h4>${table(title, head, rows)}${truncationHint(shown.length, minimal.length)}`;
 }
 
-function lineText({ index, completion }: Span, lines: Lines): string {
-  const line = (at: number): number => lines.line?.(at) ?? at + 1;
-  return completion === undefined ? `${line(index)}` : `${line(index)}, ${line(completion)}`;
-}
+const describeLines = ({ index, completion = index }: Span, lines: Lines): string =>
+  [...new Set([index, completion])].map((line) => lineText(line, lines)).join(', ');
 
 function transactionText(span: Span): string {
   const all = microOpsOf(span);
