@@ -2,6 +2,7 @@
  * Reads the public declarations and their doc comments through the compiler's API. TypeDoc cannot do this, because it
  * does not support TypeScript 7.
  */
+
 import { join, relative } from 'node:path';
 import { isIdentifier, type Node } from 'typescript/unstable/ast';
 import {
@@ -12,6 +13,7 @@ import {
   type Symbol as TsSymbol,
   type Type,
 } from 'typescript/unstable/sync';
+import { optionsOf } from '../../engine/options/table.ts';
 import { root } from '../bench/measured.ts';
 
 export interface Member {
@@ -104,7 +106,8 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
 
   function memberOf(symbol: TsSymbol): Member {
     const optional = symbol.flags & SymbolFlags.Optional ? '?' : '';
-    const isOption = symbol.declarations[0]?.path.includes('/engine/options/') ?? false;
+    // The fields that a mapped type derives from the table have no declaration.
+    const isOption = symbol.declarations.length === 0 && optionsOf().some(({ field }) => field === symbol.name);
     const [node] = nodesOf(symbol) as { type?: Node; parameters?: unknown; parent?: { name?: { text: string } } }[];
     const declaredType = node?.parameters === undefined ? node?.type?.getText() : undefined;
     const isShort = declaredType !== undefined && !/\n|\['/.test(declaredType);
