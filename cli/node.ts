@@ -4,7 +4,7 @@
  */
 
 import type { RegisteredSystem } from '../harness/systems/target-kind.ts';
-import { registered } from '../harness/systems/target-kind.ts';
+import { indexTargets } from '../harness/systems/target-kind.ts';
 import { readTargetOptions } from '../harness/systems/target-options.ts';
 import type { ServiceName } from '../node-contract/service.ts';
 import { configured } from '../node-contract/system.ts';
@@ -22,7 +22,7 @@ async function start(args: readonly string[]): Promise<void> {
   );
   const config = args.find((arg) => arg.startsWith(configFlag))?.slice(configFlag.length);
   const system =
-    registered(targets.values()).get(target) ??
+    indexTargets(targets.values()).get(target) ??
     (config === undefined ? undefined : await loadCustomTarget(target, config));
   if (system?.kind !== 'state-machine')
     throw new Error(`unknown target ${target}: expected one of ${[...targets.keys()].join(', ')}`);
@@ -35,7 +35,7 @@ async function start(args: readonly string[]): Promise<void> {
 /** Loads a custom target. The import is lazy because built-in targets need neither the registry nor a compiler. */
 async function loadCustomTarget(target: string, path: string): Promise<RegisteredSystem | undefined> {
   const { findConfig } = await import('../engine/config/config.ts');
-  return registered((await findConfig(path))?.targets ?? []).get(target);
+  return indexTargets((await findConfig(path))?.targets ?? []).get(target);
 }
 
 try {

@@ -15,7 +15,7 @@ import { type RunOptions, run } from './runs/run.ts';
 import { runMany } from './runs/run-many.ts';
 import { checkStore } from './runs/writable.ts';
 
-const plain = { colours: false, columns: 120 };
+const plainTerminal = { colours: false, columns: 120 };
 
 /** A test must also pass in a read-only checkout. */
 function defaultStore(): string {
@@ -48,14 +48,14 @@ export async function describeFailure<State, Config, B extends Body, D extends D
     failure = await run({ ...test, seed: unknown.seed, store });
   const expected = `expected a valid run, but it is ${all.valid === false ? 'invalid' : 'unknown'}:`;
   if (failure === undefined) {
-    return `${expected}\n\n${renderSeeds({ ...all, requestedRuns: runs, keepGoing: false, isStrict: test.strict === true }, plain)}`;
+    return `${expected}\n\n${renderSeeds({ ...all, requestedRuns: runs, keepGoing: false, isStrict: test.strict === true }, plainTerminal)}`;
   }
 
   const { results } = failure;
   // No command line can name a part that was passed by value.
   const isByValue = [target, workload, ...nemesis].some((part) => typeof part === 'object');
   const reproduce = isByValue ? `this test with seed: ${results.seed}` : results.reproduce;
-  const sections = [expected, renderSummary({ ...failure, results: { ...results, reproduce } }, plain)];
+  const sections = [expected, renderSummary({ ...failure, results: { ...results, reproduce } }, plainTerminal)];
   const paths = [
     `Failing run, with its logs: ${results.store}`,
     ...(report === false ? [] : [`Report: ${results.report}`]),
@@ -65,7 +65,8 @@ export async function describeFailure<State, Config, B extends Body, D extends D
       const { shrunk, schedule } = await shrink({
         ...{ run: results.store!, target, workload, nemesis, config, store, report, forMs: shrinkForMs, signal },
         onProgress: (event) =>
-          event.type === 'shrunk' && sections.push(`Shrunk:\n${describeFinding(event.shrunk, plain, !isByValue)}`),
+          event.type === 'shrunk' &&
+          sections.push(`Shrunk:\n${describeFinding(event.shrunk, plainTerminal, !isByValue)}`),
       });
       if (shrunk !== null) paths.push(`Shrunk run: ${shrunk.report ?? shrunk.store}`);
       paths.push(`Schedule of the shrunk run: ${schedule}`);

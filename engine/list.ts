@@ -46,7 +46,10 @@ async function runtimesByFault({ runtimes }: Registry): Promise<(fault: FaultNam
 type RuntimesOf = Awaited<ReturnType<typeof runtimesByFault>>;
 
 const rowsOf: Readonly<
-  Record<ListKind, (registry: Registry, runtimesFor: RuntimesOf, own: readonly CheckableWorkload[]) => Row[]>
+  Record<
+    ListKind,
+    (registry: Registry, runtimesFor: RuntimesOf, customWorkloads: readonly CheckableWorkload[]) => Row[]
+  >
 > = {
   targets: ({ targets }) =>
     [...targets.values()].map((target) => {
@@ -61,7 +64,7 @@ const rowsOf: Readonly<
         operations: target.kind !== 'server' ? [] : (target.operations ?? []).map(({ name }) => name),
         bugs: String(bugs.length),
         guarantees: guaranteesByFaults(guarantees),
-        limits: limitsOf(target).map(([choice, words]) => `with ${choice}: ${words}`),
+        limits: knownLimitationsOf(target).map(([choice, words]) => `with ${choice}: ${words}`),
         ...(target.kind !== 'state-machine' && target.untested ? { untested: true } : {}),
         summary,
       };
@@ -83,7 +86,7 @@ const rowsOf: Readonly<
   guarantees: ({ targets, workloads }) =>
     [...workloads.values()].map((workload) => ({
       name: workload.name,
-      ...Object.fromEntries([...targets.values()].map((target) => [target.name, promised(workload, target)])),
+      ...Object.fromEntries([...targets.values()].map((target) => [target.name, toleratedFaults(workload, target)])),
     })),
   bugs: ({ targets }) =>
     [...targets.values()].flatMap(({ name: target, bugs }) =>
@@ -97,7 +100,7 @@ const rowsOf: Readonly<
         summary,
       })),
     ),
-  models: (_registry, _runtimesFor, own) => [
+  models: (_registry, _runtimesFor, customWorkloads) => [
     ...consistencyModels.map(({ name, workloads = ['every object'], summary }) => ({
       name,
       kind: 'of objects',
@@ -112,7 +115,7 @@ const rowsOf: Readonly<
       ops: [],
       summary: aliases.length === 0 ? summary : `${summary} Also ${aliases.join(', ')}.`,
     })),
-    ...[...checkableWorkloads.values(), ...own].map(({ name, kind, fs, summary }) => ({
+    ...[...checkableWorkloads.values(), ...customWorkloads].map(({ name, kind, fs, summary }) => ({
       name,
       kind,
       workloads: [name],
@@ -130,13 +133,13 @@ function runtimesOf(target: RegisteredSystem): readonly RuntimeName[] {
 }
 
 /** The faults under which the target passes the workload's checkers, or '' if it lacks the workload's service. */
-function promised(workload: Workload, { name, services, guarantees }: RegisteredSystem): string {
+function toleratedFaults(workload: Workload, { name, services, guarantees }: RegisteredSystem): string {
   if (!services.includes(workload.service)) return '';
   const spec = defaultSpec(name, workload.name, 0);
   const { checkers } = workload.create({ spec, nodeIds: nodeIdsOf(spec) });
   const faults = checkers.map((checker) => {
     const under = guarantees.filter(({ property }) => property === checker.name).map((guarantee) => guarantee.under);
-    return under.length === 0 ? 'nothing' : under.map(faultsInShort).join(' or ');
+    return under.length === 0 ? 'nothing' : under.map(formatFaultsBriefly).join(' or ');
   });
   return [...new Set(faults)].join('; ');
 }
@@ -145,14 +148,14 @@ function promised(workload: Workload, { name, services, guarantees }: Registered
 function guaranteesByFaults(guarantees: readonly Guarantee[]): readonly string[] {
   const properties = new Map<string, string[]>();
   for (const { property, under } of guarantees) {
-    const faults = faultsOf(under);
+    const faults = formatFaults(under);
     properties.set(faults, [...(properties.get(faults) ?? []), property]);
   }
   return [...properties].map(([faults, names]) => `${names.join(', ')} ${faults}`);
 }
 
 /** The option values that weaken a reference target's guarantees, each with the weaker guarantees and the reason. */
-function limitsOf(target: RegisteredSystem): readonly (readonly [string, string])[] {
+function knownLimitationsOf(target: RegisteredSystem): readonly (readonly [string, string])[] {
   if (target.kind !== 'state-machine') return [];
   const isLimited = ({ under }: Guarantee): boolean => under !== 'all';
   return [...guaranteesByOption(target)].flatMap(([choice, changed]) => {
@@ -163,13 +166,13 @@ function limitsOf(target: RegisteredSystem): readonly (readonly [string, string]
   });
 }
 
-function faultsOf(under: Guarantee['under']): string {
+function formatFaults(under: Guarantee['under']): string {
   if (under === 'all') return 'under all faults except file damage';
   if (under === 'never') return 'not guaranteed';
   return under.length === 0 ? 'only without faults' : `under ${under.join(', ')}`;
 }
 
-const faultsInShort = (under: Guarantee['under']): string =>
+const formatFaultsBriefly = (under: Guarantee['under']): string =>
   typeof under === 'string' ? under : under.length === 0 ? 'none' : under.join(', ');
 
 /**
@@ -178,7 +181,7 @@ const faultsInShort = (under: Guarantee['under']): string =>
  */
 export async function list(kind?: ListKind, name?: string, configFile?: string): Promise<Catalog> {
   const config = await findConfig(configFile);
-  const all = createRegistry({ own: config ?? {} });
+  const all = createRegistry({ custom: config ?? {} });
   const runtimes = await runtimesByFault(all);
   const custom = [...customCheckableWorkloads(config?.workloads ?? [], config?.models ?? []).values()];
   const catalogOf = (registry: Registry): Catalog =>

@@ -9,7 +9,7 @@ import { maskSecrets } from '../harness/secrets.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import type { AnySystem } from '../harness/systems/container-system.ts';
 import type { RegisteredSystem } from '../harness/systems/target-kind.ts';
-import { registered, withKind } from '../harness/systems/target-kind.ts';
+import { indexTargets, withKind } from '../harness/systems/target-kind.ts';
 import type { Nemesis, Workload } from '../harness/test-parts.ts';
 import { nemeses } from '../nemesis/index.ts';
 import { services } from '../node-contract/services/index.ts';
@@ -19,46 +19,50 @@ import { workloads } from '../workloads/index.ts';
 import { maelstromWorkloads } from '../workloads/maelstrom/index.ts';
 import { builtFile } from './built-file.ts';
 
-const built = (name: string): string => fileURLToPath(builtFile(`cli/${name}`));
+const cliScriptPath = (name: string): string => fileURLToPath(builtFile(`cli/${name}`));
 
-const nodeProgram = built('node.js');
+const nodeProgram = cliScriptPath('node.js');
 
 /** Starts a detached cleanup process, because containers outlive an immediate exit after a second Ctrl-C. */
-function abandon(run: string): void {
-  spawn(process.execPath, [built('main.js'), 'clean', '--run', run], { detached: true, stdio: 'ignore' }).unref();
+function cleanUpDetached(run: string): void {
+  spawn(process.execPath, [cliScriptPath('main.js'), 'clean', '--run', run], {
+    detached: true,
+    stdio: 'ignore',
+  }).unref();
 }
 
 /** Tells a node process which config file defines its custom target. */
 const configArguments = ({ config }: TestSpec): readonly string[] =>
   config === undefined ? [] : [`--config=${config}`];
 
-const say: Announce = (words) => void process.stderr.write(maskSecrets(words));
+const announceOnStderr: Announce = (text) => void process.stderr.write(maskSecrets(text));
 
 /** Aliases of target names. */
-const shortNames: ReadonlyMap<string, string> = new Map([
+const targetAliases: ReadonlyMap<string, string> = new Map([
   ['2pc', 'two-phase-commit'],
   ['3pc', 'three-phase-commit'],
 ]);
 
 /** Resolves a target alias to its registered name. */
-export const fullTargetName = (name: string): string => shortNames.get(name) ?? name;
+export const fullTargetName = (name: string): string => targetAliases.get(name) ?? name;
 
 /** The built-in targets. */
-export const builtInTargets: ReadonlyMap<string, RegisteredSystem> = registered([
+export const builtInTargets: ReadonlyMap<string, RegisteredSystem> = indexTargets([
   ...targets.values(),
   ...realSystems.values(),
 ]);
 
 /** The standard workloads whose names are not in `known`. */
-const others = (known: ReadonlyMap<string, Workload>) => [...workloads].filter(([name]) => !known.has(name));
+const standardWorkloadsExcept = (builtIn: ReadonlyMap<string, Workload>) =>
+  [...workloads].filter(([name]) => !builtIn.has(name));
 
 interface RegistryOptions {
   readonly keep?: boolean;
-  readonly own?: CustomParts;
-  /** Whether some of `own` was passed by value, so that other threads cannot load it. */
+  readonly custom?: CustomParts;
+  /** Whether some of `custom` was passed by value, so that other threads cannot load it. */
   readonly isLocal?: boolean;
   /** Whether the target is a Maelstrom program, for which Maelstrom's workloads take precedence. */
-  readonly ofProgram?: boolean;
+  readonly isProgram?: boolean;
 }
 
 /** The custom parts that a config file adds. */
@@ -69,10 +73,10 @@ export interface CustomParts {
 }
 
 const withCustom = <Part extends { readonly name: string }>(
-  known: ReadonlyMap<string, Part>,
-  own: readonly Part[] = [],
+  builtIn: ReadonlyMap<string, Part>,
+  custom: readonly Part[] = [],
 ): ReadonlyMap<string, Part> =>
-  own.length === 0 ? known : new Map([...known, ...own.map((part) => [part.name, part] as const)]);
+  custom.length === 0 ? builtIn : new Map([...builtIn, ...custom.map((part) => [part.name, part] as const)]);
 
 /**
  * Creates a registry of the built-in and the custom parts. Runtimes are loaded on first use. With `keep`, containers
@@ -80,22 +84,22 @@ const withCustom = <Part extends { readonly name: string }>(
  */
 export const createRegistry = ({
   keep = false,
-  own = {},
+  custom = {},
   isLocal = false,
-  ofProgram = false,
+  isProgram = false,
 }: RegistryOptions = {}): Registry => ({
-  targets: withCustom(builtInTargets, own.targets?.map(withKind)),
+  targets: withCustom(builtInTargets, custom.targets?.map(withKind)),
   services: withCustom(
     services,
-    [...workloads.values(), ...(own.workloads ?? [])].flatMap(({ ownService }) => ownService ?? []),
+    [...workloads.values(), ...(custom.workloads ?? [])].flatMap(({ ownService }) => ownService ?? []),
   ),
   workloads: withCustom(
-    ofProgram ? new Map([...maelstromWorkloads, ...others(maelstromWorkloads)]) : workloads,
-    own.workloads?.map(definitionWithBothNames),
+    isProgram ? new Map([...maelstromWorkloads, ...standardWorkloadsExcept(maelstromWorkloads)]) : workloads,
+    custom.workloads?.map(definitionWithBothNames),
   ),
-  nemeses: withCustom(nemeses, own.nemeses?.map(definitionWithBothNames)),
+  nemeses: withCustom(nemeses, custom.nemeses?.map(definitionWithBothNames)),
   runtimes: new Map([
-    ['sim', async () => (await import('./simulator/runtime.ts')).simulators(isLocal)],
+    ['sim', async () => (await import('./simulator/runtime.ts')).createSimRuntime(isLocal)],
     [
       'process',
       async () => {
@@ -106,18 +110,18 @@ export const createRegistry = ({
             test.spec.program === undefined
               ? [...hosted(test, directory), ...configArguments(test.spec)]
               : programCommand(test.spec.program),
-          { announce: (line) => say(`${line}\n`) },
+          { announce: (line) => announceOnStderr(`${line}\n`) },
         );
       },
     ],
     [
       'docker',
-      async (announce = say) =>
+      async (announce = announceOnStderr) =>
         (await import('../runtime/real/docker/runtime.ts')).dockerRuntime({
           program: nodeProgram,
-          proxyProgram: built('proxy.js'),
-          diskProgram: built('disks.js'),
-          abandon,
+          proxyProgram: cliScriptPath('proxy.js'),
+          diskProgram: cliScriptPath('disks.js'),
+          abandon: cleanUpDetached,
           prepareStack: async (...args) =>
             (await import('../runtime/real/compose/stack-nodes.ts')).prepareStack(...args),
           kept: keep ? announce : undefined,
@@ -126,20 +130,20 @@ export const createRegistry = ({
     ],
     [
       'namespace',
-      async (announce = say) =>
+      async (announce = announceOnStderr) =>
         (await import('../runtime/real/namespace/runtime.ts')).namespaceRuntime({
           program: nodeProgram,
           argumentsOf: ({ spec }) => configArguments(spec),
-          proxyProgram: built('proxy.js'),
-          diskProgram: built('disks.js'),
-          abandon,
+          proxyProgram: cliScriptPath('proxy.js'),
+          diskProgram: cliScriptPath('disks.js'),
+          abandon: cleanUpDetached,
           announce,
         }),
     ],
     [
       'external',
-      async (announce = say) =>
-        (await import('../runtime/real/external/runtime.ts')).externalRuntime({ abandon, announce }),
+      async (announce = announceOnStderr) =>
+        (await import('../runtime/real/external/runtime.ts')).externalRuntime({ abandon: cleanUpDetached, announce }),
     ],
   ]),
 });

@@ -30,14 +30,14 @@ export function runNode<State, Config, B extends Body, D extends Description>(
       `${system.name} has no bug ${bug}: expected one of ${system.bugs.map(({ name }) => name).join(', ')}`,
     );
   }
-  const asked = [...services.keys()].find((name) => name === process.env[serviceVariable]);
-  const chosen = service ?? asked ?? system.services[0];
+  const requestedService = [...services.keys()].find((name) => name === process.env[serviceVariable]);
+  const chosen = service ?? requestedService ?? system.services[0];
   if (chosen === undefined) throw new RangeError(`${system.name} offers no service`);
   // The host treats state, config, and messages as opaque.
-  const plain = system as unknown as NodeSystem;
+  const opaqueSystem = system as unknown as NodeSystem;
   hostNode({
-    system: plain,
-    config: configured(plain, { service: chosen, bug: bug ?? null, options: {} }),
+    system: opaqueSystem,
+    config: configured(opaqueSystem, { service: chosen, bug: bug ?? null, options: {} }),
     directory,
   });
 }

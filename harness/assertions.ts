@@ -68,14 +68,14 @@ export class AssertionLog {
     if (!record || !kind || typeof record.message !== 'string' || record.message.startsWith(cgoNotice)) return false;
     const { message, hit = false, condition = false } = record;
     const id = `${kind} ${record.id ?? message}`;
-    const known = this.#byId.get(id);
+    const previous = this.#byId.get(id);
     const isViolated = hit && (kind === 'unreachable' || (kind.startsWith('always') && !condition));
-    const failure = known?.failure ?? (isViolated ? { ...origin, timeNs, ...evidenceOf(record) } : undefined);
+    const failure = previous?.failure ?? (isViolated ? { ...origin, timeNs, ...evidenceOf(record) } : undefined);
     this.#byId.set(id, {
       message,
       kind,
-      hit: known?.hit || hit,
-      held: known?.held || (hit && condition),
+      hit: previous?.hit || hit,
+      held: previous?.held || (hit && condition),
       ...(failure && { failure }),
     });
     return true;

@@ -7,9 +7,9 @@
  */
 export function withDeadline(signal: AbortSignal, afterMs: number): AbortSignal {
   if (afterMs > timerMsMax) return signal;
-  const late = new AbortController();
-  setTimeout(() => late.abort(new DOMException('the deadline has passed', 'TimeoutError')), afterMs).unref();
-  return AbortSignal.any([signal, late.signal]);
+  const deadline = new AbortController();
+  setTimeout(() => deadline.abort(new DOMException('the deadline has passed', 'TimeoutError')), afterMs).unref();
+  return AbortSignal.any([signal, deadline.signal]);
 }
 
 /** About 25 days. A longer timeout overflows and fires immediately. */

@@ -33,7 +33,7 @@ const recentLinesMax = 200;
 /** A real node's log arrives through a pipe, and may be slower than its reply. */
 const logDelayNs = 100e6;
 
-const timeout = /time(?:d[ -]?|[ -])?out/i;
+const timeoutPattern = /time(?:d[ -]?|[ -])?out/i;
 
 /** Identifies an error regardless of the numbers and ids in it. A number of three digits is probably a status code. */
 export const kindOfError = ({ f, error }: Pick<ErrorWithoutFault, 'f' | 'error'>): string =>
@@ -44,7 +44,7 @@ interface LogLine {
   readonly text: string;
 }
 
-interface Observed {
+interface ErrorGroup {
   /** The first op of this kind, and when it was invoked. */
   readonly op: Op;
   readonly invokedAt: number;
@@ -58,7 +58,7 @@ export class ErrorsWithoutFaults {
   #period: 'before' | 'during' | 'after' = 'before';
   readonly #invokedAt = new Map<Op['process'], number>();
   readonly #recentLines = new Map<string, LogLine[]>();
-  readonly #kinds = new Map<string, Observed>();
+  readonly #kinds = new Map<string, ErrorGroup>();
 
   record(op: Op): void {
     if (this.#period === 'after') return;
@@ -66,7 +66,7 @@ export class ErrorsWithoutFaults {
       if (op.f !== 'phase' && op.f !== 'settle') this.#period = 'after';
     } else if (op.type === 'invoke') this.#invokedAt.set(op.process, op.time);
     else if (op.type === 'ok') this.#period = 'during';
-    else if (this.#period === 'during' && !timeout.test(errorOf(op))) this.#add(op);
+    else if (this.#period === 'during' && !timeoutPattern.test(errorOf(op))) this.#add(op);
   }
 
   log(node: string, time: number, text: string): void {
@@ -92,8 +92,8 @@ export class ErrorsWithoutFaults {
 
   #add(op: Op): void {
     const kind = kindOfError({ f: op.f, error: truncate(errorOf(op), errorLengthMax) });
-    const known = this.#kinds.get(kind);
-    if (known !== undefined) known.completions.push(op);
+    const group = this.#kinds.get(kind);
+    if (group !== undefined) group.completions.push(op);
     else if (this.#kinds.size < 10 * kindsMax) {
       const lines = [...(this.#recentLines.get(op.node ?? '') ?? [])];
       this.#kinds.set(kind, { op, invokedAt: this.#invokedAt.get(op.process) ?? op.time, lines, completions: [op] });

@@ -15,16 +15,16 @@ const faultMs: Readonly<Record<RuntimeName, number>> = {
 /** Returns one clause for each obstacle. */
 export function faultObstacles(spec: TestSpec, nemeses: readonly Nemesis[]): readonly string[] {
   const { runtime, timeLimitMs } = spec;
-  const lacking = nemeses.filter((nemesis) => !hasNodesFor(nemesis, spec));
-  const lack = lacking.map(
+  const withTooFewNodes = nemeses.filter((nemesis) => !hasNodesFor(nemesis, spec));
+  const sizeObstacles = withTooFewNodes.map(
     ({ name, nodesMin }) => `${name} needs at least ${nodesMin} nodes, but the cluster has ${nodeIdsOf(spec).length}`,
   );
   // The nemeses inject their first faults one after another, within the first half of the run.
   const neededMs = 2 * nemeses.length * faultMs[runtime];
-  if (timeLimitMs >= neededMs) return lack;
+  if (timeLimitMs >= neededMs) return sizeObstacles;
   const names = nemeses.map(({ name }) => name).join(', ');
   return [
-    ...lack,
+    ...sizeObstacles,
     `injecting one fault per nemesis (${names}) takes about ${neededMs / 1000} s in the ${runtime} runtime, but the time limit is ${timeLimitMs / 1000} s`,
   ];
 }

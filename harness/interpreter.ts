@@ -12,7 +12,7 @@ import { isInjectedFault, type RequestedNemesis } from '../checkers/properties/f
 import type { Op, OpType, Process } from '../history/op.ts';
 import { nsPerMs } from '../history/time-units.ts';
 import type { Value } from '../history/value.ts';
-import { canStart, fillIn, RunContext } from './generators/context.ts';
+import { assignProcess, canStart, RunContext } from './generators/context.ts';
 import type { ClusterView, Generator, OpDraft, Thread } from './generators/generator.ts';
 import { nothing } from './generators/ops.ts';
 import type { Completion, Decider, Decision, Invocation } from './ports.ts';
@@ -117,7 +117,7 @@ export class Interpreter implements Decider {
     if (thread === 'nemesis' && isInjectedFault(invocation.f, value, error)) this.#context.faultBegan(invocation.f);
     if (type === 'ok') this.#context.lastOkTime = this.#context.time;
     const op = this.#write(invocation.process, type, invocation, value, error);
-    if (thread !== 'nemesis') this.#options.balancer?.ended(invocation, op, thread);
+    if (thread !== 'nemesis') this.#options.balancer?.recordCompletion(invocation, op, thread);
     if (type === 'info' && thread !== 'nemesis') this.#context.renumber(thread);
   }
 
@@ -192,7 +192,7 @@ export class Interpreter implements Decider {
         `the generator emitted an op (${draft.f}) for process ${draft.process ?? 'any'}, which is not free`,
       );
     }
-    const process = fillIn(this.#context, draft).process as Process;
+    const process = assignProcess(this.#context, draft).process as Process;
     const thread = this.#context.thread(process) as Thread;
     if (draft.type === 'sleep') {
       this.#occupy(thread, now + Math.round((draft.value as number) * nsPerMs));
@@ -234,10 +234,10 @@ export class Interpreter implements Decider {
     this.#busy--;
   }
 
-  #nodeFor(process: number, asked: OpDraft | Op, time: number): string | undefined {
+  #nodeFor(process: number, draft: OpDraft | Op, time: number): string | undefined {
     const { nodeIds, concurrency, balancer } = this.#options;
     const thread = process % concurrency;
-    if (balancer !== undefined && this.#isUnderLoad) return balancer.choose(asked, thread, time);
+    if (balancer !== undefined && this.#isUnderLoad) return balancer.choose(draft, thread, time);
     return nodeIds[thread % nodeIds.length];
   }
 
@@ -247,12 +247,12 @@ export class Interpreter implements Decider {
   }
 
   /** Records a line and passes it to the generator. */
-  #write(process: Process, type: OpType, about: OpDraft | Op, value: Value, error: Value | undefined): Op {
+  #write(process: Process, type: OpType, source: OpDraft | Op, value: Value, error: Value | undefined): Op {
     const time = this.#nextTime();
     this.#lastTime = time;
-    const node = process === 'nemesis' ? undefined : ((about as Op).node ?? this.#nodeFor(process, about, time));
-    const op: Writable<Op> = { index: this.#index++, time, process, type, f: about.f, value };
-    if (about.key !== undefined) op.key = about.key;
+    const node = process === 'nemesis' ? undefined : ((source as Op).node ?? this.#nodeFor(process, source, time));
+    const op: Writable<Op> = { index: this.#index++, time, process, type, f: source.f, value };
+    if (source.key !== undefined) op.key = source.key;
     if (error !== undefined) op.error = error;
     if (node !== undefined) op.node = node;
     this.#record.push(op);

@@ -31,9 +31,9 @@ const isOverloaded = (load: Load | undefined): load is Required<Load> => (load?.
 export function loadOf({ rate, timeLimitMs }: TestSpec, history: History, execution: Execution): Load | undefined {
   const { cpuSaturation, cpuStarvation = 0 } = execution;
   if (cpuSaturation === undefined) return undefined;
-  const heal = lineOfHeal(history);
-  const invoked = history.clientInvocations().filter((line) => line < heal).length;
-  const loadMs = heal < history.length ? Math.min(timeLimitMs, history.time(heal) / 1e6) : timeLimitMs;
+  const healLine = lineOfHeal(history);
+  const invoked = history.clientInvocations().filter((line) => line < healLine).length;
+  const loadMs = healLine < history.length ? Math.min(timeLimitMs, history.time(healLine) / 1e6) : timeLimitMs;
   return {
     requestedRate: rate,
     reachedRate: Number(((invoked * 1000) / Math.max(1, loadMs)).toFixed(1)),

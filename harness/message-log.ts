@@ -33,17 +33,17 @@ export const allClients = 'clients';
 const recordedMax = 500_000;
 
 /** Interns names as small integers. */
-export class Names {
+export class InternedNames {
   readonly all: string[] = [];
   readonly #places = new Map<string, number>();
 
-  place(name: string): number {
-    let place = this.#places.get(name);
-    if (place === undefined) {
-      place = this.all.push(name) - 1;
-      this.#places.set(name, place);
+  index(name: string): number {
+    let index = this.#places.get(name);
+    if (index === undefined) {
+      index = this.all.push(name) - 1;
+      this.#places.set(name, index);
     }
-    return place;
+    return index;
   }
 }
 
@@ -51,8 +51,8 @@ export class Names {
 type OpReference = Pick<Op, 'index' | 'process'>;
 
 export class MessageLog implements RecordedMessages {
-  readonly #places = new Names();
-  readonly #types = new Names();
+  readonly #places = new InternedNames();
+  readonly #types = new InternedNames();
   readonly from: number[] = [];
   readonly to: number[] = [];
   readonly type: number[] = [];
@@ -74,7 +74,7 @@ export class MessageLog implements RecordedMessages {
   constructor(places: readonly string[], nowUs: () => number, fromUs = 0) {
     this.#nowUs = nowUs;
     this.#fromUs = fromUs;
-    for (const place of places) this.#places.place(place);
+    for (const index of places) this.#places.index(index);
   }
 
   get places(): readonly string[] {
@@ -90,9 +90,9 @@ export class MessageLog implements RecordedMessages {
     this.total++;
     const nowUs = this.#nowUs();
     if (this.from.length === recordedMax || nowUs < this.#fromUs) return -1;
-    this.from.push(this.#places.place(from));
-    this.to.push(this.#places.place(to));
-    this.type.push(this.#types.place(type));
+    this.from.push(this.#places.index(from));
+    this.to.push(this.#places.index(to));
+    this.type.push(this.#types.index(type));
     this.sentUs.push(nowUs);
     this.sentMeanwhile.push(0);
     this.op.push(op?.index ?? -1);

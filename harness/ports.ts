@@ -186,7 +186,7 @@ export interface Execution {
   /** Absent if the runtime cannot see messages between nodes. */
   readonly traffic?: Traffic;
   /** Absent if the runtime does not check for quiescence. */
-  readonly rest?: Quiescence;
+  readonly quiescence?: Quiescence;
   /** The hit count of each coverage point, and the host's counters, such as `crash-between-write-and-sync`. */
   readonly coveragePoints: Readonly<Record<string, number>>;
   readonly nodeChanges: readonly NodeChange[];

@@ -36,7 +36,7 @@ const probeIntervalMs = 200;
 
 export function programRun({ spec, load, faults, heal, workload, hasFaults }: ProgramRun): Generator {
   const { probes, untilShown, finalReads } = workload;
-  const served = sequence(...probes.map(({ generator }) => untilOk(delay(probeIntervalMs, generator))));
+  const recoveryProbes = sequence(...probes.map(({ generator }) => untilOk(delay(probeIntervalMs, generator))));
   const { settleMs = programRecoveryMs } = specOptions(spec);
   const settling = untilShown === undefined ? nemesis(sleep(settleMs)) : timeLimit(settleMs, clients(untilShown));
   // A longer run leaves more data to read.
@@ -45,7 +45,7 @@ export function programRun({ spec, load, faults, heal, workload, hasFaults }: Pr
     phase('faults'),
     timeLimit(spec.timeLimitMs, anyInOrder(load, ...faults)),
     heal,
-    hasFaults ? sequence(phase('recovery'), timeLimit(programRecoveryMs, clients(served))) : nothing,
+    hasFaults ? sequence(phase('recovery'), timeLimit(programRecoveryMs, clients(recoveryProbes))) : nothing,
     ...(finalReads === undefined
       ? []
       : [

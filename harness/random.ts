@@ -47,11 +47,11 @@ class Xoshiro128 implements Random {
 
   below(bound: number): number {
     // Multiply-shift. A product below 2^53 is exact. Larger bounds are split into halves to avoid rounding.
-    const draw = this.uint32();
-    if (bound <= 0x200000) return Math.floor((draw * bound) / 0x100000000);
+    const sample = this.uint32();
+    if (bound <= 0x200000) return Math.floor((sample * bound) / 0x100000000);
     const high = Math.floor(bound / 0x10000);
     const low = bound % 0x10000;
-    return Math.floor((draw * high + Math.floor((draw * low) / 0x10000)) / 0x10000);
+    return Math.floor((sample * high + Math.floor((sample * low) / 0x10000)) / 0x10000);
   }
 
   between(min: number, max: number): number {

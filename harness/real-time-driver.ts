@@ -24,16 +24,16 @@ export interface RealTime {
 /** Longer waits overflow setTimeout, which then fires at once. */
 const longestWaitMs = 2 ** 30;
 
-/** Calls `act` after a delay, and returns a function that cancels the call. */
-type Alarm = (delayNs: number, act: () => void) => () => void;
+/** Calls `callback` after a delay, and returns a function that cancels the call. */
+type Alarm = (delayNs: number, callback: () => void) => () => void;
 
-const realAlarm: Alarm = (delayNs, act) => {
+const realAlarm: Alarm = (delayNs, callback) => {
   // Even a timer of 0 ms would wait for a millisecond.
   if (delayNs <= 0) {
-    const immediate = setImmediate(act);
+    const immediate = setImmediate(callback);
     return () => clearImmediate(immediate);
   }
-  const timer = setTimeout(() => setImmediate(act), Math.min(Math.ceil(delayNs / nsPerMs), longestWaitMs));
+  const timer = setTimeout(() => setImmediate(callback), Math.min(Math.ceil(delayNs / nsPerMs), longestWaitMs));
   return () => clearTimeout(timer);
 };
 
@@ -52,7 +52,7 @@ export function driveRealTime({
   signal,
 }: RealTime): Promise<number> {
   return new Promise((resolve, reject) => {
-    const begin = clock();
+    const beganNs = clock();
     let completions: Completion[] = [];
     let cancelAlarm = (): void => {};
     let tickIsDue = false;
@@ -65,9 +65,9 @@ export function driveRealTime({
       signal?.removeEventListener('abort', interrupt);
       finish();
     };
-    const attempt = (act: () => void): void => {
+    const attempt = (callback: () => void): void => {
       try {
-        act();
+        callback();
       } catch (error) {
         settle(() => reject(error));
       }
@@ -96,17 +96,17 @@ export function driveRealTime({
       tickIsDue = false;
       if (settled) return;
       cancelAlarm();
-      const taken = completions;
+      const batch = completions;
       completions = [];
-      const now = clock() - begin;
-      const { record, invoke: invocations, wakeAt, done } = decider.next(now, taken);
+      const now = clock() - beganNs;
+      const { record, invoke: invocations, wakeAt, done } = decider.next(now, batch);
       for (const op of record) journal.record(op);
       if (record.length > 0) journal.flush();
       for (const op of invocations) start(op);
       if (done) {
         settle(() => resolve(now));
       } else if (wakeAt !== Number.POSITIVE_INFINITY && !tickIsDue) {
-        cancelAlarm = alarm(wakeAt - (clock() - begin), wake);
+        cancelAlarm = alarm(wakeAt - (clock() - beganNs), wake);
       }
     };
 

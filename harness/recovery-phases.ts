@@ -64,9 +64,11 @@ export function withRecovery(
   system: RegisteredSystem,
   workload: WorkloadParts,
 ): Generator {
-  const rest = (limits: RecoveryLimits) => recoveryPhases(spec, system, workload, limits);
+  const remainingPhases = (limits: RecoveryLimits) => recoveryPhases(spec, system, workload, limits);
   if (!hasFixedLimits(spec, system)) {
-    return afterLoad(phases(...before, phase('recovery')), (load) => phases(...rest(limitsAfter(spec, system)(load))));
+    return afterLoad(phases(...before, phase('recovery')), (load) =>
+      phases(...remainingPhases(limitsAfter(spec, system)(load))),
+    );
   }
   // Simulated time does not depend on the size of the data.
   const [recoveryMs, timeoutMs] = [recoveryMsOf(system), spec.opTimeoutMs];
@@ -74,7 +76,7 @@ export function withRecovery(
   return phases(
     ...before,
     phase('recovery'),
-    ...rest({ backoffMs: 0, recoveryMs, scanRecoveryMs: recoveryMs, ...timeouts }),
+    ...remainingPhases({ backoffMs: 0, recoveryMs, scanRecoveryMs: recoveryMs, ...timeouts }),
   );
 }
 
@@ -91,29 +93,31 @@ function recoveryPhases(
     timeoutMs === spec.opTimeoutMs ? generator : map((op) => ({ ...op, timeoutMs }), generator);
   // Probes that retry in lockstep keep conflicting, so only one succeeds in each round. Simulated histories must not change.
   const spaced = capabilitiesOf(spec.runtime).virtualTime ? delay : stagger;
-  const attempts = ({ generator, isScan }: Probe): Generator =>
+  const retryUntilOk = ({ generator, isScan }: Probe): Generator =>
     untilOk(spaced(probeIntervalMs, withTimeout(isScan ? scanTimeoutMs : probeTimeoutMs, generator)));
-  const inTurn = (some: readonly Probe[]): Generator => eachThread(sequence(...some.map(attempts)));
+  const probeInOrder = (selected: readonly Probe[]): Generator => eachThread(sequence(...selected.map(retryUntilOk)));
   const cheap = probes.filter(({ isScan }) => !isScan);
   const hasScans = cheap.length < probes.length && !hasFixedLimits(spec, system);
-  const probing = hasScans ? reserve([scannersOf(spec), inTurn(probes)], inTurn(cheap)) : inTurn(probes);
-  const reading = (withinMs: number, betweenRoundsMs: number | undefined): Generator => {
+  const probeGenerator = hasScans
+    ? reserve([scannersOf(spec), probeInOrder(probes)], probeInOrder(cheap))
+    : probeInOrder(probes);
+  const finalReadsPhase = (withinMs: number, betweenRoundsMs: number | undefined): Generator => {
     if (finalReads === undefined) return nothing;
     const round = timeLimit(scanRecoveryMs + probeTimeoutMs, clients(withTimeout(scanTimeoutMs, finalReads)));
     const rounds = betweenRoundsMs === undefined ? round : untilRoundsAgree(round, withinMs, betweenRoundsMs);
     return sequence(phase('final-reads'), rounds);
   };
-  const probed = timeLimit((hasScans ? scanRecoveryMs : recoveryMs) + probeTimeoutMs, clients(probing));
+  const probePhase = timeLimit((hasScans ? scanRecoveryMs : recoveryMs) + probeTimeoutMs, clients(probeGenerator));
   const settling =
     system.kind === 'state-machine' && system.convergesWithinMs !== undefined && hasFixedLimits(spec, system)
       ? nemesis(sleep(system.convergesWithinMs))
       : untilConverged(settleWithinMs);
   if (system.kind === 'state-machine' || pauseMs !== undefined)
-    return [probed, settling, reading(settleWithinMs, pauseMs)];
+    return [probePhase, settling, finalReadsPhase(settleWithinMs, pauseMs)];
   // If the system has not settled, a second round shows whether it is still working through a backlog.
-  const readingAfter = ({ faults }: PastLoad): Generator =>
-    reading(unsettledPauseMs, faults.some(({ error }) => error !== undefined) ? unsettledPauseMs : undefined);
-  return [probed, afterLoad(phases(settling, nothing), readingAfter)];
+  const finalReadsAfter = ({ faults }: PastLoad): Generator =>
+    finalReadsPhase(unsettledPauseMs, faults.some(({ error }) => error !== undefined) ? unsettledPauseMs : undefined);
+  return [probePhase, afterLoad(phases(settling, nothing), finalReadsAfter)];
 }
 
 /** Returns the pause between rounds of final reads, or undefined if the run needs only one round. */
@@ -141,13 +145,15 @@ function afterLoad(
     quietUntil: first.quietUntil,
     op(context) {
       const emission = first.op(context);
-      return emission === null ? next(load).op(context) : rewrap(emission, (rest) => afterLoad(rest, next, load));
+      return emission === null
+        ? next(load).op(context)
+        : rewrap(emission, (remainingPhases) => afterLoad(remainingPhases, next, load));
     },
     update(context, event) {
       const { process, time, index } = event;
       // The last event of `first` is the nemesis line that starts the recovery phase.
-      const later = process === 'nemesis' ? { time, index, faults: [...load.faults, event] } : load;
-      return afterLoad(first.update(context, event), next, later);
+      const updatedLoad = process === 'nemesis' ? { time, index, faults: [...load.faults, event] } : load;
+      return afterLoad(first.update(context, event), next, updatedLoad);
     },
   };
 }

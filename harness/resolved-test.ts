@@ -11,10 +11,10 @@ import type { FaultName } from './fault.ts';
 import { faultObstacles, hasNodesFor } from './fault-obstacles.ts';
 import { withBothNames } from './former-names.ts';
 import type { Generator } from './generators/generator.ts';
-import { watched } from './generators/ops.ts';
+import { withObserver } from './generators/ops.ts';
 import type { Announce, Runtime } from './ports.ts';
 import { availabilityOf, faultCheckers, recoveryOf, requestedNemesis, thresholdsOf } from './run-checkers.ts';
-import { healing, scheduledRun, wholeRun } from './run-generator.ts';
+import { healPhase, scheduledRun, wholeRun } from './run-generator.ts';
 import { scheduledFaults } from './schedule/scheduled-faults.ts';
 import { scheduledOps } from './schedule/scheduled-ops.ts';
 import { registerEnvironment } from './secrets.ts';
@@ -67,13 +67,13 @@ export interface Test extends Setting, Version {
  *
  * @throws SpecError if a name is unknown, a number is out of range, or settings conflict.
  */
-export function resolveTest(given: TestSpec, registry: Registry): Test {
-  checkNumbers(given);
+export function resolveTest(input: TestSpec, registry: Registry): Test {
+  checkNumbers(input);
   const system =
-    given.program === undefined
-      ? lookUp('target', given.target, registry.targets)
-      : programSystem(given, given.program, [...registry.services.keys()]);
-  const spec = withSimulator(withNodeNames(given, system), system);
+    input.program === undefined
+      ? lookUp('target', input.target, registry.targets)
+      : programSystem(input, input.program, [...registry.services.keys()]);
+  const spec = withSimulator(withNodeNames(input, system), system);
   if (system.kind !== 'state-machine') {
     checkUnmasked(spec);
     // Clients and local servers inherit this environment.
@@ -112,23 +112,23 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
     ...(spec.nemesis.includes('upgrade') ? (versions ?? []) : []),
     ...(scheduled?.versions ?? []),
   ].map((to) => withVersion({ ...version, system, service }, to).guarantees);
-  const created = nemeses.map((each) => withBothNames(each.create(setting)));
+  const nemesisParts = nemeses.map((each) => withBothNames(each.create(setting)));
   const faults = [
     ...new Set([...nemeses, ...(scheduled === undefined ? [] : [scheduled])].flatMap((each) => each.faults)),
   ];
   if (system.kind === 'existing-cluster') checkDisposable(system, faults);
-  const packages = [...created, ...(scheduled === undefined ? [] : [scheduled])];
-  const heal = healing(packages);
+  const faultSources = [...nemesisParts, ...(scheduled === undefined ? [] : [scheduled])];
+  const heal = healPhase(faultSources);
   const ops = scheduledOps(spec);
   if (ops !== undefined && !workload.checksAnyOps) {
     throw SpecError.invalidSchedule(
       `the ${workload.name} workload can check only complete runs: remove the ops from the schedule`,
     );
   }
-  const hindrances = faultObstacles(spec, nemeses);
+  const obstacles = faultObstacles(spec, nemeses);
   return {
     ...setting,
-    triggers: [...new Set([...created.flatMap((each) => each.triggers ?? []), ...requestedTriggers])],
+    triggers: [...new Set([...nemesisParts.flatMap((each) => each.triggers ?? []), ...requestedTriggers])],
     ...version,
     ...(laterGuarantees.length === 0 ? {} : { laterGuarantees }),
     system,
@@ -136,12 +136,12 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
     ...(parts.greeting === undefined ? {} : { greeting: parts.greeting }),
     generator:
       ops === undefined
-        ? watched(parts.watch, wholeRun(spec, system, parts, packages, heal))
-        : scheduledRun(parts.adapted?.(ops) ?? ops, packages, heal),
+        ? withObserver(parts.watch, wholeRun(spec, system, parts, faultSources, heal))
+        : scheduledRun(parts.adapted?.(ops) ?? ops, faultSources, heal),
     interrupted: heal,
     faults,
     nemeses: nemeses.filter((each) => hasNodesFor(each, spec)),
-    faultObstacles: hindrances,
+    faultObstacles: obstacles,
     checkers: [
       ...parts.checkers,
       ...(version.guarantees.some(({ property }) => property === convergence.name) ? [convergence] : []),
@@ -151,8 +151,8 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
         : []),
       ...thresholdsOf(spec),
       ...faultCheckers(
-        [...nemeses.map((each, i) => requestedNemesis(each, created[i]!)), ...(scheduled?.asked ?? [])],
-        hindrances,
+        [...nemeses.map((each, i) => requestedNemesis(each, nemesisParts[i]!)), ...(scheduled?.requestedNemeses ?? [])],
+        obstacles,
       ),
     ],
   };

@@ -192,11 +192,12 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     strict: strictVerdict([...caveats, ...gapsOf(tested)]),
   };
   const checkers = specOptions(spec).strict ? { ...run.checkers, ...strict } : run.checkers;
-  const outcomeBy = (guarantees: readonly Guarantee[]) =>
+  const outcomeUnder = (guarantees: readonly Guarantee[]) =>
     expectedOutcome(bug, guaranteesUnderDrift(guarantees, history), checkers, Object.keys(faults));
   // A mixed-version cluster has only the guarantees of its weakest version.
-  const guarantees = [test.guarantees, ...laterGuarantees].find((each) => outcomeBy(each) !== null) ?? test.guarantees;
-  const expected = outcomeBy(guarantees);
+  const guarantees =
+    [test.guarantees, ...laterGuarantees].find((each) => outcomeUnder(each) !== null) ?? test.guarantees;
+  const expected = outcomeUnder(guarantees);
   const limits = expected === 'limit' ? reasonsNeverGuaranteed(guarantees, checkers) : [];
   const valid = worst(Object.values(checkers).map((verdict) => verdict.valid));
   return resultsWithBothNames({
@@ -263,9 +264,9 @@ function warningsOf({ nodeIds }: Test, history: History, availability: Partial<A
   if (unserved.unservedNs <= unserved.loadNs / 2) return [];
   const { loadNs, unservedNs, longest } = unserved;
   const span = `from ${nsAsSeconds(history.time(longest.from))} to ${nsAsSeconds(history.time(longest.to))}`;
-  const isOnly = unservedNs === longest.durationNs;
+  const isSingleOutage = unservedNs === longest.durationNs;
   return [
-    `No op succeeded for ${nsAsSeconds(unservedNs)} of the ${nsAsSeconds(loadNs)} under load (${isOnly ? span : `longest outage ${span}`}). Little was tested during that time.`,
+    `No op succeeded for ${nsAsSeconds(unservedNs)} of the ${nsAsSeconds(loadNs)} under load (${isSingleOutage ? span : `longest outage ${span}`}). Little was tested during that time.`,
   ];
 }
 
@@ -282,8 +283,8 @@ function countOps(history: History): Results['stats'] {
 }
 
 /** Returns the shell command that repeats a run, with its seed and every non-default option. Secrets are masked. */
-export function reproduceCommand(given: TestSpec): string {
-  const spec = maskedSpec(given);
+export function reproduceCommand(unmasked: TestSpec): string {
+  const spec = maskedSpec(unmasked);
   const options = optionsOf(spec).flatMap(([name, value]) => [`--${name}`, ...(value === true ? [] : [String(value)])]);
   const { program } = spec;
   const target = spec.target === unnamedStack && specOptions(spec).compose !== undefined ? [] : [spec.target];
@@ -304,16 +305,17 @@ export function optionsOf(spec: TestSpec): readonly (readonly [name: string, val
   if (spec.schedule !== undefined) options.push(['schedule', spec.schedule.file]);
   add('nemesis', spec.nemesis.join(',') || 'none', spec.nemesis.length > 0);
   // The simulator is the default only for state machines.
-  const hasOwnRuntime = spec.runtime !== defaults.runtime || spec.simulator !== undefined;
-  add('runtime', spec.runtime, hasOwnRuntime);
+  const hasExplicitRuntime = spec.runtime !== defaults.runtime || spec.simulator !== undefined;
+  add('runtime', spec.runtime, hasExplicitRuntime);
   if (spec.nodeNames === undefined || spec.program === undefined) {
     // A server may have a different default size, so always state the number.
-    add('nodes', spec.nodes, spec.nodes !== defaultSpec('', '', 0).nodes || hasOwnRuntime);
+    add('nodes', spec.nodes, spec.nodes !== defaultSpec('', '', 0).nodes || hasExplicitRuntime);
   } else if (spec.nodeNames.every((name, i) => name === `n${i}`)) options.push(['node-count', spec.nodes]);
   else options.push(['nodes', spec.nodeNames.join(',')]);
   // Stacks and single servers have a different default.
-  const mayHaveMore = spec.nodes === 1 ? hasOwnRuntime : spec.runtime === 'docker' && spec.nodeNames !== undefined;
-  add('concurrency', spec.concurrency, spec.concurrency !== defaults.concurrency || mayHaveMore);
+  const hasOtherDefaultConcurrency =
+    spec.nodes === 1 ? hasExplicitRuntime : spec.runtime === 'docker' && spec.nodeNames !== undefined;
+  add('concurrency', spec.concurrency, spec.concurrency !== defaults.concurrency || hasOtherDefaultConcurrency);
   add('rate', spec.rate, spec.rate !== defaults.rate);
   add('time-limit', spec.timeLimitMs / 1000, spec.timeLimitMs !== defaults.timeLimitMs);
   add('op-timeout', spec.opTimeoutMs / 1000, spec.opTimeoutMs !== defaults.opTimeoutMs);

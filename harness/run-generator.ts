@@ -23,20 +23,20 @@ export function wholeRun(
   spec: TestSpec,
   system: TestedSystem,
   workload: WorkloadParts,
-  packages: readonly NemesisParts[],
+  faultSources: readonly NemesisParts[],
   heal: Generator,
 ): Generator {
   const load = clients(loadOf(spec, workload));
-  const faults = packages.map(({ generator }) => nemesis(generator));
+  const faults = faultSources.map(({ generator }) => nemesis(generator));
   if (workload.wholeRun !== undefined) return workload.wholeRun(faults, heal);
   if (system.kind === 'program') return programRun({ spec, load, faults, heal, workload, hasFaults: hasFaults(spec) });
-  const underFaults = timeLimit(spec.timeLimitMs, anyInOrder(load, ...faults));
-  return withRecovery([phase('faults'), underFaults, heal], spec, system, workload);
+  const loadWithFaults = timeLimit(spec.timeLimitMs, anyInOrder(load, ...faults));
+  return withRecovery([phase('faults'), loadWithFaults, heal], spec, system, workload);
 }
 
 function loadOf(spec: TestSpec, { generator }: WorkloadParts): Generator {
-  const inTime = spec.rate === 0 ? sleep(spec.timeLimitMs) : stagger(1000 / spec.rate, generator);
-  const generated = hasTurns(spec) ? inTurn(generator) : inTime;
+  const atRate = spec.rate === 0 ? sleep(spec.timeLimitMs) : stagger(1000 / spec.rate, generator);
+  const generated = hasTurns(spec) ? inTurn(generator) : atRate;
   const added = addedOps(spec);
   return added === undefined ? generated : anyInOrder(added, generated);
 }
@@ -49,9 +49,9 @@ const hasTurns = ({ nemesis, schedule }: TestSpec): boolean =>
   (schedule?.steps?.some(isAskStep) === true && schedule.faults.some((text) => text.endsWith(' any-order')));
 
 /** The run of a schedule with explicit ops. It has no probes and no final reads. */
-export const scheduledRun = (ops: Generator, packages: readonly NemesisParts[], heal: Generator): Generator =>
-  phases(phase('faults'), anyInOrder(clients(ops), ...packages.map(({ generator }) => nemesis(generator))), heal);
+export const scheduledRun = (ops: Generator, faultSources: readonly NemesisParts[], heal: Generator): Generator =>
+  phases(phase('faults'), anyInOrder(clients(ops), ...faultSources.map(({ generator }) => nemesis(generator))), heal);
 
 /** Undoes the faults of each nemesis, in order. */
-export const healing = (packages: readonly NemesisParts[]): Generator =>
-  nemesis(sequence(phase('heal'), ...packages.map(({ heal }) => heal)));
+export const healPhase = (faultSources: readonly NemesisParts[]): Generator =>
+  nemesis(sequence(phase('heal'), ...faultSources.map(({ heal }) => heal)));

@@ -21,7 +21,7 @@ import { SpecError } from './spec.ts';
 import { balancerOf } from './systems/load-balancing.ts';
 import { checkTerms, termInvariants } from './systems/raft-terms.ts';
 import { clientNodesOf } from './systems/roles.ts';
-import { holdsSyncs } from './systems/server-triggers.ts';
+import { hasFsyncTrigger } from './systems/server-triggers.ts';
 
 /** The results of a run, together with its history. */
 export interface RunOutcome {
@@ -57,8 +57,8 @@ export async function runTest(
       errorWatch?.record(op);
       journal.record(op);
     },
-    log(node, time, given) {
-      const text = maskSecrets(given);
+    log(node, time, rawText) {
+      const text = maskSecrets(rawText);
       errorWatch?.log(node, time, text);
       journal.log(node, time, text);
     },
@@ -74,7 +74,7 @@ export async function runTest(
   const interrupt = (): void => decider?.interrupt();
   signal?.addEventListener('abort', interrupt, { once: true });
   try {
-    const executed = await runtime.execute({
+    const rawExecution = await runtime.execute({
       test,
       journal: recording,
       signal,
@@ -87,7 +87,7 @@ export async function runTest(
     const interrupted = signal?.aborted ?? false;
     journal.flush();
     const history = builder.build();
-    const execution = withTermsChecked(test, history, executed);
+    const execution = withTermsChecked(test, history, rawExecution);
     const checkers = checkRun(test, history, execution, interrupted);
     const wallMs = Math.round(performance.now() - beganMs);
     const results = resultsOf(
@@ -117,7 +117,7 @@ export async function runTest(
 /** Throws a SpecError if the runtime cannot inject one of the test's faults. */
 export function checkFaults(test: Test, runtime: Runtime): void {
   const [trigger] = test.triggers ?? [];
-  const diskRefusal = holdsSyncs(test.triggers) && runtime.refuses('slow-disk', test.system);
+  const diskRefusal = hasFsyncTrigger(test.triggers) && runtime.refuses('slow-disk', test.system);
   if (diskRefusal) {
     throw SpecError.unsupported(`the ${runtime.name} runtime cannot inject faults during an fsync: ${diskRefusal}`);
   }
@@ -183,7 +183,7 @@ function checkRun(test: Test, history: History, execution: Execution, interrupte
   if (verdicts.stats?.ok === 0 && verdicts.nodes?.valid !== false) {
     verdicts.stats = withLastLines(verdicts.stats, execution.lastLines);
   }
-  if (execution.rest !== undefined) verdicts.recovery = withQuiescence(verdicts.recovery, execution.rest);
+  if (execution.quiescence !== undefined) verdicts.recovery = withQuiescence(verdicts.recovery, execution.quiescence);
   // A cluster that never served an op cannot fail to recover: nothing was tested.
   if (verdicts.stats?.ok === 0 && verdicts.recovery?.valid === false) {
     verdicts.recovery = { ...verdicts.recovery, valid: 'unknown' };
@@ -200,9 +200,9 @@ function checkRun(test: Test, history: History, execution: Execution, interrupte
 /**
  * Adds the quiescence check to the recovery verdict. Nodes that still diverge or have pending work have not recovered.
  */
-function withQuiescence(recovery: Verdict = { valid: true }, rest: Quiescence): Verdict {
-  if ('afterMs' in rest) return { ...recovery, restedAfterMs: rest.afterMs };
-  const reason = `the nodes did not settle: ${rest.reason}`;
+function withQuiescence(recovery: Verdict = { valid: true }, quiescence: Quiescence): Verdict {
+  if ('afterMs' in quiescence) return { ...recovery, restedAfterMs: quiescence.afterMs };
+  const reason = `the nodes did not settle: ${quiescence.reason}`;
   return { ...recovery, valid: false, reason: recovery.valid === false ? `${recovery.reason}; ${reason}` : reason };
 }
 
@@ -222,8 +222,8 @@ function checkExits(exits: readonly NodeExit[]): Verdict {
   const [first, ...others] = exits;
   if (first === undefined) return { valid: true };
   const { node, code, time, log } = first;
-  const more = others.length === 0 ? '' : `, and so did ${others.length} more`;
-  const reason = `${node} exited unexpectedly with code ${code} at ${(time / 1e9).toFixed(1)} s${more}. ${quoteLog(log)}`;
+  const othersClause = others.length === 0 ? '' : `, and so did ${others.length} more`;
+  const reason = `${node} exited unexpectedly with code ${code} at ${(time / 1e9).toFixed(1)} s${othersClause}. ${quoteLog(log)}`;
   return { valid: false, reason, exits };
 }
 
@@ -240,10 +240,10 @@ function checkProgramFailures(misdeeds: readonly ProgramFailure[]): Verdict {
 
 /** Quotes a node's log in the verdict, because the log may explain why no op succeeded. */
 function withLastLines(stats: Verdict, lastLines: Execution['lastLines'] = {}): Verdict {
-  const [logged] = Object.entries(lastLines).filter(([, lines]) => lines.length > 0);
-  return logged === undefined
+  const [firstLog] = Object.entries(lastLines).filter(([, lines]) => lines.length > 0);
+  return firstLog === undefined
     ? stats
-    : { ...stats, reason: `${stats.reason}. ${quoteLog(logged[1], `${logged[0]}'s`)}` };
+    : { ...stats, reason: `${stats.reason}. ${quoteLog(firstLog[1], `${firstLog[0]}'s`)}` };
 }
 
 /** Returns the journal's digest. Without one, the history is hashed on first use, because few callers read the hash. */

@@ -61,7 +61,7 @@ const isCommon = (value: string): boolean => commonWords.has(value.toLowerCase()
 export function registerSecret(secret: string): void {
   for (const value of secret.split('\n').map((line) => line.trim())) {
     if (value.length < lengthMin || isCommon(value) || /^(?:[\d.]{1,9}|\*+|-----.*)$/.test(value)) continue;
-    for (const form of [value, JSON.stringify(value).slice(1, -1), recoded(encodeURIComponent, value)]) {
+    for (const form of [value, JSON.stringify(value).slice(1, -1), convertOrKeep(encodeURIComponent, value)]) {
       values.delete(form);
       values.add(form);
     }
@@ -75,7 +75,7 @@ export function registerSecret(secret: string): void {
 /** Returns the registered values, for another thread to register. */
 export const registeredSecrets = (): readonly string[] => [...values];
 
-function recoded(convert: (text: string) => string, text: string): string {
+function convertOrKeep(convert: (text: string) => string, text: string): string {
   try {
     return convert(text);
   } catch {
@@ -96,7 +96,7 @@ function secretsIn(text: string): readonly string[] {
   const found = [
     ...logins,
     ...passwords,
-    ...passwords.map((password) => recoded(decodeURIComponent, password)),
+    ...passwords.map((password) => convertOrKeep(decodeURIComponent, password)),
     ...named,
   ];
   // A reference such as `$TOKEN` reveals nothing.
@@ -126,8 +126,8 @@ export function maskSecrets(text: string): string {
   // One secret may contain another.
   for (const value of present.sort((a, b) => b.length - a.length)) text = text.replaceAll(value, secretMask);
   if (!/:\/\/|@(?:tcp|unix)\(/.test(text)) return text;
-  return text.replace(passwordInUrl, (whole, before, password) =>
-    isCommon(password) || password.startsWith('$') ? whole : `${before}${secretMask}`,
+  return text.replace(passwordInUrl, (match, before, password) =>
+    isCommon(password) || password.startsWith('$') ? match : `${before}${secretMask}`,
   );
 }
 

@@ -17,9 +17,9 @@ export interface Settle {
 /** Asks the runtime to wait for convergence. Emits no op unless the nodes are known to diverge. */
 export function untilConverged(withinMs: number): Generator {
   const value: Settle = { f: 'settle', withinMs };
-  const waiting = once({ process: 'nemesis', f: 'settle', value: { ...value } });
+  const settleOp = once({ process: 'nemesis', f: 'settle', value: { ...value } });
   return {
-    op: (context) => (context.view.hasConverged?.() === false ? waiting.op(context) : null),
+    op: (context) => (context.view.hasConverged?.() === false ? settleOp.op(context) : null),
     update() {
       return this;
     },
@@ -74,12 +74,12 @@ class Rounds implements Generator {
     const emission = current.op(context);
     if (emission !== null) return rewrap(emission, (rest) => this.#with({ current: rest, endNs }));
     if (context.freeCount < context.threads.length) return ['pending', this];
-    const shown = serializeRound(events);
-    if (shown !== undefined && shown === before) return null;
+    const serialized = serializeRound(events);
+    if (serialized !== undefined && serialized === before) return null;
     if (context.time >= endNs) return phase(notConverged).op(context);
     const pause = once({ type: 'sleep', process: 'nemesis', f: 'sleep', value: pauseMs });
     const next = sequence(pause, synchronize(reads));
-    return this.#with({ current: next, endNs, events: null, before: shown }).op(context);
+    return this.#with({ current: next, endNs, events: null, before: serialized }).op(context);
   }
 
   update(context: Context, event: Op): Generator {
@@ -95,24 +95,24 @@ class Rounds implements Generator {
 
 /** Serializes a round of final reads. Returns undefined if two identical reads disagree. */
 function serializeRound(events: Events): string | undefined {
-  const answers = new Map<Process, Op>();
-  const shown = new Map<string, string>();
-  for (let at = events; at !== null; at = at.earlier) {
-    const { event } = at;
+  const completions = new Map<Process, Op>();
+  const serialized = new Map<string, string>();
+  for (let link = events; link !== null; link = link.earlier) {
+    const { event } = link;
     if (event.type !== 'invoke') {
-      answers.set(event.process, event);
+      completions.set(event.process, event);
       continue;
     }
-    const answer = answers.get(event.process);
-    answers.delete(event.process);
-    if (answer?.type !== 'ok') continue;
-    const question = `${event.f} ${valueKey(event.key ?? null)} ${unorderedKey(event.value)}`;
-    const text = unorderedKey(answer.value);
-    if ((shown.get(question) ?? text) !== text) return undefined;
-    shown.set(question, text);
+    const completion = completions.get(event.process);
+    completions.delete(event.process);
+    if (completion?.type !== 'ok') continue;
+    const request = `${event.f} ${valueKey(event.key ?? null)} ${unorderedKey(event.value)}`;
+    const text = unorderedKey(completion.value);
+    if ((serialized.get(request) ?? text) !== text) return undefined;
+    serialized.set(request, text);
   }
-  return [...shown]
-    .map(([question, text]) => `${question}: ${text}`)
+  return [...serialized]
+    .map(([request, text]) => `${request}: ${text}`)
     .sort()
     .join('\n');
 }

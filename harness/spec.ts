@@ -127,8 +127,8 @@ export const hasFaults = ({ nemesis, schedule }: TestSpec): boolean => nemesis.l
 
 /** Describes the fault sources of a test: `partition, kill`, `schedule faults.yaml`, both, or `no nemesis`. */
 export function describeNemeses({ nemesis, schedule }: Pick<TestSpec, 'nemesis' | 'schedule'>): string {
-  const asked = [...nemesis, ...(schedule === undefined ? [] : [`schedule ${schedule.file}`])];
-  return asked.length === 0 ? 'no nemesis' : asked.join(', ');
+  const sources = [...nemesis, ...(schedule === undefined ? [] : [`schedule ${schedule.file}`])];
+  return sources.length === 0 ? 'no nemesis' : sources.join(', ');
 }
 
 export const nodeIdsOf = ({ nodes, nodeNames }: Pick<TestSpec, 'nodes' | 'nodeNames'>): readonly string[] =>

@@ -34,9 +34,9 @@ export interface Tested {
 export function testedBy(test: Test, history: History, execution: Execution): Tested {
   const { coveragePoints, traffic, nodeChanges, coverage = {} } = execution;
   const { system, nodeIds } = test;
-  const known = system.kind === 'state-machine' ? Object.keys(system.coveragePoints) : Object.keys(coverage);
+  const declared = system.kind === 'state-machine' ? Object.keys(system.coveragePoints) : Object.keys(coverage);
   const { elections, conflicts } = system.kind === 'state-machine' ? (system.countedCoveragePoints ?? {}) : {};
-  const reached = known.filter((name) => coverage[name] ?? (coveragePoints[name] ?? 0) > 0);
+  const reached = declared.filter((name) => coverage[name] ?? (coveragePoints[name] ?? 0) > 0);
   const ops = Math.max(1, countClientOps(test, history));
   return withBothNames({
     ...(elections === undefined
@@ -47,7 +47,7 @@ export function testedBy(test: Test, history: History, execution: Execution): Te
       ? {}
       : { conflicts: conflicts.reduce((sum, name) => sum + (coveragePoints[name] ?? 0), 0) }),
     coveragePointsReached: reached.length,
-    coveragePointsNotReached: known.filter((name) => !reached.includes(name)),
+    coveragePointsNotReached: declared.filter((name) => !reached.includes(name)),
     ...(traffic === undefined
       ? {}
       : { messagesPerOp: rounded(traffic.messages / ops), bytesPerOp: Math.round(traffic.bytes / ops) }),
@@ -68,18 +68,18 @@ export function countClientOps({ system }: Test, history: History): number {
 const rounded = (number: number): number => Number(number.toPrecision(3));
 
 function leadersLost(history: History, nodeIds: readonly string[], nodeChanges: readonly NodeChange[]): number {
-  const leads = new Map<string, boolean>();
+  const isLeader = new Map<string, boolean>();
   let next = 0;
   let lost = 0;
   connectivityOf(history, nodeIds).forEach(({ from, groups }, i, all) => {
     const now = history.time(from);
     for (; next < nodeChanges.length && nodeChanges[next]!.time < now; next++) {
-      leads.set(nodeChanges[next]!.node, nodeChanges[next]!.primary);
+      isLeader.set(nodeChanges[next]!.node, nodeChanges[next]!.primary);
     }
     const before = all[i - 1]?.groups;
     const wasLost = (node: number): boolean =>
       isMajority(before?.[node], nodeIds.length) && !isMajority(groups[node], nodeIds.length);
-    lost += nodeIds.filter((id, node) => leads.get(id) === true && wasLost(node)).length;
+    lost += nodeIds.filter((id, node) => isLeader.get(id) === true && wasLost(node)).length;
   });
   return lost;
 }
@@ -89,8 +89,11 @@ export const gapsOf = ({ coveragePointsNotReached }: Tested): readonly string[] 
   coveragePointsNotReached.length === 0 ? [] : [describeUnreached('The run has not', coveragePointsNotReached)];
 
 /** Lists unreached coverage points and explains what that means for the verdict. */
-export function describeUnreached(who: 'The run has not' | 'No run has', coveragePoints: readonly string[]): string {
-  const [these, there] =
+export function describeUnreached(
+  subject: 'The run has not' | 'No run has',
+  coveragePoints: readonly string[],
+): string {
+  const [noun, pronoun] =
     coveragePoints.length === 1 ? ['this coverage point', 'it'] : ['these coverage points', 'them'];
-  return `${who} reached ${these}: ${coveragePoints.join(', ')}. The verdict does not cover the code behind ${there}.`;
+  return `${subject} reached ${noun}: ${coveragePoints.join(', ')}. The verdict does not cover the code behind ${pronoun}.`;
 }

@@ -29,15 +29,15 @@ export function checkCombination(
 ): void {
   checkImage(spec);
   checkTls(system, spec);
-  const alone = nemeses.find((each) => each.alone);
-  if (alone !== undefined && nemeses.length + (spec.schedule?.faults.length ?? 0) > 1) {
+  const exclusiveNemesis = nemeses.find((each) => each.alone);
+  if (exclusiveNemesis !== undefined && nemeses.length + (spec.schedule?.faults.length ?? 0) > 1) {
     throw SpecError.conflict(
-      `the nemesis ${alone.name} cannot be combined with other faults: remove the other nemeses and scheduled faults`,
+      `the nemesis ${exclusiveNemesis.name} cannot be combined with other faults: remove the other nemeses and scheduled faults`,
     );
   }
   if (system.kind === 'server' && system.stack !== undefined) checkStack(system, spec);
   checkBudget(system, spec, nemeses);
-  checkBalance(spec, workload, alone);
+  checkBalance(spec, workload, exclusiveNemesis);
   if (balanceOf(spec) === 'haproxy') checkHaproxy(system, spec);
   const { client } = specOptions(spec);
   if (client !== undefined) checkClientCommand(system, workload, client);
@@ -59,28 +59,31 @@ export function checkCombination(
 }
 
 function workloadsFor(system: Target, workloads: Iterable<Workload>): string {
-  const fitting = [...workloads].filter(({ service }) => system.services.includes(service));
-  return `choose ${fitting.map(({ name }) => name).join(' or ')}`;
+  const supported = [...workloads].filter(({ service }) => system.services.includes(service));
+  return `choose ${supported.map(({ name }) => name).join(' or ')}`;
 }
 
-function checkBalance(spec: TestSpec, { name, keepsToNode }: Workload, alone: Nemesis | undefined): void {
+function checkBalance(spec: TestSpec, { name, keepsToNode }: Workload, exclusiveNemesis: Nemesis | undefined): void {
   const policy = balanceOf(spec);
   if (policy === 'own') return;
   if (keepsToNode) {
     throw SpecError.conflict(`clients of the ${name} workload must stay on one node: remove --balance ${policy}`);
   }
-  if (alone !== undefined)
-    throw SpecError.conflict(`the nemesis ${alone.name} chooses the node for each op: remove --balance ${policy}`);
+  if (exclusiveNemesis !== undefined)
+    throw SpecError.conflict(
+      `the nemesis ${exclusiveNemesis.name} chooses the node for each op: remove --balance ${policy}`,
+    );
 }
 
 /** Rejects nemeses that cause unrecoverable damage, unless the user lifted the budget. */
 function checkBudget(system: TestedSystem, spec: TestSpec, nemeses: readonly Nemesis[]): void {
   if (budgetOf(spec) === 'none') return;
-  const add = 'add --nemesis-budget none to inject it anyway';
+  const remedy = 'add --nemesis-budget none to inject it anyway';
   for (const { name: nemesis, damage } of nemeses) {
-    if (damage === 'unnoticed') throw SpecError.unsupported(`nodes cannot detect the damage from ${nemesis}: ${add}`);
+    if (damage === 'unnoticed')
+      throw SpecError.unsupported(`nodes cannot detect the damage from ${nemesis}: ${remedy}`);
     if (damage === 'noticed' && !(system.kind === 'state-machine' && toleratesDiskDamage(system))) {
-      throw SpecError.unsupported(`${system.name} does not tolerate the disk damage from ${nemesis}: ${add}`);
+      throw SpecError.unsupported(`${system.name} does not tolerate the disk damage from ${nemesis}: ${remedy}`);
     }
   }
 }
@@ -123,13 +126,13 @@ function checkRuntimeAndSize(system: OfKind<'server' | 'existing-cluster'>, spec
   const sizes = system.kind === 'existing-cluster' ? [system.nodes.length] : system.sizes;
   const hasImage = namedImage(spec) !== undefined;
   if (!runtimes.includes(runtime) && !(runtime === 'docker' && hasImage)) {
-    const words = [...new Set(runtimes.map((each) => runtimePhrases[each]))];
+    const phrases = [...new Set(runtimes.map((each) => runtimePhrases[each]))];
     if (runtime === 'sim') {
       const { entrypoint = [], command = [] } = system.kind === 'server' && !system.stack ? firstPlan(system) : {};
       const [program, first = ''] = [...entrypoint, ...command];
-      const given = program === undefined ? '' : `, but it starts with ${`${program} ${first}`.trim()}`;
+      const commandClause = program === undefined ? '' : `, but it starts with ${`${program} ${first}`.trim()}`;
       throw SpecError.unsupported(
-        `${name} can run in the simulator only if the command of its plan is node FILE or npm run SCRIPT${given}: if it is a Node.js program, name its file in the command; otherwise use --runtime ${orList(runtimes)}`,
+        `${name} can run in the simulator only if the command of its plan is node FILE or npm run SCRIPT${commandClause}: if it is a Node.js program, name its file in the command; otherwise use --runtime ${orList(runtimes)}`,
       );
     }
     if (runtime === 'process' && runtimes.includes('namespace')) {
@@ -138,7 +141,7 @@ function checkRuntimeAndSize(system: OfKind<'server' | 'existing-cluster'>, spec
       );
     }
     throw SpecError.unsupported(
-      `${name} runs only ${words.join(' or ')}, not in the ${runtime} runtime: add --runtime ${orList(runtimes)}`,
+      `${name} runs only ${phrases.join(' or ')}, not in the ${runtime} runtime: add --runtime ${orList(runtimes)}`,
     );
   }
   if (sizes !== undefined && !sizes.includes(nodes)) {

@@ -115,16 +115,16 @@ export function startPool<Job, Answer>(script: URL, size: number): Pool<Job, Ans
 }
 
 async function replyOf<Job, Answer>(worker: Worker, job: Job, signal?: AbortSignal): Promise<WorkerReply<Answer>> {
-  const ended = new AbortController();
-  const onExit = (): void => ended.abort();
+  const exited = new AbortController();
+  const onExit = (): void => exited.abort();
   worker.once('exit', onExit);
   try {
     worker.postMessage(job);
-    const either = AbortSignal.any(signal === undefined ? [ended.signal] : [ended.signal, signal]);
-    const [reply] = (await once(worker, 'message', { signal: either })) as [WorkerReply<Answer>];
+    const stopSignal = AbortSignal.any(signal === undefined ? [exited.signal] : [exited.signal, signal]);
+    const [reply] = (await once(worker, 'message', { signal: stopSignal })) as [WorkerReply<Answer>];
     return reply;
   } catch (error) {
-    if (ended.signal.aborted)
+    if (exited.signal.aborted)
       throw new WorkerEnded("a worker thread exited during a run: the target's code must not call process.exit()");
     throw error;
   } finally {

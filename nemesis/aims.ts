@@ -17,11 +17,11 @@ export interface LinkAim {
   readonly pairs: readonly Pair[];
 }
 
-/** Pairs each of `some` with each of `others`, except itself. Two nodes are paired only once. */
-export const pairsBetween = (some: readonly string[], others: readonly string[]): readonly Pair[] =>
-  some.flatMap((node, i) =>
+/** Pairs each of `firstNodes` with each of `others`, except itself. Two nodes are paired only once. */
+export const pairsBetween = (firstNodes: readonly string[], others: readonly string[]): readonly Pair[] =>
+  firstNodes.flatMap((node, i) =>
     others
-      .filter((other) => other !== node && !(others.includes(node) && some.slice(0, i).includes(other)))
+      .filter((other) => other !== node && !(others.includes(node) && firstNodes.slice(0, i).includes(other)))
       .map((other): Pair => [node, other]),
   );
 
@@ -29,18 +29,18 @@ export const pairsBetween = (some: readonly string[], others: readonly string[])
 export const valuesOf = ({ spec }: Setting, option: ListOption | undefined): readonly string[] =>
   (option && specOptions(spec)[option]) ?? [];
 
-/** Returns the nodes of a role, or one node. `words` are the option's other values, which the error may suggest. */
+/** Returns the nodes of a role, or one node. `keywords` are the option's other values, which the error may suggest. */
 function nodesNamed(
   text: string,
   { roles, spec }: Setting,
   option: ListOption,
-  words: readonly string[],
+  keywords: readonly string[],
 ): readonly string[] {
-  const named = namedNodesOf(roles);
+  const nodesByName = namedNodesOf(roles);
   const name = bareName(text);
-  const nodes = named.get(name);
+  const nodes = nodesByName.get(name);
   if (nodes !== undefined) return nodes;
-  const known = [...(name === text ? words : []), ...named.keys()];
+  const known = [...(name === text ? keywords : []), ...nodesByName.keys()];
   throw SpecError.unknownName(
     known.length === 0
       ? `--${flagOf(option)} cannot be aimed at "${name}", because ${spec.target} has no services or roles`
@@ -48,26 +48,34 @@ function nodesNamed(
   );
 }
 
-/** Returns the nodes of each value that is not one of `words`. Throws a `SpecError` for an unknown name. */
-export const readNodeAims = (setting: Setting, option: ListOption, words: readonly string[]): (readonly string[])[] =>
+/** Returns the nodes of each value that is not one of `keywords`. Throws a `SpecError` for an unknown name. */
+export const readNodeAims = (
+  setting: Setting,
+  option: ListOption,
+  keywords: readonly string[],
+): (readonly string[])[] =>
   valuesOf(setting, option)
-    .filter((text) => !words.includes(text))
-    .map((text) => nodesNamed(text, setting, option, words));
+    .filter((text) => !keywords.includes(text))
+    .map((text) => nodesNamed(text, setting, option, keywords));
 
 /**
- * Returns the links of each value that is not one of `words`. `app:db` names the links between two roles, and `db` those
+ * Returns the links of each value that is not one of `keywords`. `app:db` names the links between two roles, and `db` those
  * between a role and all other nodes. Throws a `SpecError` for an unknown name, or if a value names no link.
  */
-export function readLinkAims(setting: Setting, option: ListOption, words: readonly string[] = []): readonly LinkAim[] {
-  const texts = valuesOf(setting, option).filter((text) => !words.includes(text));
+export function readLinkAims(
+  setting: Setting,
+  option: ListOption,
+  keywords: readonly string[] = [],
+): readonly LinkAim[] {
+  const texts = valuesOf(setting, option).filter((text) => !keywords.includes(text));
   return texts.map((text) => {
     const [first = '', second] = text.split(/:(.*)/);
-    const some = nodesNamed(first, setting, option, second === undefined ? words : []);
+    const firstNodes = nodesNamed(first, setting, option, second === undefined ? keywords : []);
     const others =
       second === undefined
-        ? setting.nodeIds.filter((node) => !some.includes(node))
+        ? setting.nodeIds.filter((node) => !firstNodes.includes(node))
         : nodesNamed(second, setting, option, []);
-    const pairs = pairsBetween(some, others);
+    const pairs = pairsBetween(firstNodes, others);
     if (pairs.length > 0) return { aim: text.split(':').map(bareName).join(':'), pairs };
     throw SpecError.conflict(`--${flagOf(option)} ${text} selects no links: name two services, such as app:db`);
   });

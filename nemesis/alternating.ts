@@ -5,38 +5,38 @@ import type { ClusterView } from '../harness/generators/generator.ts';
 import { inverseOn } from '../harness/generators/undo-all.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis, Setting } from '../harness/test-parts.ts';
-import { type Drawn, inject, schedule } from './fault-times.ts';
-import { running } from './node-selectors.ts';
+import { type FaultChoice, inject, scheduleFaults } from './fault-times.ts';
+import { runningNodes } from './node-selectors.ts';
 
 interface Choice {
   /** Whether there is a node to hit. Default: whether any node is running. */
   canBegin?(view: ClusterView): boolean;
-  draw(random: Random, view: ClusterView): Omit<Drawn<never>, 'next'>;
+  choose(random: Random, view: ClusterView): Omit<FaultChoice<never>, 'next'>;
 }
 
 /** @param prepare Reads the nemesis's options at the start of a run. */
 export const alternating = (
   f: DisruptionName,
-  described: Omit<Nemesis, 'faults' | 'create'>,
+  metadata: Omit<Nemesis, 'faults' | 'create'>,
   prepare: (setting: Setting) => Choice,
 ): Nemesis => ({
-  ...described,
+  ...metadata,
   faults: [f, inverseOf(f)],
   create(setting) {
     const { spec, nodeIds } = setting;
-    const { canBegin = (view) => running(view).length > 0, draw } = prepare(setting);
+    const { canBegin = (view) => runningNodes(view).length > 0, choose } = prepare(setting);
     const inverse = inverseOn(inverseOf(f), nodeIds);
-    const generator = schedule<boolean>({
+    const generator = scheduleFaults<boolean>({
       spec,
-      name: described.name,
+      name: metadata.name,
       initial: false,
       isOver: (isActive) => !isActive,
       canBegin,
-      draw: (isActive, random, { view }) => ({
-        ...(isActive ? { fault: inverse } : draw(random, view)),
+      choose: (isActive, random, { view }) => ({
+        ...(isActive ? { fault: inverse } : choose(random, view)),
         next: !isActive,
       }),
     });
-    return { generator: nodeIds.length >= (described.nodesMin ?? 1) ? generator : nothing, heal: inject(inverse) };
+    return { generator: nodeIds.length >= (metadata.nodesMin ?? 1) ? generator : nothing, heal: inject(inverse) };
   },
 });

@@ -20,24 +20,24 @@ const doublingsTypical = 10;
 
 const partsPerMillionMax = 50_000;
 
-const drawSign = (random: Random): number => (random.chance(1, 2) ? 1 : -1);
+const chooseSign = (random: Random): number => (random.chance(1, 2) ? 1 : -1);
 
 /** Chooses a power of two uniformly, and then a value uniformly between it and the next. */
-function drawBumpMs(random: Random): number {
+function chooseBumpMs(random: Random): number {
   const doublings = random.below(random.chance(3, 4) ? doublingsTypical : doublingsMax);
   const magnitude = bumpMsMin << doublings;
-  return drawSign(random) * random.between(magnitude, 2 * magnitude - 1);
+  return chooseSign(random) * random.between(magnitude, 2 * magnitude - 1);
 }
 
 /** Ranges from 5%, as on a bad virtual machine, down to 1,562 ppm, which a lease's safety margin should absorb. */
-const drawDrift = (random: Random): number => drawSign(random) * (partsPerMillionMax >>> random.below(6));
+const chooseDrift = (random: Random): number => chooseSign(random) * (partsPerMillionMax >>> random.below(6));
 
-const perNode = (nodes: readonly string[], draw: () => number): Readonly<Record<string, number>> =>
-  Object.fromEntries(nodes.map((node) => [node, draw()]));
+const perNode = (nodes: readonly string[], choose: () => number): Readonly<Record<string, number>> =>
+  Object.fromEntries(nodes.map((node) => [node, choose()]));
 
-function drawSkew(random: Random, nodes: readonly string[]): Fault {
-  if (random.chance(1, 2)) return { f: 'bump', deltaMs: perNode(nodes, () => drawBumpMs(random)) };
-  return { f: 'drift', partsPerMillion: perNode(nodes, () => drawDrift(random)) };
+function chooseSkew(random: Random, nodes: readonly string[]): Fault {
+  if (random.chance(1, 2)) return { f: 'bump', deltaMs: perNode(nodes, () => chooseBumpMs(random)) };
+  return { f: 'drift', partsPerMillion: perNode(nodes, () => chooseDrift(random)) };
 }
 
 export const clockNemesis = layered({
@@ -45,28 +45,28 @@ export const clockNemesis = layered({
   summary:
     'Skews clocks with jumps and drift. Wall clocks jump by 4 ms to 262 s, and both clocks of a node run up to 5% fast or slow.',
   isStandard: true,
-  begins: ['bump', 'drift'],
-  lasting: 3,
+  faultNames: ['bump', 'drift'],
+  undoOneIn: 3,
   faultsMax: 4,
   option: 'clock',
-  draw: drawSkew,
+  choose: chooseSkew,
 });
 
 /** Chooses uniformly among the powers of two from 1 to 2^log2Max. */
-const drawPower = (random: Random, log2Max: number): number => 1 << random.below(log2Max + 1);
+const choosePower = (random: Random, log2Max: number): number => 1 << random.below(log2Max + 1);
 
 export const strobeNemesis = layered({
   name: 'strobe',
   summary: 'Flips wall clocks rapidly back and forth. They jump by 4 ms to 262 s, every 1 ms to 1 s, for up to 32 s.',
-  begins: ['strobe'],
-  lasting: 3,
+  faultNames: ['strobe'],
+  undoOneIn: 3,
   faultsMax: 4,
   option: 'clock',
-  draw: (random, nodes) => ({
+  choose: (random, nodes) => ({
     f: 'strobe',
     nodes,
-    deltaMs: drawBumpMs(random),
-    periodMs: Math.min(1000, drawPower(random, 10)),
-    durationMs: 1000 * drawPower(random, 5),
+    deltaMs: chooseBumpMs(random),
+    periodMs: Math.min(1000, choosePower(random, 10)),
+    durationMs: 1000 * choosePower(random, 5),
   }),
 });

@@ -24,15 +24,15 @@ const bothWays = (pairs: readonly Pair[]): readonly Link[] =>
   ]);
 
 /** The rate stays low enough that most handshakes and multi-step requests get as far as their writes. */
-const drawPercent = (random: Random): number => random.between(5, 25);
+const choosePercent = (random: Random): number => random.between(5, 25);
 
-interface Kind extends Pick<Nemesis, 'name' | 'summary'> {
+interface ConnectionNemesisDefinition extends Pick<Nemesis, 'name' | 'summary'> {
   readonly begins: DisruptionName;
   /** @param lateMs A time just above the caller's timeout. */
-  draw(random: Random, pairs: readonly Pair[], lateMs: number): Extract<Fault, { readonly links: readonly Link[] }>;
+  choose(random: Random, pairs: readonly Pair[], lateMs: number): Extract<Fault, { readonly links: readonly Link[] }>;
 }
 
-const connectionNemesis = ({ name, summary, begins, draw }: Kind): Nemesis =>
+const connectionNemesis = ({ name, summary, begins, choose }: ConnectionNemesisDefinition): Nemesis =>
   alternating(begins, { name, summary, nodesMin: 2, onRequest: true }, (setting) => {
     const { spec, nodeIds } = setting;
     const aims = readLinkAims(setting, 'between');
@@ -41,11 +41,11 @@ const connectionNemesis = ({ name, summary, begins, draw }: Kind): Nemesis =>
     const timeoutsMs = callerTimeoutMs === undefined ? commonTimeoutsMs : [callerTimeoutMs];
     return {
       canBegin: () => true,
-      draw(random, view) {
+      choose(random, view) {
         const { pairs, ...label } =
-          aims.length > 0 ? random.pick(aims) : { pairs: pairsBetween(anyNodes.draw(random, view), nodeIds) };
+          aims.length > 0 ? random.pick(aims) : { pairs: pairsBetween(anyNodes.choose(random, view), nodeIds) };
         const lateMs = Math.ceil((random.pick(timeoutsMs) * random.between(105, 125)) / 100);
-        const fault = { ...draw(random, pairs, lateMs), ...label };
+        const fault = { ...choose(random, pairs, lateMs), ...label };
         const silenceMs = fault.f === 'lose-response' ? fault.silenceMs : 0;
         return { fault, lastsMsMin: fault.f === 'delay' ? roundTripsMin * lateMs : silenceMs };
       },
@@ -57,10 +57,10 @@ export const lostResponseNemesis = connectionNemesis({
   summary:
     'Delivers requests between servers, but loses 5% to 25% of the responses. The caller gets a reset, immediately or after its timeout.',
   begins: 'lose-response',
-  draw: (random, pairs, lateMs) => ({
+  choose: (random, pairs, lateMs) => ({
     f: 'lose-response',
     links: bothWays(pairs),
-    percent: drawPercent(random),
+    percent: choosePercent(random),
     silenceMs: random.chance(1, 3) ? 0 : lateMs,
   }),
 });
@@ -69,7 +69,7 @@ export const resetNemesis = connectionNemesis({
   name: 'reset',
   summary: 'Resets the open connections between servers, and then those of 5% to 25% of the requests.',
   begins: 'reset-connection',
-  draw: (random, pairs) => ({ f: 'reset-connection', links: bothWays(pairs), percent: drawPercent(random) }),
+  choose: (random, pairs) => ({ f: 'reset-connection', links: bothWays(pairs), percent: choosePercent(random) }),
 });
 
 export const latencyNemesis = connectionNemesis({
@@ -77,7 +77,7 @@ export const latencyNemesis = connectionNemesis({
   summary: 'Makes round trips between nodes take just longer than --caller-timeout, or than 0.5, 1, 2, or 5 s.',
   begins: 'delay',
   // Only one direction is delayed, so that a round trip takes the delay once.
-  draw: (_random, pairs, lateMs) => ({
+  choose: (_random, pairs, lateMs) => ({
     f: 'delay',
     links: pairs.map(([caller, callee]) => ({ from: callee, to: caller })),
     timeMs: lateMs,

@@ -13,8 +13,8 @@ import { beginsFault, type Fault, type FaultName, faultNames } from '../harness/
 import { inversesOf, undoAll } from '../harness/generators/undo-all.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
-import { schedule } from './fault-times.ts';
-import { running } from './node-selectors.ts';
+import { scheduleFaults } from './fault-times.ts';
+import { runningNodes } from './node-selectors.ts';
 
 /** The state of the run when a custom nemesis chooses its next fault. */
 export interface FaultTurn {
@@ -65,7 +65,7 @@ function nodesIn(fault: Fault): readonly (string | undefined)[] {
 
 interface State {
   readonly count: number;
-  readonly lasts: boolean;
+  readonly isActive: boolean;
 }
 
 /**
@@ -92,26 +92,32 @@ export function defineNemesis(definition: NemesisDefinition): Nemesis {
   if (unknownFault !== undefined) throw definitionError(`has an ${unknownName('fault', unknownFault, faultNames)}`);
   if (typeof next !== 'function') throw definitionError('must have a next function that returns the next fault');
   checkFieldTypes(definition, knownFields, definitionError);
-  const ends = inversesOf(faults);
-  const all = [...faults, ...ends];
-  const choose = attributedTo(`the nemesis ${name}`, next);
+  const inverseNames = inversesOf(faults);
+  const allFaults = [...faults, ...inverseNames];
+  const nextFault = attributedTo(`the nemesis ${name}`, next);
   return {
     name,
     summary,
-    faults: all,
+    faults: allFaults,
     ...(nodesMin === undefined ? {} : { nodesMin }),
     create: ({ spec, nodeIds }) => ({
-      generator: schedule<State>({
+      generator: scheduleFaults<State>({
         spec,
         name,
-        initial: { count: 0, lasts: false },
-        isOver: ({ lasts }) => !lasts,
+        initial: { count: 0, isActive: false },
+        isOver: ({ isActive }) => !isActive,
         canBegin: () => true,
-        draw({ count }, random, { view }) {
-          const fault = choose({ random, count, nodes: nodeIds, running: running(view), primaries: view.primaries() });
-          if (!all.includes(fault?.f)) {
+        choose({ count }, random, { view }) {
+          const fault = nextFault({
+            random,
+            count,
+            nodes: nodeIds,
+            running: runningNodes(view),
+            primaries: view.primaries(),
+          });
+          if (!allFaults.includes(fault?.f)) {
             throw definitionError(
-              `returned an invalid fault ${JSON.stringify(fault)}: expected an object such as { f: '${faults[0]}', … } whose f is one of ${all.join(', ')}`,
+              `returned an invalid fault ${JSON.stringify(fault)}: expected an object such as { f: '${faults[0]}', … } whose f is one of ${allFaults.join(', ')}`,
             );
           }
           const hasKnownNodes = nodesIn(fault).every((node) => node !== undefined && nodeIds.includes(node));
@@ -119,10 +125,10 @@ export function defineNemesis(definition: NemesisDefinition): Nemesis {
             throw definitionError(
               `returned a fault with missing or unknown nodes, ${JSON.stringify(fault)}: the nodes are ${nodeIds.join(', ')}`,
             );
-          return { fault, next: { count: count + 1, lasts: beginsFault(fault.f) } };
+          return { fault, next: { count: count + 1, isActive: beginsFault(fault.f) } };
         },
       }),
-      heal: undoAll(ends, nodeIds),
+      heal: undoAll(inverseNames, nodeIds),
     }),
   };
 }

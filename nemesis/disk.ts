@@ -15,10 +15,10 @@ import { budgetOf } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
 import { alternating } from './alternating.ts';
-import { inject, schedule } from './fault-times.ts';
+import { inject, scheduleFaults } from './fault-times.ts';
 import { processNemesis } from './kill-and-pause.ts';
-import { drawMagnitude, drawSoonMs } from './magnitude.ts';
-import { damageable, randomNonEmptySubset, running, selectAtRandom, withinGroup } from './node-selectors.ts';
+import { chooseMagnitude, chooseSoonMs } from './magnitude.ts';
+import { damageableNodes, randomNonEmptySubset, runningNodes, selectAtRandom, withinGroup } from './node-selectors.ts';
 
 export const loseUnfsyncedNemesis = processNemesis({
   begin: 'lose-unfsynced',
@@ -34,16 +34,18 @@ export const tornWriteNemesis = processNemesis({
 const lastingNemesis = (
   f: DisruptionName,
   summary: string,
-  drawFault: (nodes: readonly string[], random: Random) => Fault,
+  chooseFault: (nodes: readonly string[], random: Random) => Fault,
 ): Nemesis =>
   alternating(f, { name: f, summary }, ({ roles }) => ({
-    draw: (random, view) => ({ fault: drawFault(selectAtRandom(random, withinGroup(random, view, roles)), random) }),
+    choose: (random, view) => ({
+      fault: chooseFault(selectAtRandom(random, withinGroup(random, view, roles)), random),
+    }),
   }));
 
 export const eioNemesis = lastingNemesis(
   'eio',
   "Fails 1% to 100% of a node's syncs with an I/O error.",
-  (nodes, random) => ({ f: 'eio', nodes, percent: Math.min(100, drawMagnitude(random, 7)) }),
+  (nodes, random) => ({ f: 'eio', nodes, percent: Math.min(100, chooseMagnitude(random, 7)) }),
 );
 
 export const enospcNemesis = lastingNemesis(
@@ -65,7 +67,7 @@ export const slowDiskNemesis = lastingNemesis(
 );
 
 /** The next step in the cycle of damage, kill, start, and restore. */
-interface Damaging {
+interface DamageCycle {
   readonly next: 'damage' | 'kill' | 'start' | 'restore-disks';
   readonly nodes: readonly string[];
 }
@@ -82,25 +84,25 @@ const damageNemesis = (
   nodesMin: 3,
   create(setting) {
     const { spec, nodeIds } = setting;
-    const minority = damageable(setting);
-    const aim = (random: Random, view: ClusterView): readonly string[] =>
+    const minority = damageableNodes(setting);
+    const chooseNodes = (random: Random, view: ClusterView): readonly string[] =>
       budgetOf(spec) === 'none'
         ? selectAtRandom(random, withinGroup(random, view, setting.roles))
         : randomNonEmptySubset(random, minority);
-    const generator = schedule<Damaging>({
+    const generator = scheduleFaults<DamageCycle>({
       spec,
       name: f,
       initial: { next: 'damage', nodes: [] },
       isOver: ({ next }) => next === 'damage',
-      canBegin: (view) => running(view).length > 0,
-      draw({ next, nodes }, random, { view }) {
+      canBegin: (view) => runningNodes(view).length > 0,
+      choose({ next, nodes }, random, { view }) {
         // The node may or may not write before the next step.
-        const soonMs = drawSoonMs(random);
+        const soonMs = chooseSoonMs(random);
         if (next === 'restore-disks') return { fault: { f: next }, next: { next: 'damage', nodes: [] } };
         if (next === 'start') return { fault: { f: next, nodes }, next: { next: 'restore-disks', nodes } };
         if (next === 'kill') return { fault: { f: 'kill', nodes }, next: { next: 'start', nodes }, soonMs };
-        const hit = aim(random, view);
-        return { fault: { f, nodes: hit }, next: { next: 'kill', nodes: hit }, soonMs };
+        const damaged = chooseNodes(random, view);
+        return { fault: { f, nodes: damaged }, next: { next: 'kill', nodes: damaged }, soonMs };
       },
     });
     return { generator, heal: sequence(inject({ f: 'restore-disks' }), inject({ f: 'start', nodes: nodeIds })) };

@@ -17,7 +17,7 @@
 import { type Fault, faultDescriptors } from '../harness/fault.ts';
 import { once } from '../harness/generators/combinators.ts';
 import type { ClusterView, Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
-import { askAgainAt, injection } from '../harness/generators/undo-all.ts';
+import { askAgainAt, faultDraft } from '../harness/generators/undo-all.ts';
 import { type Random, randomStream } from '../harness/random.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import type { Op } from '../history/op.ts';
@@ -29,13 +29,13 @@ const nsPerUs = 1_000;
 
 /** How often a paced nemesis asks for its turn if no op completes. */
 const pollNs = 50 * nsPerMs;
-const redrawsMax = 4;
+const retriesMax = 4;
 
 /** Injects one fault. */
-export const inject = (fault: Fault): Generator => once(injection(fault));
+export const inject = (fault: Fault): Generator => once(faultDraft(fault));
 
 /** A fault and the nemesis's next state. The following fault is due after `soonMs`, or otherwise after an interval. */
-export interface Drawn<State> {
+export interface FaultChoice<State> {
   readonly fault: Fault;
   readonly next: State;
   readonly soonMs?: number;
@@ -43,7 +43,7 @@ export interface Drawn<State> {
   readonly lastsMsMin?: number;
 }
 
-export interface Situation {
+export interface FaultContext {
   readonly view: ClusterView;
   /** Whether to end the active faults, because another nemesis is waiting to inject its first. */
   readonly mustYield: boolean;
@@ -51,7 +51,7 @@ export interface Situation {
   readonly atTrigger?: string;
 }
 
-export interface Schedule<State> {
+export interface FaultPolicy<State> {
   readonly spec: TestSpec;
   /** The name of the nemesis. Its random stream is `nemesis-<name>`. */
   readonly name: string;
@@ -69,21 +69,21 @@ export interface Schedule<State> {
    * Chooses the next fault. Each call gets a fresh `random`, so the amount consumed, which may depend on the cluster's
    * state, does not affect later faults.
    */
-  draw(state: State, random: Random, situation: Situation): Drawn<State>;
+  choose(state: State, random: Random, situation: FaultContext): FaultChoice<State>;
 }
 
 /**
  * Returns an infinite generator of faults. Intervals are uniform from 0 to twice `nemesisIntervalMs`, like Jepsen's
  * stagger.
  */
-export function schedule<State>(options: Schedule<State>): Generator {
+export function scheduleFaults<State>(options: FaultPolicy<State>): Generator {
   const { spec, name, initial } = options;
-  if (spec.paced) return new Scheduled(options, initial, 0);
+  if (spec.paced) return new FaultGenerator(options, initial, 0);
   // A generator must not consume randomness for an op that is discarded, so the first time has a separate stream.
   const random = randomStream(spec.seed, `nemesis-${name}-first`);
   const warmUpMs = Math.min(1000, spec.timeLimitMs / 5);
-  const first = drawTimeNs(random, Math.min(spec.nemesisIntervalMs, spec.timeLimitMs / 2 - warmUpMs));
-  return new Scheduled(options, initial, Math.floor(warmUpMs * nsPerMs) + first);
+  const first = chooseTimeNs(random, Math.min(spec.nemesisIntervalMs, spec.timeLimitMs / 2 - warmUpMs));
+  return new FaultGenerator(options, initial, Math.floor(warmUpMs * nsPerMs) + first);
 }
 
 /** The limit for a short wait, chosen so that all nemeses in sequence take a quarter of the run. */
@@ -92,23 +92,23 @@ const soonMsMax = (spec: TestSpec): number => spec.timeLimitMs / (4 * Math.max(1
 /**
  * Returns a uniform time in [0, boundMs). It uses whole microseconds, or milliseconds above an hour to fit in 32 bits.
  */
-function drawTimeNs(random: Random, boundMs: number): number {
+function chooseTimeNs(random: Random, boundMs: number): number {
   const unitNs = boundMs > 3_600_000 ? nsPerMs : nsPerUs;
   return random.below(Math.ceil((boundMs * nsPerMs) / unitNs)) * unitNs;
 }
 
 /** A no-op that takes no time and is not recorded. */
-const pass: OpDraft = { type: 'sleep', f: 'sleep', value: 0, process: 'nemesis' };
+const noOp: OpDraft = { type: 'sleep', f: 'sleep', value: 0, process: 'nemesis' };
 
-class Scheduled<State> implements Generator {
+class FaultGenerator<State> implements Generator {
   readonly quietUntil: number | undefined;
-  readonly #schedule: Schedule<State>;
+  readonly #schedule: FaultPolicy<State>;
   readonly #state: State;
   readonly #dueTime: number;
   /** The trigger that the nemesis is waiting for. */
   readonly #awaited: string | undefined;
 
-  constructor(schedule: Schedule<State>, state: State, dueTime: number, awaited?: string) {
+  constructor(schedule: FaultPolicy<State>, state: State, dueTime: number, awaited?: string) {
     this.#schedule = schedule;
     this.#state = state;
     this.#dueTime = dueTime;
@@ -124,55 +124,57 @@ class Scheduled<State> implements Generator {
     if (this.#awaited !== undefined && !isTriggered) view.awaitTrigger?.(this.#awaited);
     if (time < this.#dueTime && !isTriggered) return [askAgainAt(this.#dueTime), this];
     if (!context.free.includes('nemesis')) return ['pending', this];
-    const { spec, name, aims, isOver, canBegin, draw } = this.#schedule;
+    const { spec, name, aims, isOver, canBegin, choose } = this.#schedule;
     const pace = Pace.of(spec, context);
-    if (!isTriggered && isOver(this.#state) && pace?.grants(name, canBegin(view, this.#state), context) === false) {
+    if (!isTriggered && isOver(this.#state) && pace?.mayInject(name, canBegin(view, this.#state), context) === false) {
       return [askAgainAt(time + pollNs), this];
     }
     const stream = `nemesis-${name}`;
     const random = randomStream(context.stream(stream).uint32(), stream);
-    const intervalNs = drawTimeNs(random, 2 * spec.nemesisIntervalMs);
-    const soonNs = drawTimeNs(random, soonMsMax(spec));
+    const intervalNs = chooseTimeNs(random, 2 * spec.nemesisIntervalMs);
+    const soonNs = chooseTimeNs(random, soonMsMax(spec));
 
-    const isIdle = idleNemeses.has(name);
-    const othersAreIdle = idleNemeses.size > (isIdle ? 1 : 0);
+    const hasNotInjected = idleNemeses.has(name);
+    const othersHaveNotInjected = idleNemeses.size > (hasNotInjected ? 1 : 0);
     const isLate = time >= 0.75 * spec.timeLimitMs * nsPerMs;
-    const mustYield = othersAreIdle && !isIdle && !isLate;
-    const waitAfter = ({ next, soonMs, lastsMsMin = 0 }: Drawn<State>): number => {
+    const mustYield = othersHaveNotInjected && !hasNotInjected && !isLate;
+    const waitAfter = ({ next, soonMs, lastsMsMin = 0 }: FaultChoice<State>): number => {
       const shortNs = soonMs === undefined ? undefined : Math.floor(Math.min(soonMs, soonMsMax(spec)) * nsPerMs);
-      const waitNs = pace?.injected(name, isOver(next), time, random, shortNs) ?? shortNs ?? intervalNs;
+      const waitNs = pace?.recordInjection(name, isOver(next), time, random, shortNs) ?? shortNs ?? intervalNs;
       return Math.max(waitNs, Math.floor(Math.min(lastsMsMin, spec.timeLimitMs / 2) * nsPerMs));
     };
     if (isTriggered) {
-      const drawn = draw(this.#state, random, { view, mustYield: false, atTrigger: atTrigger.node });
-      return [injection(drawn.fault), new Scheduled(this.#schedule, drawn.next, time + waitAfter(drawn))];
+      const choice = choose(this.#state, random, { view, mustYield: false, atTrigger: atTrigger.node });
+      return [faultDraft(choice.fault), new FaultGenerator(this.#schedule, choice.next, time + waitAfter(choice))];
     }
-    const waits = isIdle && !isLate && !hasMajority(view);
+    const waitsForMajority = hasNotInjected && !isLate && !hasMajority(view);
     if (aims !== undefined && aims.triggers.length > 0 && this.#awaited === undefined && isOver(this.#state)) {
       const trigger = aims.triggers[random.below(aims.triggers.length + aims.others)];
-      if (trigger !== undefined) return [pass, new Scheduled(this.#schedule, this.#state, time + soonNs, trigger.name)];
+      if (trigger !== undefined)
+        return [noOp, new FaultGenerator(this.#schedule, this.#state, time + soonNs, trigger.name)];
     }
-    if (pace === undefined && isOver(this.#state) && (mustYield || waits || !canBegin(view, this.#state))) {
-      return [pass, this.#after(this.#state, time + (isIdle ? soonNs : intervalNs))];
+    if (pace === undefined && isOver(this.#state) && (mustYield || waitsForMajority || !canBegin(view, this.#state))) {
+      return [noOp, this.#after(this.#state, time + (hasNotInjected ? soonNs : intervalNs))];
     }
     const mustEnd = !isOver(this.#state) && (mustYield || pace?.isOverdue(name, time) === true);
-    let drawn = draw(this.#state, random, { view, mustYield: mustEnd });
+    let choice = choose(this.#state, random, { view, mustYield: mustEnd });
     // A real cluster without a majority serves nothing, so most paced faults get further chances to spare one.
-    let redraws = pace !== undefined && aims !== undefined && random.chance(3, 4) ? redrawsMax : 0;
-    while (redraws-- > 0 && !leavesMajority(drawn.fault, view))
-      drawn = draw(this.#state, random, { view, mustYield: mustEnd });
-    let waitNs = waitAfter(drawn);
-    if (pace === undefined && othersAreIdle && !leavesMajority(drawn.fault, view)) waitNs = Math.min(waitNs, soonNs);
-    return [injection(drawn.fault), this.#after(drawn.next, time + waitNs)];
+    let retries = pace !== undefined && aims !== undefined && random.chance(3, 4) ? retriesMax : 0;
+    while (retries-- > 0 && !leavesMajority(choice.fault, view))
+      choice = choose(this.#state, random, { view, mustYield: mustEnd });
+    let waitNs = waitAfter(choice);
+    if (pace === undefined && othersHaveNotInjected && !leavesMajority(choice.fault, view))
+      waitNs = Math.min(waitNs, soonNs);
+    return [faultDraft(choice.fault), this.#after(choice.next, time + waitNs)];
   }
 
   update(context: Context, event: Op): Generator {
-    Pace.of(this.#schedule.spec, context)?.changedAt(event.time);
+    Pace.of(this.#schedule.spec, context)?.recordChange(event.time);
     return this;
   }
 
   #after(state: State, dueTime: number): Generator {
-    return new Scheduled(this.#schedule, state, dueTime, this.#nextAwaited());
+    return new FaultGenerator(this.#schedule, state, dueTime, this.#nextAwaited());
   }
 
   /** Rotates to the next trigger, because the current one may never fire. */

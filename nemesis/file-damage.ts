@@ -7,9 +7,9 @@
 import type { FileDamage } from '../harness/fault.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
-import { inject, schedule } from './fault-times.ts';
-import { drawMagnitude, drawSoonMs } from './magnitude.ts';
-import { damageable, randomNonEmptySubset } from './node-selectors.ts';
+import { inject, scheduleFaults } from './fault-times.ts';
+import { chooseMagnitude, chooseSoonMs } from './magnitude.ts';
+import { damageableNodes, randomNonEmptySubset } from './node-selectors.ts';
 
 /** The next step in the cycle of kill, damage, and start. */
 type State =
@@ -18,12 +18,12 @@ type State =
   | { readonly next: 'start'; readonly nodes: readonly string[] };
 
 /** The fraction of bits to flip: from just under Jepsen's default of 1% down to one in a million. */
-const drawProbability = (random: Random): number => 1 / (1 << random.between(7, 20));
+const chooseProbability = (random: Random): number => 1 / (1 << random.between(7, 20));
 
 function fileNemesis(
   f: FileDamage['f'],
   summary: string,
-  draw: (random: Random, nodes: readonly string[]) => FileDamage,
+  choose: (random: Random, nodes: readonly string[]) => FileDamage,
 ): Nemesis {
   return {
     name: f,
@@ -31,15 +31,15 @@ function fileNemesis(
     faults: ['kill', f, 'start'],
     create(setting) {
       const { spec, nodeIds } = setting;
-      const minority = damageable(setting);
-      const generator = schedule<State>({
+      const minority = damageableNodes(setting);
+      const generator = scheduleFaults<State>({
         spec,
         name: f,
         initial: { next: 'kill' },
         isOver: (state) => state.next === 'kill',
         canBegin: () => true,
-        draw(state, random, { view }) {
-          const soonMs = drawSoonMs(random);
+        choose(state, random, { view }) {
+          const soonMs = chooseSoonMs(random);
           if (state.next === 'start') return { fault: { f: 'start', nodes: state.nodes }, next: { next: 'kill' } };
           const chosen = state.next === 'kill' ? randomNonEmptySubset(random, minority) : state.nodes;
           const nodes = nodeIds.filter((node) => chosen.includes(node));
@@ -49,7 +49,7 @@ function fileNemesis(
             return { fault: { f: 'kill', nodes }, next: { next: 'damage', nodes }, soonMs };
           }
           const next: State = { next: 'start', nodes: down };
-          const fault = draw(random, down);
+          const fault = choose(random, down);
           return random.chance(1, 2) ? { fault, next } : { fault, next, soonMs };
         },
       });
@@ -61,11 +61,11 @@ function fileNemesis(
 export const truncateNemesis = fileNemesis(
   'truncate',
   'Truncates a file on a minority of nodes by up to 8 KiB. The nodes are killed first and restarted afterwards.',
-  (random, nodes) => ({ f: 'truncate', nodes, dropBytes: drawMagnitude(random, 13), seed: random.uint32() }),
+  (random, nodes) => ({ f: 'truncate', nodes, dropBytes: chooseMagnitude(random, 13), seed: random.uint32() }),
 );
 
 export const bitflipNemesis = fileNemesis(
   'bitflip',
   'Flips up to 1% of the bits in a file on a minority of nodes. The nodes are killed first and restarted afterwards.',
-  (random, nodes) => ({ f: 'bitflip', nodes, probability: drawProbability(random), seed: random.uint32() }),
+  (random, nodes) => ({ f: 'bitflip', nodes, probability: chooseProbability(random), seed: random.uint32() }),
 );

@@ -8,12 +8,12 @@ import type { ClusterView, NodeState } from '../harness/generators/generator.ts'
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
 import { readFaultTargets } from './fault-targets.ts';
-import { type Drawn, inject, schedule } from './fault-times.ts';
-import { drawSoonMs } from './magnitude.ts';
+import { type FaultChoice, inject, scheduleFaults } from './fault-times.ts';
+import { chooseSoonMs } from './magnitude.ts';
 import { selectors } from './node-selectors.ts';
 import { type Restart, readChoices, restarts } from './options.ts';
 
-interface Kind {
+interface ProcessNemesisDefinition {
   readonly begin: 'kill' | 'lose-unfsynced' | 'torn-write' | 'pause';
   readonly summary: string;
 }
@@ -26,7 +26,7 @@ const aimOptions = {
   pause: 'pause',
 } as const;
 
-interface Down {
+interface Outage {
   /** The affected nodes. During a restart storm, they stay listed while they are up. */
   readonly nodes: readonly string[];
   /** The number of faults since all nodes were last up. */
@@ -39,11 +39,11 @@ interface Down {
 
 /** The number of faults that may overlap before the nodes are brought back. */
 const hitsMax = 3;
-const allUp: Down = { nodes: [], hits: 0 };
+const allUp: Outage = { nodes: [], hits: 0 };
 
 const stormsMax = 8;
 
-export function processNemesis({ begin, summary }: Kind): Nemesis {
+export function processNemesis({ begin, summary }: ProcessNemesisDefinition): Nemesis {
   const end = begin === 'pause' ? 'resume' : 'start';
   const hits: readonly NodeState[] = begin === 'pause' ? ['running'] : ['running', 'paused'];
   const targets = (view: ClusterView): readonly string[] =>
@@ -59,52 +59,52 @@ export function processNemesis({ begin, summary }: Kind): Nemesis {
       const aims = readFaultTargets(setting, aimOptions[begin], true);
       const chosenRestarts = (begin === 'kill' ? readChoices(spec, 'restart', restarts) : undefined) ?? ['together'];
 
-      const hit = (down: Down, nodes: readonly string[], random: Random): Drawn<Down> => {
-        const all = nodeIds.filter((node) => down.nodes.includes(node) || nodes.includes(node));
-        const next = { nodes: all, hits: down.hits + 1 };
+      const addFault = (outage: Outage, nodes: readonly string[], random: Random): FaultChoice<Outage> => {
+        const all = nodeIds.filter((node) => outage.nodes.includes(node) || nodes.includes(node));
+        const next = { nodes: all, hits: outage.hits + 1 };
         if (random.chance(1, 2)) return { fault: { f: begin, nodes }, next };
-        return { fault: { f: begin, nodes }, next, soonMs: drawSoonMs(random) };
+        return { fault: { f: begin, nodes }, next, soonMs: chooseSoonMs(random) };
       };
-      const bringBack = ({ nodes }: Down, restart: Restart, random: Random): Drawn<Down> => {
+      const restoreNodes = ({ nodes }: Outage, restart: Restart, random: Random): FaultChoice<Outage> => {
         if (restart === 'together' || (restart === 'one-by-one' && nodes.length === 1)) {
           return { fault: { f: end, nodes }, next: allUp };
         }
-        const soonMs = drawSoonMs(random);
+        const soonMs = chooseSoonMs(random);
         if (restart === 'storm') {
           return { fault: { f: end, nodes }, next: { nodes, hits: 0, storms: random.between(1, stormsMax) }, soonMs };
         }
         const first = random.pick(nodes);
-        const next: Down = { nodes: nodes.filter((node) => node !== first), hits: hitsMax, restarting: true };
+        const next: Outage = { nodes: nodes.filter((node) => node !== first), hits: hitsMax, restarting: true };
         return { fault: { f: end, nodes: [first] }, next, soonMs };
       };
       /** Returns the next kill or start of a restart storm. */
-      const storm = ({ nodes, hits }: Down, storms: number, random: Random): Drawn<Down> => {
-        const soonMs = drawSoonMs(random);
+      const storm = ({ nodes, hits }: Outage, storms: number, random: Random): FaultChoice<Outage> => {
+        const soonMs = chooseSoonMs(random);
         if (hits === 0) return { fault: { f: begin, nodes }, next: { nodes, hits: 1, storms: storms - 1 }, soonMs };
         const next = storms === 0 ? allUp : { nodes, hits: 0, storms };
         return { fault: { f: end, nodes }, next, soonMs };
       };
 
-      const generator = schedule<Down>({
+      const generator = scheduleFaults<Outage>({
         spec,
         name: begin,
         initial: allUp,
         aims,
-        isOver: (down) => down.hits === 0,
+        isOver: (outage) => outage.hits === 0,
         canBegin(view) {
-          const left = targets(view);
-          return left.length > 0 && aims.hasMatch(view, left);
+          const eligible = targets(view);
+          return eligible.length > 0 && aims.hasMatch(view, eligible);
         },
-        draw(down, random, { view, mustYield, atTrigger }) {
-          if (atTrigger !== undefined) return hit(down, [atTrigger], random);
-          const { storms, restarting } = down;
-          if (storms !== undefined && !mustYield) return storm(down, storms, random);
-          const left = targets(view);
-          const mayGoOn = !mustYield && !restarting && down.hits < hitsMax && left.length > 0;
-          const continues = down.hits === 0 || (mayGoOn && random.chance(1, 4) && aims.hasMatch(view, left));
-          if (continues) return hit(down, aims.draw(random, view, left), random);
+        choose(outage, random, { view, mustYield, atTrigger }) {
+          if (atTrigger !== undefined) return addFault(outage, [atTrigger], random);
+          const { storms, restarting } = outage;
+          if (storms !== undefined && !mustYield) return storm(outage, storms, random);
+          const eligible = targets(view);
+          const mayAddFault = !mustYield && !restarting && outage.hits < hitsMax && eligible.length > 0;
+          const continues = outage.hits === 0 || (mayAddFault && random.chance(1, 4) && aims.hasMatch(view, eligible));
+          if (continues) return addFault(outage, aims.choose(random, view, eligible), random);
           const restart = mustYield ? 'together' : restarting ? 'one-by-one' : random.pick(chosenRestarts);
-          return bringBack(down, restart, random);
+          return restoreNodes(outage, restart, random);
         },
       });
       return {

@@ -6,12 +6,12 @@
 import type { FaultName } from '../harness/fault.ts';
 import { nothing } from '../harness/generators/combinators.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
-import { inject, schedule } from './fault-times.ts';
-import { damageable, majorityOf } from './node-selectors.ts';
+import { inject, scheduleFaults } from './fault-times.ts';
+import { damageableNodes, majorityOf } from './node-selectors.ts';
 
-const damaging: ReadonlySet<string> = new Set<FaultName>(['misdirect', 'truncate', 'bitflip']);
+const damagingNemeses: ReadonlySet<string> = new Set<FaultName>(['misdirect', 'truncate', 'bitflip']);
 
-interface Absent {
+interface RemovedNodes {
   readonly nodes: readonly string[];
   /** Set while the nodes are being added back. */
   readonly returning: boolean;
@@ -24,28 +24,28 @@ export const membershipNemesis: Nemesis = {
   nodesMin: 3,
   create(setting) {
     const { spec, nodeIds } = setting;
-    const most = nodeIds.length - majorityOf(nodeIds.length);
+    const removedMax = nodeIds.length - majorityOf(nodeIds.length);
     // The nodes with undamaged disks must stay a majority of the remaining members.
-    const removable = spec.nemesis.some((name) => damaging.has(name)) ? damageable(setting) : nodeIds;
-    const generator = schedule<Absent>({
+    const removable = spec.nemesis.some((name) => damagingNemeses.has(name)) ? damageableNodes(setting) : nodeIds;
+    const generator = scheduleFaults<RemovedNodes>({
       spec,
       name: 'membership',
       initial: { nodes: [], returning: false },
       isOver: ({ nodes }) => nodes.length === 0,
       canBegin: () => true,
-      draw({ nodes, returning }, random, { view, mustYield }) {
-        const isEnough = returning || mustYield || nodes.length === most || random.chance(1, 2);
-        if (nodes.length > 0 && isEnough) {
+      choose({ nodes, returning }, random, { view, mustYield }) {
+        const shouldAddBack = returning || mustYield || nodes.length === removedMax || random.chance(1, 2);
+        if (nodes.length > 0 && shouldAddBack) {
           const node = random.pick(nodes);
-          const left = nodes.filter((other) => other !== node);
-          return { fault: { f: 'add', node }, next: { nodes: left, returning: left.length > 0 } };
+          const remaining = nodes.filter((other) => other !== node);
+          return { fault: { f: 'add', node }, next: { nodes: remaining, returning: remaining.length > 0 } };
         }
-        const left = removable.filter((node) => !nodes.includes(node));
-        const leaders = view.primaries().filter((node) => left.includes(node));
-        const node = random.pick(leaders.length > 0 && random.chance(1, 2) ? leaders : left);
+        const remaining = removable.filter((node) => !nodes.includes(node));
+        const leaders = view.primaries().filter((node) => remaining.includes(node));
+        const node = random.pick(leaders.length > 0 && random.chance(1, 2) ? leaders : remaining);
         return { fault: { f: 'remove', node }, next: { nodes: [...nodes, node], returning: false } };
       },
     });
-    return { generator: most > 0 ? generator : nothing, heal: inject({ f: 'add' }) };
+    return { generator: removedMax > 0 ? generator : nothing, heal: inject({ f: 'add' }) };
   },
 };

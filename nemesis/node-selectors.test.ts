@@ -2,7 +2,14 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { ClusterView } from '../harness/generators/generator.ts';
 import { randomStream } from '../harness/random.ts';
-import { damageable, majorityOf, type Selector, selectAtRandom, selectNodes, selectors } from './node-selectors.ts';
+import {
+  damageableNodes,
+  majorityOf,
+  type Selector,
+  selectAtRandom,
+  selectNodes,
+  selectors,
+} from './node-selectors.ts';
 
 const viewOf = (n: number, primaries: readonly string[] = []): ClusterView => ({
   nodeIds: Array.from({ length: n }, (_, i) => `n${i + 1}`),
@@ -69,6 +76,6 @@ test('the complement of a majority is never a majority', () => {
 });
 
 test('disk damage spares a majority, even of an even number of nodes', () => {
-  const damaged = (n: number): number => damageable({ spec: { seed: 1 }, nodeIds: viewOf(n).nodeIds }).length;
+  const damaged = (n: number): number => damageableNodes({ spec: { seed: 1 }, nodeIds: viewOf(n).nodeIds }).length;
   expect([3, 4, 5, 6, 7, 8].map(damaged)).toEqual([1, 1, 2, 2, 3, 3]);
 });

@@ -22,22 +22,22 @@ export function randomNonEmptySubset<T>(random: Random, items: readonly T[]): re
 /** The nodes that a selector chooses from. */
 export type Candidates = Pick<ClusterView, 'nodeIds' | 'primaries'>;
 
-export const running = (view: ClusterView): readonly string[] =>
+export const runningNodes = (view: ClusterView): readonly string[] =>
   view.nodeIds.filter((node) => view.stateOf(node) === 'running');
 
 /** Whether most nodes are running, apart from `stopped`. Services that have finished their work do not count. */
 export function hasMajority(view: ClusterView, stopped: readonly string[] = []): boolean {
   const counted = view.nodeIds.filter((node) => view.stateOf(node) === 'running' || !view.isSpared?.(node));
-  return running(view).filter((node) => !stopped.includes(node)).length >= majorityOf(counted.length);
+  return runningNodes(view).filter((node) => !stopped.includes(node)).length >= majorityOf(counted.length);
 }
 
 /** Returns an upper bound on the number of nodes that a selector matches among `n`. */
-export function sizeOf(selector: Selector, n: number): number {
+export function selectionSizeOf(selector: Selector, n: number): number {
   if (selector === 'minority') return majorityOf(n) - 1;
   return selector === 'minority-third' ? minorityThirdOf(n) : n;
 }
 
-function some(selector: Selector, random: Random, view: Candidates): readonly string[] {
+function applySelector(selector: Selector, random: Random, view: Candidates): readonly string[] {
   const { nodeIds } = view;
   const take = (count: number): readonly string[] => random.shuffle(nodeIds).slice(0, count);
   switch (selector) {
@@ -63,7 +63,7 @@ function some(selector: Selector, random: Random, view: Candidates): readonly st
  * election, `minority` of one node, or `minority-third` of three.
  */
 export function selectNodes(selector: Selector, random: Random, view: Candidates): readonly string[] {
-  const chosen = new Set(some(selector, random, view));
+  const chosen = new Set(applySelector(selector, random, view));
   return view.nodeIds.filter((node) => chosen.has(node));
 }
 
@@ -81,11 +81,11 @@ export function withinGroup(
   random: Random,
   view: Candidates,
   groups: readonly { readonly nodes: readonly string[] }[] = [],
-  wanted: readonly string[] = view.nodeIds,
+  preferred: readonly string[] = view.nodeIds,
 ): Candidates {
   if (groups.length === 0) return view;
-  const there = groups.filter(({ nodes }) => nodes.some((node) => wanted.includes(node)));
-  const { nodes } = random.pick(there.length > 0 ? there : groups);
+  const matchingGroups = groups.filter(({ nodes }) => nodes.some((node) => preferred.includes(node)));
+  const { nodes } = random.pick(matchingGroups.length > 0 ? matchingGroups : groups);
   return { nodeIds: nodes, primaries: () => view.primaries().filter((node) => nodes.includes(node)) };
 }
 
@@ -97,8 +97,8 @@ interface DamageSetting extends Pick<Setting, 'spec' | 'nodeIds'> {
  * Returns the nodes whose disks may be damaged: a minority of each role, so that a majority keeps all of its data. The
  * set is the same for every nemesis throughout a run. A role with one or two nodes contributes one.
  */
-export function damageable({ spec, nodeIds, roles = [{ nodes: nodeIds }] }: DamageSetting): readonly string[] {
+export function damageableNodes({ spec, nodeIds, roles = [{ nodes: nodeIds }] }: DamageSetting): readonly string[] {
   const random = randomStream(spec.seed, 'nemesis-files');
-  const spare = (n: number): number => Math.max(1, n - majorityOf(n));
-  return roles.flatMap(({ nodes }) => random.shuffle(nodes).slice(0, spare(nodes.length)));
+  const minoritySize = (n: number): number => Math.max(1, n - majorityOf(n));
+  return roles.flatMap(({ nodes }) => random.shuffle(nodes).slice(0, minoritySize(nodes.length)));
 }

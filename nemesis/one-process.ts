@@ -7,22 +7,22 @@ import type { ClusterView } from '../harness/generators/generator.ts';
 import { SpecError } from '../harness/spec.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
 import { alternating } from './alternating.ts';
-import { running, selectAtRandom } from './node-selectors.ts';
+import { runningNodes, selectAtRandom } from './node-selectors.ts';
 import { readChoices } from './options.ts';
 
 const singleProcessNemesis = (f: 'kill-process' | 'pause-process', summary: string): Nemesis =>
   alternating(f, { name: f, summary }, ({ spec, processes = new Map<string, readonly string[]>() }) => {
-    const known = [...new Set([...processes.values()].flat())];
-    if (known.length === 0)
+    const processNames = [...new Set([...processes.values()].flat())];
+    if (processNames.length === 0)
       throw SpecError.unsupported(`${f} needs nodes with several processes, but ${spec.target} has none`);
-    const names = readChoices(spec, 'process', known) ?? known;
-    const having = (name: string, view: ClusterView) =>
-      running(view).filter((node) => processes.get(node)?.includes(name));
+    const names = readChoices(spec, 'process', processNames) ?? processNames;
+    const nodesRunning = (name: string, view: ClusterView) =>
+      runningNodes(view).filter((node) => processes.get(node)?.includes(name));
     return {
-      canBegin: (view) => names.some((name) => having(name, view).length > 0),
-      draw(random, view) {
-        const process = random.pick(names.filter((name) => having(name, view).length > 0));
-        const nodeIds = having(process, view);
+      canBegin: (view) => names.some((name) => nodesRunning(name, view).length > 0),
+      choose(random, view) {
+        const process = random.pick(names.filter((name) => nodesRunning(name, view).length > 0));
+        const nodeIds = nodesRunning(process, view);
         const primaries = () => view.primaries().filter((node) => nodeIds.includes(node));
         return { fault: { f, nodes: selectAtRandom(random, { nodeIds, primaries }), process } };
       },

@@ -5,8 +5,8 @@
 
 import { SpecError } from '../harness/spec.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
-import { inject, schedule } from './fault-times.ts';
-import { running, selectAtRandom } from './node-selectors.ts';
+import { inject, scheduleFaults } from './fault-times.ts';
+import { runningNodes, selectAtRandom } from './node-selectors.ts';
 import { readChoices } from './options.ts';
 
 const pausesMs = [50, 200, 500];
@@ -28,20 +28,20 @@ export const operationNemesis: Nemesis = {
       );
     }
     const names = readChoices(spec, 'operation', operations) ?? operations;
-    const generator = schedule<State>({
+    const generator = scheduleFaults<State>({
       spec,
       name: 'operation',
       initial: { isActive: false, due: names },
       isOver: ({ isActive }) => !isActive,
-      canBegin: (view) => running(view).length > 0,
-      draw({ isActive, due }, random, { view }) {
+      canBegin: (view) => runningNodes(view).length > 0,
+      choose({ isActive, due }, random, { view }) {
         if (isActive) return { fault: { f: 'end-operations' }, next: { isActive: false, due } };
         const operation = random.pick(due);
-        const left = due.filter((name) => name !== operation);
-        const nodes = selectAtRandom(random, { nodeIds: running(view), primaries: () => view.primaries() });
+        const remaining = due.filter((name) => name !== operation);
+        const nodes = selectAtRandom(random, { nodeIds: runningNodes(view), primaries: () => view.primaries() });
         return {
           fault: { f: 'operate', operation, nodes, everyMs: random.pick(pausesMs) },
-          next: { isActive: true, due: left.length > 0 ? left : names },
+          next: { isActive: true, due: remaining.length > 0 ? remaining : names },
         };
       },
     });

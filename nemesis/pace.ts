@@ -12,10 +12,10 @@ import { nsPerMs } from '../history/time-units.ts';
 import { hasMajority } from './node-selectors.ts';
 
 /** Durations, as percentages of the nemesis interval. */
-const faultLasts = [45, 60] as const;
-const calmLasts = [20, 40] as const;
-const recoveryWaitMax = 100;
-const turnMax = 150;
+const faultPercentRange = [45, 60] as const;
+const calmPercentRange = [20, 40] as const;
+const recoveryWaitPercentMax = 100;
+const turnPercentMax = 150;
 
 /** Every nemesis gets its first turn within this share of the time limit. */
 const firstTurnsShare = 0.7;
@@ -40,7 +40,7 @@ export class Pace {
 
   private constructor(spec: TestSpec) {
     this.#spec = spec;
-    this.#calmNs = this.#ns(calmLasts[0]);
+    this.#calmNs = this.#percentOfIntervalNs(calmPercentRange[0]);
   }
 
   /** Returns undefined unless the run is paced. */
@@ -51,13 +51,13 @@ export class Pace {
   }
 
   /** Records a line of any nemesis. */
-  changedAt(time: number): void {
+  recordChange(time: number): void {
     this.#lastChange = time;
     this.#servedAt = Number.POSITIVE_INFINITY;
   }
 
   /** Whether a nemesis without an active fault may inject one now. The one that has waited longest goes first. */
-  grants(name: string, hasNodeToHit: boolean, { time, view, lastOkTime = 0 }: Context): boolean {
+  mayInject(name: string, hasNodeToHit: boolean, { time, view, lastOkTime = 0 }: Context): boolean {
     if (lastOkTime > this.#lastChange) this.#servedAt = Math.min(this.#servedAt, lastOkTime);
     if (hasNodeToHit) this.#queue.add(name);
     else this.#queue.delete(name);
@@ -69,7 +69,7 @@ export class Pace {
 
   /** Whether the nemesis must end its faults, because its turn has lasted long enough. */
   isOverdue(name: string, time: number): boolean {
-    return time - (this.#active.get(name) ?? time) >= this.#ns(faultLasts[1]);
+    return time - (this.#active.get(name) ?? time) >= this.#percentOfIntervalNs(faultPercentRange[1]);
   }
 
   /**
@@ -77,15 +77,15 @@ export class Pace {
    *
    * @param soonNs the short wait that the nemesis asks for, as before a quick restart
    */
-  injected(name: string, isOver: boolean, time: number, random: Random, soonNs: number | undefined): number {
-    const lastsNs = this.#ns(random.between(...faultLasts));
-    let waitNs = soonNs ?? Math.floor(lastsNs / 2);
+  recordInjection(name: string, isOver: boolean, time: number, random: Random, soonNs: number | undefined): number {
+    const durationNs = this.#percentOfIntervalNs(random.between(...faultPercentRange));
+    let waitNs = soonNs ?? Math.floor(durationNs / 2);
     if (!this.#active.has(name)) {
       const isBurst = random.chance(1, 4);
       // The first fault of each kind always lasts.
-      if (!isBurst || !this.#turns.has(name)) waitNs = lastsNs;
+      if (!isBurst || !this.#turns.has(name)) waitNs = durationNs;
       this.#burstAt = isBurst ? time + (waitNs * random.below(100)) / 100 : Number.POSITIVE_INFINITY;
-      this.#calmNs = this.#ns(random.between(...calmLasts));
+      this.#calmNs = this.#percentOfIntervalNs(random.between(...calmPercentRange));
       this.#lastTurn = time;
       this.#queue.delete(name);
       this.#turns.set(name, time);
@@ -97,15 +97,17 @@ export class Pace {
 
   /** The time at which the next fault strikes even if the cluster has not recovered. */
   #deadline(): number {
-    const patient =
-      this.#active.size === 0 ? this.#lastChange + this.#ns(recoveryWaitMax) : this.#lastTurn + this.#ns(turnMax);
-    const unserved = [...this.#queue].filter((name) => !this.#turns.has(name)).length;
-    if (unserved === 0) return patient;
+    const deadline =
+      this.#active.size === 0
+        ? this.#lastChange + this.#percentOfIntervalNs(recoveryWaitPercentMax)
+        : this.#lastTurn + this.#percentOfIntervalNs(turnPercentMax);
+    const withoutTurn = [...this.#queue].filter((name) => !this.#turns.has(name)).length;
+    if (withoutTurn === 0) return deadline;
     const leftNs = firstTurnsShare * this.#spec.timeLimitMs * nsPerMs - this.#lastTurn;
-    return Math.min(patient, this.#lastTurn + leftNs / unserved);
+    return Math.min(deadline, this.#lastTurn + leftNs / withoutTurn);
   }
 
-  #ns(percent: number): number {
+  #percentOfIntervalNs(percent: number): number {
     return Math.floor((this.#spec.nemesisIntervalMs * nsPerMs * percent) / 100);
   }
 }

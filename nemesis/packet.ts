@@ -7,60 +7,63 @@ import type { Direction, Fault, Link } from '../harness/fault.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
 import { type Layered, layered } from './layered.ts';
-import { drawMagnitude } from './magnitude.ts';
+import { chooseMagnitude } from './magnitude.ts';
 
 const directions: readonly Direction[] = ['to', 'from', 'both'];
 
 /** Returns the links to the nodes, from them, or both. */
 function linksOf(nodes: readonly string[], nodeIds: readonly string[], direction: Direction): readonly Link[] {
-  const isMeant = ({ from, to }: Link): boolean =>
+  const isAffected = ({ from, to }: Link): boolean =>
     (direction !== 'from' && nodes.includes(to)) || (direction !== 'to' && nodes.includes(from));
   const all = nodeIds.flatMap((from) => nodeIds.filter((to) => to !== from).map((to): Link => ({ from, to })));
-  return all.filter(isMeant);
+  return all.filter(isAffected);
 }
 
-interface LinkFaults extends Pick<Layered, 'name' | 'summary' | 'isStandard' | 'begins'> {
-  draw(random: Random, links: readonly Link[]): Fault;
+interface LinkFaults extends Pick<Layered, 'name' | 'summary' | 'isStandard' | 'faultNames'> {
+  choose(random: Random, links: readonly Link[]): Fault;
 }
 
-const linkNemesis = ({ draw, ...kind }: LinkFaults): Nemesis =>
+const linkNemesis = ({ choose, ...metadata }: LinkFaults): Nemesis =>
   layered({
-    ...kind,
+    ...metadata,
     nodesMin: 2,
-    lasting: 2,
+    undoOneIn: 2,
     faultsMax: 3,
-    draw: (random, nodes, nodeIds) => draw(random, linksOf(nodes, nodeIds, random.pick(directions))),
+    choose: (random, nodes, nodeIds) => choose(random, linksOf(nodes, nodeIds, random.pick(directions))),
   });
 
 export const packetNemesis = linkNemesis({
   name: 'packet',
   isStandard: true,
   summary: 'Delays packets between nodes by 1 ms to 1 s, or drops 1% to 63% of them.',
-  begins: ['delay', 'loss'],
-  draw(random, links) {
-    if (random.chance(1, 3)) return { f: 'loss', links, percent: drawMagnitude(random, 6) };
-    const timeMs = drawMagnitude(random, 10);
+  faultNames: ['delay', 'loss'],
+  choose(random, links) {
+    if (random.chance(1, 3)) return { f: 'loss', links, percent: chooseMagnitude(random, 6) };
+    const timeMs = chooseMagnitude(random, 10);
     return { f: 'delay', links, timeMs, jitterMs: random.chance(1, 2) ? 0 : random.between(1, timeMs) };
   },
 });
 
 /** Creates a nemesis that affects 1% to 100% of the packets, favouring low percentages. */
-const partialNemesis = (name: 'duplicate' | 'reorder' | 'corrupt', summary: string): Nemesis =>
+const percentageNemesis = (name: 'duplicate' | 'reorder' | 'corrupt', summary: string): Nemesis =>
   linkNemesis({
     name,
     summary,
-    begins: [name],
-    draw: (random, links) => ({ f: name, links, percent: Math.min(100, drawMagnitude(random, 7)) }),
+    faultNames: [name],
+    choose: (random, links) => ({ f: name, links, percent: Math.min(100, chooseMagnitude(random, 7)) }),
   });
 
-export const duplicateNemesis = partialNemesis('duplicate', 'Delivers 1% to 100% of the messages between nodes twice.');
+export const duplicateNemesis = percentageNemesis(
+  'duplicate',
+  'Delivers 1% to 100% of the messages between nodes twice.',
+);
 
-export const reorderNemesis = partialNemesis(
+export const reorderNemesis = percentageNemesis(
   'reorder',
   'Reorders 1% to 100% of the messages between nodes. Each is held back for up to 50 ms, so that later ones overtake it.',
 );
 
-export const corruptNemesis = partialNemesis(
+export const corruptNemesis = percentageNemesis(
   'corrupt',
   'Corrupts 1% to 100% of the messages between nodes. Their checksums fail, so the receiver drops them.',
 );
@@ -71,13 +74,13 @@ export const rateNemesis = linkNemesis({
   name: 'rate',
   summary:
     'Limits the bandwidth between nodes to between 8 kbit/s and 2 Mbit/s. Messages that queue for over a second are dropped.',
-  begins: ['rate'],
-  draw: (random, links) => ({ f: 'rate', links, bitsPerSecond: bitsPerSecondMin * drawMagnitude(random, 8) }),
+  faultNames: ['rate'],
+  choose: (random, links) => ({ f: 'rate', links, bitsPerSecond: bitsPerSecondMin * chooseMagnitude(random, 8) }),
 });
 
 export const holdNemesis = linkNemesis({
   name: 'hold',
   summary: 'Holds all messages on some links, and then delivers them in a burst.',
-  begins: ['hold'],
-  draw: (_random, links) => ({ f: 'hold', links }),
+  faultNames: ['hold'],
+  choose: (_random, links) => ({ f: 'hold', links }),
 });

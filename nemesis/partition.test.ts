@@ -13,7 +13,7 @@ const viewOf = (n: number, primaries: readonly string[] = ['n1']): ClusterView =
 });
 
 type Partition = Fault & { readonly f: 'partition' };
-const draw = (shape: PartitionShape, direction: Direction, seed: number, view: ClusterView): Partition =>
+const choose = (shape: PartitionShape, direction: Direction, seed: number, view: ClusterView): Partition =>
   partition(shape, direction, randomStream(seed, 'x'), view);
 
 /** Returns, for each node, the nodes whose messages reach it, including itself. */
@@ -44,7 +44,7 @@ function forEach(shape: PartitionShape, claim: (view: ClusterView, fault: Partit
   const property = fc.property(fc.integer({ min: 2, max: nodesMax }), seeds, (n, seed) => {
     if (!shapesFor(n).includes(shape)) return;
     const view = viewOf(n);
-    claim(view, draw(shape, 'both', seed, view));
+    claim(view, choose(shape, 'both', seed, view));
   });
   fc.assert(property, { numRuns: 300 });
 }
@@ -58,7 +58,7 @@ describe('a partition of any shape', () => {
         seeds,
         fc.integer({ min: 2, max: 9 }),
         (shape, direction, seed, n) => {
-          const { cut } = draw(shape, direction, seed, viewOf(n));
+          const { cut } = choose(shape, direction, seed, viewOf(n));
           expect(cut.length).toBeGreaterThan(0);
           expect(new Set(cut.map(({ from, to }) => `${from} ${to}`)).size).toBe(cut.length);
           expect(cut.filter(({ from, to }) => from === to)).toEqual([]);
@@ -71,7 +71,7 @@ describe('a partition of any shape', () => {
     fc.assert(
       fc.property(shapes, seeds, fc.integer({ min: 2, max: 9 }), (shape, seed, n) => {
         const reversed = (direction: Direction) => {
-          const links = new Set(draw(shape, direction, seed, viewOf(n)).cut.map(({ from, to }) => `${from} ${to}`));
+          const links = new Set(choose(shape, direction, seed, viewOf(n)).cut.map(({ from, to }) => `${from} ${to}`));
           return [...links].map((link) => links.has(link.split(' ').reverse().join(' ')));
         };
         expect(reversed('both')).not.toContain(false);
@@ -85,7 +85,7 @@ describe('a partition of any shape', () => {
     fc.assert(
       fc.property(shapes, seeds, fc.integer({ min: 2, max: 9 }), (shape, seed, n) => {
         const links = (direction: Direction) =>
-          draw(shape, direction, seed, viewOf(n)).cut.map(({ from, to }) => `${from} ${to}`);
+          choose(shape, direction, seed, viewOf(n)).cut.map(({ from, to }) => `${from} ${to}`);
         expect([...links('to'), ...links('from')].sort()).toEqual(links('both').sort());
       }),
     );
@@ -94,7 +94,7 @@ describe('a partition of any shape', () => {
   test('records its shape, and falls back to one if the cluster is too small', () => {
     for (let n = 2; n <= 9; n++) {
       for (const shape of partitionShapes) {
-        expect(draw(shape, 'both', 1, viewOf(n)).shape).toBe(shapesFor(n).includes(shape) ? shape : 'one');
+        expect(choose(shape, 'both', 1, viewOf(n)).shape).toBe(shapesFor(n).includes(shape) ? shape : 'one');
       }
     }
     expect([1, 2, 3, 4].map((n) => shapesFor(n).length)).toEqual([0, 3, 6, 7]);
@@ -104,21 +104,23 @@ describe('a partition of any shape', () => {
 describe('a one-way partition', () => {
   test('to: the isolated node can send but not receive', () => {
     const view = viewOf(5);
-    const [deaf, ...others] = [...heardBy(view, draw('one', 'to', 3, view))].sort((a, b) => a[1].length - b[1].length);
+    const [deaf, ...others] = [...heardBy(view, choose('one', 'to', 3, view))].sort(
+      (a, b) => a[1].length - b[1].length,
+    );
     expect(deaf?.[1]).toEqual([deaf?.[0]]);
     for (const [, heard] of others) expect(heard).toEqual(view.nodeIds);
   });
 
   test('from: the isolated node can receive but not send', () => {
     const view = viewOf(5);
-    const heard = [...heardBy(view, draw('one', 'from', 3, view))];
+    const heard = [...heardBy(view, choose('one', 'from', 3, view))];
     const mute = heard.find(([, whom]) => whom.length === 5)?.[0];
     for (const [node, whom] of heard) if (node !== mute) expect(whom).toEqual(view.nodeIds.filter((id) => id !== mute));
   });
 
   test('from: a majority receives nothing from the remaining nodes', () => {
     const view = viewOf(5);
-    const cut = draw('majority', 'from', 3, view).cut;
+    const cut = choose('majority', 'from', 3, view).cut;
     expect(new Set(cut.map(({ from }) => from)).size).toBe(2);
     expect(new Set(cut.map(({ to }) => to)).size).toBe(3);
   });
@@ -167,7 +169,9 @@ describe('shapes', () => {
   test('majorities-ring has no spare links, except on one node if parity requires it', () => {
     for (const n of [3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 50, 51, 99]) {
       const view = viewOf(n);
-      const degrees = [...heardBy(view, draw('majorities-ring', 'both', n, view)).values()].map(({ length }) => length);
+      const degrees = [...heardBy(view, choose('majorities-ring', 'both', n, view)).values()].map(
+        ({ length }) => length,
+      );
       const spare = degrees.filter((degree) => degree !== majorityOf(n));
       expect(spare).toEqual(n % 4 === 3 ? [majorityOf(n) + 1] : []);
     }
@@ -175,7 +179,7 @@ describe('shapes', () => {
 
   test('majorities-ring of five nodes is a simple ring', () => {
     const view = viewOf(5);
-    const heard = heardBy(view, draw('majorities-ring', 'both', 9, view));
+    const heard = heardBy(view, choose('majorities-ring', 'both', 9, view));
     const around = ['n1'];
     for (let i = 0; i < 4; i++) {
       const next = heard.get(around.at(-1) as string)?.find((node) => !around.includes(node));
@@ -200,7 +204,7 @@ describe('shapes', () => {
       fc.property(seeds, fc.integer({ min: 3, max: 9 }), fc.integer({ min: 1, max: 3 }), (seed, n, many) => {
         const primaries = randomStream(seed, 'primaries').shuffle(viewOf(n).nodeIds).slice(0, many);
         const view = viewOf(n, primaries);
-        const fault = draw('primaries', 'both', seed, view);
+        const fault = choose('primaries', 'both', seed, view);
         const heard = heardBy(view, fault);
         const isolated = [...heard].filter(([, nodes]) => nodes.length === 1).map(([node]) => node);
         const others = view.nodeIds.filter((node) => !isolated.includes(node));
@@ -212,6 +216,6 @@ describe('shapes', () => {
   });
 
   test('primaries falls back to one if there is no primary', () => {
-    expect(draw('primaries', 'both', 1, viewOf(5, [])).shape).toBe('one');
+    expect(choose('primaries', 'both', 1, viewOf(5, [])).shape).toBe('one');
   });
 });

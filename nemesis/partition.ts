@@ -30,7 +30,7 @@ import { type PeerGroup, peerGroupsOf } from '../harness/systems/roles.ts';
 import type { Nemesis, Setting } from '../harness/test-parts.ts';
 import type { Trigger } from '../node-contract/system.ts';
 import { type LinkAim, type Pair, pairsBetween, readLinkAims, valuesOf } from './aims.ts';
-import { type Drawn, inject, schedule } from './fault-times.ts';
+import { type FaultChoice, inject, scheduleFaults } from './fault-times.ts';
 import { type Candidates, majorityOf, minorityThirdOf, randomNonEmptySubset, withinGroup } from './node-selectors.ts';
 import { type PartitionName, partitionNames } from './options.ts';
 
@@ -55,8 +55,8 @@ const quorumShapes: readonly PartitionShape[] = ['majority', 'minority-third', '
 
 /** Returns the groups that a shape can split. The whole cluster is one of them unless every role has a quorum. */
 function groupsFor(shape: PartitionShape, { nodeIds, roles = [] }: Setting): readonly PeerGroup[] {
-  const whole = roles.some(({ hasQuorum }) => !hasQuorum) ? [{ nodes: nodeIds, hasQuorum: false }] : [];
-  const fitting = [...peerGroupsOf(roles), ...whole].filter(({ nodes }) => nodes.length >= nodesMin[shape]);
+  const wholeCluster = roles.some(({ hasQuorum }) => !hasQuorum) ? [{ nodes: nodeIds, hasQuorum: false }] : [];
+  const fitting = [...peerGroupsOf(roles), ...wholeCluster].filter(({ nodes }) => nodes.length >= nodesMin[shape]);
   const quorums = fitting.filter(({ hasQuorum }) => hasQuorum);
   return quorumShapes.includes(shape) && quorums.length > 0 ? quorums : fitting;
 }
@@ -90,8 +90,8 @@ function majoritiesRing(ring: readonly string[]): readonly Pair[] {
   const reach = needed >>> 1;
   const opposite = needed % 2 === 1 ? n >>> 1 : 0;
   const linked = (i: number, j: number): boolean => {
-    const apart = j - i;
-    return apart <= reach || n - apart <= reach || apart === opposite;
+    const distance = j - i;
+    return distance <= reach || n - distance <= reach || distance === opposite;
   };
   const pairs: Pair[] = [];
   for (let i = 0; i < n; i++) {
@@ -166,17 +166,22 @@ export function partition(
  * Extends a partition of one role to the whole cluster, because a network failure affects every role. Each other node
  * is placed beside a random node of the role and loses the same links. None is placed beside a node that must be alone.
  */
-function withOthers(fault: Partition, random: Random, role: readonly string[], nodeIds: readonly string[]): Partition {
+function extendToCluster(
+  fault: Partition,
+  random: Random,
+  role: readonly string[],
+  nodeIds: readonly string[],
+): Partition {
   if (role.length === nodeIds.length) return fault;
   const { shape, cut } = fault;
-  const isCut = (from = '', to = ''): boolean => cut.some((link) => link.from === from && link.to === to);
+  const isBlocked = (from = '', to = ''): boolean => cut.some((link) => link.from === from && link.to === to);
   const isAlone = (node: string): boolean =>
-    role.every((other) => other === node || isCut(node, other) || isCut(other, node));
-  const joined = shape === 'one' || shape === 'primaries' ? role.filter((node) => !isAlone(node)) : role;
-  const places = joined.length > 0 ? joined : role;
-  const placeOf = new Map(nodeIds.map((node) => [node, role.includes(node) ? node : random.pick(places)]));
+    role.every((other) => other === node || isBlocked(node, other) || isBlocked(other, node));
+  const connected = shape === 'one' || shape === 'primaries' ? role.filter((node) => !isAlone(node)) : role;
+  const anchors = connected.length > 0 ? connected : role;
+  const anchorOf = new Map(nodeIds.map((node) => [node, role.includes(node) ? node : random.pick(anchors)]));
   const links = nodeIds.flatMap((from) => nodeIds.map((to) => ({ from, to })));
-  return { ...fault, cut: links.filter(({ from, to }) => isCut(placeOf.get(from), placeOf.get(to))) };
+  return { ...fault, cut: links.filter(({ from, to }) => isBlocked(anchorOf.get(from), anchorOf.get(to))) };
 }
 
 /** Returns the partition that isolates one node. */
@@ -198,25 +203,28 @@ interface Swizzle {
   readonly first: string;
 }
 
-function beginSwizzle(direction: Direction, random: Random, { nodeIds }: Candidates): Drawn<Network> {
-  const most = nodeIds.length - 1;
-  const [first, ...left] = random.shuffle(nodeIds).slice(0, random.between(Math.min(2, most), most)) as [string];
-  return swizzled({ direction, isolated: [first], left, first }, random, nodeIds);
+function beginSwizzle(direction: Direction, random: Random, { nodeIds }: Candidates): FaultChoice<Network> {
+  const isolatedMax = nodeIds.length - 1;
+  const [first, ...left] = random.shuffle(nodeIds).slice(0, random.between(Math.min(2, isolatedMax), isolatedMax)) as [
+    string,
+  ];
+  return swizzleStep({ direction, isolated: [first], left, first }, random, nodeIds);
 }
 
 /** Isolates the next node, or reconnects one if none are left. */
-function continueSwizzle(swizzle: Swizzle, random: Random, { nodeIds }: Candidates): Drawn<Network> {
+function continueSwizzle(swizzle: Swizzle, random: Random, { nodeIds }: Candidates): FaultChoice<Network> {
   const { isolated, left } = swizzle;
   const [next, ...others] = left;
-  if (next !== undefined) return swizzled({ ...swizzle, isolated: [...isolated, next], left: others }, random, nodeIds);
+  if (next !== undefined)
+    return swizzleStep({ ...swizzle, isolated: [...isolated, next], left: others }, random, nodeIds);
   const candidates = isolated.length > 1 && isolated[0] === swizzle.first ? isolated.slice(1) : isolated;
-  const back = random.pick(candidates);
-  const still = isolated.filter((node) => node !== back);
-  if (still.length === 0) return { fault: { f: 'heal' }, next: 'whole' };
-  return swizzled({ ...swizzle, isolated: still, first: '' }, random, nodeIds);
+  const reconnected = random.pick(candidates);
+  const stillIsolated = isolated.filter((node) => node !== reconnected);
+  if (stillIsolated.length === 0) return { fault: { f: 'heal' }, next: 'whole' };
+  return swizzleStep({ ...swizzle, isolated: stillIsolated, first: '' }, random, nodeIds);
 }
 
-function swizzled(swizzle: Swizzle, random: Random, nodeIds: readonly string[]): Drawn<Network> {
+function swizzleStep(swizzle: Swizzle, random: Random, nodeIds: readonly string[]): FaultChoice<Network> {
   const { direction, isolated } = swizzle;
   const cut = linksOf(isolateEach(isolated, nodeIds), direction);
   // 1 ms to 2 s on a logarithmic scale.
@@ -257,15 +265,15 @@ export const partitionNemesis: Nemesis = {
     const { spec, nodeIds } = setting;
     const { shapes, triggers, directions } = readPartitionOptions(setting);
     // If only triggers are named, isolate primaries while waiting, because that provokes most triggers.
-    const drawn: Choices['shapes'] = shapes.length > 0 ? shapes : ['primaries'];
-    const generator = schedule<Network>({
+    const candidateShapes: Choices['shapes'] = shapes.length > 0 ? shapes : ['primaries'];
+    const generator = scheduleFaults<Network>({
       spec,
       name: 'partition',
       initial: 'whole',
       aims: { triggers, others: shapes.length },
       isOver: (network) => network === 'whole',
       canBegin: () => true,
-      draw(network, random, { view, mustYield, atTrigger }) {
+      choose(network, random, { view, mustYield, atTrigger }) {
         if (atTrigger !== undefined) {
           return { fault: isolation(atTrigger, random.pick(directions), nodeIds), next: 'cut' };
         }
@@ -274,16 +282,16 @@ export const partitionNemesis: Nemesis = {
         if (typeof network === 'object' && !mustYield) return continueSwizzle(network, random, view);
         const heals = network !== 'whole' && (mustYield || random.chance(3, 4));
         if (heals) return { fault: { f: 'heal' }, next: 'whole' };
-        const shape = random.pick(drawn);
+        const shape = random.pick(candidateShapes);
         const direction = random.pick(directions);
         if (shape === 'swizzle') return beginSwizzle(direction, random, view);
         if (typeof shape === 'object') {
           const cut = linksOf(shape.pairs, direction);
           return { fault: { f: 'partition', shape: 'links', aim: shape.aim, direction, cut }, next: 'cut' };
         }
-        const wanted = shape === 'primaries' ? view.primaries() : nodeIds;
-        const within = withinGroup(random, view, groupsFor(shape, setting), wanted);
-        const fault = withOthers(partition(shape, direction, random, within), random, within.nodeIds, nodeIds);
+        const preferred = shape === 'primaries' ? view.primaries() : nodeIds;
+        const group = withinGroup(random, view, groupsFor(shape, setting), preferred);
+        const fault = extendToCluster(partition(shape, direction, random, group), random, group.nodeIds, nodeIds);
         return { fault, next: 'cut' };
       },
     });

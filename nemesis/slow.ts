@@ -4,10 +4,10 @@ import { layered } from './layered.ts';
 export const slowNemesis = layered({
   name: 'slow',
   summary: 'Slows nodes to between 1% and 50% of their normal speed.',
-  begins: ['slow'],
-  lasting: 2,
+  faultNames: ['slow'],
+  undoOneIn: 2,
   faultsMax: 3,
-  draw: (random, nodes) => ({
+  choose: (random, nodes) => ({
     f: 'slow',
     nodes,
     // Every halving is equally likely.

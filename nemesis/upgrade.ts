@@ -8,9 +8,9 @@ import { nothing } from '../harness/generators/combinators.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
 import { SpecError } from '../harness/spec.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
-import { inject, schedule } from './fault-times.ts';
+import { inject, scheduleFaults } from './fault-times.ts';
 
-interface Progress {
+interface UpgradeProgress {
   /** Whether nodes are moving to the new version or back to the old one. */
   readonly forward: boolean;
   /** The nodes that still have to restart: all of them between upgrades, and none once the nemesis is finished. */
@@ -30,20 +30,20 @@ export const upgradeNemesis: Nemesis = {
       );
     }
     const [before, after] = versions;
-    const mayGoBack = specOptions(spec).rollback === true;
-    const generator = schedule<Progress>({
+    const mayRollBack = specOptions(spec).rollback === true;
+    const generator = scheduleFaults<UpgradeProgress>({
       spec,
       name: 'upgrade',
       initial: { forward: true, due: nodeIds },
       isOver: ({ due }) => due.length === 0 || due.length === nodeIds.length,
       canBegin: (_view, { due }) => due.length > 0,
-      draw(progress, random, { view }) {
+      choose(progress, random, { view }) {
         const done = nodeIds.filter((node) => !progress.due.includes(node));
-        const turns = mayGoBack && done.length > 0 && done.length * 2 < nodeIds.length && random.chance(1, 4);
-        const { forward, due } = turns ? { forward: !progress.forward, due: done } : progress;
+        const reverses = mayRollBack && done.length > 0 && done.length * 2 < nodeIds.length && random.chance(1, 4);
+        const { forward, due } = reverses ? { forward: !progress.forward, due: done } : progress;
         const to = forward ? after : before;
         if (due.length === 1) {
-          return { fault: { f: 'finish-upgrade', to }, next: { forward: !forward, due: mayGoBack ? nodeIds : [] } };
+          return { fault: { f: 'finish-upgrade', to }, next: { forward: !forward, due: mayRollBack ? nodeIds : [] } };
         }
         const leaders = view.primaries().filter((node) => due.includes(node));
         const node = random.pick(leaders.length > 0 && random.chance(1, 3) ? leaders : due);

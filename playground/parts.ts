@@ -2,7 +2,7 @@
 
 import { definitionWithBothNames } from '../harness/former-names.ts';
 import type { Registry } from '../harness/resolved-test.ts';
-import { registered } from '../harness/systems/target-kind.ts';
+import { indexTargets } from '../harness/systems/target-kind.ts';
 import { nemeses } from '../nemesis/index.ts';
 import { services } from '../node-contract/services/index.ts';
 import { withAnyOrder } from '../runtime/sim/any-order/any-order.ts';
@@ -22,7 +22,7 @@ const withCustom = <Part extends { readonly name: string }, Name extends string>
   new Map([...builtInParts, ...customParts.map((part) => [part.name as Name, part] as const)]);
 
 export const registry: Registry = {
-  targets: registered([...targets.values(), ...(custom.targets ?? [])]),
+  targets: indexTargets([...targets.values(), ...(custom.targets ?? [])]),
   services: withCustom(
     services,
     custom.workloads?.flatMap(({ ownService }) => ownService ?? []),

@@ -20,7 +20,7 @@ import type { Context, Generator, OpDraft, TestCommand } from '../harness/genera
 import { rewrap } from '../harness/generators/ops.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import {
-  aloneTimeoutMs,
+  exclusiveCommandTimeoutMs,
   isDriver,
   onRunningNodes,
   type Selection,
@@ -144,7 +144,7 @@ const draftOf = ({ name, node }: TestCommand, timeoutMs: number): OpDraft => ({
 });
 
 const runAlone = (command: TestCommand | undefined): Generator =>
-  command === undefined ? nothing : clients(once(draftOf(command, aloneTimeoutMs)));
+  command === undefined ? nothing : clients(once(draftOf(command, exclusiveCommandTimeoutMs)));
 
 /** Creates a generator when it is first asked for an op. */
 function deferred(create: (context: Context) => Generator): Generator {

@@ -1,6 +1,6 @@
 /** `ftest clean`. */
 
-import { type Cleaned, clean } from '../../engine/machine/clean.ts';
+import { clean, type RemovedCounts } from '../../engine/machine/clean.ts';
 import type { Options } from '../../engine/options/table.ts';
 import { displayList, plural } from '../../history/display.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
@@ -15,7 +15,7 @@ export async function cleanCommand({ run, json }: Options<'clean'>): Promise<Exi
   return exitCodes.valid;
 }
 
-function describe({ containers, volumes, networks, images, folders, clusters }: Cleaned): string {
+function describe({ containers, volumes, networks, images, folders, clusters }: RemovedCounts): string {
   const counts = { container: containers, volume: volumes, network: networks, image: images, 'node folder': folders };
   const removed = displayList(Object.entries(counts).map(([noun, count]) => plural(count, noun)));
   if (clusters === 0) return removed;

@@ -2,9 +2,9 @@
 
 import { groupBy } from '../../checkers/group-by.ts';
 import {
-  type Finding,
   inspectMachine,
   type Machine,
+  type Prerequisite,
   type TargetSupport,
 } from '../../engine/machine/inspect-machine.ts';
 import type { Options } from '../../engine/options/table.ts';
@@ -112,9 +112,9 @@ function detailsOf({ name, runtimes, image, programs, faults }: TargetSupport, m
   ];
 }
 
-const isMissing = ({ found }: Finding): boolean => found === null;
+const isMissing = ({ found }: Prerequisite): boolean => found === null;
 
-const remediesOf = (findings: readonly Finding[]): readonly Row[] =>
+const remediesOf = (findings: readonly Prerequisite[]): readonly Row[] =>
   grouped(findings.filter(isMissing).map(({ name, otherwise }) => [name, otherwise]));
 
 /** Merges the rows that have the same text, and lists their labels. */

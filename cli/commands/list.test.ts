@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { createRegistry } from '../../engine/registry.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec.ts';
-import { nodesOf, untestedWarnings } from '../../harness/systems/container-system.ts';
+import { defaultNodeCountOf, untestedWarnings } from '../../harness/systems/container-system.ts';
 import { ftestHere } from '../testing/here.ts';
 
 const { targets, workloads } = createRegistry();
@@ -26,7 +26,7 @@ describe('guarantees', () => {
 
   test.each(offered)('%s declares a guarantee for every checker of %s', (targetName, workloadName) => {
     const target = targets.get(targetName)!;
-    const spec = defaultSpec(targetName, workloadName, 1, nodesOf(target));
+    const spec = defaultSpec(targetName, workloadName, 1, defaultNodeCountOf(target));
     const { checkers } = workloads.get(workloadName)!.create({ spec, nodeIds: nodeIdsOf(spec) });
     const promised = target.guarantees.map(({ property }) => property);
     for (const { name } of checkers) expect(promised).toContain(name);

@@ -163,9 +163,9 @@ test('the path of an installation never crosses the queue', () => {
   expect(JSON.stringify(block)).not.toContain('/coordinator');
   expect(refusalOf(block, registry, {})).toContain('--program-dir');
   expect(refusalOf(block, registry, paths)).toBeUndefined();
-  expect(withPaths(block.questions[0], block, paths).options).toEqual({ 'program-dir': '/worker' });
+  expect(withPaths(block.requests[0], block, paths).options).toEqual({ 'program-dir': '/worker' });
   for (const options of [spec.options, { 'upgrade-to': 'program-dir=/coordinator' }])
-    expect(refusalOf({ ...block, questions: [{ ...spec, options }] }, registry, paths)).toContain('path');
+    expect(refusalOf({ ...block, requests: [{ ...spec, options }] }, registry, paths)).toContain('path');
 });
 
 test.each([

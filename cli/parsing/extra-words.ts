@@ -14,7 +14,7 @@ export async function refuseExtraWords(
   { nemesis = [], config }: Pick<GivenOptions<'explore'>, 'nemesis' | 'config'>,
 ): Promise<void> {
   if (word === undefined) return;
-  const { targets, nemeses, workloads } = createRegistry({ own: (await findConfig(config)) ?? {} });
+  const { targets, nemeses, workloads } = createRegistry({ custom: (await findConfig(config)) ?? {} });
   const target = targets.get(fullTargetName(first));
   const isTarget = targets.has(fullTargetName(word));
   if (target === undefined) {

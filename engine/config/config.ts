@@ -27,16 +27,16 @@ export interface LoadedConfig {
 }
 
 /** Loads the named config file, or the default one if it exists. Throws a BadInput if it cannot be loaded. */
-export async function findConfig(named: string | undefined): Promise<LoadedConfig | undefined> {
-  const path = named ?? defaultConfigNames.find((name) => existsSync(name));
+export async function findConfig(explicitPath: string | undefined): Promise<LoadedConfig | undefined> {
+  const path = explicitPath ?? defaultConfigNames.find((name) => existsSync(name));
   return path === undefined ? undefined : load(path);
 }
 
 /** Creates the registry that a spec needs. Throws a BadInput if its config file cannot be loaded. */
 export async function registryOf(spec: TestSpec): Promise<Registry> {
   const { config, program } = spec;
-  if (program !== undefined) return createRegistry({ ofProgram: true });
-  return withStack(createRegistry(config === undefined ? {} : { own: await load(config) }), spec);
+  if (program !== undefined) return createRegistry({ isProgram: true });
+  return withStack(createRegistry(config === undefined ? {} : { custom: await load(config) }), spec);
 }
 
 const registries = new Map<string | boolean, Promise<Registry>>();
@@ -55,14 +55,14 @@ async function load(path: string): Promise<LoadedConfig> {
       `cannot find the config file ${path}: check the current folder, or pass --config${exampleHint(path)}`,
     );
   }
-  const given = await evaluate(path);
-  if (given === undefined) {
+  const defaultExport = await evaluate(path);
+  if (defaultExport === undefined) {
     throw BadInput.invalidDefinition(
       `${path} has no default export: write export default defineConfig({ targets: [ … ] })`,
     );
   }
   try {
-    return { path, ...defineConfig(given as Parameters<typeof defineConfig>[0]) };
+    return { path, ...defineConfig(defaultExport as Parameters<typeof defineConfig>[0]) };
   } catch (error) {
     throw BadInput.invalidDefinition(`cannot load ${path}: ${reasonOf(error)}`, error);
   }
@@ -83,9 +83,9 @@ async function evaluate(path: string): Promise<unknown> {
     const loaded = jiti.import<{ readonly default?: unknown }>(file);
     return (await Promise.race([loaded, idle.ended])).default;
   } catch (error) {
-    const where = locationOf(error);
+    const location = locationOf(error);
     throw BadInput.invalidDefinition(
-      `cannot load ${path}: ${where === undefined ? '' : `${where}: `}${reasonOf(error)}`,
+      `cannot load ${path}: ${location === undefined ? '' : `${location}: `}${reasonOf(error)}`,
       error,
     );
   } finally {

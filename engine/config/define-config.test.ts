@@ -72,5 +72,5 @@ test('a custom target shadows a built-in target or command that was added in a l
     { ...own, name: 'redis' },
   ];
   const { targets: used } = defineConfig({ targets: targets as never });
-  expect(createRegistry({ own: { targets: used } }).targets.get('redis')).toMatchObject(used[1]);
+  expect(createRegistry({ custom: { targets: used } }).targets.get('redis')).toMatchObject(used[1]);
 });

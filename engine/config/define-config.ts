@@ -38,16 +38,16 @@ const parts = ['targets', 'workloads', 'nemeses', 'models'] as const;
  * Throws a SpecError if a part is invalid.
  */
 export function defineConfig(config: Config): Required<Config> {
-  const given: unknown = config;
-  if (!isRecord(given)) throw invalid(`the config must be an object with targets, got ${shown(given)}`);
-  const foreign = Object.keys(given).find((key) => !parts.some((part) => part === key));
-  if (foreign !== undefined) throw invalid(unknownName('config field', foreign, parts));
-  if (parts.every((part) => given[part] === undefined)) {
+  const input: unknown = config;
+  if (!isRecord(input)) throw invalid(`the config must be an object with targets, got ${describeValue(input)}`);
+  const unknownField = Object.keys(input).find((key) => !parts.some((part) => part === key));
+  if (unknownField !== undefined) throw invalid(unknownName('config field', unknownField, parts));
+  if (parts.every((part) => input[part] === undefined)) {
     throw invalid(`the config is empty: expected ${orList(parts)}`);
   }
   for (const part of parts) {
-    if (given[part] === undefined || Array.isArray(given[part])) continue;
-    throw invalid(`${part} must be an array, got ${shown(given[part])}`);
+    if (input[part] === undefined || Array.isArray(input[part])) continue;
+    throw invalid(`${part} must be an array, got ${describeValue(input[part])}`);
   }
   const { workloads = [], nemeses = [], models = [] } = config;
   checkParts('workload', 'defineWorkload', 'create', workloads, [
@@ -66,20 +66,20 @@ export function defineConfig(config: Config): Required<Config> {
 
 const plurals = { workload: 'workloads', nemesis: 'nemeses', model: 'models' } as const;
 
-/** Validates custom workloads, nemeses, or models. `taken` lists the names that are already in use. */
+/** Validates custom workloads, nemeses, or models. `reservedNames` lists the names that are already in use. */
 function checkParts(
   kind: keyof typeof plurals,
-  maker: string,
+  factoryName: string,
   method: string,
-  given: readonly unknown[],
-  taken: readonly string[],
+  input: readonly unknown[],
+  reservedNames: readonly string[],
 ): void {
-  const names: string[] = [...taken];
-  for (const part of given) {
+  const names: string[] = [...reservedNames];
+  for (const part of input) {
     if (!isRecord(part) || typeof part[method] !== 'function' || typeof part.name !== 'string') {
-      throw invalid(`a ${kind} must be the result of ${maker}, got ${shown(part)}`);
+      throw invalid(`a ${kind} must be the result of ${factoryName}, got ${describeValue(part)}`);
     }
-    if (taken.includes(part.name)) {
+    if (reservedNames.includes(part.name)) {
       throw invalid(`the ${kind} name ${part.name} is already taken: choose another`);
     }
     if (names.includes(part.name)) throw invalid(`two ${plurals[kind]} are named ${part.name}: rename one`);
@@ -102,23 +102,25 @@ function systemOf(target: unknown, index: number, workloads: readonly Workload[]
   if (isRecord(target) && typeof target.step === 'function')
     return checkNodeSystem(targetWithBothNames(target), workloads);
   throw invalid(
-    `targets[${index}] must be the result of defineTarget, defineCluster, or defineStateMachine, got ${shown(target)}`,
+    `targets[${index}] must be the result of defineTarget, defineCluster, or defineStateMachine, got ${describeValue(target)}`,
   );
 }
 
-const functionsOfNodes = ['configure', 'create', 'step', 'describe'];
-const listsOfNodes = ['sources', 'services', 'bugs', 'invariants', 'guarantees'];
+const requiredFunctions = ['configure', 'create', 'step', 'describe'];
+const requiredLists = ['sources', 'services', 'bugs', 'invariants', 'guarantees'];
 
 function checkNodeSystem(target: Readonly<Record<string, unknown>>, workloads: readonly Workload[]): NodeSystem {
   const { name, summary, coveragePoints } = target;
   if (typeof name !== 'string' || !namePattern.test(name)) {
-    throw invalid(`a target's name must start with a letter and contain only a-z, 0-9, and -, got ${shown(name)}`);
+    throw invalid(
+      `a target's name must start with a letter and contain only a-z, 0-9, and -, got ${describeValue(name)}`,
+    );
   }
-  const check = (part: string, holds: boolean, what: string): void => {
-    if (!holds) throw invalid(`the target ${name}: ${part} must be ${what}, got ${shown(target[part])}`);
+  const check = (part: string, isValid: boolean, expected: string): void => {
+    if (!isValid) throw invalid(`the target ${name}: ${part} must be ${expected}, got ${describeValue(target[part])}`);
   };
-  for (const part of functionsOfNodes) check(part, typeof target[part] === 'function', 'a function');
-  for (const part of listsOfNodes) check(part, Array.isArray(target[part]), 'an array');
+  for (const part of requiredFunctions) check(part, typeof target[part] === 'function', 'a function');
+  for (const part of requiredLists) check(part, Array.isArray(target[part]), 'an array');
   check('summary', typeof summary === 'string', 'a string');
   check('coveragePoints', isRecord(coveragePoints), 'an object');
   const system = target as unknown as NodeSystem;
@@ -135,14 +137,14 @@ function checkNodeSystem(target: Readonly<Record<string, unknown>>, workloads: r
  * so a custom target replaces a newer built-in one, and `ftest test NAME` runs a target that is named like a newer
  * command.
  */
-const takenCommands: readonly string[] = ['test', 'check', 'replay', 'report', 'list', 'doctor', 'clean', 'help'];
-const takenTargets: readonly string[] =
+const reservedCommands: readonly string[] = ['test', 'check', 'replay', 'report', 'list', 'doctor', 'clean', 'help'];
+const reservedTargets: readonly string[] =
   'raft paxos single-decree-paxos two-phase-commit three-phase-commit echo etcd'.split(' ');
 
 function checkNames(names: readonly string[]): void {
   for (const [index, name] of names.entries()) {
-    if (takenCommands.includes(name)) throw invalid(`the target name ${name} is a command: choose another`);
-    if (takenTargets.includes(fullTargetName(name))) {
+    if (reservedCommands.includes(name)) throw invalid(`the target name ${name} is a command: choose another`);
+    if (reservedTargets.includes(fullTargetName(name))) {
       throw invalid(`the target name ${name} is already taken: choose another`);
     }
     if (names.indexOf(name) !== index) throw invalid(`two targets are named ${name}: rename one`);
@@ -153,7 +155,7 @@ const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Describes a value briefly for an error message. */
-function shown(value: unknown): string {
+function describeValue(value: unknown): string {
   if (Array.isArray(value)) return 'an array';
   if (typeof value === 'function') return 'a function';
   if (isRecord(value)) {

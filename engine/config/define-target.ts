@@ -78,30 +78,35 @@ export function defineCluster(definition: ClusterDefinition<FaultDefinitions>): 
 }
 
 /**
- * Throws a SpecError if one of the target's workloads is unknown or needs a service that the target lacks. `own` is
+ * Throws a SpecError if one of the target's workloads is unknown or needs a service that the target lacks. `customWorkloads` is
  * undefined while the custom workloads are not known yet, and a workload that is named like one of the target's services
  * is then accepted.
  */
-export function checkDefaultWorkload(target: Target, own?: readonly Workload[]): void {
+export function checkDefaultWorkload(target: Target, customWorkloads?: readonly Workload[]): void {
   if (typeof target.defaultWorkload !== 'string') {
     throw SpecError.invalidDefinition(
       `the target ${target.name} must have a defaultWorkload, the name of a workload such as register`,
     );
   }
-  checkWorkload(target, target.defaultWorkload, own);
-  if (own !== undefined) for (const name of target.workloads ?? []) checkWorkload(target, name, own);
+  checkWorkload(target, target.defaultWorkload, customWorkloads);
+  if (customWorkloads !== undefined)
+    for (const name of target.workloads ?? []) checkWorkload(target, name, customWorkloads);
 }
 
-function checkWorkload({ name, defaultWorkload, services }: Target, wanted: string, own?: readonly Workload[]): void {
-  const workload = own?.find((each) => each.name === wanted) ?? workloads.get(wanted);
+function checkWorkload(
+  { name, defaultWorkload, services }: Target,
+  workloadName: string,
+  customWorkloads?: readonly Workload[],
+): void {
+  const workload = customWorkloads?.find((each) => each.name === workloadName) ?? workloads.get(workloadName);
   if (workload === undefined) {
-    if (own === undefined && services.includes(wanted)) return;
-    const known = [...workloads.keys(), ...(own ?? []).map((each) => each.name)];
-    throw SpecError.invalidDefinition(`the target ${name}: ${unknownName('workload', wanted, known)}`);
+    if (customWorkloads === undefined && services.includes(workloadName)) return;
+    const known = [...workloads.keys(), ...(customWorkloads ?? []).map((each) => each.name)];
+    throw SpecError.invalidDefinition(`the target ${name}: ${unknownName('workload', workloadName, known)}`);
   }
   if (services.includes(workload.service)) return;
   throw SpecError.invalidDefinition(
-    `the target ${name}: its ${wanted === defaultWorkload ? 'default ' : ''}workload ${wanted} needs the service ${workload.service}, but it offers only ${services.join(', ')}`,
+    `the target ${name}: its ${workloadName === defaultWorkload ? 'default ' : ''}workload ${workloadName} needs the service ${workload.service}, but it offers only ${services.join(', ')}`,
   );
 }
 
@@ -109,22 +114,27 @@ function checkWorkload({ name, defaultWorkload, services }: Target, wanted: stri
 const generalCheckers = ['recovery', 'convergence', 'invariants', 'nodes', 'availability'];
 
 /** Returns the names of all checkers that a run can have. */
-function checkerNames(own: readonly Workload[]): readonly string[] {
-  const ofWorkloads = [...workloads.values(), ...maelstromWorkloads.values(), ...own].flatMap(({ name, create }) => {
-    const spec = defaultSpec('', name, 0);
-    return create({ spec, nodeIds: nodeIdsOf(spec) }).checkers.map((checker) => checker.name);
-  });
-  return [...new Set([...generalCheckers, ...ofWorkloads])];
+function checkerNames(customWorkloads: readonly Workload[]): readonly string[] {
+  const workloadCheckers = [...workloads.values(), ...maelstromWorkloads.values(), ...customWorkloads].flatMap(
+    ({ name, create }) => {
+      const spec = defaultSpec('', name, 0);
+      return create({ spec, nodeIds: nodeIdsOf(spec) }).checkers.map((checker) => checker.name);
+    },
+  );
+  return [...new Set([...generalCheckers, ...workloadCheckers])];
 }
 
 /**
  * Throws a SpecError if a guarantee names an unknown checker or fault. A misspelt name would otherwise make a real
  * violation look like a known limitation.
  */
-export function checkGuarantees({ name, services, guarantees = [] }: Target, own?: readonly Workload[]): void {
+export function checkGuarantees(
+  { name, services, guarantees = [] }: Target,
+  customWorkloads?: readonly Workload[],
+): void {
   if (guarantees.length === 0) return;
   // A workload that defines its own service has a checker of the same name.
-  const checkers = [...checkerNames(own ?? []), ...(own === undefined ? services : [])];
+  const checkers = [...checkerNames(customWorkloads ?? []), ...(customWorkloads === undefined ? services : [])];
   for (const { property, under } of guarantees) {
     if (!checkers.includes(property)) {
       throw SpecError.invalidDefinition(

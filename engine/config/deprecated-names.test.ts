@@ -160,7 +160,7 @@ test('the command line and the playground accept parts that have only the former
   vi.stubGlobal('ftestOwnCode', { main: 'config', files: { config: (exports) => (exports.default = parts) } });
   onTestFinished(() => vi.unstubAllGlobals());
   const playground = await import('../../playground/parts.ts');
-  for (const { targets, workloads, nemeses } of [createRegistry({ own: parts }), playground.registry]) {
+  for (const { targets, workloads, nemeses } of [createRegistry({ custom: parts }), playground.registry]) {
     expect(targets.get(name)).toMatchObject(current);
     expect(workloads.get('own').checksAnyOps).toBe(true);
     expect(nemeses.get('own').isStandard).toBe(true);

@@ -35,7 +35,7 @@ export function extendTarget(base: ContainerSystem, extension: TargetExtension):
   if (image !== undefined && programDir !== undefined) {
     throw SpecError.invalidDefinition(`the target ${fields.name} must have either image or programDir, not both`);
   }
-  const ofVersion = (placement: Placement): ContainerPlan => {
+  const planForRelease = (placement: Placement): ContainerPlan => {
     if (placement.programDir !== undefined) return plan(placement);
     if (programDir === undefined) return { ...plan(placement), ...(image !== undefined && { image: { image } }) };
     return withProgramDir(plan({ ...placement, programDir: resolve(programDir) }), resolve(programDir));
@@ -49,7 +49,7 @@ export function extendTarget(base: ContainerSystem, extension: TargetExtension):
     ...fields,
     clients: { ...base.clients, ...clients },
     plan: (placement) =>
-      withFlags(base.name, ofVersion(placement), typeof flags === 'function' ? flags(placement) : flags),
+      withFlags(base.name, planForRelease(placement), typeof flags === 'function' ? flags(placement) : flags),
   });
 }
 

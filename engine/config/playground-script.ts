@@ -26,7 +26,7 @@ export function playgroundScript(config: string): string {
     });
     const linked = code.replace(/\brequire\((["'])([^"']+)\1\)/g, (_, __, specifier: string) => {
       if (specifier === 'ftest') return 'require("ftest")';
-      const found = find(jiti, specifier, path, nameOf(path));
+      const found = resolveImport(jiti, specifier, path, nameOf(path));
       add(found);
       return `require(${JSON.stringify(nameOf(found))})`;
     });
@@ -37,9 +37,9 @@ export function playgroundScript(config: string): string {
   return `globalThis.ftestOwnCode={main:${JSON.stringify(nameOf(main))},files:{${functions.join(',\n')}}};\n`;
 }
 
-function find(jiti: Jiti, specifier: string, importer: string, name: string): string {
+function resolveImport(jiti: Jiti, specifier: string, importer: string, name: string): string {
   const found = isBuiltin(specifier) ? undefined : jiti.esmResolve(specifier, { parentURL: importer, try: true });
   if (found?.startsWith('file:')) return fileURLToPath(found);
-  const why = isBuiltin(specifier) ? 'Node.js modules are not available in a browser' : 'it was not found';
-  throw BadInput.unsupported(displayText(`${name} imports ${specifier}, which the playground cannot load: ${why}`));
+  const reason = isBuiltin(specifier) ? 'Node.js modules are not available in a browser' : 'it was not found';
+  throw BadInput.unsupported(displayText(`${name} imports ${specifier}, which the playground cannot load: ${reason}`));
 }

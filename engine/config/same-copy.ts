@@ -18,8 +18,8 @@ function installationOf(importer: string): string | undefined {
 
 /** Has no effect unless `file` would import another installation. Otherwise it applies to this thread from now on. */
 export function preferRunningCopy(file: string): void {
-  const [theirs, ours] = [installationOf(file), installationOf(import.meta.url)];
-  if (isRedirected || theirs === undefined || ours === undefined || theirs === ours) return;
+  const [importedCopy, runningCopy] = [installationOf(file), installationOf(import.meta.url)];
+  if (isRedirected || importedCopy === undefined || runningCopy === undefined || importedCopy === runningCopy) return;
   isRedirected = true;
   const parentURL = import.meta.url;
   const resolve: Resolve = (name, context, next) => next(name, name === 'ftest' ? { ...context, parentURL } : context);

@@ -4,7 +4,7 @@ import type { Validity } from '../../checkers/checker.ts';
 import type { UnreachedCode } from '../../explore/search/code-coverage.ts';
 import type { Progress } from '../../explore/search/exploration.ts';
 import type { InconclusiveRun } from '../../explore/search/job.ts';
-import { runError } from '../../explore/search/real-job.ts';
+import { runErrorChecker } from '../../explore/search/real-job.ts';
 import type { Violation } from '../../explore/search/violation.ts';
 import type { ErrorWithoutFault } from '../../harness/errors-without-faults.ts';
 import { reproduceCommand } from '../../harness/results.ts';
@@ -72,7 +72,9 @@ export function resultsOf(
     ...(abandoned.length > 0 ? [isTooShort ? `a run did not end, and ${tooShort}` : 'a run did not end'] : []),
     ...(isTooShort ? [tooShort] : []),
     ...(progress.validWhole === 0 ? ['no complete run was valid'] : []),
-    ...(exploration.doubts.some(({ checker }) => checker === runError) ? ['a run ended in an error'] : []),
+    ...(exploration.inconclusiveRuns.some(({ checker }) => checker === runErrorChecker)
+      ? ['a run ended in an error']
+      : []),
     ...(progress.realTime && 2 * progress.unknown > progress.longRuns ? ['most runs were inconclusive'] : []),
   ];
   return {
@@ -84,7 +86,7 @@ export function resultsOf(
     progress,
     unreached,
     ...(unreachedCode.length === 0 ? {} : { unreachedCode }),
-    doubts: exploration.doubts.map(withCommand),
+    doubts: exploration.inconclusiveRuns.map(withCommand),
     ...(exploration.errors.length > 0 && { errorsWithoutFaults: exploration.errors.map(withCommand) }),
     findings,
     interrupted: signal.aborted,

@@ -3,12 +3,12 @@
 import type { Registry } from '../../harness/resolved-test.ts';
 import { serveJobs } from '../../harness/worker-pool.ts';
 import { registryOf } from '../config/config.ts';
-import { answer, type Question } from './worker-requests.ts';
+import { answer, type WorkerRequest } from './worker-requests.ts';
 
 /** Cached, because a worker receives specs of only one target. */
 let registry: Promise<Registry> | undefined;
 
-serveJobs(async (question: Question) => {
-  registry ??= registryOf('job' in question ? question.job.spec : question.record);
-  return answer(question, await registry);
+serveJobs(async (request: WorkerRequest) => {
+  registry ??= registryOf('job' in request ? request.job.spec : request.record);
+  return answer(request, await registry);
 });

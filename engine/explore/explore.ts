@@ -77,8 +77,8 @@ export async function explore<State, Config, B extends Body, D extends Descripti
       ...withBothNames({ coveragePoints: test.system.kind === 'state-machine' ? test.system.coveragePoints : {} }),
     });
     for (const job of search.abandoned) {
-      const again = asTyped(`${reproduceCommand(job.spec)}${job.runs > 1 ? ` --runs ${job.runs}` : ''}`);
-      const message = `abandoned a run that did not end; to reproduce it: ${again}`;
+      const repeated = asTyped(`${reproduceCommand(job.spec)}${job.runs > 1 ? ` --runs ${job.runs}` : ''}`);
+      const message = `abandoned a run that did not end; to reproduce it: ${repeated}`;
       session.emit({ type: 'notice', message });
     }
     const findings = await shrinkFindings(search, mode, options.keepGoing === true, session);
@@ -98,10 +98,10 @@ async function shrinkFindings(
   const findings: ExploreFinding[] = [];
   for (const found of keepGoing ? exploration.findings : firstFindings(exploration.findings)) {
     const { small, stored } = await mode.shrink(found, findings.length === 0);
-    const again =
+    const repeated =
       stored.violation ?? notDeterministic(`a violation of ${found.violation.checker} did not recur`, found.spec);
     const finding = {
-      violation: again.checker === 'determinism' ? again : found.violation,
+      violation: repeated.checker === 'determinism' ? repeated : found.violation,
       foundAfterS: Number(((foundAfterMs.get(found) ?? 0) / 1000).toFixed(1)),
       reproduce: reproduceCommand(found.spec),
       shrunk: stored.outcome?.results ?? null,

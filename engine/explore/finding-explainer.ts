@@ -17,7 +17,7 @@ import type { Explainer } from '../runs/stored-run.ts';
 
 const eventsInTerminal = 70;
 /** For a long trace of a symptom of a broken invariant, which is a finding with a trace of its own. */
-const eventsOfSymptom = 40;
+const eventsForSymptom = 40;
 const eventsInFile = 5000;
 /** Values in the file may be this many times as long as in the terminal. */
 const scaleInFile = 50;
@@ -29,7 +29,7 @@ export interface Explanation {
   readonly states: readonly string[];
 }
 
-export interface Circumstances {
+export interface FindingContext {
   /** Whether shrinking finished. */
   readonly isSmallest?: boolean;
   /** Whether the search has already explained a broken invariant. */
@@ -44,7 +44,7 @@ export class FindingExplainer implements Explainer {
   readonly #isMinimal: boolean;
   readonly #followsInvariant: boolean;
 
-  constructor(spec: TestSpec, { isSmallest = false, followsInvariant = false }: Circumstances) {
+  constructor(spec: TestSpec, { isSmallest = false, followsInvariant = false }: FindingContext) {
     this.#followsInvariant = followsInvariant;
     this.#spec = spec;
     this.#isMinimal = isSmallest && spec.nemesis.length === 0;
@@ -59,17 +59,17 @@ export class FindingExplainer implements Explainer {
     if (results.headline === undefined) return outcome;
     const run = this.#traced(results, history);
     const isSymptom = this.#followsInvariant && results.brokenInvariants.length > 0;
-    const usual = traceOfRun(run, eventsInTerminal);
-    const { lines, omitted } = isSymptom && usual.omitted > 0 ? traceOfRun(run, eventsOfSymptom) : usual;
+    const defaultTrace = traceOfRun(run, eventsInTerminal);
+    const { lines, omitted } = isSymptom && defaultTrace.omitted > 0 ? traceOfRun(run, eventsForSymptom) : defaultTrace;
     const states = describeStates(run.log, run.past);
-    const whole = [
+    const fileLines = [
       ...traceOfRun(run, eventsInFile, scaleInFile).lines,
       '',
       ...describeStates(run.log, run.past, scaleInFile),
     ];
-    const file = stored.writeFile('trace.txt', `${whole.join('\n').trimEnd()}\n`);
-    const rest = omitted === 0 ? [] : [`This omits ${plural(omitted, 'event')}. A longer trace is in ${file}`];
-    this.explanation = { trace: [...lines, ...rest], states };
+    const file = stored.writeFile('trace.txt', `${fileLines.join('\n').trimEnd()}\n`);
+    const omissionNote = omitted === 0 ? [] : [`This omits ${plural(omitted, 'event')}. A longer trace is in ${file}`];
+    this.explanation = { trace: [...lines, ...omissionNote], states };
     const headline = { ...results.headline, ...shrunkFacts(run, this.#isMinimal) };
     return { ...outcome, results: { ...results, headline } };
   }

@@ -26,26 +26,32 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
   if (violation.checker === 'determinism') {
     return `  compare   ${asTyped(`ftest replay ${outcome?.results.store}`)}\n`;
   }
-  const again = asTyped(`ftest ${spec.program === undefined ? `${spec.target} ` : ''}--schedule ${schedule}`);
-  const more = asTyped(`ftest shrink ${outcome?.results.store} --for 5m`);
-  const late = outcome === undefined ? 'the run may not be minimal' : `to continue, run ${more}`;
+  const reproduceCommand = asTyped(
+    `ftest ${spec.program === undefined ? `${spec.target} ` : ''}--schedule ${schedule}`,
+  );
+  const continuation = asTyped(`ftest shrink ${outcome?.results.store} --for 5m`);
+  const advice = outcome === undefined ? 'the run may not be minimal' : `to continue, run ${continuation}`;
   const commands = [
-    `  shrunk    ${again}`,
+    `  shrunk    ${reproduceCommand}`,
     ...(isSmallest
       ? []
-      : [`            ${isInterrupted ? 'Shrinking was interrupted' : 'Shrinking timed out'}; ${late}`]),
+      : [`            ${isInterrupted ? 'Shrinking was interrupted' : 'Shrinking timed out'}; ${advice}`]),
     ...(outcome === undefined || spec.simulator !== undefined
       ? []
       : [`  inspect   ${asTyped(`ftest playground ${schedule}`)}`]),
   ];
-  const { trace: story = [], states = [] } = explanation ?? {};
+  const { trace: traceEvents = [], states = [] } = explanation ?? {};
   const errors =
     violation.checker === errorsChecker ? (outcome?.results.errorsWithoutFaults ?? []).map(describeError) : [];
   const events = [
-    ...(errors.length > 0 ? errors : story.length === 0 ? ['The violation needs no ops and no faults.'] : story),
+    ...(errors.length > 0
+      ? errors
+      : traceEvents.length === 0
+        ? ['The violation needs no ops and no faults.']
+        : traceEvents),
     ...(outcome === undefined ? [`Then the run ends in an error: ${displayText(violation.reason)}`] : []),
   ];
-  const told = [
+  const traceLines = [
     'Trace:',
     ...events.map((sentence) => `  ${sentence}`),
     ...causeOf(small),
@@ -56,7 +62,7 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
     outcome === undefined
       ? ['']
       : [...ruleOf(outcome.results), '', summaryOf(outcome, schedule, terminal, hasCommands)];
-  return [...(hasCommands ? commands : []), '', ...told, ...summary].join('\n');
+  return [...(hasCommands ? commands : []), '', ...traceLines, ...summary].join('\n');
 }
 
 /** A real run has thousands of ops, and repetition cannot prove that a fault is needed, so this shows only the schedule. */
@@ -70,10 +76,12 @@ function describeRealFinding(
   const faults = spec.schedule?.faults ?? [];
   const command = specOptions(spec).client;
   const client = command === undefined ? '' : ` --client ${shellWord(maskSecrets(command))}`;
-  const more = `to continue, run ${asTyped(`ftest shrink ${outcome?.results.store} --for 20m${client}`)}`;
+  const continuation = `to continue, run ${asTyped(`ftest shrink ${outcome?.results.store} --for 20m${client}`)}`;
   const commands = [
     `  replay    ${asTyped(`ftest replay ${schedule}${client}`)}`,
-    ...(isSmallest ? [] : [`            Shrinking ${isInterrupted ? 'was interrupted' : 'timed out'}; ${more}`]),
+    ...(isSmallest
+      ? []
+      : [`            Shrinking ${isInterrupted ? 'was interrupted' : 'timed out'}; ${continuation}`]),
   ];
   return [
     ...(hasCommands ? commands : []),
@@ -102,17 +110,17 @@ function summaryOf(outcome: TestedRun, schedule: string, terminal: Terminal, has
  * last pass, which removes each fault in turn.
  */
 function causeOf({ spec: { nemesis, schedule }, isSmallest, isInterrupted }: ShrunkRun): readonly string[] {
-  const early = isInterrupted ? 'was interrupted' : 'timed out';
+  const stopReason = isInterrupted ? 'was interrupted' : 'timed out';
   // Any-order mode without steps only delays the start of the run.
   const faults = schedule?.faults.filter((text) => !/ (any|in)-order$/.test(text)).length ?? 0;
-  const why = isSmallest ? 'they could not be converted to a schedule' : `shrinking ${early}`;
-  if (nemesis.length > 0) return [`Some of these faults may be unnecessary, because ${why}.`];
+  const reason = isSmallest ? 'they could not be converted to a schedule' : `shrinking ${stopReason}`;
+  if (nemesis.length > 0) return [`Some of these faults may be unnecessary, because ${reason}.`];
   const steps = schedule?.steps?.length ?? 0;
   if (faults + steps === 0) return ['No fault is needed.'];
-  const what = steps === 0 ? 'fault' : 'fault and scheduled step';
+  const subject = steps === 0 ? 'fault' : 'fault and scheduled step';
   return isSmallest
-    ? [`Each ${what} is needed: the violation disappears if any one is removed.`]
-    : [`Shrinking ${early}, so some of these faults may be unnecessary.`];
+    ? [`Each ${subject} is needed: the violation disappears if any one is removed.`]
+    : [`Shrinking ${stopReason}, so some of these faults may be unnecessary.`];
 }
 
 /** Shrinking tries the default model, so a minimal run keeps another one only if it needs it. */

@@ -16,12 +16,17 @@ export async function startQueuedJobs(url: string, perBlock: number, { emit }: S
       const report = await pool.run(job, signal);
       // A worker uses its own config file and installation, which the results must not name.
       const { config, options } = job.spec;
-      const local = <Run extends { readonly spec: TestSpec }>(run: Run): Run => ({
+      const withLocalPaths = <Run extends { readonly spec: TestSpec }>(run: Run): Run => ({
         ...run,
         spec: { ...run.spec, ...(config !== undefined && { config }), options },
       });
-      const { findings, doubts, errors = [] } = report;
-      return { ...report, findings: findings.map(local), doubts: doubts.map(local), errors: errors.map(local) };
+      const { findings, inconclusiveRuns, errors = [] } = report;
+      return {
+        ...report,
+        findings: findings.map(withLocalPaths),
+        inconclusiveRuns: inconclusiveRuns.map(withLocalPaths),
+        errors: errors.map(withLocalPaths),
+      };
     },
   };
 }

@@ -2,7 +2,7 @@
 import type { Finding } from '../../explore/search/job.ts';
 import { failureOf } from '../../explore/search/real-job.ts';
 import { isSameViolation, type Violation } from '../../explore/search/violation.ts';
-import { type Repeating, shrinkByRepetition } from '../../explore/shrink/shrink-by-repetition.ts';
+import { type Repeater, shrinkByRepetition } from '../../explore/shrink/shrink-by-repetition.ts';
 import { reproduceCommand } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { plural } from '../../history/display.ts';
@@ -44,12 +44,12 @@ export async function shrinkRealRun(
   const endMs = performance.now() + forMs;
   let isFailing = false;
   let runMs = original.results.wallMs;
-  const repeating: Repeating = {
+  const repeater: Repeater = {
     hasTimeFor: (runs) => !signal.aborted && !isFailing && performance.now() + runs * runMs < endMs,
     async repeat(spec, runs) {
       const beganMs = performance.now();
       const job = { spec, runs: 1, before: 0, wanted: violation };
-      const reports = await repeatJob(pool, job, runs, signal, () => repeating.hasTimeFor(1));
+      const reports = await repeatJob(pool, job, runs, signal, () => repeater.hasTimeFor(1));
       const [failure] = reports.flatMap((report) => failureOf(report) ?? []);
       if (failure !== undefined) emit({ type: 'warning', message: `a run ended without a verdict: ${failure}` });
       const hits = reports
@@ -63,11 +63,12 @@ export async function shrinkRealRun(
       return hits;
     },
   };
-  const { spec, hit, hitRate, isSmallest } = await shrinkByRepetition(scheduledTestOf(original), repeating);
-  const [named, schedule] = storeSchedule({ spec, violation: hit?.violation ?? violation }, options);
-  const outcome = hit === undefined ? original : await storeRecording({ ...hit, spec: named }, options, session);
+  const { spec, hit, hitRate, isSmallest } = await shrinkByRepetition(scheduledTestOf(original), repeater);
+  const [scheduledSpec, schedule] = storeSchedule({ spec, violation: hit?.violation ?? violation }, options);
+  const outcome =
+    hit === undefined ? original : await storeRecording({ ...hit, spec: scheduledSpec }, options, session);
   return {
-    small: { spec: named, violation, isSmallest, isInterrupted: signal.aborted, hitRate },
+    small: { spec: scheduledSpec, violation, isSmallest, isInterrupted: signal.aborted, hitRate },
     stored: { outcome, history: outcome.history, schedule, violation },
   };
 }

@@ -25,28 +25,28 @@ const stopTimeoutMs = 60_000;
 
 export class RealRuns implements Searchers {
   readonly width: number;
-  readonly #local: Registry | undefined;
+  readonly #localRegistry: Registry | undefined;
   readonly #running = new Set<Promise<unknown>>();
-  #turn: Promise<void> = Promise.resolve();
+  #capacityQueue: Promise<void> = Promise.resolve();
   /** The first run is alone, because it builds the images that later runs reuse. */
   #hasEndedOnce = false;
 
   /** With a `local` registry, which has parts that were passed by value, the runs are in this process, one at a time. */
   constructor(width: number, local?: Registry) {
     this.width = local === undefined ? width : 1;
-    this.#local = local;
+    this.#localRegistry = local;
   }
 
   /** Resolves when there is capacity for another run, for one caller at a time. */
   ready(): Promise<void> {
-    this.#turn = this.#turn.then(() => this.#awaitCapacity());
-    return this.#turn;
+    this.#capacityQueue = this.#capacityQueue.then(() => this.#awaitCapacity());
+    return this.#capacityQueue;
   }
 
   /** Aborting `signal` ends the run, and rejects once it has cleaned up. */
   async run({ job }: { readonly job: Job }, signal: AbortSignal = new AbortController().signal): Promise<JobReport> {
     signal.throwIfAborted();
-    const local = this.#local;
+    const local = this.#localRegistry;
     const report =
       local === undefined
         ? runInProcess(job, signal)
@@ -72,9 +72,9 @@ export class RealRuns implements Searchers {
     await setImmediate();
     while (this.#running.size > 0) {
       const utilization = cpuMeter();
-      const isObserved = await Promise.race([...this.#running, sleep(observationMs, true, { ref: false })]);
+      const hasObservedFully = await Promise.race([...this.#running, sleep(observationMs, true, { ref: false })]);
       const isIdle = utilization() < cpuUtilizationMax && 1 - freemem() / totalmem() < memoryUtilizationMax;
-      if (isObserved === true && isIdle && this.#hasEndedOnce && this.#running.size < this.width) return;
+      if (hasObservedFully === true && isIdle && this.#hasEndedOnce && this.#running.size < this.width) return;
     }
   }
 }

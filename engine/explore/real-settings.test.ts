@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { specOfCommand } from '../../cli/testing/spec-of.ts';
 import { sampled } from '../../dev/testing/cases.ts';
-import { drawRealRun } from '../../explore/search/real-settings.ts';
+import { chooseRealRun } from '../../explore/search/real-settings.ts';
 import { beginsFault } from '../../harness/fault.ts';
 import { randomStream } from '../../harness/random.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
@@ -16,7 +16,7 @@ async function draws(input, count: number, refuses = () => undefined) {
   const random = randomStream(1, 'test');
   const specs = [];
   for (let run = 0; run < count; run++) {
-    specs.push(drawRealRun(random, space, run, { novel: specs.at(-3), phrases: ['became leader at term'] }));
+    specs.push(chooseRealRun(random, space, run, { novel: specs.at(-3), phrases: ['became leader at term'] }));
   }
   return specs.map((spec) => resolveTest(spec, registry));
 }

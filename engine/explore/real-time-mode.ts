@@ -21,17 +21,17 @@ const queuedGraceMs = 120_000;
 export async function realTimeMode(prepared: PreparedTest<'explore'>, session: Session): Promise<SearchMode> {
   const { spec, registry, isLocal, options, given, test } = prepared;
   const isQueued = options.queue !== undefined;
-  const unsendable = isQueued && (await import('../fleet/block.ts')).unqueueable(spec);
-  if (unsendable) throw SpecError.conflict(unsendable);
+  const queueRefusal = isQueued && (await import('../fleet/block.ts')).queueRefusalOf(spec);
+  if (queueRefusal) throw SpecError.conflict(queueRefusal);
   const space = await realSpaceOf(prepared);
   const workers = new RealRuns(options.workers ?? availableParallelism(), isLocal ? registry : undefined);
-  const noDisks = test.system.kind === 'server' && space.runtime.refuses('lose-unfsynced', test.system);
+  const diskRefusal = test.system.kind === 'server' && space.runtime.refuses('lose-unfsynced', test.system);
   return {
     spaceWithout(names) {
       const workloads = new Map([...space.registry.workloads].filter(([name]) => !names.includes(name)));
       return { ...space, registry: { ...space.registry, workloads } };
     },
-    notice: noDisks && !space.fixed.has('nemesis') ? `skipping power failures: ${noDisks}` : undefined,
+    notice: diskRefusal && !space.fixed.has('nemesis') ? `skipping power failures: ${diskRefusal}` : undefined,
     policy: {
       forMs: given.forMs ?? searchMs,
       graceMs: isQueued ? queuedGraceMs : graceMs,
@@ -58,9 +58,9 @@ async function realSpaceOf({ spec, registry, isLocal, given, test }: PreparedTes
   const runtime = await registry.runtimes.get(spec.runtime)!();
   checkFaults(test, runtime);
   // The runs load a config file only if the test names one of its parts.
-  const known =
+  const usableRegistry =
     isLocal || spec.config !== undefined
       ? registry
-      : { ...createRegistry({ ofProgram: spec.program !== undefined }), targets: registry.targets };
-  return { test, fixed: new Set(Object.keys(given)), registry: known, runtime };
+      : { ...createRegistry({ isProgram: spec.program !== undefined }), targets: registry.targets };
+  return { test, fixed: new Set(Object.keys(given)), registry: usableRegistry, runtime };
 }

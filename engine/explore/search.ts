@@ -1,7 +1,7 @@
 /** Runs the rounds of an exploration on workers until it finds a violation or runs out of time. */
 
 import type { Exploration } from '../../explore/search/exploration.ts';
-import { type Finding, type Job, type JobReport, startUp } from '../../explore/search/job.ts';
+import { type Finding, type Job, type JobReport, startUpChecker } from '../../explore/search/job.ts';
 import { withDeadline } from '../../harness/deadline.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { SearchSnapshot } from '../../reports/terminal/search-progress.ts';
@@ -15,7 +15,7 @@ const stuckMs = 300_000;
 /** The part of `Workers` that a search needs. */
 export interface Searchers {
   readonly width: number;
-  run(question: { readonly job: Job }, signal?: AbortSignal): Promise<unknown>;
+  run(request: { readonly job: Job }, signal?: AbortSignal): Promise<unknown>;
   /** Resolves when the machine has capacity for another job. Default: at once. */
   ready?(): Promise<void>;
   close(): Promise<void>;
@@ -41,8 +41,8 @@ interface Round {
 const noRound: Round = { jobs: [], reports: [] };
 
 /** If no run has begun at all, the target is misconfigured, and more runs would not help. */
-function throwIfNoneStarted({ progress, doubts, findings }: Exploration): void {
-  const failed = doubts.find(({ checker }) => checker === startUp);
+function throwIfNoneStarted({ progress, inconclusiveRuns, findings }: Exploration): void {
+  const failed = inconclusiveRuns.find(({ checker }) => checker === startUpChecker);
   if (failed !== undefined && progress.simulatedMs === 0 && findings.length === 0)
     throw BadInput.invalidDefinition(failed.reason);
 }
@@ -93,7 +93,7 @@ export class Search {
       const jobs = this.exploration.plan();
       const reports = await this.#round(jobs);
       this.#inFlight = noRound;
-      this.exploration.take(jobs, reports);
+      this.exploration.recordRound(jobs, reports);
       throwIfNoneStarted(this.exploration);
       const [finding] = this.exploration.findings;
       if (finding === undefined || this.#options.keepGoing) continue;
@@ -122,7 +122,7 @@ export class Search {
   async #round(jobs: readonly Job[]): Promise<readonly (JobReport | undefined)[]> {
     const reports: (JobReport | undefined)[] = jobs.map(() => undefined);
     this.#inFlight = { jobs, reports };
-    const timeoutMs = jobs.reduce((most, { spec }) => Math.max(most, spec.timeLimitMs), 0) + stuckMs;
+    const timeoutMs = jobs.reduce((longest, { spec }) => Math.max(longest, spec.timeLimitMs), 0) + stuckMs;
     let next = 0;
     const work = async (): Promise<void> => {
       while (next < jobs.length && this.#mayStartJob()) {
@@ -136,9 +136,9 @@ export class Search {
       }
     };
     // An error cancels the other jobs, which must end before the workers are closed.
-    const ends = await Promise.allSettled(Array.from({ length: this.#workers.width }, work));
+    const settled = await Promise.allSettled(Array.from({ length: this.#workers.width }, work));
     this.#stallDetector.release();
-    for (const end of ends) if (end.status === 'rejected') throw end.reason;
+    for (const end of settled) if (end.status === 'rejected') throw end.reason;
     return reports;
   }
 

@@ -3,7 +3,7 @@ import { temporaryFolder } from '../../cli/testing/ftest.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import { defaultSpec, type ScheduleSpec, type TestSpec } from '../../harness/spec.ts';
-import { registered } from '../../harness/systems/target-kind.ts';
+import { indexTargets } from '../../harness/systems/target-kind.ts';
 import { History } from '../../history/history.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { causalPastOf } from '../../reports/explain/causal-past.ts';
@@ -94,7 +94,7 @@ test('traces a run up to the error that ended it', async () => {
     if (event.type === 'message' && event.message.body.type === 'read') throw new Error('no reads');
     return cache.step(node, event);
   };
-  const targets = registered([{ ...cache, step } as unknown as NodeSystem]);
+  const targets = indexTargets([{ ...cache, step } as unknown as NodeSystem]);
   const threw = { checker: 'nodes', kind: 'threw', reason: 'no reads', isVisible: false };
   const text = await described({ spec, violation: threw, isSmallest: true }, { ...createRegistry(), targets });
   expect(text).toMatch(/5\.000 s .*read of key 4\.\n.*error: no reads\n/);
@@ -121,7 +121,7 @@ test('a nondeterministic finding has no trace and does not overwrite another sch
   let reads = 0;
   const step: typeof cache.step = (node, event) =>
     event.type === 'message' && event.message.body.type === 'read' && reads++ === 1 ? [] : cache.step(node, event);
-  const registry = { ...createRegistry(), targets: registered([{ ...cache, step } as unknown as NodeSystem]) };
+  const registry = { ...createRegistry(), targets: indexTargets([{ ...cache, step } as unknown as NodeSystem]) };
   const first = await storeFinding({ spec, violation }, createRegistry());
   const small = { spec: { ...spec, bug: null }, violation, isSmallest: true };
   const stored = await storeFinding(small, registry);

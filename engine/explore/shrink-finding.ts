@@ -23,22 +23,22 @@ import { builtFile } from '../built-file.ts';
 import type { Session } from '../progress.ts';
 import { perform, type TestedRun } from '../runs/perform.ts';
 import { rerunStored, type StoreOptions } from '../runs/stored-run.ts';
-import { type Circumstances, type Explanation, FindingExplainer } from './finding-explainer.ts';
-import { answer, type Question } from './worker-requests.ts';
+import { type Explanation, type FindingContext, FindingExplainer } from './finding-explainer.ts';
+import { answer, type WorkerRequest } from './worker-requests.ts';
 
 /** A pool of worker threads that run jobs until it is closed. */
-export interface Workers extends Pool<Question, JobReport | RecordedSchedule> {
+export interface Workers extends Pool<WorkerRequest, JobReport | RecordedSchedule> {
   readonly width: number;
 }
 
-/** With a `local` registry, which has parts that were passed by value, the jobs run in this thread. */
-export const startWorkers = (width: number, local?: Registry): Workers =>
-  local === undefined
+/** With a `localRegistry`, which has parts that were passed by value, the jobs run in this thread. */
+export const startWorkers = (width: number, localRegistry?: Registry): Workers =>
+  localRegistry === undefined
     ? {
-        ...startPool<Question, JobReport | RecordedSchedule>(builtFile('engine/explore/explore-worker.js'), width),
+        ...startPool<WorkerRequest, JobReport | RecordedSchedule>(builtFile('engine/explore/explore-worker.js'), width),
         width,
       }
-    : { ...startLocalPool((question: Question) => answer(question, local)), width: 1 };
+    : { ...startLocalPool((request: WorkerRequest) => answer(request, localRegistry)), width: 1 };
 
 /** A finding after shrinking, and the run in which it is stored. */
 export interface ShrunkFinding {
@@ -47,7 +47,7 @@ export interface ShrunkFinding {
 }
 
 /** The grace period for runs after the time limit for shrinking. */
-const lateMs = 5000;
+const graceMs = 5000;
 
 export interface ShrunkRun extends Finding {
   /** Whether shrinking finished within its time limit. */
@@ -67,12 +67,12 @@ export async function shrinkFinding(
   signal: AbortSignal,
 ): Promise<ShrunkRun> {
   const endMs = performance.now() + forMs;
-  const late = withDeadline(signal, forMs + lateMs);
-  const inTime = async (question: Question): Promise<JobReport | RecordedSchedule | undefined> => {
+  const deadline = withDeadline(signal, forMs + graceMs);
+  const runBeforeDeadline = async (request: WorkerRequest): Promise<JobReport | RecordedSchedule | undefined> => {
     try {
-      return await workers.run(question, late);
+      return await workers.run(request, deadline);
     } catch (error) {
-      if (late.aborted) return undefined;
+      if (deadline.aborted) return undefined;
       throw error;
     }
   };
@@ -80,14 +80,14 @@ export async function shrinkFinding(
   const smallest = await shrink(finding, {
     width: workers.width,
     isOver,
-    workloadOfGivenOps: (name) => workloadOfGivenOps(name, finding.spec, registry),
-    record: async (spec) => (await inTime({ record: spec })) as RecordedSchedule | undefined,
+    workloadForExplicitOps: (name) => workloadForExplicitOps(name, finding.spec, registry),
+    record: async (spec) => (await runBeforeDeadline({ record: spec })) as RecordedSchedule | undefined,
     attempt: (specs, seeds) =>
       Promise.all(
         specs.map(async (spec) => {
           if (!isSupported(spec, registry)) return undefined;
           const job = { spec, runs: seeds, before: 0, wanted: finding.violation };
-          const report = (await inTime({ job })) as JobReport | undefined;
+          const report = (await runBeforeDeadline({ job })) as JobReport | undefined;
           return report?.findings[0];
         }),
       ),
@@ -99,12 +99,13 @@ export async function shrinkFinding(
 const isSupported = (spec: TestSpec, registry: Registry): boolean =>
   spec.simulator === undefined || unlessRejected(() => resolveTest(spec, registry)) !== undefined;
 
-function workloadOfGivenOps(name: string, { program }: TestSpec, { workloads }: Registry): string | undefined {
-  const own = workloads.get(name);
-  if (own === undefined || own.checksAnyOps) return own?.name;
+function workloadForExplicitOps(name: string, { program }: TestSpec, { workloads }: Registry): string | undefined {
+  const workload = workloads.get(name);
+  if (workload === undefined || workload.checksAnyOps) return workload?.name;
   // Maelstrom's workloads have weaker guarantees than the others of their service.
   if (program !== undefined) return undefined;
-  return [...workloads.values()].find(({ service, checksAnyOps }) => service === own.service && checksAnyOps)?.name;
+  return [...workloads.values()].find(({ service, checksAnyOps }) => service === workload.service && checksAnyOps)
+    ?.name;
 }
 
 export interface StoredFinding {
@@ -122,24 +123,28 @@ export interface StoredFinding {
 
 /** Repeats a finding's run, and stores it with its schedule file. */
 export async function storeFinding(
-  { spec, violation, ...circumstances }: Finding & Circumstances,
+  { spec, violation, ...context }: Finding & FindingContext,
   registry: Registry,
   options: StoreOptions,
   session: Pick<Session, 'commandLine'>,
 ): Promise<StoredFinding> {
-  const [named, schedule] = storeSchedule({ spec, violation }, options);
+  const [scheduledSpec, schedule] = storeSchedule({ spec, violation }, options);
   try {
-    const explainer = new FindingExplainer(named, circumstances);
-    const outcome = await rerunStored(named, registry, options, session, explainer);
+    const explainer = new FindingExplainer(scheduledSpec, context);
+    const outcome = await rerunStored(scheduledSpec, registry, options, session, explainer);
     const { history, results } = outcome;
     if (results.valid === false || violationOf(results) !== undefined || violation.checker === 'determinism')
       return { outcome, history, schedule, violation, explanation: explainer.explanation };
-    const difference = firstDifference([...history.ops()], [...(await historyUntilError(named, registry)).ops()], spec);
+    const difference = firstDifference(
+      [...history.ops()],
+      [...(await historyUntilError(scheduledSpec, registry)).ops()],
+      spec,
+    );
     return { outcome, history, schedule, violation: difference };
   } catch (error) {
     if (violation.kind !== 'threw' || !isNodeFailure(error)) throw error;
-    const explainer = new FindingExplainer(named, circumstances);
-    const history = await historyUntilError(named, registry, explainer);
+    const explainer = new FindingExplainer(scheduledSpec, context);
+    const history = await historyUntilError(scheduledSpec, registry, explainer);
     explainer.explainError(history);
     return { outcome: undefined, history, schedule, violation, explanation: explainer.explanation };
   }

@@ -46,8 +46,8 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
   const [session, { run: path, target, workload, nemesis, ...fields }] = splitControls(
     input as ShrinkOptions<unknown, unknown, Body, Description>,
   );
-  const given = readOptions('shrink', fields, ['run', 'target']);
-  const options = withDefaults('shrink', given);
+  const explicitOptions = readOptions('shrink', fields, ['run', 'target']);
+  const options = withDefaults('shrink', explicitOptions);
   const { run, spec, registry, isLocal } = await openRun(
     path,
     options.config,
@@ -70,7 +70,7 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
       original,
       realViolationOf(run.results!, true)!,
       pool,
-      given.forMs ?? realShrinkMs,
+      explicitOptions.forMs ?? realShrinkMs,
       options,
       session,
     );
@@ -83,8 +83,8 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
   );
   const stored = await storeFinding(small, registry, options, session);
   if (stored.violation?.checker !== violation.checker) {
-    const why = stored.violation?.reason ?? 'check whether the target or ftest has changed since the run';
-    throw BadInput.conflict(`the violation in ${path} does not recur: ${why}`);
+    const reason = stored.violation?.reason ?? 'check whether the target or ftest has changed since the run';
+    throw BadInput.conflict(`the violation in ${path} does not recur: ${reason}`);
   }
   session.emit({ type: 'shrunk', shrunk: { small, stored } });
   return { shrunk: stored.outcome?.results ?? null, schedule: stored.schedule };

@@ -15,10 +15,10 @@ export async function simulatedMode(prepared: PreparedTest<'explore'>, session: 
   const space = await simulatedSpaceOf(prepared);
   const workers = startWorkers(options.workers ?? availableParallelism(), isLocal ? registry : undefined);
   // A run of Node.js programs costs far more than one of state machines.
-  const isOfPrograms = spec.simulator !== undefined;
+  const simulatesPrograms = spec.simulator !== undefined;
   const isTimeLimited = options.rounds === undefined;
   const shrinkForMs =
-    options.shrinkForMs ?? (!isTimeLimited ? Number.POSITIVE_INFINITY : isOfPrograms ? 120_000 : 30_000);
+    options.shrinkForMs ?? (!isTimeLimited ? Number.POSITIVE_INFINITY : simulatesPrograms ? 120_000 : 30_000);
   const skipsAnyOrder = test.system.kind === 'state-machine' && !space.anyOrder && !space.fixed.has('nemesis');
   return {
     spaceWithout: (names) => withoutWorkloads(space, names),
@@ -26,9 +26,9 @@ export async function simulatedMode(prepared: PreparedTest<'explore'>, session: 
     policy: {
       forMs: options.forMs,
       // One run of a program can take many seconds, and its own watchdog ends an endless loop.
-      graceMs: isOfPrograms ? 2000 * stepLimitS : Math.min(graceMsMax, options.forMs / 2),
+      graceMs: simulatesPrograms ? 2000 * stepLimitS : Math.min(graceMsMax, options.forMs / 2),
       reportsLateJobs: true,
-      afterFinding: isOfPrograms && isTimeLimited ? 'finish-jobs' : 'finish-round',
+      afterFinding: simulatesPrograms && isTimeLimited ? 'finish-jobs' : 'finish-round',
     },
     // A round keeps a few dozen threads busy, and a block is a few seconds of work.
     queued: { breadth: 16, jobsPerBlock: 8 },
@@ -44,8 +44,9 @@ export async function simulatedMode(prepared: PreparedTest<'explore'>, session: 
 async function simulatedSpaceOf({ spec, registry, given, test }: PreparedTest<'explore'>): Promise<SearchSpace> {
   const sim = await registry.runtimes.get('sim')?.();
   // A program implements one workload, and its nodes may have been named.
-  const ofProgram = spec.program === undefined ? [] : ['workload', ...(spec.nodeNames === undefined ? [] : ['nodes'])];
-  return spaceOf(spec, new Set([...Object.keys(given), ...ofProgram]), test.system, registry, ({ faults }) =>
+  const fixedByProgram =
+    spec.program === undefined ? [] : ['workload', ...(spec.nodeNames === undefined ? [] : ['nodes'])];
+  return spaceOf(spec, new Set([...Object.keys(given), ...fixedByProgram]), test.system, registry, ({ faults }) =>
     faults.some((fault) => sim?.refuses(fault, test.system) !== undefined),
   );
 }

@@ -5,15 +5,15 @@ import type { Registry } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { performUnwatched } from '../runs/perform.ts';
 
-export type Question = { readonly job: Job } | { readonly record: TestSpec };
+export type WorkerRequest = { readonly job: Job } | { readonly record: TestSpec };
 
-export async function answer(question: Question, registry: Registry): Promise<JobReport | RecordedSchedule> {
-  if ('job' in question) {
+export async function answer(request: WorkerRequest, registry: Registry): Promise<JobReport | RecordedSchedule> {
+  if ('job' in request) {
     const perform: Perform = async (spec, journal) => (await performUnwatched(spec, registry, journal)).results;
-    return runJob(question.job, perform, registry);
+    return runJob(request.job, perform, registry);
   }
-  const recorder = new ScheduleRecorder(question.record);
+  const recorder = new ScheduleRecorder(request.record);
   // If a node throws, the schedule up to that point is still useful.
-  await performUnwatched(question.record, registry, recorder).catch(() => {});
+  await performUnwatched(request.record, registry, recorder).catch(() => {});
   return recorder.schedule();
 }

@@ -4,7 +4,7 @@
  */
 
 import type { JobReport } from '../../explore/search/job.ts';
-import { startUp } from '../../explore/search/job.ts';
+import { startUpChecker } from '../../explore/search/job.ts';
 import { withoutUnusedOptions } from '../../explore/search/settings.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
@@ -79,9 +79,10 @@ function trialOf(
   { spec: { paced: _, schedule: __, ...spec }, test }: PreparedTest<'explore'>,
   workload: string,
 ): TestSpec {
-  const waits = !capabilitiesOf(spec.runtime).virtualTime && pauseBetweenRoundsMs(spec, test.system) !== undefined;
+  const pausesBetweenRounds =
+    !capabilitiesOf(spec.runtime).virtualTime && pauseBetweenRoundsMs(spec, test.system) !== undefined;
   const trial = withOptions({ ...spec, ...trialLoad, workload, nemesis: [] }, { strict: false });
-  return withoutUnusedOptions(withDefaultOptions(trial, { settleMs: waits ? 2000 : undefined }));
+  return withoutUnusedOptions(withDefaultOptions(trial, { settleMs: pausesBetweenRounds ? 2000 : undefined }));
 }
 
 /** A client's gap shows with every seed, so a simulated trial gets a second one. */
@@ -100,7 +101,7 @@ async function failureOfTrial(
         { job: { spec: { ...trial, seed }, runs: 1, before: 0 } },
         signal,
       )) as JobReport;
-      if (report.doubts.some(({ checker }) => checker === startUp)) return 'not-started';
+      if (report.inconclusiveRuns.some(({ checker }) => checker === startUpChecker)) return 'not-started';
       problem = problemOf(report);
       if (problem === undefined) return undefined;
     }
@@ -114,11 +115,11 @@ async function failureOfTrial(
 }
 
 /** A known limitation is not a failure, because the client has done its part. */
-function problemOf({ errors = [], unservedOps = [], findings, doubts }: JobReport): string | undefined {
+function problemOf({ errors = [], unservedOps = [], findings, inconclusiveRuns }: JobReport): string | undefined {
   const [error] = errors;
   if (error !== undefined) return describeError(error);
   if (unservedOps.length > 0) return `no ${orList(unservedOps)} succeeded`;
-  return findings[0]?.violation.reason ?? doubts.find(({ kind }) => kind === 'unknown')?.reason;
+  return findings[0]?.violation.reason ?? inconclusiveRuns.find(({ kind }) => kind === 'unknown')?.reason;
 }
 
 export const describeSkipped = ({ workload, reason, reproduce }: SkippedWorkload): string =>

@@ -16,8 +16,8 @@ import { build, version } from '../version.ts';
 
 /** The kinds of work: `runs` are complete runs, and `jobs` are parts of a search. */
 export interface Tasks {
-  readonly runs: { readonly question: TestSpec; readonly answer: Results };
-  readonly jobs: { readonly question: Job; readonly answer: JobReport };
+  readonly runs: { readonly request: TestSpec; readonly answer: Results };
+  readonly jobs: { readonly request: Job; readonly answer: JobReport };
 }
 export type TaskName = keyof Tasks;
 
@@ -28,10 +28,10 @@ export interface Block<Task extends TaskName = TaskName> {
   readonly build?: string | undefined;
   readonly task: Task;
   /** Whether the test uses custom parts, which each worker loads from its own config file. */
-  readonly isOwn: boolean;
+  readonly usesConfig: boolean;
   /** Whether the test selects an installation, for which each worker uses its own `--program-dir`. */
   readonly hasProgramDir?: boolean;
-  readonly questions: readonly Tasks[Task]['question'][];
+  readonly requests: readonly Tasks[Task]['request'][];
 }
 
 /** The paths that a worker takes from its own command line. */
@@ -43,23 +43,23 @@ export interface WorkerPaths {
 /** The replies, in the order of the requests. */
 export type Answers<Task extends TaskName> = readonly WorkerReply<Tasks[Task]['answer']>[];
 
-export function blockOf<Task extends TaskName>(task: Task, questions: readonly Tasks[Task]['question'][]): Block<Task> {
-  const specs = questions.map((question): TestSpec => ('spec' in question ? question.spec : question));
-  const isOwn = specs.some(({ config }) => config !== undefined);
+export function blockOf<Task extends TaskName>(task: Task, requests: readonly Tasks[Task]['request'][]): Block<Task> {
+  const specs = requests.map((request): TestSpec => ('spec' in request ? request.spec : request));
+  const usesConfig = specs.some(({ config }) => config !== undefined);
   const hasProgramDir = specs.some((spec) => specOptions(spec).programDir !== undefined);
-  return { ftest: version, build, task, isOwn, hasProgramDir, questions: questions.map(withoutPath) };
+  return { ftest: version, build, task, usesConfig, hasProgramDir, requests: requests.map(withoutPath) };
 }
 
-function withoutPath<Question extends TestSpec | Job>(question: Question): Question {
-  if ('spec' in question) return { ...question, spec: withoutPath(question.spec) };
-  const { config, ...spec } = question as TestSpec;
-  return withOptions(spec, { programDir: undefined }) as Question;
+function withoutPath<WorkerRequest extends TestSpec | Job>(request: WorkerRequest): WorkerRequest {
+  if ('spec' in request) return { ...request, spec: withoutPath(request.spec) };
+  const { config, ...spec } = request as TestSpec;
+  return withOptions(spec, { programDir: undefined }) as WorkerRequest;
 }
 
 /** Returns the spec of a block's question with the worker's paths in place of the coordinator's. */
 export const withPaths = (spec: TestSpec, block: Block, { config, programDir }: WorkerPaths): TestSpec => ({
   ...(block.hasProgramDir && programDir !== undefined ? withOptions(spec, { programDir }) : spec),
-  ...(block.isOwn && config !== undefined && { config }),
+  ...(block.usesConfig && config !== undefined && { config }),
 });
 
 /** Whether a spec names an installation, either to start with or to upgrade to. */
@@ -68,7 +68,7 @@ const namesInstallation = ({ options, schedule }: TestSpec): boolean =>
   JSON.stringify([options, schedule]).includes('program-dir=');
 
 /** The options of a run in real time that name no path, image, or command. */
-const harmless: ReadonlySet<string> = new Set([
+const queueableOptions: ReadonlySet<string> = new Set([
   ...optionsOf()
     .filter(({ group, name }) => ['Workload', 'Faults', 'Verdict'].includes(group) && name !== flagOf('upgradeTo'))
     .map(({ name }) => name),
@@ -76,12 +76,12 @@ const harmless: ReadonlySet<string> = new Set([
 ]);
 
 /** Returns why a run in real time cannot go through the queue, or undefined if it can. */
-export function unqueueable({ options, schedule }: TestSpec): string | undefined {
-  const [name] = Object.keys(options).filter((each) => !harmless.has(each) && each !== flagOf('programDir'));
-  const what = name !== undefined ? `--${name}` : schedule !== undefined ? 'a schedule' : undefined;
+export function queueRefusalOf({ options, schedule }: TestSpec): string | undefined {
+  const [name] = Object.keys(options).filter((each) => !queueableOptions.has(each) && each !== flagOf('programDir'));
+  const obstacle = name !== undefined ? `--${name}` : schedule !== undefined ? 'a schedule' : undefined;
   return (
-    what &&
-    `a run in real time cannot go through the queue with ${what}, because a job carries only names and settings: define the target in a config file`
+    obstacle &&
+    `a run in real time cannot go through the queue with ${obstacle}, because a job carries only names and settings: define the target in a config file`
   );
 }
 
@@ -92,21 +92,21 @@ export function refusalOf(
   paths: WorkerPaths,
   runtime?: string,
 ): string | undefined {
-  const { ftest, task, isOwn, questions } = block;
+  const { ftest, task, usesConfig, requests } = block;
   if (ftest !== version) {
     return `a worker runs ftest ${version}, but the coordinator runs ${ftest}: install the same version everywhere`;
   }
   if (build !== undefined && block.build !== undefined && block.build !== build) {
     return `a worker runs build ${build} of ftest ${version}, but the coordinator runs build ${block.build}: install the same build everywhere`;
   }
-  if ((task !== 'runs' && task !== 'jobs') || !Array.isArray(questions))
+  if ((task !== 'runs' && task !== 'jobs') || !Array.isArray(requests))
     return `a worker received the unknown task ${String(task)}`;
   if (block.hasProgramDir && paths.programDir === undefined)
     return 'the test uses --program-dir, but a worker has none: start it with --program-dir and the same release';
-  if (isOwn && paths.config === undefined)
+  if (usesConfig && paths.config === undefined)
     return 'the test uses a config file, but a worker has none: start it with --config';
-  for (const question of questions) {
-    const spec = 'spec' in question ? question.spec : question;
+  for (const request of requests) {
+    const spec = 'spec' in request ? request.spec : request;
     if (!targets.has(spec?.target)) {
       return `a worker does not know the target ${String(spec?.target)}: start it with the --config file that defines it`;
     }
@@ -116,7 +116,7 @@ export function refusalOf(
     if (task !== 'jobs' || spec.runtime !== runtime || runtime === 'external') {
       return `a worker accepts only simulator runs unless it is started with --runtime ${String(spec.runtime)}`;
     }
-    const reason = unqueueable(spec);
+    const reason = queueRefusalOf(spec);
     if (reason !== undefined) return reason;
   }
   return undefined;

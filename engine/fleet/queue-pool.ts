@@ -21,16 +21,16 @@ const eventsMax = 500;
 /** An error is reported when this many polls in a row have failed with it. */
 const failedPollsMin = 3;
 
-interface Waiting<Task extends TaskName> {
-  readonly question: Tasks[Task]['question'];
+interface PendingRequest<Task extends TaskName> {
+  readonly request: Tasks[Task]['request'];
   readonly signal: AbortSignal | undefined;
   resolve(answer: Tasks[Task]['answer']): void;
   reject(error: Error): void;
 }
 
-interface Outstanding<Task extends TaskName> {
+interface OutstandingBlock<Task extends TaskName> {
   readonly block: Block<Task>;
-  readonly waiting: readonly Waiting<Task>[];
+  readonly waiting: readonly PendingRequest<Task>[];
   sinceMs: number;
 }
 
@@ -49,56 +49,56 @@ export async function startQueuePool<Task extends TaskName>({
   task,
   perBlock,
   onWarning,
-}: QueuePoolOptions<Task>): Promise<Pool<Tasks[Task]['question'], Tasks[Task]['answer']>> {
-  type Question = Tasks[Task]['question'];
+}: QueuePoolOptions<Task>): Promise<Pool<Tasks[Task]['request'], Tasks[Task]['answer']>> {
+  type WorkerRequest = Tasks[Task]['request'];
   type Answer = Tasks[Task]['answer'];
   const { bull, redis, place } = await connectRedis(url);
   const queue = new bull.Queue<Block<Task>, string>(queueName, {
     connection: redis,
     streams: { events: { maxLen: eventsMax } },
   });
-  const listening = redis.duplicate();
-  const events = new bull.QueueEvents(queueName, { connection: listening });
+  const eventsConnection = redis.duplicate();
+  const events = new bull.QueueEvents(queueName, { connection: eventsConnection });
   // Both reconnect automatically.
   queue.on('error', () => {});
   events.on('error', () => {});
   await events.waitUntilReady();
 
-  const name = randomUUID();
-  const outstanding = new Map<string, Outstanding<Task>>();
-  let asked: Waiting<Task>[] = [];
-  let sent = 0;
+  const coordinatorId = randomUUID();
+  const outstanding = new Map<string, OutstandingBlock<Task>>();
+  let unsent: PendingRequest<Task>[] = [];
+  let sentCount = 0;
   let hasAnswered = false;
   let isClosed = false;
 
-  const add = (id: string, { block }: Outstanding<Task>): Promise<unknown> =>
+  const add = (id: string, { block }: OutstandingBlock<Task>): Promise<unknown> =>
     queue.add(task, block, { jobId: id, removeOnComplete: { age: keptForS }, removeOnFail: { age: keptForS } });
 
   function send(): void {
-    const all = asked;
-    asked = [];
+    const all = unsent;
+    unsent = [];
     for (let i = 0; i < all.length; i += perBlock) {
       const waiting = all.slice(i, i + perBlock);
       const block = blockOf(
         task,
-        waiting.map(({ question }) => question),
+        waiting.map(({ request }) => request),
       );
-      const id = `${name}-${sent++}`;
-      const gone = { block, waiting, sinceMs: performance.now() };
-      outstanding.set(id, gone);
+      const id = `${coordinatorId}-${sentCount++}`;
+      const entry = { block, waiting, sinceMs: performance.now() };
+      outstanding.set(id, entry);
       // If this fails, polling resends the block.
-      add(id, gone).catch(() => {});
+      add(id, entry).catch(() => {});
     }
   }
 
   /** Claims the callers that wait for a block. A duplicate result finds none. */
-  function take(id: string): readonly Waiting<Task>[] {
+  function take(id: string): readonly PendingRequest<Task>[] {
     const waiting = outstanding.get(id)?.waiting ?? [];
     if (outstanding.delete(id)) queue.remove(id).catch(() => {});
     return waiting;
   }
 
-  function answered(id: string, text: string): void {
+  function onAnswer(id: string, text: string): void {
     if (!outstanding.has(id)) return;
     hasAnswered = true;
     const answers = unpack<Task>(text) as Answers<Task>;
@@ -109,41 +109,41 @@ export async function startQueuePool<Task extends TaskName>({
     }
   }
 
-  function failed(id: string, reason: string): void {
+  function onFailure(id: string, reason: string): void {
     for (const { reject } of take(id)) reject(new RuntimeFailed(`the queue at ${place}: ${reason}`));
   }
 
-  events.on('completed', ({ jobId, returnvalue }) => answered(jobId, returnvalue as string));
-  events.on('failed', ({ jobId, failedReason }) => failed(jobId, failedReason));
+  events.on('completed', ({ jobId, returnvalue }) => onAnswer(jobId, returnvalue as string));
+  events.on('failed', ({ jobId, failedReason }) => onFailure(jobId, failedReason));
 
   /** Recovers a result whose event was missed, or resends a block that Redis lost. */
-  async function recover(id: string, gone: Outstanding<Task>): Promise<void> {
+  async function recover(id: string, entry: OutstandingBlock<Task>): Promise<void> {
     const job = await queue.getJob(id);
     if (!outstanding.has(id) || isClosed) return;
-    if (job === undefined) await add(id, gone);
-    else if (job.failedReason !== undefined && job.finishedOn !== undefined) failed(id, job.failedReason);
-    else if (job.finishedOn !== undefined) answered(id, job.returnvalue);
-    gone.sinceMs = performance.now();
+    if (job === undefined) await add(id, entry);
+    else if (job.failedReason !== undefined && job.finishedOn !== undefined) onFailure(id, job.failedReason);
+    else if (job.finishedOn !== undefined) onAnswer(id, job.returnvalue);
+    entry.sinceMs = performance.now();
   }
 
   async function poll(): Promise<void> {
-    const missed = [...outstanding].filter(([, { sinceMs }]) => performance.now() - sinceMs > pollAfterMs);
-    if (missed.length === 0) return;
+    const overdue = [...outstanding].filter(([, { sinceMs }]) => performance.now() - sinceMs > pollAfterMs);
+    if (overdue.length === 0) return;
     if (!hasAnswered && (await queue.getWorkersCount()) === 0) {
       onWarning(`no worker is connected to the queue at ${place}: start one with ftest worker and the same URL`);
       hasAnswered = true;
     }
-    await Promise.all(missed.map(([id, gone]) => recover(id, gone)));
+    await Promise.all(overdue.map(([id, entry]) => recover(id, entry)));
   }
 
   /** Each signal gets one listener, regardless of how many requests share it. */
   const signals = new Set<AbortSignal>();
-  const giveUp = ({ target }: Event): void => {
-    const all = [...asked, ...[...outstanding.values()].flatMap(({ waiting }) => waiting)];
+  const rejectAborted = ({ target }: Event): void => {
+    const all = [...unsent, ...[...outstanding.values()].flatMap(({ waiting }) => waiting)];
     for (const { signal, reject } of all) if (signal === target) reject((target as AbortSignal).reason);
   };
   function listenTo(signal: AbortSignal): void {
-    if (!signals.has(signal)) signal.addEventListener('abort', giveUp, { once: true });
+    if (!signals.has(signal)) signal.addEventListener('abort', rejectAborted, { once: true });
     signals.add(signal);
   }
 
@@ -155,41 +155,41 @@ export async function startQueuePool<Task extends TaskName>({
     onWarning(`the queue at ${place} keeps failing, so no work can be sent: ${error.message}`);
   }
 
-  let looking = Promise.resolve();
+  let polling = Promise.resolve();
   const timer = setInterval(() => {
     // Commands wait for a reconnection instead of failing.
     if (redis.status !== 'ready') pollFailed(new Error('the connection is lost'));
-    looking = looking.then(poll).then(() => {
+    polling = polling.then(poll).then(() => {
       if (redis.status === 'ready') failedPolls = 0;
     }, pollFailed);
   }, pollEveryMs);
 
   return {
-    run(question: Question, signal?: AbortSignal) {
+    run(request: WorkerRequest, signal?: AbortSignal) {
       return new Promise<Answer>((resolve, reject) => {
         if (signal?.aborted) {
           reject(signal.reason);
           return;
         }
         if (signal !== undefined) listenTo(signal);
-        if (asked.length === 0) setImmediate(send);
-        asked.push({ question, signal, resolve, reject });
+        if (unsent.length === 0) setImmediate(send);
+        unsent.push({ request, signal, resolve, reject });
       });
     },
     async close() {
       isClosed = true;
       clearInterval(timer);
-      for (const signal of signals) signal.removeEventListener('abort', giveUp);
+      for (const signal of signals) signal.removeEventListener('abort', rejectAborted);
       // Cancel the blocks that no worker has started.
-      await inTime([...outstanding.keys()].map((id) => queue.remove(id)));
+      await settleOrTimeOut([...outstanding.keys()].map((id) => queue.remove(id)));
       outstanding.clear();
       redis.disconnect();
-      listening.disconnect();
-      await inTime([events.close(), queue.close()]);
+      eventsConnection.disconnect();
+      await settleOrTimeOut([events.close(), queue.close()]);
     },
   };
 }
 
 /** Waits with a time limit, because Redis may be unreachable. */
-const inTime = (all: readonly Promise<unknown>[]): Promise<unknown> =>
+const settleOrTimeOut = (all: readonly Promise<unknown>[]): Promise<unknown> =>
   Promise.race([Promise.allSettled(all), new Promise((resolve) => setTimeout(resolve, pollEveryMs).unref())]);

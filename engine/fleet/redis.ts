@@ -14,7 +14,7 @@ export const queueName = 'ftest';
 const connectWithinMs = 5000;
 const retryAfterMsMax = 5000;
 
-export interface Connected {
+export interface RedisConnection {
   readonly bull: Bull;
   readonly redis: Redis;
   /** The host and port, without credentials. */
@@ -25,8 +25,8 @@ export interface Connected {
  * Connects to a `redis://` or `rediss://` URL. Throws a BadInput for an invalid URL or missing packages, and a
  * RuntimeFailed if the first connection fails. After that, it reconnects indefinitely.
  */
-export async function connectRedis(url: string): Promise<Connected> {
-  const place = placeOf(url);
+export async function connectRedis(url: string): Promise<RedisConnection> {
+  const place = addressOf(url);
   const { bull, Redis } = await loadPackages();
   let hasAnswered = false;
   const redis = new Redis(url, {
@@ -52,7 +52,7 @@ export async function connectRedis(url: string): Promise<Connected> {
   return { bull, redis, place };
 }
 
-function placeOf(url: string): string {
+function addressOf(url: string): string {
   const parsed = URL.canParse(url) ? new URL(url) : undefined;
   if (parsed === undefined || !['redis:', 'rediss:'].includes(parsed.protocol) || parsed.hostname === '') {
     throw BadInput.invalidValue(

@@ -17,11 +17,11 @@ import { connectRedis, queueName } from './redis.ts';
 
 /** A block is handed to another worker if its lock is not renewed within this time. */
 const lockMs = 10_000;
-const stalledLookMs = 5000;
+const stalledCheckMs = 5000;
 /** A block is abandoned after this many attempts, because it may be what kills its workers. */
-const startsMax = 4;
+const attemptsMax = 4;
 /** Runs take seconds, so one that lasts this long is stuck. */
-const questionMsMax = 120_000;
+const requestMsMax = 120_000;
 const progressEveryMs = 10_000;
 
 /** Works until the signal is aborted, and then finishes the blocks that it has started. */
@@ -29,10 +29,10 @@ export async function work(
   url: string,
   options: Options<'worker'>,
   signal: AbortSignal,
-  say: (message: string) => void,
+  report: (message: string) => void,
 ): Promise<void> {
   const config = await findConfig(options.config);
-  const registry = createRegistry({ own: config ?? {} });
+  const registry = createRegistry({ custom: config ?? {} });
   const width = options.workers ?? availableParallelism();
   const { bull, redis, place } = await connectRedis(url);
   const runner = new BlockRunner(
@@ -47,25 +47,25 @@ export async function work(
     concurrency: width,
     name: hostname(),
     lockDuration: lockMs,
-    stalledInterval: stalledLookMs,
-    maxStalledCount: startsMax,
-    maxStartedAttempts: startsMax,
+    stalledInterval: stalledCheckMs,
+    maxStalledCount: attemptsMax,
+    maxStartedAttempts: attemptsMax,
   });
   worker.on('completed', () => {
     done++;
   });
-  worker.on('failed', (_, error) => say(`rejected a block: ${error.message}`));
-  let isAway = false;
+  worker.on('failed', (_, error) => report(`rejected a block: ${error.message}`));
+  let isDisconnected = false;
   redis.on('close', () => {
-    if (!isAway && !signal.aborted) say(`lost the connection to Redis at ${place}; reconnecting`);
-    isAway = true;
+    if (!isDisconnected && !signal.aborted) report(`lost the connection to Redis at ${place}; reconnecting`);
+    isDisconnected = true;
   });
   redis.on('ready', () => {
-    isAway = false;
+    isDisconnected = false;
   });
   worker.on('error', () => {});
-  say(`ftest ${version} is taking work from ${place}, ${plural(width, 'block')} at a time`);
-  const timer = setInterval(() => say(`${plural(done, 'block')} done`), progressEveryMs);
+  report(`ftest ${version} is taking work from ${place}, ${plural(width, 'block')} at a time`);
+  const timer = setInterval(() => report(`${plural(done, 'block')} done`), progressEveryMs);
   try {
     if (!signal.aborted) await once(signal, 'abort');
     await worker.close();
@@ -74,7 +74,7 @@ export async function work(
     redis.disconnect();
     await runner.close();
   }
-  say(`${plural(done, 'block')} done`);
+  report(`${plural(done, 'block')} done`);
 }
 
 /** Runs blocks on worker threads, so that the main thread stays free to renew their locks. */
@@ -100,28 +100,28 @@ class BlockRunner {
     const refusal = refusalOf(block, this.#registry, this.#paths, this.#runtime);
     if (refusal !== undefined) throw new Error(refusal);
     const replies: WorkerReply<unknown>[] = [];
-    for (const question of block.questions) replies.push(await this.#answer(question, block));
+    for (const request of block.requests) replies.push(await this.#answer(request, block));
     return pack(replies);
   }
 
-  async #answer(question: Tasks[TaskName]['question'], block: Block): Promise<WorkerReply<unknown>> {
-    const inTime = AbortSignal.timeout(questionMsMax);
+  async #answer(request: Tasks[TaskName]['request'], block: Block): Promise<WorkerReply<unknown>> {
+    const timeout = AbortSignal.timeout(requestMsMax);
     try {
-      if ('spec' in question) {
-        const job = { ...question, spec: withPaths(question.spec, block, this.#paths) };
+      if ('spec' in request) {
+        const job = { ...request, spec: withPaths(request.spec, block, this.#paths) };
         // Every phase of a run in real time has its own time limit.
         if (!capabilitiesOf(job.spec.runtime).deterministic) {
           return { answer: await this.#real.ready().then(() => this.#real.run({ job })) };
         }
         this.#jobs ??= startWorkers(this.#width);
-        return { answer: await this.#jobs.run({ job }, inTime) };
+        return { answer: await this.#jobs.run({ job }, timeout) };
       }
       this.#runs ??= startRunPool(this.#width);
-      return { answer: await this.#runs.run(withPaths(question, block, this.#paths), inTime) };
+      return { answer: await this.#runs.run(withPaths(request, block, this.#paths), timeout) };
     } catch (error) {
       const { name, message } = error as Error;
-      if (!inTime.aborted) return { error: { name, message } };
-      return { error: { name: 'TargetFailed', message: `a run did not end within ${questionMsMax / 1000} s` } };
+      if (!timeout.aborted) return { error: { name, message } };
+      return { error: { name: 'TargetFailed', message: `a run did not end within ${requestMsMax / 1000} s` } };
     }
   }
 

@@ -10,18 +10,18 @@ import { isOrphan, runLabel } from '../../runtime/real/os/labels.ts';
 import { removeInitialData } from '../../runtime/real/third-party/initial-data.ts';
 import { cleanClusters } from './clean-clusters.ts';
 
-export interface Cleaned extends Removed {
+export interface RemovedCounts extends Removed {
   /** The number of runs whose faults and data were removed from existing clusters. */
   readonly clusters: number;
   /** The folders of nodes that ran without containers, and of faulty disks. */
   readonly folders: number;
 }
 
-const nothing: Removed = { containers: 0, volumes: 0, networks: 0, images: 0 };
+const nothingRemoved: Removed = { containers: 0, volumes: 0, networks: 0, images: 0 };
 
-export interface Cleaning {
+export interface CleanResult {
   /** Undefined if Docker failed and nothing else was removed. */
-  readonly removed: Cleaned | undefined;
+  readonly removed: RemovedCounts | undefined;
   /** Whether this user may not use Docker. Anything there then belongs to other users. */
   readonly isDockerForbidden?: boolean;
   /** The error that left something behind, if any. */
@@ -32,19 +32,22 @@ export interface Cleaning {
  * Removes what one run made, or what all runs made. In Docker, that includes runs that are still in progress. Shared images are
  * removed only with all runs. If Docker does not answer, the rest is still removed.
  */
-export async function clean(run: string | undefined): Promise<Cleaning> {
-  const { clusters, stays } = await cleanClusters(run);
+export async function clean(run: string | undefined): Promise<CleanResult> {
+  const { clusters, leftoversError } = await cleanClusters(run);
   // Disks come first, because a process that waits for a hanging disk cannot be removed.
   const disks = await removeDisks((labels) => (run === undefined ? isOrphan(labels) : labels[runLabel] === run));
   const folders = disks + (run === undefined ? await removeOrphans() : Number(await removeRun(run)));
   if (run === undefined) await removeInitialData();
   const hasDocker = ['docker', 'docker.exe'].some(findProgram) || process.env.DOCKER_HOST !== undefined;
   try {
-    return { removed: { ...(hasDocker ? await removeFromDocker(run) : nothing), clusters, folders }, error: stays };
+    return {
+      removed: { ...(hasDocker ? await removeFromDocker(run) : nothingRemoved), clusters, folders },
+      error: leftoversError,
+    };
   } catch (error) {
     const isDockerForbidden = error instanceof DockerForbidden;
-    const removed = folders + clusters > 0 || isDockerForbidden ? { ...nothing, clusters, folders } : undefined;
-    return { removed, isDockerForbidden, error: stays ?? (isDockerForbidden ? undefined : error) };
+    const removed = folders + clusters > 0 || isDockerForbidden ? { ...nothingRemoved, clusters, folders } : undefined;
+    return { removed, isDockerForbidden, error: leftoversError ?? (isDockerForbidden ? undefined : error) };
   }
 }
 
@@ -56,17 +59,17 @@ async function removeFromDocker(run: string | undefined): Promise<Removed> {
 }
 
 /** How long Docker may keep processing a run's requests after the run has ended. */
-const lateMs = 1500;
+const dockerLagMs = 1500;
 
 /** Removes twice, because Docker may still have been creating a container when the run ended. */
 async function removeContainersOf(docker: Docker, run: string): Promise<Removed> {
-  const first = await remove(docker, belongsToRun(run));
-  await sleep(lateMs);
-  const late = await remove(docker, belongsToRun(run));
+  const removedFirst = await remove(docker, belongsToRun(run));
+  await sleep(dockerLagMs);
+  const removedLater = await remove(docker, belongsToRun(run));
   return {
-    containers: first.containers + late.containers,
-    volumes: first.volumes + late.volumes,
-    networks: first.networks + late.networks,
-    images: first.images + late.images,
+    containers: removedFirst.containers + removedLater.containers,
+    volumes: removedFirst.volumes + removedLater.volumes,
+    networks: removedFirst.networks + removedLater.networks,
+    images: removedFirst.images + removedLater.images,
   };
 }

@@ -27,7 +27,7 @@ import { findConfig } from '../config/config.ts';
 import { createRegistry, fullTargetName } from '../registry.ts';
 
 /** A program or kernel feature that a runtime needs or can use. */
-export interface Finding {
+export interface Prerequisite {
   readonly name: string;
   /** Its version or path, or null if it is missing. */
   readonly found: string | null;
@@ -42,9 +42,9 @@ export interface NemesisRow {
 }
 
 export interface Machine {
-  readonly general: readonly Finding[];
+  readonly general: readonly Prerequisite[];
   /** The programs that each third-party system needs. */
-  readonly bySystem: ReadonlyMap<string, readonly Finding[]>;
+  readonly bySystem: ReadonlyMap<string, readonly Prerequisite[]>;
   readonly faults: readonly NemesisRow[];
   /** The runtimes that work on this machine. */
   readonly runtimes: readonly RuntimeName[];
@@ -62,53 +62,56 @@ export interface TargetSupport {
   /** The image that Docker pulls for it, if it is not built on this machine. */
   readonly image?: string;
   /** The local programs that it needs. `otherwise` has the instructions for installing each. */
-  readonly programs: readonly Finding[];
+  readonly programs: readonly Prerequisite[];
   /** The refusals of those runtimes that work on this machine. */
   readonly faults: readonly NemesisRow[];
 }
 
 /** Throws a BadInput if `targetName` is given and unknown. */
 export async function inspectMachine(config: string | undefined, targetName?: string): Promise<Machine> {
-  const registry = createRegistry({ own: (await findConfig(config)) ?? {} });
+  const registry = createRegistry({ custom: (await findConfig(config)) ?? {} });
   const system = targetName === undefined ? undefined : registry.targets.get(fullTargetName(targetName));
   if (targetName !== undefined && system === undefined) {
     throw BadInput.unknownName(unknownName('target', targetName, registry.targets.keys()));
   }
   const tools = process.platform === 'linux' ? [...Object.entries(podPrograms), ['ldd', 'libc-bin'] as const] : [];
-  const programs = await Promise.all(tools.map(findNeeded));
+  const programs = await Promise.all(tools.map(findPodProgram));
   const docker = await findDocker();
   const namespaces = await findNamespaces();
   const pods = docker.found === null ? undefined : await probeDockersKernel();
   const kernel = pods?.kernel ?? namespaces.kernel;
-  const findings = [
+  const prerequisites = [
     { name: 'node', found: process.versions.node, otherwise: '' },
     docker,
     ...(pods?.failure === undefined ? [] : [pods.failure]),
     await findDockerCompose(),
     namespaces.finding,
     ...programs,
-    ...(kernel === undefined ? [] : findingsOf(kernel)),
+    ...(kernel === undefined ? [] : kernelPrerequisites(kernel)),
     findFaketime(),
     findDisks(),
     { name: 'kernel', found: release(), otherwise: '' },
   ];
-  const usable = findings.every(
-    ({ found, name }) => found !== null || dispensable.includes(name) || programs.some((each) => each.name === name),
+  const isDockerUsable = prerequisites.every(
+    ({ found, name }) =>
+      found !== null || optionalForDocker.includes(name) || programs.some((each) => each.name === name),
   );
   const runtimes: RuntimeName[] = ['sim', 'process'];
-  if (usable) runtimes.push('docker');
+  if (isDockerUsable) runtimes.push('docker');
   if (namespaces.kernel !== undefined) runtimes.push('namespace');
-  const opened = new Map<RuntimeName, Runtime>();
-  for (const name of [...runtimes, 'external' as const]) opened.set(name, await registry.runtimes.get(name)!());
-  const hostsOf = (each: RegisteredSystem): readonly Host[] =>
-    runtimesFor(each).flatMap((name) => (opened.has(name) ? [[name, opened.get(name)!, each] as const] : []));
+  const loadedRuntimes = new Map<RuntimeName, Runtime>();
+  for (const name of [...runtimes, 'external' as const]) loadedRuntimes.set(name, await registry.runtimes.get(name)!());
+  const columnsOf = (each: RegisteredSystem): readonly RuntimeColumn[] =>
+    runtimesFor(each).flatMap((name) =>
+      loadedRuntimes.has(name) ? [[name, loadedRuntimes.get(name)!, each] as const] : [],
+    );
   // Each runtime gets a column, and so does each third-party system, in its preferred available runtime.
-  const faults = findFaults([
-    ...runtimes.map((name): Host => [name, opened.get(name)!]),
+  const faults = refusalsByNemesis([
+    ...runtimes.map((name): RuntimeColumn => [name, loadedRuntimes.get(name)!]),
     ...containerSystems(registry).flatMap((each) =>
-      hostsOf(each)
+      columnsOf(each)
         .slice(0, 1)
-        .map(([, runtime]): Host => [each.name, runtime, each]),
+        .map(([, runtime]): RuntimeColumn => [each.name, runtime, each]),
     ),
   ]);
   const source = system?.kind === 'server' ? firstPlan(system).image : undefined;
@@ -117,20 +120,20 @@ export async function inspectMachine(config: string | undefined, targetName?: st
     runtimes: runtimesFor(system),
     ...(source && 'image' in source && { image: source.image }),
     programs: system.kind === 'server' ? findPrograms(system) : [],
-    faults: findFaults(hostsOf(system)),
+    faults: refusalsByNemesis(columnsOf(system)),
   };
-  const general = [...findings, ...findOfOptions()];
+  const general = [...prerequisites, ...findOptionPrograms()];
   const bySystem = new Map(
     containerSystems(registry).map((system) => [
       system.name,
-      findPrograms(system).map((each) => qualified(each, system.name)),
+      findPrograms(system).map((each) => withSystemName(each, system.name)),
     ]),
   );
   return { general, bySystem, faults, runtimes, nodeSupport: nodeSupportOf(), ...(target && { target }) };
 }
 
 /** Containers work without these, although some faults and the namespace runtime do not. */
-const dispensable: readonly string[] = [
+const optionalForDocker: readonly string[] = [
   'compose',
   'namespaces',
   'kernel: numgen',
@@ -145,7 +148,7 @@ const containerSystems = (registry: Registry): readonly OfKind<'server'>[] =>
   [...registry.targets.values()].filter((system) => system.kind === 'server');
 
 /** Finds the local programs from which a system's image is built. */
-function findPrograms(system: ContainerSystem): readonly Finding[] {
+function findPrograms(system: ContainerSystem): readonly Prerequisite[] {
   const { image } = firstPlan(system);
   if (image === undefined || !('programs' in image)) return [];
   return image.programs.map((program) => ({
@@ -156,33 +159,33 @@ function findPrograms(system: ContainerSystem): readonly Finding[] {
 }
 
 /** Names the system in the finding for one of its programs. */
-const qualified = ({ name, found, otherwise }: Finding, system: string): Finding => ({
+const withSystemName = ({ name, found, otherwise }: Prerequisite, system: string): Prerequisite => ({
   name: `${system}: ${name}`,
   found,
   otherwise: `the target ${system} needs its image or this program: ${otherwise}`,
 });
 
 /** Finds the programs that single options need. Each is in the Debian package of the same name. */
-const findOfOptions = (): readonly Finding[] =>
+const findOptionPrograms = (): readonly Prerequisite[] =>
   Object.entries({ openssl: '--tls', haproxy: '--balance haproxy without its image' }).map(([name, option]) => ({
     name,
     found: findProgram(name) ?? null,
     otherwise: `needed for ${option}: apt-get install ${name}`,
   }));
 
-function findFaketime(): Finding {
+function findFaketime(): Prerequisite {
   const otherwise = `needed for clock faults in third-party systems: apt-get install ${faketimePackage}`;
   return { name: 'libfaketime', found: findLibfaketime() ?? null, otherwise };
 }
 
-function findDisks(): Finding {
+function findDisks(): Prerequisite {
   const name = 'disks';
-  const lack = missingDiskPrerequisite();
-  if (lack === undefined) return { name, found: 'there', otherwise: '' };
-  return { name, found: null, otherwise: `disk faults in third-party systems need ${lack}` };
+  const missing = missingDiskPrerequisite();
+  if (missing === undefined) return { name, found: 'there', otherwise: '' };
+  return { name, found: null, otherwise: `disk faults in third-party systems need ${missing}` };
 }
 
-async function findDocker(): Promise<Finding> {
+async function findDocker(): Promise<Prerequisite> {
   const otherwise = 'install Docker and start it; --runtime docker and --compose need it';
   try {
     return { name: 'docker', found: (await connectEngine()).version, otherwise };
@@ -191,29 +194,29 @@ async function findDocker(): Promise<Finding> {
   }
 }
 
-const findDockerCompose = (): Promise<Finding> =>
+const findDockerCompose = (): Promise<Prerequisite> =>
   findCompose().then(
     ({ version }) => ({ name: 'compose', found: version, otherwise: '' }),
     ({ message }) => ({ name: 'compose', found: null, otherwise: message }),
   );
 
 /** Checks whether namespaces work, and if so, which kernel features they have. */
-async function findNamespaces(): Promise<{ readonly finding: Finding; readonly kernel?: Kernel }> {
+async function findNamespaces(): Promise<{ readonly finding: Prerequisite; readonly kernel?: Kernel }> {
   const name = 'namespaces';
-  const lack = missingNamespacePrerequisite();
-  const without = (reason: string) => ({
+  const missing = missingNamespacePrerequisite();
+  const unavailable = (reason: string) => ({
     finding: {
       name,
       found: null,
       otherwise: `--runtime namespace is unavailable: ${reason}; ${namespaceAlternatives}`,
     },
   });
-  if (lack !== undefined) return without(`it needs ${lack}`);
+  if (missing !== undefined) return unavailable(`it needs ${missing}`);
   try {
     const kernel = await probeLocalKernel();
     return { finding: { name, found: isRoot() ? 'there' : 'there, even without root', otherwise: '' }, kernel };
   } catch (error) {
-    return without((error as Error).message);
+    return unavailable((error as Error).message);
   }
 }
 
@@ -223,7 +226,7 @@ const versionFlags: Readonly<Record<string, string>> = {
   ldd: '--version',
 };
 
-async function findNeeded([name, debianPackage]: readonly [string, string]): Promise<Finding> {
+async function findPodProgram([name, debianPackage]: readonly [string, string]): Promise<Prerequisite> {
   const otherwise = `without it, Docker must download ${podBaseImage} once: apt-get install ${debianPackage}`;
   const path = findProgram(name);
   if (path === undefined) return { name, found: null, otherwise };
@@ -232,7 +235,7 @@ async function findNeeded([name, debianPackage]: readonly [string, string]): Pro
   return { name, found: (stdout.split('\n')[0] as string).trim(), otherwise };
 }
 
-const lacks: Readonly<Record<keyof Kernel, string>> = {
+const kernelFeatureUses: Readonly<Record<keyof Kernel, string>> = {
   nftables: 'needed for partitions in containers and namespaces',
   numgen: 'needed for packet loss in containers and namespaces',
   tbf: 'needed for rate limits in containers and namespaces',
@@ -240,7 +243,7 @@ const lacks: Readonly<Record<keyof Kernel, string>> = {
   netem: 'not needed, because ftest implements delays itself',
 };
 
-async function probeDockersKernel(): Promise<{ readonly kernel?: Kernel; readonly failure?: Finding }> {
+async function probeDockersKernel(): Promise<{ readonly kernel?: Kernel; readonly failure?: Prerequisite }> {
   try {
     const engine = await connectEngine();
     return { kernel: await probeKernel(engine, await ensurePodImage(engine.docker)) };
@@ -250,25 +253,25 @@ async function probeDockersKernel(): Promise<{ readonly kernel?: Kernel; readonl
   }
 }
 
-const findingsOf = (kernel: Kernel): readonly Finding[] =>
-  Object.entries(lacks).map(([name, otherwise]) => {
-    const words = kernel[name as keyof Kernel];
-    return { name: `kernel: ${name}`, found: words === undefined ? 'there' : null, otherwise };
+const kernelPrerequisites = (kernel: Kernel): readonly Prerequisite[] =>
+  Object.entries(kernelFeatureUses).map(([name, otherwise]) => {
+    const problem = kernel[name as keyof Kernel];
+    return { name: `kernel: ${name}`, found: problem === undefined ? 'there' : null, otherwise };
   });
 
-type Host = readonly [column: string, runtime: Runtime, system?: RegisteredSystem];
+type RuntimeColumn = readonly [column: string, runtime: Runtime, system?: RegisteredSystem];
 
-function findFaults(hosts: readonly Host[]): readonly NemesisRow[] {
-  const triggers = hosts.map(([host, runtime, system]) => {
+function refusalsByNemesis(columns: readonly RuntimeColumn[]): readonly NemesisRow[] {
+  const triggers = columns.map(([host, runtime, system]) => {
     // Every runtime supports a server's triggers on its log.
     if (system?.kind === 'server') return [host, null] as const;
-    const none = system === undefined || system.kind === 'state-machine' ? null : 'it has no triggers';
-    return [host, runtime.refusesTriggers ?? none] as const;
+    const targetRefusal = system === undefined || system.kind === 'state-machine' ? null : 'it has no triggers';
+    return [host, runtime.refusesTriggers ?? targetRefusal] as const;
   });
   return [
     ...[...nemeses.values()].map(({ name, faults }) => ({
       nemesis: name,
-      refusals: Object.fromEntries(hosts.map(([host, runtime, system]) => [host, refusal(runtime, faults, system)])),
+      refusals: Object.fromEntries(columns.map(([host, runtime, system]) => [host, refusal(runtime, faults, system)])),
     })),
     { nemesis: 'any, at a moment', refusals: Object.fromEntries(triggers) },
   ];

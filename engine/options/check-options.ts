@@ -6,58 +6,67 @@ import type { OptionDefinition, OptionTable } from './definition.ts';
 const row = <Value>(group: OptionDefinition['group'], flags: string, type: types.ValueType<Value>, help: string) =>
   ({ flags, type, group, help, commands: ['check'] }) as const;
 
-const fact = <Value>(flags: string, type: types.ValueType<Value>, help: string) => row('History', flags, type, help);
+const historyOption = <Value>(flags: string, type: types.ValueType<Value>, help: string) =>
+  row('History', flags, type, help);
 
 export const checkOptions = {
-  initial: fact(
+  initial: historyOption(
     '--initial <value>',
     types.text,
     'the initial value of registers and counters: a JSON or EDN value, a map from keys to values, or unknown',
   ),
-  nilIsUnknown: fact('--nil-is-unknown', types.flag, 'ignore reads of nil, as Knossos does'),
-  observeFailedCas: fact(
+  nilIsUnknown: historyOption('--nil-is-unknown', types.flag, 'ignore reads of nil, as Knossos does'),
+  observeFailedCas: historyOption(
     '--observe-failed-cas',
     types.flag,
     'treat a cas that failed with precondition-failed as evidence that the value differed',
   ),
-  sequentialKeys: fact('--sequential-keys', types.flag, 'rw-register: assume that each key is sequentially consistent'),
-  linearizableKeys: fact(
+  sequentialKeys: historyOption(
+    '--sequential-keys',
+    types.flag,
+    'rw-register: assume that each key is sequentially consistent',
+  ),
+  linearizableKeys: historyOption(
     '--linearizable-keys',
     types.flag,
     'rw-register: assume that each key is linearizable; list-append: require it',
   ),
-  writesFollowReads: fact(
+  writesFollowReads: historyOption(
     '--writes-follow-reads',
     types.flag,
     'rw-register: assume that a transaction overwrites the version that it read',
   ),
   inference: {
-    ...fact('--no-inference', types.flag, 'rw-register: infer only the version orders that hold in every database'),
+    ...historyOption(
+      '--no-inference',
+      types.flag,
+      'rw-register: infer only the version orders that hold in every database',
+    ),
     default: true,
   },
-  order: fact(
+  order: historyOption(
     '--order <by>',
     types.oneOf(['line', 'time']),
     'order ops by line or by time; ops with equal times are concurrent (default: line)',
   ),
-  merge: fact('--merge', types.flag, 'merge all files into one history, ordered by time'),
-  key: fact(
+  merge: historyOption('--merge', types.flag, 'merge all files into one history, ordered by time'),
+  key: historyOption(
     '--key <field>',
     types.text,
     'the field that identifies the object, such as value or register (default: key)',
   ),
-  total: fact('--total <n>', types.text, 'bank: the sum of all balances (default: the sum in most reads)'),
-  accounts: fact(
+  total: historyOption('--total <n>', types.text, 'bank: the sum of all balances (default: the sum in most reads)'),
+  accounts: historyOption(
     '--accounts <list>',
     types.text,
     'bank: the accounts, such as [0, 1] (default: the accounts that are read)',
   ),
   negativeBalances: {
-    ...fact('--no-negative-balances', types.flag, 'bank: report overdrawn accounts'),
+    ...historyOption('--no-negative-balances', types.flag, 'bank: report overdrawn accounts'),
     default: true,
   },
-  leaseMs: fact('--lease <s>', types.duration(86_400), 'lock-ownership: the time after which a lock expires'),
-  fenced: fact('--fenced', types.flag, 'lock-ownership: require increasing fencing tokens'),
+  leaseMs: historyOption('--lease <s>', types.duration(86_400), 'lock-ownership: the time after which a lock expires'),
+  fenced: historyOption('--fenced', types.flag, 'lock-ownership: require increasing fencing tokens'),
   model: row(
     'Model',
     '--model <names>',

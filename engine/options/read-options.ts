@@ -19,39 +19,41 @@ export function readOptions<Command extends CommandName>(
   otherFields: readonly string[] = [],
 ): GivenOptions<Command> {
   const options = optionsOf(command);
-  const given: Record<string, unknown> = {};
+  const provided: Record<string, unknown> = {};
   for (const [field, value] of Object.entries(input)) {
     if (value === undefined || value === null) continue;
     const option = options.find((each) => each.field === field);
-    if (option !== undefined && option.goesTo !== 'terminal') given[field] = readValue(option, value);
+    if (option !== undefined && option.goesTo !== 'terminal') provided[field] = readValue(option, value);
     else if (optionsOf().some((each) => each.field === field)) warn(`the option ${field} has no effect here`);
     else {
       const fields = options.filter(({ goesTo }) => goesTo !== 'terminal').map((each) => each.field);
       reportUnknown(field, [...fields, ...otherFields, 'signal', 'onProgress']);
     }
   }
-  return given as GivenOptions<Command>;
+  return provided as GivenOptions<Command>;
 }
 
-function readValue({ type, field, goesTo }: Option, given: unknown): unknown {
+function readValue({ type, field, goesTo }: Option, provided: unknown): unknown {
   // Numbers often arrive as text, from environment variables.
-  const isNumeric = typeof given === 'string' && /^\d+(?:\.\d+)?$/.test(given) && type.format(given) === undefined;
-  const value = isNumeric ? Number(given) : given;
+  const isNumeric =
+    typeof provided === 'string' && /^\d+(?:\.\d+)?$/.test(provided) && type.format(provided) === undefined;
+  const value = isNumeric ? Number(provided) : provided;
   const text = type.format(value);
-  if (text === undefined) throw SpecError.invalidValue(`${field} must be of type ${type.name}, got ${shown(given)}`);
+  if (text === undefined)
+    throw SpecError.invalidValue(`${field} must be of type ${type.name}, got ${describeValue(provided)}`);
   if (Array.isArray(value) && value.length === 0) return value;
   const parsed = type.parse(text, field);
   // A spec may have fractions of milliseconds, and must repeat its run when it is passed back.
   return goesTo === 'spec' && type.name === 'milliseconds' ? value : parsed;
 }
 
-const shown = (value: unknown): string =>
+const describeValue = (value: unknown): string =>
   typeof value === 'string' ? JSON.stringify(value) : typeof value === 'object' ? 'an object' : String(value);
 
 /** Throws a SpecError if `name` is a misspelling of one of `known`. Otherwise warns, because it was always accepted. */
 export function reportUnknown(name: string, known: readonly string[]): void {
-  const plain = (text: string): string => text.replace(/Ms$|[-_]/g, '').toLowerCase();
-  const distances = known.map((each) => editDistance(plain(name), plain(each)));
+  const normalize = (text: string): string => text.replace(/Ms$|[-_]/g, '').toLowerCase();
+  const distances = known.map((each) => editDistance(normalize(name), normalize(each)));
   const least = Math.min(...distances);
   if (least <= Math.min(2, Math.floor((name.length + 1) / 4))) {
     const nearest = known.filter((_, i) => distances[i] === least);

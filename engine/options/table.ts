@@ -58,12 +58,12 @@ export const optionsOf = (command?: CommandName): readonly Option[] =>
 
 export function withDefaults<Command extends CommandName>(
   command: Command,
-  given: GivenOptions<Command>,
+  explicit: GivenOptions<Command>,
 ): Options<Command> {
   const defaults = optionsOf(command).flatMap((option) =>
     'default' in option ? [[option.field, option.default]] : [],
   );
-  return Object.fromEntries([...defaults, ...Object.entries(given).filter(([, value]) => value !== undefined)]);
+  return Object.fromEntries([...defaults, ...Object.entries(explicit).filter(([, value]) => value !== undefined)]);
 }
 
 /** An option's line in help, with its default. */
@@ -76,10 +76,10 @@ export function helpOf({ help, isExplored, default: value, type }: Option, comma
 /** Removes the options that only the command line takes. */
 export function libraryOptions<Command extends CommandName>(
   command: Command,
-  given: GivenOptions<Command>,
+  explicit: GivenOptions<Command>,
 ): LibraryOptions<Command> {
   const fields = optionsOf(command).filter(({ goesTo }) => goesTo !== 'terminal');
   return Object.fromEntries(
-    Object.entries(given).filter(([name]) => fields.some(({ field }) => field === name)),
+    Object.entries(explicit).filter(([name]) => fields.some(({ field }) => field === name)),
   ) as LibraryOptions<Command>;
 }

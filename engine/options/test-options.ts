@@ -35,17 +35,17 @@ const transactional = ['list-append', 'rw-register'];
 const defaults = defaultSpec('', '', 0);
 const programNodesMax = 1000;
 
-const everyTest = ['test', 'bin', 'explore', 'scorecard'] as const;
+const allTestCommands = ['test', 'bin', 'explore', 'scorecard'] as const;
 
 const transactionOption = {
   group: 'Workload',
-  commands: everyTest,
+  commands: allTestCommands,
   misuse: needsWorkload('transactions', transactional),
 } as const;
 
 const stackOption = { group: 'Target', commands: ['test', 'explore'] } as const;
 
-const aim = { group: 'Faults', commands: ['test', 'bin', 'explore'] } as const;
+const faultOption = { group: 'Faults', commands: ['test', 'bin', 'explore'] } as const;
 
 export const defaultProgramWorkload = 'lin-kv';
 
@@ -118,7 +118,7 @@ const rows = {
     group: 'Workload',
     help: "the ops that clients perform, and their checkers (default: the target's default)",
     commonHelp: 'the ops that clients perform, and their checkers',
-    commands: [...everyTest, 'check'],
+    commands: [...allTestCommands, 'check'],
     variants: {
       bin: {
         flags: '-w, --workload <name>',
@@ -221,7 +221,7 @@ const rows = {
     group: 'Target',
     help: "the number of nodes (default: 5, or the target's first size)",
     commonHelp: 'the number of nodes',
-    commands: everyTest,
+    commands: allTestCommands,
     variants: {
       bin: {
         flags: '--nodes <names>',
@@ -338,7 +338,7 @@ const rows = {
     help: 'the number of concurrent clients; 2n means two per node, and stacks and single servers default to 10',
     commonHelp: 'the number of clients; 2n means two per node',
     default: '2n',
-    commands: everyTest,
+    commands: allTestCommands,
     variants: { bin: { default: '1n' } },
     goesTo: 'spec',
     isExplored: true,
@@ -349,7 +349,7 @@ const rows = {
     group: 'Clients',
     help: 'the total number of ops per second',
     default: defaults.rate,
-    commands: everyTest,
+    commands: allTestCommands,
     variants: {
       bin: {
         type: types.numberBetween('ops per second', 0, 1e6),
@@ -373,7 +373,7 @@ const rows = {
     help: 'the duration of the load, such as 30 or 5m; simulated time in sim',
     commonHelp: 'the duration of the load (default: 60 s)',
     default: defaults.timeLimitMs,
-    commands: everyTest,
+    commands: allTestCommands,
     variants: {
       bin: { help: 'the duration of the load, such as 30 or 5m' },
       scorecard: { group: 'Scorecard', help: 'the duration of the load in each run', default: 20_000 },
@@ -386,7 +386,7 @@ const rows = {
     type: types.duration(3600),
     group: 'Clients',
     help: 'how long a client waits for a reply (default: 5)',
-    commands: everyTest,
+    commands: allTestCommands,
     variants: {
       bin: { help: 'how long a client waits for a reply (default: 5; for lin-kv, 1 or ten times the latency)' },
     },
@@ -417,7 +417,7 @@ const rows = {
     group: 'Faults',
     help: 'the faults to inject, separated by commas; all means partition, packet, kill, pause, and clock; list nemeses shows the others (default: none)',
     commonHelp: 'faults: partition, packet, kill, pause, clock, all, …',
-    commands: everyTest,
+    commands: allTestCommands,
     variants: {
       scorecard: {
         group: 'Scorecard',
@@ -432,7 +432,7 @@ const rows = {
     type: types.duration(3600),
     group: 'Faults',
     help: 'the mean time between fault changes (default: 10, or a quarter of the time limit if that is less; real clusters then get time to recover between most faults)',
-    commands: everyTest,
+    commands: allTestCommands,
     goesTo: 'spec',
     isExplored: true,
   },
@@ -454,21 +454,21 @@ const rows = {
       system?.kind === 'server' ? undefined : 'applies only to the files of servers that ftest starts',
   },
   partition: {
-    ...aim,
+    ...faultOption,
     flags: '--partition <shapes>',
     help: `the partition shapes to choose from: ${partitionNames.join(', ')}; services or roles, such as app:db or db; or triggers (default: all shapes except swizzle)`,
     isExplored: true,
     misuse: needsNemesis('partitions', 'partition'),
   },
   direction: {
-    ...aim,
+    ...faultOption,
     flags: '--direction <which>',
     help: 'which messages a partition blocks: both, or asymmetrically those to or from the isolated nodes, or random (default: both)',
     isExplored: true,
     misuse: needsNemesis('partitions', 'partition'),
   },
   between: {
-    ...aim,
+    ...faultOption,
     flags: '--between <services>',
     help: 'the calls that lost-response, reset, and latency affect, such as app:db, or db for all of its calls (default: any)',
     commands: ['test', 'explore'],
@@ -482,63 +482,63 @@ const rows = {
     misuse: needsNemesis('late responses', 'latency', 'lost-response'),
   },
   kill: {
-    ...aim,
+    ...faultOption,
     flags: '--kill <nodes>',
     help: `which nodes to kill: ${selectors.join(', ')}; a service or role, such as db or service=db; or a trigger, such as election, or for servers log:REGEX, status:ROLE, or fsync:N (default: any selector)`,
     isExplored: true,
     misuse: needsNemesis('kills', 'kill'),
   },
   loseUnfsynced: {
-    ...aim,
+    ...faultOption,
     flags: '--lose-unfsynced <nodes>',
     help: 'which nodes lose power, with the same values as --kill',
     isExplored: true,
     misuse: needsNemesis('power failures', 'lose-unfsynced'),
   },
   restart: {
-    ...aim,
+    ...faultOption,
     flags: '--restart <how>',
     help: `how killed nodes restart: ${restarts.join(', ')} (default: ${restarts[0]})`,
     isExplored: true,
     misuse: needsNemesis('kills', 'kill'),
   },
   pause: {
-    ...aim,
+    ...faultOption,
     flags: '--pause <nodes>',
     help: 'which nodes to pause; takes the same values as --kill',
     isExplored: true,
     misuse: needsNemesis('pauses', 'pause'),
   },
   process: {
-    ...aim,
+    ...faultOption,
     flags: '--process <names>',
     help: 'which processes kill-process and pause-process affect (default: any)',
     commands: ['test', 'explore'],
     misuse: needsNemesis('processes of a node', 'kill-process', 'pause-process'),
   },
   operation: {
-    ...aim,
+    ...faultOption,
     flags: '--operation <names>',
     help: "which of the target's own operations the nemesis operation runs, such as compact (default: each in turn)",
     isExplored: true,
     misuse: needsNemesis('operations', 'operation'),
   },
   clock: {
-    ...aim,
+    ...faultOption,
     flags: '--clock <nodes>',
     help: "which nodes' clocks to change; takes the same values as --kill",
     commands: ['test', 'explore'],
     misuse: needsNemesis('clocks', 'clock', 'strobe'),
   },
   upgradeTo: {
-    ...aim,
+    ...faultOption,
     flags: '--upgrade-to <pairs>',
     help: 'the version that the upgrade nemesis installs: bug=NAME, bug=none, image=NAME, program-dir=DIR, bin=FILE, or target options',
     commands: ['test', 'bin'],
     misuse: needsNemesis('upgrades', 'upgrade'),
   },
   rollback: {
-    ...aim,
+    ...faultOption,
     flags: '--rollback',
     help: 'also roll upgrades back',
     commands: ['test', 'bin'],

@@ -11,7 +11,7 @@ import { seedMax, type TestSpec } from '../../harness/spec.ts';
 import { perform } from '../runs/perform.ts';
 import type { RunPool } from '../runs/run-pool.ts';
 import { type SeedRunner, searchSeeds } from '../runs/seed-search.ts';
-import type { Subject } from '../spec/parts.ts';
+import type { ResolvedSubject } from '../spec/parts.ts';
 
 /** The number of further seeds to try if the original seed passes. */
 const otherSeeds = 100;
@@ -29,7 +29,7 @@ export interface Reproduction {
 
 /** Repeats the run, and if it passes, tries other seeds until one fails. */
 export async function reproduceViolation(
-  { spec, registry }: Subject,
+  { spec, registry }: ResolvedSubject,
   pool: RunPool,
   signal: AbortSignal,
 ): Promise<Reproduction> {
@@ -38,9 +38,9 @@ export async function reproduceViolation(
   if (violation !== undefined) return { runs: 1, unknown: 0, violation, seed: spec.seed };
   const violations = new Map<number, Violation>();
   const run = async (seed: number): Promise<Validity> => {
-    const tried = await attempt(spec, () => pool.run({ ...spec, seed }, signal));
-    if (tried.violation !== undefined) violations.set(seed, tried.violation);
-    return tried.valid;
+    const outcome = await attempt(spec, () => pool.run({ ...spec, seed }, signal));
+    if (outcome.violation !== undefined) violations.set(seed, outcome.violation);
+    return outcome.valid;
   };
   const others = await searchSeeds({
     first: Math.min(spec.seed + 1, seedMax - otherSeeds + 1),
@@ -86,7 +86,7 @@ async function attempt(spec: TestSpec, run: () => Promise<Results>): Promise<Att
 }
 
 /** Matches the name under which `storeSchedule` saves a broken invariant. The file does not record its checker. */
-const ofInvariant = /-invariants-\d+(?:-\d+)?\.yaml$/;
+const invariantScheduleName = /-invariants-\d+(?:-\d+)?\.yaml$/;
 
 /**
  * Whether the steps that once broke an invariant now keep it, but serve too few ops to test anything else. Shrinking
@@ -95,6 +95,6 @@ const ofInvariant = /-invariants-\d+(?:-\d+)?\.yaml$/;
  */
 const testsInvariantsOnly = ({ schedule }: TestSpec, { checkers: { invariants, stats } }: Results): boolean =>
   schedule?.steps !== undefined &&
-  (schedule.ops?.length === 0 || ofInvariant.test(schedule.file)) &&
+  (schedule.ops?.length === 0 || invariantScheduleName.test(schedule.file)) &&
   invariants?.valid === true &&
   stats?.valid === 'unknown';

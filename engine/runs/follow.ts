@@ -23,12 +23,12 @@ export function follow(journal: Journal, { spec, system }: Test, emit: (event: P
   const tracker = new ProgressTracker(spec, pauseBetweenRoundsMs(spec, system));
   const beganMs = performance.now();
   // The online check supports only registers that start as nil.
-  const reads = spec.workload === 'register' ? new StaleReadDetector() : undefined;
-  let isFound = false;
-  const found = (reason: string): void => {
+  const staleReadDetector = spec.workload === 'register' ? new StaleReadDetector() : undefined;
+  let hasViolation = false;
+  const reportViolation = (reason: string): void => {
     tracker.onViolation(reason);
-    if (!isFound) emit({ type: 'violation', reason });
-    isFound = true;
+    if (!hasViolation) emit({ type: 'violation', reason });
+    hasViolation = true;
   };
   const timer = setInterval(
     () => emit({ type: 'load', snapshot: tracker.snapshot(performance.now() - beganMs) }),
@@ -39,8 +39,8 @@ export function follow(journal: Journal, { spec, system }: Test, emit: (event: P
       record(op: Op): void {
         journal.record(op);
         tracker.onOp(op);
-        const reason = isFound ? undefined : reads?.onOp(op);
-        if (reason !== undefined) found(reason);
+        const reason = hasViolation ? undefined : staleReadDetector?.onOp(op);
+        if (reason !== undefined) reportViolation(reason);
       },
       log: (node, time, text) => journal.log(node, time, text),
       flush: () => journal.flush(),
@@ -51,7 +51,7 @@ export function follow(journal: Journal, { spec, system }: Test, emit: (event: P
       },
       nodeChanged: (change) => tracker.onNode(change),
       invariantBroken: ({ node, violationTitle, name, reason }) =>
-        found(`${violationTitle ?? name} on ${node}: ${reason}`),
+        reportViolation(`${violationTitle ?? name} on ${node}: ${reason}`),
       ...(journal.digest === undefined ? {} : { digest: () => journal.digest!() }),
       messagesFromMs: journal.messagesFromMs,
     },

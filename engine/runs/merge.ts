@@ -35,12 +35,12 @@ export async function merge(input: MergeOptions): Promise<RunsResults> {
   const { spec, runs, keepGoing } = shards[0]!.shard;
   await emit({ type: 'start', spec, runs, keepGoing });
   signal.throwIfAborted();
-  const { each, failing, ...circumstances } = mergeShards(shards);
+  const { each, failing, ...context } = mergeShards(shards);
   const sum = new RunsSum();
   for (const results of each) sum.add(results);
   const firstFailure = failing === undefined ? undefined : await failureOf(failing);
   if (firstFailure !== undefined) emit({ type: 'failure', run: firstFailure });
-  const results = sum.results({ ...circumstances, firstFailure: firstFailure?.results ?? null, isStrict: strict });
+  const results = sum.results({ ...context, firstFailure: firstFailure?.results ?? null, isStrict: strict });
   if (junit !== undefined) writeRunsJunit(junit, spec, each, results);
   return results;
 }
@@ -74,12 +74,12 @@ export function mergeShards<File extends ShardResults>(shards: readonly File[]):
 async function failureOf({ path, firstFailure, shard }: ShardFile): Promise<Summary> {
   const results = firstFailure as Results;
   const { store } = results;
-  const places = store === null ? [] : [join(dirname(dirname(path)), relative(shard.store, store)), store];
-  const folder = places.find((each) => existsSync(join(each, 'test.json')));
-  if (folder === undefined) return { results, spec: { ...shard.spec, seed: results.seed }, history: noLines };
+  const candidateFolders = store === null ? [] : [join(dirname(dirname(path)), relative(shard.store, store)), store];
+  const folder = candidateFolders.find((each) => existsSync(join(each, 'test.json')));
+  if (folder === undefined) return { results, spec: { ...shard.spec, seed: results.seed }, history: emptyHistory };
   const { spec, historyPath } = readRun(folder);
   const report = results.report === null ? null : join(folder, 'index.html');
   return { results: { ...results, store: folder, report }, spec, history: await readHistory(historyPath) };
 }
 
-const noLines = History.from([]);
+const emptyHistory = History.from([]);

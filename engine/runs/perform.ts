@@ -21,7 +21,7 @@ import { maskSecrets, withSecretsMasked } from '../../harness/secrets.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
 import { withCpuWatch } from '../../runtime/real/real-time/cpu-watch.ts';
-import { watched } from './step-watchdog.ts';
+import { withWatchdog } from './step-watchdog.ts';
 
 /** The result of `run`: the results, the history, and the complete spec. */
 export interface TestedRun extends RunOutcome {
@@ -47,8 +47,8 @@ export async function perform(
   const run = await performWith(isWatched ? watchedRuntime : (runtime) => runtime, spec, registry, journal, signal);
   const { valid, code } = run.results;
   if (code === undefined || (valid !== false && spec.seed % repeatOneIn !== 0) || signal?.aborted) return run;
-  const again = await performWith((runtime) => runtime, spec, registry, unrecorded, signal);
-  const difference = firstDifference([...run.history.ops()], [...again.history.ops()], spec);
+  const rerun = await performWith((runtime) => runtime, spec, registry, unrecorded, signal);
+  const difference = firstDifference([...run.history.ops()], [...rerun.history.ops()], spec);
   if (difference === undefined || signal?.aborted) return run;
   const checkers = { ...run.results.checkers, determinism: { valid: 'unknown' as const, reason: difference.reason } };
   return { ...run, results: { ...run.results, checkers, valid: worst([valid, 'unknown']) } };
@@ -56,7 +56,7 @@ export async function perform(
 
 const watchedRuntime = (runtime: Runtime): Runtime => ({
   ...runtime,
-  execute: (session) => watched(() => runtime.execute(session)),
+  execute: (session) => withWatchdog(() => runtime.execute(session)),
 });
 
 /** Like `perform`, but without the watchdog, for callers that enforce their own time limit. */
@@ -78,11 +78,11 @@ async function performWith(
     const results = withHeadline(outcome.results, outcome.history);
     return { ...outcome, results: test.system.kind === 'state-machine' ? results : maskedResults(results), spec };
   } catch (error) {
-    const blamed = blame(error, spec);
-    if (blamed instanceof Error && maskSecrets(blamed.message) !== blamed.message) {
-      blamed.message = maskSecrets(blamed.message);
+    const classified = classifyError(error, spec);
+    if (classified instanceof Error && maskSecrets(classified.message) !== classified.message) {
+      classified.message = maskSecrets(classified.message);
     }
-    throw blamed;
+    throw classified;
   }
 }
 
@@ -96,7 +96,7 @@ function maskedResults(results: Results): Results {
 }
 
 /** Gives a class to an error that the user's target has caused. Runtimes throw a plain Error if a node crashes. */
-function blame(error: unknown, { simulator, config, program }: TestSpec): unknown {
+function classifyError(error: unknown, { simulator, config, program }: TestSpec): unknown {
   if (!(error instanceof Error)) return error;
   const isPlain = error.constructor === Error && error.name === Error.name;
   const options = { cause: error };

@@ -9,7 +9,7 @@ import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { LibraryOptions, Options } from '../options/table.ts';
 import { type Session, splitControls } from '../progress.ts';
-import type { Subject } from '../spec/parts.ts';
+import type { ResolvedSubject } from '../spec/parts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
 import type { TestedRun } from './perform.ts';
 import { emitWarnings, type ManyRunsField, type ProgramRunSpec, type RunOptions } from './run.ts';
@@ -17,7 +17,7 @@ import { type RunPool, startRunPool } from './run-pool.ts';
 import { type RunsResults, RunsSum, reportedToJunit, writeRunsJunit } from './runs-results.ts';
 import { inSeedOrder, type SeedRunner, type SeedTally, searchSeeds } from './seed-search.ts';
 import { readShard, type ShardResults, storeShard } from './shard.ts';
-import { performHeld, rerunStored } from './stored-run.ts';
+import { performInMemory, rerunStored } from './stored-run.ts';
 import { TimeBox } from './time-box.ts';
 import { checkStore, checkWritable } from './writable.ts';
 
@@ -75,13 +75,13 @@ export async function runMany<State, Config, B extends Body, D extends Descripti
   });
   if (junit !== undefined) writeRunsJunit(junit, subject.spec, each, results);
   if (shard === undefined) return results;
-  const whole = { spec: { ...subject.spec, seed: options.seed! }, runs: options.runs!, keepGoing };
-  const shardResults = { ...results, shard: { ...readShard(shard), ...whole, store: options.store, each } };
+  const wholeTest = { spec: { ...subject.spec, seed: options.seed! }, runs: options.runs!, keepGoing };
+  const shardResults = { ...results, shard: { ...readShard(shard), ...wholeTest, store: options.store, each } };
   storeShard(shardResults);
   return shardResults;
 }
 
-function checkQueue({ spec, isLocal }: Subject, { runs, forMs }: Options<'test'>): void {
+function checkQueue({ spec, isLocal }: ResolvedSubject, { runs, forMs }: Options<'test'>): void {
   if (runs === undefined || forMs !== undefined || !capabilitiesOf(spec.runtime).deterministic) {
     throw SpecError.conflict('--queue needs --runs N and the simulator, and cannot be combined with --for');
   }
@@ -89,7 +89,7 @@ function checkQueue({ spec, isLocal }: Subject, { runs, forMs }: Options<'test'>
 }
 
 /** Throws a SpecError if a job would have to contain code or name a program. */
-export function checkQueueable({ spec, isLocal }: Pick<Subject, 'spec' | 'isLocal'>): void {
+export function checkQueueable({ spec, isLocal }: Pick<ResolvedSubject, 'spec' | 'isLocal'>): void {
   if (spec.program !== undefined) {
     throw SpecError.conflict(
       '--queue cannot be combined with --bin, because a worker never runs a program that a job names: remove --queue',
@@ -101,16 +101,16 @@ export function checkQueueable({ spec, isLocal }: Pick<Subject, 'spec' | 'isLoca
     );
 }
 
-interface Found {
+interface SeedSearchResult {
   readonly tally: SeedTally;
   readonly firstFailure: TestedRun | undefined;
 }
 
 async function searchSimulator(
-  { spec, registry, isLocal }: Subject,
+  { spec, registry, isLocal }: ResolvedSubject,
   options: RunsOptions,
   session: Session,
-): Promise<Found> {
+): Promise<SeedSearchResult> {
   const { queue } = options;
   const size = Math.min(isLocal ? 1 : queue === undefined ? availableParallelism() : queuedRunsMax, options.runs);
   const pool =
@@ -150,12 +150,16 @@ async function startQueuedRuns(url: string, { emit }: Session): Promise<RunPool>
   };
 }
 
-async function searchRealTime({ spec, registry }: Subject, options: RunsOptions, session: Session): Promise<Found> {
+async function searchRealTime(
+  { spec, registry }: ResolvedSubject,
+  options: RunsOptions,
+  session: Session,
+): Promise<SeedSearchResult> {
   let firstFailure: TestedRun | undefined;
   const runner = async (seed: number): Promise<Results> => {
-    const held = await performHeld({ ...spec, seed }, registry, options, session);
-    if (held.results.valid !== false || firstFailure !== undefined) return held.results;
-    firstFailure = await held.store();
+    const unstored = await performInMemory({ ...spec, seed }, registry, options, session);
+    if (unstored.results.valid !== false || firstFailure !== undefined) return unstored.results;
+    firstFailure = await unstored.store();
     return firstFailure.results;
   };
   const tally = await search(spec, options, session.signal, [runner]);
@@ -168,14 +172,14 @@ function search(
   signal: AbortSignal,
   run: readonly ((seed: number) => Promise<Results | undefined>)[],
 ): Promise<SeedTally> {
-  const sayOutcome = inSeedOrder<Results>({ first: spec.seed, keepGoing }, (_, results) => onOutcome(results));
+  const reportOutcome = inSeedOrder<Results>({ first: spec.seed, keepGoing }, (_, results) => onOutcome(results));
   const time = new TimeBox(forMs);
   const runners = run.map(
     (each): SeedRunner =>
       async (seed) => {
         const results = await time.run(() => each(seed));
         if (results === undefined) return undefined;
-        sayOutcome(seed, results);
+        reportOutcome(seed, results);
         return results.valid;
       },
   );

@@ -10,7 +10,7 @@ import { runUnstored } from './unstored-run.ts';
 export type RunPool = Pool<TestSpec, Results>;
 
 /** Up to this many ops, the current thread is faster than workers, which must first load and compile all code. */
-const opsHereMax = 6000;
+const localOpsMax = 6000;
 
 /** Estimates the cost of a run in ops. Idle nodes also do work, even after the time limit. */
 const costOf = ({ timeLimitMs, rate, nodes }: TestSpec): number =>
@@ -20,15 +20,15 @@ const costOf = ({ timeLimitMs, rate, nodes }: TestSpec): number =>
  * Runs specs as `runUnstored` does. Code from a config file always runs on a worker, because it may end or block its
  * thread. Parts that were passed by value exist only in this thread, so with their registry every run stays here.
  */
-export function startRunPool(size: number, local?: Registry): RunPool {
-  const here = startLocalPool((spec: TestSpec) => runUnstored(spec, local));
-  if (local !== undefined) return here;
+export function startRunPool(size: number, localRegistry?: Registry): RunPool {
+  const localPool = startLocalPool((spec: TestSpec) => runUnstored(spec, localRegistry));
+  if (localRegistry !== undefined) return localPool;
   let workers: RunPool | undefined;
-  let opsHere = 0;
+  let localOps = 0;
   return {
     run(spec, signal) {
-      opsHere += spec.config === undefined ? costOf(spec) : Number.POSITIVE_INFINITY;
-      if (opsHere <= opsHereMax) return here.run(spec, signal);
+      localOps += spec.config === undefined ? costOf(spec) : Number.POSITIVE_INFINITY;
+      if (localOps <= localOpsMax) return localPool.run(spec, signal);
       workers ??= startPool(builtFile('engine/runs/run-worker.js'), size);
       return workers.run(spec, signal);
     },

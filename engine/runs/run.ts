@@ -102,9 +102,9 @@ export async function run<State, Config, B extends Body, D extends Description>(
 }
 
 /** Emits the warnings that are known before a test starts. */
-export function emitWarnings({ faultObstacles: hindrances = [], system }: Test, { emit }: Session): void {
+export function emitWarnings({ faultObstacles: obstacles = [], system }: Test, { emit }: Session): void {
   const messages = [
-    ...hindrances.map((hindrance) => `${hindrance}: the verdict may be unknown`),
+    ...obstacles.map((obstacle) => `${obstacle}: the verdict may be unknown`),
     ...untestedWarnings(system),
   ];
   for (const message of messages) emit({ type: 'warning', message });

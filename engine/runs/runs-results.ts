@@ -58,7 +58,7 @@ export interface RunsResults {
 }
 
 /** The facts that the individual results do not contain. */
-interface Circumstances extends Pick<RunsResults, 'firstFailure' | 'interrupted' | 'missingShards'> {
+interface RunsContext extends Pick<RunsResults, 'firstFailure' | 'interrupted' | 'missingShards'> {
   readonly isStrict: boolean;
 }
 
@@ -68,8 +68,8 @@ export class RunsSum {
   readonly #seeds: SeedRange[] = [];
   #failed = 0;
   #unknown = 0;
-  readonly #unexplained: FailedRun[] = [];
-  readonly #explained: FailedRun[] = [];
+  readonly #unexpected: FailedRun[] = [];
+  readonly #expected: FailedRun[] = [];
   readonly #unknownRuns: ListedRun[] = [];
   #coveragePointsNotReached: readonly string[] | undefined;
   /** The warnings of the run that had the fewest. */
@@ -88,7 +88,7 @@ export class RunsSum {
     else this.#seeds.push({ first: seed, last: seed });
     if (valid === false) {
       this.#failed++;
-      const list = expected === null ? this.#unexplained : this.#explained;
+      const list = expected === null ? this.#unexpected : this.#expected;
       if (list.length < listedMax) list.push({ seed, reason: describeVerdict(results), reproduce, expected });
     } else if (valid === 'unknown') {
       this.#unknown++;
@@ -102,17 +102,17 @@ export class RunsSum {
     if (warnings.length < (this.#warnings?.length ?? Number.POSITIVE_INFINITY)) this.#warnings = warnings;
   }
 
-  results({ firstFailure, interrupted, isStrict, missingShards = [] }: Circumstances): RunsResults {
+  results({ firstFailure, interrupted, isStrict, missingShards = [] }: RunsContext): RunsResults {
     const untested = this.#untested();
-    const isWhole = !interrupted && missingShards.length === 0;
+    const isComplete = !interrupted && missingShards.length === 0;
     const isTested = !isStrict || untested.length === 0;
     return {
-      valid: worst([this.#failed === 0, this.#unknown === 0 && isWhole && isTested ? true : 'unknown']),
+      valid: worst([this.#failed === 0, this.#unknown === 0 && isComplete && isTested ? true : 'unknown']),
       runs: this.#runs,
       seeds: this.#seeds,
       failed: this.#failed,
       unknown: this.#unknown,
-      failedRuns: [...this.#unexplained, ...this.#explained].slice(0, listedMax),
+      failedRuns: [...this.#unexpected, ...this.#expected].slice(0, listedMax),
       unknownRuns: this.#unknownRuns,
       untested,
       firstFailure,
@@ -124,8 +124,8 @@ export class RunsSum {
   /** Describes the gaps in the combined coverage. */
   #untested(): readonly string[] {
     const coveragePoints = this.#coveragePointsNotReached ?? [];
-    const reached = coveragePoints.length === 0 ? [] : [describeUnreached('No run has', coveragePoints)];
-    return [...this.#errors, ...(this.#warnings ?? []), ...reached];
+    const unreached = coveragePoints.length === 0 ? [] : [describeUnreached('No run has', coveragePoints)];
+    return [...this.#errors, ...(this.#warnings ?? []), ...unreached];
   }
 }
 

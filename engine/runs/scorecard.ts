@@ -22,7 +22,7 @@ import type { Parts } from '../spec/parts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
 import type { TestedRun } from './perform.ts';
 import { type RunPool, startRunPool } from './run-pool.ts';
-import { performHeld, rerunStored } from './stored-run.ts';
+import { performInMemory, rerunStored } from './stored-run.ts';
 import { checkStore, checkWritable } from './writable.ts';
 
 /** The options of `ftest scorecard`. */
@@ -42,16 +42,16 @@ export async function scorecard<State, Config, B extends Body, D extends Descrip
 ): Promise<Scorecard> {
   const [session, fields] = splitControls(input);
   const prepared = await prepareTest('scorecard', fields, { nemesis: [] });
-  const { spec: calm, registry, isLocal, test, given, options } = prepared;
-  const { runtime, seed } = calm;
+  const { spec: faultFreeSpec, registry, isLocal, test, given, options } = prepared;
+  const { runtime, seed } = faultFreeSpec;
   if (options.html !== undefined) checkWritable('--html', options.html);
   const expand = (name: string): Promise<readonly string[]> => expandNemeses([name], test.system, runtime, registry);
   const all = await expand('all');
-  const together = given.nemesis === undefined && all.length > 1 ? [all] : [];
+  const combined = given.nemesis === undefined && all.length > 1 ? [all] : [];
   const single = await Promise.all((given.nemesis ?? ['none', ...all]).map(expand));
-  const specs = [...single, ...together].map((nemesis) => resolveTest({ ...calm, nemesis }, registry).spec);
+  const specs = [...single, ...combined].map((nemesis) => resolveTest({ ...faultFreeSpec, nemesis }, registry).spec);
   checkStore(options.store);
-  await session.emit({ type: 'start', spec: calm });
+  await session.emit({ type: 'start', spec: faultFreeSpec });
   const size = Math.min(availableParallelism(), options.runs);
   const pool = capabilitiesOf(runtime).deterministic ? startRunPool(size, isLocal ? registry : undefined) : undefined;
   const rows: ScorecardRow[] = [];
@@ -66,9 +66,9 @@ export async function scorecard<State, Config, B extends Body, D extends Descrip
     await pool?.close();
   }
   const card: Scorecard = {
-    target: calm.target,
-    workload: calm.workload,
-    bug: calm.bug,
+    target: faultFreeSpec.target,
+    workload: faultFreeSpec.workload,
+    bug: faultFreeSpec.bug,
     runtime,
     seed,
     runs: options.runs,
@@ -93,15 +93,15 @@ async function rowOf(
   session: Session,
 ): Promise<ScorecardRow | undefined> {
   const { signal } = session;
-  const seeds = Array.from({ length: options.runs }, (_, place) => spec.seed + place);
+  const seeds = Array.from({ length: options.runs }, (_, offset) => spec.seed + offset);
   const runs: Results[] = [];
   const ruledOut = new Map<string, Results>();
   const add = async (results: Results, storeIt: () => Promise<TestedRun>): Promise<void> => {
     runs.push(results);
-    const news = levels.filter((level) => !ruledOut.has(level) && validityAt(results, level) === false);
-    if (news.length === 0) return;
+    const newlyViolated = levels.filter((level) => !ruledOut.has(level) && validityAt(results, level) === false);
+    if (newlyViolated.length === 0) return;
     const stored = (await storeIt()).results;
-    for (const level of news) ruledOut.set(level, stored);
+    for (const level of newlyViolated) ruledOut.set(level, stored);
   };
   if (pool !== undefined) {
     const all = await Promise.all(
@@ -117,9 +117,9 @@ async function rowOf(
     }
   } else {
     for (const seed of seeds) {
-      const held = await performHeld({ ...spec, seed }, registry, options, session);
+      const unstored = await performInMemory({ ...spec, seed }, registry, options, session);
       if (signal.aborted) return undefined;
-      await add(held.results, held.store);
+      await add(unstored.results, unstored.store);
     }
   }
   const cells = levels.map((model): ScorecardCell => {
@@ -128,7 +128,7 @@ async function rowOf(
       return { model, valid: runs.every((run) => validityAt(run, model) === true) ? true : 'unknown' };
     return { model, valid: false, seed: witness.seed, why: describeVerdict(witness), report: witness.report };
   });
-  const kept = cells.filter(({ valid }) => valid === true).map(({ model }) => model);
+  const satisfied = cells.filter(({ valid }) => valid === true).map(({ model }) => model);
   const others = runs.flatMap(({ checkers }) =>
     Object.entries(checkers).flatMap(([name, verdict]) =>
       verdict.valid === false && !isTransactional(verdict) ? [name] : [],
@@ -137,7 +137,7 @@ async function rowOf(
   return {
     nemesis: spec.nemesis.join(', ') || 'none',
     runs: runs.length,
-    strongest: kept.filter((model) => !kept.some((other) => other !== model && implies(other, model))),
+    strongest: satisfied.filter((model) => !satisfied.some((other) => other !== model && implies(other, model))),
     cells,
     otherFailures: [...new Set(others)],
   };
@@ -150,7 +150,7 @@ function validityAt({ checkers, stats, interrupted }: Results, level: string): V
   const model = canonicalModel(level);
   if ([...verdict.not, ...verdict.alsoNot].some((name) => canonicalModel(name) === model)) return false;
   const isTested = stats.ok > 0 && !interrupted && checkers.faults?.valid !== 'unknown';
-  const open = new Set(prohibitedAnomalies(level));
-  const isDecided = verdict.valid !== 'unknown' && !verdict.undecided.some((anomaly) => open.has(anomaly));
+  const prohibited = new Set(prohibitedAnomalies(level));
+  const isDecided = verdict.valid !== 'unknown' && !verdict.undecided.some((anomaly) => prohibited.has(anomaly));
   return isTested && isDecided ? true : 'unknown';
 }

@@ -13,8 +13,8 @@ export interface RequestedSeeds {
 type SeedOptions = Pick<GivenOptions<'test'>, 'seed' | 'runs' | 'forMs' | 'shard' | 'strict'>;
 
 /** If only the time is limited, there are as many seeds as possible. Without `seed`, the first one is random. */
-export function requestedSeeds({ seed, runs: asked, forMs, shard, strict }: SeedOptions): RequestedSeeds {
-  const runs = asked ?? (forMs === undefined ? 1 : Math.min(runsMax, seedMax - (seed ?? 0) + 1));
+export function requestedSeeds({ seed, runs: requestedRuns, forMs, shard, strict }: SeedOptions): RequestedSeeds {
+  const runs = requestedRuns ?? (forMs === undefined ? 1 : Math.min(runsMax, seedMax - (seed ?? 0) + 1));
   const first = seed ?? Math.floor(Math.random() * (seedMax - runs + 2));
   if (first + runs - 1 > seedMax) {
     throw SpecError.invalidValue(
@@ -22,7 +22,7 @@ export function requestedSeeds({ seed, runs: asked, forMs, shard, strict }: Seed
     );
   }
   if (shard === undefined) return { first, runs };
-  if (seed === undefined || asked === undefined) {
+  if (seed === undefined || requestedRuns === undefined) {
     throw SpecError.missingValue('--shard needs --seed and --runs, with the same values on every machine');
   }
   if (strict) throw SpecError.conflict('--strict applies to all shards together: pass it to ftest merge instead');

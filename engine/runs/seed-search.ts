@@ -35,13 +35,13 @@ export async function searchSeeds(search: SeedSearch): Promise<SeedTally> {
   const outcomes = new Map<number, Validity>();
   let next = first;
   let end = first + runs;
-  let broken = false;
+  let hasThrown = false;
   let isCutShort = false;
   const work = async (run: SeedRunner): Promise<void> => {
-    while (next < end && !signal.aborted && !broken && hasTime()) {
+    while (next < end && !signal.aborted && !hasThrown && hasTime()) {
       const seed = next++;
       const valid = await run(seed).catch((error: unknown) => {
-        broken = true;
+        hasThrown = true;
         throw error;
       });
       if (valid === undefined) {
@@ -64,14 +64,14 @@ export async function searchSeeds(search: SeedSearch): Promise<SeedTally> {
  */
 export function inSeedOrder<Outcome extends { readonly valid: Validity }>(
   { first, keepGoing }: Pick<SeedSearch, 'first' | 'keepGoing'>,
-  pass: (seed: number, outcome: Outcome) => void,
+  forward: (seed: number, outcome: Outcome) => void,
 ): (seed: number, outcome: Outcome) => void {
   const waiting = new Map<number, Outcome>();
   let next = first;
   return (seed, outcome) => {
     waiting.set(seed, outcome);
     for (let due = waiting.get(next); due !== undefined; due = waiting.get(next)) {
-      pass(next, due);
+      forward(next, due);
       waiting.delete(next);
       next = due.valid === false && !keepGoing ? Number.POSITIVE_INFINITY : next + 1;
     }

@@ -29,15 +29,15 @@ export function readShards(paths: readonly string[]): readonly ShardFile[] {
   for (const [i, one] of shards.entries()) {
     const other = shards.slice(0, i).find((each) => testOf(each) !== testOf(one) || isSame(each, one));
     if (other === undefined) continue;
-    const what = isSame(other, one) ? 'different results of the same shard' : 'shards of different tests';
-    throw BadInput.conflict(`${other.path} and ${one.path} are ${what}: pass only the files of one test`);
+    const problem = isSame(other, one) ? 'different results of the same shard' : 'shards of different tests';
+    throw BadInput.conflict(`${other.path} and ${one.path} are ${problem}: pass only the files of one test`);
   }
   return shards;
 }
 
-const refuse = (what: string): never => {
+const refuse = (problem: string): never => {
   throw BadInput.notARun(
-    `${what} contains no shard results: pass the stores or the --json output of runs with --shard`,
+    `${problem} contains no shard results: pass the stores or the --json output of runs with --shard`,
   );
 };
 

@@ -12,7 +12,7 @@ const beatEveryMs = 1000;
  * The watchdog's code. `beats[0]` counts heartbeats, and `beats[1]` is 1 while a run is in progress. A step may be slow only
  * because the machine is busy, so it must also have used that much CPU time, or have been blocked ten times as long.
  */
-const watcher = `
+const watchdogSource = `
 const { workerData: { beats, limitMs, message } } = require('node:worker_threads');
 for (let last = -1, cpu, waits = 0; ; waits++) {
   const now = Atomics.load(beats, 0);
@@ -31,12 +31,12 @@ function startWatchdog(): Int32Array {
   if (beats !== undefined) return beats;
   beats = new Int32Array(new SharedArrayBuffer(8));
   const message = `ftest: one step of the target did not return within ${stepLimitS} s; to inspect it in a debugger, set FTEST_STEP_LIMIT to more seconds\n`;
-  new Worker(watcher, { eval: true, workerData: { beats, limitMs: 1000 * stepLimitS, message } }).unref();
+  new Worker(watchdogSource, { eval: true, workerData: { beats, limitMs: 1000 * stepLimitS, message } }).unref();
   return beats;
 }
 
 /** Does the work under the watchdog. */
-export async function watched<Result>(work: () => Promise<Result>): Promise<Result> {
+export async function withWatchdog<Result>(work: () => Promise<Result>): Promise<Result> {
   const counts = startWatchdog();
   const beat = (): void => {
     Atomics.add(counts, 0, 1);

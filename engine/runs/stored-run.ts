@@ -42,17 +42,17 @@ export async function rerunStored(
 }
 
 /** A real-time run, which is kept in memory until it is known whether it should be stored. */
-export interface HeldRun {
+export interface InMemoryRun {
   readonly results: Results;
   store(): Promise<TestedRun>;
 }
 
-export async function performHeld(
+export async function performInMemory(
   spec: TestSpec,
   registry: Registry,
   options: StoreOptions,
   session: Session,
-): Promise<HeldRun> {
+): Promise<InMemoryRun> {
   const journal = new MemoryJournal();
   const outcome = await perform(spec, registry, journal, session.signal);
   return {
@@ -74,12 +74,12 @@ export async function withMessagesNearViolation(
   const { messages, spec, results } = outcome;
   if (messages === undefined || messages.sentUs.length === messages.total) return outcome;
   if (!capabilitiesOf(spec.runtime).deterministic || results.valid !== false || signal.aborted) return outcome;
-  const fullMs = (messages.sentUs.at(-1) ?? 0) / 1000;
-  const { timeOfInterest: momentOfInterest } = await import('../../reports/html/html.ts');
-  const atMs = momentOfInterest(outcome);
-  if (atMs <= fullMs) return outcome;
-  const again = await perform(spec, registry, { ...unrecorded, messagesFromMs: atMs - fullMs / 10 }, signal);
-  return again.messages === undefined ? outcome : { ...outcome, messages: again.messages };
+  const logFullAtMs = (messages.sentUs.at(-1) ?? 0) / 1000;
+  const { timeOfInterest } = await import('../../reports/html/html.ts');
+  const atMs = timeOfInterest(outcome);
+  if (atMs <= logFullAtMs) return outcome;
+  const rerun = await perform(spec, registry, { ...unrecorded, messagesFromMs: atMs - logFullAtMs / 10 }, signal);
+  return rerun.messages === undefined ? outcome : { ...outcome, messages: rerun.messages };
 }
 
 export function createStoredRun(spec: TestSpec, options: StoreOptions, { commandLine }: Origin): StoredRun {
@@ -110,14 +110,14 @@ export async function store(run: StoredRun, outcome: TestedRun, options: StoreOp
     run.writeFile('schedule.yaml', scheduleOf(scheduled));
   }
   if (options.report) {
-    const [{ renderHtml, timeOfInterest: momentOfInterest }, { messagesAround }, { readNodeLogs }] = await Promise.all([
+    const [{ renderHtml, timeOfInterest }, { messagesAround }, { readNodeLogs }] = await Promise.all([
       import('../../reports/html/html.ts'),
       import('../../reports/html/messages.ts'),
       import('../../reports/html/node-logs.ts'),
     ]);
     const input = { results, spec: maskedSpec(spec), history };
     const messages =
-      outcome.messages === undefined ? undefined : messagesAround(outcome.messages, momentOfInterest(input));
+      outcome.messages === undefined ? undefined : messagesAround(outcome.messages, timeOfInterest(input));
     if (messages !== undefined) run.writeFile('messages.json', `${JSON.stringify(messages)}\n`);
     run.writeFile('index.html', renderHtml({ ...input, messages, logs: readNodeLogs(run.path) }));
   }

@@ -29,12 +29,12 @@ const idle = new Map<Simulator, { readonly key: string; readonly expiry: NodeJS.
  * A worker loads its config file once, which may read the worker's copy of the environment. It must enable coverage
  * before it compiles any of the program.
  */
-function keyOf({ test: { spec }, journal }: Session): string {
-  const changedMs = spec.config && statSync(spec.config, { throwIfNoEntry: false })?.mtimeMs;
-  return JSON.stringify([process.cwd(), process.env, spec.config, changedMs, journal.covered !== undefined]);
+function reuseKeyOf({ test: { spec }, journal }: Session): string {
+  const configModifiedMs = spec.config && statSync(spec.config, { throwIfNoEntry: false })?.mtimeMs;
+  return JSON.stringify([process.cwd(), process.env, spec.config, configModifiedMs, journal.covered !== undefined]);
 }
 
-function take(key: string): Simulator {
+function acquireSimulator(key: string): Simulator {
   for (const [simulator, entry] of idle) {
     if (entry.key !== key || simulator.worker.threadId === -1) continue;
     clearTimeout(entry.expiry);
@@ -44,7 +44,7 @@ function take(key: string): Simulator {
   return startSimulator();
 }
 
-function putBack(simulator: Simulator, key: string): void {
+function releaseSimulator(simulator: Simulator, key: string): void {
   const expiry = setTimeout(() => idle.delete(simulator) && void simulator.worker.terminate(), idleMsMax).unref();
   simulator.worker.unref();
   idle.set(simulator, { key, expiry });
@@ -58,15 +58,15 @@ function startSimulator(): Simulator {
 }
 
 export async function executeInWorker(session: Session): Promise<Execution> {
-  const key = keyOf(session);
-  const simulator = take(key);
-  const last = await lastReplyOf(simulator, session).catch(async (error: unknown) => {
+  const key = reuseKeyOf(session);
+  const simulator = acquireSimulator(key);
+  const finalReply = await lastReplyOf(simulator, session).catch(async (error: unknown) => {
     await simulator.worker.terminate();
     throw error;
   });
-  putBack(simulator, key);
-  if (last.error !== undefined) throw unpackError(last.error);
-  return last.execution as Execution;
+  releaseSimulator(simulator, key);
+  if (finalReply.error !== undefined) throw unpackError(finalReply.error);
+  return finalReply.execution as Execution;
 }
 
 function lastReplyOf({ worker, progress }: Simulator, { test, journal, signal }: Session): Promise<Reply> {
@@ -92,7 +92,7 @@ function lastReplyOf({ worker, progress }: Simulator, { test, journal, signal }:
     const onExit = (): void =>
       reject(new Error("the simulation exited: the target's clients must not call process.exit()"));
     const onError = (error: Error): void => reject(new Error(`the simulation failed: ${error.message}`));
-    const watchdog = watch(progress, () => {
+    const watchdog = watchForStall(progress, () => {
       const node = test.nodeIds[progress[progressSlots.node] as number];
       const message = `${node ?? "the target's client code"} ran for ${stepLimitS} s without returning to the event loop; if it is not an endless loop, set FTEST_STEP_LIMIT to more seconds`;
       reject(node === undefined ? new Error(message) : new ProgramHung(message));
@@ -109,10 +109,10 @@ function lastReplyOf({ worker, progress }: Simulator, { test, journal, signal }:
   }).finally(() => cleanUp());
 }
 
-function watch(progress: Int32Array, onStall: () => void): NodeJS.Timeout {
+function watchForStall(progress: Int32Array, onStall: () => void): NodeJS.Timeout {
   const slot = (name: keyof typeof progressSlots): number => Atomics.load(progress, progressSlots[name]);
-  const stepMsOf = stepTimer(slot('count'));
+  const measureStepMs = stepTimer(slot('count'));
   return setInterval(() => {
-    if (stepMsOf(slot('count'), cpuMsOf(slot('thread'))) >= stepLimitS * 1000) onStall();
+    if (measureStepMs(slot('count'), cpuMsOf(slot('thread'))) >= stepLimitS * 1000) onStall();
   }, checkEveryMs);
 }

@@ -5,18 +5,18 @@ import { programRefusalOf } from '../../runtime/sim/node/refusals.ts';
 import { simRuntime } from '../../runtime/sim/timed/runtime.ts';
 
 /** @param isLocal Whether some parts were passed by value. A worker cannot get them, so programs run on this thread. */
-export function simulators(isLocal: boolean): Runtime {
-  const ofStateMachines = withAnyOrder(simRuntime());
+export function createSimRuntime(isLocal: boolean): Runtime {
+  const stateMachineRuntime = withAnyOrder(simRuntime());
   return {
     name: 'sim',
     refuses: (fault, system) =>
       system === undefined || system.kind === 'state-machine'
-        ? ofStateMachines.refuses(fault, system)
+        ? stateMachineRuntime.refuses(fault, system)
         : programRefusalOf(fault, system),
     async execute(session) {
-      if (session.test.system.kind === 'state-machine') return ofStateMachines.execute(session);
+      if (session.test.system.kind === 'state-machine') return stateMachineRuntime.execute(session);
       if (!isLocal) return (await import('./in-worker.ts')).executeInWorker(session);
-      const [{ executePrograms }, { watched }] = await Promise.all([
+      const [{ executePrograms }, { withWatchdog: watched }] = await Promise.all([
         import('../../runtime/sim/node/execute.ts'),
         import('../runs/step-watchdog.ts'),
       ]);

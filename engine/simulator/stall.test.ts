@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { checkEveryMs, cpuMsOf, ownThreadId, stepTimer } from './stall.ts';
+import { checkEveryMs, cpuMsOf, currentThreadId, stepTimer } from './stall.ts';
 
 test.for([
   ['a whole core', checkEveryMs, 10 * checkEveryMs],
@@ -19,7 +19,7 @@ test('the time before the first step does not count', () => {
 });
 
 test('a thread has used no more CPU time than its process', () => {
-  const threadMs = cpuMsOf(ownThreadId());
+  const threadMs = cpuMsOf(currentThreadId());
   expect(threadMs).toBeGreaterThan(0);
   expect(threadMs).toBeLessThanOrEqual(cpuMsOf(0) + 20);
 });

@@ -7,10 +7,10 @@ export const checkEveryMs = 500;
 const tickMs = 10;
 
 /** A thread that is blocked uses no CPU, so this share of real time always counts. */
-const shareMin = 1 / 20;
+const realTimeShareMin = 1 / 20;
 
 /** Returns the kernel's id of the calling thread, or 0 if there is no /proc. */
-export function ownThreadId(): number {
+export function currentThreadId(): number {
   try {
     return Number(readlinkSync('/proc/thread-self').split('/').at(-1));
   } catch {
@@ -41,7 +41,7 @@ export function stepTimer(countBefore: number): (count: number, cpuMs: number) =
   let last = { count: countBefore, cpuMs: 0 };
   let stepMs = 0;
   return (count, cpuMs) => {
-    const usedMs = Math.min(checkEveryMs, Math.max(cpuMs - last.cpuMs, checkEveryMs * shareMin));
+    const usedMs = Math.min(checkEveryMs, Math.max(cpuMs - last.cpuMs, checkEveryMs * realTimeShareMin));
     stepMs = count === last.count && count !== countBefore ? stepMs + usedMs : 0;
     last = { count, cpuMs };
     return stepMs;

@@ -10,12 +10,12 @@ import { CodeCoverage } from '../../runtime/sim/node/code-coverage.ts';
 import { executePrograms } from '../../runtime/sim/node/execute.ts';
 import { cachedRegistryOf, publicModule } from '../config/config.ts';
 import { type Entry, progressSlots, type Reply, type Request } from './messages.ts';
-import { ownThreadId } from './stall.ts';
+import { currentThreadId } from './stall.ts';
 
 const port = parentPort;
 if (port === null) throw new Error('engine/simulator/worker.ts runs as a worker thread only');
 const progress = workerData as Int32Array;
-progress[progressSlots.thread] = ownThreadId();
+progress[progressSlots.thread] = currentThreadId();
 
 /** Entries are sent in batches, but soon enough for the live view. */
 const sendEveryMs = 50;
@@ -25,9 +25,9 @@ const entries: Entry[] = [];
 let sentAtMs = 0;
 let coverage: CodeCoverage | undefined;
 
-function send(last?: Omit<Reply, 'entries' | 'secrets'>): void {
+function send(finalFields?: Omit<Reply, 'entries' | 'secrets'>): void {
   sentAtMs = performance.now();
-  port?.postMessage({ entries: entries.splice(0), secrets: registeredSecrets(), ...last } satisfies Reply);
+  port?.postMessage({ entries: entries.splice(0), secrets: registeredSecrets(), ...finalFields } satisfies Reply);
 }
 
 async function execute({ spec, messagesFromMs }: Exclude<Request, string>): Promise<Execution> {

@@ -14,7 +14,7 @@ import {
   SpecError,
   type TestSpec,
 } from '../../harness/spec.ts';
-import { nodesOf } from '../../harness/systems/container-system.ts';
+import { defaultNodeCountOf } from '../../harness/systems/container-system.ts';
 import { programDefaults, programSystem } from '../../harness/systems/program-system.ts';
 import { withNodeNames } from '../../harness/systems/roles.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
@@ -79,7 +79,7 @@ function baseForTarget(
       unknownName('target or command', target, [...registry.targets.keys(), ...commandNames]),
     );
   }
-  const count = typeof nodes === 'number' ? nodes : nodesOf(system);
+  const count = typeof nodes === 'number' ? nodes : defaultNodeCountOf(system);
   const defaultWorkload =
     client !== undefined && system.defaultWorkload === testCommands ? 'register' : system.defaultWorkload;
   const base = defaultSpec(system.name, workload ?? defaultWorkload, seed, count);
@@ -107,11 +107,13 @@ export async function expandNemeses(
   runtime: RuntimeName,
   registry: Registry,
 ): Promise<readonly string[]> {
-  const alone = ['none', 'all'].find((name) => names.includes(name));
-  if (alone === undefined) return names;
+  const keyword = ['none', 'all'].find((name) => names.includes(name));
+  if (keyword === undefined) return names;
   if (names.length > 1)
-    throw SpecError.conflict(`--nemesis ${names.join(',')} is invalid: ${alone} cannot be combined with other nemeses`);
-  if (alone === 'none') return [];
+    throw SpecError.conflict(
+      `--nemesis ${names.join(',')} is invalid: ${keyword} cannot be combined with other nemeses`,
+    );
+  if (keyword === 'none') return [];
   const host = await registry.runtimes.get(runtime)?.();
   return [...registry.nemeses.values()]
     .filter(

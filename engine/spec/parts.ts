@@ -40,7 +40,7 @@ export interface StoredRunInput<State, Config, B extends Body, D extends Descrip
 }
 
 /** A test that is ready to run. */
-export interface Subject {
+export interface ResolvedSubject {
   readonly spec: TestSpec;
   readonly registry: Registry;
   /** Whether some part was passed by value. Such a test cannot be sent to a worker, so it runs in this thread. */
@@ -50,7 +50,7 @@ export interface Subject {
 interface SplitParts {
   readonly names: { readonly target: string | undefined; readonly workload: unknown; readonly nemesis: unknown };
   /** Undefined if every part was passed by name. */
-  readonly own: Required<CustomParts> | undefined;
+  readonly byValue: Required<CustomParts> | undefined;
 }
 
 const isNamedObject = (part: unknown): part is { readonly name: string } =>
@@ -64,12 +64,12 @@ export function splitParts({ target, workload, nemesis }: Parts): SplitParts {
   if (name !== undefined && typeof name !== 'string') {
     throw SpecError.invalidValue('target must be the name of a target, or a target with a name');
   }
-  const own = {
+  const byValue = {
     targets: [target].filter(isNamedObject) as AnySystem[],
     workloads: [workload].filter(isNamedObject) as Workload[],
     nemeses: [nemesis].flat().filter(isNamedObject) as Nemesis[],
   };
-  for (const system of own.targets.map(withKind)) {
+  for (const system of byValue.targets.map(withKind)) {
     if (system.kind === 'existing-cluster') completeCluster(system);
     else if (system.kind !== 'state-machine') checkSystem(system);
     else if (typeof system.step !== 'function') {
@@ -82,7 +82,7 @@ export function splitParts({ target, workload, nemesis }: Parts): SplitParts {
       workload: nameOf(workload),
       nemesis: Array.isArray(nemesis) ? nemesis.map(nameOf) : nemesis,
     },
-    own: Object.values(own).some((parts) => parts.length > 0) ? own : undefined,
+    byValue: Object.values(byValue).some((parts) => parts.length > 0) ? byValue : undefined,
   };
 }
 
@@ -95,14 +95,16 @@ export async function openRun(
   config: string | undefined,
   parts: Parts,
   check: (path: string, run: RecordedRun) => void,
-): Promise<Subject & { readonly run: RecordedRun }> {
+): Promise<ResolvedSubject & { readonly run: RecordedRun }> {
   const run = readRun(requiredPath(path));
   check(path, run);
   const spec = config === undefined ? run.spec : { ...run.spec, config };
-  const { own } = splitParts(parts);
+  const { byValue } = splitParts(parts);
   const registry =
-    own === undefined ? await registryOf(spec) : await withStack(createRegistry({ own, isLocal: true }), spec);
-  return { run, spec, registry, isLocal: own !== undefined };
+    byValue === undefined
+      ? await registryOf(spec)
+      : await withStack(createRegistry({ custom: byValue, isLocal: true }), spec);
+  return { run, spec, registry, isLocal: byValue !== undefined };
 }
 
 /** A stored run or a schedule may come from someone else, so its client command runs only if the caller gives it again. */

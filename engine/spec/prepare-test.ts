@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { resolveTest, type Test } from '../../harness/resolved-test.ts';
 import { type ProgramSpec, type ScheduleSpec, SpecError, type TestSpec } from '../../harness/spec.ts';
-import { nodesOf } from '../../harness/systems/container-system.ts';
+import { defaultNodeCountOf } from '../../harness/systems/container-system.ts';
 import { runsScript } from '../../harness/systems/node-command.ts';
 import { checkProgramDir } from '../../harness/systems/program-dir.ts';
 import { recordedVariables, unnamedStack } from '../../harness/systems/stack.ts';
@@ -19,7 +19,7 @@ import { type GivenOptions, type Options, optionsOf, withDefaults } from '../opt
 import { builtInTargets, type CustomParts, createRegistry, fullTargetName } from '../registry.ts';
 import { type RequestedSeeds, requestedSeeds } from '../runs/seed-range.ts';
 import { createSpec, type SpecOptions, textOptionsOf } from './create-spec.ts';
-import { type Parts, type Subject, splitParts } from './parts.ts';
+import { type Parts, type ResolvedSubject, splitParts } from './parts.ts';
 import { isSimulable } from './program-spec.ts';
 import { withStack } from './stack-target.ts';
 
@@ -55,7 +55,7 @@ interface TestInput extends Parts, SpecFields {
   readonly loadsDefaultConfig?: boolean;
 }
 
-export interface PreparedTest<Command extends TestCommand> extends Subject {
+export interface PreparedTest<Command extends TestCommand> extends ResolvedSubject {
   readonly test: Test;
   /** The options that the caller or a schedule file set. */
   readonly given: GivenOptions<Command>;
@@ -90,12 +90,12 @@ export async function prepareTest<Command extends TestCommand>(
     loadsDefaultConfig,
     ...rest
   } = input as TestInput;
-  const { names, own = splitParts(definitions).own } = splitParts({ target, workload, nemesis });
-  const { target: named, ...parts } = names;
+  const { names, byValue = splitParts(definitions).byValue } = splitParts({ target, workload, nemesis });
+  const { target: explicitTarget, ...parts } = names;
   const path = typeof schedule === 'string' ? schedule : undefined;
   const givenBin = rest.bin ?? program?.bin;
   const variantFor = (bin: string | undefined) => (command === 'test' && bin !== undefined ? 'bin' : command);
-  const mayNameProgram = command === 'test' && named === undefined;
+  const mayNameProgram = command === 'test' && explicitTarget === undefined;
   const file =
     path === undefined
       ? undefined
@@ -110,7 +110,7 @@ export async function prepareTest<Command extends TestCommand>(
   const seeds = requestedSeeds(command === 'explore' ? { seed: options.seed } : options);
 
   const stack = options.compose === undefined ? undefined : unnamedStack;
-  const targetName = named ?? (bin === undefined ? (file?.target ?? stack) : basename(bin));
+  const targetName = explicitTarget ?? (bin === undefined ? (file?.target ?? stack) : basename(bin));
   if (targetName === undefined) {
     throw SpecError.missingValue(
       path === undefined
@@ -118,19 +118,20 @@ export async function prepareTest<Command extends TestCommand>(
         : `${path} does not name a target: add one, such as target: raft`,
     );
   }
-  const needsConfig = loadsDefaultConfig || options.config !== undefined || !isBuiltIn(targetName, options, own);
+  const needsConfig = loadsDefaultConfig || options.config !== undefined || !isBuiltIn(targetName, options, byValue);
   const config = bin === undefined && needsConfig ? await findConfig(options.config) : undefined;
   const registry = await withStack(
     createRegistry({
       keep: options.keep === true,
-      own: merged(config, own),
-      isLocal: own !== undefined,
-      ofProgram: bin !== undefined,
+      custom: mergeParts(config, byValue),
+      isLocal: byValue !== undefined,
+      isProgram: bin !== undefined,
     }),
     { target: targetName, options: textOptionsOf(options), nodes: given.nodes },
   );
   const system = registry.targets.get(fullTargetName(targetName));
-  const needsContention = system?.kind === 'server' && (system.stack || (given.nodes ?? nodesOf(system)) === 1);
+  const needsContention =
+    system?.kind === 'server' && (system.stack || (given.nodes ?? defaultNodeCountOf(system)) === 1);
   const clients = needsContention && !given.concurrency && { concurrency: contendingClients };
   const programArgs = args ?? program?.args ?? (givenBin === undefined ? file?.program?.args : undefined) ?? [];
   const programSpec = bin === undefined ? undefined : { bin, args: programArgs };
@@ -141,10 +142,10 @@ export async function prepareTest<Command extends TestCommand>(
     { target: targetName, program: programSpec, registry, seed: seeds.first },
     { ...options, ...clients, ...simulated },
   );
-  checkHosting(created, config, own);
-  checkUse(created, system, options, (field) => field in fromText.known && !(field in fields));
+  checkHosting(created, config, byValue);
+  checkOptionsApply(created, system, options, (field) => field in fromText.known && !(field in fields));
 
-  const isCustom = own !== undefined || usesConfig(created, config);
+  const isCustom = byValue !== undefined || usesConfig(created, config);
   const isPaced =
     !capabilitiesOf(created.runtime).deterministic &&
     created.program === undefined &&
@@ -169,7 +170,7 @@ export async function prepareTest<Command extends TestCommand>(
     spec: test.spec,
     test,
     registry,
-    isLocal: own !== undefined,
+    isLocal: byValue !== undefined,
     given,
     options,
     seeds,
@@ -207,22 +208,24 @@ function readTextOptions(
 }
 
 /** Whether every part that the test names is built in or was passed by value. */
-function isBuiltIn(target: string, options: SpecOptions, own: CustomParts = {}): boolean {
+function isBuiltIn(target: string, options: SpecOptions, byValue: CustomParts = {}): boolean {
   const has = (parts: readonly { readonly name: string }[] = [], name: string): boolean =>
     parts.some((part) => part.name === name);
   return (
     (builtInTargets.has(fullTargetName(target)) ||
       (target === unnamedStack && options.compose !== undefined) ||
-      has(own.targets, target)) &&
-    (options.workload === undefined || workloads.has(options.workload) || has(own.workloads, options.workload)) &&
-    (options.nemesis ?? []).every((name) => nemeses.has(name) || has(own.nemeses, name) || /^(?:all|none)$/.test(name))
+      has(byValue.targets, target)) &&
+    (options.workload === undefined || workloads.has(options.workload) || has(byValue.workloads, options.workload)) &&
+    (options.nemesis ?? []).every(
+      (name) => nemeses.has(name) || has(byValue.nemeses, name) || /^(?:all|none)$/.test(name),
+    )
   );
 }
 
-const merged = (config: CustomParts = {}, own: CustomParts = {}): CustomParts => ({
-  targets: [...(config.targets ?? []), ...(own.targets ?? [])],
-  workloads: [...(config.workloads ?? []), ...(own.workloads ?? [])],
-  nemeses: [...(config.nemeses ?? []), ...(own.nemeses ?? [])],
+const mergeParts = (config: CustomParts = {}, byValue: CustomParts = {}): CustomParts => ({
+  targets: [...(config.targets ?? []), ...(byValue.targets ?? [])],
+  workloads: [...(config.workloads ?? []), ...(byValue.workloads ?? [])],
+  nemeses: [...(config.nemeses ?? []), ...(byValue.nemeses ?? [])],
 });
 
 const usesConfig = ({ target, workload, nemesis }: TestSpec, config: LoadedConfig | undefined): boolean =>
@@ -232,10 +235,14 @@ const usesConfig = ({ target, workload, nemesis }: TestSpec, config: LoadedConfi
     config.nemeses.some(({ name }) => nemesis.includes(name)));
 
 /** Outside the simulator, each node's process must be able to load the code of a custom state machine. */
-function checkHosting({ target, runtime }: TestSpec, config: LoadedConfig | undefined, own: CustomParts = {}): void {
+function checkHosting(
+  { target, runtime }: TestSpec,
+  config: LoadedConfig | undefined,
+  byValue: CustomParts = {},
+): void {
   const isStateMachineOf = ({ targets = [] }: CustomParts): boolean =>
     targets.some((system) => system.name === target && withKind(system).kind === 'state-machine');
-  if (isStateMachineOf(own) && !capabilitiesOf(runtime).inProcess) {
+  if (isStateMachineOf(byValue) && !capabilitiesOf(runtime).inProcess) {
     throw SpecError.unsupported(
       `${target} is a state machine that was passed by value, so it runs only in sim, not in ${runtime}: put it in a config file`,
     );
@@ -251,7 +258,7 @@ function checkHosting({ target, runtime }: TestSpec, config: LoadedConfig | unde
  * Rejects an option that has no effect on the test. For compatibility, one in the field `options` only causes a
  * warning.
  */
-function checkUse(
+function checkOptionsApply(
   spec: TestSpec,
   system: TestedSystem | undefined,
   options: Readonly<Record<string, unknown>>,

@@ -22,8 +22,8 @@ export function isSimulable(program: ProgramSpec): boolean {
 
 /** Throws a BadInput or a SpecError unless the runtime can run the program, and the one that an upgrade switches to. */
 export function checkPrograms({ bin: first, args }: ProgramSpec, runtime: RuntimeName, upgradeTo = ''): void {
-  const later = /(?:^|,)bin=([^,]+)/.exec(upgradeTo)?.[1];
-  for (const bin of later === undefined ? [first] : [first, later]) {
+  const upgradeBin = /(?:^|,)bin=([^,]+)/.exec(upgradeTo)?.[1];
+  for (const bin of upgradeBin === undefined ? [first] : [first, upgradeBin]) {
     if (runtime === 'sim') {
       // The interpreter need not be installed, because the simulator takes its place.
       if (nodeCommandOf([bin, ...args]) === undefined) findProgram(bin);
@@ -35,10 +35,10 @@ export function checkPrograms({ bin: first, args }: ProgramSpec, runtime: Runtim
 }
 
 function findProgram(bin: string): string {
-  const places = bin.includes('/')
+  const candidates = bin.includes('/')
     ? [bin]
     : [bin, ...(process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, bin))];
-  const path = places.find((place) => existsSync(place));
+  const path = candidates.find((candidate) => existsSync(candidate));
   if (path === undefined) throw BadInput.fileAccess(`--bin ${bin} does not exist`);
   if (statSync(path).isDirectory()) throw BadInput.fileAccess(`--bin ${bin} is a folder, not a program`);
   return path;
@@ -72,10 +72,10 @@ export function programNodesOf({
       `--nodes ${nodes} is a number of nodes, so it cannot be combined with --node or --nodes-file`,
     );
   }
-  const wrong = names.find((name) => !/^[A-Za-z0-9_.:-]+$/.test(name) || name.startsWith('c'));
-  if (wrong !== undefined) {
+  const invalidName = names.find((name) => !/^[A-Za-z0-9_.:-]+$/.test(name) || name.startsWith('c'));
+  if (invalidName !== undefined) {
     throw BadInput.invalidValue(
-      `invalid node name ${JSON.stringify(wrong)}: use letters and digits, as in n1, and do not start with c, which marks a client`,
+      `invalid node name ${JSON.stringify(invalidName)}: use letters and digits, as in n1, and do not start with c, which marks a client`,
     );
   }
   const repeated = names.find((name, i) => names.indexOf(name) < i);

@@ -23,7 +23,7 @@ import { optionsOf } from '../options/table.ts';
 /** The size limit, which is larger than any handwritten or shrunk schedule. */
 const bytesMax = 4 * 1024 * 1024;
 
-export interface GivenSchedule {
+export interface LoadedSchedule {
   /** The options that the file sets, by their fields in the library. */
   readonly options: Readonly<Record<string, unknown>>;
   readonly target: string | undefined;
@@ -37,7 +37,7 @@ export interface GivenSchedule {
  *
  * @param mayNameProgram whether the file may turn a `test` into a test of its own `bin`.
  */
-export function loadSchedule(path: string, command: CommandName, mayNameProgram: boolean): GivenSchedule {
+export function loadSchedule(path: string, command: CommandName, mayNameProgram: boolean): LoadedSchedule {
   const file = load(path);
   const bin = file.test.get('bin')?.text;
   const program = bin === undefined ? undefined : { bin, args: file.args ?? [] };

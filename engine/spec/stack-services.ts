@@ -8,7 +8,7 @@ export interface StackServices {
   /** The services that keep running. The most likely entry point of the application comes first. */
   readonly names: readonly string[];
   /** Throws a SpecError unless clients can call these services, each given as `name` or `name:port`. */
-  check(called: readonly string[]): void;
+  check(calledServices: readonly string[]): void;
 }
 
 /** The default ports of common databases and brokers, which stacks often publish for debugging. */
@@ -24,16 +24,22 @@ export async function readStackServices(compose: readonly string[]): Promise<Sta
   const rank = (name: string): number => {
     const [{ build, depends_on, ports: published }, known] = [project.services[name]!, ports.get(name)!];
     // Each sign outweighs all later ones.
-    const signs = [known.length > 0, !known.some((port) => backingPorts.includes(port)), build, published, depends_on];
-    return signs.reduce<number>((sum, sign) => 2 * sum + (sign ? 1 : 0), 0);
+    const indicators = [
+      known.length > 0,
+      !known.some((port) => backingPorts.includes(port)),
+      build,
+      published,
+      depends_on,
+    ];
+    return indicators.reduce<number>((sum, indicator) => 2 * sum + (indicator ? 1 : 0), 0);
   };
   return {
     names: [...ports.keys()].sort((a, b) => rank(b) - rank(a)),
-    check(called) {
-      const problems = called
+    check(calledServices) {
+      const problems = calledServices
         .filter((name) => ports.get(name)?.length === 0)
         .map((name) => `service ${name} declares no port: name one, as in --service ${name}:8080`);
-      containersOf(project, called, undefined, problems);
+      containersOf(project, calledServices, undefined, problems);
       if (problems.length > 0) throw SpecError.invalidValue(problems.join('; '));
     },
   };

@@ -27,10 +27,13 @@ export class CoveredLines {
   }
 
   get coverage(): LineCoverage {
-    const of = (lines: Map<number, boolean>, wanted: boolean): number[] =>
+    const linesWhere = (lines: Map<number, boolean>, wanted: boolean): number[] =>
       [...lines.keys()].filter((line) => lines.get(line) === wanted);
     return Object.fromEntries(
-      [...this.#files].map(([file, lines]) => [file, { reached: of(lines, true), missed: of(lines, false) }]),
+      [...this.#files].map(([file, lines]) => [
+        file,
+        { reached: linesWhere(lines, true), missed: linesWhere(lines, false) },
+      ]),
     );
   }
 

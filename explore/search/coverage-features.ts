@@ -31,58 +31,58 @@ export class CoverageFeatures {
   add({ coveragePoints, nodeChanges, faults }: Pick<Results, 'coveragePoints' | 'nodeChanges' | 'faults'>): void {
     for (const name in coveragePoints) {
       const magnitude = 32 - Math.clz32(coveragePoints[name] as number);
-      const known = this.#magnitudes.get(name) ?? 0;
-      if (known & (1 << magnitude)) continue;
-      this.#magnitudes.set(name, known | (1 << magnitude));
+      const seen = this.#magnitudes.get(name) ?? 0;
+      if (seen & (1 << magnitude)) continue;
+      this.#magnitudes.set(name, seen | (1 << magnitude));
       this.names.add(`${name} ${magnitude}`);
     }
     const kinds = Object.keys(faults);
     for (const a of kinds) for (const b of kinds) if (a < b) this.names.add(`${a} with ${b}`);
     const roles = new Map<string, Role>();
-    let cast = 0;
+    let roleSetHash = 0;
     const count = Math.min(nodeChanges.length, changesMax);
     for (let i = 0; i < count; i++) {
       const change = nodeChanges[i] as NodeChange;
       const role = this.#roleOf(change);
-      cast = (cast + role.number - (roles.get(change.node)?.number ?? 0)) | 0;
+      roleSetHash = (roleSetHash + role.number - (roles.get(change.node)?.number ?? 0)) | 0;
       roles.set(change.node, role);
-      if (this.#roleSets.has(cast)) continue;
-      this.#roleSets.add(cast);
+      if (this.#roleSets.has(roleSetHash)) continue;
+      this.#roleSets.add(roleSetHash);
       const names = Array.from(roles.values(), ({ name }) => name);
       this.names.add(names.sort().join(' '));
     }
   }
 
   #roleOf({ role, primary }: NodeChange): Role {
-    const known = primary ? this.#primaryRoles : this.#otherRoles;
-    let found = known.get(role);
+    const seen = primary ? this.#primaryRoles : this.#otherRoles;
+    let found = seen.get(role);
     if (found === undefined) {
       const name = primary ? `${role}!` : role;
       found = { name, number: randomStream(0, name).uint32() | 0 };
-      known.set(role, found);
+      seen.set(role, found);
     }
     return found;
   }
 }
 
 /** Whether any run reached the coverage point. */
-export const hasCoveragePoint = (coverageFeatures: ReadonlySet<string>, mark: string): boolean =>
-  Array.from({ length: 32 }, (_, i) => `${mark} ${i + 1}`).some((feature) => coverageFeatures.has(feature));
+export const hasCoveragePoint = (coverageFeatures: ReadonlySet<string>, coveragePoint: string): boolean =>
+  Array.from({ length: 32 }, (_, i) => `${coveragePoint} ${i + 1}`).some((feature) => coverageFeatures.has(feature));
 
 /** Collects the outcomes of ops that were in flight when a fault began, such as `write info across kill`. */
 export class Overlaps {
   readonly coverageFeatures = new Set<string>();
   readonly #faults: string[] = [];
   /** For each process, the number of faults that had begun when it invoked its current op. */
-  readonly #before = new Map<Process, number>();
+  readonly #faultsAtInvocation = new Map<Process, number>();
 
   record({ process, type, f }: Op): void {
     const faults = this.#faults;
     if (process === 'nemesis') {
       if (f !== 'phase' && f !== 'settle' && beginsFault(f)) faults.push(f);
-    } else if (type === 'invoke') this.#before.set(process, faults.length);
+    } else if (type === 'invoke') this.#faultsAtInvocation.set(process, faults.length);
     else {
-      for (let i = this.#before.get(process) ?? 0; i < faults.length; i++) {
+      for (let i = this.#faultsAtInvocation.get(process) ?? 0; i < faults.length; i++) {
         this.coverageFeatures.add(`${f} ${type} across ${faults[i]}`);
       }
     }

@@ -12,11 +12,11 @@ const stateMachineRule = 'a node must not use the system clock, random numbers, 
 const programRule =
   'the simulator does not control randomness inside OpenSSL, such as RSA keys, or changes to built-in prototypes';
 
-/** @param how the evidence, as a clause */
-export const notDeterministic = (how: string, { simulator }: Pick<TestSpec, 'simulator'> = {}): Violation => ({
+/** @param evidence the evidence, as a clause */
+export const notDeterministic = (evidence: string, { simulator }: Pick<TestSpec, 'simulator'> = {}): Violation => ({
   checker: 'determinism',
   kind: '',
-  reason: `the nodes are not deterministic: ${how}; ${simulator === undefined ? stateMachineRule : programRule}`,
+  reason: `the nodes are not deterministic: ${evidence}; ${simulator === undefined ? stateMachineRule : programRule}`,
   isVisible: false,
 });
 

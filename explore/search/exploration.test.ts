@@ -31,7 +31,7 @@ test('a setting whose runs end as unknown becomes rare, but still occurs', () =>
   const jobs = Array.from({ length: 20 }).flatMap(() => {
     const round = exploration.plan();
     const reportOf = (job) => ({ ...new Tally().sums(), runs: 10, unknown: isHasty(job) ? 10 : 0, findings: [] });
-    exploration.take(round, round.map(reportOf));
+    exploration.recordRound(round, round.map(reportOf));
     return round.filter(isShort);
   });
   const later = jobs.slice(jobs.length / 2);

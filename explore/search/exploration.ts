@@ -28,9 +28,9 @@ import {
   type RunError,
 } from './job.ts';
 import { realTimeRotation, simulatedRotation } from './presets.ts';
-import { drawProgramRun } from './program-settings.ts';
-import { drawRealRun, type RealSpace } from './real-settings.ts';
-import { crossover, drawLongRun, drawShortRun, type SearchSpace } from './settings.ts';
+import { chooseProgramRun } from './program-settings.ts';
+import { chooseRealRun, type RealSpace } from './real-settings.ts';
+import { chooseLongRun, chooseShortRun, crossover, type SearchSpace } from './settings.ts';
 
 const longRunsPerRound = 12;
 const shortJobsPerLongRun = 2;
@@ -95,7 +95,7 @@ export class Exploration {
   readonly #inconclusive = new InconclusiveSettings();
   readonly #findings = new Map<string, Finding>();
   /** The first inconclusive run of each kind and checker. */
-  readonly doubts: InconclusiveRun[] = [];
+  readonly inconclusiveRuns: InconclusiveRun[] = [];
   /** The first error without a fault of each kind. */
   readonly errors: RunError[] = [];
   #planned = 0;
@@ -111,7 +111,7 @@ export class Exploration {
   }
 
   /** Whether the nodes are Node.js programs. */
-  get #isOfPrograms(): boolean {
+  get #simulatesPrograms(): boolean {
     return 'base' in this.#space && this.#space.base.simulator !== undefined;
   }
 
@@ -127,16 +127,16 @@ export class Exploration {
     if ('test' in space) return this.#realJobs(space);
     const random = this.#random;
     return Array.from({ length: this.#breadth * longRunsPerRound }).flatMap(() => [
-      this.#isOfPrograms ? this.#programJob(space) : this.#job(() => drawLongRun(random, space), false),
+      this.#simulatesPrograms ? this.#programJob(space) : this.#job(() => chooseLongRun(random, space), false),
       ...Array.from({ length: includesShortRuns(space) ? shortJobsPerLongRun : 0 }, () =>
-        this.#job(() => drawShortRun(random, space), true),
+        this.#job(() => chooseShortRun(random, space), true),
       ),
     ]);
   }
 
-  #job(draw: () => TestSpec, isShort: boolean): Job {
+  #job(choose: () => TestSpec, isShort: boolean): Job {
     const random = this.#random;
-    const spec = this.#inconclusive.draw(random, () => this.#chooseSpec(draw(), isShort));
+    const spec = this.#inconclusive.choose(random, () => this.#chooseSpec(choose(), isShort));
     const runs = isShort ? Math.ceil(shortJobMs / spec.timeLimitMs) : 1;
     const before = this.#planned;
     this.#planned += runs;
@@ -146,9 +146,9 @@ export class Exploration {
   /** Only the runs with random faults may be derived from earlier ones. */
   #programJob(space: SearchSpace): Job {
     const preset = simulatedRotation[this.#planned % simulatedRotation.length]!;
-    const draw = (): TestSpec => drawProgramRun(this.#random, space, preset);
-    if (preset.faults === undefined) return this.#job(draw, false);
-    return { spec: { ...draw(), seed: this.#random.below(2 ** 31) }, runs: 1, before: this.#planned++ };
+    const choose = (): TestSpec => chooseProgramRun(this.#random, space, preset);
+    if (preset.faults === undefined) return this.#job(choose, false);
+    return { spec: { ...choose(), seed: this.#random.below(2 ** 31) }, runs: 1, before: this.#planned++ };
   }
 
   /** The first round has one run, so that a target that cannot start is reported at once. */
@@ -160,7 +160,7 @@ export class Exploration {
     return Array.from({ length: this.#planned === 0 ? 1 : this.#breadth * realTimeRotation.length }, () => {
       const novel = recent.length === 0 ? undefined : this.#random.pick(recent);
       const before = this.#planned++;
-      return { spec: drawRealRun(this.#random, space, before, { novel, phrases }), runs: 1, before };
+      return { spec: chooseRealRun(this.#random, space, before, { novel, phrases }), runs: 1, before };
     });
   }
 
@@ -168,14 +168,14 @@ export class Exploration {
   #chooseSpec(fresh: TestSpec, isShort: boolean): TestSpec {
     const random = this.#random;
     const isAlike = (spec: TestSpec): boolean => isShortRun(spec) === isShort;
-    const unseen = this.findings.filter(({ violation, spec }) => !violation.isVisible && isAlike(spec));
-    if (unseen.length > 0 && random.chance(1, 3)) return random.pick(unseen).spec;
+    const invisible = this.findings.filter(({ violation, spec }) => !violation.isVisible && isAlike(spec));
+    if (invisible.length > 0 && random.chance(1, 3)) return random.pick(invisible).spec;
     const novel = this.#corpus.filter(isAlike);
     return novel.length > 0 && random.chance(1, 2) ? crossover(random, random.pick(novel), fresh) : fresh;
   }
 
   /** Records the reports of a round, given in the order of its jobs. A round with a missing report is incomplete. */
-  take(jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): void {
+  recordRound(jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): void {
     this.#progress = addReports(this.#progress, jobs, reports);
     reports.forEach((report, i) => {
       if (report === undefined) return;
@@ -184,13 +184,13 @@ export class Exploration {
       this.#inconclusive.add(spec, report.runs, report.unknown);
       const isNovel = report.coverageFeatures.some((feature) => !this.#features.has(feature));
       for (const feature of report.coverageFeatures) this.#features.add(feature);
-      for (const mark of report.missedCoveragePoints) this.#coveragePoints.add(mark);
+      for (const coveragePoint of report.missedCoveragePoints) this.#coveragePoints.add(coveragePoint);
       if (isNovel) this.#corpus.push(spec);
       if (this.#corpus.length > corpusSizeMax) this.#corpus.shift();
-      for (const doubt of report.doubts) addInconclusiveRun(this.doubts, doubt);
+      for (const inconclusiveRun of report.inconclusiveRuns) addInconclusiveRun(this.inconclusiveRuns, inconclusiveRun);
       for (const error of report.errors ?? []) addRunError(this.errors, error);
       for (const finding of report.findings) {
-        const name = nameOf(finding, report);
+        const name = findingKeyOf(finding, report);
         if (isShorter(finding, this.#findings.get(name))) this.#findings.set(name, finding);
       }
     });
@@ -203,7 +203,7 @@ export class Exploration {
 
   /** The target's coverage points that no run has reached. */
   get unreached(): readonly string[] {
-    return [...this.#coveragePoints].filter((mark) => !hasCoveragePoint(this.#features, mark));
+    return [...this.#coveragePoints].filter((coveragePoint) => !hasCoveragePoint(this.#features, coveragePoint));
   }
 
   /** Empty unless the nodes are Node.js programs. */
@@ -226,7 +226,7 @@ const includesShortRuns = ({ anyOrder, fixed }: SearchSpace): boolean =>
   anyOrder && !fixed.has('nemesis') && !fixed.has('timeLimitMs');
 
 /** Findings with the same name count as one. */
-function nameOf({ spec, violation: { checker, kind } }: Finding, { faults }: JobReport): string {
+function findingKeyOf({ spec, violation: { checker, kind } }: Finding, { faults }: JobReport): string {
   if (['invariants', 'nodes', errorsChecker].includes(checker)) return `${checker} ${kind}`;
   // A program that loses data in a crash would otherwise hide every other bug that the same checker detects.
   const hasCrashes = spec.simulator !== undefined && ['kill', 'lose-unfsynced', 'torn-write'].some((f) => f in faults);

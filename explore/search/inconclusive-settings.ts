@@ -7,7 +7,7 @@ import type { TestSpec } from '../../harness/spec.ts';
 
 /** Every setting counts as having had this many conclusive runs, so that a few unlucky ones do not condemn it. */
 const priorRuns = 4;
-const redrawsMax = 2;
+const retriesMax = 2;
 
 export class InconclusiveSettings {
   readonly #counts = new Map<string, { runs: number; unknown: number }>();
@@ -19,13 +19,13 @@ export class InconclusiveSettings {
     }
   }
 
-  /** Draws a spec. The more often it is likely to end as unknown, the more likely it must compete with another. */
-  draw(random: Random, draw: () => TestSpec): TestSpec {
-    let spec = draw();
-    for (let redraws = 0; redraws < redrawsMax; redraws++) {
+  /** Chooses a spec. The more often it is likely to end as unknown, the more likely it must compete with another. */
+  choose(random: Random, choose: () => TestSpec): TestSpec {
+    let spec = choose();
+    for (let retries = 0; retries < retriesMax; retries++) {
       const percent = this.#unknownPercent(spec);
       if (percent === 0 || !random.chance(2 * percent, 100)) break;
-      const other = draw();
+      const other = choose();
       if (this.#unknownPercent(other) < percent) spec = other;
     }
     return spec;

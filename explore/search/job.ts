@@ -64,7 +64,7 @@ export interface JobReport {
   /** Valid runs that were executed in full, as opposed to quick runs. */
   readonly validWhole: number;
   /** The first inconclusive run of each kind and checker. */
-  readonly doubts: readonly InconclusiveRun[];
+  readonly inconclusiveRuns: readonly InconclusiveRun[];
   /** The first error without a fault of each kind. Absent if there is none. */
   readonly errors?: readonly RunError[];
   /** The kinds of op that the system served in no attempt of the last complete run. Absent if there is none. */
@@ -86,7 +86,7 @@ export interface JobReport {
 export type Perform = (spec: TestSpec, journal: Journal) => Promise<Results>;
 
 /** Stands in for the checker of a run whose nodes did not start. */
-export const startUp = 'start-up';
+export const startUpChecker = 'start-up';
 
 const determinismCheckInterval = 100;
 
@@ -109,22 +109,27 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
   const quickRuns = isShort ? new QuickRuns(spec, registry) : undefined;
   const findings = new Map<string, Finding>();
   const checkInterval = spec.simulator === undefined ? determinismCheckInterval : repeatOneIn;
-  const measures = spec.simulator !== undefined && wanted === undefined;
-  const measured: Perform = (each, journal) =>
+  const collectsCoverage = spec.simulator !== undefined && wanted === undefined;
+  const performWithCoverage: Perform = (each, journal) =>
     perform(each, { ...journal, covered: (lines) => tally.lines.add(lines) });
   let done = 0;
   let extensions = 0;
   for (let isOver = false; done < runs && !isOver && !(isShort && tally.isMostlyUnknown(done)); done++) {
     const each = { ...spec, seed: spec.seed + done };
-    const isTwice = (before + done) % checkInterval === checkInterval - 1;
-    const quickResult = done === 0 || isTwice ? undefined : quickRuns?.at(each.seed);
+    const runsTwice = (before + done) % checkInterval === checkInterval - 1;
+    const quickResult = done === 0 || runsTwice ? undefined : quickRuns?.run(each.seed);
     if (quickResult !== undefined && quickResult.valid !== false) {
       tally.add(quickResult, spec.timeLimitMs);
       continue;
     }
-    const outcome = await attempt(each, measures ? measured : perform, isTwice, wanted?.isLimit === true);
-    if ('results' in outcome) tally.addWhole(each, outcome.results, outcome.overlaps);
-    if ('notStarted' in outcome) tally.addInconclusive(each, startUp, outcome.notStarted);
+    const outcome = await attempt(
+      each,
+      collectsCoverage ? performWithCoverage : perform,
+      runsTwice,
+      wanted?.isLimit === true,
+    );
+    if ('results' in outcome) tally.addFullRun(each, outcome.results, outcome.overlaps);
+    if ('notStarted' in outcome) tally.addInconclusive(each, startUpChecker, outcome.notStarted);
     const broken = 'results' in outcome ? invariantViolationOf(outcome.results, wanted?.isLimit) : undefined;
     const violation = wanted?.checker === 'invariants' ? broken : outcome.violation;
     if (quickResult !== undefined && violation === undefined) quickRuns?.recordFalseAlarm();
@@ -135,8 +140,12 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     if (!findings.has(checker)) findings.set(checker, finding);
     // The first broken invariant is usually closer to the bug than the symptom that clients see.
     if (broken !== undefined && (wanted === undefined || violation === broken) && 'results' in outcome) {
-      const early = { spec: each, violation: broken, brokenAtNs: outcome.results.brokenInvariants[0]?.time ?? 0 };
-      if (isShorter(early, findings.get(broken.checker))) findings.set(broken.checker, early);
+      const invariantFinding = {
+        spec: each,
+        violation: broken,
+        brokenAtNs: outcome.results.brokenInvariants[0]?.time ?? 0,
+      };
+      if (isShorter(invariantFinding, findings.get(broken.checker))) findings.set(broken.checker, invariantFinding);
     }
     isOver = isVisible || wanted !== undefined || checker === 'recovery';
   }
@@ -161,8 +170,11 @@ export function isShorter(one: Finding, other: Finding | undefined): boolean {
   return isStepped === isOtherStepped ? one.brokenAtNs < (other.brokenAtNs ?? Number.POSITIVE_INFINITY) : isStepped!;
 }
 
-export function addInconclusiveRun(doubts: InconclusiveRun[], doubt: InconclusiveRun): void {
-  if (!doubts.some(({ kind, checker }) => kind === doubt.kind && checker === doubt.checker)) doubts.push(doubt);
+export function addInconclusiveRun(inconclusiveRuns: InconclusiveRun[], inconclusiveRun: InconclusiveRun): void {
+  if (
+    !inconclusiveRuns.some(({ kind, checker }) => kind === inconclusiveRun.kind && checker === inconclusiveRun.checker)
+  )
+    inconclusiveRuns.push(inconclusiveRun);
 }
 
 const errorsMax = 20;
@@ -189,18 +201,18 @@ export class Tally {
   #limits = 0;
   #validWhole = 0;
   #unservedOps: readonly string[] = [];
-  readonly #doubts: InconclusiveRun[] = [];
+  readonly #inconclusiveRuns: InconclusiveRun[] = [];
   readonly #errors: RunError[] = [];
 
-  addWhole(spec: TestSpec, given: Results, overlaps: Iterable<string> = []): void {
-    const results = withoutCoverageCheck(given);
+  addFullRun(spec: TestSpec, rawResults: Results, overlaps: Iterable<string> = []): void {
+    const results = withoutCoverageCheck(rawResults);
     for (const error of results.errorsWithoutFaults ?? []) addRunError(this.#errors, { ...error, spec });
     this.add(results, results.simulatedMs);
     for (const feature of overlaps) this.#coverageFeatures.names.add(feature);
     const { valid, expected, checkers, tested, servers = [], load } = results;
     for (const { version } of servers) if (version !== null && load !== undefined) this.#versions.add(version);
     if (spec.simulator !== undefined)
-      for (const mark of tested?.coveragePointsNotReached ?? []) this.#missedCoveragePoints.add(mark);
+      for (const coveragePoint of tested?.coveragePointsNotReached ?? []) this.#missedCoveragePoints.add(coveragePoint);
     const { byF = {} } = (checkers.stats ?? {}) as Partial<StatsVerdict>;
     this.#unservedOps = Object.entries(byF).flatMap(([f, { ok, refused }]) => (ok + refused === 0 ? f : []));
     if (valid === true) this.#validWhole++;
@@ -209,7 +221,7 @@ export class Tally {
     const kind = valid === false ? 'limit' : 'unknown';
     for (const [checker, verdict] of Object.entries(checkers)) {
       if (verdict.valid === valid)
-        addInconclusiveRun(this.#doubts, { spec, kind, checker, reason: verdict.reason ?? '' });
+        addInconclusiveRun(this.#inconclusiveRuns, { spec, kind, checker, reason: verdict.reason ?? '' });
     }
   }
 
@@ -219,7 +231,7 @@ export class Tally {
 
   addInconclusive(spec: TestSpec, checker: string, reason: string): void {
     this.#unknown++;
-    addInconclusiveRun(this.#doubts, { spec, kind: 'unknown', checker, reason });
+    addInconclusiveRun(this.#inconclusiveRuns, { spec, kind: 'unknown', checker, reason });
   }
 
   add(run: Pick<Results, 'valid' | 'coveragePoints' | 'nodeChanges' | 'faults'>, simulatedMs: number): void {
@@ -235,7 +247,7 @@ export class Tally {
       unknown: this.#unknown,
       limits: this.#limits,
       validWhole: this.#validWhole,
-      doubts: this.#doubts,
+      inconclusiveRuns: this.#inconclusiveRuns,
       ...(this.#errors.length > 0 && { errors: this.#errors }),
       ...(this.#unservedOps.length > 0 && { unservedOps: this.#unservedOps }),
       coverageFeatures: [...this.#coverageFeatures.names],
@@ -252,17 +264,22 @@ type Outcome =
   | { readonly violation: Violation }
   | { readonly notStarted: string; readonly violation?: undefined };
 
-async function attempt(spec: TestSpec, perform: Perform, isTwice: boolean, evenLimits: boolean): Promise<Outcome> {
+async function attempt(
+  spec: TestSpec,
+  perform: Perform,
+  runsTwice: boolean,
+  includeLimitations: boolean,
+): Promise<Outcome> {
   try {
-    if (!isTwice) {
+    if (!runsTwice) {
       const overlaps = new Overlaps();
       const results = await perform(spec, { ...undigested, record: (op) => overlaps.record(op) });
-      return { results, overlaps: overlaps.coverageFeatures, violation: violationOf(results, evenLimits) };
+      return { results, overlaps: overlaps.coverageFeatures, violation: violationOf(results, includeLimitations) };
     }
     const [first, second]: [Op[], Op[]] = [[], []];
     const results = await perform(spec, { ...undigested, record: (op) => void first.push(op) });
     await perform(spec, { ...undigested, record: (op) => void second.push(op) });
-    return { results, violation: firstDifference(first, second, spec) ?? violationOf(results, evenLimits) };
+    return { results, violation: firstDifference(first, second, spec) ?? violationOf(results, includeLimitations) };
   } catch (error) {
     if (!isNodeFailure(error) && !(error instanceof ProgramNotStarted)) throw error;
     const reason = displayText(error.message.trim().replace(/\s*\n\s*/g, ' '));

@@ -4,18 +4,18 @@ import type { Random } from '../../harness/random.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { SimulatedBudget } from './presets.ts';
 import {
-  drawFaults,
-  drawNodes,
-  drawn,
+  chooseFaults,
+  chooseNodes,
+  chooseSpec,
   type SearchSpace,
+  withChosenOptions,
   withDiskModel,
-  withDrawnOptions,
   withoutUnusedOptions,
 } from './settings.ts';
 
-export function drawProgramRun(random: Random, space: SearchSpace, preset: SimulatedBudget): TestSpec {
+export function chooseProgramRun(random: Random, space: SearchSpace, preset: SimulatedBudget): TestSpec {
   const { base, fixed, nemeses, services } = space;
-  const nodes = drawNodes(random, space, [3, 3, 3, 5]);
+  const nodes = chooseNodes(random, space, [3, 3, 3, 5]);
   const timeLimitMs = fixed.has('timeLimitMs') ? base.timeLimitMs : random.pick(preset.durationsMs);
   const tolerated = preset.faults?.filter((names) => names.every((name) => nemeses.includes(name))) ?? [];
   const fields = {
@@ -25,16 +25,16 @@ export function drawProgramRun(random: Random, space: SearchSpace, preset: Simul
     timeLimitMs,
     opTimeoutMs: random.pick([500, 1000, 5000]),
     nemesisIntervalMs: Math.ceil(timeLimitMs / random.pick(preset.faults ? [4, 6] : [4, 6, 10])),
-    nemesis: tolerated.length > 0 ? random.pick(tolerated) : drawFaults(random, space),
+    nemesis: tolerated.length > 0 ? random.pick(tolerated) : chooseFaults(random, space),
   };
   // A service with many workloads must not crowd out the others.
-  const spec = drawn(random, { ...space, workloads: random.pick(services) }, fields);
+  const spec = chooseSpec(random, { ...space, workloads: random.pick(services) }, fields);
   const { keyCount, reads, partition, ...others } = preset.options ?? {};
   const options = {
     ...others,
     ...(partition && space.hasPrimaries && { partition }),
     ...(keyCount && spec.workload === 'register' && { keyCount, reads }),
   };
-  const complete = withoutUnusedOptions(withDrawnOptions(spec, options, base));
+  const complete = withoutUnusedOptions(withChosenOptions(spec, options, base));
   return base.program === undefined ? withDiskModel(random, complete) : complete;
 }

@@ -55,7 +55,7 @@ describe('a quick run', () => {
 
   test('is skipped if the checkers need a full run', () => {
     const looks = new QuickRuns(specOf('raft', { workload: 'set' }), registry);
-    const sights = seeds(4).map((seed) => looks.at(seed)?.valid);
+    const sights = seeds(4).map((seed) => looks.run(seed)?.valid);
     expect(new Set(sights)).toEqual(new Set([undefined]));
   });
 });

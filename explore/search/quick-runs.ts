@@ -43,7 +43,7 @@ export class QuickRuns {
   }
 
   /** Performs a quick run. Returns undefined if quick runs are impossible or have proved useless for this spec. */
-  at(seed: number): QuickResult | undefined {
+  run(seed: number): QuickResult | undefined {
     if (this.#checkers.length === 0) return undefined;
     if (this.#useless > uselessMax && this.#useless * 2 > this.#runCount) return undefined;
     this.#runCount++;

@@ -96,7 +96,7 @@ describe('a job', () => {
     expect(await jobWith(0.9, 'recovery')).toMatchObject({
       findings: [],
       unknown: 1,
-      doubts: [{ checker: 'recovery' }],
+      inconclusiveRuns: [{ checker: 'recovery' }],
     });
   });
 
@@ -110,6 +110,6 @@ describe('a job', () => {
     expect((await jobWith(0)).coverageFeatures).toContain('logged became leader at term');
     expect(phraseOf('2026-01-01 GET /a/b 200')).toBeUndefined();
     const failed = await runRealJob({ spec, runs: 1, before: 0 }, () => Promise.reject(new Error('no space')));
-    expect(failed).toMatchObject({ findings: [], unknown: 1, doubts: [{ reason: 'no space' }] });
+    expect(failed).toMatchObject({ findings: [], unknown: 1, inconclusiveRuns: [{ reason: 'no space' }] });
   });
 });

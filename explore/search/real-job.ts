@@ -11,7 +11,7 @@ import type { TestSpec } from '../../harness/spec.ts';
 import { displayText } from '../../history/display.ts';
 import { encodeHistory } from '../../history/jsonl.ts';
 import { Overlaps, phraseOf, phrasePrefix } from './coverage-features.ts';
-import { type Finding, type Job, type JobReport, startUp, Tally } from './job.ts';
+import { type Finding, type Job, type JobReport, startUpChecker, Tally } from './job.ts';
 import { withRecordedFaults } from './recorded-faults.ts';
 import { type Violation, violationOf } from './violation.ts';
 
@@ -32,13 +32,13 @@ const featuresMax = 500;
 const confirmationsMax = 2;
 
 /** Stands in for the checker of a run that began and then ended in an error, as when a state machine throws. */
-export const runError = 'error';
+export const runErrorChecker = 'error';
 
 /** Returns the violation of a run in real time, preferring one that does not depend on the machine's speed. */
 export function realViolationOf(results: Results, includeLimitations: boolean): Violation | undefined {
   const checkers = Object.entries(results.checkers).filter(([name]) => !timingCheckers.has(name));
-  const certain = violationOf({ ...results, checkers: Object.fromEntries(checkers) }, includeLimitations);
-  return certain ?? violationOf(results, includeLimitations);
+  const timingIndependent = violationOf({ ...results, checkers: Object.fromEntries(checkers) }, includeLimitations);
+  return timingIndependent ?? violationOf(results, includeLimitations);
 }
 
 /**
@@ -50,17 +50,17 @@ export async function runRealJob({ spec, wanted }: Job, perform: Perform): Promi
   const tally = new Tally();
   const report = (...findings: readonly Finding[]): JobReport => ({ runs: 1, ...tally.sums(), findings });
   const run = await attempt(spec, perform, wanted !== undefined);
-  if ('doubts' in run) return run;
+  if ('inconclusiveRuns' in run) return run;
   const { results, history, finding } = run;
-  tally.addWhole(spec, results, run.features);
+  tally.addFullRun(spec, results, run.features);
   if (finding === undefined) return report();
   const { checker, reason } = finding.violation;
   if (wanted !== undefined || !timingCheckers.has(checker) || !isSaturated(results.load)) return report(finding);
-  const same = withRecordedFaults(spec, history, results.nodeChanges);
+  const sameFaults = withRecordedFaults(spec, history, results.nodeChanges);
   for (let i = 0; i < confirmationsMax; i++) {
-    const again = await attempt(same, perform, false);
-    if ('doubts' in again || again.finding === undefined) continue;
-    return report(again.finding.violation.checker === checker ? finding : again.finding);
+    const rerun = await attempt(sameFaults, perform, false);
+    if ('inconclusiveRuns' in rerun || rerun.finding === undefined) continue;
+    return report(rerun.finding.violation.checker === checker ? finding : rerun.finding);
   }
   tally.addInconclusive(spec, checker, `${reason}; it did not recur in ${confirmationsMax} more runs`);
   return report();
@@ -77,17 +77,17 @@ async function attempt(spec: TestSpec, perform: Perform, includeLimitations: boo
   const logs: [string, number, string][] = [];
   const overlaps = new Overlaps();
   const features = new Set<string>();
-  const note = (feature: string): unknown => features.size < featuresMax && features.add(feature);
+  const addFeature = (feature: string): unknown => features.size < featuresMax && features.add(feature);
   const journal: Journal = {
     record(op) {
       hasBegun = true;
       overlaps.record(op);
-      if (op.error !== undefined) note(`error ${op.f} ${op.type} ${JSON.stringify(op.error, withoutNumbers)}`);
+      if (op.error !== undefined) addFeature(`error ${op.f} ${op.type} ${JSON.stringify(op.error, withoutNumbers)}`);
     },
     log(node, time, text) {
       logs.push([node, time, text]);
       const phrase = time > 0 ? phraseOf(text) : undefined;
-      if (phrase !== undefined) note(phrasePrefix + phrase);
+      if (phrase !== undefined) addFeature(phrasePrefix + phrase);
     },
     flush() {},
   };
@@ -100,20 +100,20 @@ async function attempt(spec: TestSpec, perform: Perform, includeLimitations: boo
     return { ...run, finding: { spec, violation, recording } };
   } catch (error) {
     if (!(error instanceof Error) || isDefinitionFailure(error)) throw error;
-    return failedJob(spec, error.message, hasBegun ? runError : startUp);
+    return failedJob(spec, error.message, hasBegun ? runErrorChecker : startUpChecker);
   }
 }
 
 /** The report of a run that ended without a verdict. */
-export function failedJob(spec: TestSpec, reason: string, checker: string = runError): JobReport {
+export function failedJob(spec: TestSpec, reason: string, checker: string = runErrorChecker): JobReport {
   const tally = new Tally();
   tally.addInconclusive(spec, checker, displayText(reason.trim().replace(/\s*\n\s*/g, ' ')));
   return { runs: 1, ...tally.sums(), findings: [] };
 }
 
 /** Returns why a run ended without a verdict, or undefined if it has one. */
-export const failureOf = ({ doubts }: Pick<JobReport, 'doubts'>): string | undefined =>
-  doubts.find(({ checker }) => checker === startUp || checker === runError)?.reason;
+export const failureOf = ({ inconclusiveRuns }: Pick<JobReport, 'inconclusiveRuns'>): string | undefined =>
+  inconclusiveRuns.find(({ checker }) => checker === startUpChecker || checker === runErrorChecker)?.reason;
 
 const withoutNumbers = (_: string, value: unknown): unknown =>
   typeof value === 'object'

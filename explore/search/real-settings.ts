@@ -9,17 +9,17 @@ import type { Runtime } from '../../harness/ports.ts';
 import type { Random } from '../../harness/random.ts';
 import { type Registry, resolveTest, type Test } from '../../harness/resolved-test.ts';
 import { defaultNemesisIntervalMs, type TestSpec, unlessRejected } from '../../harness/spec.ts';
-import { holdsSyncs } from '../../harness/systems/server-triggers.ts';
+import { hasFsyncTrigger } from '../../harness/systems/server-triggers.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
 import { type Guarantee, type TuningParameter, tuningParametersOf, valueSizeName } from '../../node-contract/system.ts';
 import { type OptionChoices, presets, type RealTimeBudget, realTimeRotation } from './presets.ts';
 import {
-  drawTuning,
+  chooseTuning,
   nemesisByOption,
   targetOptionsOf,
   unlessFixed,
+  withChosenOptions,
   withDiskModel,
-  withDrawnOptions,
 } from './settings.ts';
 import { isServerNemesis, tolerates } from './tolerance.ts';
 
@@ -34,7 +34,7 @@ export interface RealSpace {
 }
 
 /** The knowledge that earlier runs have provided. */
-export interface Experience {
+export interface SearchFeedback {
   /** A run that showed new behaviour. */
   readonly novel: TestSpec | undefined;
   /** Phrases that nodes have logged under load. */
@@ -42,10 +42,10 @@ export interface Experience {
 }
 
 /** Returns the settings of the search's nth run. The first has the default size, to show that the target starts. */
-export function drawRealRun(random: Random, space: RealSpace, run: number, experience: Experience): TestSpec {
+export function chooseRealRun(random: Random, space: RealSpace, run: number, feedback: SearchFeedback): TestSpec {
   const preset = presetOf(run, space);
   const { test, fixed } = space;
-  const like = preset.faults === undefined && random.chance(1, 2) ? experience.novel : undefined;
+  const parent = preset.faults === undefined && random.chance(1, 2) ? feedback.novel : undefined;
   let spec = test.spec;
   /** Applies the first change that is acceptable, and returns whether there was one. */
   const apply = (changes: readonly Partial<TestSpec>[], isAcceptable = (each: TestSpec) => isTestable(each, space)) => {
@@ -54,17 +54,19 @@ export function drawRealRun(random: Random, space: RealSpace, run: number, exper
     return next !== undefined;
   };
   const set = (values: OptionValues): Partial<TestSpec> => ({
-    options: withDrawnOptions(spec, values, test.spec).options,
+    options: withChosenOptions(spec, values, test.spec).options,
   });
 
-  const sizes = run === 0 ? [] : like === undefined ? random.shuffle(preset.sizes) : [like.nodes];
+  const sizes = run === 0 ? [] : parent === undefined ? random.shuffle(preset.sizes) : [parent.nodes];
   if (isResizable(test)) apply(sizes.map((nodes) => ({ nodes })));
   apply(
-    (like === undefined ? drawWorkloads(random, space, preset) : [like.workload]).map((workload) => ({ workload })),
+    (parent === undefined ? chooseWorkloads(random, space, preset) : [parent.workload]).map((workload) => ({
+      workload,
+    })),
   );
   spec = withLoad(spec, random, space, preset);
-  for (const values of drawWorkloadOptions(random, spec)) apply([set(values)]);
-  if (run > 0) apply([set(drawParameters(random, tuningParametersOf(test.system), spec))]);
+  for (const values of chooseWorkloadOptions(random, spec)) apply([set(values)]);
+  if (run > 0) apply([set(chooseParameters(random, tuningParametersOf(test.system), spec))]);
 
   const targetOptions = test.system.kind === 'server' ? test.system.options : [];
   for (const { name, values } of run > 0 && random.chance(1, 2) ? targetOptions : []) {
@@ -76,19 +78,20 @@ export function drawRealRun(random: Random, space: RealSpace, run: number, exper
   }
 
   const allows = (each: TestSpec): boolean => isAllowed(each, space);
-  const planned = like === undefined ? random.shuffle(preset.faults ?? []) : [like.nemesis];
+  const planned = parent === undefined ? random.shuffle(preset.faults ?? []) : [parent.nemesis];
   const isPlanned = apply(
     planned.map((nemesis) => ({ nemesis })),
     allows,
   );
-  const wanted = (isPlanned ? spec.nemesis.length : 0) + (isPlanned && like === undefined ? 0 : random.between(1, 2));
-  for (const name of drawNemeses(random, space)) {
-    if (spec.nemesis.length >= wanted) break;
+  const nemesisCount =
+    (isPlanned ? spec.nemesis.length : 0) + (isPlanned && parent === undefined ? 0 : random.between(1, 2));
+  for (const name of chooseNemeses(random, space)) {
+    if (spec.nemesis.length >= nemesisCount) break;
     if (!spec.nemesis.includes(name)) apply([{ nemesis: [...spec.nemesis, name] }], allows);
   }
   const aims: OptionChoices = {
     ...preset.aims,
-    ...(preset.usesTriggers && drawTriggers(random, experience.phrases)),
+    ...(preset.usesTriggers && chooseTriggers(random, feedback.phrases)),
   };
   for (const [field, values] of Object.entries(aims) as [OptionField, readonly unknown[]][]) {
     const usable = values.filter((value) => hasPrimaries(test) || !/primaries|status:/.test(String(value)));
@@ -115,7 +118,7 @@ const hasPrimaries = ({ system }: Test): boolean =>
   system.kind === 'state-machine' || (system.kind === 'server' && system.status !== undefined);
 
 /** Returns workloads in order of preference. Each service is equally likely, however many workloads it has. */
-function drawWorkloads(
+function chooseWorkloads(
   random: Random,
   { test, registry }: RealSpace,
   { workloads }: RealTimeBudget,
@@ -125,9 +128,9 @@ function drawWorkloads(
   if (spec.program !== undefined || specOptions(spec).client !== undefined) return [];
   const offered = random.shuffle([...registry.workloads.values()]);
   const services = system.services.filter((service) => service !== testCommands || spec.workload === testCommands);
-  const any = random.shuffle(services).flatMap((each) => offered.filter(({ service }) => service === each));
+  const anyWorkloads = random.shuffle(services).flatMap((each) => offered.filter(({ service }) => service === each));
   const preferred = workloads ?? (random.chance(2, 3) ? [spec.workload] : []);
-  return [...preferred, ...any.map(({ name }) => name)];
+  return [...preferred, ...anyWorkloads.map(({ name }) => name)];
 }
 
 function withLoad(spec: TestSpec, random: Random, { fixed, test }: RealSpace, preset: RealTimeBudget): TestSpec {
@@ -148,7 +151,7 @@ function withLoad(spec: TestSpec, random: Random, { fixed, test }: RealSpace, pr
 }
 
 /** Varies the contention on keys, and the sizes of transactions and values. */
-function drawWorkloadOptions(random: Random, { workload }: TestSpec): readonly OptionValues[] {
+function chooseWorkloadOptions(random: Random, { workload }: TestSpec): readonly OptionValues[] {
   const choices: OptionChoices =
     workload === 'list-append' || workload === 'rw-register'
       ? { keyCount: [3, 5, 10], maxTxnLength: [2, 3, 8], maxWritesPerKey: [8, 16, 256] }
@@ -163,9 +166,9 @@ function drawWorkloadOptions(random: Random, { workload }: TestSpec): readonly O
 const loadBytesMax = 64 * 2 ** 20;
 
 /** Lowers the tuning parameters, and pads the values of a third of the runs to more than a sector, a page, or several. */
-function drawParameters(random: Random, all: readonly TuningParameter[], spec: TestSpec): OptionValues {
+function chooseParameters(random: Random, all: readonly TuningParameter[], spec: TestSpec): OptionValues {
   const size = all.find(({ name }) => name === valueSizeName);
-  const tuning = drawTuning(
+  const tuning = chooseTuning(
     random,
     all.filter((each) => each !== size),
   );
@@ -176,7 +179,7 @@ function drawParameters(random: Random, all: readonly TuningParameter[], spec: T
 }
 
 /** Returns nemeses in order of preference. A target that declares no guarantees gets only the standard ones. */
-function drawNemeses(random: Random, { registry, test }: RealSpace): readonly string[] {
+function chooseNemeses(random: Random, { registry, test }: RealSpace): readonly string[] {
   const all = random.shuffle([...registry.nemeses.values()]);
   const standard = all.filter((each) => each.isStandard || isServerNemesis(each));
   const others = test.guarantees.length === 0 ? [] : all.filter((each) => !each.onRequest && !each.alone);
@@ -184,13 +187,13 @@ function drawNemeses(random: Random, { registry, test }: RealSpace): readonly st
 }
 
 /** Aims faults at changes of role, syncs, and lines that the system has logged. The selector covers a trigger that never fires. */
-function drawTriggers(random: Random, phrases: readonly string[]): OptionChoices {
+function chooseTriggers(random: Random, phrases: readonly string[]): OptionChoices {
   const logs = random.shuffle(phrases).slice(0, 2);
   const triggers = ['status:any', `fsync:${random.between(1, 20)}`, ...logs.map((phrase) => `log:${phrase}`)];
-  const aimed = (['kill', 'pause', 'loseUnfsynced', 'partition'] satisfies OptionField[]).filter(() =>
+  const aimedOptions = (['kill', 'pause', 'loseUnfsynced', 'partition'] satisfies OptionField[]).filter(() =>
     random.chance(1, 2),
   );
-  return Object.fromEntries(aimed.map((name) => [name, triggers.map((trigger) => ['one', trigger])]));
+  return Object.fromEntries(aimedOptions.map((name) => [name, triggers.map((trigger) => ['one', trigger])]));
 }
 
 function withTiming(
@@ -211,7 +214,7 @@ function withTiming(
 function testOf(spec: TestSpec, { registry, runtime }: RealSpace): Test | undefined {
   const test = unlessRejected(() => resolveTest(spec, registry));
   if (test === undefined) return undefined;
-  const faults = [...(test.faults ?? []), ...(holdsSyncs(test.triggers) ? (['slow-disk'] as const) : [])];
+  const faults = [...(test.faults ?? []), ...(hasFsyncTrigger(test.triggers) ? (['slow-disk'] as const) : [])];
   const isPossible = faults.every((fault) => runtime.refuses(fault, test.system) === undefined);
   return isPossible && test.nemeses?.length === spec.nemesis.length ? test : undefined;
 }

@@ -61,12 +61,12 @@ function faultsOf(spec: TestSpec, history: History, changes: readonly NodeChange
 }
 
 /** The faults that a single entry aims at a node. Disk damage and upgrades take several, which must agree on the node. */
-const aimed: ReadonlySet<string> = new Set(faultsWhere(({ stops, family }) => stops && family !== 'disk'));
+const singleEntryFaults: ReadonlySet<string> = new Set(faultsWhere(({ stops, family }) => stops && family !== 'disk'));
 
 /** Returns the only node that a fault stops or isolates, if there is one. */
 function soleNodeOf(fault: Fault, nodeIds: readonly string[]): string | undefined {
   if (fault.f !== 'partition') {
-    return 'nodes' in fault && aimed.has(fault.f) && fault.nodes.length === 1 ? fault.nodes[0] : undefined;
+    return 'nodes' in fault && singleEntryFaults.has(fault.f) && fault.nodes.length === 1 ? fault.nodes[0] : undefined;
   }
   const isIsolated = (node: string): boolean => fault.cut.every(({ from, to }) => from === node || to === node);
   return fault.direction === 'both' && fault.cut.length === 2 * (nodeIds.length - 1)

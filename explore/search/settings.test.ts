@@ -6,7 +6,7 @@ import { resolveTest } from '../../harness/resolved-test.ts';
 import { defaultSpec } from '../../harness/spec.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 import { targets } from '../../targets/reference/index.ts';
-import { crossover, drawLongRun, drawShortRun, spaceOf } from './settings.ts';
+import { chooseLongRun, chooseShortRun, crossover, spaceOf } from './settings.ts';
 
 const registry = createRegistry();
 
@@ -20,7 +20,7 @@ function spaceFor(name, given = {}) {
 const drawnFrom = (space) =>
   seeds(8).flatMap((seed) => {
     const random = randomStream(seed, 'settings');
-    return [drawLongRun, drawShortRun].flatMap((draw) => {
+    return [chooseLongRun, chooseShortRun].flatMap((draw) => {
       const [one, other] = [draw(random, space), draw(random, space)];
       return [one, other, crossover(random, one, other)];
     });
@@ -53,7 +53,7 @@ describe('random settings', () => {
 
   test("never override the user's settings", () => {
     const given = { nodes: 4, nemesis: ['kill'], options: { kill: 'one' } };
-    const drawn = seeds(8).map((seed) => drawLongRun(randomStream(seed, 'settings'), spaceFor('raft', given)));
+    const drawn = seeds(8).map((seed) => chooseLongRun(randomStream(seed, 'settings'), spaceFor('raft', given)));
     for (const spec of drawn) expect(spec).toMatchObject(given);
   });
 });

@@ -117,8 +117,8 @@ function withGuarantees(
 ): readonly Workload[] {
   const never = new Set(guarantees.filter(({ under }) => under === 'never').map(({ property }) => property));
   if (never.size === 0) return workloads;
-  const promised = workloads.filter((each) => each.create(setting).checkers.some(({ name }) => !never.has(name)));
-  return promised.length === 0 ? workloads : promised;
+  const guaranteed = workloads.filter((each) => each.create(setting).checkers.some(({ name }) => !never.has(name)));
+  return guaranteed.length === 0 ? workloads : guaranteed;
 }
 
 /** Whether the nemesis applies to the target. Some faults need a kind of node that few targets have. */
@@ -130,22 +130,22 @@ const appliesToTarget = (nemesis: Nemesis, setting: Setting): boolean =>
  * number of faults. The fault interval ranges from so short that faults overlap to so long that the cluster settles
  * during each.
  */
-export function drawLongRun(random: Random, space: SearchSpace): TestSpec {
-  const nodes = drawNodes(random, space, [3, 3, 3, 3, 4, 5, 5]);
+export function chooseLongRun(random: Random, space: SearchSpace): TestSpec {
+  const nodes = chooseNodes(random, space, [3, 3, 3, 3, 4, 5, 5]);
   const { base, fixed } = space;
-  const drawnMs = random.pick([100, 200, 500, 1000, 1000, 2000, 2000, 5000, 10_000]);
-  const intervalMs = fixed.has('nemesisIntervalMs') ? base.nemesisIntervalMs : drawnMs;
+  const randomIntervalMs = random.pick([100, 200, 500, 1000, 1000, 2000, 2000, 5000, 10_000]);
+  const intervalMs = fixed.has('nemesisIntervalMs') ? base.nemesisIntervalMs : randomIntervalMs;
   const longEnoughMs = Math.min(60_000, Math.max(5000, intervalMs * random.pick([10, 20])));
   const timeLimitMs = fixed.has('timeLimitMs') ? base.timeLimitMs : longEnoughMs;
   const nemesisIntervalMs = Math.min(intervalMs, Math.ceil(timeLimitMs / 4));
-  return drawn(random, space, {
+  return chooseSpec(random, space, {
     nodes,
     concurrency: nodes * random.pick([1, 2, 2]),
     rate: Math.round((random.pick([300, 600, 1200]) * 1000) / Math.min(60_000, Math.max(5000, timeLimitMs))),
     timeLimitMs,
     opTimeoutMs: random.pick([500, 1000, 5000]),
     nemesisIntervalMs,
-    nemesis: withFailover(random, space, drawFaults(random, space)),
+    nemesis: withFailover(random, space, chooseFaults(random, space)),
   });
 }
 
@@ -159,10 +159,10 @@ function withFailover(random: Random, { nemeses }: SearchSpace, chosen: readonly
  * Chooses the settings of an any-order run with hundreds of steps and dozens of ops. Its setup and teardown cost as
  * much as a thousand steps. Several clients per node let even an isolated node make progress.
  */
-export function drawShortRun(random: Random, space: SearchSpace): TestSpec {
-  const nodes = drawNodes(random, space, [3, 3, 3, 3, 3, 3, 2, 4, 5, 5]);
+export function chooseShortRun(random: Random, space: SearchSpace): TestSpec {
+  const nodes = chooseNodes(random, space, [3, 3, 3, 3, 3, 3, 2, 4, 5, 5]);
   const timeLimitMs = random.pick(space.shortRunsMs);
-  const spec = drawn(random, space, {
+  const spec = chooseSpec(random, space, {
     nodes,
     concurrency: nodes * random.pick([1, 2, 3, 4]),
     rate: random.pick([20, 40, 80, 160]),
@@ -176,23 +176,23 @@ export function drawShortRun(random: Random, space: SearchSpace): TestSpec {
   return hasOneKey ? withDefaultOptions(spec, { keyCount: 1 }) : spec;
 }
 
-export function drawNodes(random: Random, { base, fixed, sizes }: SearchSpace, preferred: readonly number[]): number {
+export function chooseNodes(random: Random, { base, fixed, sizes }: SearchSpace, preferred: readonly number[]): number {
   const supported = preferred.filter((size) => sizes?.includes(size) ?? true);
-  const drawn = random.pick(supported.length > 0 ? supported : (sizes as readonly number[]));
-  return fixed.has('nodes') ? base.nodes : drawn;
+  const size = random.pick(supported.length > 0 ? supported : (sizes as readonly number[]));
+  return fixed.has('nodes') ? base.nodes : size;
 }
 
 /**
  * Chooses the nemeses of a run. Most runs get a few, often default ones, because no cluster state lasts when all faults
  * are mixed. The other runs include each nemesis independently, and about one in ten has none.
  */
-export function drawFaults(random: Random, { nemeses, defaultNemeses }: SearchSpace): readonly string[] {
-  const among = defaultNemeses.length > 0 && random.chance(1, 2) ? defaultNemeses : nemeses;
-  if (among.length === 0 || random.chance(1, 10)) return [];
-  const some = random.chance(1, 4) ? among.filter(() => random.chance(2, 5)) : [];
-  const chosen = some.length > 0 ? some : random.shuffle(among).slice(0, random.between(1, 3));
+export function chooseFaults(random: Random, { nemeses, defaultNemeses }: SearchSpace): readonly string[] {
+  const candidates = defaultNemeses.length > 0 && random.chance(1, 2) ? defaultNemeses : nemeses;
+  if (candidates.length === 0 || random.chance(1, 10)) return [];
+  const independent = random.chance(1, 4) ? candidates.filter(() => random.chance(2, 5)) : [];
+  const chosen = independent.length > 0 ? independent : random.shuffle(candidates).slice(0, random.between(1, 3));
   // A disk fault takes effect only when the node restarts.
-  const mayKill = among === nemeses && nemeses.includes('kill') && !chosen.includes('kill');
+  const mayKill = candidates === nemeses && nemeses.includes('kill') && !chosen.includes('kill');
   return mayKill && random.chance(1, 2) ? [...chosen, 'kill'] : chosen;
 }
 
@@ -215,9 +215,9 @@ export const nemesisByOption: Readonly<Partial<Record<OptionField, string>>> = {
 };
 
 /** Chooses triggers, one-way partitions, and restart storms. Each option is set in at least half of the runs. */
-function drawFaultOptions(random: Random, { triggers, hasPrimaries }: SearchSpace): OptionValues {
+function chooseFaultOptions(random: Random, { triggers, hasPrimaries }: SearchSpace): OptionValues {
   // The fewer the selectors, the more faults wait for a trigger. One remains, because the triggers may never fire.
-  const among = (...selectors: readonly string[]): readonly string[] => {
+  const candidates = (...selectors: readonly string[]): readonly string[] => {
     if (triggers.length === 0) return selectors;
     const chosen = random.chance(1, 2) ? triggers : [random.pick(triggers)];
     return [...chosen, ...random.pick([['one'], ['primaries'], selectors])];
@@ -225,11 +225,11 @@ function drawFaultOptions(random: Random, { triggers, hasPrimaries }: SearchSpac
   const usable = (names: readonly string[]) => names.filter((name) => hasPrimaries || name !== 'primaries');
   const isolatesPrimaries = random.chance(1, triggers.length === 0 ? 2 : 3);
   const options: OptionValues = {
-    partition: usable(isolatesPrimaries ? ['primaries'] : among('one', 'halves', 'primaries', 'swizzle')),
+    partition: usable(isolatesPrimaries ? ['primaries'] : candidates('one', 'halves', 'primaries', 'swizzle')),
     direction: 'random',
-    kill: usable(among('one', 'primaries', 'all')),
+    kill: usable(candidates('one', 'primaries', 'all')),
     restart: everyRestart,
-    pause: usable(among('one', 'primaries')),
+    pause: usable(candidates('one', 'primaries')),
   };
   return Object.fromEntries(Object.entries(options).filter(() => random.chance(triggers.length === 0 ? 2 : 3, 4)));
 }
@@ -245,30 +245,30 @@ export function withoutUnusedOptions(spec: TestSpec): TestSpec {
   return { ...spec, options: Object.fromEntries(options) };
 }
 
-type Drawn = Pick<
+type RandomFields = Pick<
   TestSpec,
   'nodes' | 'concurrency' | 'rate' | 'timeLimitMs' | 'opTimeoutMs' | 'nemesisIntervalMs' | 'nemesis'
 >;
 
 /** Returns the base spec with the random values applied to every field that is not fixed. */
-export function drawn(random: Random, space: SearchSpace, fields: Drawn): TestSpec {
+export function chooseSpec(random: Random, space: SearchSpace, fields: RandomFields): TestSpec {
   const { base, fixed, workloads } = space;
   const workload = random.chance(1, 2) ? base.workload : random.pick(workloads);
-  const options = drawOptions(random, space, fixed.has('workload') ? base.workload : workload);
+  const options = chooseOptions(random, space, fixed.has('workload') ? base.workload : workload);
   const spec = { ...base, ...unlessFixed({ workload, ...fields }, fixed), options: {} };
-  return withoutUnusedOptions(withDrawnOptions(spec, { ...options, ...drawFaultOptions(random, space) }, base));
+  return withoutUnusedOptions(withChosenOptions(spec, { ...options, ...chooseFaultOptions(random, space) }, base));
 }
 
 export const unlessFixed = (fields: Partial<TestSpec>, fixed: ReadonlySet<string>): Partial<TestSpec> =>
   Object.fromEntries(Object.entries(fields).filter(([name]) => !fixed.has(name)));
 
 /** Sets options, except those that the user gave in `given`. Target options are merged by name. */
-export function withDrawnOptions(spec: TestSpec, values: OptionValues, given: TestSpec): TestSpec {
-  const drawn = withOptions(spec, values);
+export function withChosenOptions(spec: TestSpec, values: OptionValues, given: TestSpec): TestSpec {
+  const chosen = withOptions(spec, values);
   const nameOf = (choice: string): string | undefined => choice.split('=')[0]?.trim();
   const kept = targetOptionsOf(given);
-  const others = targetOptionsOf(drawn).filter((choice) => !kept.map(nameOf).includes(nameOf(choice)));
-  const merged = { ...drawn, options: { ...drawn.options, ...given.options } };
+  const others = targetOptionsOf(chosen).filter((choice) => !kept.map(nameOf).includes(nameOf(choice)));
+  const merged = { ...chosen, options: { ...chosen.options, ...given.options } };
   return withOptions(merged, { targetOption: [...kept, ...others].join(',') });
 }
 
@@ -280,7 +280,11 @@ export const targetOptionsOf = (spec: TestSpec): readonly string[] => specOption
  * every parameter very low. With `isEager`, both are more frequent, because short runs reach few paths otherwise.
  * Returns `name=value` pairs.
  */
-export function drawTuning(random: Random, parameters: readonly TuningParameter[], isEager = false): readonly string[] {
+export function chooseTuning(
+  random: Random,
+  parameters: readonly TuningParameter[],
+  isEager = false,
+): readonly string[] {
   const percent = isEager ? 65 : 50;
   const isLow = random.chance(percent, 100);
   const isLowest = isLow && random.chance(percent, 100);
@@ -293,8 +297,8 @@ export function drawTuning(random: Random, parameters: readonly TuningParameter[
 const transactional: ReadonlySet<string> = new Set(['list-append', 'rw-register']);
 
 /** Chooses workload and target options. */
-function drawOptions(random: Random, { tuningParameters, base }: SearchSpace, workload: string): OptionValues {
-  const tuning = drawTuning(random, tuningParameters, base.simulator === undefined);
+function chooseOptions(random: Random, { tuningParameters, base }: SearchSpace, workload: string): OptionValues {
+  const tuning = chooseTuning(random, tuningParameters, base.simulator === undefined);
   return {
     ...(workload === 'register' && random.chance(1, 8) ? { values: 'small' } : {}),
     // Cached values matter only if a register is read more often than it is written.
@@ -312,8 +316,8 @@ const fieldGroups: readonly (readonly (keyof TestSpec)[])[] = [
   ['workload', 'options'],
 ];
 
-/** Crossover: takes about two thirds of the settings from `like` and the rest from `other`. */
-export function crossover(random: Random, like: TestSpec, other: TestSpec): TestSpec {
+/** Crossover: takes about two thirds of the settings from `parent` and the rest from `other`. */
+export function crossover(random: Random, parent: TestSpec, other: TestSpec): TestSpec {
   const kept = fieldGroups.filter(() => random.chance(2, 3)).flat();
-  return withoutUnusedOptions({ ...other, ...Object.fromEntries(kept.map((field) => [field, like[field]])) });
+  return withoutUnusedOptions({ ...other, ...Object.fromEntries(kept.map((field) => [field, parent[field]])) });
 }

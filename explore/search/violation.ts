@@ -70,8 +70,8 @@ function kindOf({ findings, results, exits, violated }: Verdict): string | undef
   if (Array.isArray(exits)) return uncaughtErrorOf(exits[0]);
   if (Array.isArray(findings)) return (findings as readonly Finding[])[0]?.kind;
   const keys = Array.isArray(results) ? (results as readonly { readonly verdict?: Verdict }[]) : [];
-  const wrong = keys.find(({ verdict }) => verdict?.valid === false)?.verdict;
-  return wrong && kindOf(wrong);
+  const invalidVerdict = keys.find(({ verdict }) => verdict?.valid === false)?.verdict;
+  return invalidVerdict && kindOf(invalidVerdict);
 }
 
 /** Identifies a crash by the error that Node printed last, without the numbers in it. */

@@ -7,7 +7,7 @@ import { randomStream } from '../../harness/random.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { runTest } from '../../harness/run.ts';
 import { defaultSpec } from '../../harness/spec.ts';
-import { registered } from '../../harness/systems/target-kind.ts';
+import { indexTargets } from '../../harness/systems/target-kind.ts';
 import { ScheduleRecorder } from './recorded-schedule.ts';
 
 const registry = createRegistry();
@@ -56,7 +56,7 @@ test('an any-order run in which a node throws has a schedule that throws too', a
     if (node.term >= 3) throw new Error('too many terms');
     return raft.step(node, event);
   };
-  const parts = { ...registry, targets: registered([{ ...raft, step }]) };
+  const parts = { ...registry, targets: indexTargets([{ ...raft, step }]) };
   const spec = specOf('raft', 'register', 1, { nemesis: ['any-order'] });
   const recorder = new ScheduleRecorder(spec);
   const error = await perform(spec, recorder, parts).catch((thrown) => thrown);

@@ -28,7 +28,7 @@ export class ScheduleRecorder implements Journal {
   #isFaultOpen = false;
   #lastInstant = -1;
   /** The number of faults that were recorded before the heal. */
-  #underLoad: number | undefined;
+  #faultsBeforeHeal: number | undefined;
 
   constructor(spec: TestSpec) {
     this.#nodeIds = nodeIdsOf(spec);
@@ -43,7 +43,7 @@ export class ScheduleRecorder implements Journal {
     }
     // Each fault has two lines in the history: its invocation and its completion.
     this.#isFaultOpen = !this.#isFaultOpen;
-    if (op.f === 'phase' && op.value === 'heal') this.#underLoad ??= this.#faults.length;
+    if (op.f === 'phase' && op.value === 'heal') this.#faultsBeforeHeal ??= this.#faults.length;
     if (!isFaultOp(op)) return;
     if (this.#isFaultOpen) {
       // Lines of one instant are nanoseconds apart. Round down, so that no message is delivered before any-order mode
@@ -92,7 +92,7 @@ export class ScheduleRecorder implements Journal {
     const isOpen = lastStep !== undefined && this.#isInAnyOrder;
     const end: readonly TimedFault[] = isOpen ? [{ at: lastStep.at + nsPerMs, fault: { f: 'in-order' } }] : [];
     const faults = [...this.#faults, ...end].map((timed) => writeInjectedFault(timed, this.#nodeIds));
-    const underLoad = faults.slice(0, this.#underLoad ?? this.#faults.length);
+    const underLoad = faults.slice(0, this.#faultsBeforeHeal ?? this.#faults.length);
     if (steps.length === 0) {
       return {
         whole: { ...common, faults, ops: this.#ops },

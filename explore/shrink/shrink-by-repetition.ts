@@ -18,14 +18,14 @@ export interface HitRate {
   readonly runs: number;
 }
 
-export interface Repeating {
+export interface Repeater {
   /** Runs a test up to `runs` times, as far as time permits. Each run gives the wanted violation or undefined. */
   repeat(spec: TestSpec, runs: number): Promise<readonly (Finding | undefined)[]>;
   /** Whether there is time for this many more runs. */
   hasTimeFor(runs: number): boolean;
 }
 
-export interface Repeated {
+export interface RepetitionResult {
   readonly spec: TestSpec;
   /** The latest run of `spec` that had the violation. */
   readonly hit: Finding | undefined;
@@ -38,13 +38,13 @@ export interface Repeated {
 export const hitRateRuns = 5;
 
 /** @param spec a test with a schedule and no nemeses */
-export async function shrinkByRepetition(spec: TestSpec, repeating: Repeating): Promise<Repeated> {
-  const accepted: Pick<Repeated, 'spec' | 'hit'>[] = [{ spec, hit: undefined }];
+export async function shrinkByRepetition(spec: TestSpec, repeater: Repeater): Promise<RepetitionResult> {
+  const accepted: Pick<RepetitionResult, 'spec' | 'hit'>[] = [{ spec, hit: undefined }];
   const tried = new Set<string>();
   let candidates = candidatesOf(spec);
   const next = () => candidates.find(({ name }) => !tried.has(name));
-  for (let candidate = next(); candidate && repeating.hasTimeFor(2 + hitRateRuns); candidate = next()) {
-    const hit = await reliableHit(candidate.spec, repeating);
+  for (let candidate = next(); candidate && repeater.hasTimeFor(2 + hitRateRuns); candidate = next()) {
+    const hit = await reliableHit(candidate.spec, repeater);
     if (hit === undefined) tried.add(candidate.name);
     else {
       accepted.push({ spec: candidate.spec, hit });
@@ -54,17 +54,17 @@ export async function shrinkByRepetition(spec: TestSpec, repeating: Repeating): 
   const isSmallest = next() === undefined;
   for (;;) {
     const smallest = accepted.pop()!;
-    const runs = await repeating.repeat(smallest.spec, hitRateRuns);
+    const runs = await repeater.repeat(smallest.spec, hitRateRuns);
     const hits = runs.filter((each) => each !== undefined);
     // A test that was accepted by luck gives way to the previous one.
-    if (2 * hits.length >= runs.length || accepted.length === 0 || !repeating.hasTimeFor(hitRateRuns)) {
+    if (2 * hits.length >= runs.length || accepted.length === 0 || !repeater.hasTimeFor(hitRateRuns)) {
       const hitRate = { hits: hits.length, runs: runs.length };
       return { spec: smallest.spec, hit: hits.at(-1) ?? smallest.hit, hitRate, isSmallest };
     }
   }
 }
 
-async function reliableHit(spec: TestSpec, { repeat }: Repeating): Promise<Finding | undefined> {
+async function reliableHit(spec: TestSpec, { repeat }: Repeater): Promise<Finding | undefined> {
   const first = (await repeat(spec, 2)).filter((each) => each !== undefined);
   if (first.length !== 1) return first[1];
   const [third] = await repeat(spec, 1);

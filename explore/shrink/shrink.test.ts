@@ -13,7 +13,7 @@ async function shrunk({ width, isViolated, runsMax = Number.POSITIVE_INFINITY })
     {
       width,
       isOver: () => runs >= runsMax,
-      workloadOfGivenOps: (workload) => workload,
+      workloadForExplicitOps: (workload) => workload,
       // The recorded schedule never reproduces the violation, which forces a search over seeds.
       record: async () => ({ whole: { faults: [], steps: [] }, faultsOnly: { faults: [], steps: [] } }),
       attempt: async (specs, seeds) =>
@@ -56,7 +56,7 @@ test('does not go through the rest of a long schedule after the deadline', async
       {
         width: 1,
         isOver: () => attempts >= attemptsMax && ++seen > 0,
-        workloadOfGivenOps: (workload) => workload,
+        workloadForExplicitOps: (workload) => workload,
         record: async () => ({ whole, faultsOnly: whole }),
         attempt: async (specs) => specs.map((each) => (attempts++ === 0 ? { spec: each, violation } : undefined)),
       },
@@ -76,7 +76,7 @@ test('switches to a workload that accepts explicit ops if the violation remains'
     {
       width: 1,
       isOver: () => false,
-      workloadOfGivenOps: () => 'set-full',
+      workloadForExplicitOps: () => 'set-full',
       record: async () => ({ whole, faultsOnly: { ...whole, ops: undefined } }),
       attempt: async (specs) =>
         specs.map((each) => {
@@ -95,7 +95,7 @@ test('keeps the release under test, even if the violation does not need it', asy
     {
       width: 1,
       isOver: () => false,
-      workloadOfGivenOps: () => undefined,
+      workloadForExplicitOps: () => undefined,
       record: async () => ({ whole: schedule, faultsOnly: schedule }),
       attempt: async (specs) => specs.map((each) => ({ spec: each, violation })),
     },
@@ -113,7 +113,7 @@ test('finds the failing key by bisection', async () => {
     {
       width: 1,
       isOver: () => false,
-      workloadOfGivenOps: (workload) => workload,
+      workloadForExplicitOps: (workload) => workload,
       record: async () => ({ whole, faultsOnly: { ...whole, ops: undefined } }),
       attempt: async (specs) =>
         specs.map((each) => {
@@ -135,7 +135,7 @@ describe('the numbers in a shrunk spec', () => {
       {
         width: 1,
         isOver: () => false,
-        workloadOfGivenOps: () => undefined,
+        workloadForExplicitOps: () => undefined,
         record: async () => ({ whole: faultsOnly, faultsOnly }),
         attempt: async (specs) => specs.map((each) => (isViolated(each) ? { spec: each, violation } : undefined)),
       },
@@ -163,7 +163,7 @@ describe('milder entries', () => {
       {
         width: 1,
         isOver: () => false,
-        workloadOfGivenOps: (workload) => workload,
+        workloadForExplicitOps: (workload) => workload,
         record: async ({ schedule = whole }) => ({ whole: schedule, faultsOnly: schedule }),
         attempt: async (specs) =>
           specs.map((each) => {

@@ -37,7 +37,7 @@ import { smallerClusters } from './smaller-cluster.ts';
  */
 export type Attempt = (specs: readonly TestSpec[], seeds: number) => Promise<readonly (Finding | undefined)[]>;
 
-export interface Shrinking {
+export interface ShrinkContext {
   readonly attempt: Attempt;
   /** The number of specs to try in parallel. */
   readonly width: number;
@@ -47,7 +47,7 @@ export interface Shrinking {
    * Returns a workload that can check any subset of this workload's ops: the workload itself, or another one of the
    * same service with `checksAnyOps`. Violations such as broken invariants and outages do not depend on the choice.
    */
-  workloadOfGivenOps(workload: string): string | undefined;
+  workloadForExplicitOps(workload: string): string | undefined;
   /** Whether shrinking must stop and return its best result so far. */
   isOver(): boolean;
 }
@@ -83,44 +83,44 @@ function cachingFailures(attempt: Attempt): Attempt {
   };
 }
 
-export async function shrink(finding: Finding, given: Shrinking): Promise<Finding> {
-  const shrinking = { ...given, attempt: cachingFailures(given.attempt) };
+export async function shrink(finding: Finding, uncached: ShrinkContext): Promise<Finding> {
+  const context = { ...uncached, attempt: cachingFailures(uncached.attempt) };
   const { spec, violation } = finding;
   // No seed reproduces a nondeterministic run.
   if (violation.checker === 'determinism') return finding;
   const isAnyOrder = spec.nemesis.includes('any-order');
-  const recorded = await shrinking.record(spec);
+  const recorded = await context.record(spec);
   if (recorded === undefined) return finding;
   const { whole, faultsOnly } = recorded;
   const options = withoutUnusedOptions({ ...spec, nemesis: [] });
-  const workload = shrinking.workloadOfGivenOps(spec.workload);
+  const workload = context.workloadForExplicitOps(spec.workload);
   const schedules = [
     ...(workload === undefined ? [] : [{ ...options, workload, schedule: whole }]),
     { ...options, schedule: faultsOnly },
   ];
   // A schedule may heal its faults in another order than the nemeses did, so it may need another seed.
   const repeated =
-    (await firstOf(schedules, { ...shrinking, isOver: () => false }, 1)) ??
-    (await firstOf(schedules, shrinking, seedsToSchedule));
+    (await firstOf(schedules, { ...context, isOver: () => false }, 1)) ??
+    (await firstOf(schedules, context, seedsToSchedule));
   if (isAnyOrder && repeated === undefined) {
-    return shrinkToFixpoint(finding, smallerShortRuns, shrinking, seedsTriedAnyOrder);
+    return shrinkToFixpoint(finding, smallerShortRuns, context, seedsTriedAnyOrder);
   }
   let smallest = repeated ?? finding;
   // The heal delivers everything that is in flight, so it could replace most steps, and would bury the cause in noise.
-  const beforeHeal: Shrinking = {
-    ...shrinking,
+  const beforeHeal: ShrinkContext = {
+    ...context,
     attempt: async (specs, seeds) =>
-      (await shrinking.attempt(specs, seeds)).map((found) => (found && breaksBeforeHeal(found) ? found : undefined)),
+      (await context.attempt(specs, seeds)).map((found) => (found && breaksBeforeHeal(found) ? found : undefined)),
   };
   while (breaksBeforeHeal(smallest)) {
     smallest = await minimize(smallest, beforeHeal);
-    if (shrinking.isOver()) return smallest;
+    if (context.isOver()) return smallest;
     // A fault is needed only if the violation disappears altogether without it.
-    const milder = await firstOf(withMilderFaultStep(smallest.spec), shrinking, 1);
+    const milder = await firstOf(withMilderFaultStep(smallest.spec), context, 1);
     if (milder === undefined) return smallest;
     smallest = milder;
   }
-  return minimize(smallest, shrinking);
+  return minimize(smallest, context);
 }
 
 /** Whether an invariant broke while a schedule's steps were still in control. */
@@ -130,21 +130,21 @@ function breaksBeforeHeal({ spec, brokenAtNs }: Finding): boolean {
 }
 
 /** Shrinks a schedule until no candidate keeps the violation. */
-async function minimize(finding: Finding, shrinking: Shrinking): Promise<Finding> {
+async function minimize(finding: Finding, context: ShrinkContext): Promise<Finding> {
   let smallest = finding;
   // Remove large chunks of every list before small chunks of any, because that makes all later attempts faster.
   for (const partsMax of [fewParts, Number.POSITIVE_INFINITY]) {
     const isFine = partsMax > fewParts;
-    for (let before: Finding | undefined; before !== smallest && !shrinking.isOver(); ) {
+    for (let before: Finding | undefined; before !== smallest && !context.isOver(); ) {
       before = smallest;
-      smallest = await shrinkToFixpoint(smallest, shorterSchedules, shrinking);
-      smallest = await shrinkToFixpoint(smallest, smallerRuns, shrinking);
-      if (isFine) smallest = await removeKindsOfSteps(smallest, shrinking);
-      for (const list of lists) smallest = await removeChunks(list, partsMax, smallest, shrinking);
-      smallest = await asPerformed(smallest, shrinking);
-      if (isFine) smallest = await shrinkToFixpoint(smallest, withoutDuplicates, shrinking);
-      if (isFine) for (const list of lists) smallest = await makeMilder(list, smallest, shrinking);
-      smallest = await shrinkToFixpoint(smallest, smallerClusters, shrinking);
+      smallest = await shrinkToFixpoint(smallest, shorterSchedules, context);
+      smallest = await shrinkToFixpoint(smallest, smallerRuns, context);
+      if (isFine) smallest = await removeKindsOfSteps(smallest, context);
+      for (const list of lists) smallest = await removeChunks(list, partsMax, smallest, context);
+      smallest = await withPerformedEntries(smallest, context);
+      if (isFine) smallest = await shrinkToFixpoint(smallest, withoutDuplicates, context);
+      if (isFine) for (const list of lists) smallest = await makeMilder(list, smallest, context);
+      smallest = await shrinkToFixpoint(smallest, smallerClusters, context);
     }
   }
   return smallest;
@@ -154,13 +154,13 @@ async function minimize(finding: Finding, shrinking: Shrinking): Promise<Finding
 async function shrinkToFixpoint(
   finding: Finding,
   smaller: (spec: TestSpec) => readonly TestSpec[],
-  shrinking: Shrinking,
+  context: ShrinkContext,
   seeds = seedsFor(finding.spec),
 ): Promise<Finding> {
   let smallest = finding;
   // Listing the candidates of a long schedule takes time too.
-  while (!shrinking.isOver()) {
-    const found = await firstOf(smaller(smallest.spec), shrinking, seeds);
+  while (!context.isOver()) {
+    const found = await firstOf(smaller(smallest.spec), context, seeds);
     if (found === undefined) break;
     smallest = found;
   }
@@ -168,9 +168,13 @@ async function shrinkToFixpoint(
 }
 
 /** Tries `width` specs at a time and returns the first success in list order. */
-async function firstOf(specs: readonly TestSpec[], shrinking: Shrinking, seeds: number): Promise<Finding | undefined> {
-  for (let i = 0; i < specs.length && !shrinking.isOver(); i += shrinking.width) {
-    const first = await firstAmong(specs.slice(i, i + shrinking.width), shrinking, seeds);
+async function firstOf(
+  specs: readonly TestSpec[],
+  context: ShrinkContext,
+  seeds: number,
+): Promise<Finding | undefined> {
+  for (let i = 0; i < specs.length && !context.isOver(); i += context.width) {
+    const first = await firstAmong(specs.slice(i, i + context.width), context, seeds);
     if (first !== undefined) return first;
   }
   return undefined;
@@ -179,41 +183,41 @@ async function firstOf(specs: readonly TestSpec[], shrinking: Shrinking, seeds: 
 /** Tries the seeds in batches and checks the deadline between them. Batching does not change which spec wins. */
 async function firstAmong(
   specs: readonly TestSpec[],
-  shrinking: Shrinking,
+  context: ShrinkContext,
   seeds: number,
 ): Promise<Finding | undefined> {
   let before = specs;
   let first: Finding | undefined;
-  for (let tried = 0; tried < seeds && before.length > 0 && !shrinking.isOver(); tried += seedsAtOnce) {
-    const further = before.map((spec) => ({ ...spec, seed: spec.seed + tried }));
-    const found = await shrinking.attempt(further, Math.min(seedsAtOnce, seeds - tried));
-    const place = found.findIndex((each) => each !== undefined);
-    if (place < 0) continue;
-    first = found[place];
-    before = before.slice(0, place);
+  for (let tried = 0; tried < seeds && before.length > 0 && !context.isOver(); tried += seedsAtOnce) {
+    const reseeded = before.map((spec) => ({ ...spec, seed: spec.seed + tried }));
+    const found = await context.attempt(reseeded, Math.min(seedsAtOnce, seeds - tried));
+    const index = found.findIndex((each) => each !== undefined);
+    if (index < 0) continue;
+    first = found[index];
+    before = before.slice(0, index);
   }
   return first;
 }
 
 /** Tries to remove each kind of step once. */
-async function removeKindsOfSteps(finding: Finding, shrinking: Shrinking): Promise<Finding> {
+async function removeKindsOfSteps(finding: Finding, context: ShrinkContext): Promise<Finding> {
   let smallest = finding;
   for (const kind of kindsOfSteps(finding.spec)) {
-    if (shrinking.isOver()) break;
-    smallest = (await firstOf([withoutSteps(kind, smallest.spec)], shrinking, 1)) ?? smallest;
+    if (context.isOver()) break;
+    smallest = (await firstOf([withoutSteps(kind, smallest.spec)], context, 1)) ?? smallest;
   }
   return smallest;
 }
 
 /** Replaces each entry of one list with its mildest form that keeps the violation. */
-async function makeMilder(list: List, finding: Finding, shrinking: Shrinking): Promise<Finding> {
+async function makeMilder(list: List, finding: Finding, context: ShrinkContext): Promise<Finding> {
   let smallest = finding;
-  for (let i = 0; i < itemsOf(smallest.spec, list).length && !shrinking.isOver(); i++) {
+  for (let i = 0; i < itemsOf(smallest.spec, list).length && !context.isOver(); i++) {
     const milder = (spec: TestSpec): readonly TestSpec[] => {
       const items = itemsOf(spec, list);
       return milderEntries(list, items[i] as string, spec).map((text) => withList(spec, list, items.with(i, text)));
     };
-    smallest = await shrinkToFixpoint(smallest, milder, shrinking);
+    smallest = await shrinkToFixpoint(smallest, milder, context);
   }
   return smallest;
 }
@@ -222,31 +226,31 @@ async function makeMilder(list: List, finding: Finding, shrinking: Shrinking): P
  * Replaces the steps and ops with those that the run performs. This removes all steps whose message is no longer sent at
  * once, and updates the ops that the workload adapts.
  */
-async function asPerformed(finding: Finding, shrinking: Shrinking): Promise<Finding> {
+async function withPerformedEntries(finding: Finding, context: ShrinkContext): Promise<Finding> {
   const { spec } = finding;
   const { schedule } = spec;
-  if (schedule === undefined || (schedule.ops ?? schedule.steps) === undefined || shrinking.isOver()) return finding;
-  const performed = (await shrinking.record(spec))?.[schedule.ops === undefined ? 'faultsOnly' : 'whole'];
+  if (schedule === undefined || (schedule.ops ?? schedule.steps) === undefined || context.isOver()) return finding;
+  const performed = (await context.record(spec))?.[schedule.ops === undefined ? 'faultsOnly' : 'whole'];
   let smallest = finding;
   const untimed = (texts: readonly string[]): string => `${texts.map((text) => text.replace(/^at \S+/, '')).sort()}`;
   for (const list of ['steps', 'ops'] as const) {
     const [before, after] = [schedule[list], performed?.[list]];
     if (before === undefined || after === undefined || after.length > before.length) continue;
     if (list === 'steps' ? after.length === before.length : untimed(after) === untimed(before)) continue;
-    smallest = (await firstOf([withList(smallest.spec, list, after)], shrinking, 1)) ?? smallest;
+    smallest = (await firstOf([withList(smallest.spec, list, after)], context, 1)) ?? smallest;
   }
   return smallest;
 }
 
 /** Removes chunks from one list of the schedule, large chunks first. */
-async function removeChunks(list: List, partsMax: number, finding: Finding, shrinking: Shrinking): Promise<Finding> {
+async function removeChunks(list: List, partsMax: number, finding: Finding, context: ShrinkContext): Promise<Finding> {
   let smallest = finding;
   // Work backwards, so that entries after the violation are removed first.
-  const search = deltaDebugging(itemsOf(finding.spec, list).toReversed(), shrinking.width);
-  for (let step = search.next(); !step.done && step.value.chunks <= partsMax && !shrinking.isOver(); ) {
+  const search = deltaDebugging(itemsOf(finding.spec, list).toReversed(), context.width);
+  for (let step = search.next(); !step.done && step.value.chunks <= partsMax && !context.isOver(); ) {
     const { lists, chunks } = step.value;
     const specs = lists.map((items) => withList(smallest.spec, list, items.toReversed()));
-    const found = await shrinking.attempt(specs, chunks > 2 * fewParts ? 1 : seedsFor(smallest.spec));
+    const found = await context.attempt(specs, chunks > 2 * fewParts ? 1 : seedsFor(smallest.spec));
     const first = found.findIndex((each) => each !== undefined);
     smallest = found[first] ?? smallest;
     step = search.next(first);
@@ -306,8 +310,8 @@ function smallerSchedules(spec: TestSpec, ops: readonly string[]): readonly Test
   const timed = ops.map((text) => ({ text, op: readTimedOp(text, spec.concurrency) }));
   const keys = [...new Set(timed.map(({ op }) => JSON.stringify(op.key)))];
   const half = Math.ceil(keys.length / 2);
-  const opsOnHalf = [keys.slice(half), keys.slice(0, half)].map((some) => {
-    const kept = new Set(some);
+  const opsOnHalf = [keys.slice(half), keys.slice(0, half)].map((subset) => {
+    const kept = new Set(subset);
     return timed.filter(({ op }) => kept.has(JSON.stringify(op.key))).map(({ text }) => text);
   });
   const lastMs = Math.max(0, ...timed.map(({ op }) => op.at / 1e6));
@@ -318,7 +322,7 @@ function smallerSchedules(spec: TestSpec, ops: readonly string[]): readonly Test
   const { rate, timeLimitMs, nemesisIntervalMs } = defaultSpec(spec.target, spec.workload, spec.seed, spec.nodes);
   const isDefault = spec.rate === rate && spec.timeLimitMs === timeLimitMs;
   return [
-    ...(keys.length > 1 ? opsOnHalf.map((some) => withList(spec, 'ops', some)) : []),
+    ...(keys.length > 1 ? opsOnHalf.map((subset) => withList(spec, 'ops', subset)) : []),
     ...(faults.length < schedule.faults.length ? [withList(spec, 'faults', faults)] : []),
     ...(stepsBefore.length < steps.length ? [withList(spec, 'steps', stepsBefore)] : []),
     ...(isDefault ? [] : [{ ...spec, rate, timeLimitMs, nemesisIntervalMs }]),
@@ -329,14 +333,14 @@ const isBefore = (text: string, ms: number, spec: TestSpec): boolean =>
   readTimedFault(text, nodeIdsOf(spec), spec.roles).at < ms * 1e6;
 
 /** Without these options, a run could fail for behaviour that the user has allowed. */
-const allowances = [flagOf('consistencyModels'), flagOf('settleMs'), flagOf('settleTimeoutMs')];
+const permissiveOptions = [flagOf('consistencyModels'), flagOf('settleMs'), flagOf('settleTimeoutMs')];
 
 /** Without these options, a run would test another release. */
-const releases = [flagOf('programDir'), flagOf('image'), flagOf('dockerfile')];
+const releaseOptions = [flagOf('programDir'), flagOf('image'), flagOf('dockerfile')];
 
 const withoutOptions = (spec: TestSpec): readonly TestSpec[] =>
   Object.keys(spec.options)
-    .filter((name) => !allowances.includes(name) && !releases.includes(name))
+    .filter((name) => !permissiveOptions.includes(name) && !releaseOptions.includes(name))
     .map((name) => {
       const { [name]: _, ...options } = spec.options;
       return { ...spec, options };

@@ -17,7 +17,7 @@ export function smallerClusters(spec: TestSpec): readonly TestSpec[] {
   const ops = schedule.ops.map((text) => readTimedOp(text, concurrency));
   const oneOfEachNode = ops.map((op) => ({ ...op, thread: op.thread % nodes }));
   return [
-    ...spareNodes(spec, ops).map((spare) => without(spare, spec, schedule, ops)),
+    ...spareNodes(spec, ops).map((spare) => withoutNodes(spare, spec, schedule, ops)),
     ...[oneOfEachNode, ops]
       .map((each) => withOps(spec, schedule, each))
       .filter((smaller) => smaller.concurrency < concurrency),
@@ -36,22 +36,30 @@ function spareNodes(spec: TestSpec, ops: readonly TimedOp[]): readonly (readonly
   // Node names inside an op cannot be renumbered, because only the workload knows what they mean.
   const words = JSON.stringify(ops);
   if (ids.some((id) => words.includes(`"${id}"`))) return [];
-  const idle = ids.filter((_, place) => !ops.some(({ thread }) => thread % ids.length === place)).reverse();
+  const idle = ids.filter((_, index) => !ops.some(({ thread }) => thread % ids.length === index)).reverse();
   const pairs = idle.flatMap((id, i) => idle.slice(i + 1).map((other) => [id, other]));
   return [...pairs, ...idle.map((id) => [id])].filter((spare) => ids.length - spare.length >= nodesMin);
 }
 
 /** Maps old node names to new ones. Removed nodes have no entry. */
-type Names = ReadonlyMap<string, string>;
+type NodeRenaming = ReadonlyMap<string, string>;
 
-function without(spare: readonly string[], spec: TestSpec, schedule: ScheduleSpec, ops: readonly TimedOp[]): TestSpec {
+function withoutNodes(
+  spare: readonly string[],
+  spec: TestSpec,
+  schedule: ScheduleSpec,
+  ops: readonly TimedOp[],
+): TestSpec {
   const ids = nodeIdsOf(spec);
   const kept = ids.filter((id) => !spare.includes(id));
-  const names: Names = new Map(kept.map((id, place) => [id, ids[place] as string]));
-  const withAims: Names = new Map([...names, ...nodeSelectors.map((aim) => [aim, aim] as const)]);
+  const names: NodeRenaming = new Map(kept.map((id, index) => [id, ids[index] as string]));
+  const namesAndSelectors: NodeRenaming = new Map([
+    ...names,
+    ...nodeSelectors.map((selector) => [selector, selector] as const),
+  ]);
   const faults = schedule.faults.flatMap((text) => {
     const timed = readTimedFault(text, ids);
-    const fault = renamedFault(withLinksByName(timed.fault, ids), withAims);
+    const fault = renamedFault(withLinksByName(timed.fault, ids), namesAndSelectors);
     return fault === undefined ? [] : [writeTimedFault({ ...timed, fault }, [...names.values()])];
   });
   const steps = schedule.steps?.flatMap((text) => {
@@ -79,30 +87,30 @@ function withLinksByName(fault: Fault, ids: readonly string[]): Fault {
   return { ...fault, cut: all.filter(({ from, to }) => from !== to) };
 }
 
-function renamedLink<Ends extends Link>(link: Ends, names: Names): Ends | undefined {
+function renamedLink<Ends extends Link>(link: Ends, names: NodeRenaming): Ends | undefined {
   const [from, to] = [names.get(link.from), names.get(link.to)];
   return from === undefined || to === undefined ? undefined : { ...link, from, to };
 }
 
 /** Renames the nodes in a fault. Returns undefined if all of them were removed. */
-function renamedFault(fault: Fault, names: Names): Fault | undefined {
-  const having = (field: string, hit: object): Fault | undefined =>
-    Object.keys(hit).length === 0 ? undefined : { ...fault, [field]: hit };
+function renamedFault(fault: Fault, names: NodeRenaming): Fault | undefined {
+  const withField = (field: string, affected: object): Fault | undefined =>
+    Object.keys(affected).length === 0 ? undefined : { ...fault, [field]: affected };
   const links = (all: readonly Link[]) => all.flatMap((link) => renamedLink(link, names) ?? []);
   const nodes = (all: readonly string[]) => all.flatMap((id) => names.get(id) ?? []);
   const byNode = (all: Readonly<Record<string, number>>) =>
     Object.fromEntries([...names].flatMap(([old, id]) => (old in all ? [[id, all[old]]] : [])));
-  if ('cut' in fault) return having('cut', links(fault.cut));
-  if ('links' in fault) return having('links', links(fault.links));
-  if ('nodes' in fault) return having('nodes', nodes(fault.nodes));
-  if (fault.f === 'bump') return having('deltaMs', byNode(fault.deltaMs));
-  if (fault.f === 'drift') return having('partsPerMillion', byNode(fault.partsPerMillion));
+  if ('cut' in fault) return withField('cut', links(fault.cut));
+  if ('links' in fault) return withField('links', links(fault.links));
+  if ('nodes' in fault) return withField('nodes', nodes(fault.nodes));
+  if (fault.f === 'bump') return withField('deltaMs', byNode(fault.deltaMs));
+  if (fault.f === 'drift') return withField('partsPerMillion', byNode(fault.partsPerMillion));
   if (!('node' in fault) || fault.node === undefined) return fault;
   const node = names.get(fault.node);
   return node === undefined ? undefined : { ...fault, node };
 }
 
-function renamedStep(step: Step, names: Names): Step | undefined {
+function renamedStep(step: Step, names: NodeRenaming): Step | undefined {
   if ('message' in step) {
     const message = renamedLink(step.message, names);
     return message === undefined ? undefined : { ...step, message };

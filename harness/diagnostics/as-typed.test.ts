@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { asTyped, startedAs } from './as-typed.ts';
+import { asTyped, launchCommandOf } from './as-typed.ts';
 
 const folder = '/home/ada/project';
 const bin = `${folder}/node_modules/.bin`;
@@ -18,7 +18,7 @@ test.each([
   ['node with a file under the working directory', `${folder}/my tools/cli/main.js`, {}, "node 'my tools/cli/main.js'"],
   ['a program that imports ftest', `${folder}/test.mjs`, {}, 'npx ftest'],
 ])('%s', (_, script, environment, expected) => {
-  expect(startedAs({ script, environment, folder })).toBe(expected);
+  expect(launchCommandOf({ script, environment, folder })).toBe(expected);
 });
 
 test('only the leading command name is replaced', () => {

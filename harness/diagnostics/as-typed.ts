@@ -3,7 +3,7 @@ import { basename, delimiter, dirname, relative, resolve } from 'node:path';
 import { shellWord } from './shell-word.ts';
 
 /** The evidence for how a process was launched. */
-export interface Start {
+export interface Launch {
   /** The script that Node is running. */
   readonly script: string | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -13,29 +13,29 @@ export interface Start {
 /**
  * Returns the command prefix that launches ftest the same way again, such as `npx ftest` or `node dist/cli/main.js`.
  */
-export function startedAs({ script = '', environment, folder }: Start): string {
+export function launchCommandOf({ script = '', environment, folder }: Launch): string {
   const { npm_lifecycle_event: event, npm_command: npmCommand, PATH = '' } = environment;
   if (event === 'npx') return 'npx ftest';
   // pnpm's bin is a shell script that starts the package's main file.
-  const isOfPnpm = environment.npm_config_user_agent?.startsWith('pnpm/') || /[\\/]\.pnpm[\\/]/.test(script);
-  if (isOfPnpm && script.includes('node_modules')) return 'pnpm ftest';
+  const isPnpm = environment.npm_config_user_agent?.startsWith('pnpm/') || /[\\/]\.pnpm[\\/]/.test(script);
+  if (isPnpm && script.includes('node_modules')) return 'pnpm ftest';
   // A script without an extension is a package manager's bin link.
   if (basename(script) === 'ftest') {
     if (npmCommand !== undefined) return 'npx ftest';
     const isFound = PATH.split(delimiter).some((each) => resolve(folder, each) === dirname(script));
-    return isFound ? 'ftest' : shellWord(fromHere(folder, script));
+    return isFound ? 'ftest' : shellWord(relativeIfInside(folder, script));
   }
-  if (/[\\/]cli[\\/]main\.c?js$/.test(script)) return `node ${shellWord(fromHere(folder, script))}`;
+  if (/[\\/]cli[\\/]main\.c?js$/.test(script)) return `node ${shellWord(relativeIfInside(folder, script))}`;
   // ftest is running as a library, so the caller's project has it installed.
   return 'npx ftest';
 }
 
-function fromHere(folder: string, path: string): string {
+function relativeIfInside(folder: string, path: string): string {
   const short = relative(folder, path);
   return short.startsWith('..') ? path : short;
 }
 
-const thisStart = startedAs({ script: process.argv[1], environment: process.env, folder: process.cwd() });
+const launchCommand = launchCommandOf({ script: process.argv[1], environment: process.env, folder: process.cwd() });
 
 /** Replaces the leading `ftest` with this process's launch command. Use it for every command shown to users. */
-export const asTyped = (command: string): string => command.replace(/^ftest\b/, () => thisStart);
+export const asTyped = (command: string): string => command.replace(/^ftest\b/, () => launchCommand);

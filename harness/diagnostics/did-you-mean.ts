@@ -35,14 +35,14 @@ export function nearMatches(text: string, candidates: Iterable<string>): string[
   const names = [...candidates];
   const synonyms = synonymsOf(text, names);
   if (synonyms.length > 0) return synonyms;
-  const wanted = text.toLowerCase();
-  const limit = Math.max(1, Math.floor(wanted.length / 3) + 1);
+  const lowerCase = text.toLowerCase();
+  const limit = Math.max(1, Math.floor(lowerCase.length / 3) + 1);
   return (
     names
       .map((name) => {
-        const distance = editDistance(wanted, name.toLowerCase());
-        const within = wanted.length >= 2 && name.toLowerCase().includes(wanted);
-        return { name, distance: within ? Math.min(distance, limit) : distance };
+        const distance = editDistance(lowerCase, name.toLowerCase());
+        const isSubstring = lowerCase.length >= 2 && name.toLowerCase().includes(lowerCase);
+        return { name, distance: isSubstring ? Math.min(distance, limit) : distance };
       })
       .filter(({ distance }) => distance <= limit)
       .sort((a, b) => a.distance - b.distance || (a.name < b.name ? -1 : 1))

@@ -5,12 +5,12 @@ import { displayText } from '../../history/display.ts';
 const parseError = /^ParseError: ([^\n]*?)\s*\n\s*(.+:\d+:\d+)\s*$/;
 
 /** Returns the first line of the error's message, without control characters. `Error` is named only on request. */
-export function reasonOf(error: unknown, namesClass = false): string {
-  if (!(error instanceof Error)) return `${namesClass ? '' : 'it threw '}${displayText(String(error))}`;
-  const [, wrong] = parseError.exec(error.message) ?? [];
-  if (wrong !== undefined) return displayText(wrong);
+export function reasonOf(error: unknown, includesClassName = false): string {
+  if (!(error instanceof Error)) return `${includesClassName ? '' : 'it threw '}${displayText(String(error))}`;
+  const [, syntaxMessage] = parseError.exec(error.message) ?? [];
+  if (syntaxMessage !== undefined) return displayText(syntaxMessage);
   const [line = ''] = error.message.split('\n');
-  const kind = plainErrors.has(error.name) && !namesClass ? '' : `${error.name}: `;
+  const kind = plainErrors.has(error.name) && !includesClassName ? '' : `${error.name}: `;
   return displayText(`${kind}${line}`);
 }
 
@@ -25,9 +25,9 @@ export function locationOf(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;
   const parsed = parseError.exec(error.message)?.[2];
   const frames = (error.stack ?? '').matchAll(/^ +at (?:.*\()?((?:file:\/\/)?\/[^()]+:\d+):\d+\)?$/gm);
-  const places = [...frames].map(([, place]) => pathOf(place as string));
-  const place = parsed ?? places.find((each) => !isForeign(each));
-  return place === undefined ? undefined : displayText(fromHere(place));
+  const locations = [...frames].map(([, place]) => pathOf(place as string));
+  const place = parsed ?? locations.find((each) => !isLibraryCode(each));
+  return place === undefined ? undefined : displayText(relativeIfInside(place));
 }
 
 /** This file also runs in browsers, so it cannot use node:url and node:path. */
@@ -35,11 +35,11 @@ const pathOf = (place: string): string =>
   place.startsWith('file://') ? decodeURIComponent(place.slice('file://'.length)) : place;
 
 /** Whether a location is in ftest itself or in a package. */
-const isForeign = (place: string): boolean =>
+const isLibraryCode = (place: string): boolean =>
   place.startsWith(pathOf(new URL('../../', import.meta.url).href)) || place.includes('/node_modules/');
 
 /** Makes a path relative if it is inside the current folder. */
-function fromHere(place: string): string {
+function relativeIfInside(place: string): string {
   const folder = `${process.cwd()}/`;
   return place.startsWith(folder) ? place.slice(folder.length) : place;
 }

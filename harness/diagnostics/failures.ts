@@ -68,8 +68,8 @@ export const isDefinitionFailure = (error: unknown): error is BadInput | Definit
 
 /** Appends the source line of `cause` in the user's files, if it has one. */
 export function withLocation(message: string, cause: unknown): string {
-  const place = locationOf(cause);
-  return place === undefined ? message : `${message} (${place})`;
+  const location = locationOf(cause);
+  return location === undefined ? message : `${message} (${location})`;
 }
 
 /** Returns the error to throw if the user's `part`, such as `the nemesis typo`, threw `cause`. */

@@ -20,10 +20,10 @@ export class LogTail {
   #crash: string[] = [];
   #linesSinceCrash = 0;
 
-  push(given: string): void {
-    if (isAssertionLine(given)) return;
+  push(rawLine: string): void {
+    if (isAssertionLine(rawLine)) return;
     // A quote may cut a line in the middle of a secret, which could not be masked afterwards.
-    const line = maskSecrets(given);
+    const line = maskSecrets(rawLine);
     if (this.#tail.push(line) > tailLinesMax) this.#tail.shift();
     if (crashLine.test(line)) [this.#crash, this.#linesSinceCrash] = [[], 0];
     else if (this.#crash.length === 0) return;
@@ -38,13 +38,13 @@ export class LogTail {
 }
 
 /** Quotes the last crash report, or otherwise the last lines, in one sentence without a final period. */
-export function quoteLog(log: readonly string[], whose = 'its'): string {
-  if (log.length === 0) return `${whose.charAt(0).toUpperCase()}${whose.slice(1)} log is empty`;
+export function quoteLog(log: readonly string[], possessive = 'its'): string {
+  if (log.length === 0) return `${possessive.charAt(0).toUpperCase()}${possessive.slice(1)} log is empty`;
   const informative = log.filter(isInformative);
   const crash = informative.findLastIndex((line) => crashLine.test(line));
   const quote = (lines: readonly string[]): string =>
     lines.map((line) => line.trim().slice(0, quotedLengthMax)).join(' | ');
   if (crash >= 0)
-    return `A crash report in ${whose} log begins: ${quote(informative.slice(crash, crash + quotedLinesMax))}`;
-  return `The end of ${whose} log: ${quote((informative.length > 0 ? informative : log).slice(-quotedLinesMax))}`;
+    return `A crash report in ${possessive} log begins: ${quote(informative.slice(crash, crash + quotedLinesMax))}`;
+  return `The end of ${possessive} log: ${quote((informative.length > 0 ? informative : log).slice(-quotedLinesMax))}`;
 }

@@ -62,7 +62,7 @@ class Any implements Choice {
   }
 
   op(context: Context): Emission {
-    return soonest(context, this, this.#generators, askPlainly, this.#fair);
+    return soonest(context, this, this.#generators, pollGenerator, this.#fair);
   }
 
   replace(i: number, generator: Generator): Generator {
@@ -81,7 +81,7 @@ export interface Choice extends Generator {
   replace(i: number, generator: Generator): Generator;
 }
 
-const askPlainly = (context: Context, generator: Generator): Emission => generator.op(context);
+const pollGenerator = (context: Context, generator: Generator): Emission => generator.op(context);
 
 /**
  * Polls the items in order, starting at a random one if `fair` is set, and returns the first op that is due now.
@@ -91,7 +91,7 @@ export function soonest<Item>(
   context: Context,
   choice: Choice,
   items: readonly Item[],
-  ask: (context: Context, item: Item) => Emission,
+  poll: (context: Context, item: Item) => Emission,
   fair = true,
 ): Emission {
   const count = items.length;
@@ -103,7 +103,7 @@ export function soonest<Item>(
   let bestTime = Number.POSITIVE_INFINITY;
   for (let offset = 0; offset < count; offset++) {
     const i = (start + offset) % count;
-    const emission = ask(context, items[i] as Item);
+    const emission = poll(context, items[i] as Item);
     if (emission === null) continue;
     const [op, rest] = emission;
     if (op === 'pending') {

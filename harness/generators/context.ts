@@ -233,13 +233,13 @@ export class Narrowing {
  * Assigns a random free thread to a draft that has no process. At least one thread must be free. A future draft is
  * returned unchanged, because it will be discarded and must not consume randomness.
  */
-export function fillIn(context: Context, draft: OpDraft): OpDraft {
+export function assignProcess(context: Context, draft: OpDraft): OpDraft {
   if (draft.process !== undefined || (draft.time !== undefined && draft.time > context.time)) return draft;
   const free = context.free;
   const thread = free.length === 1 ? (free[0] as Thread) : context.stream('threads').pick(free);
-  const filledIn = copyDraft(draft);
-  filledIn.process = context.process(thread);
-  return filledIn;
+  const assigned = copyDraft(draft);
+  assigned.process = context.process(thread);
+  return assigned;
 }
 
 /** Returns a mutable copy. Copying field by field is several times faster than spreading. */

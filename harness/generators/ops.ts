@@ -2,7 +2,7 @@
 
 import type { Op, Process } from '../../history/op.ts';
 import { isUnsupported } from '../../history/refusal.ts';
-import { canStart, fillIn } from './context.ts';
+import { assignProcess, canStart } from './context.ts';
 import type { Context, Emission, Generator, OpDraft } from './generator.ts';
 
 /** Emits one op. */
@@ -28,14 +28,14 @@ export const nothing: Generator = {
 };
 
 /**
- * Calls `draw` for each op until it returns null. It is called only when a thread is free, but its result may be
+ * Calls `createDraft` for each op until it returns null. It is called only when a thread is free, but its result may be
  * discarded, so it must have no state other than the context's streams.
  */
-export function each(draw: (context: Context) => OpDraft | null): Generator {
+export function each(createDraft: (context: Context) => OpDraft | null): Generator {
   return {
     op(context) {
       if (context.freeCount === 0) return ['pending', this];
-      const draft = draw(context);
+      const draft = createDraft(context);
       if (draft === null) return null;
       return canStart(context, draft) ? [draft, this] : ['pending', this];
     },
@@ -46,11 +46,11 @@ export function each(draw: (context: Context) => OpDraft | null): Generator {
 }
 
 /** Repeats a draft, or a generator's first op, `count` times or forever. */
-export function repeat(what: OpDraft | Generator, count = Number.POSITIVE_INFINITY): Generator {
-  return repeated(isGenerator(what) ? what : once(what), count);
+export function repeat(source: OpDraft | Generator, count = Number.POSITIVE_INFINITY): Generator {
+  return repeated(isGenerator(source) ? source : once(source), count);
 }
 
-const isGenerator = (what: OpDraft | Generator): what is Generator => 'op' in what;
+const isGenerator = (source: OpDraft | Generator): source is Generator => 'op' in source;
 
 function repeated(generator: Generator, count: number): Generator {
   return {
@@ -155,26 +155,26 @@ export function map(change: (op: OpDraft, context: Context) => OpDraft, generato
 
 /** Emits ops until one succeeds or its node reports it as unsupported. */
 export function untilOk(generator: Generator): Generator {
-  return unlessOk(generator, []);
+  return untilOkWith(generator, []);
 }
 
-function unlessOk(generator: Generator, active: readonly Process[]): Generator {
+function untilOkWith(generator: Generator, active: readonly Process[]): Generator {
   return {
     op(context) {
       const emission = generator.op(context);
       if (emission === null) return null;
       const [draft, rest] = emission;
-      if (draft === 'pending') return [draft, unlessOk(rest, active)];
-      if (!entersHistory(draft)) return [draft, unlessOk(rest, active)];
-      const op = fillIn(context, draft);
-      return [op, unlessOk(rest, op.process === undefined ? active : [...active, op.process])];
+      if (draft === 'pending') return [draft, untilOkWith(rest, active)];
+      if (!entersHistory(draft)) return [draft, untilOkWith(rest, active)];
+      const op = assignProcess(context, draft);
+      return [op, untilOkWith(rest, op.process === undefined ? active : [...active, op.process])];
     },
     update(context, event) {
       const next = generator.update(context, event);
-      const ours = event.type !== 'invoke' && active.includes(event.process);
-      if (ours && (event.type === 'ok' || isUnsupported(event.error))) return nothing;
-      if (!ours) return next === generator ? this : unlessOk(next, active);
-      return unlessOk(
+      const isOwnCompletion = event.type !== 'invoke' && active.includes(event.process);
+      if (isOwnCompletion && (event.type === 'ok' || isUnsupported(event.error))) return nothing;
+      if (!isOwnCompletion) return next === generator ? this : untilOkWith(next, active);
+      return untilOkWith(
         next,
         active.filter((process) => process !== event.process),
       );
@@ -191,10 +191,10 @@ export function phase(name: string): Generator {
 export const entersHistory = (op: OpDraft): boolean => op.type !== 'sleep';
 
 /** Wraps the remainder of an emission in another generator. */
-export function rewrap(emission: Emission, around: (rest: Generator) => Generator): Emission {
+export function rewrap(emission: Emission, wrap: (rest: Generator) => Generator): Emission {
   if (emission === null) return null;
   const [op, rest] = emission;
-  return op === 'pending' ? [op, around(rest)] : [op, around(rest)];
+  return op === 'pending' ? [op, wrap(rest)] : [op, wrap(rest)];
 }
 
 /** Passes an event to every generator. Returns the same array if none of them changed. */
@@ -209,15 +209,18 @@ export function updateAll(generators: readonly Generator[], context: Context, ev
 }
 
 /** Calls `watch` with every event that the generator receives. */
-export function watched(watch: ((context: Context, event: Op) => void) | undefined, generator: Generator): Generator {
+export function withObserver(
+  watch: ((context: Context, event: Op) => void) | undefined,
+  generator: Generator,
+): Generator {
   if (watch === undefined) return generator;
   return {
     quietUntil: generator.quietUntil,
-    op: (context) => rewrap(generator.op(context), (rest) => watched(watch, rest)),
+    op: (context) => rewrap(generator.op(context), (rest) => withObserver(watch, rest)),
     update(context, event) {
       watch(context, event);
       const rest = generator.update(context, event);
-      return rest === generator ? this : watched(watch, rest);
+      return rest === generator ? this : withObserver(watch, rest);
     },
   };
 }

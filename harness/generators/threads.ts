@@ -4,13 +4,13 @@
  */
 import type { Op } from '../../history/op.ts';
 import { type Choice, soonest } from './choice.ts';
-import { fillIn, Narrowing } from './context.ts';
+import { assignProcess, Narrowing } from './context.ts';
 import type { Context, Emission, Generator, Thread } from './generator.ts';
 import { sequence } from './ops.ts';
 
 /** Restricts a generator to the threads that satisfy the predicate. It sees only their events. */
 export function onThreads(predicate: (thread: Thread) => boolean, generator: Generator): Generator {
-  return new On(new Narrowing((threads) => threads.filter(predicate)), generator);
+  return new OnThreads(new Narrowing((threads) => threads.filter(predicate)), generator);
 }
 
 /** Restricts a generator to the client threads. */
@@ -23,7 +23,7 @@ export function nemesis(generator: Generator): Generator {
   return onThreads((thread) => thread === 'nemesis', generator);
 }
 
-class On implements Generator {
+class OnThreads implements Generator {
   readonly #narrowing: Narrowing;
   readonly #generator: Generator;
 
@@ -37,7 +37,7 @@ class On implements Generator {
   }
 
   op(context: Context): Emission {
-    const emission = askNarrowed(this.#narrowing, context, this.#generator);
+    const emission = pollNarrowed(this.#narrowing, context, this.#generator);
     return emission === null ? null : ([emission[0], this.#with(emission[1])] as Emission);
   }
 
@@ -48,12 +48,12 @@ class On implements Generator {
   }
 
   #with(generator: Generator): Generator {
-    return generator === this.#generator ? this : new On(this.#narrowing, generator);
+    return generator === this.#generator ? this : new OnThreads(this.#narrowing, generator);
   }
 }
 
 /** Asks a generator for an op on a subset of the threads. Returns `pending` if all of them are busy. */
-function askNarrowed(narrowing: Narrowing, context: Context, generator: Generator): Emission {
+function pollNarrowed(narrowing: Narrowing, context: Context, generator: Generator): Emission {
   const inner = narrowing.of(context);
   if (inner.threads.length === 0) return null;
   const emission = generator.op(inner);
@@ -61,7 +61,7 @@ function askNarrowed(narrowing: Narrowing, context: Context, generator: Generato
   const draft = emission[0];
   if (draft.time !== undefined && draft.time > context.time) return emission;
   if (inner.freeCount === 0) return ['pending', generator];
-  return [fillIn(inner, draft), emission[1]];
+  return [assignProcess(inner, draft), emission[1]];
 }
 
 /** A group of threads with their generator. */
@@ -70,11 +70,11 @@ interface Lane {
   readonly generator: Generator;
 }
 
-const askLane = (context: Context, { narrowing, generator }: Lane): Emission =>
-  askNarrowed(narrowing, context, generator);
+const pollLane = (context: Context, { narrowing, generator }: Lane): Emission =>
+  pollNarrowed(narrowing, context, generator);
 
 /** Runs lanes in parallel. It takes the earliest op of any lane, and routes each event to its thread's lane. */
-class SideBySide implements Choice {
+class ParallelLanes implements Choice {
   readonly #lanes: readonly Lane[];
   /** The index of each thread's lane. */
   readonly #laneOf: ReadonlyMap<Thread, number>;
@@ -85,7 +85,7 @@ class SideBySide implements Choice {
   }
 
   op(context: Context): Emission {
-    return soonest(context, this, this.#lanes, askLane);
+    return soonest(context, this, this.#lanes, pollLane);
   }
 
   update(context: Context, event: Op): Generator {
@@ -101,7 +101,7 @@ class SideBySide implements Choice {
     if (generator === lane.generator) return this;
     const lanes = this.#lanes.slice();
     lanes[i] = { narrowing: lane.narrowing, generator };
-    return new SideBySide(lanes, this.#laneOf);
+    return new ParallelLanes(lanes, this.#laneOf);
   }
 }
 
@@ -113,7 +113,7 @@ export function lanesOf(layOut: (threads: readonly Thread[]) => readonly [readon
       for (const thread of threads) laneOf.set(thread, i);
       return { narrowing: new Narrowing(() => threads), generator };
     });
-    return new SideBySide(lanes, laneOf);
+    return new ParallelLanes(lanes, laneOf);
   };
   return {
     op(context) {

@@ -44,10 +44,10 @@ class UntilTime implements Generator {
     const [op, rest] = emission;
     if (op === 'pending') return [op, this.#with(end, rest)];
     const time = timeOf(op, context);
-    const ending = end ?? time + this.#limit;
+    const deadline = end ?? time + this.#limit;
     // This op is too late, but a thread that becomes free before the limit may still get another.
-    if (time >= ending) return notBefore(ending, this);
-    return [cutShort(op, ending - time), this.#with(ending, rest)];
+    if (time >= deadline) return notBefore(deadline, this);
+    return [truncateSleep(op, deadline - time), this.#with(deadline, rest)];
   }
 
   update(context: Context, event: Op): Generator {
@@ -59,7 +59,7 @@ class UntilTime implements Generator {
   }
 }
 
-function cutShort(op: OpDraft, limit: number): OpDraft {
+function truncateSleep(op: OpDraft, limit: number): OpDraft {
   if (op.type !== 'sleep' || (op.value as number) * nsPerMs <= limit) return op;
   return { ...op, value: limit / nsPerMs };
 }

@@ -4,19 +4,19 @@ import { once, sequence } from './combinators.ts';
 import type { Generator, OpDraft } from './generator.ts';
 
 /** Returns the inverses of the given faults. */
-export const inversesOf = (begun: readonly FaultName[]): readonly FaultName[] =>
-  (Object.keys(inverses) as FaultName[]).filter((inverse) => inverses[inverse]?.some((f) => begun.includes(f)));
+export const inversesOf = (faults: readonly FaultName[]): readonly FaultName[] =>
+  (Object.keys(inverses) as FaultName[]).filter((inverse) => inverses[inverse]?.some((f) => faults.includes(f)));
 
 /** Returns an inverse that applies to these nodes, or to all nodes if it cannot name any. */
 export const inverseOn = (f: FaultName, nodes: readonly string[]): Fault =>
   (faultWording[f].syntax.some(({ is }) => is === 'nodes') ? { f, nodes } : { f }) as Fault;
 
 /** Injects each of these inverses once, on all nodes. */
-export const undoAll = (undone: readonly FaultName[], nodes: readonly string[]): Generator =>
-  sequence(...undone.map((f) => once(injection(inverseOn(f, nodes)))));
+export const undoAll = (inverseNames: readonly FaultName[], nodes: readonly string[]): Generator =>
+  sequence(...inverseNames.map((f) => once(faultDraft(inverseOn(f, nodes)))));
 
 /** Returns the nemesis op that injects a fault. */
-export const injection = (fault: Fault): OpDraft => ({
+export const faultDraft = (fault: Fault): OpDraft => ({
   process: 'nemesis',
   f: fault.f,
   value: fault,

@@ -113,8 +113,8 @@ const decodedOptions = new WeakMap<HasOptions['options'], SpecOptions>();
  * workload may give a name such as `values` its own meaning.
  */
 export function specOptions({ options }: HasOptions): SpecOptions {
-  const known = decodedOptions.get(options);
-  if (known !== undefined) return known;
+  const cached = decodedOptions.get(options);
+  if (cached !== undefined) return cached;
   const decoded: Record<string, unknown> = {};
   for (const [flag, text] of Object.entries(options)) {
     const field = fieldOf(flag);

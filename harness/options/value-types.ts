@@ -39,52 +39,54 @@ const formatEither = (value: unknown): string | undefined => formatText(value) ?
 const decimal = (text: string): number =>
   /^(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.test(text) ? Number(text) : Number.NaN;
 
-export const text: ValueType<string> = { name: 'string', parse: (given) => given, format: formatText };
+export const text: ValueType<string> = { name: 'string', parse: (input) => input, format: formatText };
 
 /** A comma-separated list that stays text. Repeating the option extends it. */
 export const joined: ValueType<string> = {
   ...text,
-  parse: (given, _, previous) => (previous === undefined ? given : `${previous},${given}`),
+  parse: (input, _, previous) => (previous === undefined ? input : `${previous},${input}`),
 };
 
 /** A comma-separated list, or an EDN vector of keywords as Maelstrom's users write it. */
 export const keywords: StructuredType<readonly string[]> = {
   ...text,
-  parse: (given, label, previous) => joined.parse(given.replaceAll(/[\s:[\]]/g, ''), label, previous),
+  parse: (input, label, previous) => joined.parse(input.replaceAll(/[\s:[\]]/g, ''), label, previous),
   structureOf: (value) => value.split(','),
 };
 
 /** A flag without a value. Schedule files spell it `true`. */
 export const flag: ValueType<boolean> = {
   name: 'boolean',
-  parse: (given, label) => given === 'true' || (given !== 'false' && refuse(label, 'true', given)),
+  parse: (input, label) => input === 'true' || (input !== 'false' && refuse(label, 'true', input)),
   format: (value) => (typeof value === 'boolean' ? String(value) : undefined),
 };
 
-export const integer = (what: string, min: number, max: number): ValueType<number> => ({
+export const integer = (description: string, min: number, max: number): ValueType<number> => ({
   name: 'integer',
-  parse(given, label) {
-    const value = /^\d+$/.test(given) ? Number(given) : Number.NaN;
-    return value >= min && value <= max ? value : refuse(label, `${what}: a whole number from ${min} to ${max}`, given);
+  parse(input, label) {
+    const value = /^\d+$/.test(input) ? Number(input) : Number.NaN;
+    return value >= min && value <= max
+      ? value
+      : refuse(label, `${description}: a whole number from ${min} to ${max}`, input);
   },
   format: formatNumber,
 });
 
-export const numberBetween = (what: string, min: number, max: number): ValueType<number> => ({
+export const numberBetween = (description: string, min: number, max: number): ValueType<number> => ({
   name: 'number',
-  parse: (given, label) =>
-    decimal(given) >= min && decimal(given) <= max
-      ? decimal(given)
-      : refuse(label, `${what}: a number from ${min} to ${max}`, given),
+  parse: (input, label) =>
+    decimal(input) >= min && decimal(input) <= max
+      ? decimal(input)
+      : refuse(label, `${description}: a number from ${min} to ${max}`, input),
   format: formatNumber,
 });
 
-export const positiveNumber = (what: string, max: number): ValueType<number> => ({
+export const positiveNumber = (description: string, max: number): ValueType<number> => ({
   name: 'number',
-  parse: (given, label) =>
-    decimal(given) > 0 && decimal(given) <= max
-      ? decimal(given)
-      : refuse(label, `${what}: a number above 0 and up to ${max}`, given),
+  parse: (input, label) =>
+    decimal(input) > 0 && decimal(input) <= max
+      ? decimal(input)
+      : refuse(label, `${description}: a number above 0 and up to ${max}`, input),
   format: formatNumber,
 });
 
@@ -93,31 +95,31 @@ const msPerUnit: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000,
 /** Whole milliseconds. As text it is in seconds, unless it has a unit: `500ms`, `60s`, `5m`, `1h`. */
 export const duration = (secondsMax: number): ValueType<number> => ({
   name: 'milliseconds',
-  parse(given, label) {
-    const [, number = '', unit = 's'] = /^(\d+\.?\d*|\.\d+)(ms|s|m|min|h)?$/.exec(given) ?? [];
+  parse(input, label) {
+    const [, number = '', unit = 's'] = /^(\d+\.?\d*|\.\d+)(ms|s|m|min|h)?$/.exec(input) ?? [];
     const ms = Math.round(Number(number) * msPerUnit[unit]!);
     if (ms >= 1 && ms <= secondsMax * 1000) return ms;
     if (label.endsWith('Ms'))
       throw SpecError.invalidValue(`${label} expects milliseconds from 1 to ${secondsMax * 1000}`);
-    return refuse(label, `seconds: a number from 0.001 to ${secondsMax}, or a time such as 500ms or 5m`, given);
+    return refuse(label, `seconds: a number from 0.001 to ${secondsMax}, or a time such as 500ms or 5m`, input);
   },
   format: (value) => (typeof value === 'number' ? String(value / 1000) : undefined),
 });
 
 export const percent: ValueType<number> = {
   name: 'number',
-  parse(given, label) {
-    const value = decimal(given.replace(/%$/, ''));
-    return value > 0 && value <= 100 ? value : refuse(label, 'a percentage above 0, up to 100', given);
+  parse(input, label) {
+    const value = decimal(input.replace(/%$/, ''));
+    return value > 0 && value <= 100 ? value : refuse(label, 'a percentage above 0, up to 100', input);
   },
   format: formatNumber,
 };
 
-function parseLatencyLimits(given: string, label: string): readonly LatencyLimit[] {
-  return given.split(',').map((each) => {
+function parseLatencyLimits(input: string, label: string): readonly LatencyLimit[] {
+  return input.split(',').map((each) => {
     const [, percentile = '100', time] = /^(?:p(\d{1,2}(?:\.\d+)?)|max)=(.+)$/.exec(each) ?? [];
     if (time === undefined || Number(percentile) === 0) {
-      return refuse(label, 'limits such as p99=200ms or max=2s, separated by commas', given);
+      return refuse(label, 'limits such as p99=200ms or max=2s, separated by commas', input);
     }
     return { percentile: Number(percentile), msMax: duration(3600).parse(time, label) };
   });
@@ -126,8 +128,8 @@ function parseLatencyLimits(given: string, label: string): readonly LatencyLimit
 /** Limits such as `p99=200ms,max=2s`, normalized to milliseconds: `p99=200ms,max=2000ms`. */
 export const latencyLimits: StructuredType<readonly LatencyLimit[]> = {
   ...text,
-  parse(given, label, previous) {
-    const limits = parseLatencyLimits(given, label).map(
+  parse(input, label, previous) {
+    const limits = parseLatencyLimits(input, label).map(
       ({ percentile, msMax }) => `${percentile === 100 ? 'max' : `p${percentile}`}=${msMax}ms`,
     );
     return joined.parse(limits.join(','), label, previous);
@@ -138,10 +140,10 @@ export const latencyLimits: StructuredType<readonly LatencyLimit[]> = {
 /** A number of clients, or a number per node such as `2n`. */
 export const concurrency: ValueType<number | `${number}n`> = {
   name: "integer, or a string such as '2n'",
-  parse(given, label) {
-    if (/^(?:[1-9]\d{0,3}|10000)$/.test(given)) return Number(given);
-    if (/^[1-9]\d{0,3}n$/.test(given)) return given as `${number}n`;
-    return refuse(label, 'a number of clients from 1 to 10000, or one per node such as 2n', given);
+  parse(input, label) {
+    if (/^(?:[1-9]\d{0,3}|10000)$/.test(input)) return Number(input);
+    if (/^[1-9]\d{0,3}n$/.test(input)) return input as `${number}n`;
+    return refuse(label, 'a number of clients from 1 to 10000, or one per node such as 2n', input);
   },
   format: formatEither,
 };
@@ -149,9 +151,9 @@ export const concurrency: ValueType<number | `${number}n`> = {
 /** Comma-separated names, each kept once. Repeating the option adds to them. */
 export const names: ValueType<readonly string[]> = {
   name: 'array of strings',
-  parse(given, label, previous = []) {
-    const list = given.split(',').map((name) => name.trim());
-    if (list.includes('')) refuse(label, 'names separated by commas', given);
+  parse(input, label, previous = []) {
+    const list = input.split(',').map((name) => name.trim());
+    if (list.includes('')) refuse(label, 'names separated by commas', input);
     return [...new Set([...previous, ...list])];
   },
   format: (value) =>
@@ -161,44 +163,44 @@ export const names: ValueType<readonly string[]> = {
 /** Like `names`, but keeps duplicates so that they can be reported. */
 export const nodeNames: ValueType<readonly string[]> = {
   ...names,
-  parse: (given, _, previous = []) => [...previous, ...given.split(',').map((name) => name.trim())],
+  parse: (input, _, previous = []) => [...previous, ...input.split(',').map((name) => name.trim())],
 };
 
 /** The nodes of a program, as a count or a list of names. */
 export const programNodes = (max: number): ValueType<number | readonly string[]> => ({
   name: 'integer, or an array of strings',
-  parse: (given, label) =>
-    /^\d+$/.test(given) ? integer('nodes, or their names', 1, max).parse(given, label) : nodeNames.parse(given, label),
+  parse: (input, label) =>
+    /^\d+$/.test(input) ? integer('nodes, or their names', 1, max).parse(input, label) : nodeNames.parse(input, label),
   format: (value) => formatNumber(value) ?? names.format(value),
 });
 
 export const oneOf = <const Word extends string>(words: readonly Word[]): ValueType<Word> => ({
   name: orList(words.map((word) => `'${word}'`)),
-  parse(given, label) {
-    const word = words.find((each) => each === given);
+  parse(input, label) {
+    const word = words.find((each) => each === input);
     if (word !== undefined) return word;
-    const near = nearMatches(given, words);
-    const meant = near.length === 0 ? '' : `: did you mean ${orList(near)}?`;
-    throw SpecError.invalidValue(`${label} expects ${orList(words)}, got ${JSON.stringify(given)}${meant}`);
+    const near = nearMatches(input, words);
+    const suggestion = near.length === 0 ? '' : `: did you mean ${orList(near)}?`;
+    throw SpecError.invalidValue(`${label} expects ${orList(words)}, got ${JSON.stringify(input)}${suggestion}`);
   },
   format: formatText,
 });
 
 export const availability: ValueType<number | 'total'> = {
   name: "number, or 'total'",
-  parse: (given, label) =>
-    given === 'total' ? given : numberBetween('total, or a fraction of all ops', 0, 1).parse(given, label),
+  parse: (input, label) =>
+    input === 'total' ? input : numberBetween('total, or a fraction of all ops', 0, 1).parse(input, label),
   format: formatEither,
 };
 
 /** One of several parts of the runs, such as `2/4`. */
 export const shard: ValueType<`${number}/${number}`> = {
   name: "string, such as '2/4'",
-  parse(given, label) {
-    const [, number = 0, of = 0] = (/^(\d{1,4})\/(\d{1,4})$/.exec(given) ?? []).map(Number);
+  parse(input, label) {
+    const [, number = 0, of = 0] = (/^(\d{1,4})\/(\d{1,4})$/.exec(input) ?? []).map(Number);
     return number >= 1 && number <= of
       ? `${number}/${of}`
-      : refuse(label, 'a part from 1/N to N/N, such as 2/4', given);
+      : refuse(label, 'a part from 1/N to N/N, such as 2/4', input);
   },
   format: formatText,
 };

@@ -13,15 +13,17 @@ type View = Pick<ClusterView, 'nodeIds' | 'primaries' | 'atTrigger'>;
 /** Resolves the selectors in a fault. Returns undefined if they match no node, as `leader` does during an election. */
 export function resolveSelectors(fault: Fault, view: View): Fault | undefined {
   const fields = Object.entries(fault).map(([field, value]) => [field, resolveValue(value, view)] as const);
-  const isMissed = fields.some(([, value]) => typeof value === 'object' && Object.keys(value).length === 0);
-  return isMissed ? undefined : { ...fault, ...Object.fromEntries(fields) };
+  const matchesNoNode = fields.some(([, value]) => typeof value === 'object' && Object.keys(value).length === 0);
+  return matchesNoNode ? undefined : { ...fault, ...Object.fromEntries(fields) };
 }
 
 function resolveValue(value: Fault[keyof Fault] | object, view: View): string | number | object {
   if (Array.isArray(value)) return resolveList(value as readonly (string | Link)[], view);
   if (typeof value !== 'object') return value;
   const amounts = Object.entries(value as Record<string, number>);
-  return Object.fromEntries(amounts.flatMap(([node, by]) => resolveSelector(node, view).map((each) => [each, by])));
+  return Object.fromEntries(
+    amounts.flatMap(([node, amount]) => resolveSelector(node, view).map((each) => [each, amount])),
+  );
 }
 
 function resolveList(list: readonly (string | Link)[], view: View): readonly (string | Link)[] {

@@ -12,7 +12,7 @@ import { nsPerS } from '../../history/time-units.ts';
 import { orList, unknownName } from '../diagnostics/did-you-mean.ts';
 import { type Fault, type FaultName, type FieldSyntax, faultWording, type Link, type Unit } from '../fault.ts';
 import { SpecError } from '../spec.ts';
-import { bareName, explicitRole, namedNodesOf, type RoleNodes } from '../systems/roles.ts';
+import { bareName, namedNodesOf, type RoleNodes, rolePrefix } from '../systems/roles.ts';
 import { isSelector, nodeSelectors } from './fault-selectors.ts';
 
 export interface TimedFault {
@@ -78,10 +78,10 @@ interface Word {
 const fillers = new Set(['the', 'and']);
 
 /** Returns a name for a node that cannot be mistaken for a selector. */
-const escapedNode = (id: string): string => (isSelector(id) ? explicitRole + id : id);
+const escapedNode = (id: string): string => (isSelector(id) ? rolePrefix + id : id);
 
 /** The words that stand for nodes: node ids, roles, and selectors. */
-class Names {
+class NodeNames {
   readonly nodeIds: readonly string[];
   readonly #nodes: ReadonlyMap<string, readonly string[]>;
 
@@ -105,12 +105,12 @@ class Names {
   }
 }
 
-class Words {
+class WordReader {
   readonly #words: readonly Word[];
   readonly #end: number;
   #next = 0;
 
-  constructor(text: string, names: Names) {
+  constructor(text: string, names: NodeNames) {
     // A unit may follow its number without a space, as in `10s`.
     this.#words = [...text.matchAll(/[^\s,]+/g)].flatMap(({ 0: word, index }) =>
       names.has(word)
@@ -127,7 +127,7 @@ class Words {
   }
 
   /** Returns the next word without consuming it, or an empty word at the end. */
-  ahead(): Word {
+  peekWord(): Word {
     return this.#words[this.#next] ?? { text: '', offset: this.#end };
   }
 
@@ -156,11 +156,11 @@ export const isTriggerName = (name: string): boolean => /^(?:(?:log|status|fsync
 
 /** Parses an entry such as `at 10 s kill n3`, in which `at` is optional. Throws `ScheduleSyntaxError` on a syntax error. */
 export function readTimedFault(text: string, nodeIds: readonly string[], roles: readonly RoleNodes[] = []): TimedFault {
-  const names = new Names(nodeIds, roles);
+  const names = new NodeNames(nodeIds, roles);
   const [entry = '', trigger] = text.split(/\son\s+((?:log|status|fsync):.*|[\w-]+\s*$)/s);
-  const words = new Words(entry, names);
+  const words = new WordReader(entry, names);
   words.skip('at');
-  const first = words.ahead();
+  const first = words.peekWord();
   const timeMs = readAmount(words, 'ms', 'a time, such as 10 s');
   if (timeMs < 0 || timeMs > secondsMax * 1000) {
     throw new ScheduleSyntaxError(first.offset, `expected a time from 0 to ${secondsMax} s, got ${first.text}`);
@@ -170,7 +170,7 @@ export function readTimedFault(text: string, nodeIds: readonly string[], roles: 
   return { at: Math.round(timeMs * 1e6), fault, ...(trigger !== undefined && { trigger: trigger.trim() }) };
 }
 
-function readFault(words: Words, names: Names): Fault {
+function readFault(words: WordReader, names: NodeNames): Fault {
   const verb = words.take('a fault, such as kill n1');
   if (verb.text === 'isolate') return partitionOf(readIsolated(words, names), names.nodeIds);
   if (verb.text === 'cut') return partitionOf(readCut(words, names), names.nodeIds);
@@ -182,7 +182,7 @@ function readFault(words: Words, names: Names): Fault {
   return { f, ...Object.fromEntries(fields) } as Fault;
 }
 
-function readPart(part: FieldSyntax, words: Words, names: Names): unknown {
+function readPart(part: FieldSyntax, words: WordReader, names: NodeNames): unknown {
   switch (part.is) {
     case 'nodes':
       return readNodes(words, names);
@@ -224,39 +224,39 @@ const examples: Readonly<Record<Unit, string>> = {
 
 const exampleOf = (unit: Unit): string => `a number, such as ${examples[unit]}`;
 
-function readAmount(words: Words, unit: Unit, expected: string): number {
+function readAmount(words: WordReader, unit: Unit, expected: string): number {
   const number = words.take(expected);
   const value = /^[+-]?(?:\d+\.?\d*|\.\d+)$/.test(number.text) ? Number(number.text) : Number.NaN;
   if (!Number.isFinite(value))
     throw new ScheduleSyntaxError(number.offset, `expected ${expected}, got "${number.text}"`);
   if (unit === '') return value;
-  const known = unitsOf(unit);
-  const given = words.take(`${orList(Object.keys(known))} after ${number.text}`);
-  const factor = Object.hasOwn(known, given.text) ? known[given.text] : undefined;
+  const factors = unitsOf(unit);
+  const unitWord = words.take(`${orList(Object.keys(factors))} after ${number.text}`);
+  const factor = Object.hasOwn(factors, unitWord.text) ? factors[unitWord.text] : undefined;
   if (factor === undefined) {
     throw new ScheduleSyntaxError(
-      given.offset,
-      `expected ${orList(Object.keys(known))} after ${number.text}, got "${given.text}"`,
+      unitWord.offset,
+      `expected ${orList(Object.keys(factors))} after ${number.text}, got "${unitWord.text}"`,
     );
   }
   return value * factor;
 }
 
-function readNode(word: Word, names: Names): string {
+function readNode(word: Word, names: NodeNames): string {
   const nodes = names.read(word);
   if (nodes.length === 1) return nodes[0]!;
   throw new ScheduleSyntaxError(word.offset, `expected one node, got "${word.text}": choose ${orList(nodes)}`);
 }
 
 /** Parses one or more nodes. */
-function readNodes(words: Words, names: Names): readonly string[] {
+function readNodes(words: WordReader, names: NodeNames): readonly string[] {
   const found = [...names.read(words.take('a node, such as n1 or leader'))];
   while (names.has(words.peek())) found.push(...names.read(words.take('')));
   return found;
 }
 
 /** Parses a clause such as `to version=3.6 image=db:3.6`. */
-function readVersion(words: Words): string {
+function readVersion(words: WordReader): string {
   const expected = '"to" and the new version, such as bug=none or version=3.6';
   const { text, offset } = words.take(expected);
   if (text !== 'to') throw new ScheduleSyntaxError(offset, `expected ${expected}, got "${text}"`);
@@ -270,7 +270,7 @@ function readVersion(words: Words): string {
   return choices.join(',');
 }
 
-function readAmounts(words: Words, unit: Unit, names: Names): Readonly<Record<string, number>> {
+function readAmounts(words: WordReader, unit: Unit, names: NodeNames): Readonly<Record<string, number>> {
   const amounts: Record<string, number> = {};
   do {
     const nodes = names.read(words.take('a node and a number'));
@@ -284,10 +284,10 @@ function readAmounts(words: Words, unit: Unit, names: Names): Readonly<Record<st
  * Splits a link into its ends. `n1-n2` and `n1:n2` mean both directions, `n1>n2` means one direction, and `n1` alone means
  * all of its links. Names may contain hyphens, so the first split into two known names wins.
  */
-function splitLink(text: string, names: Names): readonly [from: string, way: string, to: string] {
+function splitLink(text: string, names: NodeNames): readonly [from: string, way: string, to: string] {
   if (names.has(text)) return [text, '-', 'all'];
   const splits = [...text.matchAll(/[>:]/.test(text) ? /[>:]/g : /-/g)].map(
-    ({ 0: way, index }) => [text.slice(0, index), way, text.slice(index + 1)] as const,
+    ({ 0: separator, index }) => [text.slice(0, index), separator, text.slice(index + 1)] as const,
   );
   return (
     splits.find(([from, , to]) => names.has(from) && names.has(to)) ??
@@ -296,34 +296,34 @@ function splitLink(text: string, names: Names): readonly [from: string, way: str
   );
 }
 
-function readLinks(words: Words, names: Names): readonly Link[] {
+function readLinks(words: WordReader, names: NodeNames): readonly Link[] {
   const found: Link[] = [];
   const expected = 'links, such as n1-n2, n1>n2, or n1';
   do {
     const { text, offset } = words.take(expected);
-    const [first, way, second] = splitLink(text, names);
+    const [first, separator, second] = splitLink(text, names);
     if (![first, second].every((end) => names.has(end) || /^[^>:]+$/.test(end))) {
       throw new ScheduleSyntaxError(offset, `expected ${expected}, got "${text}"`);
     }
-    const [some, others] = [names.read({ text: first, offset }), names.read({ text: second, offset })];
-    for (const from of some) {
+    const [firstSide, others] = [names.read({ text: first, offset }), names.read({ text: second, offset })];
+    for (const from of firstSide) {
       for (const to of others.filter((other) => other !== from || isSelector(other))) {
         found.push({ from, to });
-        if (way !== '>') found.push({ from: to, to: from });
+        if (separator !== '>') found.push({ from: to, to: from });
       }
     }
   } while (isLinks(words.peek(), names));
   return found;
 }
 
-function isLinks(text: string | undefined, names: Names): boolean {
+function isLinks(text: string | undefined, names: NodeNames): boolean {
   const [from, , to] = splitLink(text ?? '', names);
   return names.has(from) && names.has(to);
 }
 
 /** Parses the nodes of `isolate n1 n2`, which can reach only each other. */
-function readIsolated(words: Words, names: Names): readonly Link[] {
-  const { offset } = words.ahead();
+function readIsolated(words: WordReader, names: NodeNames): readonly Link[] {
+  const { offset } = words.peekWord();
   const isolated = readNodes(words, names);
   if (isolated.length === 1) return bothWays(isolated, ['all']);
   if (isolated.some(isSelector)) {
@@ -339,19 +339,19 @@ function readIsolated(words: Words, names: Names): readonly Link[] {
 }
 
 /** Parses the arguments of `cut`: either two sides, as in `n1 n2 from n3 n4 n5`, or a list of links. */
-function readCut(words: Words, names: Names): readonly Link[] {
+function readCut(words: WordReader, names: NodeNames): readonly Link[] {
   const first = words.peek() ?? '';
   if (!names.has(first)) return readLinks(words, names);
-  const some = readNodes(words, names);
+  const firstSide = readNodes(words, names);
   const from = words.take('"from" and the nodes on the other side');
   if (from.text !== 'from') {
     throw new ScheduleSyntaxError(from.offset, `expected "from" and the nodes on the other side, got "${from.text}"`);
   }
-  return bothWays(some, readNodes(words, names));
+  return bothWays(firstSide, readNodes(words, names));
 }
 
-const bothWays = (some: readonly string[], others: readonly string[]): readonly Link[] =>
-  some.flatMap((a) =>
+const bothWays = (firstSide: readonly string[], others: readonly string[]): readonly Link[] =>
+  firstSide.flatMap((a) =>
     others.flatMap((b) => [
       { from: b, to: a },
       { from: a, to: b },
@@ -439,12 +439,12 @@ function decimal(value: number): string {
 }
 
 function writeLinks(all: readonly Link[], nodeIds: readonly string[]): readonly string[] {
-  const both = nodeIds.some((id) => id.includes('-')) ? ':' : '-';
+  const bothWaysSeparator = nodeIds.some((id) => id.includes('-')) ? ':' : '-';
   const hasLink = (from: string, to: string): boolean => all.some((link) => link.from === from && link.to === to);
   const written = new Set<string>();
   for (const { from, to } of all) {
     if (!hasLink(to, from)) written.add(`${from}>${to}`);
-    else if (!written.has(to + both + from)) written.add(from + both + to);
+    else if (!written.has(to + bothWaysSeparator + from)) written.add(from + bothWaysSeparator + to);
   }
   return [...written];
 }
@@ -462,9 +462,9 @@ function sideOf(cut: readonly Link[], nodeIds: readonly string[]): readonly stri
     from === to || !cut.some((link) => link.from === from && link.to === to);
   const [first = ''] = nodeIds;
   const side = nodeIds.filter((node) => reaches(first, node));
-  const isClean = nodeIds.every((from) =>
+  const isCompleteSplit = nodeIds.every((from) =>
     nodeIds.every((to) => reaches(from, to) === (side.includes(from) === side.includes(to))),
   );
-  if (!isClean || side.length === nodeIds.length) return undefined;
+  if (!isCompleteSplit || side.length === nodeIds.length) return undefined;
   return side.length * 2 <= nodeIds.length ? side : nodeIds.filter((node) => !side.includes(node));
 }

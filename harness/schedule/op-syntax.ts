@@ -31,12 +31,12 @@ export function readTimedOp(text: string, concurrency: number): TimedOp {
   const at = Math.round(Number(seconds) * 1e9);
   // A string may itself contain " of ". The real separator is the one with valid JSON on both sides.
   for (const { index } of ` ${rest}`.matchAll(/ of /g)) {
-    const before = index === 0 ? null : parsed(rest.slice(0, index - 1));
-    const key = parsed(rest.slice(index + 3));
+    const before = index === 0 ? null : parseJson(rest.slice(0, index - 1));
+    const key = parseJson(rest.slice(index + 3));
     if (before !== undefined && key !== undefined) return { at, thread: Number(thread), f, key, value: before };
   }
   // Tried last, because invalid JSON costs an exception.
-  const value = rest === '' ? null : parsed(rest);
+  const value = rest === '' ? null : parseJson(rest);
   if (value !== undefined) return { at, thread: Number(thread), f, value };
   throw new ScheduleSyntaxError(
     text.length - rest.length,
@@ -44,7 +44,7 @@ export function readTimedOp(text: string, concurrency: number): TimedOp {
   );
 }
 
-function parsed(text: string): Value | undefined {
+function parseJson(text: string): Value | undefined {
   try {
     return JSON.parse(text) as Value;
   } catch {
@@ -53,8 +53,8 @@ function parsed(text: string): Value | undefined {
 }
 
 export function writeTimedOp({ at, thread, f, key, value }: TimedOp): string {
-  const what = value === null ? '' : ` ${JSON.stringify(value)}`;
-  return `at ${secondsOf(at)} s client ${thread} ${f}${what}${key === undefined ? '' : ` of ${JSON.stringify(key)}`}`;
+  const valueText = value === null ? '' : ` ${JSON.stringify(value)}`;
+  return `at ${secondsOf(at)} s client ${thread} ${f}${valueText}${key === undefined ? '' : ` of ${JSON.stringify(key)}`}`;
 }
 
 /** Converts an invocation from a history into a schedule entry. */

@@ -63,43 +63,44 @@ const sections = ['ftest-schedule', 'test', 'args', 'faults', 'ops', 'added-ops'
 export function readSchedule(text: string): ScheduleFile {
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, version: '1.2' });
-  const placeAt = (offset: number): Position => {
+  const positionAt = (offset: number): Position => {
     const { line, col } = lines.linePos(offset);
     return { line: Math.max(1, line), column: Math.max(1, col) };
   };
   const refuse = (node: Node | null | undefined, message: string): never => {
-    throw new MalformedSchedule(placeAt(node?.range?.[0] ?? 0), message);
+    throw new MalformedSchedule(positionAt(node?.range?.[0] ?? 0), message);
   };
-  const [broken] = document.errors;
-  if (broken !== undefined) throw new MalformedSchedule(placeAt(broken.pos[0]), `invalid YAML: ${broken.message}`);
+  const [yamlError] = document.errors;
+  if (yamlError !== undefined)
+    throw new MalformedSchedule(positionAt(yamlError.pos[0]), `invalid YAML: ${yamlError.message}`);
 
-  const placed = (node: unknown, expected: string): LocatedText & { readonly place: Position } => {
+  const locatedText = (node: unknown, expected: string): LocatedText & { readonly place: Position } => {
     if (!isScalar(node) || node.value === null || typeof node.value === 'object') {
       return refuse(node as Node, `expected ${expected}`);
     }
     const [start = 0] = node.range ?? [];
     // Keep the source text, so that options see 007 and 1e3 exactly as they would on the command line.
     const isPlain = node.type === 'PLAIN';
-    const written = isPlain ? (node.source ?? String(node.value)) : String(node.value);
+    const sourceText = isPlain ? (node.source ?? String(node.value)) : String(node.value);
     const first = start + (isPlain ? 0 : 1);
-    return { text: written, place: placeAt(start), placeOf: (offset) => placeAt(first + offset) };
+    return { text: sourceText, place: positionAt(start), placeOf: (offset) => positionAt(first + offset) };
   };
   const entriesOf = (
     node: unknown,
     expected: string,
   ): readonly (readonly [LocatedText & { place: Position }, unknown])[] =>
     isMap(node)
-      ? node.items.map(({ key, value }) => [placed(key, 'a name'), value])
+      ? node.items.map(({ key, value }) => [locatedText(key, 'a name'), value])
       : refuse(node as Node, `expected ${expected}`);
 
   const root = document.contents;
-  const found = new Map(
+  const sectionNodes = new Map(
     entriesOf(root, `a schedule, which begins with ftest-schedule: ${formatVersion}`).map(([key, value]) => {
       if (sections.includes(key.text)) return [key.text, value];
       throw new MalformedSchedule(key.place, unknownName('schedule section', key.text, sections));
     }),
   );
-  const version = found.get('ftest-schedule');
+  const version = sectionNodes.get('ftest-schedule');
   if (version === undefined)
     return refuse(root, `the line ftest-schedule: ${formatVersion} is missing: add it at the top of the file`);
   if (!isScalar(version) || version.value !== formatVersion) {
@@ -108,13 +109,15 @@ export function readSchedule(text: string): ScheduleFile {
       `unsupported schedule format: this version of ftest reads only format ${formatVersion}`,
     );
   }
-  const test = found.get('test');
+  const test = sectionNodes.get('test');
   const isEmpty = (node: unknown): boolean => node === undefined || (isScalar(node) && node.value === null);
   const listOf = (section: string, example: string): readonly LocatedText[] | undefined => {
-    const list = found.get(section);
+    const list = sectionNodes.get(section);
     if (isEmpty(list)) return undefined;
     if (!isSeq(list)) return refuse(list as Node, `expected a list of ${section}, such as - ${example}`);
-    return list.items.map((item) => placed(item, `an entry of ${section} as one line of text, such as ${example}`));
+    return list.items.map((item) =>
+      locatedText(item, `an entry of ${section} as one line of text, such as ${example}`),
+    );
   };
   const args = listOf('args', 'node.js')?.map(({ text }) => text);
   const ops = listOf('ops', 'at 1.2 s client 0 write 7');
@@ -126,7 +129,7 @@ export function readSchedule(text: string): ScheduleFile {
         ? []
         : entriesOf(test, 'a map of options, such as nodes: 3').map(([key, value]) => [
             key.text,
-            placed(value, `a single value for ${key.text}`),
+            locatedText(value, `a single value for ${key.text}`),
           ]),
     ),
     ...(args === undefined ? {} : { args }),

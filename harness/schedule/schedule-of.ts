@@ -5,8 +5,8 @@ import { maskedSpec } from '../spec-secrets.ts';
 import { writeSchedule } from './schedule-file.ts';
 
 /** Serializes a test as a schedule file, omitting default options. Secrets are masked, except in ops. */
-export function scheduleOf(given: TestSpec, comment?: string): string {
-  const spec = maskedSpec(given);
+export function scheduleOf(unmasked: TestSpec, comment?: string): string {
+  const spec = maskedSpec(unmasked);
   const options = optionsOf(spec).filter(([name]) => name !== 'schedule');
   return writeSchedule({
     test: [spec.program === undefined ? ['target', spec.target] : ['bin', spec.program.bin], ...options],

@@ -5,7 +5,7 @@ import { nsPerMs } from '../../history/time-units.ts';
 import { beginsFault, durabilityFaults, type FaultName } from '../fault.ts';
 import { nothing } from '../generators/combinators.ts';
 import type { Context, Emission, Generator } from '../generators/generator.ts';
-import { askAgainAt, injection, inversesOf, undoAll } from '../generators/undo-all.ts';
+import { askAgainAt, faultDraft, inversesOf, undoAll } from '../generators/undo-all.ts';
 import { nodeIdsOf, type TestSpec } from '../spec.ts';
 import { resolveSelectors } from './fault-selectors.ts';
 import { readEntries, readTimedFault, ScheduleSyntaxError, type TimedFault } from './fault-syntax.ts';
@@ -20,7 +20,7 @@ export interface ScheduledFaults {
   /** All kinds of fault that may be injected, including inverses. */
   readonly faults: readonly FaultName[];
   /** One entry per kind of fault, each of which the run must inject. */
-  readonly asked: readonly RequestedNemesis[];
+  readonly requestedNemeses: readonly RequestedNemesis[];
   /** The versions that nodes are upgraded to. */
   readonly versions: readonly string[];
   /** The names of the target's operations that it runs. */
@@ -48,13 +48,13 @@ export function readScheduled(text: string, spec: TestSpec, hasOps = spec.schedu
 export function scheduledFaults(spec: TestSpec): ScheduledFaults | undefined {
   if (spec.schedule === undefined) return undefined;
   const timed = readEntries(spec.schedule.faults, (text) => readScheduled(text, spec));
-  const begun = [...new Set(timed.map(({ fault }) => fault.f))].filter(beginsFault);
-  const undone = inversesOf(begun);
+  const disruptions = [...new Set(timed.map(({ fault }) => fault.f))].filter(beginsFault);
+  const inverseNames = inversesOf(disruptions);
   return {
     generator: timed.length === 0 ? nothing : new Timetable(timed, 0),
-    heal: undoAll(undone, nodeIdsOf(spec)),
-    faults: [...new Set([...timed.map(({ fault }) => fault.f), ...undone])],
-    asked: begun.map((f) => ({ name: f, faults: [f] })),
+    heal: undoAll(inverseNames, nodeIdsOf(spec)),
+    faults: [...new Set([...timed.map(({ fault }) => fault.f), ...inverseNames])],
+    requestedNemeses: disruptions.map((f) => ({ name: f, faults: [f] })),
     operations: timed.flatMap(({ fault }) => (fault.f === 'operate' ? [fault.operation] : [])),
     triggerNames: timed.flatMap(({ trigger }) => trigger ?? []),
     damagedMax: countDamaged(timed, nodeIdsOf(spec)),
@@ -64,10 +64,12 @@ export function scheduledFaults(spec: TestSpec): ScheduledFaults | undefined {
 
 /** Assumes the worst case: `leader` is a different node each time, and `primaries` matches all nodes. */
 function countDamaged(timed: readonly TimedFault[], nodeIds: readonly string[]): number {
-  const hit = timed.flatMap(({ fault }) => (durabilityFaults.has(fault.f) && 'nodes' in fault ? fault.nodes : []));
-  const aims = hit.filter((name) => !nodeIds.includes(name));
-  const named = nodeIds.filter((id) => hit.includes(id));
-  return aims.every((aim) => aim === 'leader') ? named.length + aims.length : nodeIds.length;
+  const damagedNames = timed.flatMap(({ fault }) =>
+    durabilityFaults.has(fault.f) && 'nodes' in fault ? fault.nodes : [],
+  );
+  const selectors = damagedNames.filter((name) => !nodeIds.includes(name));
+  const named = nodeIds.filter((id) => damagedNames.includes(id));
+  return selectors.every((selector) => selector === 'leader') ? named.length + selectors.length : nodeIds.length;
 }
 
 /** Emits each fault at its time. If its selector matches no node, or its trigger has not fired, it waits until the next one is due. */
@@ -88,8 +90,8 @@ class Timetable implements Generator {
       if (at > context.time) return [askAgainAt(at), this];
       if (!context.free.includes('nemesis')) return ['pending', this];
       const isWaiting = trigger !== undefined && !context.view.atTrigger?.triggers.includes(trigger);
-      const now = isWaiting ? undefined : resolveSelectors(fault, context.view);
-      if (now !== undefined) return [injection(now), new Timetable(this.#timed, i + 1)];
+      const resolved = isWaiting ? undefined : resolveSelectors(fault, context.view);
+      if (resolved !== undefined) return [faultDraft(resolved), new Timetable(this.#timed, i + 1)];
       const nextAt = this.#timed[i + 1]?.at ?? Number.POSITIVE_INFINITY;
       if (nextAt <= context.time) continue;
       if (isWaiting) context.view.awaitTrigger?.(trigger);

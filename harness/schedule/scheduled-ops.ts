@@ -14,9 +14,9 @@ export const addedOps = ({ schedule, concurrency }: TestSpec): Generator | undef
   schedule?.addedOps && opsIn(schedule.addedOps, concurrency);
 
 const opsIn = (texts: readonly string[], concurrency: number): Generator =>
-  new OpsLeft(readEntries(texts, (text) => readTimedOp(text, concurrency)));
+  new RemainingOps(readEntries(texts, (text) => readTimedOp(text, concurrency)));
 
-class OpsLeft implements Generator {
+class RemainingOps implements Generator {
   readonly #ops: readonly TimedOp[];
   readonly quietUntil: number;
 
@@ -34,7 +34,7 @@ class OpsLeft implements Generator {
       busy.add(thread);
       if (!context.isFree(thread)) continue;
       const draft: OpDraft = { f, value, process: context.process(thread), ...(key === undefined ? {} : { key }) };
-      return [draft, new OpsLeft(this.#ops.toSpliced(i, 1))];
+      return [draft, new RemainingOps(this.#ops.toSpliced(i, 1))];
     }
     return ['pending', this];
   }

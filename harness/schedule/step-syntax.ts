@@ -139,9 +139,9 @@ function formatArguments(step: Step): string {
     case 'lose':
     case 'delay': {
       const { from, to, type, place, since } = step.message;
-      const sent = since === undefined ? '' : ` since ${secondsOf(since)} s`;
+      const sinceClause = since === undefined ? '' : ` since ${secondsOf(since)} s`;
       const word = /^[^\s"]+$/.test(type) ? type : JSON.stringify(type);
-      return `${from}>${to} ${word}${place === 1 ? '' : ` ${place}`}${step.does === 'delay' ? ` by ${step.ms} ms` : sent}`;
+      return `${from}>${to} ${word}${place === 1 ? '' : ` ${place}`}${step.does === 'delay' ? ` by ${step.ms} ms` : sinceClause}`;
     }
     case 'fire':
       return `${step.node} ${step.timer}`;

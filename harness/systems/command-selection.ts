@@ -2,11 +2,11 @@
 import type { CommandKind, TestCommand } from '../generators/generator.ts';
 
 /** The time limit of a `first_`, `eventually_`, or `finally_` command. */
-export const aloneTimeoutMs = 600_000;
+export const exclusiveCommandTimeoutMs = 600_000;
 
 export const isDriver = ({ kind }: TestCommand): boolean => kind.endsWith('_driver');
-export const isLoad = (command: TestCommand): boolean => isDriver(command) || command.kind === 'anytime';
-export const isLast = ({ kind }: TestCommand): boolean => kind === 'finally' || kind === 'eventually';
+export const isLoadCommand = (command: TestCommand): boolean => isDriver(command) || command.kind === 'anytime';
+export const isFinalCommand = ({ kind }: TestCommand): boolean => kind === 'finally' || kind === 'eventually';
 
 /** The commands of one run. */
 export interface Selection {
@@ -26,21 +26,31 @@ export interface Selection {
  *
  * @param isNeeded only a template with such a command is selected
  */
-export function selectCommands(all: readonly TestCommand[], seed: number, isNeeded = isLoad): Selection {
-  let rest = seed;
+export function selectCommands(all: readonly TestCommand[], seed: number, isNeeded = isLoadCommand): Selection {
+  let remainingSeed = seed;
   const choose = <Item>(items: readonly Item[]): Item | undefined => {
-    const item = items[rest % items.length];
-    rest = Math.floor(rest / Math.max(1, items.length));
+    const item = items[remainingSeed % items.length];
+    remainingSeed = Math.floor(remainingSeed / Math.max(1, items.length));
     return item;
   };
   const template = choose([...new Set(all.filter(isNeeded).map((command) => command.template))].sort());
-  const of = (...kinds: readonly (CommandKind | undefined)[]): readonly TestCommand[] =>
+  const commandsOfKinds = (...kinds: readonly (CommandKind | undefined)[]): readonly TestCommand[] =>
     all.filter((command) => command.template === template && kinds.includes(command.kind));
-  const last = of(choose(of('finally', 'eventually'))?.kind);
-  const repeated = of('parallel_driver', 'serial_driver');
-  const drivers = choose([...(repeated.length > 0 ? [repeated] : []), ...of('singleton_driver').map((one) => [one])]);
-  const first = choose(of('first'));
-  return { template, first, drivers: drivers ?? [], anytime: of('anytime'), last, fallback: of('eventually') };
+  const last = commandsOfKinds(choose(commandsOfKinds('finally', 'eventually'))?.kind);
+  const repeated = commandsOfKinds('parallel_driver', 'serial_driver');
+  const drivers = choose([
+    ...(repeated.length > 0 ? [repeated] : []),
+    ...commandsOfKinds('singleton_driver').map((one) => [one]),
+  ]);
+  const first = choose(commandsOfKinds('first'));
+  return {
+    template,
+    first,
+    drivers: drivers ?? [],
+    anytime: commandsOfKinds('anytime'),
+    last,
+    fallback: commandsOfKinds('eventually'),
+  };
 }
 
 /**

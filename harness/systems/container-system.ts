@@ -53,7 +53,7 @@ export interface Installation {
 }
 
 /** Describes a server on the PATH that prints its version when it is run with `flag`. */
-export const installed = (server: string, from: string, flag = '--version'): Installation => ({
+export const installationOnPath = (server: string, from: string, flag = '--version'): Installation => ({
   server,
   version: { command: [server, flag], from },
 });
@@ -444,7 +444,7 @@ export const recoveryMsOf = (system: RegisteredSystem): number =>
   system.kind === 'state-machine' ? 10_000 : (system.recoveryMs ?? thirdPartyRecoveryMs);
 
 /** Returns the default number of nodes, or of nodes in the first role. */
-export function nodesOf(system: RegisteredSystem): number {
+export function defaultNodeCountOf(system: RegisteredSystem): number {
   if (system.kind === 'existing-cluster') return system.nodes.length;
   if (system.kind !== 'server') return 5;
   const [first] = typeof system.roles === 'object' ? Object.values(system.roles) : [];

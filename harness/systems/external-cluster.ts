@@ -144,9 +144,9 @@ export interface ExternalCluster extends ThirdPartySystem {
  */
 export function checkDisposable({ name, nodes, disposable }: ExternalCluster, faults: readonly FaultName[]): void {
   if (disposable) return;
-  const begun = [...new Set(faults.filter(beginsFault))];
+  const disruptions = [...new Set(faults.filter(beginsFault))];
   const addresses = nodes.map(({ address }) => address).join(', ');
-  const injected = begun.length === 0 ? 'inject no faults' : `inject the faults ${begun.join(', ')}`;
+  const injected = disruptions.length === 0 ? 'inject no faults' : `inject the faults ${disruptions.join(', ')}`;
   throw SpecError.missingValue(
     `the existing cluster ${name} is not marked as disposable: this run would ${injected} at ${addresses} and write keys that start with ${prefixOf('<run>')}; to allow that, add disposable: true to its definition`,
   );

@@ -26,11 +26,11 @@ export function isKnownLimitation(
   faults: Iterable<string>,
 ): boolean {
   const relevant = guarantees.filter((guarantee) => guarantee.property === property);
-  const happened = [...faults];
+  const injected = [...faults];
   const isCovered = (under: Guarantee['under'], fault: string): boolean =>
     under === 'all' ? !durabilityFaults.has(fault) : under.includes(fault === 'upgrade' ? 'kill' : fault);
   const covers = ({ under }: Guarantee): boolean =>
-    under !== 'never' && happened.every((fault) => isCovered(under, fault));
+    under !== 'never' && injected.every((fault) => isCovered(under, fault));
   return relevant.length > 0 && !relevant.some(covers);
 }
 
@@ -55,8 +55,8 @@ export function guaranteesFor(
  * alongside a schedule might damage other nodes than it does.
  */
 function damagesOnlyMinority(spec: TestSpec): boolean {
-  const damaged = scheduledFaults(spec)?.damagedMax ?? 0;
-  return damaged === 0 ? spec.nodes > 2 : spec.nemesis.length === 0 && damaged * 2 < spec.nodes;
+  const damagedNodesMax = scheduledFaults(spec)?.damagedMax ?? 0;
+  return damagedNodesMax === 0 ? spec.nodes > 2 : spec.nemesis.length === 0 && damagedNodesMax * 2 < spec.nodes;
 }
 
 /** Extends guarantees to `drift` if the run's clock drift stayed within their `driftPpmMax`. */
@@ -88,7 +88,7 @@ export function guaranteesByOption({
   const all = options.flatMap(({ name, values }) =>
     values.map((value) => [`${name}=${value}`, differing(name, value)] as const),
   );
-  return new Map(all.filter(([, some]) => some.length > 0));
+  return new Map(all.filter(([, changed]) => changed.length > 0));
 }
 
 /** Returns the documented reasons for the violated properties that the target never guarantees. */
@@ -112,14 +112,14 @@ export function expectedOutcome(
 ): 'bug' | 'limit' | null {
   if (bug !== null) return 'bug';
   const violated = Object.keys(verdicts).filter((name) => verdicts[name]?.valid === false);
-  const happened = [...faults];
+  const injected = [...faults];
   const ruledOut = (name: string): readonly unknown[] => [verdicts[name]?.not, verdicts[name]?.alsoNot].flat();
   const weaker = guarantees.flatMap(({ property, still, signsOfLoss = [] }) => {
     if (still === undefined || !ruledOut(property).includes(still.model)) return [];
     const anomalies: readonly unknown[] = [verdicts[property]?.anomalies].flat();
-    return [{ property, under: signsOfLoss.some((condition) => anomalies.includes(condition)) ? [] : still.under }];
+    return [{ property, under: signsOfLoss.some((anomaly) => anomalies.includes(anomaly)) ? [] : still.under }];
   });
-  const limits =
-    violated.length > 0 && violated.every((name) => isKnownLimitation([...guarantees, ...weaker], name, happened));
-  return limits ? 'limit' : null;
+  const areKnownLimitations =
+    violated.length > 0 && violated.every((name) => isKnownLimitation([...guarantees, ...weaker], name, injected));
+  return areKnownLimitations ? 'limit' : null;
 }

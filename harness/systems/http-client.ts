@@ -5,7 +5,7 @@
 import { Agent, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import type { Endpoint } from './container-system.ts';
-import { partsOf } from './reach.ts';
+import { parseAddress } from './reach.ts';
 import { secureOptions } from './secure-context.ts';
 
 /**
@@ -22,13 +22,13 @@ export class NoAnswer extends Error {
   constructor(message: string, sent: boolean, signal?: AbortSignal, options?: ErrorOptions) {
     super(message, options);
     this.sent = sent;
-    this.unsentFor = sent || signal === undefined || sentFor.has(signal) ? undefined : signal;
+    this.unsentFor = sent || signal === undefined || signalsWithWrites.has(signal) ? undefined : signal;
   }
 }
 
 /** The signals of ops that have sent a mutating request. One op may consist of several requests. */
-const sentFor = new WeakSet<AbortSignal>();
-const reads: readonly string[] = ['GET', 'HEAD'];
+const signalsWithWrites = new WeakSet<AbortSignal>();
+const readOnlyMethods: readonly string[] = ['GET', 'HEAD'];
 
 /** An HTTP response. */
 export interface HttpAnswer {
@@ -66,7 +66,7 @@ export class HttpClient {
     this.#host = host;
     // The keys of `ports` are in numerical order, so only the address shows which port is the main one.
     const all = Object.values(ports);
-    const main = all.find((each) => each === partsOf(address)?.port) ?? all[0];
+    const main = all.find((each) => each === parseAddress(address)?.port) ?? all[0];
     this.#port = (port === undefined ? main : ports[port]) as number;
   }
 
@@ -102,7 +102,7 @@ export class HttpClient {
       const content =
         messages.length === 0 ? undefined : Buffer.from(messages.map((each) => JSON.stringify(each)).join('\n'));
       let connected = false;
-      const lost = (error: Error): void =>
+      const rejectWithNoAnswer = (error: Error): void =>
         reject(
           new NoAnswer(error.message || String((error as NodeJS.ErrnoException).code), connected, signal, {
             cause: error,
@@ -137,20 +137,20 @@ export class HttpClient {
               outgoing.destroy();
             }
           });
-          response.on('error', lost);
+          response.on('error', rejectWithNoAnswer);
           response.on('end', () => resolve({ status: response.statusCode ?? 0, text, json: jsonIn(text) }));
         },
       );
       outgoing.on('socket', (socket) => {
         const connect = (): void => {
           connected = true;
-          if (signal !== undefined && !reads.includes(method)) sentFor.add(signal);
+          if (signal !== undefined && !readOnlyMethods.includes(method)) signalsWithWrites.add(signal);
         };
         // With TLS, nothing is sent until the server's certificate has been accepted.
         if (socket.connecting) socket.once(this.#isSecure ? 'secureConnect' : 'connect', connect);
         else connect();
       });
-      outgoing.on('error', lost);
+      outgoing.on('error', rejectWithNoAnswer);
       outgoing.end(content);
     });
   }

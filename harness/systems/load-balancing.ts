@@ -26,7 +26,7 @@ const pointsPerNode = 64;
 type RoutedOp = Pick<Op, 'key' | 'value'>;
 
 /** Returns the nodes in order of preference. */
-type Order = (asked: RoutedOp, thread: number) => readonly string[];
+type Order = (op: RoutedOp, thread: number) => readonly string[];
 
 export class Balancer {
   readonly #order: Order;
@@ -36,26 +36,26 @@ export class Balancer {
   constructor(policy: Exclude<BalancePolicy, 'own'>, nodeIds: readonly string[]) {
     this.#order = {
       one: () => nodeIds,
-      'round-robin': inTurn(nodeIds),
+      'round-robin': roundRobin(nodeIds),
       nearest: (_: RoutedOp, thread: number) => this.#latencies.nearest(nodeIds, thread),
-      'consistent-hashing': onRing(nodeIds),
+      'consistent-hashing': consistentHashing(nodeIds),
       haproxy: () => [haproxyId],
     }[policy];
   }
 
-  choose(asked: RoutedOp, thread: number, now: number): string {
-    const nodes = this.#order(asked, thread);
+  choose(op: RoutedOp, thread: number, now: number): string {
+    const nodes = this.#order(op, thread);
     return (nodes.find((node) => (this.#skippedUntil.get(node) ?? 0) <= now) ?? nodes[0]) as string;
   }
 
   /** Records the outcome of an op. It must be called for every completion. */
-  ended({ node = '', time: begun }: Op, { type, error, time: now }: Op, thread: number): void {
+  recordCompletion({ node = '', time: invokedAt }: Op, { type, error, time: now }: Op, thread: number): void {
     if (type !== 'ok' && isOutage(error)) this.#skippedUntil.set(node, now + skipNs);
-    else this.#latencies.note(node, thread, now - begun);
+    else this.#latencies.record(node, thread, now - invokedAt);
   }
 }
 
-function inTurn(nodeIds: readonly string[]): Order {
+function roundRobin(nodeIds: readonly string[]): Order {
   let turn = 0;
   return () => {
     const first = turn++ % nodeIds.length;
@@ -68,7 +68,7 @@ class Latencies {
   /** Exponentially weighted means, by thread and node. */
   readonly #means = new Map<string, number>();
 
-  note(node: string, thread: number, ns: number): void {
+  record(node: string, thread: number, ns: number): void {
     const name = `${thread} ${node}`;
     const mean = this.#means.get(name) ?? ns;
     this.#means.set(name, mean + Math.trunc((ns - mean) / smoothingDivisor));
@@ -86,24 +86,26 @@ class Latencies {
  *
  * @see Karger et al.: Consistent Hashing and Random Trees (STOC 1997)
  */
-function onRing(nodeIds: readonly string[]): Order {
-  const placeOf = (text: string): number => randomStream(0, text).uint32();
+function consistentHashing(nodeIds: readonly string[]): Order {
+  const ringPositionOf = (text: string): number => randomStream(0, text).uint32();
   const points = nodeIds
-    .flatMap((node) => Array.from({ length: pointsPerNode }, (_, i) => ({ node, place: placeOf(`${node} ${i}`) })))
+    .flatMap((node) =>
+      Array.from({ length: pointsPerNode }, (_, i) => ({ node, place: ringPositionOf(`${node} ${i}`) })),
+    )
     .sort((a, b) => a.place - b.place);
-  const found = new Map<string, readonly string[]>();
-  return (asked) => {
-    const key = JSON.stringify(keyOf(asked));
-    const known = found.get(key);
-    if (known !== undefined) return known;
-    const place = placeOf(key);
+  const orderByKey = new Map<string, readonly string[]>();
+  return (op) => {
+    const key = JSON.stringify(keyOf(op));
+    const cached = orderByKey.get(key);
+    if (cached !== undefined) return cached;
+    const place = ringPositionOf(key);
     // A key after the last point wraps around to the first.
     const first = Math.max(
       0,
       points.findIndex((point) => point.place >= place),
     );
     const nodes = [...new Set([...points.slice(first), ...points].map(({ node }) => node))];
-    found.set(key, nodes);
+    orderByKey.set(key, nodes);
     return nodes;
   };
 }

@@ -44,15 +44,19 @@ const checked = new Set<Peer>();
 /**
  * Imports a peer dependency. Rejects with a `SpecError` if it is missing or too old.
  *
- * @param whose the feature that needs it, as a plural noun phrase
+ * @param feature the feature that needs it, as a plural noun phrase
  */
-export async function optionalPackage<Module>(name: Peer, whose: string, load: () => Promise<Module>): Promise<Module> {
+export async function importOptionalPackage<Module>(
+  name: Peer,
+  feature: string,
+  load: () => Promise<Module>,
+): Promise<Module> {
   if (!checked.has(name)) checkPeerVersion(name);
   checked.add(name);
   try {
     return await load();
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error;
-    throw SpecError.unavailable(`${whose} need the optional package ${name}: npm install ${name}`);
+    throw SpecError.unavailable(`${feature} need the optional package ${name}: npm install ${name}`);
   }
 }

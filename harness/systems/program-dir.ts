@@ -15,7 +15,7 @@ import { plansOf } from './validate-target.ts';
 type MachineImage = Extract<ImageSource, { readonly programs: unknown }>;
 
 /** Returns the field of a placement that `--program-dir` sets. The path of an upgrade may still be relative. */
-export function selectedBy(spec: TestSpec): Pick<Placement, 'programDir'> {
+export function absoluteProgramDirOf(spec: TestSpec): Pick<Placement, 'programDir'> {
   const { programDir } = programDirOf(spec);
   return programDir === undefined ? {} : { programDir: resolve(programDir) };
 }
@@ -40,13 +40,13 @@ export const findIn = (programDir: string, name: string): string | undefined =>
     .find((path) => existsSync(path) && statSync(path).isFile());
 
 /** Returns the error for an installation that lacks a file. */
-export const missingFrom = (folders: readonly string[], name: string): SpecError =>
+export const missingFileError = (folders: readonly string[], name: string): SpecError =>
   SpecError.fileAccess(`--program-dir has no ${name} in ${orList(folders)}: name the folder in which it is installed`);
 
 /** Returns the path of a program of the installation. Throws a `SpecError` if it is missing. */
 export function programIn(programDir: string, name: string): string {
   const path = findIn(programDir, name);
-  if (path === undefined) throw missingFrom(programFoldersIn(programDir), name);
+  if (path === undefined) throw missingFileError(programFoldersIn(programDir), name);
   return path;
 }
 
@@ -92,8 +92,8 @@ function serverOf(plan: ContainerPlan, image: MachineImage | undefined, programD
   // The plan may have found its server through the placement's `programDir`.
   if (declared === undefined ? commands.flat().some(isInside) : isAbsolute(declared) && isInside(declared))
     return declared ?? programDir;
-  const fixed = names.find((name) => name.includes('/') && basename(name) === declared && !isInside(name));
-  const server = fixed ?? declared ?? names.find((name) => !isShell(name));
+  const hardCodedPath = names.find((name) => name.includes('/') && basename(name) === declared && !isInside(name));
+  const server = hardCodedPath ?? declared ?? names.find((name) => !isShell(name));
   if (server !== undefined && !server.includes('/')) return programIn(programDir, server);
   throw SpecError.unsupported(
     `--program-dir cannot replace ${server ?? 'a shell script'}: make the plan name its server without a path, or use the programDir of its placement`,
@@ -102,25 +102,25 @@ function serverOf(plan: ContainerPlan, image: MachineImage | undefined, programD
 
 function imageOf(image: MachineImage, server: string, programDir: string): MachineImage {
   const { official: _, programs, files = [], installation, ...others } = image;
-  const located = (name: string): string | undefined => (isShell(name) ? undefined : findIn(programDir, name));
+  const locate = (name: string): string | undefined => (isShell(name) ? undefined : findIn(programDir, name));
   const names = [...programs.map(({ name }) => name), installation?.server ?? 'sh'];
-  const own = names.flatMap((name) => located(name) ?? []).flatMap((path) => [path, realpathSync(path)]);
+  const installedPaths = names.flatMap((name) => locate(name) ?? []).flatMap((path) => [path, realpathSync(path)]);
   const [program, ...flags] = installation?.version?.command ?? [];
   return {
     ...others,
-    programs: [shell, ...programs.filter(({ name }) => name !== shell.name && located(name) === undefined)],
-    files: [...new Set([...own, ...files])],
+    programs: [shell, ...programs.filter(({ name }) => name !== shell.name && locate(name) === undefined)],
+    files: [...new Set([...installedPaths, ...files])],
     installation: {
       ...installation,
       server,
-      ...(program !== undefined && { version: { command: [located(program) ?? program, ...flags], from: '0' } }),
+      ...(program !== undefined && { version: { command: [locate(program) ?? program, ...flags], from: '0' } }),
     },
   };
 }
 
 /** Throws a `SpecError` if `--program-dir` does not apply to the target, or lacks the server of a node. */
 export function checkProgramDir(system: TestedSystem, spec: TestSpec): void {
-  const { programDir } = selectedBy(spec);
+  const { programDir } = absoluteProgramDirOf(spec);
   if (programDir === undefined) return;
   if (system.kind !== 'server' || system.stack !== undefined) {
     throw SpecError.unsupported(

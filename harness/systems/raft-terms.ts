@@ -45,7 +45,7 @@ export function checkTerms(
   const warnings = new Map<string, string>();
   const latest = new Map<string, TermPoll>();
   /** The highest term that each node has led. */
-  const led = new Map<string, number>();
+  const highestTermLed = new Map<string, number>();
   const leaders = new Map<number, string>();
   // A node that is still starting has no term.
   for (const poll of polls.filter(({ term }) => term > 0)) {
@@ -59,28 +59,28 @@ export function checkTerms(
     const last = latest.get(node) ?? { ...poll, primary: false };
     latest.set(node, poll);
     if (term < last.term) {
-      const own = losses.filter((loss) => loss.node === node && loss.time <= time);
-      const fall = `${node} reported term ${term} after term ${last.term}`;
-      if (last.incarnation === incarnation) violate('monotonic-terms', `${fall}, without a restart in between`);
-      else if (own.length === 0 && term < (led.get(node) ?? 0)) {
+      const lossesOfNode = losses.filter((loss) => loss.node === node && loss.time <= time);
+      const decrease = `${node} reported term ${term} after term ${last.term}`;
+      if (last.incarnation === incarnation) violate('monotonic-terms', `${decrease}, without a restart in between`);
+      else if (lossesOfNode.length === 0 && term < (highestTermLed.get(node) ?? 0)) {
         violate(
           'durable-terms',
-          `${fall} and a restart, although it had led term ${led.get(node)} and its disk is intact`,
+          `${decrease} and a restart, although it had led term ${highestTermLed.get(node)} and its disk is intact`,
         );
-      } else if (!own.some(({ f }) => f === 'remove')) {
-        warn(node, `${fall} and a restart. This is safe only if it had not voted in the terms that it lost.`);
+      } else if (!lossesOfNode.some(({ f }) => f === 'remove')) {
+        warn(node, `${decrease} and a restart. This is safe only if it had not voted in the terms that it lost.`);
       }
     }
     if (!primary || !last.primary || last.term !== term || last.incarnation !== incarnation) continue;
-    led.set(node, Math.max(term, led.get(node) ?? 0));
+    highestTermLed.set(node, Math.max(term, highestTermLed.get(node) ?? 0));
     const other = leaders.get(term) ?? node;
     leaders.set(term, other);
     if (other === node) continue;
-    const both = `${other} and ${node} both reported that they led term ${term}, each in consecutive polls`;
+    const splitBrain = `${other} and ${node} both reported that they led term ${term}, each in consecutive polls`;
     // Any voter that forgets its vote can elect a second leader. A removed node returns as a new member.
     const loss = losses.find((each) => each.f !== 'remove' && each.time <= time);
-    if (loss === undefined) violate('election-safety', both);
-    else warn('', `${both}. The fault ${loss.f} on ${loss.node} may have erased a vote.`);
+    if (loss === undefined) violate('election-safety', splitBrain);
+    else warn('', `${splitBrain}. The fault ${loss.f} on ${loss.node} may have erased a vote.`);
   }
   return { broken: [...broken.values()], warnings: [...warnings.values()] };
 }

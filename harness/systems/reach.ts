@@ -30,11 +30,11 @@ export const reachPort = ({ host, ports, tls }: Endpoint, port: number): Reachab
 export type Reach = (address: string) => Reachable;
 
 /** Matches addresses such as `10.0.0.1:2379`, `db-1.test:80`, and `[::1]:80`. */
-const addressForm = /^(?:\[(?<ipv6>[0-9a-fA-F:.]+)\]|(?<host>[^\s:/[\]]+)):(?<port>\d{1,5})$/;
+const addressPattern = /^(?:\[(?<ipv6>[0-9a-fA-F:.]+)\]|(?<host>[^\s:/[\]]+)):(?<port>\d{1,5})$/;
 
 /** Parses `host:port`. Returns undefined if the text has another form. */
-export function partsOf(address: string): Reachable | undefined {
-  const { ipv6, host = ipv6, port } = addressForm.exec(address)?.groups ?? {};
+export function parseAddress(address: string): Reachable | undefined {
+  const { ipv6, host = ipv6, port } = addressPattern.exec(address)?.groups ?? {};
   return host === undefined ? undefined : { host, port: Number(port) };
 }
 
@@ -43,24 +43,24 @@ export function reachAmong(
   endpoints: readonly Endpoint[],
   namesOf: (id: string) => readonly string[] = () => [],
 ): Reach {
-  const named = endpoints.map((endpoint) => {
+  const namedEndpoints = endpoints.map((endpoint) => {
     const { node, inside, host } = endpoint;
     return { endpoint, names: [node, inside ?? host, ...namesOf(node)] };
   });
   return (address) => {
-    const parts = partsOf(address);
+    const parts = parseAddress(address);
     if (parts === undefined) throw new Error(`expected an address such as 10.0.0.1:80, got ${JSON.stringify(address)}`);
     // Nodes on the same host differ only by port.
-    const there = named.filter(({ names }) => names.includes(parts.host));
-    const found = there.find(({ endpoint }) => endpoint.ports[parts.port] !== undefined)?.endpoint;
+    const onHost = namedEndpoints.filter(({ names }) => names.includes(parts.host));
+    const found = onHost.find(({ endpoint }) => endpoint.ports[parts.port] !== undefined)?.endpoint;
     if (found !== undefined) return reachPort(found, parts.port);
-    if (there.length === 0) {
-      const known = named.map(({ names }) => names.join(' or ')).join(', ');
-      throw new Error(`no node has the address ${address}: the known hosts are ${known}`);
+    if (onHost.length === 0) {
+      const knownHosts = namedEndpoints.map(({ names }) => names.join(' or ')).join(', ');
+      throw new Error(`no node has the address ${address}: the known hosts are ${knownHosts}`);
     }
-    const ports = there.flatMap(({ endpoint }) => Object.keys(endpoint.ports)).join(', ');
+    const ports = onHost.flatMap(({ endpoint }) => Object.keys(endpoint.ports)).join(', ');
     throw SpecError.invalidDefinition(
-      `clients cannot reach ${address}: the client ports of ${there.map(({ endpoint }) => endpoint.node).join(', ')} are ${ports}; add the port to clientPorts, or to the node's ports`,
+      `clients cannot reach ${address}: the client ports of ${onHost.map(({ endpoint }) => endpoint.node).join(', ')} are ${ports}; add the port to clientPorts, or to the node's ports`,
     );
   };
 }

@@ -15,11 +15,11 @@ export function rolesOf(
 ): readonly RoleNodes[] {
   if (system.kind !== 'server' || system.roles === undefined) return [];
   const { roles } = system;
-  const known: Roles =
+  const roleDefinitions: Roles =
     typeof roles === 'function'
       ? (roles(readTargetOptions(system, specOptions({ options }).targetOption)) ?? {})
       : roles;
-  return Object.entries(known).map(([role, { nodes: count, names, clients = true, quorum }], index) => {
+  return Object.entries(roleDefinitions).map(([role, { nodes: count, names, clients = true, quorum }], index) => {
     const nodes = names ?? Array.from({ length: index === 0 ? firstCount : count }, (_, i) => `${role}${i + 1}`);
     return { role, nodes, hasClients: clients, hasQuorum: quorum ?? nodes.length >= 3 };
   });
@@ -39,15 +39,18 @@ export type PeerGroup = Pick<RoleNodes, 'nodes' | 'hasQuorum'>;
  * quorum and one without, because a stack often declares each member of a cluster as a separate service.
  */
 export function peerGroupsOf(roles: readonly PeerGroup[]): readonly PeerGroup[] {
-  const singles = [true, false].map((hasQuorum) => ({
+  const singleNodeGroups = [true, false].map((hasQuorum) => ({
     nodes: roles.flatMap((role) => (role.nodes.length === 1 && role.hasQuorum === hasQuorum ? role.nodes : [])),
     hasQuorum,
   }));
-  return [...roles.filter(({ nodes }) => nodes.length > 1), ...singles.filter(({ nodes }) => nodes.length > 0)];
+  return [
+    ...roles.filter(({ nodes }) => nodes.length > 1),
+    ...singleNodeGroups.filter(({ nodes }) => nodes.length > 0),
+  ];
 }
 
 /** Marks a name as that of a role, even if it is also a word such as `all`. */
-export const explicitRole = 'service=';
+export const rolePrefix = 'service=';
 
 /** Maps the name of each role and node to its nodes. Empty if the target has no roles. */
 export const namedNodesOf = (roles: readonly RoleNodes[] = []): ReadonlyMap<string, readonly string[]> =>
@@ -57,16 +60,15 @@ export const namedNodesOf = (roles: readonly RoleNodes[] = []): ReadonlyMap<stri
   ]);
 
 /** Removes the prefix `service=`, if there is one. */
-export const bareName = (text: string): string =>
-  text.startsWith(explicitRole) ? text.slice(explicitRole.length) : text;
+export const bareName = (text: string): string => (text.startsWith(rolePrefix) ? text.slice(rolePrefix.length) : text);
 
-interface Grouped {
+interface ClusterLayout {
   readonly nodeIds: readonly string[];
   readonly roles?: readonly RoleNodes[] | undefined;
 }
 
 /** Returns the nodes that clients connect to. */
-export const clientNodesOf = ({ nodeIds, roles = [] }: Grouped): readonly string[] =>
+export const clientNodesOf = ({ nodeIds, roles = [] }: ClusterLayout): readonly string[] =>
   roles.length === 0 ? nodeIds : roles.filter(({ hasClients }) => hasClients).flatMap(({ nodes }) => nodes);
 
 /** Returns `{ role }` for a node that has a role, or otherwise an empty object, for spreading. */

@@ -17,7 +17,7 @@ export type ServerTrigger =
   | { readonly on: 'fsync'; readonly nth: number };
 
 /** The options that accept triggers. */
-const aimOptions = ['kill', 'pause', 'loseUnfsynced', 'partition', 'clock'] as const;
+const triggerOptions = ['kill', 'pause', 'loseUnfsynced', 'partition', 'clock'] as const;
 
 const serverTriggerPrefix = /^(log|status|fsync):/;
 
@@ -37,7 +37,7 @@ export function readServerTrigger(name: string): ServerTrigger {
 
 /** Returns the triggers that the options name. `--partition log:db` names two roles if there is a role `log`. */
 export const triggersInOptions = ({ options, roles = [] }: TestSpec): readonly string[] =>
-  aimOptions.flatMap((option) =>
+  triggerOptions.flatMap((option) =>
     (specOptions({ options })[option] ?? [])
       .filter((text) => serverTriggerPrefix.test(text))
       .filter((text) => option !== 'partition' || !roles.some(({ role }) => text.startsWith(`${role}:`))),
@@ -57,5 +57,5 @@ export function serverTriggersOf(system: TestedSystem, spec: TestSpec, names: re
   });
 }
 
-export const holdsSyncs = (triggers: readonly Trigger[] = []): boolean =>
+export const hasFsyncTrigger = (triggers: readonly Trigger[] = []): boolean =>
   triggers.some(({ name }) => name.startsWith('fsync:'));

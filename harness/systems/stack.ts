@@ -7,7 +7,7 @@ import { type Defined, targetWithBothNames } from '../former-names.ts';
 import { balanceOf, firstFlagSet, specOptions } from '../options/spec-options.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
 import type { ContainerSystem, ThirdPartySystem } from './container-system.ts';
-import { checkClients, checkFields, defaultsFor, thirdPartyFields } from './validate-target.ts';
+import { checkCommonFields, checkFields, defaultsFor, thirdPartyFields } from './validate-target.ts';
 
 /** Selects a Compose stack, and the services that clients call. */
 export interface StackSettings {
@@ -79,7 +79,7 @@ export function completeStack(definition: StackDefinition): Defined<ContainerSys
     plan: () => ({ image: { image: '' }, restart: 'always' }),
     stack,
   };
-  if (services.length > 0) checkClients({ ...system, services });
+  if (services.length > 0) checkCommonFields({ ...system, services });
   return system;
 }
 

@@ -30,5 +30,5 @@ export function withKind(system: AnySystem): RegisteredSystem {
 }
 
 /** Indexes targets by name, each with its kind. A later target replaces an earlier one of the same name. */
-export const registered = (systems: Iterable<AnySystem>): ReadonlyMap<string, RegisteredSystem> =>
+export const indexTargets = (systems: Iterable<AnySystem>): ReadonlyMap<string, RegisteredSystem> =>
   new Map([...systems].map((system) => [system.name, withKind(system)]));

@@ -6,7 +6,7 @@ import { unrecorded } from '../memory-journal.ts';
 import { resolveTest } from '../resolved-test.ts';
 import { runTest } from '../run.ts';
 import { defaultSpec } from '../spec.ts';
-import { registered } from './target-kind.ts';
+import { indexTargets } from './target-kind.ts';
 import { describeOptions, readTargetOptions } from './target-options.ts';
 import { completeTarget } from './validate-target.ts';
 
@@ -71,7 +71,7 @@ test('an option sets a configuration field and may change the guarantees', () =>
     options: [{ name: 'reads', values: ['confirm', 'lease'], summary: '', field: 'reads' }],
     guaranteesWith: ({ reads = 'confirm' }) => (reads === 'confirm' ? raft.guarantees : [lenient]),
   };
-  const registry = { ...createRegistry(), targets: registered([system]) };
+  const registry = { ...createRegistry(), targets: indexTargets([system]) };
   const testWith = (text) =>
     resolveTest({ ...defaultSpec('raft', 'register', 1), options: { 'target-option': text } }, registry);
   expect(describeOptions(system)).toContain('reads=confirm|lease');

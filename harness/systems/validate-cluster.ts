@@ -13,9 +13,9 @@ import {
   type FaultDefinition,
   type FaultDefinitions,
 } from './external-cluster.ts';
-import { partsOf } from './reach.ts';
+import { parseAddress } from './reach.ts';
 import {
-  checkClients,
+  checkCommonFields,
   checkFields,
   type DefaultedField,
   defaultsFor,
@@ -67,11 +67,11 @@ export function completeCluster(definition: ClusterDefinition<FaultDefinitions>)
   if (typeof faults !== 'object' || faults === null) {
     throw invalid('must have faults, with inject, undo, and isActive for each fault: use {} for none');
   }
-  const controls = Object.entries(faults).map(([fault, given]): [string, FaultControl<never>] => {
+  const controls = Object.entries(faults).map(([fault, faultDefinition]): [string, FaultControl<never>] => {
     if (!clusterFaultNames.some((each) => each === fault)) {
       throw invalid(`has an ${unknownName('fault', fault, clusterFaultNames)}`);
     }
-    const control = given as FaultControl<never> & FaultDefinition<never>;
+    const control = faultDefinition as FaultControl<never> & FaultDefinition<never>;
     const parts = { inject: control?.inject, undo: control?.undo, isActive: control?.isActive ?? control?.isThere };
     const [missing] = Object.entries(parts).find(([, part]) => typeof part !== 'function') ?? [];
     if (missing !== undefined) throw invalid(`must have the function ${missing} for the fault ${fault}`);
@@ -87,10 +87,10 @@ export function completeCluster(definition: ClusterDefinition<FaultDefinitions>)
     nodes: nodes.map((node, index) => endpointOf(name, node, index)),
   };
   if (typeof cluster.disposable !== 'boolean') throw invalid('must set disposable to true or false');
-  checkClients(cluster);
+  checkCommonFields(cluster);
   const addresses = cluster.nodes.map(({ address }) => address);
-  const twice = addresses.find((address, index) => addresses.indexOf(address) !== index);
-  if (twice !== undefined) throw invalid(`lists the node ${twice} twice`);
+  const duplicate = addresses.find((address, index) => addresses.indexOf(address) !== index);
+  if (duplicate !== undefined) throw invalid(`lists the node ${duplicate} twice`);
   return cluster;
 }
 
@@ -101,7 +101,7 @@ function endpointOf(name: string, node: ClusterDefinition['nodes'][number], inde
     );
   const id = `n${index + 1}`;
   if (typeof node === 'string') {
-    const parts = partsOf(node);
+    const parts = parseAddress(node);
     if (parts === undefined || !isPort(parts.port)) throw invalid();
     const { host, port } = parts;
     return { node: id, host, ports: { [port]: port }, address: node };

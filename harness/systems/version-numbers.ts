@@ -4,8 +4,8 @@
 export const versionIn = (text: string): string | undefined => /(?:^|\s)"?(?:v=?)?(\d+(?:\.\d+)*)/.exec(text)?.[1];
 
 /** Compares dotted numbers. Missing parts count as 0, and suffixes such as `-beta` are ignored. */
-export function isOlder(version: string, than: string): boolean {
-  const [ours, theirs] = [version, than].map((text) => (versionIn(text) ?? '').split('.').map(Number));
-  const differences = (theirs ?? []).map((part, i) => (ours?.[i] ?? 0) - part);
+export function isOlder(version: string, other: string): boolean {
+  const [versionParts, otherParts] = [version, other].map((text) => (versionIn(text) ?? '').split('.').map(Number));
+  const differences = (otherParts ?? []).map((part, i) => (versionParts?.[i] ?? 0) - part);
   return (differences.find((difference) => difference !== 0) ?? 0) < 0;
 }

@@ -24,7 +24,7 @@ export interface Version {
   readonly guarantees: readonly Guarantee[];
 }
 
-interface Versioned extends Version {
+interface VersionedTest extends Version {
   readonly system: TestedSystem;
   readonly service: Pick<Service, 'name'>;
 }
@@ -38,9 +38,9 @@ export function versionOf(system: TestedSystem, spec: TestSpec, service: Service
     return { spec, config, targetOptions, guarantees: guaranteesFor(system, targetOptions, spec) };
   }
   const isBalanced = balanceOf(spec) !== 'own';
-  const promised =
+  const guarantees =
     system.kind === 'program' ? undefined : system.guaranteesWith?.(targetOptions, service, isBalanced, spec.nodes);
-  return { spec, config: undefined, targetOptions, guarantees: promised ?? system.guarantees };
+  return { spec, config: undefined, targetOptions, guarantees: guarantees ?? system.guarantees };
 }
 
 function checkBug(system: Target, bug: string | null): void {
@@ -50,9 +50,9 @@ function checkBug(system: Target, bug: string | null): void {
 }
 
 /** Parses a version into name-value pairs. */
-const choicesIn = (text: string): readonly (readonly [name: string, value: string])[] =>
-  text.split(',').map((choice) => {
-    const [, name, value] = /^([^=]+)=(.+)$/.exec(choice) ?? [];
+const parseOverrides = (text: string): readonly (readonly [name: string, value: string])[] =>
+  text.split(',').map((override) => {
+    const [, name, value] = /^([^=]+)=(.+)$/.exec(override) ?? [];
     if (name !== undefined && value !== undefined) return [name, value];
     throw SpecError.invalidValue(
       `upgrade-to expects comma-separated settings such as bug=NAME or version=3.6, got "${text}"`,
@@ -60,24 +60,24 @@ const choicesIn = (text: string): readonly (readonly [name: string, value: strin
   });
 
 /** The placeholder for the image or installation that the test starts with. */
-const initial = 'usual';
+const initialRelease = 'usual';
 const noBug = 'none';
 
 /** Returns the spec of a cluster that runs version `to` from the start. */
 const specOf = (spec: TestSpec, to: string): TestSpec =>
-  choicesIn(to).reduce((changed, [name, value]) => withChoice(changed, name, value), spec);
+  parseOverrides(to).reduce((changed, [name, value]) => withOverride(changed, name, value), spec);
 
 /**
  * Returns the test as seen by a node that runs version `to`, so that a runtime can start it. Throws like `versionOf`.
  */
-export function withVersion<Of extends Versioned>(test: Of, to: string): Of {
+export function withVersion<Of extends VersionedTest>(test: Of, to: string): Of {
   const { system, service, spec } = test;
   const version = versionOf(system, specOf(spec, to), service.name);
   if (system.kind === 'server') checkUpgrade(system, spec, version.spec);
   return { ...test, ...version };
 }
 
-function withChoice(spec: TestSpec, name: string, value: string): TestSpec {
+function withOverride(spec: TestSpec, name: string, value: string): TestSpec {
   const { program } = spec;
   if (program !== undefined) {
     if (name === 'bin') return { ...spec, program: { ...program, bin: value } };
@@ -89,13 +89,13 @@ function withChoice(spec: TestSpec, name: string, value: string): TestSpec {
   if (name === 'image') {
     if (spec.runtime !== 'docker')
       throw SpecError.conflict(`an upgrade to image=${value} needs containers: use --runtime docker`);
-    return value === initial ? spec : withOptions(spec, { dockerfile: undefined, image: value });
+    return value === initialRelease ? spec : withOptions(spec, { dockerfile: undefined, image: value });
   }
-  if (name === 'program-dir') return value === initial ? spec : withOptions(spec, { programDir: value });
-  const kept = (specOptions(spec).targetOption ?? '')
+  if (name === 'program-dir') return value === initialRelease ? spec : withOptions(spec, { programDir: value });
+  const otherOptions = (specOptions(spec).targetOption ?? '')
     .split(',')
     .filter((each) => each !== '' && !each.startsWith(`${name}=`));
-  return withOptions(spec, { targetOption: [...kept, `${name}=${value}`].join(',') });
+  return withOptions(spec, { targetOption: [...otherOptions, `${name}=${value}`].join(',') });
 }
 
 /** Returns the version that undoes an upgrade to `to`: the same settings with their original values. */
@@ -103,17 +103,17 @@ export function versionBefore(system: TestedSystem, spec: TestSpec, to: string):
   const before = (name: string): string | undefined => {
     if (system.kind === 'program') return system.program.bin;
     if (name === 'bug') return spec.bug ?? noBug;
-    if (name === 'image') return specOptions(spec).image ?? initial;
-    if (name === 'program-dir') return specOptions(spec).programDir ?? initial;
+    if (name === 'image') return specOptions(spec).image ?? initialRelease;
+    if (name === 'program-dir') return specOptions(spec).programDir ?? initialRelease;
     return readTargetOptions(system, specOptions(spec).targetOption)[name] ?? defaultValue(system, name);
   };
-  return choicesIn(to)
+  return parseOverrides(to)
     .map(([name]) => `${name}=${before(name)}`)
     .join(',');
 }
 
 /** Returns the versions before and after the test's upgrade, or undefined if none is configured. */
-export function versionsOf(test: Versioned): readonly [before: string, after: string] | undefined {
+export function versionsOf(test: VersionedTest): readonly [before: string, after: string] | undefined {
   const { spec, system } = test;
   // By default, an upgrade fixes the enabled bug.
   const after = specOptions(spec).upgradeTo ?? (spec.bug === null ? undefined : `bug=${noBug}`);

@@ -10,7 +10,7 @@ import { rewrap } from '../generators/ops.ts';
 import type { Completion, Execution, Runtime, Session } from '../ports.ts';
 import type { Registry } from '../resolved-test.ts';
 import { defaultSpec, type TestSpec } from '../spec.ts';
-import { registered } from '../systems/target-kind.ts';
+import { indexTargets } from '../systems/target-kind.ts';
 import type { Nemesis, Workload } from '../test-parts.ts';
 
 const system: NodeSystem = {
@@ -82,7 +82,7 @@ const pause: Nemesis = {
 
 export function toyRegistry(verdict: Checker['check'] = () => ({ valid: true })): Registry {
   return {
-    targets: registered([system]),
+    targets: indexTargets([system]),
     services: new Map([['register', service]]),
     workloads: new Map([
       ['writes', workload(verdict)],

@@ -32,6 +32,7 @@ export const acknowledgement = (op: ServiceOp, reply: Body, type: string, readOn
   reply.type === type ? { type: 'ok', value: op.value } : failure(op, reply, readOnly, `${type} or an error`);
 
 /** The maximum length of a quoted reply. */
-const shownMax = 500;
+const quotedLengthMax = 500;
 
-const shortened = (text: string): string => (text.length <= shownMax ? text : `${text.slice(0, shownMax)}…`);
+const shortened = (text: string): string =>
+  text.length <= quotedLengthMax ? text : `${text.slice(0, quotedLengthMax)}…`;

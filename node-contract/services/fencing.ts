@@ -7,12 +7,12 @@ import type { Json } from '../message.ts';
 import type { Service, ServiceOp } from '../service.ts';
 import { acknowledgement, failure } from './errors.ts';
 
-interface Held {
+interface LockClaim {
   readonly client?: Json;
   readonly sequencer?: Json;
 }
 
-const heldIn = ({ value }: ServiceOp): Held => value as Held;
+const claimOf = ({ value }: ServiceOp): LockClaim => value as LockClaim;
 
 export const fencing: Service = {
   name: 'fencing',
@@ -46,13 +46,13 @@ export const fencing: Service = {
   request(op, msgId) {
     const { f } = op;
     const { key } = op;
-    if (f === 'acquire') return { type: f, key, client: heldIn(op).client ?? null, msg_id: msgId };
+    if (f === 'acquire') return { type: f, key, client: claimOf(op).client ?? null, msg_id: msgId };
     if (f === 'store' || f === 'use' || f === 'release')
-      return { type: f, key, sequencer: heldIn(op).sequencer ?? null, msg_id: msgId };
+      return { type: f, key, sequencer: claimOf(op).sequencer ?? null, msg_id: msgId };
     throw new RangeError(`the fencing service supports acquire, store, use, and release, not ${f}`);
   },
   outcome(op, reply) {
-    const { client = null, sequencer = null } = heldIn(op);
+    const { client = null, sequencer = null } = claimOf(op);
     const answer = reply as { readonly sequencer?: Json; readonly version?: Json; readonly replaced?: Json };
     if (op.f === 'acquire') {
       if (reply.type === 'acquire_ok' && isInteger(answer.sequencer)) {

@@ -18,10 +18,10 @@ export type JobState = {
 const states: readonly unknown[] = ['none', 'running', 'done', 'failed'] satisfies readonly JobState['state'][];
 
 function request({ f, key, value }: ServiceOp, msgId: number): RequestBody {
-  const about = { type: f, key, msg_id: msgId };
-  if (f === 'result') return about;
+  const body = { type: f, key, msg_id: msgId };
+  if (f === 'result') return body;
   if (f !== 'submit') throw new RangeError(`the jobs service supports submit and result, not ${f}`);
-  return { ...about, ...(value as JobInput) };
+  return { ...body, ...(value as JobInput) };
 }
 
 function outcome(op: ServiceOp, reply: Body): Outcome {

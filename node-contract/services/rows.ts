@@ -18,8 +18,8 @@ type InsertValue = readonly [key: Json, ids: readonly [Json, Json]];
 
 function insertBody({ value }: ServiceOp, msgId: number): RequestBody {
   const [key, ids] = value as InsertValue;
-  const place = ids[0] === null ? 1 : 0;
-  return { type: 'insert', key, table: rowTables[place], id: ids[place], msg_id: msgId };
+  const table = ids[0] === null ? 1 : 0;
+  return { type: 'insert', key, table: rowTables[table], id: ids[table], msg_id: msgId };
 }
 
 export const rows: Service = {
@@ -81,9 +81,9 @@ export const rows: Service = {
 const findBody = ([key, rows]: FindValue, msgId: number): RequestBody => ({ type: 'find', key, rows, msg_id: msgId });
 
 function findOutcome(op: ServiceOp, reply: Body): Outcome {
-  const [key, asked] = op.value as FindValue;
+  const [key, requestedRows] = op.value as FindValue;
   const { rows } = reply as { readonly rows?: Json };
-  if (reply.type === 'find_ok' && Array.isArray(rows) && rows.length === asked.length) {
+  if (reply.type === 'find_ok' && Array.isArray(rows) && rows.length === requestedRows.length) {
     return { type: 'ok', value: [key, rows] };
   }
   return failure(op, reply, true, 'find_ok with as many rows as were asked for, or an error');

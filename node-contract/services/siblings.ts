@@ -13,11 +13,11 @@ export type Siblings = { readonly values: readonly Json[]; readonly context: Jso
 export type SiblingWrite = { readonly value: Json; readonly seen: readonly Json[]; readonly context?: Json };
 
 function request({ f, key, value }: ServiceOp, msgId: number): RequestBody {
-  const about = { type: f, key, msg_id: msgId };
-  if (f === 'read') return about;
+  const body = { type: f, key, msg_id: msgId };
+  if (f === 'read') return body;
   if (f !== 'write') throw new RangeError(`the siblings service supports read and write, not ${f}`);
   const { value: written, context } = value as SiblingWrite;
-  return Object.assign(about, context === undefined ? { value: written } : { value: written, context });
+  return Object.assign(body, context === undefined ? { value: written } : { value: written, context });
 }
 
 function outcome(op: ServiceOp, reply: Body): Outcome {

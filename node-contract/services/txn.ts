@@ -27,20 +27,20 @@ export const txn: Service = {
     return { type: 'txn', txn: op.value, msg_id: msgId };
   },
   outcome(op, reply) {
-    const asked = op.value as readonly MicroOp[];
+    const requested = op.value as readonly MicroOp[];
     if (reply.type === 'txn_ok') {
-      const { txn: done } = reply as { readonly txn?: Json };
-      if (Array.isArray(done) && done.length === asked.length && done.every(answers(asked))) {
-        return { type: 'ok', value: done };
+      const { txn: results } = reply as { readonly txn?: Json };
+      if (Array.isArray(results) && results.length === requested.length && results.every(matchesRequest(requested))) {
+        return { type: 'ok', value: results };
       }
     }
-    const readOnly = asked.every(([f]) => f === 'r');
+    const readOnly = requested.every(([f]) => f === 'r');
     return failure(op, reply, readOnly, 'txn_ok with the micro-ops that were asked for or an error');
   },
 };
 
 /** Whether a returned micro-op is a triple with the same function as the requested one at its position. */
-const answers =
-  (asked: readonly MicroOp[]) =>
-  (microOp: unknown, place: number): boolean =>
-    Array.isArray(microOp) && microOp.length === 3 && microOp[0] === asked[place]?.[0];
+const matchesRequest =
+  (requested: readonly MicroOp[]) =>
+  (microOp: unknown, index: number): boolean =>
+    Array.isArray(microOp) && microOp.length === 3 && microOp[0] === requested[index]?.[0];

@@ -1,6 +1,6 @@
 /** Records a simulated run in the order of its events, with each node's steps, for traces and the playground. */
 import type { BrokenInvariant, Journal, NodeChange } from '../../harness/ports.ts';
-import type { Fate, Trace, Write } from '../../harness/trace.ts';
+import type { DeliveryOutcome, Trace, Write } from '../../harness/trace.ts';
 import { type Body, isClientId, type Message } from '../../node-contract/message.ts';
 import type { Description, Effect, Event } from '../../node-contract/node.ts';
 import { changesBetween, type FieldChange, type NodeState, StateReader } from './node-state.ts';
@@ -38,7 +38,12 @@ export type LogEntry =
         | { readonly is: 'broken'; readonly broken: BrokenInvariant }
         | { readonly is: 'stored'; readonly node: string; readonly write: Write }
         | { readonly is: 'answer'; readonly invocation: number; readonly reply: Body; readonly sentBy: NodeStep }
-        | { readonly is: 'loss'; readonly message: Message; readonly fate: Fate; readonly sentBy: NodeStep | undefined }
+        | {
+            readonly is: 'loss';
+            readonly message: Message;
+            readonly fate: DeliveryOutcome;
+            readonly sentBy: NodeStep | undefined;
+          }
       ));
 
 /** Later steps are not recorded. This is about ten simulated minutes of five nodes. */
@@ -138,7 +143,7 @@ export class StepLog implements Trace {
     if (sentBy !== undefined) this.add({ is: 'answer', ...this.#at(atNs), invocation, reply, sentBy });
   }
 
-  ended(atNs: number, message: Message, _dueNs: number, fate: Fate): void {
+  ended(atNs: number, message: Message, _dueNs: number, fate: DeliveryOutcome): void {
     if (fate === 'arrived' || this.isFull) return;
     this.add({ is: 'loss', ...this.#at(atNs), message, fate, sentBy: this.#senders.get(message) });
   }

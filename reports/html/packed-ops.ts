@@ -1,5 +1,5 @@
 /** Packs ops into integer columns and a string table. */
-import { Names } from '../../harness/message-log.ts';
+import { InternedNames } from '../../harness/message-log.ts';
 import { displayValue } from '../../history/display.ts';
 import type { Span } from '../explain/spans.ts';
 import { describeTransaction } from '../explain/transaction-text.ts';
@@ -7,9 +7,9 @@ import { makeColumns, neverUs, opTypes, type PageColumns } from './page-data.ts'
 
 /** @param spans The ops, in invocation order. */
 export function packOps(spans: readonly Span[]): { readonly texts: readonly string[]; readonly columns: PageColumns } {
-  const texts = new Names();
+  const texts = new InternedNames();
   // Index 0 stands for no text.
-  texts.place('');
+  texts.index('');
   const columns = makeColumns(spans.length);
   let lastUs = 0;
   spans.forEach((span, row) => {
@@ -23,17 +23,17 @@ export function packOps(spans: readonly Span[]): { readonly texts: readonly stri
         ? neverUs
         : Math.min(neverUs - 1, Math.max(0, Math.round((span.endNs - span.startNs) / 1000)));
     columns.process[row] = span.process;
-    columns.key[row] = span.key === undefined ? 0 : texts.place(displayValue(span.key, 80));
-    if (span.f === 'txn') columns.input[row] = texts.place(describeTransaction(span));
+    columns.key[row] = span.key === undefined ? 0 : texts.index(displayValue(span.key, 80));
+    if (span.f === 'txn') columns.input[row] = texts.index(describeTransaction(span));
     else {
-      columns.input[row] = span.input === null ? 0 : texts.place(displayValue(span.input));
+      columns.input[row] = span.input === null ? 0 : texts.index(displayValue(span.input));
       // A read that returned nil says so.
       const hasOutput = span.type === 'ok' && (span.output !== null || span.f === 'read');
-      columns.output[row] = hasOutput ? texts.place(displayValue(span.output)) : 0;
+      columns.output[row] = hasOutput ? texts.index(displayValue(span.output)) : 0;
     }
-    columns.error[row] = span.error === undefined ? 0 : texts.place(displayValue(span.error));
-    columns.f[row] = texts.place(span.f);
-    columns.node[row] = texts.place(span.node ?? '');
+    columns.error[row] = span.error === undefined ? 0 : texts.index(displayValue(span.error));
+    columns.f[row] = texts.index(span.f);
+    columns.node[row] = texts.index(span.node ?? '');
     columns.type[row] = opTypes.indexOf(span.type);
     lastUs = startUs;
   });

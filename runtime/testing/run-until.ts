@@ -11,7 +11,7 @@ import type { Results } from '../../harness/results.ts';
 import { runTest } from '../../harness/run.ts';
 import { defaultSpec, type RuntimeName, type TestSpec } from '../../harness/spec.ts';
 import type { AnySystem } from '../../harness/systems/container-system.ts';
-import { registered } from '../../harness/systems/target-kind.ts';
+import { indexTargets } from '../../harness/systems/target-kind.ts';
 import type { Nemesis } from '../../harness/test-parts.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
@@ -108,7 +108,7 @@ export async function runUntil(system: AnySystem, run: RealRun): Promise<Results
       ...spec,
     },
     {
-      targets: registered([system]),
+      targets: indexTargets([system]),
       services,
       workloads: byName(lastingWorkloads),
       nemeses: byName(lastingNemeses),

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import { defaultSpec } from '../../harness/spec.ts';
-import { nodesOf } from '../../harness/systems/container-system.ts';
+import { defaultNodeCountOf } from '../../harness/systems/container-system.ts';
 import { checkProgramDir, withProgramDir } from '../../harness/systems/program-dir.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 import { plansOf, runtimesFor } from '../../harness/systems/validate-target.ts';
@@ -21,7 +21,7 @@ function installation(...files) {
 }
 
 const specOf = (system, programDir, options = {}) => ({
-  ...defaultSpec(system.name, system.defaultWorkload, 1, nodesOf(withKind(system))),
+  ...defaultSpec(system.name, system.defaultWorkload, 1, defaultNodeCountOf(withKind(system))),
   options: { 'program-dir': programDir, ...options },
 });
 

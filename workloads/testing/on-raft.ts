@@ -4,7 +4,7 @@ import type { Journal } from '../../harness/ports.ts';
 import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
 import { type RunOutcome, runTest } from '../../harness/run.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
-import { registered } from '../../harness/systems/target-kind.ts';
+import { indexTargets } from '../../harness/systems/target-kind.ts';
 import { nemeses } from '../../nemesis/index.ts';
 import { services } from '../../node-contract/services/index.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
@@ -26,7 +26,7 @@ export interface RaftRun extends Partial<Omit<TestSpec, 'target'>> {
 /** By default, runs for ten seconds with partitions and kills about a second apart. */
 export function runOnRaft({ system = raft as unknown as NodeSystem, ...settings }: RaftRun): Promise<RunOutcome> {
   const registry: Registry = {
-    targets: registered([system]),
+    targets: indexTargets([system]),
     services,
     workloads,
     nemeses,

@@ -6,7 +6,7 @@ import { commandKinds, type TestCommand } from '../../../harness/generators/gene
 import type { Completion, Invocation } from '../../../harness/ports.ts';
 import { maskSecrets } from '../../../harness/secrets.ts';
 import { SpecError } from '../../../harness/spec.ts';
-import { isLoad } from '../../../harness/systems/command-selection.ts';
+import { isLoadCommand } from '../../../harness/systems/command-selection.ts';
 import { linesOf } from '../docker/attached.ts';
 import { dockerRequest } from '../docker/engine.ts';
 import { podProgramFolder } from '../docker/images.ts';
@@ -63,7 +63,7 @@ export class CommandRunner {
         `the test command ${broken.name} in ${broken.node} is not executable: run chmod +x on it`,
       );
     }
-    if (!this.commands.some(isLoad)) {
+    if (!this.commands.some(isLoadCommand)) {
       throw SpecError.missingValue(
         `no container has a driver or an anytime_ command in ${commandsFolder}/TEMPLATE/: add one, or use --service, --client, and --workload`,
       );

@@ -6,7 +6,7 @@ import type { Verdict } from '../../../checkers/checker.ts';
 import { commandExits } from '../../../checkers/properties/command-exits.ts';
 import type { TestCommand } from '../../../harness/generators/generator.ts';
 import type { Completion } from '../../../harness/ports.ts';
-import { isLast, isLoad, selectCommands } from '../../../harness/systems/command-selection.ts';
+import { isFinalCommand, isLoadCommand, selectCommands } from '../../../harness/systems/command-selection.ts';
 import { History } from '../../../history/history.ts';
 import type { Op } from '../../../history/op.ts';
 
@@ -27,23 +27,25 @@ export class FinalChecks {
 
   constructor(all: readonly FoundCommand[], seed: number, hasClient: boolean) {
     const runnable = all.filter(({ obstacle }) => obstacle === undefined);
-    const { template, last } = hasClient ? selectCommands(all, seed, isLast) : selectCommands(runnable, seed);
+    const { template, last } = hasClient ? selectCommands(all, seed, isFinalCommand) : selectCommands(runnable, seed);
     const isSelected = (each: TestCommand): boolean =>
-      each.template === template && (!isLast(each) || each.kind === (last[0] ?? each).kind);
+      each.template === template && (!isFinalCommand(each) || each.kind === (last[0] ?? each).kind);
     const canRun = ({ name }: TestCommand): boolean => runnable.some((other) => other.name === name);
-    this.due = hasClient ? runnable.filter((each) => isLast(each) && isSelected(each)) : [];
-    this.#blocked = all.filter((each) => isLast(each) && each.template === template && !canRun(each));
+    this.due = hasClient ? runnable.filter((each) => isFinalCommand(each) && isSelected(each)) : [];
+    this.#blocked = all.filter((each) => isFinalCommand(each) && each.template === template && !canRun(each));
 
     const others = all.filter(
       (each) =>
-        (isLast(each) || (each.kind === 'anytime' && !hasClient)) && !isSelected(each) && !this.#blocked.includes(each),
+        (isFinalCommand(each) || (each.kind === 'anytime' && !hasClient)) &&
+        !isSelected(each) &&
+        !this.#blocked.includes(each),
     );
     const hasSeed = (check: TestCommand): boolean =>
-      hasClient || runnable.some((each) => each.template === check.template && isLoad(each));
+      hasClient || runnable.some((each) => each.template === check.template && isLoadCommand(each));
     const groups = [
       [others.filter(hasSeed), 'These checks were left to other seeds, which --runs covers'],
       [others.filter((each) => !hasSeed(each)), 'These checks never run, because their template has no driver'],
-      [all.filter((each) => hasClient && !isLast(each)), 'These test commands do not run beside a client'],
+      [all.filter((each) => hasClient && !isFinalCommand(each)), 'These test commands do not run beside a client'],
     ] as const;
     this.remarks = groups.flatMap(([commands, text]) => (commands.length > 0 ? `${text}: ${namesOf(commands)}.` : []));
   }

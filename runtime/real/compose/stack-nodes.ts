@@ -10,7 +10,11 @@ import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { TestCommand } from '../../../harness/generators/generator.ts';
 import type { Completion, Execution, NodeExit } from '../../../harness/ports.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
-import { aloneTimeoutMs, isLast, onRunningNodes } from '../../../harness/systems/command-selection.ts';
+import {
+  exclusiveCommandTimeoutMs,
+  isFinalCommand,
+  onRunningNodes,
+} from '../../../harness/systems/command-selection.ts';
 import { describeMissingVariables, testCommands } from '../../../harness/systems/stack.ts';
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
 import { plural } from '../../../history/display.ts';
@@ -231,7 +235,7 @@ class StackNodes extends SystemNodes {
     const restarts = [...this.#restarts].map(
       ([id, { length }]) => `${id} exited ${plural(length, 'time')} and was restarted.`,
     );
-    const covered = commands.all.filter((command) => !this.#hasClient || isLast(command));
+    const covered = commands.all.filter((command) => !this.#hasClient || isFinalCommand(command));
     return {
       ...(finalChecks && { finalChecks }),
       remarks: [
@@ -254,7 +258,10 @@ class StackNodes extends SystemNodes {
     const nodeOf = (id: string | undefined): SystemNode => this.#nodes.find((node) => node.id === id)!;
     const run = (op: Op): Promise<Completion> => {
       announce(`running ${op.f} on ${op.node}\n`);
-      return unlessAborted(this.#commands.run({ ...op, timeoutMs: aloneTimeoutMs }, nodeOf(op.node)), this.#interrupt);
+      return unlessAborted(
+        this.#commands.run({ ...op, timeoutMs: exclusiveCommandTimeoutMs }, nodeOf(op.node)),
+        this.#interrupt,
+      );
     };
     const due = onRunningNodes(checks.due, (id) => nodeOf(id).up);
     return checks

@@ -8,7 +8,7 @@ import { afterAll, describe, expect, test, vi } from 'vitest';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
 import { SpecError } from '../../../harness/spec.ts';
-import { type ContainerSystem, nodesOf, type Placement } from '../../../harness/systems/container-system.ts';
+import { type ContainerSystem, defaultNodeCountOf, type Placement } from '../../../harness/systems/container-system.ts';
 import { withKind } from '../../../harness/systems/target-kind.ts';
 import { checkPlan, completeTarget } from '../../../harness/systems/validate-target.ts';
 import { etcd } from '../../../targets/real/etcd/system.ts';
@@ -373,7 +373,7 @@ describe('splitting a command into words', () => {
 const composed = (system: ContainerSystem, nemesis: readonly string[], until: RealRun['until']) =>
   runUntil(system, {
     runtime: () => dockerRuntime({ program: 'none' }),
-    spec: { runtime: 'docker', nodes: nodesOf(withKind(system)), nemesis },
+    spec: { runtime: 'docker', nodes: defaultNodeCountOf(withKind(system)), nemesis },
     until,
   });
 

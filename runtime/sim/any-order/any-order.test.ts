@@ -6,7 +6,7 @@ import { unrecorded } from '../../../harness/memory-journal.ts';
 import { resolveTest } from '../../../harness/resolved-test.ts';
 import { runTest } from '../../../harness/run.ts';
 import { defaultSpec } from '../../../harness/spec.ts';
-import { registered } from '../../../harness/systems/target-kind.ts';
+import { indexTargets } from '../../../harness/systems/target-kind.ts';
 
 const registry = createRegistry();
 
@@ -167,7 +167,7 @@ describe('quiescence after the clients finish', () => {
       const type = event.message?.body.type;
       return type === 'chat' ? chats(answers) : [...echo.step(state, event), ...chats(type === 'echo' ? width : 0)];
     };
-    const targets = registered([{ ...echo, step }]);
+    const targets = indexTargets([{ ...echo, step }]);
     const resolved = resolveTest({ ...specOf('echo', 1), timeLimitMs: 10 }, { ...registry, targets });
     return (await runTest(resolved, await registry.runtimes.get('sim')(), unrecorded)).results.checkers.recovery;
   }

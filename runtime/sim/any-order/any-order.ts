@@ -159,7 +159,7 @@ class AnyOrderRun {
       await eventLoopTurn();
     }
     const duration = this.#now;
-    const rest = this.#session.signal?.aborted ? {} : { rest: this.#awaitQuiescence() };
+    const settled = this.#session.signal?.aborted ? {} : { quiescence: this.#awaitQuiescence() };
     const { nodeChanges, brokenInvariants, messageLog } = this.#observations;
     const coveragePoints = sortedCounts(this.#cluster.coveragePoints);
     return {
@@ -168,7 +168,7 @@ class AnyOrderRun {
       coveragePoints,
       nodeChanges,
       brokenInvariants,
-      ...rest,
+      ...settled,
     };
   }
 

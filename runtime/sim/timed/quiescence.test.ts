@@ -4,7 +4,7 @@ import { createRegistry } from '../../../engine/registry.ts';
 import { resolveTest } from '../../../harness/resolved-test.ts';
 import { runTest } from '../../../harness/run.ts';
 import { defaultSpec } from '../../../harness/spec.ts';
-import { registered } from '../../../harness/systems/target-kind.ts';
+import { indexTargets } from '../../../harness/systems/target-kind.ts';
 import type { Body } from '../../../node-contract/message.ts';
 import type { Description, Event } from '../../../node-contract/node.ts';
 import type { NodeSystem } from '../../../node-contract/system.ts';
@@ -48,7 +48,7 @@ function nodes(changes: {
 }
 
 async function runWith(system: NodeSystem, settings = {}) {
-  const registry = { ...createRegistry(), targets: registered([system]) };
+  const registry = { ...createRegistry(), targets: indexTargets([system]) };
   const spec = {
     ...defaultSpec(system.name, 'echo', 1),
     timeLimitMs: 2000,

@@ -4,7 +4,7 @@ import type { Journal } from '../../../harness/ports.ts';
 import { resolveTest } from '../../../harness/resolved-test.ts';
 import { runTest } from '../../../harness/run.ts';
 import { defaultSpec, type TestSpec } from '../../../harness/spec.ts';
-import { registered } from '../../../harness/systems/target-kind.ts';
+import { indexTargets } from '../../../harness/systems/target-kind.ts';
 import type { Op } from '../../../history/op.ts';
 import type { NodeSystem } from '../../../node-contract/system.ts';
 import { echo } from '../../../targets/reference/echo/echo.ts';
@@ -13,7 +13,7 @@ import { simRuntime } from './runtime.ts';
 const journal: Journal = { record() {}, log() {}, flush() {} };
 
 function runWith(system: NodeSystem, settings: Partial<TestSpec> = {}) {
-  const registry = { ...createRegistry(), targets: registered([system]) };
+  const registry = { ...createRegistry(), targets: indexTargets([system]) };
   const spec = { ...defaultSpec(system.name, system.defaultWorkload, 1), timeLimitMs: 5000, ...settings };
   return runTest(resolveTest(spec, registry), simRuntime(), journal);
 }

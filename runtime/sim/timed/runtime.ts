@@ -162,7 +162,7 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
     };
     return {
       ...beforeQuiescence,
-      ...(!this.#session.signal?.aborted && { rest: this.#awaitQuiescence() }),
+      ...(!this.#session.signal?.aborted && { quiescence: this.#awaitQuiescence() }),
       ...(messageLog && { messages: messageLog }),
       remarks: this.#messages.remarks(),
       brokenInvariants,

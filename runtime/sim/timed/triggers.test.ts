@@ -7,7 +7,7 @@ import { randomStream } from '../../../harness/random.ts';
 import { resolveTest } from '../../../harness/resolved-test.ts';
 import { runTest } from '../../../harness/run.ts';
 import { defaultSpec, SpecError, type TestSpec } from '../../../harness/spec.ts';
-import { registered } from '../../../harness/systems/target-kind.ts';
+import { indexTargets } from '../../../harness/systems/target-kind.ts';
 import type { Op } from '../../../history/op.ts';
 import type { Description, Effect } from '../../../node-contract/node.ts';
 import { type NodeSystem, type Trigger, tuningParametersOf } from '../../../node-contract/system.ts';
@@ -18,7 +18,7 @@ import { TriggerWatch } from './trigger-watch.ts';
 
 async function run(system: NodeSystem, settings: Partial<TestSpec>) {
   const ops: Op[] = [];
-  const registry = { ...createRegistry(), targets: registered([system]) };
+  const registry = { ...createRegistry(), targets: indexTargets([system]) };
   const spec = { ...defaultSpec(system.name, system.defaultWorkload, 1), ...settings };
   const journal = { record: (op: Op) => void ops.push(op), log() {}, flush() {} };
   const { results } = await runTest(resolveTest(spec, registry), simRuntime(), journal);

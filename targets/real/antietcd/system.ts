@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type { ContainerPlan, Endpoint, ImageSource, Placement } from '../../../harness/systems/container-system.ts';
-import { foldersIn, missingFrom } from '../../../harness/systems/program-dir.ts';
+import { foldersIn, missingFileError } from '../../../harness/systems/program-dir.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { defineServer } from '../define-server.ts';
 import { clientPort, encode, Gateway } from '../etcd/gateway.ts';
@@ -120,7 +120,7 @@ function packageFolders(programDir: string | undefined): readonly string[] {
 function packageIn(programDir: string): string {
   const folders = foldersIn(programDir, ['node_modules/antietcd', 'lib/node_modules/antietcd']);
   const found = folders.find((folder) => existsSync(join(folder, 'antietcd-app.js')));
-  if (found === undefined) throw missingFrom(folders, 'antietcd-app.js');
+  if (found === undefined) throw missingFileError(folders, 'antietcd-app.js');
   return found;
 }
 

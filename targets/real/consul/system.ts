@@ -3,7 +3,7 @@
 import {
   type ContainerPlan,
   type Endpoint,
-  installed,
+  installationOnPath,
   type Placement,
   recoveryAfter,
 } from '../../../harness/systems/container-system.ts';
@@ -119,7 +119,7 @@ function plan({ id, address, members, tls }: Placement): ContainerPlan {
     image: {
       programs: [{ name: 'consul', toHaveIt }],
       official: 'hashicorp/consul:1.20',
-      installation: installed('consul', '1.7'),
+      installation: installationOnPath('consul', '1.7'),
     },
     entrypoint: ['consul'],
     command: [

@@ -3,7 +3,7 @@
 import {
   type ContainerPlan,
   type Endpoint,
-  installed,
+  installationOnPath,
   type Placement,
 } from '../../../harness/systems/container-system.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
@@ -138,7 +138,7 @@ function plan(placement: Placement): ContainerPlan {
     image: {
       programs: [{ name: 'etcd', debianPackage: 'etcd-server' }],
       official: 'quay.io/coreos/etcd:v3.5.21',
-      installation: installed('etcd', '3.4'),
+      installation: installationOnPath('etcd', '3.4'),
     },
     // No path, because it differs between images.
     entrypoint: ['etcd'],

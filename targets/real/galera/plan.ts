@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import {
   type ContainerPlan,
   type ImageSource,
-  installed,
+  installationOnPath,
   type Placement,
 } from '../../../harness/systems/container-system.ts';
 import { programIn } from '../../../harness/systems/program-dir.ts';
@@ -163,7 +163,7 @@ const image = (base: string): ImageSource => ({
   official: 'mariadb:10.11',
   installation: {
     // innodb_snapshot_isolation exists since 10.6.18.
-    ...installed('mariadbd', '10.6.18'),
+    ...installationOnPath('mariadbd', '10.6.18'),
     layout: [...(base === '/usr' ? ['/usr/sbin/mariadbd', '/usr/bin/mariadb-install-db'] : []), providerOf(base)],
   },
 });

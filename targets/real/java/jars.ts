@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import type { ImageSource } from '../../../harness/systems/container-system.ts';
-import { foldersIn, missingFrom } from '../../../harness/systems/program-dir.ts';
+import { foldersIn, missingFileError } from '../../../harness/systems/program-dir.ts';
 import { javaFiles, javaInstallation } from './java.ts';
 
 interface Jars {
@@ -30,7 +30,7 @@ export function jarsIn(programDir: string, ...artifacts: readonly string[]): str
     .filter((folder) => existsSync(folder) && statSync(folder).isDirectory())
     .find((folder) => readdirSync(folder).some((file) => name.test(file)));
   if (found === undefined)
-    throw missingFrom(folders, artifacts.map((artifact) => `${artifact}-VERSION.jar`).join(' or '));
+    throw missingFileError(folders, artifacts.map((artifact) => `${artifact}-VERSION.jar`).join(' or '));
   return found;
 }
 

@@ -4,7 +4,7 @@ import type { Document } from 'mongodb';
 import {
   type ContainerPlan,
   type Endpoint,
-  installed,
+  installationOnPath,
   type Placement,
   recoveryAfter,
 } from '../../../harness/systems/container-system.ts';
@@ -130,7 +130,7 @@ function plan({ tls }: Placement): ContainerPlan {
     image: {
       programs: [{ name: 'mongod', toHaveIt }],
       official: 'mongo:8.0',
-      installation: installed('mongod', '4.2'),
+      installation: installationOnPath('mongod', '4.2'),
     },
     entrypoint: ['mongod'],
     command: [

@@ -2,8 +2,8 @@
 
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
-import { type ImageSource, installed } from '../../../harness/systems/container-system.ts';
-import { missingFrom, programIn } from '../../../harness/systems/program-dir.ts';
+import { type ImageSource, installationOnPath } from '../../../harness/systems/container-system.ts';
+import { missingFileError, programIn } from '../../../harness/systems/program-dir.ts';
 
 const official = 'mysql:8.4';
 
@@ -20,7 +20,7 @@ export const findServer = (path = `${process.env.PATH}${delimiter}/usr/sbin`): s
 export function serverIn(programDir: string | undefined): string | undefined {
   if (programDir === undefined) return findServer();
   const server = programIn(programDir, 'mysqld');
-  if (findServer(dirname(server)) === undefined) throw missingFrom([dirname(server)], 'mysqld of MySQL');
+  if (findServer(dirname(server)) === undefined) throw missingFileError([dirname(server)], 'mysqld of MySQL');
   return server;
 }
 
@@ -40,6 +40,6 @@ export function imageOf(server: string | undefined): ImageSource {
     files: [server, ...supportFiles.map((path) => join(server, '../..', path)).filter((path) => existsSync(path))],
     official,
     // innodb_redo_log_capacity exists since 8.0.30.
-    installation: installed(server, '8.0.30'),
+    installation: installationOnPath(server, '8.0.30'),
   };
 }

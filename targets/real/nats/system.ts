@@ -3,7 +3,7 @@
 import {
   type ContainerPlan,
   type Endpoint,
-  installed,
+  installationOnPath,
   type Placement,
   recoveryAfter,
 } from '../../../harness/systems/container-system.ts';
@@ -127,7 +127,7 @@ ${members.length === 1 ? '' : cluster}`;
     image: {
       programs: [{ name: 'nats-server', debianPackage: 'nats-server' }],
       official: 'nats:2.12',
-      installation: installed('nats-server', '2.2'),
+      installation: installationOnPath('nats-server', '2.2'),
     },
     entrypoint: ['nats-server', '--config', configuration],
     files: { [configuration]: settings },

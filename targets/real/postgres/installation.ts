@@ -6,7 +6,7 @@ import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import {
   type ContainerPlan,
   type ImageSource,
-  installed,
+  installationOnPath,
   type MachineProgram,
 } from '../../../harness/systems/container-system.ts';
 import { programIn } from '../../../harness/systems/program-dir.ts';
@@ -106,7 +106,7 @@ export function machineImage(
     programs: [{ name: 'sh', debianPackage: 'dash' }, ...others],
     files: [...serverFiles.filter((path) => existsSync(path)), ...files],
     installation: {
-      ...installed(server, from),
+      ...installationOnPath(server, from),
       layout: [join(dirname(server), 'initdb'), catalog, language],
       // Debian keeps its servers off the PATH, so one that is on it was put there on purpose.
       isSelected: onPath('postgres') !== undefined,

@@ -4,7 +4,7 @@ import {
   type ContainerPlan,
   type ContainerSystem,
   type Endpoint,
-  installed,
+  installationOnPath,
   type Placement,
   recoveryAfter,
 } from '../../../harness/systems/container-system.ts';
@@ -173,7 +173,7 @@ function plan({ role, address, members, options, tls }: Placement): ContainerPla
     image: {
       programs: [{ name: 'redis-server', debianPackage: 'redis-server' }],
       official: 'redis:7.4',
-      installation: installed('redis-server', '6.2'),
+      installation: installationOnPath('redis-server', '6.2'),
     },
     entrypoint: ['redis-server'],
     ...(role === undefined ? { processes } : processes[role as keyof typeof processes]),

@@ -8,7 +8,7 @@ import { Interpreter } from '../../../harness/interpreter.ts';
 import type { NodeChange } from '../../../harness/ports.ts';
 import { resolveTest } from '../../../harness/resolved-test.ts';
 import { defaultSpec, type TestSpec } from '../../../harness/spec.ts';
-import { registered } from '../../../harness/systems/target-kind.ts';
+import { indexTargets } from '../../../harness/systems/target-kind.ts';
 import type { Description } from '../../../node-contract/node.ts';
 import type { NodeSystem } from '../../../node-contract/system.ts';
 import { simRuntime } from '../../../runtime/sim/timed/runtime.ts';
@@ -54,7 +54,7 @@ async function run(seed: number): Promise<Seen> {
     rate: 60,
   };
   const registry = createRegistry();
-  const test = resolveTest(spec, { ...registry, targets: registered([observed]) });
+  const test = resolveTest(spec, { ...registry, targets: indexTargets([observed]) });
   const takenOver: { node: string; time: number; tx: string }[] = [];
   const { nodeChanges, duration } = await simRuntime().execute({
     test,
