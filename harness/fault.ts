@@ -2,7 +2,7 @@
  * Faults in a run. A nemesis chooses faults, a runtime injects them, and the history records each as a nemesis op whose
  * `f` is the fault's `f` and whose `value` is the fault.
  */
-import { faultConditions, inverseConditions } from '../checkers/properties/fault-conditions.ts';
+import type { faultConditions, inverseConditions } from '../checkers/properties/fault-conditions.ts';
 import type { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';
 import {
@@ -16,9 +16,10 @@ import {
 
 export * from '../node-contract/fault.ts';
 
-// The checkers cannot import the descriptors, so the compiler checks here that their part is complete.
-faultConditions satisfies Record<DisruptionName, unknown>;
-inverseConditions satisfies Record<InverseName, unknown>;
+// The checkers cannot import the descriptors, so the compiler checks here that their part is complete. Only the types are
+// imported, so that `ftest --help` loads no checker.
+({}) as typeof faultConditions satisfies Record<DisruptionName, unknown>;
+({}) as typeof inverseConditions satisfies Record<InverseName, unknown>;
 
 /** A nemesis op that injects or undoes a fault. */
 export interface FaultOp extends Op {

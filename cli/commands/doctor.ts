@@ -9,7 +9,7 @@ import {
 } from '../../engine/machine/inspect-machine.ts';
 import type { Options } from '../../engine/options/table.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import { wrap } from '../../reports/terminal/summary-writer.ts';
+import { wrap } from '../../history/display.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { indented, lineWidth, table } from '../terminal/layout.ts';
 import { printJson } from '../terminal/output.ts';

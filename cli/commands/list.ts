@@ -6,7 +6,7 @@ import type { Options } from '../../engine/options/table.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { currentName, withBothNames } from '../../harness/former-names.ts';
 import { oneOf } from '../../harness/options/value-types.ts';
-import { wrap } from '../../reports/terminal/summary-writer.ts';
+import { wrap } from '../../history/display.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { indented, lineWidth, table, truncateAtWord } from '../terminal/layout.ts';
 import { printJson } from '../terminal/output.ts';

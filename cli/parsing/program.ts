@@ -5,7 +5,7 @@ import { type CommandName, commandNames } from '../../engine/command-names.ts';
 import { optionGroups } from '../../engine/options/definition.ts';
 import { type GivenOptions, helpOf, optionsOf } from '../../engine/options/table.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import { wrap } from '../../reports/terminal/summary-writer.ts';
+import { wrap } from '../../history/display.ts';
 import { indented, lineWidth, table } from '../terminal/layout.ts';
 import { type CommandDefinition, commandTable } from './command-table.ts';
 import { refuseOptionsAsValues } from './refusal.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { wrap } from '../../reports/terminal/summary-writer.ts';
+import { wrap } from '../../history/display.ts';
 import { table } from './layout.ts';
 
 describe('a table', () => {

@@ -1,5 +1,5 @@
 /** Tables and indentation for the terminal. */
-import { wrap } from '../../reports/terminal/summary-writer.ts';
+import { wrap } from '../../history/display.ts';
 
 /** Longer lines are hard to read, even on a wide terminal. */
 const widthMax = 110;

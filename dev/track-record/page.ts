@@ -1,5 +1,5 @@
 /** Generates the parts of docs/track-record.md from the entries. */
-import { wrap } from '../../reports/terminal/summary-writer.ts';
+import { wrap } from '../../history/display.ts';
 import { anchorOf, code, markdownTable } from '../docs/markdown.ts';
 import { type Entry, entries } from './entries.ts';
 import { folderNameOf, type Release } from './releases.ts';

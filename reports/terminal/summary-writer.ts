@@ -1,7 +1,7 @@
 /** Builds terminal output from wrapped paragraphs and labeled fields, with optional color. */
 import { styleText } from 'node:util';
 import type { Validity } from '../../checkers/checker.ts';
-import { displayText } from '../../history/display.ts';
+import { displayText, wrap } from '../../history/display.ts';
 
 export interface Terminal {
   readonly colours: boolean;
@@ -21,24 +21,6 @@ export function terminalOf(
 export type Style = Parameters<typeof styleText>[0];
 
 export const styleOf = (valid: Validity): Style => (valid === true ? 'green' : valid === false ? 'red' : 'yellow');
-
-/** Wraps text at `columns`, prefixing the first line with `first` and the others with `rest`. Never splits a word. */
-export function wrap(text: string, columns: number, first = '', rest = first): string[] {
-  const lines: string[] = [];
-  let line = first;
-  let empty = true;
-  for (const word of text.split(' ')) {
-    if (!empty && line.length + 1 + word.length > columns) {
-      lines.push(line);
-      line = rest;
-      empty = true;
-    }
-    line += empty ? word : ` ${word}`;
-    empty = false;
-  }
-  lines.push(line);
-  return lines;
-}
 
 export class SummaryWriter {
   readonly #lines: string[] = [];
