@@ -124,11 +124,13 @@ function histories() {
   );
   return [
     ...names.map((file) => ({ file, path: join(examples, file), args: [] })),
-    ...listed.map((line) => JSON.parse(line)).map(({ file, args = [] }) => ({ file, path: join(cases, file), args })),
+    ...listed
+      .map((line) => JSON.parse(line))
+      .map(({ file, args = [] }) => ({ file: `the recorded cases: ${file}`, path: join(cases, file), args })),
   ];
 }
 
-describe.each(histories())('$file $args', ({ path, args }) => {
+describe.each(histories().map((each) => [[each.file, ...each.args].join(' '), each]))('%s', (_, { path, args }) => {
   const valueOfFlag = (flag) => (args.includes(flag) ? args[args.indexOf(flag) + 1] : undefined);
   const [workload, model, lease] = ['--workload', '--model', '--lease'].map(valueOfFlag);
   const options = { workload, model, fenced: args.includes('--fenced') || undefined };
