@@ -46,10 +46,7 @@ async function runtimesByFault({ runtimes }: Registry): Promise<(fault: FaultNam
 type RuntimesOf = Awaited<ReturnType<typeof runtimesByFault>>;
 
 const rowsOf: Readonly<
-  Record<
-    ListKind,
-    (registry: Registry, runtimesFor: RuntimesOf, customWorkloads: readonly CheckableWorkload[]) => Row[]
-  >
+  Record<ListKind, (registry: Registry, runtimesFor: RuntimesOf, custom: readonly CheckableWorkload[]) => Row[]>
 > = {
   targets: ({ targets }) =>
     [...targets.values()].map((target) => {
@@ -100,7 +97,7 @@ const rowsOf: Readonly<
         summary,
       })),
     ),
-  models: (_registry, _runtimesFor, customWorkloads) => [
+  models: (_registry, _runtimesFor, custom) => [
     ...consistencyModels.map(({ name, workloads = ['every object'], summary }) => ({
       name,
       kind: 'of objects',
@@ -115,7 +112,7 @@ const rowsOf: Readonly<
       ops: [],
       summary: aliases.length === 0 ? summary : `${summary} Also ${aliases.join(', ')}.`,
     })),
-    ...[...checkableWorkloads.values(), ...customWorkloads].map(({ name, kind, fs, summary }) => ({
+    ...[...checkableWorkloads.values(), ...custom].map(({ name, kind, fs, summary }) => ({
       name,
       kind,
       workloads: [name],

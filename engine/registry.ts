@@ -19,16 +19,13 @@ import { workloads } from '../workloads/index.ts';
 import { maelstromWorkloads } from '../workloads/maelstrom/index.ts';
 import { builtFile } from './built-file.ts';
 
-const cliScriptPath = (name: string): string => fileURLToPath(builtFile(`cli/${name}`));
+const cliPath = (name: string): string => fileURLToPath(builtFile(`cli/${name}`));
 
-const nodeProgram = cliScriptPath('node.js');
+const nodeProgram = cliPath('node.js');
 
 /** Starts a detached cleanup process, because containers outlive an immediate exit after a second Ctrl-C. */
 function cleanUpDetached(run: string): void {
-  spawn(process.execPath, [cliScriptPath('main.js'), 'clean', '--run', run], {
-    detached: true,
-    stdio: 'ignore',
-  }).unref();
+  spawn(process.execPath, [cliPath('main.js'), 'clean', '--run', run], { detached: true, stdio: 'ignore' }).unref();
 }
 
 /** Tells a node process which config file defines its custom target. */
@@ -119,8 +116,8 @@ export const createRegistry = ({
       async (announce = announceOnStderr) =>
         (await import('../runtime/real/docker/runtime.ts')).dockerRuntime({
           program: nodeProgram,
-          proxyProgram: cliScriptPath('proxy.js'),
-          diskProgram: cliScriptPath('disks.js'),
+          proxyProgram: cliPath('proxy.js'),
+          diskProgram: cliPath('disks.js'),
           abandon: cleanUpDetached,
           prepareStack: async (...args) =>
             (await import('../runtime/real/compose/stack-nodes.ts')).prepareStack(...args),
@@ -134,8 +131,8 @@ export const createRegistry = ({
         (await import('../runtime/real/namespace/runtime.ts')).namespaceRuntime({
           program: nodeProgram,
           argumentsOf: ({ spec }) => configArguments(spec),
-          proxyProgram: cliScriptPath('proxy.js'),
-          diskProgram: cliScriptPath('disks.js'),
+          proxyProgram: cliPath('proxy.js'),
+          diskProgram: cliPath('disks.js'),
           abandon: cleanUpDetached,
           announce,
         }),

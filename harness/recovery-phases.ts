@@ -64,10 +64,10 @@ export function withRecovery(
   system: RegisteredSystem,
   workload: WorkloadParts,
 ): Generator {
-  const remainingPhases = (limits: RecoveryLimits) => recoveryPhases(spec, system, workload, limits);
+  const ending = (limits: RecoveryLimits) => recoveryPhases(spec, system, workload, limits);
   if (!hasFixedLimits(spec, system)) {
     return afterLoad(phases(...before, phase('recovery')), (load) =>
-      phases(...remainingPhases(limitsAfter(spec, system)(load))),
+      phases(...ending(limitsAfter(spec, system)(load))),
     );
   }
   // Simulated time does not depend on the size of the data.
@@ -76,7 +76,7 @@ export function withRecovery(
   return phases(
     ...before,
     phase('recovery'),
-    ...remainingPhases({ backoffMs: 0, recoveryMs, scanRecoveryMs: recoveryMs, ...timeouts }),
+    ...ending({ backoffMs: 0, recoveryMs, scanRecoveryMs: recoveryMs, ...timeouts }),
   );
 }
 
@@ -98,7 +98,7 @@ function recoveryPhases(
   const probeInOrder = (selected: readonly Probe[]): Generator => eachThread(sequence(...selected.map(retryUntilOk)));
   const cheap = probes.filter(({ isScan }) => !isScan);
   const hasScans = cheap.length < probes.length && !hasFixedLimits(spec, system);
-  const probeGenerator = hasScans
+  const probing = hasScans
     ? reserve([scannersOf(spec), probeInOrder(probes)], probeInOrder(cheap))
     : probeInOrder(probes);
   const finalReadsPhase = (withinMs: number, betweenRoundsMs: number | undefined): Generator => {
@@ -107,7 +107,7 @@ function recoveryPhases(
     const rounds = betweenRoundsMs === undefined ? round : untilRoundsAgree(round, withinMs, betweenRoundsMs);
     return sequence(phase('final-reads'), rounds);
   };
-  const probePhase = timeLimit((hasScans ? scanRecoveryMs : recoveryMs) + probeTimeoutMs, clients(probeGenerator));
+  const probePhase = timeLimit((hasScans ? scanRecoveryMs : recoveryMs) + probeTimeoutMs, clients(probing));
   const settling =
     system.kind === 'state-machine' && system.convergesWithinMs !== undefined && hasFixedLimits(spec, system)
       ? nemesis(sleep(system.convergesWithinMs))
@@ -145,9 +145,7 @@ function afterLoad(
     quietUntil: first.quietUntil,
     op(context) {
       const emission = first.op(context);
-      return emission === null
-        ? next(load).op(context)
-        : rewrap(emission, (remainingPhases) => afterLoad(remainingPhases, next, load));
+      return emission === null ? next(load).op(context) : rewrap(emission, (rest) => afterLoad(rest, next, load));
     },
     update(context, event) {
       const { process, time, index } = event;

@@ -11,7 +11,7 @@ import type { FaultName } from './fault.ts';
 import { faultObstacles, hasNodesFor } from './fault-obstacles.ts';
 import { withBothNames } from './former-names.ts';
 import type { Generator } from './generators/generator.ts';
-import { withObserver } from './generators/ops.ts';
+import { observed } from './generators/ops.ts';
 import type { Announce, Runtime } from './ports.ts';
 import { availabilityOf, faultCheckers, recoveryOf, requestedNemesis, thresholdsOf } from './run-checkers.ts';
 import { healPhase, scheduledRun, wholeRun } from './run-generator.ts';
@@ -136,7 +136,7 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
     ...(parts.greeting === undefined ? {} : { greeting: parts.greeting }),
     generator:
       ops === undefined
-        ? withObserver(parts.watch, wholeRun(spec, system, parts, faultSources, heal))
+        ? observed(parts.watch, wholeRun(spec, system, parts, faultSources, heal))
         : scheduledRun(parts.adapted?.(ops) ?? ops, faultSources, heal),
     interrupted: heal,
     faults,

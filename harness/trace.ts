@@ -3,7 +3,7 @@ import type { Body, Message } from '../node-contract/message.ts';
 import type { Description, Effect, Event } from '../node-contract/node.ts';
 
 /** The outcome of an in-flight message. A delayed message is reported as sent again. */
-export type DeliveryOutcome = 'arrived' | 'cut' | 'down' | 'lost' | 'delayed';
+export type Delivery = 'arrived' | 'cut' | 'down' | 'lost' | 'delayed';
 
 export type Write = Extract<Effect, { readonly type: 'put' | 'append' | 'truncate' | 'compact' }>;
 
@@ -20,7 +20,7 @@ export interface Trace {
   /** Called when a message between nodes is sent. `dueNs` is its arrival time, or Infinity if a later step decides. */
   left(atNs: number, message: Message, dueNs: number): void;
   /** Called when the message is no longer in flight. `dueNs` distinguishes it from its duplicates. */
-  ended(atNs: number, message: Message, dueNs: number, outcome: DeliveryOutcome): void;
+  ended(atNs: number, message: Message, dueNs: number, outcome: Delivery): void;
   /** Called when a write becomes durable. A write that a crash has torn is a shortened copy of the effect. */
   stored?(atNs: number, node: string, write: Write): void;
 }

@@ -29,15 +29,15 @@ export function checkCombination(
 ): void {
   checkImage(spec);
   checkTls(system, spec);
-  const exclusiveNemesis = nemeses.find((each) => each.alone);
-  if (exclusiveNemesis !== undefined && nemeses.length + (spec.schedule?.faults.length ?? 0) > 1) {
+  const exclusive = nemeses.find((each) => each.alone);
+  if (exclusive !== undefined && nemeses.length + (spec.schedule?.faults.length ?? 0) > 1) {
     throw SpecError.conflict(
-      `the nemesis ${exclusiveNemesis.name} cannot be combined with other faults: remove the other nemeses and scheduled faults`,
+      `the nemesis ${exclusive.name} cannot be combined with other faults: remove the other nemeses and scheduled faults`,
     );
   }
   if (system.kind === 'server' && system.stack !== undefined) checkStack(system, spec);
   checkBudget(system, spec, nemeses);
-  checkBalance(spec, workload, exclusiveNemesis);
+  checkBalance(spec, workload, exclusive);
   if (balanceOf(spec) === 'haproxy') checkHaproxy(system, spec);
   const { client } = specOptions(spec);
   if (client !== undefined) checkClientCommand(system, workload, client);
@@ -63,16 +63,14 @@ function workloadsFor(system: Target, workloads: Iterable<Workload>): string {
   return `choose ${supported.map(({ name }) => name).join(' or ')}`;
 }
 
-function checkBalance(spec: TestSpec, { name, keepsToNode }: Workload, exclusiveNemesis: Nemesis | undefined): void {
+function checkBalance(spec: TestSpec, { name, keepsToNode }: Workload, exclusive: Nemesis | undefined): void {
   const policy = balanceOf(spec);
   if (policy === 'own') return;
   if (keepsToNode) {
     throw SpecError.conflict(`clients of the ${name} workload must stay on one node: remove --balance ${policy}`);
   }
-  if (exclusiveNemesis !== undefined)
-    throw SpecError.conflict(
-      `the nemesis ${exclusiveNemesis.name} chooses the node for each op: remove --balance ${policy}`,
-    );
+  if (exclusive !== undefined)
+    throw SpecError.conflict(`the nemesis ${exclusive.name} chooses the node for each op: remove --balance ${policy}`);
 }
 
 /** Rejects nemeses that cause unrecoverable damage, unless the user lifted the budget. */

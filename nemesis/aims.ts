@@ -29,18 +29,18 @@ export const pairsBetween = (firstNodes: readonly string[], others: readonly str
 export const valuesOf = ({ spec }: Setting, option: ListOption | undefined): readonly string[] =>
   (option && specOptions(spec)[option]) ?? [];
 
-/** Returns the nodes of a role, or one node. `keywords` are the option's other values, which the error may suggest. */
+/** Returns the nodes of a role, or one node. `words` are the option's other values, which the error may suggest. */
 function nodesNamed(
   text: string,
   { roles, spec }: Setting,
   option: ListOption,
-  keywords: readonly string[],
+  words: readonly string[],
 ): readonly string[] {
   const nodesByName = namedNodesOf(roles);
   const name = bareName(text);
   const nodes = nodesByName.get(name);
   if (nodes !== undefined) return nodes;
-  const known = [...(name === text ? keywords : []), ...nodesByName.keys()];
+  const known = [...(name === text ? words : []), ...nodesByName.keys()];
   throw SpecError.unknownName(
     known.length === 0
       ? `--${flagOf(option)} cannot be aimed at "${name}", because ${spec.target} has no services or roles`
@@ -48,29 +48,21 @@ function nodesNamed(
   );
 }
 
-/** Returns the nodes of each value that is not one of `keywords`. Throws a `SpecError` for an unknown name. */
-export const readNodeAims = (
-  setting: Setting,
-  option: ListOption,
-  keywords: readonly string[],
-): (readonly string[])[] =>
+/** Returns the nodes of each value that is not one of `words`. Throws a `SpecError` for an unknown name. */
+export const readNodeAims = (setting: Setting, option: ListOption, words: readonly string[]): (readonly string[])[] =>
   valuesOf(setting, option)
-    .filter((text) => !keywords.includes(text))
-    .map((text) => nodesNamed(text, setting, option, keywords));
+    .filter((text) => !words.includes(text))
+    .map((text) => nodesNamed(text, setting, option, words));
 
 /**
- * Returns the links of each value that is not one of `keywords`. `app:db` names the links between two roles, and `db` those
+ * Returns the links of each value that is not one of `words`. `app:db` names the links between two roles, and `db` those
  * between a role and all other nodes. Throws a `SpecError` for an unknown name, or if a value names no link.
  */
-export function readLinkAims(
-  setting: Setting,
-  option: ListOption,
-  keywords: readonly string[] = [],
-): readonly LinkAim[] {
-  const texts = valuesOf(setting, option).filter((text) => !keywords.includes(text));
+export function readLinkAims(setting: Setting, option: ListOption, words: readonly string[] = []): readonly LinkAim[] {
+  const texts = valuesOf(setting, option).filter((text) => !words.includes(text));
   return texts.map((text) => {
     const [first = '', second] = text.split(/:(.*)/);
-    const firstNodes = nodesNamed(first, setting, option, second === undefined ? keywords : []);
+    const firstNodes = nodesNamed(first, setting, option, second === undefined ? words : []);
     const others =
       second === undefined
         ? setting.nodeIds.filter((node) => !firstNodes.includes(node))

@@ -11,14 +11,7 @@ import { peerGroupsOf } from '../harness/systems/roles.ts';
 import type { Setting } from '../harness/test-parts.ts';
 import type { Trigger } from '../node-contract/system.ts';
 import { readNodeAims, valuesOf } from './aims.ts';
-import {
-  type Selector,
-  selectAtRandom,
-  selectionSizeOf,
-  selectNodes,
-  selectors,
-  withinGroup,
-} from './node-selectors.ts';
+import { type Selector, selectAtRandom, selectNodes, selectors, sizeOf, withinGroup } from './node-selectors.ts';
 
 export interface FaultTargets {
   readonly triggers: readonly Trigger[];
@@ -36,13 +29,9 @@ type Aim = Selector | readonly string[];
 /**
  * Throws a `SpecError` for an unknown name, or for a selector that matches no node in a cluster of this size.
  *
- * @param respectsSpared whether the nodes that the cluster spares are hit only if they are named
+ * @param skipSpared whether the nodes that the cluster spares are hit only if they are named
  */
-export function readFaultTargets(
-  setting: Setting,
-  option: ListOption | undefined,
-  respectsSpared = false,
-): FaultTargets {
+export function readFaultTargets(setting: Setting, option: ListOption | undefined, skipSpared = false): FaultTargets {
   const { nodeIds, roles, triggers = [] } = setting;
   const groups = roles === undefined ? [nodeIds] : peerGroupsOf(roles).map(({ nodes }) => nodes);
   const names = valuesOf(setting, option);
@@ -51,7 +40,7 @@ export function readFaultTargets(
   const awaited = triggers.filter(({ name }) => names.includes(name));
   const chosen = selectors.filter((selector) => names.includes(selector));
   const selectable = (selector: Selector): readonly string[] =>
-    groups.filter((nodes) => selectionSizeOf(selector, nodes.length) > 0).flat();
+    groups.filter((nodes) => sizeOf(selector, nodes.length) > 0).flat();
   for (const selector of chosen) {
     if (selectable(selector).length > 0) continue;
     const scope = roles === undefined ? `a cluster of ${nodeIds.length}` : 'any role';
@@ -61,9 +50,7 @@ export function readFaultTargets(
   }
   const aims: readonly Aim[] = [...chosen, ...named];
   const eligible = (aim: Aim | undefined, view: ClusterView, hittable: readonly string[]): readonly string[] =>
-    hittable.filter((node) =>
-      typeof aim === 'object' ? aim.includes(node) : !(respectsSpared && view.isSpared?.(node)),
-    );
+    hittable.filter((node) => (typeof aim === 'object' ? aim.includes(node) : !(skipSpared && view.isSpared?.(node))));
   const possibleAims = (view: ClusterView, hittable: readonly string[]): readonly Aim[] => {
     const matches = (aim: Aim): boolean =>
       eligible(aim, view, hittable).some((node) => aim !== 'primaries' || view.primaries().includes(node));

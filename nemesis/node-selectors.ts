@@ -32,7 +32,7 @@ export function hasMajority(view: ClusterView, stopped: readonly string[] = []):
 }
 
 /** Returns an upper bound on the number of nodes that a selector matches among `n`. */
-export function selectionSizeOf(selector: Selector, n: number): number {
+export function sizeOf(selector: Selector, n: number): number {
   if (selector === 'minority') return majorityOf(n) - 1;
   return selector === 'minority-third' ? minorityThirdOf(n) : n;
 }

@@ -40,7 +40,7 @@ export class Pace {
 
   private constructor(spec: TestSpec) {
     this.#spec = spec;
-    this.#calmNs = this.#percentOfIntervalNs(calmPercentRange[0]);
+    this.#calmNs = this.#percentToNs(calmPercentRange[0]);
   }
 
   /** Returns undefined unless the run is paced. */
@@ -69,7 +69,7 @@ export class Pace {
 
   /** Whether the nemesis must end its faults, because its turn has lasted long enough. */
   isOverdue(name: string, time: number): boolean {
-    return time - (this.#active.get(name) ?? time) >= this.#percentOfIntervalNs(faultPercentRange[1]);
+    return time - (this.#active.get(name) ?? time) >= this.#percentToNs(faultPercentRange[1]);
   }
 
   /**
@@ -78,14 +78,14 @@ export class Pace {
    * @param soonNs the short wait that the nemesis asks for, as before a quick restart
    */
   recordInjection(name: string, isOver: boolean, time: number, random: Random, soonNs: number | undefined): number {
-    const durationNs = this.#percentOfIntervalNs(random.between(...faultPercentRange));
+    const durationNs = this.#percentToNs(random.between(...faultPercentRange));
     let waitNs = soonNs ?? Math.floor(durationNs / 2);
     if (!this.#active.has(name)) {
       const isBurst = random.chance(1, 4);
       // The first fault of each kind always lasts.
       if (!isBurst || !this.#turns.has(name)) waitNs = durationNs;
       this.#burstAt = isBurst ? time + (waitNs * random.below(100)) / 100 : Number.POSITIVE_INFINITY;
-      this.#calmNs = this.#percentOfIntervalNs(random.between(...calmPercentRange));
+      this.#calmNs = this.#percentToNs(random.between(...calmPercentRange));
       this.#lastTurn = time;
       this.#queue.delete(name);
       this.#turns.set(name, time);
@@ -99,15 +99,15 @@ export class Pace {
   #deadline(): number {
     const deadline =
       this.#active.size === 0
-        ? this.#lastChange + this.#percentOfIntervalNs(recoveryWaitPercentMax)
-        : this.#lastTurn + this.#percentOfIntervalNs(turnPercentMax);
+        ? this.#lastChange + this.#percentToNs(recoveryWaitPercentMax)
+        : this.#lastTurn + this.#percentToNs(turnPercentMax);
     const withoutTurn = [...this.#queue].filter((name) => !this.#turns.has(name)).length;
     if (withoutTurn === 0) return deadline;
     const leftNs = firstTurnsShare * this.#spec.timeLimitMs * nsPerMs - this.#lastTurn;
     return Math.min(deadline, this.#lastTurn + leftNs / withoutTurn);
   }
 
-  #percentOfIntervalNs(percent: number): number {
+  #percentToNs(percent: number): number {
     return Math.floor((this.#spec.nemesisIntervalMs * nsPerMs * percent) / 100);
   }
 }

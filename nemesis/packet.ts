@@ -45,7 +45,7 @@ export const packetNemesis = linkNemesis({
 });
 
 /** Creates a nemesis that affects 1% to 100% of the packets, favouring low percentages. */
-const percentageNemesis = (name: 'duplicate' | 'reorder' | 'corrupt', summary: string): Nemesis =>
+const percentNemesis = (name: 'duplicate' | 'reorder' | 'corrupt', summary: string): Nemesis =>
   linkNemesis({
     name,
     summary,
@@ -53,17 +53,14 @@ const percentageNemesis = (name: 'duplicate' | 'reorder' | 'corrupt', summary: s
     choose: (random, links) => ({ f: name, links, percent: Math.min(100, chooseMagnitude(random, 7)) }),
   });
 
-export const duplicateNemesis = percentageNemesis(
-  'duplicate',
-  'Delivers 1% to 100% of the messages between nodes twice.',
-);
+export const duplicateNemesis = percentNemesis('duplicate', 'Delivers 1% to 100% of the messages between nodes twice.');
 
-export const reorderNemesis = percentageNemesis(
+export const reorderNemesis = percentNemesis(
   'reorder',
   'Reorders 1% to 100% of the messages between nodes. Each is held back for up to 50 ms, so that later ones overtake it.',
 );
 
-export const corruptNemesis = percentageNemesis(
+export const corruptNemesis = percentNemesis(
   'corrupt',
   'Corrupts 1% to 100% of the messages between nodes. Their checksums fail, so the receiver drops them.',
 );

@@ -166,7 +166,7 @@ export function partition(
  * Extends a partition of one role to the whole cluster, because a network failure affects every role. Each other node
  * is placed beside a random node of the role and loses the same links. None is placed beside a node that must be alone.
  */
-function extendToCluster(
+function withAllRoles(
   fault: Partition,
   random: Random,
   role: readonly string[],
@@ -291,7 +291,7 @@ export const partitionNemesis: Nemesis = {
         }
         const preferred = shape === 'primaries' ? view.primaries() : nodeIds;
         const group = withinGroup(random, view, groupsFor(shape, setting), preferred);
-        const fault = extendToCluster(partition(shape, direction, random, group), random, group.nodeIds, nodeIds);
+        const fault = withAllRoles(partition(shape, direction, random, group), random, group.nodeIds, nodeIds);
         return { fault, next: 'cut' };
       },
     });

@@ -4,7 +4,7 @@ import { type RecordedSchedule, ScheduleRecorder } from '../explore/shrink/recor
 import { resolveTest, type Test } from '../harness/resolved-test.ts';
 import { type RunOutcome, runTest } from '../harness/run.ts';
 import type { TestSpec } from '../harness/spec.ts';
-import type { DeliveryOutcome } from '../harness/trace.ts';
+import type { Delivery } from '../harness/trace.ts';
 import type { Op } from '../history/op.ts';
 import type { Message } from '../node-contract/message.ts';
 import type { NodeState } from '../reports/explain/node-state.ts';
@@ -91,7 +91,7 @@ class TapeLog extends StepLog {
     this.#inFlight.set(message, [...(this.#inFlight.get(message) ?? []), flight]);
   }
 
-  override ended(atNs: number, message: Message, dueNs: number, fate: DeliveryOutcome): void {
+  override ended(atNs: number, message: Message, dueNs: number, fate: Delivery): void {
     const copies = this.#inFlight.get(message) ?? [];
     const flight = copies.find((each) => each.dueNs === dueNs);
     if (flight === undefined) return;

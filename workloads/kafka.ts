@@ -8,7 +8,7 @@ import { keyName } from '../checkers/properties/kafka/log-ops.ts';
 import { isOffset, nextOffset, type Offset } from '../checkers/properties/kafka/offsets.ts';
 import { each, eachThread } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import { map, withObserver } from '../harness/generators/ops.ts';
+import { map, observed } from '../harness/generators/ops.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import type { Workload, WorkloadParts } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
@@ -219,7 +219,7 @@ export function withPositions(scheduled: Generator): Generator {
     if (event.f === 'assign' && event.type === 'ok') logProgress(context).positions.delete(event.process);
     updatePositions(context, event);
   };
-  return withObserver(observe, map(withPosition, scheduled));
+  return observed(observe, map(withPosition, scheduled));
 }
 
 export const readersOf = ({ concurrency, nodes }: TestSpec): number => Math.min(finalReadersMax, concurrency, nodes);

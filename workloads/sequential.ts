@@ -6,7 +6,7 @@
 import { sequential } from '../checkers/properties/sequential.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import { map, withObserver } from '../harness/generators/ops.ts';
+import { map, observed } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import { isArray, type Value } from '../history/value.ts';
@@ -78,7 +78,7 @@ function inRowOrder(scheduled: Generator): Generator {
   const observe = (context: Context, { f, type, process, value }: Op): void => {
     if (f === 'write' && type === 'ok') inserted(context).add(JSON.stringify([process, value]));
   };
-  return withObserver(observe, map(adaptOp, scheduled));
+  return observed(observe, map(adaptOp, scheduled));
 }
 
 const keyOfProbe = freshNumbers();

@@ -6,7 +6,7 @@ import { kafka } from '../checkers/properties/kafka/kafka.ts';
 import { processedOnce } from '../checkers/properties/kafka/processed-once.ts';
 import { each, eachThread, sequence, sleep } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import { map, withObserver } from '../harness/generators/ops.ts';
+import { map, observed } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
@@ -55,7 +55,7 @@ function withSubscriptions(scheduled: Generator): Generator {
     if (type === 'ok' && f === 'subscribe') subscribed(context).add(process);
     if (type === 'ok' && f === 'assign') subscribed(context).delete(process);
   };
-  return withObserver(observe, map(adaptOp, scheduled));
+  return observed(observe, map(adaptOp, scheduled));
 }
 
 export const streamWorkload: Workload = {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { nemesis, phase } from '../harness/generators/combinators.ts';
 import { commandKinds } from '../harness/generators/generator.ts';
-import { withObserver } from '../harness/generators/ops.ts';
+import { observed } from '../harness/generators/ops.ts';
 import { Interpreter } from '../harness/interpreter.ts';
 import { defaultSpec } from '../harness/spec.ts';
 import { History } from '../history/history.ts';
@@ -21,7 +21,7 @@ function simulate(names, seed, endOf = (_, index) => [20 + ((index * 7919) % 300
   const interpreter = new Interpreter({
     ...spec,
     nodeIds,
-    generator: withObserver(parts.watch, parts.wholeRun([], nemesis(phase('heal')))),
+    generator: observed(parts.watch, parts.wholeRun([], nemesis(phase('heal')))),
     isRead: () => false,
     view: { nodeIds, stateOf: () => 'running', primaries: () => [], testCommands: names.map(commandOf) },
   });

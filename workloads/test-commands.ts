@@ -20,11 +20,11 @@ import type { Context, Generator, OpDraft, TestCommand } from '../harness/genera
 import { rewrap } from '../harness/generators/ops.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import {
-  exclusiveCommandTimeoutMs,
   isDriver,
   onRunningNodes,
   type Selection,
   selectCommands,
+  soloTimeoutMs,
 } from '../harness/systems/command-selection.ts';
 import { testCommands } from '../harness/systems/stack.ts';
 import type { Workload } from '../harness/test-parts.ts';
@@ -144,7 +144,7 @@ const draftOf = ({ name, node }: TestCommand, timeoutMs: number): OpDraft => ({
 });
 
 const runAlone = (command: TestCommand | undefined): Generator =>
-  command === undefined ? nothing : clients(once(draftOf(command, exclusiveCommandTimeoutMs)));
+  command === undefined ? nothing : clients(once(draftOf(command, soloTimeoutMs)));
 
 /** Creates a generator when it is first asked for an op. */
 function deferred(create: (context: Context) => Generator): Generator {

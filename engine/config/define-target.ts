@@ -78,35 +78,34 @@ export function defineCluster(definition: ClusterDefinition<FaultDefinitions>): 
 }
 
 /**
- * Throws a SpecError if one of the target's workloads is unknown or needs a service that the target lacks. `customWorkloads` is
+ * Throws a SpecError if one of the target's workloads is unknown or needs a service that the target lacks. `custom` is
  * undefined while the custom workloads are not known yet, and a workload that is named like one of the target's services
  * is then accepted.
  */
-export function checkDefaultWorkload(target: Target, customWorkloads?: readonly Workload[]): void {
+export function checkDefaultWorkload(target: Target, custom?: readonly Workload[]): void {
   if (typeof target.defaultWorkload !== 'string') {
     throw SpecError.invalidDefinition(
       `the target ${target.name} must have a defaultWorkload, the name of a workload such as register`,
     );
   }
-  checkWorkload(target, target.defaultWorkload, customWorkloads);
-  if (customWorkloads !== undefined)
-    for (const name of target.workloads ?? []) checkWorkload(target, name, customWorkloads);
+  checkWorkload(target, target.defaultWorkload, custom);
+  if (custom !== undefined) for (const name of target.workloads ?? []) checkWorkload(target, name, custom);
 }
 
 function checkWorkload(
   { name, defaultWorkload, services }: Target,
-  workloadName: string,
-  customWorkloads?: readonly Workload[],
+  selected: string,
+  custom?: readonly Workload[],
 ): void {
-  const workload = customWorkloads?.find((each) => each.name === workloadName) ?? workloads.get(workloadName);
+  const workload = custom?.find((each) => each.name === selected) ?? workloads.get(selected);
   if (workload === undefined) {
-    if (customWorkloads === undefined && services.includes(workloadName)) return;
-    const known = [...workloads.keys(), ...(customWorkloads ?? []).map((each) => each.name)];
-    throw SpecError.invalidDefinition(`the target ${name}: ${unknownName('workload', workloadName, known)}`);
+    if (custom === undefined && services.includes(selected)) return;
+    const known = [...workloads.keys(), ...(custom ?? []).map((each) => each.name)];
+    throw SpecError.invalidDefinition(`the target ${name}: ${unknownName('workload', selected, known)}`);
   }
   if (services.includes(workload.service)) return;
   throw SpecError.invalidDefinition(
-    `the target ${name}: its ${workloadName === defaultWorkload ? 'default ' : ''}workload ${workloadName} needs the service ${workload.service}, but it offers only ${services.join(', ')}`,
+    `the target ${name}: its ${selected === defaultWorkload ? 'default ' : ''}workload ${selected} needs the service ${workload.service}, but it offers only ${services.join(', ')}`,
   );
 }
 
@@ -114,27 +113,22 @@ function checkWorkload(
 const generalCheckers = ['recovery', 'convergence', 'invariants', 'nodes', 'availability'];
 
 /** Returns the names of all checkers that a run can have. */
-function checkerNames(customWorkloads: readonly Workload[]): readonly string[] {
-  const workloadCheckers = [...workloads.values(), ...maelstromWorkloads.values(), ...customWorkloads].flatMap(
-    ({ name, create }) => {
-      const spec = defaultSpec('', name, 0);
-      return create({ spec, nodeIds: nodeIdsOf(spec) }).checkers.map((checker) => checker.name);
-    },
-  );
-  return [...new Set([...generalCheckers, ...workloadCheckers])];
+function checkerNames(custom: readonly Workload[]): readonly string[] {
+  const names = [...workloads.values(), ...maelstromWorkloads.values(), ...custom].flatMap(({ name, create }) => {
+    const spec = defaultSpec('', name, 0);
+    return create({ spec, nodeIds: nodeIdsOf(spec) }).checkers.map((checker) => checker.name);
+  });
+  return [...new Set([...generalCheckers, ...names])];
 }
 
 /**
  * Throws a SpecError if a guarantee names an unknown checker or fault. A misspelt name would otherwise make a real
  * violation look like a known limitation.
  */
-export function checkGuarantees(
-  { name, services, guarantees = [] }: Target,
-  customWorkloads?: readonly Workload[],
-): void {
+export function checkGuarantees({ name, services, guarantees = [] }: Target, custom?: readonly Workload[]): void {
   if (guarantees.length === 0) return;
   // A workload that defines its own service has a checker of the same name.
-  const checkers = [...checkerNames(customWorkloads ?? []), ...(customWorkloads === undefined ? services : [])];
+  const checkers = [...checkerNames(custom ?? []), ...(custom === undefined ? services : [])];
   for (const { property, under } of guarantees) {
     if (!checkers.includes(property)) {
       throw SpecError.invalidDefinition(

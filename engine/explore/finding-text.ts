@@ -26,13 +26,11 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
   if (violation.checker === 'determinism') {
     return `  compare   ${asTyped(`ftest replay ${outcome?.results.store}`)}\n`;
   }
-  const reproduceCommand = asTyped(
-    `ftest ${spec.program === undefined ? `${spec.target} ` : ''}--schedule ${schedule}`,
-  );
-  const continuation = asTyped(`ftest shrink ${outcome?.results.store} --for 5m`);
-  const advice = outcome === undefined ? 'the run may not be minimal' : `to continue, run ${continuation}`;
+  const rerun = asTyped(`ftest ${spec.program === undefined ? `${spec.target} ` : ''}--schedule ${schedule}`);
+  const resume = asTyped(`ftest shrink ${outcome?.results.store} --for 5m`);
+  const advice = outcome === undefined ? 'the run may not be minimal' : `to continue, run ${resume}`;
   const commands = [
-    `  shrunk    ${reproduceCommand}`,
+    `  shrunk    ${rerun}`,
     ...(isSmallest
       ? []
       : [`            ${isInterrupted ? 'Shrinking was interrupted' : 'Shrinking timed out'}; ${advice}`]),
@@ -40,15 +38,11 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
       ? []
       : [`  inspect   ${asTyped(`ftest playground ${schedule}`)}`]),
   ];
-  const { trace: traceEvents = [], states = [] } = explanation ?? {};
+  const { trace = [], states = [] } = explanation ?? {};
   const errors =
     violation.checker === errorsChecker ? (outcome?.results.errorsWithoutFaults ?? []).map(describeError) : [];
   const events = [
-    ...(errors.length > 0
-      ? errors
-      : traceEvents.length === 0
-        ? ['The violation needs no ops and no faults.']
-        : traceEvents),
+    ...(errors.length > 0 ? errors : trace.length === 0 ? ['The violation needs no ops and no faults.'] : trace),
     ...(outcome === undefined ? [`Then the run ends in an error: ${displayText(violation.reason)}`] : []),
   ];
   const traceLines = [
@@ -76,12 +70,10 @@ function describeRealFinding(
   const faults = spec.schedule?.faults ?? [];
   const command = specOptions(spec).client;
   const client = command === undefined ? '' : ` --client ${shellWord(maskSecrets(command))}`;
-  const continuation = `to continue, run ${asTyped(`ftest shrink ${outcome?.results.store} --for 20m${client}`)}`;
+  const resume = `to continue, run ${asTyped(`ftest shrink ${outcome?.results.store} --for 20m${client}`)}`;
   const commands = [
     `  replay    ${asTyped(`ftest replay ${schedule}${client}`)}`,
-    ...(isSmallest
-      ? []
-      : [`            Shrinking ${isInterrupted ? 'was interrupted' : 'timed out'}; ${continuation}`]),
+    ...(isSmallest ? [] : [`            Shrinking ${isInterrupted ? 'was interrupted' : 'timed out'}; ${resume}`]),
   ];
   return [
     ...(hasCommands ? commands : []),

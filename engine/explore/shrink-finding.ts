@@ -128,23 +128,19 @@ export async function storeFinding(
   options: StoreOptions,
   session: Pick<Session, 'commandLine'>,
 ): Promise<StoredFinding> {
-  const [scheduledSpec, schedule] = storeSchedule({ spec, violation }, options);
+  const [saved, schedule] = storeSchedule({ spec, violation }, options);
   try {
-    const explainer = new FindingExplainer(scheduledSpec, context);
-    const outcome = await rerunStored(scheduledSpec, registry, options, session, explainer);
+    const explainer = new FindingExplainer(saved, context);
+    const outcome = await rerunStored(saved, registry, options, session, explainer);
     const { history, results } = outcome;
     if (results.valid === false || violationOf(results) !== undefined || violation.checker === 'determinism')
       return { outcome, history, schedule, violation, explanation: explainer.explanation };
-    const difference = firstDifference(
-      [...history.ops()],
-      [...(await historyUntilError(scheduledSpec, registry)).ops()],
-      spec,
-    );
+    const difference = firstDifference([...history.ops()], [...(await historyUntilError(saved, registry)).ops()], spec);
     return { outcome, history, schedule, violation: difference };
   } catch (error) {
     if (violation.kind !== 'threw' || !isNodeFailure(error)) throw error;
-    const explainer = new FindingExplainer(scheduledSpec, context);
-    const history = await historyUntilError(scheduledSpec, registry, explainer);
+    const explainer = new FindingExplainer(saved, context);
+    const history = await historyUntilError(saved, registry, explainer);
     explainer.explainError(history);
     return { outcome: undefined, history, schedule, violation, explanation: explainer.explanation };
   }

@@ -99,15 +99,13 @@ export async function inspectMachine(config: string | undefined, targetName?: st
   const runtimes: RuntimeName[] = ['sim', 'process'];
   if (isDockerUsable) runtimes.push('docker');
   if (namespaces.kernel !== undefined) runtimes.push('namespace');
-  const loadedRuntimes = new Map<RuntimeName, Runtime>();
-  for (const name of [...runtimes, 'external' as const]) loadedRuntimes.set(name, await registry.runtimes.get(name)!());
+  const loaded = new Map<RuntimeName, Runtime>();
+  for (const name of [...runtimes, 'external' as const]) loaded.set(name, await registry.runtimes.get(name)!());
   const columnsOf = (each: RegisteredSystem): readonly RuntimeColumn[] =>
-    runtimesFor(each).flatMap((name) =>
-      loadedRuntimes.has(name) ? [[name, loadedRuntimes.get(name)!, each] as const] : [],
-    );
+    runtimesFor(each).flatMap((name) => (loaded.has(name) ? [[name, loaded.get(name)!, each] as const] : []));
   // Each runtime gets a column, and so does each third-party system, in its preferred available runtime.
   const faults = refusalsByNemesis([
-    ...runtimes.map((name): RuntimeColumn => [name, loadedRuntimes.get(name)!]),
+    ...runtimes.map((name): RuntimeColumn => [name, loaded.get(name)!]),
     ...containerSystems(registry).flatMap((each) =>
       columnsOf(each)
         .slice(0, 1)

@@ -6,67 +6,58 @@ import type { OptionDefinition, OptionTable } from './definition.ts';
 const row = <Value>(group: OptionDefinition['group'], flags: string, type: types.ValueType<Value>, help: string) =>
   ({ flags, type, group, help, commands: ['check'] }) as const;
 
-const historyOption = <Value>(flags: string, type: types.ValueType<Value>, help: string) =>
-  row('History', flags, type, help);
+const hint = <Value>(flags: string, type: types.ValueType<Value>, help: string) => row('History', flags, type, help);
 
 export const checkOptions = {
-  initial: historyOption(
+  initial: hint(
     '--initial <value>',
     types.text,
     'the initial value of registers and counters: a JSON or EDN value, a map from keys to values, or unknown',
   ),
-  nilIsUnknown: historyOption('--nil-is-unknown', types.flag, 'ignore reads of nil, as Knossos does'),
-  observeFailedCas: historyOption(
+  nilIsUnknown: hint('--nil-is-unknown', types.flag, 'ignore reads of nil, as Knossos does'),
+  observeFailedCas: hint(
     '--observe-failed-cas',
     types.flag,
     'treat a cas that failed with precondition-failed as evidence that the value differed',
   ),
-  sequentialKeys: historyOption(
-    '--sequential-keys',
-    types.flag,
-    'rw-register: assume that each key is sequentially consistent',
-  ),
-  linearizableKeys: historyOption(
+  sequentialKeys: hint('--sequential-keys', types.flag, 'rw-register: assume that each key is sequentially consistent'),
+  linearizableKeys: hint(
     '--linearizable-keys',
     types.flag,
     'rw-register: assume that each key is linearizable; list-append: require it',
   ),
-  writesFollowReads: historyOption(
+  writesFollowReads: hint(
     '--writes-follow-reads',
     types.flag,
     'rw-register: assume that a transaction overwrites the version that it read',
   ),
   inference: {
-    ...historyOption(
-      '--no-inference',
-      types.flag,
-      'rw-register: infer only the version orders that hold in every database',
-    ),
+    ...hint('--no-inference', types.flag, 'rw-register: infer only the version orders that hold in every database'),
     default: true,
   },
-  order: historyOption(
+  order: hint(
     '--order <by>',
     types.oneOf(['line', 'time']),
     'order ops by line or by time; ops with equal times are concurrent (default: line)',
   ),
-  merge: historyOption('--merge', types.flag, 'merge all files into one history, ordered by time'),
-  key: historyOption(
+  merge: hint('--merge', types.flag, 'merge all files into one history, ordered by time'),
+  key: hint(
     '--key <field>',
     types.text,
     'the field that identifies the object, such as value or register (default: key)',
   ),
-  total: historyOption('--total <n>', types.text, 'bank: the sum of all balances (default: the sum in most reads)'),
-  accounts: historyOption(
+  total: hint('--total <n>', types.text, 'bank: the sum of all balances (default: the sum in most reads)'),
+  accounts: hint(
     '--accounts <list>',
     types.text,
     'bank: the accounts, such as [0, 1] (default: the accounts that are read)',
   ),
   negativeBalances: {
-    ...historyOption('--no-negative-balances', types.flag, 'bank: report overdrawn accounts'),
+    ...hint('--no-negative-balances', types.flag, 'bank: report overdrawn accounts'),
     default: true,
   },
-  leaseMs: historyOption('--lease <s>', types.duration(86_400), 'lock-ownership: the time after which a lock expires'),
-  fenced: historyOption('--fenced', types.flag, 'lock-ownership: require increasing fencing tokens'),
+  leaseMs: hint('--lease <s>', types.duration(86_400), 'lock-ownership: the time after which a lock expires'),
+  fenced: hint('--fenced', types.flag, 'lock-ownership: require increasing fencing tokens'),
   model: row(
     'Model',
     '--model <names>',

@@ -8,7 +8,7 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { isSameHit } from '../explore/real-finding.ts';
 import { RealRuns, repeatJob } from '../explore/real-runs.ts';
 import type { Session } from '../progress.ts';
-import type { ResolvedSubject } from '../spec/parts.ts';
+import type { Subject } from '../spec/parts.ts';
 import type { Reproduction } from './reproduce-violation.ts';
 
 const anyViolation: Violation = { checker: '', kind: '', reason: '', isVisible: true, isLimit: true };
@@ -19,7 +19,7 @@ const anyViolation: Violation = { checker: '', kind: '', reason: '', isVisible: 
  * @param original the violation of the stored run. Only the same violation is a hit, but any other is still reported.
  */
 export async function repeatFaults(
-  { spec, registry, isLocal }: ResolvedSubject,
+  { spec, registry, isLocal }: Subject,
   original: Violation | undefined,
   { signal, emit }: Pick<Session, 'signal' | 'emit'>,
   runs = hitRateRuns,

@@ -11,7 +11,7 @@ import { reproduceCommand } from '../../harness/results.ts';
 import { describeMissingVariables } from '../../harness/systems/stack.ts';
 import type { Session } from '../progress.ts';
 import { type RunPool, startRunPool } from '../runs/run-pool.ts';
-import type { Parts, ResolvedSubject } from '../spec/parts.ts';
+import type { Parts, Subject } from '../spec/parts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
 import { repeatFaults } from './repeat-faults.ts';
 import { reproduceViolation } from './reproduce-violation.ts';
@@ -49,7 +49,7 @@ export interface ReplayedSchedules {
 /** A schedule to replay. */
 export interface Replayable {
   readonly file: string;
-  prepare(): Promise<ResolvedSubject>;
+  prepare(): Promise<Subject>;
   /** The violation that it once showed, if that is known. */
   readonly original?: Violation | undefined;
 }
@@ -107,8 +107,5 @@ async function replayFile(
 }
 
 /** Prepares the test that a schedule file describes. */
-export const prepareSchedule = (
-  file: string,
-  config: string | undefined,
-  parts: Parts = {},
-): Promise<ResolvedSubject> => prepareTest('test', { schedule: file, config, loadsDefaultConfig: true }, {}, parts);
+export const prepareSchedule = (file: string, config: string | undefined, parts: Parts = {}): Promise<Subject> =>
+  prepareTest('test', { schedule: file, config, loadsDefaultConfig: true }, {}, parts);

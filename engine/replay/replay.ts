@@ -19,7 +19,7 @@ import { type Controls, splitControls } from '../progress.ts';
 import { filesBelow } from '../runs/files-below.ts';
 import { perform } from '../runs/perform.ts';
 import { scheduledTestOf } from '../runs/run-schedule.ts';
-import { openRun, type ResolvedSubject, requiredPath, type StoredRunInput, withGivenClient } from '../spec/parts.ts';
+import { openRun, requiredPath, type StoredRunInput, type Subject, withGivenClient } from '../spec/parts.ts';
 import { build, version } from '../version.ts';
 import { prepareSchedule, type ReplayedSchedules, replaySchedules } from './replay-schedules.ts';
 
@@ -72,10 +72,7 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const { config, runs, client } = readOptions('replay', fields, ['run', 'target']);
   const parts = { target, workload, nemesis };
   const schedules = existsSync(requiredPath(path)) ? filesBelow(path, /\.ya?ml$/) : [];
-  const withClient = (subject: ResolvedSubject): ResolvedSubject => ({
-    ...subject,
-    spec: withGivenClient(subject.spec, client),
-  });
+  const withClient = (subject: Subject): Subject => ({ ...subject, spec: withGivenClient(subject.spec, client) });
   if (schedules.length > 0) {
     const files = schedules.map((file) => ({
       file,
@@ -112,7 +109,7 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
 }
 
 /** Reads the faults from the history, because older versions of ftest and killed runs stored no schedule. */
-async function withFaultsOf(run: RecordedRun, subject: ResolvedSubject): Promise<ResolvedSubject> {
+async function withFaultsOf(run: RecordedRun, subject: Subject): Promise<Subject> {
   const history = await readHistory(run.historyPath);
   const spec = scheduledTestOf({ spec: subject.spec, history, results: run.results ?? { nodeChanges: [] } });
   const file = join(run.path, 'schedule.yaml');

@@ -11,7 +11,7 @@ import { seedMax, type TestSpec } from '../../harness/spec.ts';
 import { perform } from '../runs/perform.ts';
 import type { RunPool } from '../runs/run-pool.ts';
 import { type SeedRunner, searchSeeds } from '../runs/seed-search.ts';
-import type { ResolvedSubject } from '../spec/parts.ts';
+import type { Subject } from '../spec/parts.ts';
 
 /** The number of further seeds to try if the original seed passes. */
 const otherSeeds = 100;
@@ -29,7 +29,7 @@ export interface Reproduction {
 
 /** Repeats the run, and if it passes, tries other seeds until one fails. */
 export async function reproduceViolation(
-  { spec, registry }: ResolvedSubject,
+  { spec, registry }: Subject,
   pool: RunPool,
   signal: AbortSignal,
 ): Promise<Reproduction> {

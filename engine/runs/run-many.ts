@@ -9,7 +9,7 @@ import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { LibraryOptions, Options } from '../options/table.ts';
 import { type Session, splitControls } from '../progress.ts';
-import type { ResolvedSubject } from '../spec/parts.ts';
+import type { Subject } from '../spec/parts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
 import type { TestedRun } from './perform.ts';
 import { emitWarnings, type ManyRunsField, type ProgramRunSpec, type RunOptions } from './run.ts';
@@ -81,7 +81,7 @@ export async function runMany<State, Config, B extends Body, D extends Descripti
   return shardResults;
 }
 
-function checkQueue({ spec, isLocal }: ResolvedSubject, { runs, forMs }: Options<'test'>): void {
+function checkQueue({ spec, isLocal }: Subject, { runs, forMs }: Options<'test'>): void {
   if (runs === undefined || forMs !== undefined || !capabilitiesOf(spec.runtime).deterministic) {
     throw SpecError.conflict('--queue needs --runs N and the simulator, and cannot be combined with --for');
   }
@@ -89,7 +89,7 @@ function checkQueue({ spec, isLocal }: ResolvedSubject, { runs, forMs }: Options
 }
 
 /** Throws a SpecError if a job would have to contain code or name a program. */
-export function checkQueueable({ spec, isLocal }: Pick<ResolvedSubject, 'spec' | 'isLocal'>): void {
+export function checkQueueable({ spec, isLocal }: Pick<Subject, 'spec' | 'isLocal'>): void {
   if (spec.program !== undefined) {
     throw SpecError.conflict(
       '--queue cannot be combined with --bin, because a worker never runs a program that a job names: remove --queue',
@@ -101,16 +101,16 @@ export function checkQueueable({ spec, isLocal }: Pick<ResolvedSubject, 'spec' |
     );
 }
 
-interface SeedSearchResult {
+interface Searched {
   readonly tally: SeedTally;
   readonly firstFailure: TestedRun | undefined;
 }
 
 async function searchSimulator(
-  { spec, registry, isLocal }: ResolvedSubject,
+  { spec, registry, isLocal }: Subject,
   options: RunsOptions,
   session: Session,
-): Promise<SeedSearchResult> {
+): Promise<Searched> {
   const { queue } = options;
   const size = Math.min(isLocal ? 1 : queue === undefined ? availableParallelism() : queuedRunsMax, options.runs);
   const pool =
@@ -150,11 +150,7 @@ async function startQueuedRuns(url: string, { emit }: Session): Promise<RunPool>
   };
 }
 
-async function searchRealTime(
-  { spec, registry }: ResolvedSubject,
-  options: RunsOptions,
-  session: Session,
-): Promise<SeedSearchResult> {
+async function searchRealTime({ spec, registry }: Subject, options: RunsOptions, session: Session): Promise<Searched> {
   let firstFailure: TestedRun | undefined;
   const runner = async (seed: number): Promise<Results> => {
     const unstored = await performInMemory({ ...spec, seed }, registry, options, session);

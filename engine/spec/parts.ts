@@ -40,7 +40,7 @@ export interface StoredRunInput<State, Config, B extends Body, D extends Descrip
 }
 
 /** A test that is ready to run. */
-export interface ResolvedSubject {
+export interface Subject {
   readonly spec: TestSpec;
   readonly registry: Registry;
   /** Whether some part was passed by value. Such a test cannot be sent to a worker, so it runs in this thread. */
@@ -95,7 +95,7 @@ export async function openRun(
   config: string | undefined,
   parts: Parts,
   check: (path: string, run: RecordedRun) => void,
-): Promise<ResolvedSubject & { readonly run: RecordedRun }> {
+): Promise<Subject & { readonly run: RecordedRun }> {
   const run = readRun(requiredPath(path));
   check(path, run);
   const spec = config === undefined ? run.spec : { ...run.spec, config };

@@ -19,7 +19,7 @@ import { type GivenOptions, type Options, optionsOf, withDefaults } from '../opt
 import { builtInTargets, type CustomParts, createRegistry, fullTargetName } from '../registry.ts';
 import { type RequestedSeeds, requestedSeeds } from '../runs/seed-range.ts';
 import { createSpec, type SpecOptions, textOptionsOf } from './create-spec.ts';
-import { type Parts, type ResolvedSubject, splitParts } from './parts.ts';
+import { type Parts, type Subject, splitParts } from './parts.ts';
 import { isSimulable } from './program-spec.ts';
 import { withStack } from './stack-target.ts';
 
@@ -55,7 +55,7 @@ interface TestInput extends Parts, SpecFields {
   readonly loadsDefaultConfig?: boolean;
 }
 
-export interface PreparedTest<Command extends TestCommand> extends ResolvedSubject {
+export interface PreparedTest<Command extends TestCommand> extends Subject {
   readonly test: Test;
   /** The options that the caller or a schedule file set. */
   readonly given: GivenOptions<Command>;

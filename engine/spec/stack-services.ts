@@ -24,14 +24,8 @@ export async function readStackServices(compose: readonly string[]): Promise<Sta
   const rank = (name: string): number => {
     const [{ build, depends_on, ports: published }, known] = [project.services[name]!, ports.get(name)!];
     // Each sign outweighs all later ones.
-    const indicators = [
-      known.length > 0,
-      !known.some((port) => backingPorts.includes(port)),
-      build,
-      published,
-      depends_on,
-    ];
-    return indicators.reduce<number>((sum, indicator) => 2 * sum + (indicator ? 1 : 0), 0);
+    const hints = [known.length > 0, !known.some((port) => backingPorts.includes(port)), build, published, depends_on];
+    return hints.reduce<number>((sum, hint) => 2 * sum + (hint ? 1 : 0), 0);
   };
   return {
     names: [...ports.keys()].sort((a, b) => rank(b) - rank(a)),

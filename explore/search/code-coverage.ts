@@ -27,13 +27,10 @@ export class CoveredLines {
   }
 
   get coverage(): LineCoverage {
-    const linesWhere = (lines: Map<number, boolean>, wanted: boolean): number[] =>
+    const where = (lines: Map<number, boolean>, wanted: boolean): number[] =>
       [...lines.keys()].filter((line) => lines.get(line) === wanted);
     return Object.fromEntries(
-      [...this.#files].map(([file, lines]) => [
-        file,
-        { reached: linesWhere(lines, true), missed: linesWhere(lines, false) },
-      ]),
+      [...this.#files].map(([file, lines]) => [file, { reached: where(lines, true), missed: where(lines, false) }]),
     );
   }
 

@@ -110,24 +110,19 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
   const findings = new Map<string, Finding>();
   const checkInterval = spec.simulator === undefined ? determinismCheckInterval : repeatOneIn;
   const collectsCoverage = spec.simulator !== undefined && wanted === undefined;
-  const performWithCoverage: Perform = (each, journal) =>
+  const withCoverage: Perform = (each, journal) =>
     perform(each, { ...journal, covered: (lines) => tally.lines.add(lines) });
   let done = 0;
   let extensions = 0;
   for (let isOver = false; done < runs && !isOver && !(isShort && tally.isMostlyUnknown(done)); done++) {
     const each = { ...spec, seed: spec.seed + done };
-    const runsTwice = (before + done) % checkInterval === checkInterval - 1;
-    const quickResult = done === 0 || runsTwice ? undefined : quickRuns?.run(each.seed);
+    const twice = (before + done) % checkInterval === checkInterval - 1;
+    const quickResult = done === 0 || twice ? undefined : quickRuns?.run(each.seed);
     if (quickResult !== undefined && quickResult.valid !== false) {
       tally.add(quickResult, spec.timeLimitMs);
       continue;
     }
-    const outcome = await attempt(
-      each,
-      collectsCoverage ? performWithCoverage : perform,
-      runsTwice,
-      wanted?.isLimit === true,
-    );
+    const outcome = await attempt(each, collectsCoverage ? withCoverage : perform, twice, wanted?.isLimit === true);
     if ('results' in outcome) tally.addFullRun(each, outcome.results, outcome.overlaps);
     if ('notStarted' in outcome) tally.addInconclusive(each, startUpChecker, outcome.notStarted);
     const broken = 'results' in outcome ? invariantViolationOf(outcome.results, wanted?.isLimit) : undefined;
@@ -140,12 +135,8 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     if (!findings.has(checker)) findings.set(checker, finding);
     // The first broken invariant is usually closer to the bug than the symptom that clients see.
     if (broken !== undefined && (wanted === undefined || violation === broken) && 'results' in outcome) {
-      const invariantFinding = {
-        spec: each,
-        violation: broken,
-        brokenAtNs: outcome.results.brokenInvariants[0]?.time ?? 0,
-      };
-      if (isShorter(invariantFinding, findings.get(broken.checker))) findings.set(broken.checker, invariantFinding);
+      const earliest = { spec: each, violation: broken, brokenAtNs: outcome.results.brokenInvariants[0]?.time ?? 0 };
+      if (isShorter(earliest, findings.get(broken.checker))) findings.set(broken.checker, earliest);
     }
     isOver = isVisible || wanted !== undefined || checker === 'recovery';
   }
@@ -170,11 +161,8 @@ export function isShorter(one: Finding, other: Finding | undefined): boolean {
   return isStepped === isOtherStepped ? one.brokenAtNs < (other.brokenAtNs ?? Number.POSITIVE_INFINITY) : isStepped!;
 }
 
-export function addInconclusiveRun(inconclusiveRuns: InconclusiveRun[], inconclusiveRun: InconclusiveRun): void {
-  if (
-    !inconclusiveRuns.some(({ kind, checker }) => kind === inconclusiveRun.kind && checker === inconclusiveRun.checker)
-  )
-    inconclusiveRuns.push(inconclusiveRun);
+export function addInconclusiveRun(runs: InconclusiveRun[], run: InconclusiveRun): void {
+  if (!runs.some(({ kind, checker }) => kind === run.kind && checker === run.checker)) runs.push(run);
 }
 
 const errorsMax = 20;
@@ -267,11 +255,11 @@ type Outcome =
 async function attempt(
   spec: TestSpec,
   perform: Perform,
-  runsTwice: boolean,
+  twice: boolean,
   includeLimitations: boolean,
 ): Promise<Outcome> {
   try {
-    if (!runsTwice) {
+    if (!twice) {
       const overlaps = new Overlaps();
       const results = await perform(spec, { ...undigested, record: (op) => overlaps.record(op) });
       return { results, overlaps: overlaps.coverageFeatures, violation: violationOf(results, includeLimitations) };

@@ -37,7 +37,7 @@ import { smallerClusters } from './smaller-cluster.ts';
  */
 export type Attempt = (specs: readonly TestSpec[], seeds: number) => Promise<readonly (Finding | undefined)[]>;
 
-export interface ShrinkContext {
+export interface Shrinker {
   readonly attempt: Attempt;
   /** The number of specs to try in parallel. */
   readonly width: number;
@@ -83,44 +83,44 @@ function cachingFailures(attempt: Attempt): Attempt {
   };
 }
 
-export async function shrink(finding: Finding, uncached: ShrinkContext): Promise<Finding> {
-  const context = { ...uncached, attempt: cachingFailures(uncached.attempt) };
+export async function shrink(finding: Finding, uncached: Shrinker): Promise<Finding> {
+  const shrinker = { ...uncached, attempt: cachingFailures(uncached.attempt) };
   const { spec, violation } = finding;
   // No seed reproduces a nondeterministic run.
   if (violation.checker === 'determinism') return finding;
   const isAnyOrder = spec.nemesis.includes('any-order');
-  const recorded = await context.record(spec);
+  const recorded = await shrinker.record(spec);
   if (recorded === undefined) return finding;
   const { whole, faultsOnly } = recorded;
   const options = withoutUnusedOptions({ ...spec, nemesis: [] });
-  const workload = context.workloadForExplicitOps(spec.workload);
+  const workload = shrinker.workloadForExplicitOps(spec.workload);
   const schedules = [
     ...(workload === undefined ? [] : [{ ...options, workload, schedule: whole }]),
     { ...options, schedule: faultsOnly },
   ];
   // A schedule may heal its faults in another order than the nemeses did, so it may need another seed.
   const repeated =
-    (await firstOf(schedules, { ...context, isOver: () => false }, 1)) ??
-    (await firstOf(schedules, context, seedsToSchedule));
+    (await firstOf(schedules, { ...shrinker, isOver: () => false }, 1)) ??
+    (await firstOf(schedules, shrinker, seedsToSchedule));
   if (isAnyOrder && repeated === undefined) {
-    return shrinkToFixpoint(finding, smallerShortRuns, context, seedsTriedAnyOrder);
+    return shrinkToFixpoint(finding, smallerShortRuns, shrinker, seedsTriedAnyOrder);
   }
   let smallest = repeated ?? finding;
   // The heal delivers everything that is in flight, so it could replace most steps, and would bury the cause in noise.
-  const beforeHeal: ShrinkContext = {
-    ...context,
+  const beforeHeal: Shrinker = {
+    ...shrinker,
     attempt: async (specs, seeds) =>
-      (await context.attempt(specs, seeds)).map((found) => (found && breaksBeforeHeal(found) ? found : undefined)),
+      (await shrinker.attempt(specs, seeds)).map((found) => (found && breaksBeforeHeal(found) ? found : undefined)),
   };
   while (breaksBeforeHeal(smallest)) {
     smallest = await minimize(smallest, beforeHeal);
-    if (context.isOver()) return smallest;
+    if (shrinker.isOver()) return smallest;
     // A fault is needed only if the violation disappears altogether without it.
-    const milder = await firstOf(withMilderFaultStep(smallest.spec), context, 1);
+    const milder = await firstOf(withMilderFaultStep(smallest.spec), shrinker, 1);
     if (milder === undefined) return smallest;
     smallest = milder;
   }
-  return minimize(smallest, context);
+  return minimize(smallest, shrinker);
 }
 
 /** Whether an invariant broke while a schedule's steps were still in control. */
@@ -130,21 +130,21 @@ function breaksBeforeHeal({ spec, brokenAtNs }: Finding): boolean {
 }
 
 /** Shrinks a schedule until no candidate keeps the violation. */
-async function minimize(finding: Finding, context: ShrinkContext): Promise<Finding> {
+async function minimize(finding: Finding, shrinker: Shrinker): Promise<Finding> {
   let smallest = finding;
   // Remove large chunks of every list before small chunks of any, because that makes all later attempts faster.
   for (const partsMax of [fewParts, Number.POSITIVE_INFINITY]) {
     const isFine = partsMax > fewParts;
-    for (let before: Finding | undefined; before !== smallest && !context.isOver(); ) {
+    for (let before: Finding | undefined; before !== smallest && !shrinker.isOver(); ) {
       before = smallest;
-      smallest = await shrinkToFixpoint(smallest, shorterSchedules, context);
-      smallest = await shrinkToFixpoint(smallest, smallerRuns, context);
-      if (isFine) smallest = await removeKindsOfSteps(smallest, context);
-      for (const list of lists) smallest = await removeChunks(list, partsMax, smallest, context);
-      smallest = await withPerformedEntries(smallest, context);
-      if (isFine) smallest = await shrinkToFixpoint(smallest, withoutDuplicates, context);
-      if (isFine) for (const list of lists) smallest = await makeMilder(list, smallest, context);
-      smallest = await shrinkToFixpoint(smallest, smallerClusters, context);
+      smallest = await shrinkToFixpoint(smallest, shorterSchedules, shrinker);
+      smallest = await shrinkToFixpoint(smallest, smallerRuns, shrinker);
+      if (isFine) smallest = await removeKindsOfSteps(smallest, shrinker);
+      for (const list of lists) smallest = await removeChunks(list, partsMax, smallest, shrinker);
+      smallest = await withPerformedEntries(smallest, shrinker);
+      if (isFine) smallest = await shrinkToFixpoint(smallest, withoutDuplicates, shrinker);
+      if (isFine) for (const list of lists) smallest = await makeMilder(list, smallest, shrinker);
+      smallest = await shrinkToFixpoint(smallest, smallerClusters, shrinker);
     }
   }
   return smallest;
@@ -154,13 +154,13 @@ async function minimize(finding: Finding, context: ShrinkContext): Promise<Findi
 async function shrinkToFixpoint(
   finding: Finding,
   smaller: (spec: TestSpec) => readonly TestSpec[],
-  context: ShrinkContext,
+  shrinker: Shrinker,
   seeds = seedsFor(finding.spec),
 ): Promise<Finding> {
   let smallest = finding;
   // Listing the candidates of a long schedule takes time too.
-  while (!context.isOver()) {
-    const found = await firstOf(smaller(smallest.spec), context, seeds);
+  while (!shrinker.isOver()) {
+    const found = await firstOf(smaller(smallest.spec), shrinker, seeds);
     if (found === undefined) break;
     smallest = found;
   }
@@ -168,29 +168,21 @@ async function shrinkToFixpoint(
 }
 
 /** Tries `width` specs at a time and returns the first success in list order. */
-async function firstOf(
-  specs: readonly TestSpec[],
-  context: ShrinkContext,
-  seeds: number,
-): Promise<Finding | undefined> {
-  for (let i = 0; i < specs.length && !context.isOver(); i += context.width) {
-    const first = await firstAmong(specs.slice(i, i + context.width), context, seeds);
+async function firstOf(specs: readonly TestSpec[], shrinker: Shrinker, seeds: number): Promise<Finding | undefined> {
+  for (let i = 0; i < specs.length && !shrinker.isOver(); i += shrinker.width) {
+    const first = await firstAmong(specs.slice(i, i + shrinker.width), shrinker, seeds);
     if (first !== undefined) return first;
   }
   return undefined;
 }
 
 /** Tries the seeds in batches and checks the deadline between them. Batching does not change which spec wins. */
-async function firstAmong(
-  specs: readonly TestSpec[],
-  context: ShrinkContext,
-  seeds: number,
-): Promise<Finding | undefined> {
+async function firstAmong(specs: readonly TestSpec[], shrinker: Shrinker, seeds: number): Promise<Finding | undefined> {
   let before = specs;
   let first: Finding | undefined;
-  for (let tried = 0; tried < seeds && before.length > 0 && !context.isOver(); tried += seedsAtOnce) {
+  for (let tried = 0; tried < seeds && before.length > 0 && !shrinker.isOver(); tried += seedsAtOnce) {
     const reseeded = before.map((spec) => ({ ...spec, seed: spec.seed + tried }));
-    const found = await context.attempt(reseeded, Math.min(seedsAtOnce, seeds - tried));
+    const found = await shrinker.attempt(reseeded, Math.min(seedsAtOnce, seeds - tried));
     const index = found.findIndex((each) => each !== undefined);
     if (index < 0) continue;
     first = found[index];
@@ -200,24 +192,24 @@ async function firstAmong(
 }
 
 /** Tries to remove each kind of step once. */
-async function removeKindsOfSteps(finding: Finding, context: ShrinkContext): Promise<Finding> {
+async function removeKindsOfSteps(finding: Finding, shrinker: Shrinker): Promise<Finding> {
   let smallest = finding;
   for (const kind of kindsOfSteps(finding.spec)) {
-    if (context.isOver()) break;
-    smallest = (await firstOf([withoutSteps(kind, smallest.spec)], context, 1)) ?? smallest;
+    if (shrinker.isOver()) break;
+    smallest = (await firstOf([withoutSteps(kind, smallest.spec)], shrinker, 1)) ?? smallest;
   }
   return smallest;
 }
 
 /** Replaces each entry of one list with its mildest form that keeps the violation. */
-async function makeMilder(list: List, finding: Finding, context: ShrinkContext): Promise<Finding> {
+async function makeMilder(list: List, finding: Finding, shrinker: Shrinker): Promise<Finding> {
   let smallest = finding;
-  for (let i = 0; i < itemsOf(smallest.spec, list).length && !context.isOver(); i++) {
+  for (let i = 0; i < itemsOf(smallest.spec, list).length && !shrinker.isOver(); i++) {
     const milder = (spec: TestSpec): readonly TestSpec[] => {
       const items = itemsOf(spec, list);
       return milderEntries(list, items[i] as string, spec).map((text) => withList(spec, list, items.with(i, text)));
     };
-    smallest = await shrinkToFixpoint(smallest, milder, context);
+    smallest = await shrinkToFixpoint(smallest, milder, shrinker);
   }
   return smallest;
 }
@@ -226,31 +218,31 @@ async function makeMilder(list: List, finding: Finding, context: ShrinkContext):
  * Replaces the steps and ops with those that the run performs. This removes all steps whose message is no longer sent at
  * once, and updates the ops that the workload adapts.
  */
-async function withPerformedEntries(finding: Finding, context: ShrinkContext): Promise<Finding> {
+async function withPerformedEntries(finding: Finding, shrinker: Shrinker): Promise<Finding> {
   const { spec } = finding;
   const { schedule } = spec;
-  if (schedule === undefined || (schedule.ops ?? schedule.steps) === undefined || context.isOver()) return finding;
-  const performed = (await context.record(spec))?.[schedule.ops === undefined ? 'faultsOnly' : 'whole'];
+  if (schedule === undefined || (schedule.ops ?? schedule.steps) === undefined || shrinker.isOver()) return finding;
+  const performed = (await shrinker.record(spec))?.[schedule.ops === undefined ? 'faultsOnly' : 'whole'];
   let smallest = finding;
   const untimed = (texts: readonly string[]): string => `${texts.map((text) => text.replace(/^at \S+/, '')).sort()}`;
   for (const list of ['steps', 'ops'] as const) {
     const [before, after] = [schedule[list], performed?.[list]];
     if (before === undefined || after === undefined || after.length > before.length) continue;
     if (list === 'steps' ? after.length === before.length : untimed(after) === untimed(before)) continue;
-    smallest = (await firstOf([withList(smallest.spec, list, after)], context, 1)) ?? smallest;
+    smallest = (await firstOf([withList(smallest.spec, list, after)], shrinker, 1)) ?? smallest;
   }
   return smallest;
 }
 
 /** Removes chunks from one list of the schedule, large chunks first. */
-async function removeChunks(list: List, partsMax: number, finding: Finding, context: ShrinkContext): Promise<Finding> {
+async function removeChunks(list: List, partsMax: number, finding: Finding, shrinker: Shrinker): Promise<Finding> {
   let smallest = finding;
   // Work backwards, so that entries after the violation are removed first.
-  const search = deltaDebugging(itemsOf(finding.spec, list).toReversed(), context.width);
-  for (let step = search.next(); !step.done && step.value.chunks <= partsMax && !context.isOver(); ) {
+  const search = deltaDebugging(itemsOf(finding.spec, list).toReversed(), shrinker.width);
+  for (let step = search.next(); !step.done && step.value.chunks <= partsMax && !shrinker.isOver(); ) {
     const { lists, chunks } = step.value;
     const specs = lists.map((items) => withList(smallest.spec, list, items.toReversed()));
-    const found = await context.attempt(specs, chunks > 2 * fewParts ? 1 : seedsFor(smallest.spec));
+    const found = await shrinker.attempt(specs, chunks > 2 * fewParts ? 1 : seedsFor(smallest.spec));
     const first = found.findIndex((each) => each !== undefined);
     smallest = found[first] ?? smallest;
     step = search.next(first);

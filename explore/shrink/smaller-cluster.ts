@@ -42,7 +42,7 @@ function spareNodes(spec: TestSpec, ops: readonly TimedOp[]): readonly (readonly
 }
 
 /** Maps old node names to new ones. Removed nodes have no entry. */
-type NodeRenaming = ReadonlyMap<string, string>;
+type Renaming = ReadonlyMap<string, string>;
 
 function withoutNodes(
   spare: readonly string[],
@@ -52,14 +52,14 @@ function withoutNodes(
 ): TestSpec {
   const ids = nodeIdsOf(spec);
   const kept = ids.filter((id) => !spare.includes(id));
-  const names: NodeRenaming = new Map(kept.map((id, index) => [id, ids[index] as string]));
-  const namesAndSelectors: NodeRenaming = new Map([
+  const names: Renaming = new Map(kept.map((id, index) => [id, ids[index] as string]));
+  const withSelectors: Renaming = new Map([
     ...names,
     ...nodeSelectors.map((selector) => [selector, selector] as const),
   ]);
   const faults = schedule.faults.flatMap((text) => {
     const timed = readTimedFault(text, ids);
-    const fault = renamedFault(withLinksByName(timed.fault, ids), namesAndSelectors);
+    const fault = renamedFault(withLinksByName(timed.fault, ids), withSelectors);
     return fault === undefined ? [] : [writeTimedFault({ ...timed, fault }, [...names.values()])];
   });
   const steps = schedule.steps?.flatMap((text) => {
@@ -87,13 +87,13 @@ function withLinksByName(fault: Fault, ids: readonly string[]): Fault {
   return { ...fault, cut: all.filter(({ from, to }) => from !== to) };
 }
 
-function renamedLink<Ends extends Link>(link: Ends, names: NodeRenaming): Ends | undefined {
+function renamedLink<Ends extends Link>(link: Ends, names: Renaming): Ends | undefined {
   const [from, to] = [names.get(link.from), names.get(link.to)];
   return from === undefined || to === undefined ? undefined : { ...link, from, to };
 }
 
 /** Renames the nodes in a fault. Returns undefined if all of them were removed. */
-function renamedFault(fault: Fault, names: NodeRenaming): Fault | undefined {
+function renamedFault(fault: Fault, names: Renaming): Fault | undefined {
   const withField = (field: string, affected: object): Fault | undefined =>
     Object.keys(affected).length === 0 ? undefined : { ...fault, [field]: affected };
   const links = (all: readonly Link[]) => all.flatMap((link) => renamedLink(link, names) ?? []);
@@ -110,7 +110,7 @@ function renamedFault(fault: Fault, names: NodeRenaming): Fault | undefined {
   return node === undefined ? undefined : { ...fault, node };
 }
 
-function renamedStep(step: Step, names: NodeRenaming): Step | undefined {
+function renamedStep(step: Step, names: Renaming): Step | undefined {
   if ('message' in step) {
     const message = renamedLink(step.message, names);
     return message === undefined ? undefined : { ...step, message };

@@ -209,18 +209,15 @@ export function updateAll(generators: readonly Generator[], context: Context, ev
 }
 
 /** Calls `watch` with every event that the generator receives. */
-export function withObserver(
-  watch: ((context: Context, event: Op) => void) | undefined,
-  generator: Generator,
-): Generator {
+export function observed(watch: ((context: Context, event: Op) => void) | undefined, generator: Generator): Generator {
   if (watch === undefined) return generator;
   return {
     quietUntil: generator.quietUntil,
-    op: (context) => rewrap(generator.op(context), (rest) => withObserver(watch, rest)),
+    op: (context) => rewrap(generator.op(context), (rest) => observed(watch, rest)),
     update(context, event) {
       watch(context, event);
       const rest = generator.update(context, event);
-      return rest === generator ? this : withObserver(watch, rest);
+      return rest === generator ? this : observed(watch, rest);
     },
   };
 }

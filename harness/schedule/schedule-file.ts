@@ -74,7 +74,7 @@ export function readSchedule(text: string): ScheduleFile {
   if (yamlError !== undefined)
     throw new MalformedSchedule(positionAt(yamlError.pos[0]), `invalid YAML: ${yamlError.message}`);
 
-  const locatedText = (node: unknown, expected: string): LocatedText & { readonly place: Position } => {
+  const locate = (node: unknown, expected: string): LocatedText & { readonly place: Position } => {
     if (!isScalar(node) || node.value === null || typeof node.value === 'object') {
       return refuse(node as Node, `expected ${expected}`);
     }
@@ -90,7 +90,7 @@ export function readSchedule(text: string): ScheduleFile {
     expected: string,
   ): readonly (readonly [LocatedText & { place: Position }, unknown])[] =>
     isMap(node)
-      ? node.items.map(({ key, value }) => [locatedText(key, 'a name'), value])
+      ? node.items.map(({ key, value }) => [locate(key, 'a name'), value])
       : refuse(node as Node, `expected ${expected}`);
 
   const root = document.contents;
@@ -115,9 +115,7 @@ export function readSchedule(text: string): ScheduleFile {
     const list = sectionNodes.get(section);
     if (isEmpty(list)) return undefined;
     if (!isSeq(list)) return refuse(list as Node, `expected a list of ${section}, such as - ${example}`);
-    return list.items.map((item) =>
-      locatedText(item, `an entry of ${section} as one line of text, such as ${example}`),
-    );
+    return list.items.map((item) => locate(item, `an entry of ${section} as one line of text, such as ${example}`));
   };
   const args = listOf('args', 'node.js')?.map(({ text }) => text);
   const ops = listOf('ops', 'at 1.2 s client 0 write 7');
@@ -129,7 +127,7 @@ export function readSchedule(text: string): ScheduleFile {
         ? []
         : entriesOf(test, 'a map of options, such as nodes: 3').map(([key, value]) => [
             key.text,
-            locatedText(value, `a single value for ${key.text}`),
+            locate(value, `a single value for ${key.text}`),
           ]),
     ),
     ...(args === undefined ? {} : { args }),

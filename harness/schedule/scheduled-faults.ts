@@ -64,11 +64,9 @@ export function scheduledFaults(spec: TestSpec): ScheduledFaults | undefined {
 
 /** Assumes the worst case: `leader` is a different node each time, and `primaries` matches all nodes. */
 function countDamaged(timed: readonly TimedFault[], nodeIds: readonly string[]): number {
-  const damagedNames = timed.flatMap(({ fault }) =>
-    durabilityFaults.has(fault.f) && 'nodes' in fault ? fault.nodes : [],
-  );
-  const selectors = damagedNames.filter((name) => !nodeIds.includes(name));
-  const named = nodeIds.filter((id) => damagedNames.includes(id));
+  const damaged = timed.flatMap(({ fault }) => (durabilityFaults.has(fault.f) && 'nodes' in fault ? fault.nodes : []));
+  const selectors = damaged.filter((name) => !nodeIds.includes(name));
+  const named = nodeIds.filter((id) => damaged.includes(id));
   return selectors.every((selector) => selector === 'leader') ? named.length + selectors.length : nodeIds.length;
 }
 

@@ -2,7 +2,7 @@
 import type { CommandKind, TestCommand } from '../generators/generator.ts';
 
 /** The time limit of a `first_`, `eventually_`, or `finally_` command. */
-export const exclusiveCommandTimeoutMs = 600_000;
+export const soloTimeoutMs = 600_000;
 
 export const isDriver = ({ kind }: TestCommand): boolean => kind.endsWith('_driver');
 export const isLoadCommand = (command: TestCommand): boolean => isDriver(command) || command.kind === 'anytime';
@@ -34,23 +34,16 @@ export function selectCommands(all: readonly TestCommand[], seed: number, isNeed
     return item;
   };
   const template = choose([...new Set(all.filter(isNeeded).map((command) => command.template))].sort());
-  const commandsOfKinds = (...kinds: readonly (CommandKind | undefined)[]): readonly TestCommand[] =>
+  const ofKind = (...kinds: readonly (CommandKind | undefined)[]): readonly TestCommand[] =>
     all.filter((command) => command.template === template && kinds.includes(command.kind));
-  const last = commandsOfKinds(choose(commandsOfKinds('finally', 'eventually'))?.kind);
-  const repeated = commandsOfKinds('parallel_driver', 'serial_driver');
+  const last = ofKind(choose(ofKind('finally', 'eventually'))?.kind);
+  const repeated = ofKind('parallel_driver', 'serial_driver');
   const drivers = choose([
     ...(repeated.length > 0 ? [repeated] : []),
-    ...commandsOfKinds('singleton_driver').map((one) => [one]),
+    ...ofKind('singleton_driver').map((one) => [one]),
   ]);
-  const first = choose(commandsOfKinds('first'));
-  return {
-    template,
-    first,
-    drivers: drivers ?? [],
-    anytime: commandsOfKinds('anytime'),
-    last,
-    fallback: commandsOfKinds('eventually'),
-  };
+  const first = choose(ofKind('first'));
+  return { template, first, drivers: drivers ?? [], anytime: ofKind('anytime'), last, fallback: ofKind('eventually') };
 }
 
 /**

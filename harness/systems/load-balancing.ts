@@ -87,18 +87,16 @@ class Latencies {
  * @see Karger et al.: Consistent Hashing and Random Trees (STOC 1997)
  */
 function consistentHashing(nodeIds: readonly string[]): Order {
-  const ringPositionOf = (text: string): number => randomStream(0, text).uint32();
+  const hashOf = (text: string): number => randomStream(0, text).uint32();
   const points = nodeIds
-    .flatMap((node) =>
-      Array.from({ length: pointsPerNode }, (_, i) => ({ node, place: ringPositionOf(`${node} ${i}`) })),
-    )
+    .flatMap((node) => Array.from({ length: pointsPerNode }, (_, i) => ({ node, place: hashOf(`${node} ${i}`) })))
     .sort((a, b) => a.place - b.place);
   const orderByKey = new Map<string, readonly string[]>();
   return (op) => {
     const key = JSON.stringify(keyOf(op));
     const cached = orderByKey.get(key);
     if (cached !== undefined) return cached;
-    const place = ringPositionOf(key);
+    const place = hashOf(key);
     // A key after the last point wraps around to the first.
     const first = Math.max(
       0,

@@ -46,11 +46,7 @@ const checked = new Set<Peer>();
  *
  * @param feature the feature that needs it, as a plural noun phrase
  */
-export async function importOptionalPackage<Module>(
-  name: Peer,
-  feature: string,
-  load: () => Promise<Module>,
-): Promise<Module> {
+export async function importPeer<Module>(name: Peer, feature: string, load: () => Promise<Module>): Promise<Module> {
   if (!checked.has(name)) checkPeerVersion(name);
   checked.add(name);
   try {

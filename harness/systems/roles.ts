@@ -39,14 +39,11 @@ export type PeerGroup = Pick<RoleNodes, 'nodes' | 'hasQuorum'>;
  * quorum and one without, because a stack often declares each member of a cluster as a separate service.
  */
 export function peerGroupsOf(roles: readonly PeerGroup[]): readonly PeerGroup[] {
-  const singleNodeGroups = [true, false].map((hasQuorum) => ({
+  const singles = [true, false].map((hasQuorum) => ({
     nodes: roles.flatMap((role) => (role.nodes.length === 1 && role.hasQuorum === hasQuorum ? role.nodes : [])),
     hasQuorum,
   }));
-  return [
-    ...roles.filter(({ nodes }) => nodes.length > 1),
-    ...singleNodeGroups.filter(({ nodes }) => nodes.length > 0),
-  ];
+  return [...roles.filter(({ nodes }) => nodes.length > 1), ...singles.filter(({ nodes }) => nodes.length > 0)];
 }
 
 /** Marks a name as that of a role, even if it is also a word such as `all`. */

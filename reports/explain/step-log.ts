@@ -1,6 +1,6 @@
 /** Records a simulated run in the order of its events, with each node's steps, for traces and the playground. */
 import type { BrokenInvariant, Journal, NodeChange } from '../../harness/ports.ts';
-import type { DeliveryOutcome, Trace, Write } from '../../harness/trace.ts';
+import type { Delivery, Trace, Write } from '../../harness/trace.ts';
 import { type Body, isClientId, type Message } from '../../node-contract/message.ts';
 import type { Description, Effect, Event } from '../../node-contract/node.ts';
 import { changesBetween, type FieldChange, type NodeState, StateReader } from './node-state.ts';
@@ -41,7 +41,7 @@ export type LogEntry =
         | {
             readonly is: 'loss';
             readonly message: Message;
-            readonly fate: DeliveryOutcome;
+            readonly fate: Delivery;
             readonly sentBy: NodeStep | undefined;
           }
       ));
@@ -143,7 +143,7 @@ export class StepLog implements Trace {
     if (sentBy !== undefined) this.add({ is: 'answer', ...this.#at(atNs), invocation, reply, sentBy });
   }
 
-  ended(atNs: number, message: Message, _dueNs: number, fate: DeliveryOutcome): void {
+  ended(atNs: number, message: Message, _dueNs: number, fate: Delivery): void {
     if (fate === 'arrived' || this.isFull) return;
     this.add({ is: 'loss', ...this.#at(atNs), message, fate, sentBy: this.#senders.get(message) });
   }

@@ -5,7 +5,7 @@
 
 import { beginsFault, type FaultOp } from '../../harness/fault.ts';
 import { writeFault } from '../../harness/schedule/fault-syntax.ts';
-import type { DeliveryOutcome, Write } from '../../harness/trace.ts';
+import type { Delivery, Write } from '../../harness/trace.ts';
 import { displayList, displayTime, truncate } from '../../history/display.ts';
 import { isClientId, type Message } from '../../node-contract/message.ts';
 import type { Durable, Effect } from '../../node-contract/node.ts';
@@ -142,7 +142,7 @@ export function describeFault({ f, value }: FaultOp, nodeIds: readonly string[])
 }
 
 /** Describes a message that did not arrive, as in `vote from n1 to n2 is lost`. */
-export function describeLoss({ src, dest, body }: Message, fate: DeliveryOutcome): string {
+export function describeLoss({ src, dest, body }: Message, fate: Delivery): string {
   const reason = fate === 'cut' ? ': the link is blocked' : fate === 'down' ? `: ${dest} is down` : '';
   return `${body.type} from ${src} to ${dest} is ${fate === 'delayed' ? fate : 'lost'}${reason}`;
 }

@@ -1,6 +1,6 @@
 /** Runs workloads against scripted replies, for testing their generators without a cluster. */
 import { clients, limit, nothing, phase, phases, stagger, timeLimit } from '../../harness/generators/combinators.ts';
-import { withObserver } from '../../harness/generators/ops.ts';
+import { observed } from '../../harness/generators/ops.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
 import type { WorkloadParts } from '../../harness/test-parts.ts';
 import { type Simulation, simulate } from '../../harness/testing/simulate.ts';
@@ -44,7 +44,7 @@ export function runScripted(workload: string, settings: ScriptedSettings = {}): 
   const { generator, finalReads = nothing, watch } = partsOf(workload, settings);
   const load = clients(limit(settings.ops ?? 1000, stagger(1, generator)));
   const run = phases(load, phase('final-reads'), timeLimit(finalReadsMs, clients(finalReads)));
-  const history = simulate(withObserver(watch, run), {
+  const history = simulate(observed(watch, run), {
     concurrency,
     nodeIds: nodeIdsOf(nodes),
     seed,

@@ -10,11 +10,7 @@ import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { TestCommand } from '../../../harness/generators/generator.ts';
 import type { Completion, Execution, NodeExit } from '../../../harness/ports.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
-import {
-  exclusiveCommandTimeoutMs,
-  isFinalCommand,
-  onRunningNodes,
-} from '../../../harness/systems/command-selection.ts';
+import { isFinalCommand, onRunningNodes, soloTimeoutMs } from '../../../harness/systems/command-selection.ts';
 import { describeMissingVariables, testCommands } from '../../../harness/systems/stack.ts';
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
 import { plural } from '../../../history/display.ts';
@@ -258,10 +254,7 @@ class StackNodes extends SystemNodes {
     const nodeOf = (id: string | undefined): SystemNode => this.#nodes.find((node) => node.id === id)!;
     const run = (op: Op): Promise<Completion> => {
       announce(`running ${op.f} on ${op.node}\n`);
-      return unlessAborted(
-        this.#commands.run({ ...op, timeoutMs: exclusiveCommandTimeoutMs }, nodeOf(op.node)),
-        this.#interrupt,
-      );
+      return unlessAborted(this.#commands.run({ ...op, timeoutMs: soloTimeoutMs }, nodeOf(op.node)), this.#interrupt);
     };
     const due = onRunningNodes(checks.due, (id) => nodeOf(id).up);
     return checks

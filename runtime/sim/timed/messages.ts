@@ -2,7 +2,7 @@
 import type { Session } from '../../../harness/ports.ts';
 import { randomStream } from '../../../harness/random.ts';
 import { readTimedStep, type Step, type TimedStep } from '../../../harness/schedule/step-syntax.ts';
-import type { DeliveryOutcome, Trace } from '../../../harness/trace.ts';
+import type { Delivery, Trace } from '../../../harness/trace.ts';
 import { plural } from '../../../history/display.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import type { Message } from '../../../node-contract/message.ts';
@@ -68,8 +68,7 @@ export class NodeMessages {
   /** @param dueNs The message's scheduled arrival time. A schedule's step may deliver it earlier. */
   arrive(from: number, to: number, message: Message, dueNs: number): void {
     const node = this.#cluster.nodes[to] as NodeHost;
-    const outcome: DeliveryOutcome =
-      from !== to && !this.network.admits(from, to) ? 'cut' : node.alive ? 'arrived' : 'down';
+    const outcome: Delivery = from !== to && !this.network.admits(from, to) ? 'cut' : node.alive ? 'arrived' : 'down';
     this.#trace?.ended(this.#cluster.now, message, dueNs, outcome);
     if (outcome === 'cut') this.#cluster.mark('messages-cut');
     else if (outcome === 'arrived') {

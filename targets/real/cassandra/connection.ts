@@ -1,7 +1,7 @@
 /** Connections to a single node. The driver is configured not to retry statements or fail over to other nodes. */
 import type { Client, types } from 'cassandra-driver';
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
-import { importOptionalPackage } from '../../../harness/systems/peer-packages.ts';
+import { importPeer } from '../../../harness/systems/peer-packages.ts';
 
 export const nativePort = 9042;
 
@@ -25,11 +25,7 @@ const connectTimeoutMs = 2000;
  * @param timestamps which clock timestamps writes: `client` or `server`.
  */
 export async function connect({ host, ports, tls }: Endpoint, timestamps = 'client'): Promise<Connection> {
-  const driver = await importOptionalPackage(
-    'cassandra-driver',
-    'the clients of cassandra',
-    () => import('cassandra-driver'),
-  );
+  const driver = await importPeer('cassandra-driver', 'the clients of cassandra', () => import('cassandra-driver'));
   const { loadBalancing, retry } = driver.default.policies;
   const { consistencies } = driver.default.types;
   const address = `${host}:${ports[nativePort]}`;

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import type { ISocketFactoryArgs, Kafka, Producer, Transaction } from 'kafkajs';
 import type { ClientSetting } from '../../../harness/systems/container-system.ts';
-import { importOptionalPackage } from '../../../harness/systems/peer-packages.ts';
+import { importPeer } from '../../../harness/systems/peer-packages.ts';
 import { clientPort } from './client.ts';
 import { group } from './group.ts';
 
@@ -67,11 +67,7 @@ export class TransactionalProducer {
   }
 
   async #kafka(): Promise<Kafka> {
-    const { default: library } = await importOptionalPackage(
-      'kafkajs',
-      'transactions on logs',
-      () => import('kafkajs'),
-    );
+    const { default: library } = await importPeer('kafkajs', 'transactions on logs', () => import('kafkajs'));
     return new library.Kafka({
       clientId: 'ftest',
       brokers: this.#setting.endpoints.map(({ node }) => `${node}:${clientPort}`),

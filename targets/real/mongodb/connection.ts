@@ -2,7 +2,7 @@
 
 import type { Document, MongoClient } from 'mongodb';
 import type { ClientSetting, Endpoint } from '../../../harness/systems/container-system.ts';
-import { importOptionalPackage } from '../../../harness/systems/peer-packages.ts';
+import { importPeer } from '../../../harness/systems/peer-packages.ts';
 import { secureOptions } from '../../../harness/systems/secure-context.ts';
 import { ownNodeFirst, tryEach } from '../connections.ts';
 
@@ -14,7 +14,7 @@ export const database = 'ftest';
 const connectTimeoutMs = 1000;
 
 export async function connect({ host, ports, tls }: Endpoint): Promise<MongoClient> {
-  const driver = await importOptionalPackage('mongodb', 'the clients of mongodb', () => import('mongodb'));
+  const driver = await importPeer('mongodb', 'the clients of mongodb', () => import('mongodb'));
   const mongo = new driver.MongoClient(`mongodb://${host}:${ports[mongodPort]}`, {
     // Members advertise addresses that clients may be unable to reach.
     directConnection: true,

@@ -6,7 +6,7 @@
 import type { JetStreamClient } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
 import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
-import { importOptionalPackage } from '../../../harness/systems/peer-packages.ts';
+import { importPeer } from '../../../harness/systems/peer-packages.ts';
 import type { Json } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { reconnectingClient } from '../connections.ts';
@@ -22,8 +22,8 @@ const answerTimeoutMs = 60_000;
 
 const load = () =>
   Promise.all([
-    importOptionalPackage('@nats-io/transport-node', 'the clients of nats', () => import('@nats-io/transport-node')),
-    importOptionalPackage('@nats-io/jetstream', 'the clients of nats', () => import('@nats-io/jetstream')),
+    importPeer('@nats-io/transport-node', 'the clients of nats', () => import('@nats-io/transport-node')),
+    importPeer('@nats-io/jetstream', 'the clients of nats', () => import('@nats-io/jetstream')),
   ]);
 
 /** Connects, or rejects without having sent anything. */

@@ -1,7 +1,7 @@
 /** A connection to one PostgreSQL server. pg neither reconnects nor retries statements. */
 import type { ClientConfig } from 'pg';
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
-import { importOptionalPackage } from '../../../harness/systems/peer-packages.ts';
+import { importPeer } from '../../../harness/systems/peer-packages.ts';
 import type { TargetOption } from '../../../node-contract/system.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 
@@ -21,7 +21,7 @@ export async function connect(
   { isolation = 'serializable' }: Readonly<Record<string, string>> = {},
   overrides: ClientConfig = {},
 ): Promise<SqlConnection> {
-  const { Client } = (await importOptionalPackage('pg', 'the clients of PostgreSQL', () => import('pg'))).default;
+  const { Client } = (await importPeer('pg', 'the clients of PostgreSQL', () => import('pg'))).default;
   const client = new Client({
     host,
     port: ports[postgresPort] as number,

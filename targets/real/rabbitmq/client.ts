@@ -8,7 +8,7 @@
 import type { ConfirmChannel } from 'amqplib';
 import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
-import { importOptionalPackage } from '../../../harness/systems/peer-packages.ts';
+import { importPeer } from '../../../harness/systems/peer-packages.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 
 export const amqpPort = 5672;
@@ -47,7 +47,7 @@ class QueueClient implements SystemClient {
   }
 
   async #open(): Promise<ConfirmChannel> {
-    const { connect } = await importOptionalPackage('amqplib', 'the clients of rabbitmq', () => import('amqplib'));
+    const { connect } = await importPeer('amqplib', 'the clients of rabbitmq', () => import('amqplib'));
     const { host, ports, tls } = this.#setting.endpoint;
     const closing = new AbortController();
     this.#connection = closing;

@@ -1,7 +1,7 @@
 /** A connection to one Redis or Sentinel. Retries in ioredis are disabled, because they could apply a write twice. */
 
 import type { Redis } from 'ioredis';
-import { importOptionalPackage } from '../../../harness/systems/peer-packages.ts';
+import { importPeer } from '../../../harness/systems/peer-packages.ts';
 import type { Reachable } from '../../../harness/systems/reach.ts';
 import { secureOptions } from '../../../harness/systems/secure-context.ts';
 
@@ -11,7 +11,7 @@ const connectTimeoutMs = 1000;
 
 /** Connects, or rejects without having sent a command. */
 export async function connect({ host, port, tls }: Reachable): Promise<Redis> {
-  const { Redis: Connection } = await importOptionalPackage('ioredis', 'the clients of redis', () => import('ioredis'));
+  const { Redis: Connection } = await importPeer('ioredis', 'the clients of redis', () => import('ioredis'));
   const redis = new Connection({
     host,
     port,
