@@ -2,15 +2,13 @@
 
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { definitionWithBothNames } from '../harness/former-names.ts';
+import { type CustomParts, withCustomParts } from '../harness/custom-parts.ts';
 import type { Announce } from '../harness/ports.ts';
 import type { Registry } from '../harness/resolved-test.ts';
 import { maskSecrets } from '../harness/secrets.ts';
 import type { TestSpec } from '../harness/spec.ts';
-import type { AnySystem } from '../harness/systems/container-system.ts';
 import type { RegisteredSystem } from '../harness/systems/target-kind.ts';
-import { indexTargets, withKind } from '../harness/systems/target-kind.ts';
-import type { Nemesis, Workload } from '../harness/test-parts.ts';
+import { indexTargets } from '../harness/systems/target-kind.ts';
 import { nemeses } from '../nemesis/index.ts';
 import { services } from '../node-contract/services/index.ts';
 import { realSystems } from '../targets/real/index.ts';
@@ -49,10 +47,6 @@ export const builtInTargets: ReadonlyMap<string, RegisteredSystem> = indexTarget
   ...realSystems.values(),
 ]);
 
-/** The standard workloads whose names are not in `known`. */
-const standardWorkloadsExcept = (builtIn: ReadonlyMap<string, Workload>) =>
-  [...workloads].filter(([name]) => !builtIn.has(name));
-
 interface RegistryOptions {
   readonly keep?: boolean;
   readonly custom?: CustomParts;
@@ -62,40 +56,26 @@ interface RegistryOptions {
   readonly isProgram?: boolean;
 }
 
-/** The custom parts that a config file adds. */
-export interface CustomParts {
-  readonly targets?: readonly AnySystem[];
-  readonly workloads?: readonly Workload[];
-  readonly nemeses?: readonly Nemesis[];
-}
-
-const withCustom = <Part extends { readonly name: string }>(
-  builtIn: ReadonlyMap<string, Part>,
-  custom: readonly Part[] = [],
-): ReadonlyMap<string, Part> =>
-  custom.length === 0 ? builtIn : new Map([...builtIn, ...custom.map((part) => [part.name, part] as const)]);
-
 /**
  * Creates a registry of the built-in and the custom parts. Runtimes are loaded on first use. With `keep`, containers
  * are not removed after a run.
  */
-export const createRegistry = ({
+export function createRegistry({
   keep = false,
   custom = {},
   isLocal = false,
-  isProgram = false,
-}: RegistryOptions = {}): Registry => ({
-  targets: withCustom(builtInTargets, custom.targets?.map(withKind)),
-  services: withCustom(
-    services,
-    [...workloads.values(), ...(custom.workloads ?? [])].flatMap(({ ownService }) => ownService ?? []),
-  ),
-  workloads: withCustom(
-    isProgram ? new Map([...maelstromWorkloads, ...standardWorkloadsExcept(maelstromWorkloads)]) : workloads,
-    custom.workloads?.map(definitionWithBothNames),
-  ),
-  nemeses: withCustom(nemeses, custom.nemeses?.map(definitionWithBothNames)),
-  runtimes: new Map([
+  isProgram,
+}: RegistryOptions = {}): Registry {
+  const builtIn = { targets: builtInTargets, services, nemeses, runtimes: runtimesOf(keep, isLocal) };
+  const others = [...workloads].filter(([name]) => !maelstromWorkloads.has(name));
+  return withCustomParts(
+    { ...builtIn, workloads: isProgram ? new Map([...maelstromWorkloads, ...others]) : workloads },
+    custom,
+  );
+}
+
+const runtimesOf = (keep: boolean, isLocal: boolean): Registry['runtimes'] =>
+  new Map([
     ['sim', async () => (await import('./simulator/runtime.ts')).createSimRuntime(isLocal)],
     [
       'process',
@@ -142,5 +122,4 @@ export const createRegistry = ({
       async (announce = announceOnStderr) =>
         (await import('../runtime/real/external/runtime.ts')).externalRuntime({ abandon: cleanUpDetached, announce }),
     ],
-  ]),
-});
+  ]);

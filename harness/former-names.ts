@@ -18,6 +18,7 @@ const formerNames = {
   onlyAtTriggers: 'onlyAtMoments',
   isStandard: 'usual',
   checksAnyOps: 'judgesAnyOps',
+  toleratesDiskDamage: 'standsDamage',
   violationTitle: 'breach',
 } as const;
 

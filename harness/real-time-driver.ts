@@ -42,15 +42,8 @@ const realAlarm: Alarm = (delayNs, callback) => {
  * an invocation throws. Each invocation is flushed to the journal before it is executed, and completions that arrive
  * together are processed as one batch.
  */
-export function driveRealTime({
-  decider,
-  journal,
-  clock,
-  invoke,
-  alarm = realAlarm,
-  triggers,
-  signal,
-}: RealTime): Promise<number> {
+export function driveRealTime(options: RealTime): Promise<number> {
+  const { decider, journal, clock, invoke, alarm = realAlarm, triggers, signal } = options;
   return new Promise((resolve, reject) => {
     const beganNs = clock();
     let completions: Completion[] = [];

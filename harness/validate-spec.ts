@@ -1,4 +1,4 @@
-import { type Target, toleratesDiskDamage } from '../node-contract/system.ts';
+import type { Target } from '../node-contract/system.ts';
 import { capabilitiesOf, runtimesHosting } from './capabilities.ts';
 import { orList } from './diagnostics/did-you-mean.ts';
 import { balanceOf, budgetOf, firstFlagSet, specOptions } from './options/spec-options.ts';
@@ -80,7 +80,7 @@ function checkBudget(system: TestedSystem, spec: TestSpec, nemeses: readonly Nem
   for (const { name: nemesis, damage } of nemeses) {
     if (damage === 'unnoticed')
       throw SpecError.unsupported(`nodes cannot detect the damage from ${nemesis}: ${remedy}`);
-    if (damage === 'noticed' && !(system.kind === 'state-machine' && toleratesDiskDamage(system))) {
+    if (damage === 'noticed' && !(system.kind === 'state-machine' && system.toleratesDiskDamage)) {
       throw SpecError.unsupported(`${system.name} does not tolerate the disk damage from ${nemesis}: ${remedy}`);
     }
   }

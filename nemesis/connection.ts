@@ -52,35 +52,35 @@ const connectionNemesis = ({ name, summary, begins, choose }: ConnectionNemesisD
     };
   });
 
-export const lostResponseNemesis = connectionNemesis({
-  name: 'lost-response',
-  summary:
-    'Delivers requests between servers, but loses 5% to 25% of the responses. The caller gets a reset, immediately or after its timeout.',
-  begins: 'lose-response',
-  choose: (random, pairs, lateMs) => ({
-    f: 'lose-response',
-    links: bothWays(pairs),
-    percent: choosePercent(random),
-    silenceMs: random.chance(1, 3) ? 0 : lateMs,
+export const connectionNemeses: readonly Nemesis[] = [
+  connectionNemesis({
+    name: 'lost-response',
+    summary:
+      'Delivers requests between servers, but loses 5% to 25% of the responses. The caller gets a reset, immediately or after its timeout.',
+    begins: 'lose-response',
+    choose: (random, pairs, lateMs) => ({
+      f: 'lose-response',
+      links: bothWays(pairs),
+      percent: choosePercent(random),
+      silenceMs: random.chance(1, 3) ? 0 : lateMs,
+    }),
   }),
-});
-
-export const resetNemesis = connectionNemesis({
-  name: 'reset',
-  summary: 'Resets the open connections between servers, and then those of 5% to 25% of the requests.',
-  begins: 'reset-connection',
-  choose: (random, pairs) => ({ f: 'reset-connection', links: bothWays(pairs), percent: choosePercent(random) }),
-});
-
-export const latencyNemesis = connectionNemesis({
-  name: 'latency',
-  summary: 'Makes round trips between nodes take just longer than --caller-timeout, or than 0.5, 1, 2, or 5 s.',
-  begins: 'delay',
-  // Only one direction is delayed, so that a round trip takes the delay once.
-  choose: (_random, pairs, lateMs) => ({
-    f: 'delay',
-    links: pairs.map(([caller, callee]) => ({ from: callee, to: caller })),
-    timeMs: lateMs,
-    jitterMs: 0,
+  connectionNemesis({
+    name: 'reset',
+    summary: 'Resets the open connections between servers, and then those of 5% to 25% of the requests.',
+    begins: 'reset-connection',
+    choose: (random, pairs) => ({ f: 'reset-connection', links: bothWays(pairs), percent: choosePercent(random) }),
   }),
-});
+  connectionNemesis({
+    name: 'latency',
+    summary: 'Makes round trips between nodes take just longer than --caller-timeout, or than 0.5, 1, 2, or 5 s.',
+    begins: 'delay',
+    // Only one direction is delayed, so that a round trip takes the delay once.
+    choose: (_random, pairs, lateMs) => ({
+      f: 'delay',
+      links: pairs.map(([caller, callee]) => ({ from: callee, to: caller })),
+      timeMs: lateMs,
+      jitterMs: 0,
+    }),
+  }),
+];

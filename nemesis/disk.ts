@@ -20,16 +20,6 @@ import { processNemesis } from './kill-and-pause.ts';
 import { chooseMagnitude, chooseSoonMs } from './magnitude.ts';
 import { damageableNodes, randomNonEmptySubset, runningNodes, selectAtRandom, withinGroup } from './node-selectors.ts';
 
-export const loseUnfsyncedNemesis = processNemesis({
-  begin: 'lose-unfsynced',
-  summary: 'Cuts the power to nodes and restarts them. All unsynced writes are lost.',
-});
-
-export const tornWriteNemesis = processNemesis({
-  begin: 'torn-write',
-  summary: 'Cuts the power to nodes in the middle of a write and restarts them.',
-});
-
 /** Creates a nemesis for a disk fault that lasts until `restore-disks`. */
 const lastingNemesis = (
   f: DisruptionName,
@@ -41,30 +31,6 @@ const lastingNemesis = (
       fault: chooseFault(selectAtRandom(random, withinGroup(random, view, roles)), random),
     }),
   }));
-
-export const eioNemesis = lastingNemesis(
-  'eio',
-  "Fails 1% to 100% of a node's syncs with an I/O error.",
-  (nodes, random) => ({ f: 'eio', nodes, percent: Math.min(100, chooseMagnitude(random, 7)) }),
-);
-
-export const enospcNemesis = lastingNemesis(
-  'enospc',
-  'Fills the disks of nodes, so that every sync fails.',
-  (nodes) => ({ f: 'enospc', nodes }),
-);
-
-export const failedFsyncNemesis = lastingNemesis(
-  'failed-fsync',
-  'Fails one sync of a node. Later syncs succeed, but the writes of the failed one are never made durable.',
-  (nodes) => ({ f: 'failed-fsync', nodes }),
-);
-
-export const slowDiskNemesis = lastingNemesis(
-  'slow-disk',
-  "Makes a node's syncs 2 to 64 times slower.",
-  (nodes, random) => ({ f: 'slow-disk', nodes, factor: 2 << random.below(6) }),
-);
 
 /** The next step in the cycle of damage, kill, start, and restore. */
 interface DamageCycle {
@@ -109,14 +75,35 @@ const damageNemesis = (
   },
 });
 
-export const misdirectNemesis = damageNemesis(
-  'misdirect',
-  'noticed',
-  'Sends a write to the wrong place on disk, then kills and restarts the node.',
-);
-
-export const ignoredFsyncNemesis = damageNemesis(
-  'ignored-fsync',
-  'unnoticed',
-  'Makes a disk silently ignore syncs, then kills and restarts the node. Nodes cannot detect this damage.',
-);
+export const diskNemeses: readonly Nemesis[] = [
+  processNemesis({
+    begin: 'lose-unfsynced',
+    summary: 'Cuts the power to nodes and restarts them. All unsynced writes are lost.',
+  }),
+  processNemesis({
+    begin: 'torn-write',
+    summary: 'Cuts the power to nodes in the middle of a write and restarts them.',
+  }),
+  lastingNemesis('eio', "Fails 1% to 100% of a node's syncs with an I/O error.", (nodes, random) => ({
+    f: 'eio',
+    nodes,
+    percent: Math.min(100, chooseMagnitude(random, 7)),
+  })),
+  lastingNemesis('enospc', 'Fills the disks of nodes, so that every sync fails.', (nodes) => ({ f: 'enospc', nodes })),
+  lastingNemesis(
+    'failed-fsync',
+    'Fails one sync of a node. Later syncs succeed, but the writes of the failed one are never made durable.',
+    (nodes) => ({ f: 'failed-fsync', nodes }),
+  ),
+  lastingNemesis('slow-disk', "Makes a node's syncs 2 to 64 times slower.", (nodes, random) => ({
+    f: 'slow-disk',
+    nodes,
+    factor: 2 << random.below(6),
+  })),
+  damageNemesis('misdirect', 'noticed', 'Sends a write to the wrong place on disk, then kills and restarts the node.'),
+  damageNemesis(
+    'ignored-fsync',
+    'unnoticed',
+    'Makes a disk silently ignore syncs, then kills and restarts the node. Nodes cannot detect this damage.',
+  ),
+];

@@ -58,14 +58,15 @@ function fileNemesis(
   };
 }
 
-export const truncateNemesis = fileNemesis(
-  'truncate',
-  'Truncates a file on a minority of nodes by up to 8 KiB. The nodes are killed first and restarted afterwards.',
-  (random, nodes) => ({ f: 'truncate', nodes, dropBytes: chooseMagnitude(random, 13), seed: random.uint32() }),
-);
-
-export const bitflipNemesis = fileNemesis(
-  'bitflip',
-  'Flips up to 1% of the bits in a file on a minority of nodes. The nodes are killed first and restarted afterwards.',
-  (random, nodes) => ({ f: 'bitflip', nodes, probability: chooseProbability(random), seed: random.uint32() }),
-);
+export const fileDamageNemeses: readonly Nemesis[] = [
+  fileNemesis(
+    'truncate',
+    'Truncates a file on a minority of nodes by up to 8 KiB. The nodes are killed first and restarted afterwards.',
+    (random, nodes) => ({ f: 'truncate', nodes, dropBytes: chooseMagnitude(random, 13), seed: random.uint32() }),
+  ),
+  fileNemesis(
+    'bitflip',
+    'Flips up to 1% of the bits in a file on a minority of nodes. The nodes are killed first and restarted afterwards.',
+    (random, nodes) => ({ f: 'bitflip', nodes, probability: chooseProbability(random), seed: random.uint32() }),
+  ),
+];

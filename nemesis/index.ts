@@ -2,21 +2,12 @@
 import type { Nemesis } from '../harness/test-parts.ts';
 import { anyOrderNemesis } from './any-order.ts';
 import { clockNemesis, strobeNemesis } from './clock.ts';
-import { latencyNemesis, lostResponseNemesis, resetNemesis } from './connection.ts';
-import {
-  eioNemesis,
-  enospcNemesis,
-  failedFsyncNemesis,
-  ignoredFsyncNemesis,
-  loseUnfsyncedNemesis,
-  misdirectNemesis,
-  slowDiskNemesis,
-  tornWriteNemesis,
-} from './disk.ts';
-import { bitflipNemesis, truncateNemesis } from './file-damage.ts';
+import { connectionNemeses } from './connection.ts';
+import { diskNemeses } from './disk.ts';
+import { fileDamageNemeses } from './file-damage.ts';
 import { killNemesis, pauseNemesis } from './kill-and-pause.ts';
 import { membershipNemesis } from './membership.ts';
-import { killProcessNemesis, pauseProcessNemesis } from './one-process.ts';
+import { singleProcessNemeses } from './one-process.ts';
 import { operationNemesis } from './operation.ts';
 import { corruptNemesis, duplicateNemesis, holdNemesis, packetNemesis, rateNemesis, reorderNemesis } from './packet.ts';
 import { partitionNemesis } from './partition.ts';
@@ -35,26 +26,15 @@ export const nemeses: ReadonlyMap<string, Nemesis> = new Map(
     corruptNemesis,
     rateNemesis,
     holdNemesis,
-    lostResponseNemesis,
-    resetNemesis,
-    latencyNemesis,
+    ...connectionNemeses,
     slowNemesis,
-    killProcessNemesis,
-    pauseProcessNemesis,
+    ...singleProcessNemeses,
     strobeNemesis,
     membershipNemesis,
     operationNemesis,
     upgradeNemesis,
-    loseUnfsyncedNemesis,
-    tornWriteNemesis,
-    eioNemesis,
-    enospcNemesis,
-    failedFsyncNemesis,
-    slowDiskNemesis,
-    misdirectNemesis,
-    ignoredFsyncNemesis,
-    truncateNemesis,
-    bitflipNemesis,
+    ...diskNemeses,
+    ...fileDamageNemeses,
     anyOrderNemesis,
   ].map((nemesis) => [nemesis.name, nemesis]),
 );

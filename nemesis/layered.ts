@@ -24,14 +24,7 @@ export interface Layered extends Pick<Nemesis, 'name' | 'summary' | 'isStandard'
   choose(random: Random, nodes: readonly string[], nodeIds: readonly string[]): Fault;
 }
 
-export const layered = ({
-  faultNames,
-  undoOneIn,
-  faultsMax,
-  option,
-  choose: chooseFault,
-  ...metadata
-}: Layered): Nemesis => ({
+export const layered = ({ faultNames, undoOneIn, faultsMax, option, choose, ...metadata }: Layered): Nemesis => ({
   ...metadata,
   faults: [...faultNames, inverseOf(faultNames[0])],
   create(setting) {
@@ -46,11 +39,11 @@ export const layered = ({
       aims,
       canBegin: (view) => aims.hasMatch(view),
       choose(faults, random, { view, mustYield, atTrigger }) {
-        if (atTrigger !== undefined) return { fault: chooseFault(random, [atTrigger], nodeIds), next: faults + 1 };
+        if (atTrigger !== undefined) return { fault: choose(random, [atTrigger], nodeIds), next: faults + 1 };
         const shouldUndo =
           faults > 0 && (mustYield || faults === faultsMax || random.chance(1, undoOneIn) || !aims.hasMatch(view));
         if (shouldUndo) return { fault: inverse, next: 0 };
-        return { fault: chooseFault(random, aims.choose(random, view), nodeIds), next: faults + 1 };
+        return { fault: choose(random, aims.choose(random, view), nodeIds), next: faults + 1 };
       },
     });
     const hasNodes = nodeIds.length >= (metadata.nodesMin ?? 1);

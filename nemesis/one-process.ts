@@ -29,12 +29,7 @@ const singleProcessNemesis = (f: 'kill-process' | 'pause-process', summary: stri
     };
   });
 
-export const killProcessNemesis = singleProcessNemesis(
-  'kill-process',
-  'Kills one process of a multi-process node and restarts it.',
-);
-
-export const pauseProcessNemesis = singleProcessNemesis(
-  'pause-process',
-  'Freezes one process of a multi-process node and later resumes it.',
-);
+export const singleProcessNemeses: readonly Nemesis[] = [
+  singleProcessNemesis('kill-process', 'Kills one process of a multi-process node and restarts it.'),
+  singleProcessNemesis('pause-process', 'Freezes one process of a multi-process node and later resumes it.'),
+];

@@ -276,10 +276,6 @@ export const tuningParametersOf = ({
   ...thresholds.map(({ usual, ...rest }) => ({ ...rest, default: usual })),
 ];
 
-/** Reads `toleratesDiskDamage` or its deprecated name. */
-export const toleratesDiskDamage = (system: NodeSystem): boolean =>
-  (system.toleratesDiskDamage ?? system.standsDamage) === true;
-
 /** The inputs that determine a configuration. */
 export interface Choices {
   readonly service: ServiceName;

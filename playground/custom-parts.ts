@@ -1,6 +1,5 @@
 /** Loads the custom targets, workloads, and nemeses that `ftest playground` embeds in the page. */
-import type { Nemesis, Workload } from '../harness/test-parts.ts';
-import type { NodeSystem } from '../node-contract/system.ts';
+import type { CustomParts } from '../harness/custom-parts.ts';
 import * as library from './library.ts';
 
 interface CustomCode {
@@ -8,12 +7,6 @@ interface CustomCode {
   readonly files: Readonly<
     Record<string, (exports: object, require: (name: string) => object, module: object) => void>
   >;
-}
-
-interface CustomParts {
-  readonly targets?: readonly NodeSystem[];
-  readonly workloads?: readonly Workload[];
-  readonly nemeses?: readonly Nemesis[];
 }
 
 /** Evaluates the embedded CommonJS modules. Returns an empty object if the page has none. */

@@ -1,29 +1,22 @@
 /** Finds, loads, and validates ftest.config.ts. */
 import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Model } from '../../checkers/models/model.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { locationOf, reasonOf } from '../../harness/diagnostics/error-location.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import type { AnySystem } from '../../harness/systems/container-system.ts';
-import type { Nemesis, Workload } from '../../harness/test-parts.ts';
 import { exampleHint } from '../example-hint.ts';
 import { createRegistry } from '../registry.ts';
 import { withStack } from '../spec/stack-target.ts';
-import { defineConfig } from './define-config.ts';
+import { type Config, defineConfig } from './define-config.ts';
 import { preferRunningCopy } from './same-copy.ts';
 
 /** The default file names, in order of preference. */
 export const defaultConfigNames = ['ftest.config.ts', 'ftest.config.mts', 'ftest.config.js', 'ftest.config.mjs'];
 
-export interface LoadedConfig {
+export interface LoadedConfig extends Required<Config> {
   /** The path as the user gave it, or the default name that was found. */
   readonly path: string;
-  readonly targets: readonly AnySystem[];
-  readonly workloads: readonly Workload[];
-  readonly nemeses: readonly Nemesis[];
-  readonly models: readonly Model[];
 }
 
 /** Loads the named config file, or the default one if it exists. Throws a BadInput if it cannot be loaded. */
@@ -62,7 +55,7 @@ async function load(path: string): Promise<LoadedConfig> {
     );
   }
   try {
-    return { path, ...defineConfig(defaultExport as Parameters<typeof defineConfig>[0]) };
+    return { path, ...defineConfig(defaultExport as Config) };
   } catch (error) {
     throw BadInput.invalidDefinition(`cannot load ${path}: ${reasonOf(error)}`, error);
   }

@@ -1,5 +1,6 @@
 /** Targets, workloads, and nemeses, which a program may pass by name or by value. */
 
+import type { CustomParts } from '../../harness/custom-parts.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
@@ -15,7 +16,7 @@ import type { Description } from '../../node-contract/node.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { type RecordedRun, readRun } from '../../reports/store/recorded-run.ts';
 import { registryOf } from '../config/config.ts';
-import { type CustomParts, createRegistry } from '../registry.ts';
+import { createRegistry } from '../registry.ts';
 import { withStack } from './stack-target.ts';
 
 export interface Parts<State = unknown, Config = unknown, B extends Body = Body, D extends Description = Description> {

@@ -2,6 +2,7 @@
 
 import { basename } from 'node:path';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
+import type { CustomParts } from '../../harness/custom-parts.ts';
 import { resolveTest, type Test } from '../../harness/resolved-test.ts';
 import { type ProgramSpec, type ScheduleSpec, SpecError, type TestSpec } from '../../harness/spec.ts';
 import { defaultNodeCountOf } from '../../harness/systems/container-system.ts';
@@ -16,7 +17,7 @@ import { workloads } from '../../workloads/index.ts';
 import { findConfig, type LoadedConfig } from '../config/config.ts';
 import { readOptions, reportUnknown, warn } from '../options/read-options.ts';
 import { type GivenOptions, type Options, optionsOf, withDefaults } from '../options/table.ts';
-import { builtInTargets, type CustomParts, createRegistry, fullTargetName } from '../registry.ts';
+import { builtInTargets, createRegistry, fullTargetName } from '../registry.ts';
 import { type RequestedSeeds, requestedSeeds } from '../runs/seed-range.ts';
 import { createSpec, type SpecOptions, textOptionsOf } from './create-spec.ts';
 import { type Parts, type Subject, splitParts } from './parts.ts';

@@ -1,5 +1,6 @@
 /** Resolves the Compose stack of a test, which `--compose` or `defineStack` names. */
 
+import { firstFlagSet } from '../../harness/options/spec-options.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import { SpecError, type TestSpec } from '../../harness/spec.ts';
 import { completeStack, stackSettingsIn, unnamedStack } from '../../harness/systems/stack.ts';
@@ -22,9 +23,7 @@ export async function withStack(registry: Registry, { target, options, nodes }: 
       ? { ...completeStack({ name: target, compose }), kind: 'server' as const }
       : known;
   if (system?.kind !== 'server' || system.stack === undefined) {
-    const [option] = ['compose', 'service', 'profile', 'variables', 'allow-network'].filter(
-      (name) => options[name] !== undefined,
-    );
+    const option = firstFlagSet({ options }, 'compose', 'service', 'profile', 'variables', 'allowNetwork');
     if (option === undefined) return registry;
     throw SpecError.conflict(
       `--${option} applies to Compose stacks, not to ${target}: replace the target with --compose FILE`,

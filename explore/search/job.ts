@@ -14,6 +14,7 @@ import type { Op } from '../../history/op.ts';
 import { CoveredLines } from './code-coverage.ts';
 import { CoverageFeatures, Overlaps } from './coverage-features.ts';
 import { firstDifference, repeatOneIn } from './determinism.ts';
+import type { Progress } from './exploration.ts';
 import { QuickRuns } from './quick-runs.ts';
 import type { Recording } from './real-job.ts';
 import { invariantViolationOf, isSameViolation, type Violation, violationOf } from './violation.ts';
@@ -54,15 +55,10 @@ export interface RunError extends ErrorWithoutFault {
   readonly spec: TestSpec;
 }
 
-export interface JobReport {
+type Counts = Pick<Progress, 'simulatedMs' | 'unknown' | 'limits' | 'validWhole'>;
+
+export interface JobReport extends Counts, Pick<Progress, 'faults' | 'versions'> {
   readonly runs: number;
-  readonly simulatedMs: number;
-  /** Runs whose verdict was unknown. */
-  readonly unknown: number;
-  /** Runs that hit a known limitation of the target. */
-  readonly limits: number;
-  /** Valid runs that were executed in full, as opposed to quick runs. */
-  readonly validWhole: number;
   /** The first inconclusive run of each kind and checker. */
   readonly inconclusiveRuns: readonly InconclusiveRun[];
   /** The first error without a fault of each kind. Absent if there is none. */
@@ -70,14 +66,10 @@ export interface JobReport {
   /** The kinds of op that the system served in no attempt of the last complete run. Absent if there is none. */
   readonly unservedOps?: readonly string[];
   readonly coverageFeatures: readonly string[];
-  /** The number of injected faults, by kind. */
-  readonly faults: Readonly<Record<string, number>>;
   /** The coverage points that runs knew of but did not reach. A program reveals its points only as it runs. */
   readonly missedCoveragePoints: readonly string[];
   /** Empty unless the nodes are Node.js programs. */
   readonly lines: LineCoverage;
-  /** The versions that real servers reported. Absent if there are none. */
-  readonly versions?: readonly string[];
   /** The first finding of each checker. */
   readonly findings: readonly Finding[];
 }
@@ -184,10 +176,7 @@ export class Tally {
   readonly #missedCoveragePoints = new Set<string>();
   readonly #faults: Record<string, number> = {};
   readonly #versions = new Set<string>();
-  #simulatedMs = 0;
-  #unknown = 0;
-  #limits = 0;
-  #validWhole = 0;
+  readonly #counts = { simulatedMs: 0, unknown: 0, limits: 0, validWhole: 0 };
   #unservedOps: readonly string[] = [];
   readonly #inconclusiveRuns: InconclusiveRun[] = [];
   readonly #errors: RunError[] = [];
@@ -203,9 +192,9 @@ export class Tally {
       for (const coveragePoint of tested?.coveragePointsNotReached ?? []) this.#missedCoveragePoints.add(coveragePoint);
     const { byF = {} } = (checkers.stats ?? {}) as Partial<StatsVerdict>;
     this.#unservedOps = Object.entries(byF).flatMap(([f, { ok, refused }]) => (ok + refused === 0 ? f : []));
-    if (valid === true) this.#validWhole++;
+    if (valid === true) this.#counts.validWhole++;
     if (valid === true || (valid === false && expected !== 'limit')) return;
-    if (valid === false) this.#limits++;
+    if (valid === false) this.#counts.limits++;
     const kind = valid === false ? 'limit' : 'unknown';
     for (const [checker, verdict] of Object.entries(checkers)) {
       if (verdict.valid === valid)
@@ -214,27 +203,24 @@ export class Tally {
   }
 
   isMostlyUnknown(runs: number): boolean {
-    return this.#unknown >= 2 && 2 * this.#unknown > runs;
+    return this.#counts.unknown >= 2 && 2 * this.#counts.unknown > runs;
   }
 
   addInconclusive(spec: TestSpec, checker: string, reason: string): void {
-    this.#unknown++;
+    this.#counts.unknown++;
     addInconclusiveRun(this.#inconclusiveRuns, { spec, kind: 'unknown', checker, reason });
   }
 
   add(run: Pick<Results, 'valid' | 'coveragePoints' | 'nodeChanges' | 'faults'>, simulatedMs: number): void {
-    this.#simulatedMs += simulatedMs;
-    if (run.valid === 'unknown') this.#unknown++;
+    this.#counts.simulatedMs += simulatedMs;
+    if (run.valid === 'unknown') this.#counts.unknown++;
     this.#coverageFeatures.add(run);
     for (const f in run.faults) this.#faults[f] = (this.#faults[f] ?? 0) + (run.faults[f] as number);
   }
 
   sums(): Omit<JobReport, 'runs' | 'findings'> {
     return {
-      simulatedMs: this.#simulatedMs,
-      unknown: this.#unknown,
-      limits: this.#limits,
-      validWhole: this.#validWhole,
+      ...this.#counts,
       inconclusiveRuns: this.#inconclusiveRuns,
       ...(this.#errors.length > 0 && { errors: this.#errors }),
       ...(this.#unservedOps.length > 0 && { unservedOps: this.#unservedOps }),

@@ -2,8 +2,10 @@
  * The state of a run as generators see it. Each run has one `RunContext`, which the interpreter mutates as ops start
  * and complete. Narrowed contexts are live views of it, so a generator must not keep a context after a call.
  */
+
 import { characteristicFaults, type RequestedNemesis } from '../../checkers/properties/faults.ts';
 import type { Process } from '../../history/op.ts';
+import type { InterpreterOptions } from '../interpreter.ts';
 import { type Random, randomStream } from '../random.ts';
 import type { ClusterView, Context, OpDraft, Thread } from './generator.ts';
 
@@ -27,13 +29,7 @@ export class RunContext implements Context {
   /** Incremented whenever a thread becomes busy or free. Narrowed contexts use it to invalidate their caches. */
   changes = 0;
 
-  constructor(options: {
-    readonly concurrency: number;
-    readonly nodeIds: readonly string[];
-    readonly seed: number;
-    readonly view: ClusterView;
-    readonly nemeses?: readonly RequestedNemesis[] | undefined;
-  }) {
+  constructor(options: Pick<InterpreterOptions, 'concurrency' | 'nodeIds' | 'seed' | 'view' | 'nemeses'>) {
     const clients = Array.from({ length: options.concurrency }, (_, thread) => thread);
     this.threads = [...clients, 'nemesis'];
     this.nodeIds = options.nodeIds;

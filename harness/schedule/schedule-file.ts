@@ -13,8 +13,10 @@
  * the history. `added-ops` lists ops in addition to the workload's. `steps` lists the steps of an any-order run, or
  * actions on individual messages and timers.
  */
+
 import { Document, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from 'yaml';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
+import type { ScheduleSpec } from '../spec.ts';
 
 /** The version of the file format. */
 const formatVersion = 1;
@@ -138,20 +140,17 @@ export function readSchedule(text: string): ScheduleFile {
   };
 }
 
-export interface ScheduleToWrite {
+export interface ScheduleToWrite extends Partial<Pick<ScheduleSpec, 'faults' | 'ops' | 'addedOps' | 'steps'>> {
   /** The options that differ from their defaults. */
   readonly test: readonly (readonly [name: string, value: string | number | boolean])[];
   readonly args?: readonly string[] | undefined;
-  readonly faults: readonly string[];
-  readonly ops?: readonly string[] | undefined;
-  readonly addedOps?: readonly string[] | undefined;
-  readonly steps?: readonly string[] | undefined;
   /** A comment for the top of the file. It may have several lines. */
   readonly comment?: string;
 }
 
 /** Serializes a schedule as YAML. */
-export function writeSchedule({ test, args = [], faults, ops, addedOps, steps, comment }: ScheduleToWrite): string {
+export function writeSchedule(schedule: ScheduleToWrite): string {
+  const { test, args = [], faults = [], ops, addedOps, steps, comment } = schedule;
   const document = new Document({
     'ftest-schedule': formatVersion,
     test: Object.fromEntries(test),

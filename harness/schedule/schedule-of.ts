@@ -11,10 +11,7 @@ export function scheduleOf(unmasked: TestSpec, comment?: string): string {
   return writeSchedule({
     test: [spec.program === undefined ? ['target', spec.target] : ['bin', spec.program.bin], ...options],
     args: spec.program?.args,
-    faults: spec.schedule?.faults ?? [],
-    ops: spec.schedule?.ops,
-    addedOps: spec.schedule?.addedOps,
-    steps: spec.schedule?.steps,
+    ...spec.schedule,
     ...(comment === undefined ? {} : { comment: maskSecrets(comment) }),
   });
 }

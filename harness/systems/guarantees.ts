@@ -1,7 +1,7 @@
 /** Compares a target's guarantees with the faults that a run injected, to recognize known limitations. */
 import type { Verdict } from '../../checkers/checker.ts';
 import type { History } from '../../history/history.ts';
-import { type Guarantee, type NodeSystem, toleratesDiskDamage } from '../../node-contract/system.ts';
+import type { Guarantee, NodeSystem } from '../../node-contract/system.ts';
 import { durabilityFaults, faultOpsOf, faultsWhere } from '../fault.ts';
 import { budgetOf } from '../options/spec-options.ts';
 import { scheduledFaults } from '../schedule/scheduled-faults.ts';
@@ -44,7 +44,7 @@ export function guaranteesFor(
   spec: TestSpec,
 ): readonly Guarantee[] {
   const guarantees = system.guaranteesWith?.(options) ?? system.guarantees ?? [];
-  if (!toleratesDiskDamage(system) || budgetOf(spec) === 'none' || !damagesOnlyMinority(spec)) return guarantees;
+  if (!system.toleratesDiskDamage || budgetOf(spec) === 'none' || !damagesOnlyMinority(spec)) return guarantees;
   return guarantees.map((guarantee) =>
     guarantee.under === 'all' ? { ...guarantee, under: detectableFaults } : guarantee,
   );
