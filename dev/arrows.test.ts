@@ -380,3 +380,38 @@ describe('clocks and randomness', () => {
     for (const path of Object.keys(realTimeAllowed)) expect(paths, path).toContain(path);
   });
 });
+
+describe("a spec's options", () => {
+  const keyedRead = (object: string): RegExp => new RegExp(`${object}(?:\\??\\.\\w|(?:\\?\\.)?\\[)| in ${object}\\b`);
+  /** Matches `{ options }: TestSpec`, `{ options }: Pick<TestSpec, …>`, and `{ options } = spec`. */
+  const destructuring = /\{[^{}]*\boptions\b(?!:)[^{}]*\}(?:: (?:Pick<)?TestSpec\b| = (?:\w+\.)*spec;)/;
+
+  /** Whether a top-level declaration reads an option from the text in `TestSpec.options`, where a typo would compile. */
+  const readsByKey = (text: string): boolean =>
+    text
+      .replace(/\/\*.*?\*\/|^ *\/\/.*?$/gms, '')
+      .split(/\n\n(?=\S)/)
+      .some(
+        (code) =>
+          keyedRead('[\\w.#]*[sS]pec\\??\\.options').test(code) ||
+          (destructuring.test(code) && keyedRead('(?<![\\w.])options').test(code)),
+      );
+
+  test('are read through specOptions, except in harness/options', () => {
+    const readers = sourceFiles().filter(({ path, text }) => !path.startsWith('harness/options/') && readsByKey(text));
+    expect(readers.map(({ path }) => path)).toEqual([]);
+  });
+
+  test.each([
+    [true, "spec.options['max-outage']"],
+    [true, 'test.spec.options.strict'],
+    [true, "'tls' in this.#spec.options"],
+    [true, 'const f = ({ nodes, options }: TestSpec) => options[name];'],
+    [true, 'const { options } = test.spec;\nreturn options.image;'],
+    [false, 'specOptions(spec).strict'],
+    [false, 'Object.entries(spec.options)'],
+    [false, "const f = ({ options }: Placement) => options['min.insync.replicas'];"],
+  ])('reading by key is %s of %j', (expected, text) => {
+    expect(readsByKey(text)).toBe(expected);
+  });
+});
