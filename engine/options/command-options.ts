@@ -30,6 +30,13 @@ const ignored = (flags: string) =>
   }) as const;
 
 export const commandOptions = {
+  schedule: {
+    flags: '--schedule <file>',
+    type: types.text,
+    group: 'Faults',
+    help: 'run the test and the timed faults in this schedule file; command-line options override the file',
+    commands: ['test', 'bin'],
+  },
   failFast: {
     flags: '--fail-fast',
     type: types.flag,

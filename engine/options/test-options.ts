@@ -55,8 +55,8 @@ const programOption = {
   misuse: ({ program }: TestSpec) => (program === undefined ? 'applies only to a program: add --bin' : undefined),
 } as const;
 
-/** The row of an option in `TestSpec.options`, whose type is in `specOptionTypes`. */
-type StoredRow = Omit<OptionDefinition, 'type' | 'goesTo'>;
+/** An option in `TestSpec.options` has its type in `specOptionTypes`. Any other sets a field of the spec. */
+type StoredRow = Omit<OptionDefinition, 'type'>;
 
 const rows = {
   bin: {
@@ -70,7 +70,6 @@ const rows = {
         help: 'explore this Maelstrom program instead of a target',
       },
     },
-    goesTo: 'spec',
   },
   config: {
     flags: '--config <file>',
@@ -85,7 +84,6 @@ const rows = {
       replay: { help: 'the config file that defines the target (default: the one recorded in the run)' },
       playground: { help: 'the config file that defines the target (default: the one recorded in the run)' },
     },
-    goesTo: 'spec',
   },
   compose: {
     ...stackOption,
@@ -134,7 +132,6 @@ const rows = {
       },
       check: { group: 'History', help: 'the workload that produced the history (default: detected from the ops)' },
     },
-    goesTo: 'spec',
     isExplored: true,
   },
   bug: {
@@ -143,7 +140,6 @@ const rows = {
     group: 'Target',
     help: `enable one of the target's named bugs; see ${asTyped('ftest list bugs')}`,
     commands: ['test', 'explore', 'scorecard'],
-    goesTo: 'spec',
   },
   values: {
     flags: '--values <which>',
@@ -213,7 +209,6 @@ const rows = {
       },
       worker: { help: 'also accept runs in real time, in this runtime, which starts servers on this machine' },
     },
-    goesTo: 'spec',
   },
   nodes: {
     flags: '--nodes <n>',
@@ -229,7 +224,6 @@ const rows = {
         help: 'the node names, such as n1,n2, or the number of nodes (default: n1 to n5)',
       },
     },
-    goesTo: 'spec',
     isExplored: true,
   },
   nodeCount: {
@@ -238,7 +232,6 @@ const rows = {
     group: 'Target',
     help: 'the number of nodes, which are named n0, n1, and so on',
     ...programOption,
-    goesTo: 'spec',
   },
   node: {
     flags: '-n, --node <name>',
@@ -246,7 +239,6 @@ const rows = {
     group: 'Target',
     help: 'the name of one node; may be repeated',
     commands: ['bin'],
-    goesTo: 'spec',
   },
   nodesFile: {
     flags: '--nodes-file <file>',
@@ -254,7 +246,6 @@ const rows = {
     group: 'Target',
     help: 'a file with the name of one node on each line',
     commands: ['bin'],
-    goesTo: 'spec',
   },
   topology: {
     flags: '--topology <name>',
@@ -307,7 +298,6 @@ const rows = {
     group: 'Target',
     help: 'keep the containers and volumes for inspection (docker only)',
     commands: ['test'],
-    goesTo: 'spec',
     misuse: (spec) => needsDocker(spec) && 'needs --runtime docker, because other runtimes have no containers to keep',
   },
   paranoid: {
@@ -340,7 +330,6 @@ const rows = {
     default: '2n',
     commands: allTestCommands,
     variants: { bin: { default: '1n' } },
-    goesTo: 'spec',
     isExplored: true,
   },
   rate: {
@@ -357,7 +346,6 @@ const rows = {
         default: 5,
       },
     },
-    goesTo: 'spec',
     isExplored: true,
   },
   balance: {
@@ -378,7 +366,6 @@ const rows = {
       bin: { help: 'the duration of the load, such as 30 or 5m' },
       scorecard: { group: 'Scorecard', help: 'the duration of the load in each run', default: 20_000 },
     },
-    goesTo: 'spec',
     isExplored: true,
   },
   opTimeoutMs: {
@@ -390,7 +377,6 @@ const rows = {
     variants: {
       bin: { help: 'how long a client waits for a reply (default: 5; for lin-kv, 1 or ten times the latency)' },
     },
-    goesTo: 'spec',
     isExplored: true,
   },
   latencyMs: {
@@ -424,7 +410,6 @@ const rows = {
         help: 'the nemeses to compare, one per row (default: none, each standard nemesis, and all of them together)',
       },
     },
-    goesTo: 'spec',
     isExplored: true,
   },
   nemesisIntervalMs: {
@@ -433,7 +418,6 @@ const rows = {
     group: 'Faults',
     help: 'the mean time between fault changes (default: 10, or a quarter of the time limit if that is less; real clusters then get time to recover between most faults)',
     commands: allTestCommands,
-    goesTo: 'spec',
     isExplored: true,
   },
   nemesisBudget: {
@@ -544,13 +528,6 @@ const rows = {
     commands: ['test', 'bin'],
     misuse: needsNemesis('upgrades', 'upgrade'),
   },
-  schedule: {
-    flags: '--schedule <file>',
-    type: types.text,
-    group: 'Faults',
-    help: 'run the test and the timed faults in this schedule file; command-line options override the file',
-    commands: ['test', 'bin'],
-  },
   maxOutageMs: {
     flags: '--max-outage <s>',
     group: 'Verdict',
@@ -631,8 +608,8 @@ type Completed<Rows> = {
 };
 
 export const testOptions = Object.fromEntries(
-  Object.entries(rows).map(([field, row]) => {
+  Object.entries(rows).map(([field, row]): readonly unknown[] => {
     const type = specOptionTypes[field as OptionField];
-    return [field, type === undefined ? row : { ...row, type, goesTo: 'spec.options' }];
+    return [field, type === undefined ? { ...row, goesTo: 'spec' } : { ...row, type, goesTo: 'spec.options' }];
   }),
 ) as Completed<typeof rows> satisfies OptionTable;
