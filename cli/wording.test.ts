@@ -75,7 +75,10 @@ describe('help and listings', () => {
       'promises',
       'marks',
     ]);
-    expect(JSON.parse((await run('list coverage --json')).stdout)).toEqual({ coveragePoints: all.coveragePoints });
+    expect(JSON.parse((await run('list coverage --json')).stdout)).toEqual({
+      coveragePoints: all.marks,
+      marks: all.marks,
+    });
     expect(Object.keys(all.bugs[0])).toEqual(['name', 'target', 'source', 'summary']);
   });
 });

@@ -17,7 +17,7 @@ const refused = { type: 'fail', error: 'connection-refused' };
 function ask(balancer, times, { key, thread = 0, answer = () => ({ type: 'ok' }), tookMs = () => 5 } = {}) {
   return times.map((at) => {
     const node = balancer.choose(write(key), thread, at * ms);
-    balancer.ended({ node, time: at * ms }, { ...answer(node), time: (at + tookMs(node)) * ms }, thread);
+    balancer.recordCompletion({ node, time: at * ms }, { ...answer(node), time: (at + tookMs(node)) * ms }, thread);
     return node;
   });
 }
