@@ -16,8 +16,8 @@ export interface FaultsVerdict extends Verdict {
   readonly faults: Readonly<Record<string, number>>;
 }
 
-/** The `f` values that start no fault: the inverses, and `settle`, which only waits. */
-const nonFaultFs: ReadonlySet<string> = new Set([...Object.keys(inverseConditions), 'settle']);
+/** An inverse starts no fault, and `settle` only waits. */
+const startsFault = (f: string): boolean => f !== 'settle' && !Object.hasOwn(inverseConditions, f);
 
 /**
  * Counts the injected faults by `f`. A nemesis op has an invocation line and a completion line. It counts on
@@ -41,7 +41,7 @@ export function countFaults(history: History): Record<string, number> {
 
 /** Whether a completed nemesis op injected a fault. It did not if it failed or affected nothing. */
 export const isInjectedFault = (f: string, value: Value, error: Value | undefined): boolean =>
-  !nonFaultFs.has(f) && error === undefined && !affectedNothing(value);
+  startsFault(f) && error === undefined && !affectedNothing(value);
 
 /** The fields that list what a fault affected. An empty one means that the fault had no effect. */
 const affectedFields = ['nodes', 'cut', 'links', 'deltaMs', 'partsPerMillion'];
