@@ -25,10 +25,8 @@ const trustsDisk = {
 
 const retrySync: readonly Effect<never>[] = [{ type: 'sync' }];
 
-interface DiskAwareNode {
-  /** Whether the `trusts-disk` bug is enabled. */
-  readonly trustsDisk: boolean;
-}
+/** The nodes in which the `trusts-disk` bug is enabled. */
+const trustingNodes = new WeakSet<object>();
 
 interface DiskAwareConfig {
   readonly bug: string | null;
@@ -36,19 +34,24 @@ interface DiskAwareConfig {
 
 /** Adds disk fault handling and the `trusts-disk` bug to a system. */
 export function withDiskFaultHandling<
-  State extends DiskAwareNode,
+  State extends object,
   Config extends DiskAwareConfig,
   B extends Body,
   D extends Description,
 >(system: NodeSystem<State, Config, B, D>): NodeSystem<State, Config, B, D> {
-  const careful: NodeSystem<State, Config, B, D> = {
+  const extended: NodeSystem<State, Config, B, D> = {
     ...system,
     bugs: [...system.bugs, trustsDisk as Bug<unknown> as Bug<Config>],
-    syncFailed: (node) => (node.trustsDisk ? retrySync : undefined),
+    create(boot) {
+      const node = system.create(boot);
+      if (boot.config.bug === 'trusts-disk') trustingNodes.add(node);
+      return node;
+    },
+    syncFailed: (node) => (trustingNodes.has(node) ? retrySync : undefined),
     onDamagedDisk({ bug }) {
-      if (bug === 'trusts-disk') return careful as unknown as NodeMachine<unknown, Config, Body, Description>;
+      if (bug === 'trusts-disk') return extended as unknown as NodeMachine<unknown, Config, Body, Description>;
       return system.toleratesDiskDamage ? standIn : undefined;
     },
   };
-  return careful;
+  return extended;
 }

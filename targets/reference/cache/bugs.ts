@@ -1,5 +1,6 @@
 /** Common bugs in look-aside caches. A summary mentions any option that the bug also sets. */
-import type { Bug } from '../../../node-contract/system.ts';
+
+import { type PlantedBug, toBugs } from '../../shared/bugs.ts';
 import type { CacheConfig } from './config.ts';
 
 const memcache = 'Nishtala et al. 2013 (Scaling Memcache at Facebook)';
@@ -10,42 +11,44 @@ const memcache = 'Nishtala et al. 2013 (Scaling Memcache at Facebook)';
  */
 const renewing = { expired: 'renewed' } as const;
 
-export const bugs: readonly Bug<CacheConfig>[] = [
+const planted = [
   {
     name: 'fills-without-lease',
     summary: 'The cache accepts fills without a lease, even if an invalidation made them stale. Sets expired=renewed.',
     source: memcache,
-    config: { bug: 'fills-without-lease', ...renewing },
+    config: { ...renewing },
   },
   {
     name: 'lease-survives',
     summary: 'An invalidation does not revoke the lease, so a stale fill succeeds. Sets expired=renewed.',
     source: memcache,
-    config: { bug: 'lease-survives', ...renewing },
+    config: { ...renewing },
   },
   {
     name: 'invalidates-first',
     summary:
       'The cache is invalidated before the store is written, so it can refill the old value. Sets expired=renewed.',
     source: memcache,
-    config: { bug: 'invalidates-first', ...renewing },
+    config: { ...renewing },
   },
   {
     name: 'invalidates-once',
     summary: 'A lost invalidation is never resent. Sets expired=renewed.',
     source: memcache,
-    config: { bug: 'invalidates-once', ...renewing },
+    config: { ...renewing },
   },
   {
     name: 'renews-on-hit',
     summary: 'Every hit resets the TTL, so a frequently read value never expires.',
     source: memcache,
-    config: { bug: 'renews-on-hit' },
   },
   {
     name: 'never-syncs',
     summary: 'The store acknowledges writes before they are durable.',
     source: memcache,
-    config: { bug: 'never-syncs' },
   },
-];
+] as const satisfies readonly PlantedBug<CacheConfig>[];
+
+export type BugName = (typeof planted)[number]['name'];
+
+export const bugs = toBugs<CacheConfig>(planted);

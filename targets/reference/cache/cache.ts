@@ -5,31 +5,17 @@
  * A read tries the cache first and fills it from the store on a miss. A write goes to the store, which then invalidates
  * the cache. Invalidations can be delayed, so reads can be stale, but by no more than the time to live (TTL).
  */
+
 import { isClientId, type Json, type Message } from '../../../node-contract/message.ts';
 import type { Boot, Description, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
 import { Outbox } from '../../../node-contract/outbox.ts';
+import { deliver, type Handlers } from '../../shared/handlers.ts';
 import { errorReply, inReplyTo, type Request } from '../../shared/machines/machine.ts';
 import { type Origin, OutstandingRequests } from '../../shared/outstanding-requests.ts';
 import { digestOf } from '../../shared/replicated-log/state-digest.ts';
 import { CacheServer } from './cache-server.ts';
 import type { CacheConfig } from './config.ts';
-import type {
-  CacheBody,
-  Fill,
-  Found,
-  Get,
-  Hit,
-  Invalidate,
-  Invalidated,
-  Key,
-  Miss,
-  Query,
-  Renew,
-  Renewed,
-  Row,
-  Write,
-  Written,
-} from './messages.ts';
+import type { CacheBody, CacheMessage, Found, Key, Miss, Row } from './messages.ts';
 import { Store, storeLog } from './store.ts';
 
 export interface CacheDescription extends Description {
@@ -93,17 +79,9 @@ export class Cache implements CacheDescription {
 
   step(event: Event<CacheBody>): readonly Effect<CacheBody>[] {
     this.#server.nowMs = event.nowMs;
-    switch (event.type) {
-      case 'message':
-        this.#receive(event.message);
-        break;
-      case 'timer':
-        this.#tick();
-        break;
-      case 'start':
-        this.#start(event);
-        break;
-    }
+    if (event.type === 'message') this.#receive(event.message);
+    else if (event.type === 'start') this.#start(event);
+    else this.#tick();
     if (!this.#isTicking && (this.#outstanding.size > 0 || this.#store.isWaiting)) {
       this.#isTicking = true;
       this.#out.setTimer('tick', this.#config.retryMs);
@@ -117,49 +95,24 @@ export class Cache implements CacheDescription {
   }
 
   #receive({ src, body }: Message<CacheBody>): void {
-    if (isClientId(src)) {
-      this.#onRequest(src, body as Request);
-      return;
-    }
-    switch (body.type) {
-      case 'get':
-        this.#server.onGet(src, body as Get);
-        break;
-      case 'hit':
-        this.#answerRead((body as Hit).origin, (body as Hit).row);
-        break;
-      case 'miss':
-        this.#onMiss(body as Miss);
-        break;
-      case 'query':
-        this.#store.onQuery(src, body as Query);
-        break;
-      case 'found':
-        this.#onFound(body as Found);
-        break;
-      case 'fill':
-        this.#server.onFill(body as Fill);
-        break;
-      case 'store':
-        this.#store.onWrite(src, body as Write);
-        break;
-      case 'stored':
-        this.#outstanding.answer((body as Written).origin, { type: 'write_ok' });
-        break;
-      case 'invalidate':
-        this.#server.onInvalidate(src, body as Invalidate);
-        break;
-      case 'invalidated':
-        this.#store.onInvalidated(body as Invalidated);
-        break;
-      case 'renew':
-        this.#store.onRenew(src, body as Renew);
-        break;
-      case 'renewed':
-        this.#server.onRenewed(body as Renewed);
-        break;
-    }
+    if (isClientId(src)) this.#onRequest(src, body as Request);
+    else deliver(this.#handlers, src, body);
   }
+
+  readonly #handlers: Handlers<CacheMessage> = {
+    get: (src, body) => this.#server.onGet(src, body),
+    hit: (_, { origin, row }) => this.#answerRead(origin, row),
+    miss: (_, body) => this.#onMiss(body),
+    query: (src, body) => this.#store.onQuery(src, body),
+    found: (_, body) => this.#onFound(body),
+    fill: (_, body) => this.#server.onFill(body),
+    store: (src, body) => this.#store.onWrite(src, body),
+    stored: (_, { origin }) => this.#outstanding.answer(origin, { type: 'write_ok' }),
+    invalidate: (src, body) => this.#server.onInvalidate(src, body),
+    invalidated: (_, body) => this.#store.onInvalidated(body),
+    renew: (src, body) => this.#store.onRenew(src, body),
+    renewed: (_, body) => this.#server.onRenewed(body),
+  };
 
   /** Returns the cache server that owns a key. */
   #serverOf(key: Key): string {

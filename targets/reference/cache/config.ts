@@ -1,13 +1,6 @@
 /** Cache configuration. `correct` holds the defaults, and each bug overrides some of them. */
 
-/** The rules that a node can be configured to break, one at a time. See bugs.ts. */
-export type BugName =
-  | 'fills-without-lease'
-  | 'lease-survives'
-  | 'renews-on-hit'
-  | 'invalidates-once'
-  | 'invalidates-first'
-  | 'never-syncs';
+import type { BugName } from './bugs.ts';
 
 export interface CacheConfig {
   /** How long a value may be served, measured from when its lease was granted. */

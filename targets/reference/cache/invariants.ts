@@ -1,6 +1,8 @@
 /** Cache invariants. Each is checked after every event in O(1). */
+
 import type { Json } from '../../../node-contract/message.ts';
 import type { Invariant, InvariantMonitor } from '../../../node-contract/system.ts';
+import { monitorNode } from '../../shared/monitor.ts';
 import type { CacheDescription } from './cache.ts';
 import type { Lease } from './cache-server.ts';
 import type { Key } from './messages.ts';
@@ -17,28 +19,24 @@ interface Incarnation {
 
 function nothingOlder(nodeIds: readonly string[]): Monitor {
   const incarnations: (Incarnation | undefined)[] = nodeIds.map(() => undefined);
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      let incarnation = incarnations[changed];
-      if (incarnation?.node !== node) {
-        incarnation = { node, invalidatedVersions: new Map(), filled: undefined };
-        incarnations[changed] = incarnation;
-      }
-      const { filled, invalidated } = node;
-      if (invalidated !== undefined) {
-        const { key, version } = invalidated;
-        incarnation.invalidatedVersions.set(key, Math.max(version, incarnation.invalidatedVersions.get(key) ?? 0));
-      }
-      if (filled === undefined || filled === incarnation.filled) return undefined;
-      incarnation.filled = filled;
-      const { key, row } = filled;
-      const told = incarnation.invalidatedVersions.get(key) ?? 0;
-      if (row.version >= told) return undefined;
-      return `${nodeIds[changed]} cached version ${row.version} of key ${key} after an invalidation for version ${told}`;
-    },
-  };
+  return monitorNode((node, changed) => {
+    let incarnation = incarnations[changed];
+    if (incarnation?.node !== node) {
+      incarnation = { node, invalidatedVersions: new Map(), filled: undefined };
+      incarnations[changed] = incarnation;
+    }
+    const { filled, invalidated } = node;
+    if (invalidated !== undefined) {
+      const { key, version } = invalidated;
+      incarnation.invalidatedVersions.set(key, Math.max(version, incarnation.invalidatedVersions.get(key) ?? 0));
+    }
+    if (filled === undefined || filled === incarnation.filled) return undefined;
+    incarnation.filled = filled;
+    const { key, row } = filled;
+    const told = incarnation.invalidatedVersions.get(key) ?? 0;
+    if (row.version >= told) return undefined;
+    return `${nodeIds[changed]} cached version ${row.version} of key ${key} after an invalidation for version ${told}`;
+  });
 }
 
 function onlyWhatWasStored(nodeIds: readonly string[]): Monitor {

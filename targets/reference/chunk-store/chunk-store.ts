@@ -3,37 +3,16 @@
  * which maps files to blocks. The others are data nodes, which store the blocks. Every node also runs the client
  * library.
  */
+
 import { isClientId, type Message } from '../../../node-contract/message.ts';
 import type { Boot, Description, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
 import { Outbox } from '../../../node-contract/outbox.ts';
+import { deliver, type Handlers } from '../../shared/handlers.ts';
 import type { Request } from '../../shared/machines/machine.ts';
 import type { ChunkStoreConfig } from './config.ts';
 import { DataNode } from './data-node.ts';
 import { FileClient } from './file-client.ts';
-import type {
-  Ack,
-  Append,
-  Appended,
-  ChunkStoreBody,
-  Closed,
-  Content,
-  Copied,
-  Copy,
-  Full,
-  Heartbeat,
-  Locate,
-  Located,
-  Open,
-  Opened,
-  Packet,
-  Read,
-  Refused,
-  Replicate,
-  Report,
-  Seal,
-  Sealed,
-  Stalled,
-} from './messages.ts';
+import type { ChunkStoreBody, ChunkStoreMessage } from './messages.ts';
 import { NameNode } from './name-node.ts';
 
 export interface ChunkStoreDescription extends Description {
@@ -50,7 +29,6 @@ export interface ChunkStoreDescription extends Description {
 }
 
 export class ChunkStore implements ChunkStoreDescription {
-  readonly trustsDisk: boolean;
   readonly #config: ChunkStoreConfig;
   readonly #out = new Outbox<ChunkStoreBody>();
   readonly #client: FileClient;
@@ -61,7 +39,6 @@ export class ChunkStore implements ChunkStoreDescription {
   constructor({ id, nodeIds, config }: Boot<ChunkStoreConfig>) {
     const nameNode = nodeIds[0] as string;
     const dataNodes = nodeIds.length === 1 ? nodeIds : nodeIds.slice(1);
-    this.trustsDisk = config.bug === 'trusts-disk';
     this.#config = config;
     this.#client = new FileClient(config, this.#out, nameNode);
     if (id === nameNode) this.#nameNode = new NameNode(config, this.#out, dataNodes);
@@ -91,21 +68,17 @@ export class ChunkStore implements ChunkStoreDescription {
   }
 
   step(event: Event<ChunkStoreBody>): readonly Effect<ChunkStoreBody>[] {
-    switch (event.type) {
-      case 'message':
-        this.#receive(event.message);
-        break;
-      case 'timer':
-        this.#client.onTick();
-        this.#dataNode?.onTick();
-        this.#nameNode?.onTick();
-        this.#out.setTimer('tick', this.#config.tickMs);
-        break;
-      case 'start':
-        this.#start(event);
-        break;
-    }
+    if (event.type === 'message') this.#receive(event.message);
+    else if (event.type === 'start') this.#start(event);
+    else this.#tick();
     return this.#out.take();
+  }
+
+  #tick(): void {
+    this.#client.onTick();
+    this.#dataNode?.onTick();
+    this.#nameNode?.onTick();
+    this.#out.setTimer('tick', this.#config.tickMs);
   }
 
   #start({ durable }: StartEvent): void {
@@ -116,80 +89,35 @@ export class ChunkStore implements ChunkStoreDescription {
   }
 
   #receive({ src, body }: Message<ChunkStoreBody>): void {
-    if (isClientId(src)) {
-      this.#client.onRequest(src, body as Request);
-      return;
-    }
-    switch (body.type) {
-      // Handled by the client library.
-      case 'opened':
-        this.#client.onOpened(body as Opened);
-        break;
-      case 'located':
-        this.#client.onLocated(body as Located);
-        break;
-      case 'content':
-        this.#client.onContent(body as Content);
-        break;
-      case 'appended':
-        this.#client.onAppended(body as Appended);
-        break;
-      case 'refused':
-        this.#client.onRefused(body as Refused);
-        break;
-      // Handled by a data node.
-      case 'read-blocks':
-        this.#dataNode?.onRead(src, body as Read);
-        break;
-      case 'append-record':
-        this.#dataNode?.onAppend(src, body as Append);
-        break;
-      case 'packet':
-        this.#dataNode?.onPacket(body as Packet);
-        break;
-      case 'ack':
-        this.#dataNode?.onAck(body as Ack);
-        break;
-      case 'closed':
-        this.#dataNode?.onClosed(body as Closed);
-        break;
-      case 'seal':
-        this.#dataNode?.onSeal(src, body as Seal);
-        break;
-      case 'ask-report':
-        this.#dataNode?.report();
-        break;
-      case 'replicate':
-        this.#dataNode?.onReplicate(body as Replicate);
-        break;
-      case 'copy':
-        this.#dataNode?.onCopy(body as Copy);
-        break;
-      // Handled by the name node.
-      case 'open':
-        this.#nameNode?.onOpen(src, body as Open);
-        break;
-      case 'locate':
-        this.#nameNode?.onLocate(src, body as Locate);
-        break;
-      case 'heartbeat':
-        this.#nameNode?.onHeartbeat(src, body as Heartbeat);
-        break;
-      case 'full':
-        this.#nameNode?.onFull(src, body as Full);
-        break;
-      case 'stalled':
-        this.#nameNode?.onStalled(src, body as Stalled);
-        break;
-      case 'sealed':
-        this.#nameNode?.onSealed(src, body as Sealed);
-        break;
-      case 'report':
-        this.#nameNode?.onReport(src, body as Report);
-        break;
-      case 'copied':
-        this.#nameNode?.onCopied(src, body as Copied);
-        break;
-    }
+    if (isClientId(src)) this.#client.onRequest(src, body as Request);
+    else deliver(this.#handlers, src, body);
   }
+
+  readonly #handlers: Handlers<ChunkStoreMessage> = {
+    // Handled by the client library.
+    opened: (_, body) => this.#client.onOpened(body),
+    located: (_, body) => this.#client.onLocated(body),
+    content: (_, body) => this.#client.onContent(body),
+    appended: (_, body) => this.#client.onAppended(body),
+    refused: (_, body) => this.#client.onRefused(body),
+    // Handled by a data node.
+    'read-blocks': (src, body) => this.#dataNode?.onRead(src, body),
+    'append-record': (src, body) => this.#dataNode?.onAppend(src, body),
+    packet: (_, body) => this.#dataNode?.onPacket(body),
+    ack: (_, body) => this.#dataNode?.onAck(body),
+    closed: (_, body) => this.#dataNode?.onClosed(body),
+    seal: (src, body) => this.#dataNode?.onSeal(src, body),
+    'ask-report': () => this.#dataNode?.report(),
+    replicate: (_, body) => this.#dataNode?.onReplicate(body),
+    copy: (_, body) => this.#dataNode?.onCopy(body),
+    // Handled by the name node.
+    open: (src, body) => this.#nameNode?.onOpen(src, body),
+    locate: (src, body) => this.#nameNode?.onLocate(src, body),
+    heartbeat: (src, body) => this.#nameNode?.onHeartbeat(src, body),
+    full: (src, body) => this.#nameNode?.onFull(src, body),
+    stalled: (src, body) => this.#nameNode?.onStalled(src, body),
+    sealed: (src, body) => this.#nameNode?.onSealed(src, body),
+    report: (src, body) => this.#nameNode?.onReport(src, body),
+    copied: (src, body) => this.#nameNode?.onCopied(src, body),
+  };
 }

@@ -1,16 +1,6 @@
 /** The store's configuration. Each bug overrides part of `correct`. */
-import type { DiskBugName } from '../../shared/disk-fault-handling.ts';
 
-/** The bugs that the node's code can enable, one at a time. See bugs.ts. */
-export type BugName =
-  | DiskBugName
-  | 'acks-before-pipeline'
-  | 'shows-unacknowledged'
-  | 'writes-after-seal'
-  | 'appends-blindly'
-  | 'counts-short-replicas'
-  | 'compacts-first'
-  | 'answers-before-log';
+import type { BugName } from './bugs.ts';
 
 export interface ChunkStoreConfig {
   /** Whether the pipeline acknowledges a record once it is on disk (`hsync`) or in memory (`hflush`), as in HDFS. */

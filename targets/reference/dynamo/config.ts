@@ -1,19 +1,6 @@
 /** Dynamo's configuration. `correct` follows the papers, and each bug overrides part of it. */
-import type { DiskBugName } from '../../shared/disk-fault-handling.ts';
 
-/** The bugs that the node's code can enable, one at a time. See bugs.ts. */
-export type BugName =
-  | DiskBugName
-  | 'entry-per-server'
-  | 'reused-dots'
-  | 'sends-new-version-only'
-  | 'context-beyond-values'
-  | 'replaces-on-repair'
-  | 'drops-hints-early'
-  | 'leaves-keys-behind'
-  | 'deletes-what-came-since'
-  | 'sends-before-sync'
-  | 'trees-without-siblings';
+import type { BugName } from './bugs.ts';
 
 export interface DynamoConfig {
   /** A register holds one value, so it implies last-write-wins. */

@@ -10,9 +10,11 @@
  *
  * A message is sent only after all earlier writes are durable (see Outbox).
  */
+
 import { isClientId, type Message } from '../../../node-contract/message.ts';
 import type { Boot, Description, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
 import { Outbox } from '../../../node-contract/outbox.ts';
+import { deliver, type Handlers } from '../../shared/handlers.ts';
 import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
 import type { DynamoConfig } from './config.ts';
@@ -20,9 +22,9 @@ import { childrenOf, isLeaf } from './merkle-tree.ts';
 import type {
   Compare,
   DynamoBody,
+  DynamoMessage,
   Exchange,
   Fetch,
-  Fetched,
   Forward,
   HandedOff,
   HandOff,
@@ -30,8 +32,6 @@ import type {
   Repair,
   RingChange,
   Store,
-  Stored,
-  Taken,
 } from './messages.ts';
 import { digestOfVersions, ObjectStore, type StoredObject } from './object-store.ts';
 import { type Changes, noHints, Placement, reconciled } from './placement.ts';
@@ -160,25 +160,14 @@ export class Dynamo implements DynamoDescription {
     for (const { isOwn } of this.objects.values()) if (!isOwn) kept++;
     return kept;
   }
-  get trustsDisk(): boolean {
-    return this.#config.bug === 'trusts-disk';
-  }
 
   step(event: Event<DynamoBody>): readonly Effect<DynamoBody>[] {
     this.touched = null;
     this.#nowMs = event.nowMs;
-    switch (event.type) {
-      case 'message':
-        this.#receive(event.message);
-        break;
-      case 'timer':
-        if (event.name === timeoutTimer) this.#checkTimeouts();
-        else this.#repairRound();
-        break;
-      case 'start':
-        this.#start(event);
-        break;
-    }
+    if (event.type === 'message') this.#receive(event.message);
+    else if (event.type === 'start') this.#start(event);
+    else if (event.name === timeoutTimer) this.#checkTimeouts();
+    else this.#repairRound();
     return this.#out.take();
   }
 
@@ -188,46 +177,24 @@ export class Dynamo implements DynamoDescription {
       return;
     }
     this.#missedRounds.set(src, 0);
-    switch (body.type) {
-      case 'join':
-      case 'leave':
-        this.#onRingChange(body as RingChange);
-        break;
-      case 'forward':
-        this.#onForward(src, body as Forward);
-        break;
-      case 'taken':
-        this.#forwards.delete((body as Taken).number);
-        break;
-      case 'store':
-        this.#onStore(src, body as Store);
-        break;
-      case 'stored':
-        this.#onAnswer(src, (body as Stored).number, noVersions);
-        break;
-      case 'fetch':
-        this.#onFetch(src, body as Fetch);
-        break;
-      case 'fetched':
-        this.#onAnswer(src, (body as Fetched).number, (body as Fetched).versions);
-        break;
-      case 'repair':
-        this.#onRepair(body as Repair);
-        break;
-      case 'hand-off':
-        this.#onHandOff(src, body as HandOff);
-        break;
-      case 'handed-off':
-        this.#onHandedOff(src, body as HandedOff);
-        break;
-      case 'compare':
-        this.#onCompare(src, body as Compare);
-        break;
-      case 'exchange':
-        this.#onExchange(src, body as Exchange);
-        break;
-    }
+    deliver(this.#handlers, src, body);
   }
+
+  readonly #handlers: Handlers<DynamoMessage> = {
+    join: (_, body) => this.#onRingChange(body),
+    leave: (_, body) => this.#onRingChange(body),
+    forward: (src, body) => this.#onForward(src, body),
+    taken: (_, { number }) => this.#forwards.delete(number),
+    store: (src, body) => this.#onStore(src, body),
+    stored: (src, { number }) => this.#onAnswer(src, number, noVersions),
+    fetch: (src, body) => this.#onFetch(src, body),
+    fetched: (src, { number, versions }) => this.#onAnswer(src, number, versions),
+    repair: (_, body) => this.#onRepair(body),
+    'hand-off': (src, body) => this.#onHandOff(src, body),
+    'handed-off': (src, body) => this.#onHandedOff(src, body),
+    compare: (src, body) => this.#onCompare(src, body),
+    exchange: (src, body) => this.#onExchange(src, body),
+  };
 
   #start({ incarnation, durable }: StartEvent): void {
     this.#incarnation = incarnation;

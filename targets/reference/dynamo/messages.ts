@@ -83,7 +83,7 @@ export type Exchange = {
   readonly objects: readonly (readonly [Scalar, readonly Version[]])[];
 };
 
-type DynamoMessage =
+export type DynamoMessage =
   | Forward
   | Taken
   | Store

@@ -1,27 +1,26 @@
 /** Common bugs in lock services. If a bug also disables a safeguard, its summary says so. */
-import type { Bug } from '../../../node-contract/system.ts';
+
+import { type PlantedBug, toBugs } from '../../shared/bugs.ts';
+import type { DiskBugName } from '../../shared/disk-fault-handling.ts';
 import type { LockServiceConfig } from './config.ts';
 
 const chubby = 'Burrows 2006';
 
-export const bugs: readonly Bug<LockServiceConfig>[] = [
+const planted = [
   {
     name: 'sequencer-ignored',
     summary: 'The resource accepts every write, regardless of its sequencer.',
     source: `${chubby}, §2.4`,
-    config: { bug: 'sequencer-ignored' },
   },
   {
     name: 'sequencer-by-master',
     summary: 'Each new master restarts sequencers at 1.',
     source: `${chubby}, §2.4 and §2.9`,
-    config: { bug: 'sequencer-by-master' },
   },
   {
     name: 'impatient-master',
     summary: 'A new master expires sessions without waiting for the leases of the previous master.',
     source: `${chubby}, §2.9, step 3`,
-    config: { bug: 'impatient-master' },
   },
   {
     name: 'unconfirmed-master',
@@ -34,34 +33,33 @@ export const bugs: readonly Bug<LockServiceConfig>[] = [
     name: 'ignores-jeopardy',
     summary: 'A client keeps using its locks and cache after its lease has expired.',
     source: `${chubby}, §2.8`,
-    config: { bug: 'ignores-jeopardy' },
   },
   {
     name: 'impatient-change',
     summary: 'A master modifies a file without waiting for clients to acknowledge the invalidation.',
     source: `${chubby}, §2.7`,
     workload: 'register',
-    config: { bug: 'impatient-change' },
   },
   {
     name: 'cachable-while-changing',
     summary: 'Clients may cache a file while a write to it is pending.',
     source: `${chubby}, §2.7`,
     workload: 'register',
-    config: { bug: 'cachable-while-changing' },
   },
   {
     name: 'caches-overtaken-read',
     summary: 'A client caches the result of a read even if the file was invalidated in the meantime.',
     source: `${chubby}, §2.7`,
     workload: 'register',
-    config: { bug: 'caches-overtaken-read' },
   },
   {
     name: 'cache-outlives-master',
     summary: 'A client keeps its cache after a failover, although it may have missed invalidations.',
     source: `${chubby}, §2.9, step 5`,
     workload: 'register',
-    config: { bug: 'cache-outlives-master' },
   },
-];
+] as const satisfies readonly PlantedBug<LockServiceConfig>[];
+
+export type BugName = DiskBugName | (typeof planted)[number]['name'];
+
+export const bugs = toBugs<LockServiceConfig>(planted);

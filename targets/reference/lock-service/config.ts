@@ -1,19 +1,8 @@
 /** The lock service's configuration. `correct` follows the paper, and each bug overrides part of it. */
-import type { DiskBugName } from '../../shared/disk-fault-handling.ts';
+
 import type { StateMachine } from '../../shared/machines/machine.ts';
 import { correct as correctPaxos, type PaxosConfig } from '../paxos/config.ts';
-
-/** The bugs that the node's code can enable, one at a time. See bugs.ts. */
-export type BugName =
-  | DiskBugName
-  | 'sequencer-ignored'
-  | 'sequencer-by-master'
-  | 'impatient-master'
-  | 'ignores-jeopardy'
-  | 'impatient-change'
-  | 'cachable-while-changing'
-  | 'caches-overtaken-read'
-  | 'cache-outlives-master';
+import type { BugName } from './bugs.ts';
 
 export interface LockServiceConfig extends Omit<PaxosConfig, 'machine' | 'bug'> {
   /** How long the master keeps a session without a KeepAlive. */

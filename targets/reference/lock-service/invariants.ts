@@ -2,7 +2,9 @@
  * Safety properties that hold regardless of clocks: those of the Paxos log, and those of locks, sessions, and caches.
  * Checking a step is O(1) unless it acquires a lock or changes a session.
  */
+
 import type { Invariant, InvariantMonitor } from '../../../node-contract/system.ts';
+import { monitorNode } from '../../shared/monitor.ts';
 import { invariants as ofPaxos } from '../paxos/invariants.ts';
 import type { LockServiceDescription } from './lock-service.ts';
 
@@ -12,41 +14,34 @@ type Monitor = InvariantMonitor<LockServiceDescription>;
 function oneHolderPerSequencer(nodeIds: readonly string[]): Monitor {
   const holders = new Map<number, { readonly node: number; readonly session: number }>();
   const seen = nodeIds.map(() => ({ session: 0, acquired: 0 }));
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      const { session, acquired } = node;
-      const before = seen[changed]!;
-      if (before.session === session && before.acquired === acquired) return undefined;
-      seen[changed] = { session, acquired };
-      for (const [key, sequencer] of node.held) {
-        const holder = holders.get(sequencer);
-        if (holder === undefined) holders.set(sequencer, { node: changed, session });
-        else if (holder.node !== changed || holder.session !== session) {
-          return `sequencer ${sequencer} was held by session ${holder.session} of ${nodeIds[holder.node]}, and then by session ${session} of ${nodeIds[changed]} for lock ${key}`;
-        }
+  return monitorNode((node, changed) => {
+    const { session, acquired } = node;
+    const before = seen[changed]!;
+    if (before.session === session && before.acquired === acquired) return undefined;
+    seen[changed] = { session, acquired };
+    for (const [key, sequencer] of node.held) {
+      const holder = holders.get(sequencer);
+      if (holder === undefined) holders.set(sequencer, { node: changed, session });
+      else if (holder.node !== changed || holder.session !== session) {
+        return `sequencer ${sequencer} was held by session ${holder.session} of ${nodeIds[holder.node]}, and then by session ${session} of ${nodeIds[changed]} for lock ${key}`;
       }
-      return undefined;
-    },
-  };
+    }
+    return undefined;
+  });
 }
 
 /** Checks a node's locks whenever it applies a change to the sessions. */
 function locksHaveSessions(nodeIds: readonly string[]): Monitor {
   const seen = nodeIds.map(() => -1);
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined || node.sessionChanges === seen[changed]) return undefined;
-      seen[changed] = node.sessionChanges;
-      for (const [key, lock] of node.locks) {
-        if (node.sessions.get(lock.node) === lock.session) continue;
-        return `on ${nodeIds[changed]}, lock ${key} is held by session ${lock.session} of ${lock.node}, which has ended`;
-      }
-      return undefined;
-    },
-  };
+  return monitorNode((node, changed) => {
+    if (node.sessionChanges === seen[changed]) return undefined;
+    seen[changed] = node.sessionChanges;
+    for (const [key, lock] of node.locks) {
+      if (node.sessions.get(lock.node) === lock.session) continue;
+      return `on ${nodeIds[changed]}, lock ${key} is held by session ${lock.session} of ${lock.node}, which has ended`;
+    }
+    return undefined;
+  });
 }
 
 /**

@@ -63,8 +63,7 @@ export class LockService extends Paxos implements LockServiceDescription {
   constructor({ id, nodeIds, config }: Boot<LockServiceConfig>) {
     const cell = new Cell(config.bug);
     const answers = new ReplyInterceptor();
-    const bug = config.bug === 'trusts-disk' ? config.bug : null;
-    super({ id, nodeIds, config: { ...config, machine: cell, bug } }, answers);
+    super({ id, nodeIds, config: { ...config, machine: cell, bug: null } }, answers);
     this.#cell = cell;
     this.#answers = answers;
     this.#master = new Master(id, cell, config, answers, {

@@ -1,21 +1,7 @@
 /** The broker's configuration, using Kafka's names if they exist. */
 
 import type { ServiceName } from '../../../node-contract/service.ts';
-
-/** The bugs that the broker's code can enable, one at a time. See bugs.ts. */
-export type BugName =
-  | 'trusts-disk'
-  | 'acks-before-replication'
-  | 'reads-uncommitted'
-  | 'truncates-to-high-watermark'
-  | 'elects-any-replica'
-  | 'joins-before-epoch-start'
-  | 'forgets-joining'
-  | 'commits-below-min-isr'
-  | 'forgets-sequences'
-  | 'ignores-generation'
-  | 'reads-open-transactions'
-  | 'keeps-aborted-offsets';
+import type { BugName } from './bugs.ts';
 
 /** Kafka's default for `log.flush.interval.messages`, which leaves syncing to the operating system. */
 export const neverFlushed = '9223372036854775807';

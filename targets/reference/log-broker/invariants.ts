@@ -2,7 +2,9 @@
  * The safety properties from Vanlightly's correctness argument for Kafka replication, plus producer idempotence. A step
  * that changes no high watermark or leader costs one comparison per partition.
  */
+
 import type { Invariant, InvariantMonitor } from '../../../node-contract/system.ts';
+import { monitorNode } from '../../shared/monitor.ts';
 import type { BrokerDescription } from './log-broker.ts';
 import type { Record } from './messages.ts';
 import type { Replica } from './replica.ts';
@@ -65,17 +67,13 @@ class Committed {
 
 function logMatching(nodeIds: readonly string[]): Monitor {
   const committed = new Committed();
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      return committed.observe(changed, node, (record, offset, { partition }, first) =>
-        first === undefined || isSame(first, record)
-          ? undefined
-          : `${nodeIds[changed]} committed ${formatRecord(record)} at offset ${offset} of partition ${partition}, but ${formatRecord(first)} was already committed there`,
-      );
-    },
-  };
+  return monitorNode((node, changed) => {
+    return committed.observe(changed, node, (record, offset, { partition }, first) =>
+      first === undefined || isSame(first, record)
+        ? undefined
+        : `${nodeIds[changed]} committed ${formatRecord(record)} at offset ${offset} of partition ${partition}, but ${formatRecord(first)} was already committed there`,
+    );
+  });
 }
 
 /**
@@ -106,23 +104,19 @@ function leaderCompleteness(nodeIds: readonly string[]): Monitor {
     return undefined;
   };
 
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      const led = lastEpochLed[changed] as number[];
-      for (const replica of node.replicas) {
-        if (replica === undefined || led[replica.partition] === replica.leaderEpoch) continue;
-        if (!node.leads(replica.partition)) continue;
-        led[replica.partition] = replica.leaderEpoch;
-        const reason = missing(committed.commits[replica.partition], 0, replica, replica.leaderEpoch);
-        if (reason !== undefined) return `${nodeIds[changed]}, the leader of epoch ${replica.leaderEpoch}, ${reason}`;
-      }
-      return committed.observe(changed, node, (_, offset, replica, first) =>
-        first === undefined ? laterLeaders(descriptions, replica, offset) : undefined,
-      );
-    },
-  };
+  return monitorNode((node, changed, descriptions) => {
+    const led = lastEpochLed[changed] as number[];
+    for (const replica of node.replicas) {
+      if (replica === undefined || led[replica.partition] === replica.leaderEpoch) continue;
+      if (!node.leads(replica.partition)) continue;
+      led[replica.partition] = replica.leaderEpoch;
+      const reason = missing(committed.commits[replica.partition], 0, replica, replica.leaderEpoch);
+      if (reason !== undefined) return `${nodeIds[changed]}, the leader of epoch ${replica.leaderEpoch}, ${reason}`;
+    }
+    return committed.observe(changed, node, (_, offset, replica, first) =>
+      first === undefined ? laterLeaders(descriptions, replica, offset) : undefined,
+    );
+  });
 }
 
 /** Checks the running members of the ISR and ELR, according to the newest metadata on any node. */
@@ -142,46 +136,38 @@ function candidateCompleteness(nodeIds: readonly string[]): Monitor {
     return undefined;
   }
 
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      if (node.metadata.version > version) {
-        version = node.metadata.version;
-        for (let partition = 0; partition < node.metadata.partitions.length; partition++) {
-          const reason = lacking(descriptions, node, partition, 0);
-          if (reason !== undefined) return reason;
-        }
+  return monitorNode((node, changed, descriptions) => {
+    if (node.metadata.version > version) {
+      version = node.metadata.version;
+      for (let partition = 0; partition < node.metadata.partitions.length; partition++) {
+        const reason = lacking(descriptions, node, partition, 0);
+        if (reason !== undefined) return reason;
       }
-      return committed.observe(changed, node, (_, offset, { partition }, first) => {
-        const latest = descriptions.find((each) => each?.metadata.version === version);
-        if (first !== undefined || latest === undefined) return undefined;
-        return lacking(descriptions, latest, partition, offset);
-      });
-    },
-  };
+    }
+    return committed.observe(changed, node, (_, offset, { partition }, first) => {
+      const latest = descriptions.find((each) => each?.metadata.version === version);
+      if (first !== undefined || latest === undefined) return undefined;
+      return lacking(descriptions, latest, partition, offset);
+    });
+  });
 }
 
 function exactlyOnce(): Monitor {
   const committed = new Committed();
   /** The last sequence number for each partition and producer. */
   const sequences: Map<string, number>[] = [];
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      return committed.observe(changed, node, ({ producer, sequence }, offset, { partition }, first) => {
-        if (first !== undefined) return undefined;
-        sequences[partition] ??= new Map();
-        const ofPartition = sequences[partition] as Map<string, number>;
-        const next = (ofPartition.get(producer) ?? -1) + 1;
-        ofPartition.set(producer, sequence);
-        return sequence === next
-          ? undefined
-          : `record ${sequence} of producer ${producer} was committed at offset ${offset} of partition ${partition}, but record ${next} was expected`;
-      });
-    },
-  };
+  return monitorNode((node, changed) => {
+    return committed.observe(changed, node, ({ producer, sequence }, offset, { partition }, first) => {
+      if (first !== undefined) return undefined;
+      sequences[partition] ??= new Map();
+      const ofPartition = sequences[partition] as Map<string, number>;
+      const next = (ofPartition.get(producer) ?? -1) + 1;
+      ofPartition.set(producer, sequence);
+      return sequence === next
+        ? undefined
+        : `record ${sequence} of producer ${producer} was committed at offset ${offset} of partition ${partition}, but record ${next} was expected`;
+    });
+  });
 }
 
 const description = 'Vanlightly 2023';

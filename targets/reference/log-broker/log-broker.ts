@@ -8,9 +8,11 @@
  *
  * Section numbers refer to Vanlightly's description of the protocol with KIP-966 (github.com/Vanlightly/kafka-tlaplus).
  */
+
 import { type Body, isClientId, type Message } from '../../../node-contract/message.ts';
 import type { Boot, Description, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
 import { Outbox } from '../../../node-contract/outbox.ts';
+import { deliver, type Handlers } from '../../shared/handlers.ts';
 import type { Request, StateMachine } from '../../shared/machines/machine.ts';
 import { correct as correctRaft } from '../raft/config.ts';
 import type { RaftBody } from '../raft/messages.ts';
@@ -22,22 +24,7 @@ import { Controller } from './controller.ts';
 import type { Coordinator } from './coordinator.ts';
 import { Follower } from './follower.ts';
 import { GroupMember } from './group-member.ts';
-import type {
-  BrokerBody,
-  Consume,
-  ConsumeReply,
-  Fetch,
-  Fetched,
-  FetchReply,
-  Flushed,
-  Heartbeat,
-  Mark,
-  MarkReply,
-  Process,
-  ProcessReply,
-  Produce,
-  ProduceReply,
-} from './messages.ts';
+import type { BrokerBody, BrokerMessage, Fetch, Fetched, Flushed, Produce, ProduceReply } from './messages.ts';
 import { type AlterPartition, type ChangeBroker, Metadata, metadataMachine, type PartitionState } from './metadata.ts';
 import { PartitionLeader } from './partition-leader.ts';
 import { Replica } from './replica.ts';
@@ -96,9 +83,6 @@ export class LogBroker implements BrokerDescription {
 
   // The description.
 
-  get trustsDisk(): boolean {
-    return this.#context.config.bug === 'trusts-disk';
-  }
   get role(): BrokerDescription['role'] {
     return this.#raft.primary ? 'controller' : 'broker';
   }
@@ -147,48 +131,26 @@ export class LogBroker implements BrokerDescription {
       (isForGroup ? this.#member : this.#clients).onRequest(src, body as Request);
       return;
     }
-    switch (body.type) {
-      case 'fetch':
-        this.#onFetch(src, body as Fetch);
-        break;
-      case 'fetch-reply':
-        this.#follower.onFetchReply(src, body as FetchReply);
-        break;
-      case 'flushed':
-        this.#onFlushed(body as Flushed);
-        break;
-      case 'produce':
-        this.#onProduce(src, body as Produce);
-        break;
-      case 'produce-reply':
-        this.#onProduceReply(body as ProduceReply);
-        break;
-      case 'consume':
-        this.#leaders.get((body as Consume).partition)?.onConsume(src, body as Consume);
-        break;
-      case 'process':
-        this.#leaders.get((body as Process).partition)?.onProcess(src, body as Process);
-        break;
-      case 'process-reply':
-        this.#member.onProcessReply(body as ProcessReply);
-        break;
-      case 'mark':
-        this.#leaders.get((body as Mark).partition)?.onMark(src, body as Mark);
-        this.#answerFetches();
-        break;
-      case 'mark-reply':
-        this.#coordinator?.onMarked((body as MarkReply).transaction, (body as MarkReply).partition);
-        break;
-      case 'consume-reply':
-        this.#clients.onConsumeReply(body as ConsumeReply);
-        break;
-      case 'heartbeat':
-        this.#propose(this.#controller.onHeartbeat(src, (body as Heartbeat).brokerEpoch));
-        break;
-      default:
-        this.#control({ type: 'message', nowMs: this.#nowMs, message });
-    }
+    if (!deliver(this.#handlers, src, body)) this.#control({ type: 'message', nowMs: this.#nowMs, message });
   }
+
+  readonly #handlers: Handlers<BrokerMessage> = {
+    fetch: (src, body) => this.#onFetch(src, body),
+    'fetch-reply': (src, body) => this.#follower.onFetchReply(src, body),
+    flushed: (_, body) => this.#onFlushed(body),
+    produce: (src, body) => this.#onProduce(src, body),
+    'produce-reply': (_, body) => this.#onProduceReply(body),
+    consume: (src, body) => this.#leaders.get(body.partition)?.onConsume(src, body),
+    process: (src, body) => this.#leaders.get(body.partition)?.onProcess(src, body),
+    'process-reply': (_, body) => this.#member.onProcessReply(body),
+    mark: (src, body) => {
+      this.#leaders.get(body.partition)?.onMark(src, body);
+      this.#answerFetches();
+    },
+    'mark-reply': (_, { transaction, partition }) => this.#coordinator?.onMarked(transaction, partition),
+    'consume-reply': (_, body) => this.#clients.onConsumeReply(body),
+    heartbeat: (src, { brokerEpoch }) => this.#propose(this.#controller.onHeartbeat(src, brokerEpoch)),
+  };
 
   #start(event: StartEvent): void {
     this.#context.epoch = event.incarnation;

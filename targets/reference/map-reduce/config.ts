@@ -1,18 +1,6 @@
 /** The MapReduce configuration. Each bug overrides part of `correct`. */
 
-import type { DiskBugName } from '../../shared/disk-fault-handling.ts';
-
-/** The bugs that the node's code can enable, one at a time. See bugs.ts. */
-export type BugName =
-  | DiskBugName
-  | 'commits-each-attempt'
-  | 'keeps-lost-output'
-  | 'counts-copies'
-  | 'forgets-commits'
-  | 'ends-at-last-part'
-  | 'lost-is-empty'
-  | 'reuses-attempts'
-  | 'accepts-again';
+import type { BugName } from './bugs.ts';
 
 export interface MapReduceConfig {
   /** Whether a restarted master resumes unfinished jobs from its log, or marks them as failed. */

@@ -2,16 +2,18 @@
  * MapReduce (Dean and Ghemawat 2004), with multi-stage jobs as in Spark. The first node is the master and the others
  * are workers; a single node is both. Any node accepts client requests and forwards them to the master.
  */
+
 import { isClientId, type Message } from '../../../node-contract/message.ts';
 import type { Boot, Description, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
 import { Outbox } from '../../../node-contract/outbox.ts';
+import { deliver, type Handlers } from '../../shared/handlers.ts';
 import { inReplyTo, type Request } from '../../shared/machines/machine.ts';
 import { classifierOf, isScalar } from '../../shared/machines/requests.ts';
 import { OutstandingRequests } from '../../shared/outstanding-requests.ts';
 import type { MapReduceConfig } from './config.ts';
 import { functionNames } from './functions.ts';
 import { logName, Master } from './master.ts';
-import type { Answer, Ask, Assign, Completed, Ended, Fetch, Gone, MapReduceBody, Part, Unfetched } from './messages.ts';
+import type { MapReduceBody, MapReduceMessage } from './messages.ts';
 import { Worker } from './worker.ts';
 
 export interface MapReduceDescription extends Description {
@@ -66,9 +68,6 @@ export class MapReduce implements MapReduceDescription {
 
   // The description.
 
-  get trustsDisk(): boolean {
-    return this.#config.bug === 'trusts-disk';
-  }
   get role(): 'master' | 'worker' {
     return this.primary ? 'master' : 'worker';
   }
@@ -99,49 +98,30 @@ export class MapReduce implements MapReduceDescription {
   }
 
   #receive({ src, body }: Message<MapReduceBody>): void {
-    if (isClientId(src)) {
-      this.#onRequest(src, body as Request);
-      return;
-    }
-    switch (body.type) {
-      case 'ask':
-        this.#master.onAsk(src, body as Ask);
-        break;
-      case 'answer':
-        this.#outstanding.answer((body as Answer).origin, (body as Answer).reply);
-        break;
-      case 'assign':
-        this.#worker.onAssign(src, body as Assign);
-        break;
-      case 'fetch':
-        this.#worker.onFetch(src, body as Fetch);
-        break;
-      case 'part':
-        this.#worker.onPart(body as Part);
-        break;
-      case 'gone':
-        this.#worker.onGone(body as Gone);
-        break;
-      case 'ended':
-        this.#worker.onEnded(body as Ended);
-        break;
-      case 'ping':
-        this.#out.send(src, { type: 'pong' });
-        break;
-      case 'completed':
-        this.#master.markAlive(src);
-        this.#master.onCompleted(src, body as Completed);
-        break;
-      case 'unfetched':
-        this.#master.markAlive(src);
-        this.#master.onUnfetched(body as Unfetched);
-        break;
-      case 'running':
-      case 'pong':
-        this.#master.markAlive(src);
-        break;
-    }
+    if (isClientId(src)) this.#onRequest(src, body as Request);
+    else deliver(this.#handlers, src, body);
   }
+
+  readonly #handlers: Handlers<MapReduceMessage> = {
+    ask: (src, body) => this.#master.onAsk(src, body),
+    answer: (_, { origin, reply }) => this.#outstanding.answer(origin, reply),
+    assign: (src, body) => this.#worker.onAssign(src, body),
+    fetch: (src, body) => this.#worker.onFetch(src, body),
+    part: (_, body) => this.#worker.onPart(body),
+    gone: (_, body) => this.#worker.onGone(body),
+    ended: (_, body) => this.#worker.onEnded(body),
+    ping: (src) => this.#out.send(src, { type: 'pong' }),
+    completed: (src, body) => {
+      this.#master.markAlive(src);
+      this.#master.onCompleted(src, body);
+    },
+    unfetched: (src, body) => {
+      this.#master.markAlive(src);
+      this.#master.onUnfetched(body);
+    },
+    running: (src) => this.#master.markAlive(src),
+    pong: (src) => this.#master.markAlive(src),
+  };
 
   // Client requests.
 

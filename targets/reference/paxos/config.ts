@@ -1,19 +1,8 @@
 /** Multi-Paxos configuration. `correct` follows the papers, and each bug overrides part of it. */
-import type { DiskBugName } from '../../shared/disk-fault-handling.ts';
+
 import type { StateMachine } from '../../shared/machines/machine.ts';
 import type { ReplicatedLogConfig } from '../../shared/replicated-log/config.ts';
-
-/** The protocol rules that a node can be configured to break, one at a time. See bugs.ts. */
-export type BugName =
-  | DiskBugName
-  | 'forgets-promise'
-  | 'ignores-accepted-value'
-  | 'highest-by-arrival'
-  | 'accepts-below-promise'
-  | 'reused-ballot'
-  | 'minority-quorum'
-  | 'learns-from-one'
-  | 'gap-skipped';
+import type { BugName } from './bugs.ts';
 
 export interface PaxosConfig extends ReplicatedLogConfig {
   /** Inclusive bounds on how long a node waits for a leader before it starts phase 1. */

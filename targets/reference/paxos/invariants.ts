@@ -2,8 +2,10 @@
  * Multi-Paxos invariants, checked after every event. Monitors remember promises, proposals, and chosen values across
  * node restarts. Each monitor examines every acceptance and chosen slot once, and other steps cost O(1).
  */
+
 import type { Invariant, InvariantMonitor } from '../../../node-contract/system.ts';
 import { Ledger, Snapshots } from '../../shared/machines/ledger.ts';
+import { monitorNode } from '../../shared/monitor.ts';
 import { equalStates } from '../../shared/replicated-log/equal-states.ts';
 import type { Command } from '../../shared/replicated-log/sessions.ts';
 import { formatBallot } from './ballot.ts';
@@ -47,49 +49,41 @@ function agreement(nodeIds: readonly string[]): Monitor {
   const learned = new Ledger<{ readonly pvalue: PValue; readonly node: number }>();
   const snapshots = new Snapshots(nodeIds);
   const progress = new Progress(nodeIds);
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      const seen = progress.advance(changed, node, node.chosen);
-      if (seen === node.chosen) return undefined;
-      const everywhere = snapshots.observe(changed, node.snapshotSlot);
-      if (everywhere !== undefined) learned.dropBefore(everywhere);
-      for (let slot = Math.max(seen + 1, learned.first); slot <= node.chosen; slot++) {
-        // A slot is not observable if it arrived in a snapshot or was compacted in the same step.
-        const pvalue = node.at(slot);
-        if (pvalue === undefined) continue;
-        const other = learned.get(slot);
-        if (other === undefined) learned.set(slot, { pvalue, node: changed });
-        else if (!sameCommand(other.pvalue.command, pvalue.command)) {
-          return `for slot ${slot}, ${nodeIds[other.node]} learned ${formatValue(other.pvalue)} but ${nodeIds[changed]} learned ${formatValue(pvalue)}`;
-        }
+  return monitorNode((node, changed) => {
+    const seen = progress.advance(changed, node, node.chosen);
+    if (seen === node.chosen) return undefined;
+    const everywhere = snapshots.observe(changed, node.snapshotSlot);
+    if (everywhere !== undefined) learned.dropBefore(everywhere);
+    for (let slot = Math.max(seen + 1, learned.first); slot <= node.chosen; slot++) {
+      // A slot is not observable if it arrived in a snapshot or was compacted in the same step.
+      const pvalue = node.at(slot);
+      if (pvalue === undefined) continue;
+      const other = learned.get(slot);
+      if (other === undefined) learned.set(slot, { pvalue, node: changed });
+      else if (!sameCommand(other.pvalue.command, pvalue.command)) {
+        return `for slot ${slot}, ${nodeIds[other.node]} learned ${formatValue(other.pvalue)} but ${nodeIds[changed]} learned ${formatValue(pvalue)}`;
       }
-      return undefined;
-    },
-  };
+    }
+    return undefined;
+  });
 }
 
 /** Checks that every applied slot is chosen and is either in the snapshot or has an accepted value. */
 function appliedInOrder(nodeIds: readonly string[]): Monitor {
   const progress = new Progress(nodeIds);
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      const seen = progress.advance(changed, node, node.applied);
-      if (node.applied > node.chosen) {
-        return `${nodeIds[changed]} applied slot ${node.applied}, but its highest chosen slot is ${node.chosen}`;
+  return monitorNode((node, changed) => {
+    const seen = progress.advance(changed, node, node.applied);
+    if (node.applied > node.chosen) {
+      return `${nodeIds[changed]} applied slot ${node.applied}, but its highest chosen slot is ${node.chosen}`;
+    }
+    if (node.applied < seen) return `${nodeIds[changed]} regressed from applied slot ${seen} to ${node.applied}`;
+    for (let slot = Math.max(seen, node.snapshotSlot) + 1; slot <= node.applied; slot++) {
+      if (node.at(slot) === undefined) {
+        return `${nodeIds[changed]} applied slot ${node.applied} but has no value for slot ${slot}`;
       }
-      if (node.applied < seen) return `${nodeIds[changed]} regressed from applied slot ${seen} to ${node.applied}`;
-      for (let slot = Math.max(seen, node.snapshotSlot) + 1; slot <= node.applied; slot++) {
-        if (node.at(slot) === undefined) {
-          return `${nodeIds[changed]} applied slot ${node.applied} but has no value for slot ${slot}`;
-        }
-      }
-      return undefined;
-    },
-  };
+    }
+    return undefined;
+  });
 }
 
 function promisesKept(nodeIds: readonly string[]): Monitor {
@@ -97,44 +91,36 @@ function promisesKept(nodeIds: readonly string[]): Monitor {
   /** The highest promise that a proposer has received from each node. The node must keep it across crashes. */
   const owed = nodeIds.map(() => 0);
   const lastLed = nodeIds.map(() => 0);
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      const seen = progress.advance(changed, node, node.promised);
-      const bound = Math.max(seen, owed[changed] as number);
-      if (node.promised < bound) {
-        return `${nodeIds[changed]} promised ballot ${formatBallot(bound, nodeIds)} but regressed to ${formatBallot(node.promised, nodeIds)}`;
-      }
-      if (node.role === 'follower' || lastLed[changed] === node.promised) return undefined;
-      // The quorum is complete once the proposer becomes leader, so later promises are irrelevant.
-      if (node.role === 'leader') lastLed[changed] = node.promised;
-      for (let i = 0; i < nodeIds.length; i++) {
-        if (i !== changed && node.promises[i] === 1) owed[i] = Math.max(owed[i] as number, node.promised);
-      }
-      return undefined;
-    },
-  };
+  return monitorNode((node, changed) => {
+    const seen = progress.advance(changed, node, node.promised);
+    const bound = Math.max(seen, owed[changed] as number);
+    if (node.promised < bound) {
+      return `${nodeIds[changed]} promised ballot ${formatBallot(bound, nodeIds)} but regressed to ${formatBallot(node.promised, nodeIds)}`;
+    }
+    if (node.role === 'follower' || lastLed[changed] === node.promised) return undefined;
+    // The quorum is complete once the proposer becomes leader, so later promises are irrelevant.
+    if (node.role === 'leader') lastLed[changed] = node.promised;
+    for (let i = 0; i < nodeIds.length; i++) {
+      if (i !== changed && node.promises[i] === 1) owed[i] = Math.max(owed[i] as number, node.promised);
+    }
+    return undefined;
+  });
 }
 
 function acceptsWhatIsPromised(nodeIds: readonly string[]): Monitor {
   const progress = new Progress(nodeIds);
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      const isNew = progress.isNew(changed, node);
-      const seen = progress.advance(changed, node, node.acceptances);
-      for (let position = seen + 1; position <= node.acceptances; position++) {
-        const pvalue = node.acceptance(position);
-        if (pvalue === undefined) continue;
-        // A new acceptance is in the promised ballot. One recovered from disk may be in an earlier ballot.
-        if (isNew ? pvalue.ballot <= node.promised : pvalue.ballot === node.promised) continue;
-        return `${nodeIds[changed]} accepted ${formatValue(pvalue)} for slot ${pvalue.slot} in ballot ${formatBallot(pvalue.ballot, nodeIds)}, but had promised ${formatBallot(node.promised, nodeIds)}`;
-      }
-      return undefined;
-    },
-  };
+  return monitorNode((node, changed) => {
+    const isNew = progress.isNew(changed, node);
+    const seen = progress.advance(changed, node, node.acceptances);
+    for (let position = seen + 1; position <= node.acceptances; position++) {
+      const pvalue = node.acceptance(position);
+      if (pvalue === undefined) continue;
+      // A new acceptance is in the promised ballot. One recovered from disk may be in an earlier ballot.
+      if (isNew ? pvalue.ballot <= node.promised : pvalue.ballot === node.promised) continue;
+      return `${nodeIds[changed]} accepted ${formatValue(pvalue)} for slot ${pvalue.slot} in ballot ${formatBallot(pvalue.ballot, nodeIds)}, but had promised ${formatBallot(node.promised, nodeIds)}`;
+    }
+    return undefined;
+  });
 }
 
 /** Checks that all acceptances with the same slot and ballot have the same command. */
@@ -157,23 +143,19 @@ function oneProposalPerBallot(nodeIds: readonly string[]): Monitor {
     return undefined;
   }
 
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      const seen = progress.advance(changed, node, node.acceptances);
-      if (seen === node.acceptances) return undefined;
-      const everywhere = snapshots.observe(changed, node.snapshotSlot);
-      if (everywhere !== undefined) proposals.dropBefore(everywhere);
-      for (let position = seen + 1; position <= node.acceptances; position++) {
-        const pvalue = node.acceptance(position);
-        if (pvalue === undefined || pvalue.slot < proposals.first) continue;
-        const reason = compare(pvalue);
-        if (reason !== undefined) return reason;
-      }
-      return undefined;
-    },
-  };
+  return monitorNode((node, changed) => {
+    const seen = progress.advance(changed, node, node.acceptances);
+    if (seen === node.acceptances) return undefined;
+    const everywhere = snapshots.observe(changed, node.snapshotSlot);
+    if (everywhere !== undefined) proposals.dropBefore(everywhere);
+    for (let position = seen + 1; position <= node.acceptances; position++) {
+      const pvalue = node.acceptance(position);
+      if (pvalue === undefined || pvalue.slot < proposals.first) continue;
+      const reason = compare(pvalue);
+      if (reason !== undefined) return reason;
+    }
+    return undefined;
+  });
 }
 
 /** A learned value was chosen no later than its proposal's ballot, so every higher ballot must propose it. */
@@ -191,27 +173,23 @@ function chosenIsStable(nodeIds: readonly string[]): Monitor {
     return `for slot ${pvalue.slot}, ${formatValue(known)} was chosen in ballot ${formatBallot(known.ballot, nodeIds)} or earlier, but ${formatValue(pvalue)} was proposed in ballot ${formatBallot(pvalue.ballot, nodeIds)}`;
   }
 
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      const seen = acceptances.advance(changed, node, node.acceptances);
-      for (let position = seen + 1; position <= node.acceptances; position++) {
-        const pvalue = node.acceptance(position);
-        const reason = pvalue === undefined ? undefined : contradicts(pvalue);
-        if (reason !== undefined) return reason;
-      }
-      const known = chosen.advance(changed, node, node.chosen);
-      if (known === node.chosen) return undefined;
-      const everywhere = snapshots.observe(changed, node.snapshotSlot);
-      if (everywhere !== undefined) learned.dropBefore(everywhere);
-      for (let slot = Math.max(known + 1, learned.first); slot <= node.chosen; slot++) {
-        const pvalue = node.at(slot);
-        if (pvalue !== undefined && learned.get(slot) === undefined) learned.set(slot, pvalue);
-      }
-      return undefined;
-    },
-  };
+  return monitorNode((node, changed) => {
+    const seen = acceptances.advance(changed, node, node.acceptances);
+    for (let position = seen + 1; position <= node.acceptances; position++) {
+      const pvalue = node.acceptance(position);
+      const reason = pvalue === undefined ? undefined : contradicts(pvalue);
+      if (reason !== undefined) return reason;
+    }
+    const known = chosen.advance(changed, node, node.chosen);
+    if (known === node.chosen) return undefined;
+    const everywhere = snapshots.observe(changed, node.snapshotSlot);
+    if (everywhere !== undefined) learned.dropBefore(everywhere);
+    for (let slot = Math.max(known + 1, learned.first); slot <= node.chosen; slot++) {
+      const pvalue = node.at(slot);
+      if (pvalue !== undefined && learned.get(slot) === undefined) learned.set(slot, pvalue);
+    }
+    return undefined;
+  });
 }
 
 const simple = 'Lamport 2001';

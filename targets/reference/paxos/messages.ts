@@ -69,7 +69,7 @@ export type Catchup = {
   readonly round: number;
 };
 
-type PaxosMessage = Prepare | PromiseReply | Accept | Accepted | Preempted | Catchup | Forward | Answer | Relay;
+export type PaxosMessage = Prepare | PromiseReply | Accept | Accepted | Preempted | Catchup | Forward | Answer | Relay;
 
 /** A protocol message, or a client request or reply. */
 export type PaxosBody = PaxosMessage | (Body & { readonly type: string });

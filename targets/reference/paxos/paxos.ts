@@ -10,16 +10,17 @@
  * sends them before writing its own acceptance. It counts that acceptance when it receives a message to itself that was
  * queued behind the sync.
  */
+
 import { isClientId, type Json, type Message } from '../../../node-contract/message.ts';
 import type { Boot, Description, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
 import { Outbox } from '../../../node-contract/outbox.ts';
+import { deliver, type Handlers } from '../../shared/handlers.ts';
 import type { Request } from '../../shared/machines/machine.ts';
 import { allVoters, countOf, majorityOf } from '../../shared/quorum.ts';
 import { LeaderTimeout } from '../../shared/replicated-log/leader-timeout.ts';
 import { Leadership } from '../../shared/replicated-log/leadership.ts';
-import { type Answer, clientsTimer, type Forward, LogClients } from '../../shared/replicated-log/log-clients.ts';
+import { clientsTimer, LogClients } from '../../shared/replicated-log/log-clients.ts';
 import type { Command } from '../../shared/replicated-log/sessions.ts';
-import type { Relay } from '../../shared/stand-in.ts';
 import { Acceptances } from './acceptances.ts';
 import { ballotAbove, formatBallot } from './ballot.ts';
 import type { PaxosConfig } from './config.ts';
@@ -28,6 +29,7 @@ import type {
   Accepted,
   Catchup,
   PaxosBody,
+  PaxosMessage,
   Preempted,
   Prepare,
   PromiseReply,
@@ -158,9 +160,6 @@ export class Paxos implements PaxosDescription {
 
   // Observable state.
 
-  get trustsDisk(): boolean {
-    return this.#config.bug === 'trusts-disk';
-  }
   get primary(): boolean {
     return this.role === 'leader';
   }
@@ -201,70 +200,33 @@ export class Paxos implements PaxosDescription {
   }
 
   protected handle(event: Event<PaxosBody>): void {
-    switch (event.type) {
-      case 'message':
-        this.#receive(event.message);
-        break;
-      case 'timer':
-        this.#timerFired(event.name);
-        break;
-      case 'start':
-        this.#start(event);
-        break;
-    }
+    if (event.type === 'message') this.#receive(event.message);
+    else if (event.type === 'start') this.#start(event);
+    else this.#timerFired(event.name);
   }
 
   #receive({ src, body }: Message<PaxosBody>): void {
-    if (isClientId(src)) {
-      this.#clients.onRequest(src, body as Request);
-      return;
-    }
-    switch (body.type) {
-      case 'accept':
-        this.#onAccept(src, body as Accept);
-        break;
-      case 'accepted':
-        this.#onAccepted(this.#indexOf.get(src) as number, body as Accepted);
-        break;
-      case 'forward':
-        this.#clients.onForward(body as Forward);
-        break;
-      case 'answer':
-        this.#clients.onAnswer(body as Answer);
-        break;
-      case 'prepare':
-        this.#onPrepare(src, body as Prepare);
-        break;
-      case 'promise':
-        this.#onPromise(this.#indexOf.get(src) as number, body as PromiseReply);
-        break;
-      case 'preempted':
-        this.#onPreempted(body as Preempted);
-        break;
-      case 'catch-up':
-        this.#onCatchup(src, body as Catchup);
-        break;
-      case 'relay':
-        this.#clients.onRelay(body as Relay);
-        break;
-    }
+    if (isClientId(src)) this.#clients.onRequest(src, body as Request);
+    else deliver(this.#handlers, src, body);
   }
 
+  readonly #handlers: Handlers<PaxosMessage> = {
+    accept: (src, body) => this.#onAccept(src, body),
+    accepted: (src, body) => this.#onAccepted(this.#indexOf.get(src) as number, body),
+    forward: (_, body) => this.#clients.onForward(body),
+    answer: (_, body) => this.#clients.onAnswer(body),
+    prepare: (src, body) => this.#onPrepare(src, body),
+    promise: (src, body) => this.#onPromise(this.#indexOf.get(src) as number, body),
+    preempted: (_, body) => this.#onPreempted(body),
+    'catch-up': (src, body) => this.#onCatchup(src, body),
+    relay: (_, body) => this.#clients.onRelay(body),
+  };
+
   #timerFired(name: string): void {
-    switch (name) {
-      case 'heartbeat':
-        this.#onHeartbeat();
-        break;
-      case 'leader':
-        this.#onLeaderTimeout();
-        break;
-      case 'check-quorum':
-        this.#onCheckQuorum();
-        break;
-      case clientsTimer:
-        this.#clients.timerFired();
-        break;
-    }
+    if (name === 'heartbeat') this.#onHeartbeat();
+    else if (name === 'leader') this.#onLeaderTimeout();
+    else if (name === 'check-quorum') this.#onCheckQuorum();
+    else if (name === clientsTimer) this.#clients.timerFired();
   }
 
   #formatBallot(ballot: number): string {

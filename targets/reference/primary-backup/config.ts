@@ -1,24 +1,11 @@
 /** Primary-backup configuration. `correct` holds the defaults, and each bug overrides some of them. */
-import type { DiskBugName } from '../../shared/disk-fault-handling.ts';
+
 import type { StateMachine } from '../../shared/machines/machine.ts';
 import type { ReplicatedLogConfig } from '../../shared/replicated-log/config.ts';
+import type { BugName } from './bugs.ts';
 
 /** How many backups must have a write on disk before it is acknowledged: all, one, or none, respectively. */
 export type Replication = 'synchronous' | 'semi-synchronous' | 'asynchronous';
-
-/** The protocol rules that a node can be configured to break, one at a time. See bugs.ts. */
-export type BugName =
-  | DiskBugName
-  | 'majority-is-enough'
-  | 'joins-early'
-  | 'takes-over-unasked'
-  | 'drops-silent-first'
-  | 'follows-deposed'
-  | 'ack-before-sync'
-  | 'keeps-tail'
-  | 'forgets-view'
-  | 'old-view'
-  | 'duplicate-apply';
 
 export interface PrimaryBackupConfig extends ReplicatedLogConfig {
   readonly replication: Replication;

@@ -1,5 +1,7 @@
 /** Primary-backup invariants, checked after every event. */
+
 import type { Invariant, InvariantMonitor } from '../../../node-contract/system.ts';
+import { monitorNode } from '../../shared/monitor.ts';
 import { equalStates } from '../../shared/replicated-log/equal-states.ts';
 import {
   electionSafety,
@@ -52,21 +54,18 @@ function backupsHaveAll(nodeIds: readonly string[]): Monitor {
     return `${nodeIds[by]} acknowledged entry ${index} of term ${term}, but its backup ${nodeIds[i]} does not have it`;
   }
 
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined || !node.isSynchronous) return undefined;
-      const { commitIndex: index, term, view } = node;
-      const isLatest = node.primary && term >= (latest?.term ?? 0) && node.termAt(index) === term;
-      if (!isLatest || (index === latest?.index && view === latest.view)) return lacking(node, changed);
-      latest = { index, term, by: changed, view, isBackup: nodeIds.map((id) => view.backups.includes(id)) };
-      for (let i = 0; i < descriptions.length; i++) {
-        const reason = lacking(descriptions[i], i);
-        if (reason !== undefined) return reason;
-      }
-      return undefined;
-    },
-  };
+  return monitorNode((node, changed, descriptions) => {
+    if (!node.isSynchronous) return undefined;
+    const { commitIndex: index, term, view } = node;
+    const isLatest = node.primary && term >= (latest?.term ?? 0) && node.termAt(index) === term;
+    if (!isLatest || (index === latest?.index && view === latest.view)) return lacking(node, changed);
+    latest = { index, term, by: changed, view, isBackup: nodeIds.map((id) => view.backups.includes(id)) };
+    for (let i = 0; i < descriptions.length; i++) {
+      const reason = lacking(descriptions[i], i);
+      if (reason !== undefined) return reason;
+    }
+    return undefined;
+  });
 }
 
 export const invariants: readonly Invariant<PrimaryBackupDescription>[] = [

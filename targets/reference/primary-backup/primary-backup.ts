@@ -11,32 +11,29 @@
  * With semi-synchronous or asynchronous replication, every node is always in the view. A node whose log is at least as
  * up to date as a majority's takes over, but it may lack acknowledged writes.
  */
+
 import { isClientId, type Json, type Message } from '../../../node-contract/message.ts';
 import type { Boot, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
 import { Outbox } from '../../../node-contract/outbox.ts';
+import { deliver, type Handlers } from '../../shared/handlers.ts';
 import type { Request } from '../../shared/machines/machine.ts';
 import { countOf, majorityOf } from '../../shared/quorum.ts';
 import { EntryLog, type LogEntry } from '../../shared/replicated-log/entry-log.ts';
 import { LeaderTimeout } from '../../shared/replicated-log/leader-timeout.ts';
 import { Leadership } from '../../shared/replicated-log/leadership.ts';
-import { type Answer, clientsTimer, type Forward, LogClients } from '../../shared/replicated-log/log-clients.ts';
+import { clientsTimer, LogClients } from '../../shared/replicated-log/log-clients.ts';
 import type { LogDescription } from '../../shared/replicated-log/log-invariants.ts';
-import type { Relay } from '../../shared/stand-in.ts';
 import type { PrimaryBackupConfig } from './config.ts';
 import type {
-  AcceptView,
-  Deposed,
   LogDurable,
   PrepareView,
   PrimaryBackupBody,
-  PromiseView,
+  PrimaryBackupMessage,
   Snapshot,
   TransferState,
   Update,
   UpdateReply,
   View,
-  ViewAccepted,
-  ViewRefused,
 } from './messages.ts';
 import { type Replica, ViewService } from './view-service.ts';
 
@@ -130,9 +127,6 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
   get isSynchronous(): boolean {
     return this.#config.replication === 'synchronous';
   }
-  get trustsDisk(): boolean {
-    return this.#config.bug === 'trusts-disk';
-  }
   get primary(): boolean {
     return this.role === 'primary';
   }
@@ -173,67 +167,34 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
 
   step(event: Event<PrimaryBackupBody>): readonly Effect<PrimaryBackupBody>[] {
     this.#leadership.nowMs = event.nowMs;
-    switch (event.type) {
-      case 'message':
-        this.#receive(event.message);
-        break;
-      case 'timer':
-        this.#timerFired(event.name);
-        break;
-      case 'start':
-        this.#start(event);
-        break;
-    }
+    if (event.type === 'message') this.#receive(event.message);
+    else if (event.type === 'start') this.#start(event);
+    else this.#timerFired(event.name);
     return this.#out.take();
   }
 
   #receive({ src, body }: Message<PrimaryBackupBody>): void {
-    if (isClientId(src)) {
-      this.#clients.onRequest(src, body as Request);
-      return;
-    }
-    switch (body.type) {
-      case 'update':
-        this.#onUpdate(src, body as Update);
-        break;
-      case 'update-reply':
-        this.#onUpdateReply(this.#nodeIds.indexOf(src), body as UpdateReply);
-        break;
-      case 'forward':
-        this.#clients.onForward(body as Forward);
-        break;
-      case 'answer':
-        this.#clients.onAnswer(body as Answer);
-        break;
-      case 'log-durable':
-        this.#onLogDurable(body as LogDurable);
-        break;
-      case 'transfer-state':
-        this.#onTransferState(src, body as TransferState);
-        break;
-      case 'deposed':
-        if ((body as Deposed).term > this.term) this.#follow((body as Deposed).term, null);
-        break;
-      case 'prepare-view':
-        this.#onPrepareView(src, body as PrepareView);
-        break;
-      case 'promise-view':
-        this.#views.onPromise(src, body as PromiseView);
-        break;
-      case 'accept-view':
-        this.#views.onAccept(src, body as AcceptView);
-        break;
-      case 'view-accepted':
-        this.#views.onAccepted(src, body as ViewAccepted);
-        break;
-      case 'view-refused':
-        this.#views.onRefused(body as ViewRefused);
-        break;
-      case 'relay':
-        this.#clients.onRelay(body as Relay);
-        break;
-    }
+    if (isClientId(src)) this.#clients.onRequest(src, body as Request);
+    else deliver(this.#handlers, src, body);
   }
+
+  readonly #handlers: Handlers<PrimaryBackupMessage> = {
+    update: (src, body) => this.#onUpdate(src, body),
+    'update-reply': (src, body) => this.#onUpdateReply(this.#nodeIds.indexOf(src), body),
+    forward: (_, body) => this.#clients.onForward(body),
+    answer: (_, body) => this.#clients.onAnswer(body),
+    'log-durable': (_, body) => this.#onLogDurable(body),
+    'transfer-state': (src, body) => this.#onTransferState(src, body),
+    deposed: (_, { term }) => {
+      if (term > this.term) this.#follow(term, null);
+    },
+    'prepare-view': (src, body) => this.#onPrepareView(src, body),
+    'promise-view': (src, body) => this.#views.onPromise(src, body),
+    'accept-view': (src, body) => this.#views.onAccept(src, body),
+    'view-accepted': (src, body) => this.#views.onAccepted(src, body),
+    'view-refused': (_, body) => this.#views.onRefused(body),
+    relay: (_, body) => this.#clients.onRelay(body),
+  };
 
   #timerFired(name: string): void {
     switch (name) {

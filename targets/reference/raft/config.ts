@@ -1,26 +1,8 @@
 /** Raft configuration. `correct` follows Ongaro's dissertation, and each bug overrides part of it. */
-import type { DiskBugName } from '../../shared/disk-fault-handling.ts';
+
 import type { StateMachine } from '../../shared/machines/machine.ts';
 import type { ReplicatedLogConfig } from '../../shared/replicated-log/config.ts';
-
-/** The protocol rules that a node can be configured to break, one at a time. See bugs.ts. */
-export type BugName =
-  | DiskBugName
-  | 'no-log-check'
-  | 'commit-old-term'
-  | 'forgets-vote'
-  | 'ack-before-sync'
-  | 'split-vote-double'
-  | 'no-truncate'
-  | 'snapshot-loses-tail'
-  | 'read-index-before-noop'
-  | 'duplicate-apply'
-  | 'minority-quorum'
-  | 'commit-beyond-match'
-  | 'truncate-without-conflict'
-  | 'change-before-noop'
-  | 'overlapping-changes'
-  | 'snapshot-forgets-members';
+import type { BugName } from './bugs.ts';
 
 export interface RaftConfig extends ReplicatedLogConfig {
   /** Inclusive bounds on how long a follower waits for a leader before it campaigns. */

@@ -5,18 +5,19 @@
  * sends them before writing them to its own disk (§10.2.1). It counts itself toward the commit quorum when it receives
  * a message to itself that was queued behind the sync.
  */
+
 import { isClientId, type Json, type Message } from '../../../node-contract/message.ts';
 import type { Boot, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
 import { Outbox } from '../../../node-contract/outbox.ts';
+import { deliver, type Handlers } from '../../shared/handlers.ts';
 import type { Request } from '../../shared/machines/machine.ts';
 import { isQuorum } from '../../shared/quorum.ts';
 import { LeaderTimeout } from '../../shared/replicated-log/leader-timeout.ts';
 import { Leadership } from '../../shared/replicated-log/leadership.ts';
-import { type Answer, clientsTimer, type Forward, LogClients } from '../../shared/replicated-log/log-clients.ts';
+import { clientsTimer, LogClients } from '../../shared/replicated-log/log-clients.ts';
 import type { LogDescription } from '../../shared/replicated-log/log-invariants.ts';
 import type { Command } from '../../shared/replicated-log/sessions.ts';
 import { mixDigest } from '../../shared/replicated-log/state-digest.ts';
-import type { Relay } from '../../shared/stand-in.ts';
 import type { RaftConfig } from './config.ts';
 import { RaftLog } from './log.ts';
 import { Members } from './members.ts';
@@ -28,6 +29,7 @@ import type {
   InstallSnapshot,
   LogDurable,
   RaftBody,
+  RaftMessage,
   RequestVote,
   RequestVoteReply,
   Snapshot,
@@ -128,9 +130,6 @@ export class Raft implements RaftDescription {
 
   // Observable state.
 
-  get trustsDisk(): boolean {
-    return this.#config.bug === 'trusts-disk';
-  }
   get primary(): boolean {
     return this.role === 'leader';
   }
@@ -169,75 +168,36 @@ export class Raft implements RaftDescription {
   step(event: Event<RaftBody>): readonly Effect<RaftBody>[] {
     this.#leadership.nowMs = event.nowMs;
     this.#lastAppend = null;
-    switch (event.type) {
-      case 'message':
-        this.#receive(event.message);
-        break;
-      case 'timer':
-        this.#timerFired(event.name);
-        break;
-      case 'start':
-        this.#start(event);
-        break;
-    }
+    if (event.type === 'message') this.#receive(event.message);
+    else if (event.type === 'start') this.#start(event);
+    else this.#timerFired(event.name);
     return this.#out.take();
   }
 
   #receive({ src, body }: Message<RaftBody>): void {
-    if (isClientId(src)) {
-      this.#clients.onRequest(src, body as Request);
-      return;
-    }
-    switch (body.type) {
-      case 'append-entries':
-        this.#onAppendEntries(src, body as AppendEntries);
-        break;
-      case 'append-entries-reply':
-        this.#onAppendEntriesReply(this.#indexOf.get(src) as number, body as AppendEntriesReply);
-        break;
-      case 'forward':
-        this.#clients.onForward(body as Forward);
-        break;
-      case 'answer':
-        this.#clients.onAnswer(body as Answer);
-        break;
-      case 'log-durable':
-        this.#onLogDurable(body as LogDurable);
-        break;
-      case 'request-vote':
-        this.#onRequestVote(src, body as RequestVote);
-        break;
-      case 'request-vote-reply':
-        this.#onRequestVoteReply(this.#indexOf.get(src) as number, body as RequestVoteReply);
-        break;
-      case 'install-snapshot':
-        this.#onInstallSnapshot(src, body as InstallSnapshot);
-        break;
-      case 'relay':
-        this.#clients.onRelay(body as Relay);
-        break;
-      case 'add-server':
-      case 'remove-server':
-        this.#onChangeServer(body as ChangeServer);
-        break;
-    }
+    if (isClientId(src)) this.#clients.onRequest(src, body as Request);
+    else deliver(this.#handlers, src, body);
   }
 
+  readonly #handlers: Handlers<RaftMessage> = {
+    'append-entries': (src, body) => this.#onAppendEntries(src, body),
+    'append-entries-reply': (src, body) => this.#onAppendEntriesReply(this.#indexOf.get(src) as number, body),
+    forward: (_, body) => this.#clients.onForward(body),
+    answer: (_, body) => this.#clients.onAnswer(body),
+    'log-durable': (_, body) => this.#onLogDurable(body),
+    'request-vote': (src, body) => this.#onRequestVote(src, body),
+    'request-vote-reply': (src, body) => this.#onRequestVoteReply(this.#indexOf.get(src) as number, body),
+    'install-snapshot': (src, body) => this.#onInstallSnapshot(src, body),
+    relay: (_, body) => this.#clients.onRelay(body),
+    'add-server': (_, body) => this.#onChangeServer(body),
+    'remove-server': (_, body) => this.#onChangeServer(body),
+  };
+
   #timerFired(name: string): void {
-    switch (name) {
-      case 'heartbeat':
-        this.#onHeartbeat();
-        break;
-      case 'election':
-        this.#onElectionTimeout();
-        break;
-      case 'check-quorum':
-        this.#onCheckQuorum();
-        break;
-      case clientsTimer:
-        this.#clients.timerFired();
-        break;
-    }
+    if (name === 'heartbeat') this.#onHeartbeat();
+    else if (name === 'election') this.#onElectionTimeout();
+    else if (name === 'check-quorum') this.#onCheckQuorum();
+    else if (name === clientsTimer) this.#clients.timerFired();
   }
 
   // §3.3, §3.4: terms and roles.

@@ -1,19 +1,8 @@
 /** The sharded store's configuration. Each bug overrides part of `correct`. */
-import type { DiskBugName } from '../../shared/disk-fault-handling.ts';
+
 import { correct as correctRaft, type RaftConfig } from '../raft/config.ts';
 import type { ShardedService } from '../two-phase-commit/sharded-services.ts';
-
-/** The bugs that the node's code can enable, one at a time. See bugs.ts. */
-export type BugName =
-  | DiskBugName
-  | 'no-owner-check'
-  | 'reads-frozen-shard'
-  | 'moves-locked-shard'
-  | 'installs-again'
-  | 'decision-not-in-log'
-  | 'aborts-in-doubt'
-  | 'no-read-locks'
-  | 'reads-past-locks';
+import type { BugName } from './bugs.ts';
 
 /** The inherited Raft settings apply to every group. */
 export interface ShardedConfig extends Omit<RaftConfig, 'machine' | 'bug'> {

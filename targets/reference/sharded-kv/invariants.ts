@@ -1,5 +1,7 @@
 /** Raft's safety properties within each group, and atomicity of transactions across groups. */
+
 import type { Invariant, InvariantMonitor } from '../../../node-contract/system.ts';
+import { monitorNode } from '../../shared/monitor.ts';
 import { invariants as ofRaft } from '../raft/invariants.ts';
 import type { RaftDescription } from '../raft/raft.ts';
 import { agreement } from '../two-phase-commit/invariants.ts';
@@ -26,20 +28,16 @@ const inEachGroup = (invariant: Invariant<RaftDescription>): Invariant<ShardedDe
         groups[group]!.members[i] = node?.groups[group];
       }
     };
-    return {
-      observe(changed, descriptions) {
-        const node = descriptions[changed];
-        if (node === undefined || node.changed.length === 0) return undefined;
-        for (let i = 0; i < descriptions.length; i++)
-          if (incarnations[i] !== descriptions[i]) follow(i, descriptions[i]);
-        for (const group of node.changed) {
-          const { monitor, members } = groups[group]!;
-          const reason = monitor.observe(changed, members);
-          if (reason !== undefined) return `group ${group}: ${reason}`;
-        }
-        return undefined;
-      },
-    };
+    return monitorNode((node, changed, descriptions) => {
+      if (node.changed.length === 0) return undefined;
+      for (let i = 0; i < descriptions.length; i++) if (incarnations[i] !== descriptions[i]) follow(i, descriptions[i]);
+      for (const group of node.changed) {
+        const { monitor, members } = groups[group]!;
+        const reason = monitor.observe(changed, members);
+        if (reason !== undefined) return `group ${group}: ${reason}`;
+      }
+      return undefined;
+    });
   },
 });
 

@@ -76,9 +76,6 @@ export class ShardedStore implements ShardedDescription {
 
   // The description.
 
-  get trustsDisk(): boolean {
-    return this.#config.bug === 'trusts-disk';
-  }
   get groups(): readonly Raft[] {
     return this.#raft.groups;
   }

@@ -1,7 +1,8 @@
 /** The smallest scenario in which each bug behaves differently from the correct protocol. */
+
 import { describe, expect, test } from 'vitest';
 import { bugs } from './bugs.ts';
-import type { BugName } from './config.ts';
+
 import type { Proposal } from './messages.ts';
 import { Cluster } from './testing/cluster.ts';
 

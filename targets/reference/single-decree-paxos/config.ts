@@ -1,22 +1,6 @@
 /** Single-decree Paxos configuration. `correct` follows Lamport's paper, and each bug overrides part of it. */
-import type { DiskBugName } from '../../shared/disk-fault-handling.ts';
 
-/** The protocol rules that a node can be configured to break, one at a time. See bugs.ts. */
-export type BugName =
-  | DiskBugName
-  | 'forgets-promise'
-  | 'forgets-acceptance'
-  | 'forgets-ballot'
-  | 'replies-before-sync'
-  | 'ignores-accepted-value'
-  | 'highest-by-arrival'
-  | 'accepts-below-promise'
-  | 'reused-ballot'
-  | 'minority-quorum'
-  | 'skips-phase-1'
-  | 'learns-from-one'
-  | 'learns-from-report'
-  | 'learns-alone';
+import type { BugName } from './bugs.ts';
 
 export interface SingleDecreeConfig {
   /** Inclusive bounds on how long a proposer waits for a quorum before it resends a request in the same ballot. */

@@ -3,9 +3,11 @@
  * across node restarts. A step costs each monitor O(proposals in its instance), except that an incarnation's first step
  * checks every instance.
  */
+
 import type { Json } from '../../../node-contract/message.ts';
 import type { Invariant, InvariantMonitor } from '../../../node-contract/system.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
+import { monitorNode } from '../../shared/monitor.ts';
 import { formatBallot } from '../paxos/ballot.ts';
 import type { InstanceDescription } from './instance.ts';
 import type { Proposal } from './messages.ts';
@@ -31,21 +33,17 @@ function watch<Memory>(create: () => Memory, look: InstanceCheck<Memory>): Monit
     return reason === undefined ? undefined : `for key ${JSON.stringify(instance.key)}, ${reason}`;
   }
 
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      if (incarnations[changed] === node) {
-        return node.touched === null ? undefined : checkInstance(node.touched, changed);
-      }
-      incarnations[changed] = node;
-      for (const instance of node.instances.values()) {
-        const reason = checkInstance(instance, changed);
-        if (reason !== undefined) return reason;
-      }
-      return undefined;
-    },
-  };
+  return monitorNode((node, changed) => {
+    if (incarnations[changed] === node) {
+      return node.touched === null ? undefined : checkInstance(node.touched, changed);
+    }
+    incarnations[changed] = node;
+    for (const instance of node.instances.values()) {
+      const reason = checkInstance(instance, changed);
+      if (reason !== undefined) return reason;
+    }
+    return undefined;
+  });
 }
 
 /** Compares values, with identity as the fast path. */

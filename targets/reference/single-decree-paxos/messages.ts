@@ -45,7 +45,7 @@ export type Decided = {
   readonly value: Json;
 };
 
-type SingleDecreeMessage = Prepare | PromiseReply | Accept | Accepted | Preempted | Decided | Relay;
+export type SingleDecreeMessage = Prepare | PromiseReply | Accept | Accepted | Preempted | Decided | Relay;
 
 /** A protocol message, or a client request or reply. */
 export type SingleDecreeBody = SingleDecreeMessage | (Body & { readonly type: string });

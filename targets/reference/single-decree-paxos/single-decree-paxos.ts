@@ -8,6 +8,7 @@
  * A message is sent only after all earlier writes are durable (see Outbox). A proposer sends its own promise and
  * acceptance to itself as messages, so that they count only once they are durable.
  */
+
 import { isClientId, type Json, type Message } from '../../../node-contract/message.ts';
 import type { Boot, Description, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
 import { Outbox } from '../../../node-contract/outbox.ts';
@@ -15,7 +16,6 @@ import { consensusMachine } from '../../shared/machines/consensus.ts';
 import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
 import { countOf, majorityOf } from '../../shared/quorum.ts';
-import type { Relay } from '../../shared/stand-in.ts';
 import { ballotAbove, formatBallot } from '../paxos/ballot.ts';
 import type { SingleDecreeConfig } from './config.ts';
 import { Instance, type InstanceDescription } from './instance.ts';
@@ -29,6 +29,7 @@ import type {
   PromiseReply,
   Proposal,
   SingleDecreeBody,
+  SingleDecreeMessage,
 } from './messages.ts';
 
 /** A node's observable state. */
@@ -73,27 +74,16 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   get role(): 'proposer' | 'acceptor' {
     return this.#awaited.size > 0 ? 'proposer' : 'acceptor';
   }
-  get trustsDisk(): boolean {
-    return this.#config.bug === 'trusts-disk';
-  }
   get primary(): boolean {
     return this.#awaited.size > 0;
   }
 
   step(event: Event<SingleDecreeBody>): readonly Effect<SingleDecreeBody>[] {
     this.touched = null;
-    switch (event.type) {
-      case 'message':
-        this.#receive(event.message);
-        break;
-      case 'timer':
-        if (event.name === timeoutCheckTimer) this.#checkTimeouts();
-        else this.#timerFired(this.#awaited.get(event.name));
-        break;
-      case 'start':
-        this.#start(event);
-        break;
-    }
+    if (event.type === 'message') this.#receive(event.message);
+    else if (event.type === 'start') this.#start(event);
+    else if (event.name === timeoutCheckTimer) this.#checkTimeouts();
+    else this.#timerFired(this.#awaited.get(event.name));
     return this.#out.take();
   }
 
@@ -102,30 +92,30 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
       this.#onRequest(src, body as Request);
       return;
     }
-    if (body.type === 'relay') {
-      const { client, request } = body as Relay;
-      this.#onRequest(client, request, true);
+    const message = body as SingleDecreeMessage;
+    if (message.type === 'relay') {
+      this.#onRequest(message.client, message.request, true);
       return;
     }
-    const instance = this.#instance((body as Prepare).instance);
-    switch (body.type) {
+    const instance = this.#instance(message.instance);
+    switch (message.type) {
       case 'prepare':
-        this.#onPrepare(src, instance, body as Prepare);
+        this.#onPrepare(src, instance, message);
         break;
       case 'promise':
-        this.#onPromise(this.#indexOf.get(src) as number, instance, body as PromiseReply);
+        this.#onPromise(this.#indexOf.get(src) as number, instance, message);
         break;
       case 'accept':
-        this.#onAccept(src, instance, body as Accept);
+        this.#onAccept(src, instance, message);
         break;
       case 'accepted':
-        this.#onAccepted(this.#indexOf.get(src) as number, instance, body as Accepted);
+        this.#onAccepted(this.#indexOf.get(src) as number, instance, message);
         break;
       case 'preempted':
-        this.#onPreempted(instance, body as Preempted);
+        this.#onPreempted(instance, message);
         break;
       case 'decided':
-        this.#onDecided(instance, body as Decided);
+        this.#onDecided(instance, message);
         break;
     }
   }

@@ -1,40 +1,37 @@
 /** Classic three-phase commit bugs. */
-import type { Bug } from '../../../node-contract/system.ts';
+
+import { type PlantedBug, toBugs } from '../../shared/bugs.ts';
+import type { DiskBugName } from '../../shared/disk-fault-handling.ts';
 import type { ThreePhaseConfig } from './config.ts';
 
 const paper = 'Skeen 1981';
 const book = 'Bernstein, Hadzilacos, Goodman 1987';
 
-export const bugs: readonly Bug<ThreePhaseConfig>[] = [
+const planted = [
   {
     name: 'no-precommit',
     summary: 'The coordinator skips the precommit phase and commits as soon as all sites vote yes.',
     source: `${paper}, the fundamental nonblocking theorem`,
-    config: { bug: 'no-precommit' },
   },
   {
     name: 'recovers-by-abort',
     summary: 'A recovering site aborts undecided transactions instead of asking for the decision.',
     source: `${paper}, failure transitions; ${book}, §7.5 (recovery)`,
-    config: { bug: 'recovers-by-abort' },
   },
   {
     name: 'wait-not-durable',
     summary: 'A site does not log its yes vote, so it forgets the vote in a crash.',
     source: `${book}, §7.5 (DT log)`,
-    config: { bug: 'wait-not-durable' },
   },
   {
     name: 'precommit-aborts',
     summary: 'The new coordinator aborts even if a site is in precommit.',
     source: `${paper}, termination protocol (decision rule for backup coordinators)`,
-    config: { bug: 'precommit-aborts' },
   },
   {
     name: 'commits-from-wait',
     summary: 'The new coordinator commits even if all operational sites are in wait.',
     source: `${paper}, termination protocol (decision rule for backup coordinators)`,
-    config: { bug: 'commits-from-wait' },
   },
   {
     name: 'impatient',
@@ -42,4 +39,8 @@ export const bugs: readonly Bug<ThreePhaseConfig>[] = [
     source: `${paper}, the assumption that failures are detected`,
     config: { tickMs: 10, answerTicks: 1, silenceTicks: 2, terminationTicks: 5 },
   },
-];
+] as const satisfies readonly PlantedBug<ThreePhaseConfig>[];
+
+export type BugName = DiskBugName | (typeof planted)[number]['name'];
+
+export const bugs = toBugs<ThreePhaseConfig>(planted);

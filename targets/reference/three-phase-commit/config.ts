@@ -1,14 +1,6 @@
 /** Three-phase commit configuration. `correct` holds the defaults, and each bug overrides some of them. */
-import type { DiskBugName } from '../../shared/disk-fault-handling.ts';
 
-/** The protocol rules that a node can be configured to break, one at a time. See bugs.ts. */
-export type BugName =
-  | DiskBugName
-  | 'no-precommit'
-  | 'recovers-by-abort'
-  | 'wait-not-durable'
-  | 'precommit-aborts'
-  | 'commits-from-wait';
+import type { BugName } from './bugs.ts';
 
 /**
  * The protocol assumes that a site which does not respond in time has failed. In the simulator, a message takes up to

@@ -11,9 +11,11 @@
  * Every node is a site in every transaction, and the node that receives the request coordinates it. A message is sent
  * only after all earlier syncs complete, so votes and acknowledgements never precede their log records.
  */
+
 import { isClientId, type Message } from '../../../node-contract/message.ts';
 import type { Boot, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
 import { Outbox } from '../../../node-contract/outbox.ts';
+import { deliver, type Handlers } from '../../shared/handlers.ts';
 import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
 import { type CommitEvent, CommitTrace, type TracedNode } from '../two-phase-commit/commit-trace.ts';
@@ -114,9 +116,6 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
 
   // Observable state.
 
-  get trustsDisk(): boolean {
-    return this.#config.bug === 'trusts-disk';
-  }
   get primary(): boolean {
     return this.#coordinated.size > 0;
   }
@@ -145,17 +144,9 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
   }
 
   step(event: Event<ThreePhaseBody>): readonly Effect<ThreePhaseBody>[] {
-    switch (event.type) {
-      case 'message':
-        this.#receive(event.message);
-        break;
-      case 'timer':
-        this.#onTick();
-        break;
-      case 'start':
-        this.#start(event);
-        break;
-    }
+    if (event.type === 'message') this.#receive(event.message);
+    else if (event.type === 'start') this.#start(event);
+    else this.#onTick();
     this.#checkpointIfDue();
     if (!this.#tickSet && (this.#coordinated.size > 0 || this.#open.size > 0)) {
       this.#tickSet = true;
@@ -165,50 +156,24 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
   }
 
   #receive({ src, body }: Message<ThreePhaseBody>): void {
-    if (isClientId(src)) {
-      this.#onClientRequest(src, body as Request);
-      return;
-    }
-    const message = body as ThreePhaseMessage;
-    switch (message.type) {
-      case 'vote-request':
-        this.#onVoteRequest(src, message);
-        break;
-      case 'vote':
-        this.#onVote(src, message.tx, message.vote);
-        break;
-      case 'precommit':
-        this.#onPrecommit(src, message.tx);
-        break;
-      case 'acknowledge':
-        this.#onAcknowledge(src, message.tx);
-        break;
-      case 'decide':
-        this.#onDecide(src, message.tx, message.decision);
-        break;
-      case 'poll':
-        this.#onPoll(src, message.tx);
-        break;
-      case 'state':
-        this.#onState(src, message.tx, message.state);
-        break;
-      case 'inquire':
-        this.#onInquire(src, message.tx);
-        break;
-      case 'decision-durable':
-        this.#trace.add(message.tx, 'followed', message.decision);
-        break;
-      case 'standing':
-        this.#onStanding(src, message.tx, message.state);
-        break;
-      case 'may-forget':
-        this.#decisions.onMayForget(src, message);
-        break;
-      case 'forgettable':
-        this.#decisions.onForgettable(src, message.batch);
-        break;
-    }
+    if (isClientId(src)) this.#onClientRequest(src, body as Request);
+    else deliver(this.#handlers, src, body);
   }
+
+  readonly #handlers: Handlers<ThreePhaseMessage> = {
+    'vote-request': (src, body) => this.#onVoteRequest(src, body),
+    vote: (src, { tx, vote }) => this.#onVote(src, tx, vote),
+    precommit: (src, { tx }) => this.#onPrecommit(src, tx),
+    acknowledge: (src, { tx }) => this.#onAcknowledge(src, tx),
+    decide: (src, { tx, decision }) => this.#onDecide(src, tx, decision),
+    poll: (src, { tx }) => this.#onPoll(src, tx),
+    state: (src, { tx, state }) => this.#onState(src, tx, state),
+    inquire: (src, { tx }) => this.#onInquire(src, tx),
+    'decision-durable': (_, { tx, decision }) => this.#trace.add(tx, 'followed', decision),
+    standing: (src, { tx, state }) => this.#onStanding(src, tx, state),
+    'may-forget': (src, body) => this.#decisions.onMayForget(src, body),
+    forgettable: (src, { batch }) => this.#decisions.onForgettable(src, batch),
+  };
 
   #sendAll(to: readonly string[], body: ThreePhaseMessage): void {
     for (const id of to) this.#out.send(id, body);

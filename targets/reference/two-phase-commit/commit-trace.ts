@@ -1,6 +1,8 @@
 /** An in-memory trace of a node's votes and decisions, which the invariants read in order. */
+
 import type { Description } from '../../../node-contract/node.ts';
 import type { InvariantMonitor } from '../../../node-contract/system.ts';
+import { monitorNode } from '../../shared/monitor.ts';
 import type { Decision } from './messages.ts';
 
 export interface CommitEvent {
@@ -48,20 +50,16 @@ export function monitorEvents<D extends TracedNode>(
 ): InvariantMonitor<D> {
   const seen: (D | undefined)[] = nodeIds.map(() => undefined);
   const counts = nodeIds.map(() => 0);
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      if (seen[changed] !== node) {
-        seen[changed] = node;
-        counts[changed] = 0;
-      }
-      for (; counts[changed]! < node.eventCount; counts[changed]!++) {
-        const kind = node.eventAt(counts[changed]!);
-        const reason = kind === undefined ? undefined : check(kind, changed, descriptions);
-        if (reason !== undefined) return reason;
-      }
-      return undefined;
-    },
-  };
+  return monitorNode((node, changed, descriptions) => {
+    if (seen[changed] !== node) {
+      seen[changed] = node;
+      counts[changed] = 0;
+    }
+    for (; counts[changed]! < node.eventCount; counts[changed]!++) {
+      const kind = node.eventAt(counts[changed]!);
+      const reason = kind === undefined ? undefined : check(kind, changed, descriptions);
+      if (reason !== undefined) return reason;
+    }
+    return undefined;
+  });
 }

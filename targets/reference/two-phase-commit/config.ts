@@ -1,21 +1,7 @@
 /** Two-phase commit configuration. `correct` holds the defaults, and each bug overrides some of them. */
-import type { DiskBugName } from '../../shared/disk-fault-handling.ts';
-import type { ShardedService } from './sharded-services.ts';
 
-/** The protocol rules that a node can be configured to break, one at a time. See bugs.ts. */
-export type BugName =
-  | DiskBugName
-  | 'unilateral-abort'
-  | 'unilateral-commit'
-  | 'prepare-not-durable'
-  | 'decision-not-logged'
-  | 'commit-before-all-votes'
-  | 'early-lock-release'
-  | 'forgets-prepared-on-restart'
-  | 'lost-decision-presumed-commit'
-  | 'ends-before-acknowledged'
-  | 'votes-yes-when-unknown'
-  | 'no-read-locks';
+import type { BugName } from './bugs.ts';
+import type { ShardedService } from './sharded-services.ts';
 
 export interface CommitConfig {
   readonly offer: ShardedService;

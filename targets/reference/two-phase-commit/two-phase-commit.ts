@@ -11,9 +11,11 @@
  *
  * Lock conflicts are resolved by wound-wait (locks.ts). A wounded transaction is retried with its original age.
  */
+
 import { isClientId, type Json, type Message } from '../../../node-contract/message.ts';
 import type { Boot, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
 import { Outbox } from '../../../node-contract/outbox.ts';
+import { deliver, type Handlers } from '../../shared/handlers.ts';
 import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
 import { type CommitEvent, CommitTrace, type TracedNode } from './commit-trace.ts';
@@ -141,9 +143,6 @@ export class TwoPhaseCommit implements CommitDescription {
 
   // Observable state.
 
-  get trustsDisk(): boolean {
-    return this.#config.bug === 'trusts-disk';
-  }
   get primary(): boolean {
     return this.#coordinated.size > 0;
   }
@@ -174,17 +173,9 @@ export class TwoPhaseCommit implements CommitDescription {
   }
 
   step(event: Event<CommitBody>): readonly Effect<CommitBody>[] {
-    switch (event.type) {
-      case 'message':
-        this.#receive(event.message);
-        break;
-      case 'timer':
-        this.#onTick();
-        break;
-      case 'start':
-        this.#start(event);
-        break;
-    }
+    if (event.type === 'message') this.#receive(event.message);
+    else if (event.type === 'start') this.#start(event);
+    else this.#onTick();
     this.#checkpointIfDue();
     if (!this.#tickSet && (this.#coordinated.size > 0 || this.#cohorts.size > 0)) {
       this.#tickSet = true;
@@ -195,41 +186,21 @@ export class TwoPhaseCommit implements CommitDescription {
   }
 
   #receive({ src, body }: Message<CommitBody>): void {
-    if (isClientId(src)) {
-      this.#onClientRequest(src, body as Request);
-      return;
-    }
-    const message = body as CommitMessage;
-    switch (message.type) {
-      case 'execute':
-        this.#onExecute(src, message);
-        break;
-      case 'executed':
-        this.#onExecuted(src, message);
-        break;
-      case 'refused':
-        this.#onRefused(message.tx, message.reply);
-        break;
-      case 'wounded':
-        this.#onWounded(message.tx);
-        break;
-      case 'prepare':
-        this.#onPrepare(src, message.tx, message.execution);
-        break;
-      case 'vote':
-        this.#onVote(src, message.tx, message.vote);
-        break;
-      case 'decide':
-        this.#onDecide(src, message.tx, message.decision);
-        break;
-      case 'acknowledge':
-        this.#onAcknowledge(src, message.tx);
-        break;
-      case 'inquire':
-        this.#onInquire(src, message.tx);
-        break;
-    }
+    if (isClientId(src)) this.#onClientRequest(src, body as Request);
+    else deliver(this.#handlers, src, body);
   }
+
+  readonly #handlers: Handlers<CommitMessage> = {
+    execute: (src, body) => this.#onExecute(src, body),
+    executed: (src, body) => this.#onExecuted(src, body),
+    refused: (_, { tx, reply }) => this.#onRefused(tx, reply),
+    wounded: (_, { tx }) => this.#onWounded(tx),
+    prepare: (src, { tx, execution }) => this.#onPrepare(src, tx, execution),
+    vote: (src, { tx, vote }) => this.#onVote(src, tx, vote),
+    decide: (src, { tx, decision }) => this.#onDecide(src, tx, decision),
+    acknowledge: (src, { tx }) => this.#onAcknowledge(src, tx),
+    inquire: (src, { tx }) => this.#onInquire(src, tx),
+  };
 
   #answer(client: string, msgId: number, reply: Reply): void {
     this.#out.send(client, inReplyTo(msgId, reply));

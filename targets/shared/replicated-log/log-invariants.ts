@@ -4,9 +4,11 @@
  * Monitors remember terms and entries across node restarts. Each new entry is examined once, and each election scans
  * the new leader's log. Other steps cost O(1).
  */
+
 import type { Description } from '../../../node-contract/node.ts';
 import type { InvariantMonitor } from '../../../node-contract/system.ts';
 import { Ledger, Snapshots } from '../machines/ledger.ts';
+import { monitorNode } from '../monitor.ts';
 import type { LogEntry as Entry } from './entry-log.ts';
 
 /** The observable state of a node and its log. Indexes start at 1, and 0 denotes the empty log. */
@@ -43,17 +45,14 @@ const formatEntry = (entry: Entry): string =>
 export function electionSafety(nodeIds: readonly string[]): Monitor {
   const leaderOf = new Map<number, number>();
   const lastTermLed = nodeIds.map(() => 0);
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined || !node.primary || node.term === lastTermLed[changed]) return undefined;
-      lastTermLed[changed] = node.term;
-      const earlier = leaderOf.get(node.term);
-      leaderOf.set(node.term, changed);
-      if (earlier === undefined || earlier === changed) return undefined;
-      return `${nodeIds[earlier]} and ${nodeIds[changed]} were both elected leader of term ${node.term}`;
-    },
-  };
+  return monitorNode((node, changed) => {
+    if (!node.primary || node.term === lastTermLed[changed]) return undefined;
+    lastTermLed[changed] = node.term;
+    const earlier = leaderOf.get(node.term);
+    leaderOf.set(node.term, changed);
+    if (earlier === undefined || earlier === changed) return undefined;
+    return `${nodeIds[earlier]} and ${nodeIds[changed]} were both elected leader of term ${node.term}`;
+  });
 }
 
 /** The first entry observed with a given index and term, on any node. */
@@ -88,24 +87,20 @@ export function logMatching(nodeIds: readonly string[]): Monitor {
   const seen = nodeIds.map(() => new LogCursor());
   const snapshots = new Snapshots(nodeIds);
   const originals = new Ledger<Original[]>();
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      const first = (seen[changed] as LogCursor).firstNew(node);
-      if (first > node.lastIndex) return undefined;
-      const everywhere = snapshots.observe(changed, node.snapshotIndex);
-      if (everywhere !== undefined) originals.dropBefore(everywhere);
-      for (let index = first; index <= node.lastIndex; index++) {
-        const entry = node.entryAt(index) as Entry;
-        const previousTerm = node.termAt(index - 1);
-        if (isOriginal(originals.get(index), entry, previousTerm)) continue;
-        const reason = compare(nodeIds, originals, index, { entry, previousTerm, node: changed });
-        if (reason !== undefined) return reason;
-      }
-      return undefined;
-    },
-  };
+  return monitorNode((node, changed) => {
+    const first = (seen[changed] as LogCursor).firstNew(node);
+    if (first > node.lastIndex) return undefined;
+    const everywhere = snapshots.observe(changed, node.snapshotIndex);
+    if (everywhere !== undefined) originals.dropBefore(everywhere);
+    for (let index = first; index <= node.lastIndex; index++) {
+      const entry = node.entryAt(index) as Entry;
+      const previousTerm = node.termAt(index - 1);
+      if (isOriginal(originals.get(index), entry, previousTerm)) continue;
+      const reason = compare(nodeIds, originals, index, { entry, previousTerm, node: changed });
+      if (reason !== undefined) return reason;
+    }
+    return undefined;
+  });
 }
 
 /** The fast path: whether this same entry object was already seen after the same term. */
@@ -185,21 +180,17 @@ export function leaderCompleteness(nodeIds: readonly string[]): Monitor {
     return undefined;
   }
 
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      if (node.primary && node.term !== lastTermLed[changed]) {
-        lastTermLed[changed] = node.term;
-        const reason = missing(node, nodeIds[changed] as string, 1);
-        if (reason !== undefined) return reason;
-      }
-      const everywhere = snapshots.observe(changed, node.snapshotIndex);
-      if (everywhere !== undefined) committed.dropBefore(everywhere);
-      if (node.commitIndex <= last) return undefined;
-      return commit(node, descriptions);
-    },
-  };
+  return monitorNode((node, changed, descriptions) => {
+    if (node.primary && node.term !== lastTermLed[changed]) {
+      lastTermLed[changed] = node.term;
+      const reason = missing(node, nodeIds[changed] as string, 1);
+      if (reason !== undefined) return reason;
+    }
+    const everywhere = snapshots.observe(changed, node.snapshotIndex);
+    if (everywhere !== undefined) committed.dropBefore(everywhere);
+    if (node.commitIndex <= last) return undefined;
+    return commit(node, descriptions);
+  });
 }
 
 interface Applied {
@@ -212,27 +203,23 @@ export function stateMachineSafety(nodeIds: readonly string[]): Monitor {
   const snapshots = new Snapshots(nodeIds);
   const nodes: (LogDescription | undefined)[] = nodeIds.map(() => undefined);
   const lastApplied = nodeIds.map(() => 0);
-  return {
-    observe(changed, descriptions) {
-      const node = descriptions[changed];
-      if (node === undefined) return undefined;
-      const known = nodes[changed] === node ? (lastApplied[changed] as number) : 0;
-      if (known === node.lastApplied && nodes[changed] === node) return undefined;
-      nodes[changed] = node;
-      lastApplied[changed] = node.lastApplied;
-      const everywhere = snapshots.observe(changed, node.snapshotIndex);
-      if (everywhere !== undefined) applied.dropBefore(everywhere);
-      for (let index = Math.max(known + 1, applied.first); index <= node.lastApplied; index++) {
-        // An entry is not observable if it arrived in a snapshot or was compacted in the same step.
-        const entry = node.entryAt(index);
-        if (entry === undefined) continue;
-        const other = applied.get(index);
-        if (other === undefined) applied.set(index, { entry, node: changed });
-        else if (!sameEntry(other.entry, entry)) {
-          return `at index ${index}, ${nodeIds[other.node]} applied ${formatEntry(other.entry)}, but ${nodeIds[changed]} applied ${formatEntry(entry)}`;
-        }
+  return monitorNode((node, changed) => {
+    const known = nodes[changed] === node ? (lastApplied[changed] as number) : 0;
+    if (known === node.lastApplied && nodes[changed] === node) return undefined;
+    nodes[changed] = node;
+    lastApplied[changed] = node.lastApplied;
+    const everywhere = snapshots.observe(changed, node.snapshotIndex);
+    if (everywhere !== undefined) applied.dropBefore(everywhere);
+    for (let index = Math.max(known + 1, applied.first); index <= node.lastApplied; index++) {
+      // An entry is not observable if it arrived in a snapshot or was compacted in the same step.
+      const entry = node.entryAt(index);
+      if (entry === undefined) continue;
+      const other = applied.get(index);
+      if (other === undefined) applied.set(index, { entry, node: changed });
+      else if (!sameEntry(other.entry, entry)) {
+        return `at index ${index}, ${nodeIds[other.node]} applied ${formatEntry(other.entry)}, but ${nodeIds[changed]} applied ${formatEntry(entry)}`;
       }
-      return undefined;
-    },
-  };
+    }
+    return undefined;
+  });
 }
