@@ -6,8 +6,10 @@
  * each of them has every acknowledged record, and nothing more can be acknowledged without them. The file then
  * continues in a new block with a new pipeline.
  */
+
 import type { Durable } from '../../../node-contract/node.ts';
 import type { Outbox } from '../../../node-contract/outbox.ts';
+import { getOrInsert } from '../../shared/maps.ts';
 import type { ChunkStoreConfig } from './config.ts';
 import type {
   ChunkStoreBody,
@@ -186,9 +188,7 @@ export class NameNode {
   // Replicas.
 
   #recordReplica(node: string, block: number, length: number): void {
-    const replicas = this.#replicas.get(node);
-    if (replicas === undefined) this.#replicas.set(node, new Map([[block, length]]));
-    else replicas.set(block, length);
+    getOrInsert(this.#replicas, node, () => new Map()).set(block, length);
   }
 
   onReport(src: string, { replicas }: Report): void {

@@ -3,9 +3,11 @@
  * edit, and a periodic checkpoint replaces the log. HDFS calls these the edit log and the fsimage. Replica locations
  * are not persisted, because the data nodes are the authority on them (Ghemawat et al. 2003).
  */
+
 import type { Json } from '../../../node-contract/message.ts';
 import type { Durable } from '../../../node-contract/node.ts';
 import type { Outbox } from '../../../node-contract/outbox.ts';
+import { getOrInsert } from '../../shared/maps.ts';
 import type { ChunkStoreConfig } from './config.ts';
 import type { ChunkStoreBody, Edit, Key, Pipeline } from './messages.ts';
 
@@ -52,9 +54,7 @@ export class Namespace {
   }
 
   #insert(key: Key, block: Block): void {
-    const blocks = this.#files.get(key);
-    if (blocks === undefined) this.#files.set(key, [block]);
-    else blocks.push(block);
+    getOrInsert(this.#files, key, () => []).push(block);
     this.#blocks[block.block - 1] = block;
   }
 

@@ -1,6 +1,8 @@
 /** Dynamo's safety properties. Checking a step is O(writes to the changed key), and O(1) if no key changed. */
+
 import type { Invariant, InvariantMonitor } from '../../../node-contract/system.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
+import { monitorNode } from '../../shared/monitor.ts';
 import type { DynamoDescription } from './dynamo.ts';
 import type { StoredObject } from './object-store.ts';
 import { type Dot, hasSeen, isDot, type Version } from './versions.ts';
@@ -15,14 +17,12 @@ const watch = (
     descriptions: readonly (DynamoDescription | undefined)[],
     changed: number,
   ) => string | undefined,
-): Monitor => ({
-  observe(changed, descriptions) {
-    const node = descriptions[changed];
-    if (node === undefined || node.touched === null) return undefined;
+): Monitor =>
+  monitorNode((node, changed, descriptions) => {
+    if (node.touched === null) return undefined;
     const reason = check(node.touched, node, descriptions, changed);
     return reason === undefined ? undefined : `key ${node.touched.name}: ${reason}`;
-  },
-});
+  });
 
 const formatDot = ([server, event]: Dot): string => `write ${event} of ${server}`;
 

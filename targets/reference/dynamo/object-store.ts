@@ -2,7 +2,9 @@
  * A node's storage: the keys that it owns, with one Merkle tree per key range, and the hinted keys that it holds for
  * other nodes (DeCandia et al. 2007, §4.6 and §4.7).
  */
+
 import type { Scalar } from '../../shared/machines/requests.ts';
+import { getOrInsert } from '../../shared/maps.ts';
 import { digestOf, mixDigest } from '../../shared/replicated-log/state-digest.ts';
 import { leafOf, MerkleTree } from './merkle-tree.ts';
 import type { ObjectRecord } from './messages.ts';
@@ -84,11 +86,6 @@ export class ObjectStore {
   }
 
   #treeOf(range: number): MerkleTree {
-    let tree = this.#trees.get(range);
-    if (tree === undefined) {
-      tree = new MerkleTree();
-      this.#trees.set(range, tree);
-    }
-    return tree;
+    return getOrInsert(this.#trees, range, () => new MerkleTree());
   }
 }

@@ -119,13 +119,8 @@ export class LockService extends Paxos implements LockServiceDescription {
       this.#library.start(event.incarnation);
     }
     this.#master.trackLeadership();
-    for (
-      let reply = this.#answers.libraryReplies.shift();
-      reply !== undefined;
-      reply = this.#answers.libraryReplies.shift()
-    ) {
-      this.#library.onReply(reply);
-    }
+    const { libraryReplies } = this.#answers;
+    while (libraryReplies.length > 0) this.#library.onReply(libraryReplies.shift() as Reply);
   }
 
   #receive(event: Event<LockServiceBody> & { readonly type: 'message' }): void {

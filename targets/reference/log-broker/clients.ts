@@ -2,9 +2,11 @@
  * The producers and consumers that a broker runs for its clients, in place of Kafka's client library. A producer has
  * one record in flight and retries until it gets a reply. The leader deduplicates by sequence number (KIP-98).
  */
+
 import type { Body } from '../../../node-contract/message.ts';
 import { logMachine } from '../../shared/machines/log.ts';
 import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
+import { getOrInsert } from '../../shared/maps.ts';
 import type { BrokerContext } from './broker-context.ts';
 import type { Consume, ConsumeReply, Polled, Produce, ProduceReply } from './messages.ts';
 
@@ -57,11 +59,10 @@ export class BrokerClients {
 
   #produce(client: string, id: number, { key, msg }: Request): Outstanding['asked'] {
     const { id: broker, epoch, config } = this.#context;
-    let producer = this.#producers.get(client);
-    if (producer === undefined) {
-      producer = { name: `${broker}.${epoch}.${++this.#producerCount}`, sequences: new Map() };
-      this.#producers.set(client, producer);
-    }
+    const producer = getOrInsert(this.#producers, client, () => ({
+      name: `${broker}.${epoch}.${++this.#producerCount}`,
+      sequences: new Map(),
+    }));
     const partition = partitionOf(key as string, config.partitions);
     const sequence = producer.sequences.get(partition) ?? 0;
     const record = {

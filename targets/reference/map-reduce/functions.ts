@@ -2,8 +2,10 @@
  * The functions that jobs can run. Each has a map function and one reduce function per later stage, all deterministic.
  * The first two are examples from Dean and Ghemawat 2004, §2.3.
  */
+
 import type { Json } from '../../../node-contract/message.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
+import { getOrInsert } from '../../shared/maps.ts';
 import { digestOf } from '../../shared/replicated-log/state-digest.ts';
 
 export type Pair = readonly [key: Scalar, value: Json];
@@ -46,11 +48,7 @@ const before = (a: Scalar, b: Scalar): boolean => (typeof a === typeof b ? a < b
 export function reduced(name: string, stage: number, pairs: readonly Pair[]): readonly Pair[] {
   const reduce = functionByName(name).reduces[stage - 1]!;
   const values = new Map<Scalar, Json[]>();
-  for (const [key, value] of pairs) {
-    const ofKey = values.get(key);
-    if (ofKey === undefined) values.set(key, [value]);
-    else ofKey.push(value);
-  }
+  for (const [key, value] of pairs) getOrInsert(values, key, () => []).push(value);
   return [...values.keys()].sort((a, b) => (before(a, b) ? -1 : 1)).map((key) => reduce(key, values.get(key)!));
 }
 

@@ -3,7 +3,9 @@
  * to fetch (§3.1), and sends the last stage's output to the master. Everything is in memory, so a crash has the same
  * effect as the paper's unreachable local disk.
  */
+
 import type { Outbox } from '../../../node-contract/outbox.ts';
+import { getOrInsert } from '../../shared/maps.ts';
 import type { MapReduceConfig } from './config.ts';
 import { functionByName, type Pair, partitionOf, reduced } from './functions.ts';
 import type { Assign, Ended, Fetch, Gone, Location, MapReduceBody, Part } from './messages.ts';
@@ -90,11 +92,7 @@ export class Worker {
   onPart({ attempt: source, reader, part, parts, pairs }: Part): void {
     const attempt = this.#attempts.get(reader);
     if (attempt === undefined || attempt.isReady) return;
-    let input = attempt.inputs.get(source);
-    if (input === undefined) {
-      input = Array.from({ length: parts }, () => undefined);
-      attempt.inputs.set(source, input);
-    }
+    const input = getOrInsert(attempt.inputs, source, () => Array.from({ length: parts }, () => undefined));
     input[part] = pairs;
     if (attempt.task.sources.every((each) => this.#isRead(attempt, each))) this.#begin(attempt);
   }

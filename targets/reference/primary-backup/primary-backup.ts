@@ -197,23 +197,17 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
   };
 
   #timerFired(name: string): void {
-    switch (name) {
-      case 'heartbeat':
-        this.#leadership.beat();
-        this.#sendToOthers();
-        this.#views.resend();
-        this.#out.setTimer('heartbeat', this.#config.heartbeatMs);
-        break;
-      case 'silence':
-        this.#onSilence();
-        break;
-      case 'check-quorum':
-        this.#onCheckQuorum();
-        break;
-      case clientsTimer:
-        this.#clients.timerFired();
-        break;
-    }
+    if (name === 'heartbeat') this.#onHeartbeat();
+    else if (name === 'silence') this.#onSilence();
+    else if (name === 'check-quorum') this.#onCheckQuorum();
+    else if (name === clientsTimer) this.#clients.timerFired();
+  }
+
+  #onHeartbeat(): void {
+    this.#leadership.beat();
+    this.#sendToOthers();
+    this.#views.resend();
+    this.#out.setTimer('heartbeat', this.#config.heartbeatMs);
   }
 
   // Failover.

@@ -12,13 +12,6 @@ class FakeNode {
   readonly groups = [0, 1, 2].map(() => ({ primary: false, term: 1 }) as RaftDescription);
   changed: readonly number[] = [];
   readonly trace = new CommitTrace();
-
-  get eventCount(): number {
-    return this.trace.count;
-  }
-  eventAt(number: number) {
-    return this.trace.at(number);
-  }
   lead(group: number, term: number): void {
     Object.assign(this.groups[group]!, { primary: true, term });
     this.changed = [group];

@@ -6,11 +6,12 @@
  * Groups use strict two-phase locking, and grant locks in log order. Transactions visit groups in ascending order,
  * which prevents deadlocks.
  */
+
 import type { Json } from '../../../node-contract/message.ts';
 import type { Reply, Request, StateMachine } from '../../shared/machines/machine.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
 import type { CommitTrace } from '../two-phase-commit/commit-trace.ts';
-import { type ExecutionResult, executeSteps, type Step } from '../two-phase-commit/steps.ts';
+import { type ExecutionResult, executeSteps, type Step, shardOf } from '../two-phase-commit/steps.ts';
 import type { ShardedConfig } from './config.ts';
 import type { Contents, Decision, GroupCommand, GroupReply, Share } from './messages.ts';
 import { originOf } from './transaction-name.ts';
@@ -57,14 +58,6 @@ const locked: GroupReply = { type: 'locked' };
 const waits: GroupReply = { type: 'waits' };
 const noted: GroupReply = { type: 'noted' };
 const decided = (decision: Decision): GroupReply => ({ type: 'decided', decision });
-
-/** Maps a key to a shard: a number by its value, and a string by the sum of its character codes. */
-export function shardOf(key: Scalar, shards: number): number {
-  if (typeof key === 'number') return Math.abs(Math.trunc(key)) % shards;
-  let sum = 0;
-  for (let i = 0; i < key.length; i++) sum += key.charCodeAt(i);
-  return sum % shards;
-}
 
 /** Returns a shard's initial group. Shard groups are numbered from 1. */
 export const firstGroupOf = (shard: number, { groups }: ShardedConfig): number => 1 + (shard % groups);

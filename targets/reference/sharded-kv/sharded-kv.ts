@@ -8,13 +8,14 @@
  *
  * Every node is a member of every group.
  */
-import { isClientId } from '../../../node-contract/message.ts';
-import type { Boot, Effect, Event } from '../../../node-contract/node.ts';
+
+import { isClientId, type Message } from '../../../node-contract/message.ts';
+import type { Boot, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
 import { Outbox } from '../../../node-contract/outbox.ts';
 import type { Request } from '../../shared/machines/machine.ts';
 import { mixDigest } from '../../shared/replicated-log/state-digest.ts';
 import type { Raft, RaftDescription } from '../raft/raft.ts';
-import { type CommitEvent, CommitTrace, type TracedNode } from '../two-phase-commit/commit-trace.ts';
+import { CommitTrace, type TracedNode } from '../two-phase-commit/commit-trace.ts';
 import { AbandonedTransactions, scanTimer } from './abandoned-transactions.ts';
 import { Balancer, balanceTimer } from './balancer.ts';
 import type { ShardedConfig } from './config.ts';
@@ -41,7 +42,7 @@ export class ShardedStore implements ShardedDescription {
   readonly #id: string;
   readonly #config: ShardedConfig;
   readonly #out = new Outbox<ShardedBody>();
-  readonly #trace = new CommitTrace();
+  readonly trace = new CommitTrace();
   readonly #configuration: Configuration;
   /** Group `n` is at index `n - 1`. */
   readonly #shardGroups: readonly ShardGroup[];
@@ -60,7 +61,7 @@ export class ShardedStore implements ShardedDescription {
       const group = i + 1;
       const granted = (tx: string, reply: GroupReply): void =>
         this.#raft.later(() => this.#onGranted({ type: 'granted', group, tx, reply }));
-      return new ShardGroup(group, config, this.#trace, granted);
+      return new ShardGroup(group, config, this.trace, granted);
     });
     this.#raft = new MultiRaft(boot, [this.#configuration, ...this.#shardGroups] as never);
     const groups: Groups = {
@@ -107,43 +108,32 @@ export class ShardedStore implements ShardedDescription {
   stateOf(group: number): GroupState {
     return this.#shardGroups[group - 1]!.state;
   }
-  get eventCount(): number {
-    return this.#trace.count;
-  }
-  eventAt(number: number): CommitEvent | undefined {
-    return this.#trace.at(number);
-  }
 
   step(event: Event<ShardedBody>): readonly Effect<ShardedBody>[] {
     this.#raft.begin(event.nowMs);
-    switch (event.type) {
-      case 'message': {
-        const { src, body } = event.message;
-        if (isClientId(src)) this.#transactions.onRequest(src, body as Request);
-        else if (body.type === 'granted') this.#onGranted(body as Granted);
-        else this.#raft.receive(src, body as GroupMessage);
-        break;
-      }
-      case 'timer':
-        this.#timerFired(event.name);
-        break;
-      case 'start':
-        this.#raft.start(event);
-        this.#startIncarnation(event.incarnation);
-        this.#out.setTimer(scanTimer, this.#config.lookEveryMs);
-        this.#out.setTimer(balanceTimer, this.#config.moveEveryMs);
-        break;
-    }
+    if (event.type === 'message') this.#receive(event.message);
+    else if (event.type === 'start') this.#start(event);
+    else this.#timerFired(event.name);
     const effects = this.#raft.take();
     // Replies to clients report committed state, so they go first and do not wait for the disk.
     const own = this.#out.take();
     return own.length === 0 ? effects : own.concat(effects);
   }
 
-  #startIncarnation(incarnation: number): void {
+  #start(event: StartEvent): void {
+    const { incarnation } = event;
+    this.#raft.start(event);
     this.#transactions.life = incarnation;
     const groups = this.#shardGroups.map((_, i) => i + 1);
     if (incarnation > 1) this.#restartRecovery.end(incarnation, groups);
+    this.#out.setTimer(scanTimer, this.#config.lookEveryMs);
+    this.#out.setTimer(balanceTimer, this.#config.moveEveryMs);
+  }
+
+  #receive({ src, body }: Message<ShardedBody>): void {
+    if (isClientId(src)) this.#transactions.onRequest(src, body as Request);
+    else if (body.type === 'granted') this.#onGranted(body as Granted);
+    else this.#raft.receive(src, body as GroupMessage);
   }
 
   /**

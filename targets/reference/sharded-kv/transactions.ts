@@ -3,14 +3,15 @@
  * durable state is in the groups' logs. If the node crashes, its transactions are resolved when it restarts
  * (restart-recovery.ts), or by the groups' leaders (abandoned-transactions.ts).
  */
+
 import type { Json } from '../../../node-contract/message.ts';
 import type { Outbox } from '../../../node-contract/outbox.ts';
 import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
 import type { Step } from '../two-phase-commit/steps.ts';
+import { shardOf } from '../two-phase-commit/steps.ts';
 import type { ShardedConfig } from './config.ts';
 import type { ConfigurationState } from './configuration.ts';
 import type { GroupCommand, GroupReply, Share } from './messages.ts';
-import { shardOf } from './shard-group.ts';
 import { transactionName } from './transaction-name.ts';
 
 /** A group's reply, or an error from Raft, which means that the command had no effect. */

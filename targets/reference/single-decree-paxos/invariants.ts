@@ -7,6 +7,7 @@
 import type { Json } from '../../../node-contract/message.ts';
 import type { Invariant, InvariantMonitor } from '../../../node-contract/system.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
+import { getOrInsert } from '../../shared/maps.ts';
 import { monitorNode } from '../../shared/monitor.ts';
 import { formatBallot } from '../paxos/ballot.ts';
 import type { InstanceDescription } from './instance.ts';
@@ -24,11 +25,7 @@ function watch<Memory>(create: () => Memory, look: InstanceCheck<Memory>): Monit
   const incarnations: (SingleDecreeDescription | undefined)[] = [];
 
   function checkInstance(instance: InstanceDescription, node: number): string | undefined {
-    let memory = memories.get(instance.key);
-    if (memory === undefined) {
-      memory = create();
-      memories.set(instance.key, memory);
-    }
+    const memory = getOrInsert(memories, instance.key, create);
     const reason = look(memory, instance, node);
     return reason === undefined ? undefined : `for key ${JSON.stringify(instance.key)}, ${reason}`;
   }

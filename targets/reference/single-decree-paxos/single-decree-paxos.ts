@@ -15,6 +15,7 @@ import { Outbox } from '../../../node-contract/outbox.ts';
 import { consensusMachine } from '../../shared/machines/consensus.ts';
 import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
+import { getOrInsert } from '../../shared/maps.ts';
 import { countOf, majorityOf } from '../../shared/quorum.ts';
 import { ballotAbove, formatBallot } from '../paxos/ballot.ts';
 import type { SingleDecreeConfig } from './config.ts';
@@ -121,11 +122,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   }
 
   #instance(key: Scalar): Instance {
-    let instance = this.instances.get(key);
-    if (instance === undefined) {
-      instance = new Instance(key, this.#nodeIds.length);
-      this.instances.set(key, instance);
-    }
+    const instance = getOrInsert(this.instances, key, () => new Instance(key, this.#nodeIds.length));
     this.touched = instance;
     return instance;
   }
@@ -449,21 +446,17 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
    */
   #expireRequests(instance: Instance): void {
     const { unavailableAfterLooks, forgottenAfterLooks } = this.#config;
-    let isOver = false;
-    for (const { client, id, isProposed, age } of instance.waiting) {
-      if (age + 1 < (isProposed ? forgottenAfterLooks : unavailableAfterLooks)) continue;
-      isOver = true;
-      if (isProposed) continue;
-      this.#out.cover('unavailable');
-      this.#reply(client, id, errorReply('temporarilyUnavailable', 'no quorum has answered'));
+    const { waiting } = instance;
+    instance.waiting = [];
+    for (const request of waiting) {
+      if (++request.age < (request.isProposed ? forgottenAfterLooks : unavailableAfterLooks)) {
+        instance.waiting.push(request);
+      } else if (!request.isProposed) {
+        this.#out.cover('unavailable');
+        this.#reply(request.client, request.id, errorReply('temporarilyUnavailable', 'no quorum has answered'));
+      }
     }
-    if (isOver) {
-      instance.waiting = instance.waiting.filter(
-        ({ isProposed, age }) => age + 1 < (isProposed ? forgottenAfterLooks : unavailableAfterLooks),
-      );
-      if (instance.waiting.length === 0) this.#becomeIdle(instance);
-    }
-    for (const waiting of instance.waiting) waiting.age++;
+    if (waiting.length > 0 && instance.waiting.length === 0) this.#becomeIdle(instance);
   }
 
   #reply(client: string, id: number, reply: Reply): void {

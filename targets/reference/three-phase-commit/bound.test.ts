@@ -30,8 +30,8 @@ function openOf(node: ThreePhaseDescription): Description {
   const known = voted.get(node) ?? { seen: 0, open: [] };
   voted.set(node, known);
   const open = [...known.open];
-  for (; known.seen < node.eventCount; known.seen++) {
-    const deed = node.eventAt(known.seen)!;
+  for (; known.seen < node.trace.count; known.seen++) {
+    const deed = node.trace.at(known.seen)!;
     if (deed.kind === 'voted-yes') open.push(deed.tx);
   }
   known.open = open.filter((tx) => ['wait', 'precommit'].includes(node.stateOf(tx)));

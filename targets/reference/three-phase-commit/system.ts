@@ -1,5 +1,6 @@
 import { type FaultName, faultsWhere } from '../../../node-contract/fault.ts';
 import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
+import { commitTriggers } from '../two-phase-commit/commit-trace.ts';
 import { agreement } from '../two-phase-commit/invariants.ts';
 import { checkpointParameter } from '../two-phase-commit/record-log.ts';
 import { bugs } from './bugs.ts';
@@ -54,16 +55,7 @@ export const threePhaseCommit = withDiskFaultHandling<
       summary: 'A site has voted yes and does not yet know the decision.',
       condition: { during: 'uncertain' },
     },
-    {
-      name: 'commit',
-      summary: 'A coordinator has decided to commit but has not yet announced it.',
-      condition: { grows: 'commits' },
-    },
-    {
-      name: 'snapshot',
-      summary: 'A node has taken a checkpoint that is not yet durable.',
-      condition: { coveragePoint: 'checkpoint-taken' },
-    },
+    ...commitTriggers,
   ],
   coveragePoints: {
     'voted-no': 'A site voted no.',

@@ -18,7 +18,7 @@ import { Outbox } from '../../../node-contract/outbox.ts';
 import { deliver, type Handlers } from '../../shared/handlers.ts';
 import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
-import { type CommitEvent, CommitTrace, type TracedNode } from '../two-phase-commit/commit-trace.ts';
+import { CommitTrace, type TracedNode } from '../two-phase-commit/commit-trace.ts';
 import type { Decision } from '../two-phase-commit/messages.ts';
 import { RecordLog } from '../two-phase-commit/record-log.ts';
 import { shardedServices } from '../two-phase-commit/sharded-services.ts';
@@ -100,7 +100,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
   // Observable state.
   role: ThreePhaseDescription['role'] = 'site';
   commits = 0;
-  readonly #trace = new CommitTrace();
+  readonly trace = new CommitTrace();
 
   #tickSet = false;
 
@@ -127,12 +127,6 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
   }
   get uncertain(): number {
     return this.#open.size;
-  }
-  get eventCount(): number {
-    return this.#trace.count;
-  }
-  eventAt(number: number): CommitEvent | undefined {
-    return this.#trace.at(number);
   }
   stateOf(tx: string): SiteState {
     const decision = this.#decisions.get(tx)?.decision;
@@ -169,7 +163,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     poll: (src, { tx }) => this.#onPoll(src, tx),
     state: (src, { tx, state }) => this.#onState(src, tx, state),
     inquire: (src, { tx }) => this.#onInquire(src, tx),
-    'decision-durable': (_, { tx, decision }) => this.#trace.add(tx, 'followed', decision),
+    'decision-durable': (_, { tx, decision }) => this.trace.add(tx, 'followed', decision),
     standing: (src, { tx, state }) => this.#onStanding(src, tx, state),
     'may-forget': (src, body) => this.#decisions.onMayForget(src, body),
     forgettable: (src, { batch }) => this.#decisions.onForgettable(src, batch),
@@ -234,7 +228,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     this.#coordinated.delete(tx);
     if (decision === 'commit') {
       this.commits++;
-      this.#trace.add(tx, 'decided', decision, this.#nodeIds);
+      this.trace.add(tx, 'decided', decision, this.#nodeIds);
     }
     this.#settle(tx, decision);
     this.#sendAll(this.#others, { type: 'decide', tx, decision });
@@ -249,13 +243,13 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
       this.#out.send(src, { type: 'vote', tx, vote: 'no' });
     } else if (against.includes(this.#id)) {
       this.#out.cover('voted-no-on-request');
-      this.#trace.add(tx, 'voted-no');
+      this.trace.add(tx, 'voted-no');
       this.#conclude({ tx, name, vote: 'no', decision: 'abort' });
       this.#out.send(src, { type: 'vote', tx, vote: 'no' });
     } else {
       this.#adopt({ tx, name, state: 'wait' }, false, this.#config.silenceTicks);
       if (this.#config.bug !== 'wait-not-durable') this.#log.force({ tx, name, state: 'wait' });
-      this.#trace.add(tx, 'voted-yes');
+      this.trace.add(tx, 'voted-yes');
       this.#out.send(src, { type: 'vote', tx, vote: 'yes' });
     }
   }

@@ -1,7 +1,7 @@
 /** An in-memory trace of a node's votes and decisions, which the invariants read in order. */
 
 import type { Description } from '../../../node-contract/node.ts';
-import type { InvariantMonitor } from '../../../node-contract/system.ts';
+import type { InvariantMonitor, Trigger } from '../../../node-contract/system.ts';
 import { monitorNode } from '../../shared/monitor.ts';
 import type { Decision } from './messages.ts';
 
@@ -16,9 +16,22 @@ export interface CommitEvent {
 
 /** Exposes the current incarnation's trace, numbered from 0. Only the last few thousand events are retained. */
 export interface TracedNode extends Description {
-  readonly eventCount: number;
-  eventAt(number: number): CommitEvent | undefined;
+  readonly trace: Pick<CommitTrace, 'count' | 'at'>;
 }
+
+/** The triggers of a node that counts its `commits` and keeps a `RecordLog`. */
+export const commitTriggers: readonly Trigger[] = [
+  {
+    name: 'commit',
+    summary: 'A coordinator has decided to commit but has not yet announced it.',
+    condition: { grows: 'commits' },
+  },
+  {
+    name: 'snapshot',
+    summary: 'A node has taken a checkpoint that is not yet durable.',
+    condition: { coveragePoint: 'checkpoint-taken' },
+  },
+];
 
 const rememberedMax = 4096;
 const noNodes: readonly string[] = [];
@@ -55,8 +68,8 @@ export function monitorEvents<D extends TracedNode>(
       seen[changed] = node;
       counts[changed] = 0;
     }
-    for (; counts[changed]! < node.eventCount; counts[changed]!++) {
-      const kind = node.eventAt(counts[changed]!);
+    for (; counts[changed]! < node.trace.count; counts[changed]!++) {
+      const kind = node.trace.at(counts[changed]!);
       const reason = kind === undefined ? undefined : check(kind, changed, descriptions);
       if (reason !== undefined) return reason;
     }

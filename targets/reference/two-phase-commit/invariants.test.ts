@@ -17,11 +17,8 @@ class FakeNode implements CommitDescription {
   readonly deeds: CommitEvent[] = [];
   readonly logged = new Set<string>();
 
-  get eventCount(): number {
-    return this.deeds.length;
-  }
-  eventAt(number: number): CommitEvent | undefined {
-    return this.deeds[number];
+  get trace() {
+    return { count: this.deeds.length, at: (number: number) => this.deeds[number] };
   }
   isLogged(tx: string): boolean {
     return this.logged.has(tx);

@@ -6,7 +6,9 @@
  * prepared transaction cannot be wounded, but it never waits for a lock, so there is no deadlock. Taking and releasing
  * locks is linear in the transaction's keys.
  */
+
 import type { Scalar } from '../../shared/machines/requests.ts';
+import { getOrInsert } from '../../shared/maps.ts';
 import type { Age } from './messages.ts';
 
 export interface LockOwner {
@@ -99,12 +101,7 @@ export class Locks<Owner extends LockOwner> {
   }
 
   #lockOf(key: Scalar): Lock<Owner> {
-    let lock = this.#locks.get(key);
-    if (lock === undefined) {
-      lock = { writer: undefined, readers: new Set() };
-      this.#locks.set(key, lock);
-    }
-    return lock;
+    return getOrInsert(this.#locks, key, () => ({ writer: undefined, readers: new Set() }));
   }
 
   #tidy(key: Scalar, { writer, readers }: Lock<Owner>): void {

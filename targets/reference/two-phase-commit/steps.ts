@@ -65,3 +65,11 @@ function moved(account: Scalar, amount: number, balance: number | undefined): Ch
   if (balance + amount >= 0) return { value: balance + amount };
   return { refusal: errorReply('preconditionFailed', `account ${account} has ${balance}, less than ${-amount}`) };
 }
+
+/** Maps a key to a shard: a number by its value, and a string by the sum of its character codes. */
+export function shardOf(key: Scalar, shards: number): number {
+  if (typeof key === 'number') return Math.abs(Math.trunc(key)) % shards;
+  let sum = 0;
+  for (let i = 0; i < key.length; i++) sum += key.charCodeAt(i);
+  return sum % shards;
+}

@@ -1,6 +1,7 @@
 import type { NodeSystem } from '../../../node-contract/system.ts';
 import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
 import { bugs } from './bugs.ts';
+import { commitTriggers } from './commit-trace.ts';
 import { type CommitConfig, correct } from './config.ts';
 import { invariants } from './invariants.ts';
 import type { CommitBody } from './messages.ts';
@@ -56,16 +57,7 @@ export const twoPhaseCommit: NodeSystem<TwoPhaseCommit, CommitConfig, CommitBody
         summary: 'A participant has voted yes and does not yet know the decision.',
         condition: { during: 'uncertain' },
       },
-      {
-        name: 'commit',
-        summary: 'A coordinator has decided to commit but has not yet announced it.',
-        condition: { grows: 'commits' },
-      },
-      {
-        name: 'snapshot',
-        summary: 'A node has taken a checkpoint that is not yet durable.',
-        condition: { coveragePoint: 'checkpoint-taken' },
-      },
+      ...commitTriggers,
     ],
     coveragePoints: {
       'waited-for-lock': 'A transaction had to wait for a lock.',

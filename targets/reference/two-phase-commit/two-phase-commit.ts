@@ -18,7 +18,8 @@ import { Outbox } from '../../../node-contract/outbox.ts';
 import { deliver, type Handlers } from '../../shared/handlers.ts';
 import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
-import { type CommitEvent, CommitTrace, type TracedNode } from './commit-trace.ts';
+import { getOrInsert } from '../../shared/maps.ts';
+import { CommitTrace, type TracedNode } from './commit-trace.ts';
 import type { CommitConfig } from './config.ts';
 import { Locks } from './locks.ts';
 import type {
@@ -36,7 +37,7 @@ import type {
 } from './messages.ts';
 import { RecordLog } from './record-log.ts';
 import { isInspection } from './sharded-services.ts';
-import { executeSteps, type Step } from './steps.ts';
+import { executeSteps, type Step, shardOf } from './steps.ts';
 
 /** A node's observable state. `role` is `blocked` while it has an unanswered inquiry about a prepared transaction. */
 export interface CommitDescription extends TracedNode {
@@ -130,7 +131,7 @@ export class TwoPhaseCommit implements CommitDescription {
   role: 'participant' | 'blocked' = 'participant';
   commits = 0;
   #blocking = 0;
-  readonly #trace = new CommitTrace();
+  readonly trace = new CommitTrace();
 
   #tickSet = false;
 
@@ -157,12 +158,6 @@ export class TwoPhaseCommit implements CommitDescription {
   }
   get uncertain(): readonly string[] {
     return [...this.#cohorts.values()].filter(({ state }) => state === 'prepared').map(({ tx }) => tx);
-  }
-  get eventCount(): number {
-    return this.#trace.count;
-  }
-  eventAt(number: number): CommitEvent | undefined {
-    return this.#trace.at(number);
   }
   isLogged(tx: string): boolean {
     return this.#logged.has(tx);
@@ -339,11 +334,14 @@ export class TwoPhaseCommit implements CommitDescription {
     const parts = new Map<string, Part>();
     steps.forEach((step, place) => {
       const node = this.#ownerOf(step[1]);
-      let part = parts.get(node);
-      if (part === undefined) {
-        part = { node, steps: [], places: [], execution: null, vote: null, isAcknowledged: false };
-        parts.set(node, part);
-      }
+      const part = getOrInsert(parts, node, () => ({
+        node,
+        steps: [],
+        places: [],
+        execution: null,
+        vote: null,
+        isAcknowledged: false,
+      }));
       part.steps.push(step);
       part.places.push(place);
     });
@@ -352,7 +350,7 @@ export class TwoPhaseCommit implements CommitDescription {
 
   #ownerOf(key: Scalar): string {
     const { offer } = this.#config;
-    return offer.ownerOf?.(key) ?? this.#nodeIds[hash(key) % this.#nodeIds.length]!;
+    return offer.ownerOf?.(key) ?? this.#nodeIds[shardOf(key, this.#nodeIds.length)]!;
   }
 
   #onExecuted(src: string, { tx, execution, results }: Executed): void {
@@ -405,7 +403,7 @@ export class TwoPhaseCommit implements CommitDescription {
     coordinated.parts.splice(0, coordinated.parts.length, ...writers);
     if (this.#config.bug !== 'decision-not-logged') this.#force(committingRecord(coordinated));
     this.commits++;
-    this.#trace.add(
+    this.trace.add(
       tx,
       'decided',
       'commit',
@@ -442,7 +440,7 @@ export class TwoPhaseCommit implements CommitDescription {
   #abort(coordinated: Coordinated, reply: Reply): void {
     const { tx, parts } = coordinated;
     this.#coordinated.delete(tx);
-    this.#trace.add(tx, 'decided', 'abort');
+    this.trace.add(tx, 'decided', 'abort');
     this.#reply(coordinated, reply);
     for (const { node, vote } of parts) {
       if (vote !== 'read-only') this.#out.send(node, { type: 'decide', tx, decision: 'abort' });
@@ -570,7 +568,7 @@ export class TwoPhaseCommit implements CommitDescription {
       // That execution was wounded, timed out, or lost in a crash.
       if (this.#verdicts.has(tx)) return;
       const vote = this.#config.bug === 'votes-yes-when-unknown' ? 'yes' : 'no';
-      this.#trace.add(tx, vote === 'no' ? 'voted-no' : 'voted-yes');
+      this.trace.add(tx, vote === 'no' ? 'voted-no' : 'voted-yes');
       this.#out.send(src, { type: 'vote', tx, vote });
       if (cohort === undefined) return;
       this.#drop(cohort);
@@ -592,8 +590,8 @@ export class TwoPhaseCommit implements CommitDescription {
   #voteNo(cohort: Cohort): void {
     const { tx, name, coordinator } = cohort;
     this.#drop(cohort);
-    this.#trace.add(tx, 'voted-no');
-    this.#trace.add(tx, 'followed', 'abort');
+    this.trace.add(tx, 'voted-no');
+    this.trace.add(tx, 'followed', 'abort');
     this.#remember({ tx, name, vote: 'no', decision: 'abort' });
     this.#out.send(coordinator, { type: 'vote', tx, vote: 'no' });
     this.#grant();
@@ -604,7 +602,7 @@ export class TwoPhaseCommit implements CommitDescription {
     cohort.state = 'prepared';
     cohort.waited = 0;
     if (this.#config.bug !== 'prepare-not-durable') this.#force(preparedRecord(cohort));
-    this.#trace.add(cohort.tx, 'voted-yes');
+    this.trace.add(cohort.tx, 'voted-yes');
     this.#out.send(cohort.coordinator, { type: 'vote', tx: cohort.tx, vote: 'yes' });
     if (this.#config.bug !== 'early-lock-release') return;
     this.#locks.release(cohort);
@@ -643,7 +641,7 @@ export class TwoPhaseCommit implements CommitDescription {
     if (decision === 'commit') this.#force({ type: 'decided', tx, decision });
     else this.#log.write({ type: 'decided', tx, decision });
     this.#logged.add(tx);
-    this.#trace.add(tx, 'followed', decision);
+    this.trace.add(tx, 'followed', decision);
     this.#locks.release(cohort);
     this.#conclude(cohort, decision);
   }
@@ -715,14 +713,6 @@ function partOf({ tx, parts }: Coordinated, node: string): Part {
   const part = parts.find((each) => each.node === node);
   if (part === undefined) throw new Error(`${node} is not a participant in ${tx}`);
   return part;
-}
-
-/** Numbers hash to themselves, which spreads them round-robin. Strings hash to the sum of their character codes. */
-function hash(key: Scalar): number {
-  if (typeof key === 'number') return Math.abs(Math.trunc(key));
-  let sum = 0;
-  for (let i = 0; i < key.length; i++) sum += key.charCodeAt(i);
-  return sum;
 }
 
 const preparedRecord = ({ tx, coordinator, age, name, reads, changes, writes }: Cohort): Prepared => ({
