@@ -11,7 +11,7 @@ export type Origin = { readonly client: string; readonly id: number };
 interface RequestPolicy {
   isQuery(request: Request): boolean;
   /** Sends or resends a request. `age` is the number of retry ticks since it arrived. */
-  ask(origin: Origin, request: Request, age: number): void;
+  submit(origin: Origin, request: Request, age: number): void;
   /** The number of retry ticks after which a query fails. */
   readonly unavailableAfter: number;
   readonly unavailableMessage: string;
@@ -26,22 +26,22 @@ interface Outstanding {
 
 export class OutstandingRequests {
   readonly #out: Outbox;
-  readonly #handling: RequestPolicy;
+  readonly #policy: RequestPolicy;
   /** Keyed by client, because a client has at most one request outstanding. */
   readonly #requests = new Map<string, Outstanding>();
 
-  constructor(out: Outbox, handling: RequestPolicy) {
+  constructor(out: Outbox, policy: RequestPolicy) {
     this.#out = out;
-    this.#handling = handling;
+    this.#policy = policy;
   }
 
   get size(): number {
     return this.#requests.size;
   }
 
-  ask(origin: Origin, request: Request): void {
+  submit(origin: Origin, request: Request): void {
     this.#requests.set(origin.client, { id: origin.id, request, age: 0 });
-    this.#handling.ask(origin, request, 0);
+    this.#policy.submit(origin, request, 0);
   }
 
   /** Replies to the client, unless it already has a reply or sent the request to an earlier incarnation. */
@@ -52,7 +52,7 @@ export class OutstandingRequests {
   }
 
   tick(): void {
-    const { isQuery, unavailableAfter, unavailableMessage, forgottenAfter } = this.#handling;
+    const { isQuery, unavailableAfter, unavailableMessage, forgottenAfter } = this.#policy;
     for (const [client, outstanding] of this.#requests) {
       const { id, request } = outstanding;
       outstanding.age++;
@@ -60,7 +60,7 @@ export class OutstandingRequests {
         this.#out.cover('unavailable');
         this.answer({ client, id }, errorReply('temporarilyUnavailable', unavailableMessage));
       } else if (outstanding.age >= forgottenAfter) this.#requests.delete(client);
-      else if (outstanding.age > 1) this.#handling.ask({ client, id }, request, outstanding.age);
+      else if (outstanding.age > 1) this.#policy.submit({ client, id }, request, outstanding.age);
     }
   }
 }

@@ -95,13 +95,13 @@ export class CacheServer {
   onFill({ key, lease: number, row }: Fill): void {
     const { bug } = this.#config;
     const lease = this.#leases.get(key);
-    const counts = lease !== undefined && lease.number === number;
-    if (!counts && number !== noLease) {
+    const isValid = lease !== undefined && lease.number === number;
+    if (!isValid && number !== noLease) {
       this.#out.cover('late-fill');
       if (bug !== 'fills-without-lease') return;
     }
     this.#leases.delete(key);
-    const sinceMs = counts ? lease.grantedMs : this.nowMs;
+    const sinceMs = isValid ? lease.grantedMs : this.nowMs;
     this.#entries.set(key, { row, sinceMs });
     this.filled = { key, row, sinceMs, lease: number };
     if (this.#entries.size > this.#config.entriesMax) this.#entries.delete(this.#entries.keys().next().value as Key);

@@ -48,7 +48,7 @@ export class Cache implements CacheDescription {
     this.#server = new CacheServer(config, this.#out, this.#storeId);
     this.#outstanding = new OutstandingRequests(this.#out, {
       isQuery: ({ type }) => type === 'read',
-      ask: (origin, request, age) => this.#ask(origin, request, age),
+      submit: (origin, request, age) => this.#submit(origin, request, age),
       unavailableAfter: config.unavailableAfterRetries,
       unavailableMessage: 'neither the cache nor the store replied',
       forgottenAfter: config.forgottenAfterRetries,
@@ -129,17 +129,17 @@ export class Cache implements CacheDescription {
     if (type !== 'read' && type !== 'write') {
       this.#out.send(client, inReplyTo(id, errorReply('notSupported', `expected read or write, got ${type}`)));
     } else if (!isKey || (type === 'write' && request.value === undefined)) {
-      const needs = type === 'read' ? 'key' : 'key and value';
+      const required = type === 'read' ? 'key' : 'key and value';
       this.#out.send(
         client,
-        inReplyTo(id, errorReply('malformedRequest', `${type} needs ${needs}; the key is a string or a number`)),
+        inReplyTo(id, errorReply('malformedRequest', `${type} needs ${required}; the key is a string or a number`)),
       );
     } else {
-      this.#outstanding.ask({ client, id }, request);
+      this.#outstanding.submit({ client, id }, request);
     }
   }
 
-  #ask(origin: Origin, request: Request, age: number): void {
+  #submit(origin: Origin, request: Request, age: number): void {
     const key = request.key as Key;
     if (request.type === 'write') {
       if (this.#config.bug === 'invalidates-first') {
@@ -160,8 +160,8 @@ export class Cache implements CacheDescription {
   }
 
   #onFound({ key, origin, lease, row }: Found): void {
-    const isNews = lease !== null || this.#config.bug === 'fills-without-lease';
-    if (isNews) this.#out.send(this.#serverOf(key), { type: 'fill', key, lease, row });
+    const shouldFill = lease !== null || this.#config.bug === 'fills-without-lease';
+    if (shouldFill) this.#out.send(this.#serverOf(key), { type: 'fill', key, lease, row });
     this.#answerRead(origin, row);
   }
 

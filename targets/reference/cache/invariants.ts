@@ -33,9 +33,9 @@ function nothingOlder(nodeIds: readonly string[]): Monitor {
     if (filled === undefined || filled === incarnation.filled) return undefined;
     incarnation.filled = filled;
     const { key, row } = filled;
-    const told = incarnation.invalidatedVersions.get(key) ?? 0;
-    if (row.version >= told) return undefined;
-    return `${nodeIds[changed]} cached version ${row.version} of key ${key} after an invalidation for version ${told}`;
+    const invalidatedVersion = incarnation.invalidatedVersions.get(key) ?? 0;
+    if (row.version >= invalidatedVersion) return undefined;
+    return `${nodeIds[changed]} cached version ${row.version} of key ${key} after an invalidation for version ${invalidatedVersion}`;
   });
 }
 
@@ -59,15 +59,15 @@ function onlyWhatWasStored(nodeIds: readonly string[]): Monitor {
 function agesFromLease(nodeIds: readonly string[]): Monitor {
   /** The latest lease for each node and key. */
   const leases = nodeIds.map(() => new Map<Key, Lease>());
-  const seen: CacheDescription['filled'][] = [];
+  const lastFills: CacheDescription['filled'][] = [];
   return {
     observe(changed, descriptions) {
       const { granted, filled } = descriptions[changed] ?? {};
-      const ofNode = leases[changed]!;
-      if (granted !== undefined) ofNode.set(granted.key, granted);
-      if (filled === undefined || filled === seen[changed]) return undefined;
-      seen[changed] = filled;
-      const lease = ofNode.get(filled.key);
+      const nodeLeases = leases[changed]!;
+      if (granted !== undefined) nodeLeases.set(granted.key, granted);
+      if (filled === undefined || filled === lastFills[changed]) return undefined;
+      lastFills[changed] = filled;
+      const lease = nodeLeases.get(filled.key);
       if (lease === undefined || lease.number !== filled.lease || filled.sinceMs <= lease.grantedMs) return undefined;
       return `${nodeIds[changed]} started the TTL of version ${filled.row.version} of key ${filled.key} ${filled.sinceMs - lease.grantedMs} ms after granting its lease`;
     },

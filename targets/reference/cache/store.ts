@@ -9,7 +9,7 @@ import type { CacheBody, Invalidated, Key, LoggedWrite, Query, Renew, Row, Write
 
 const logName = 'writes';
 
-const nothing: Row = { version: 0, value: null };
+const unwrittenRow: Row = { version: 0, value: null };
 
 export class Store {
   readonly #config: CacheConfig;
@@ -17,7 +17,7 @@ export class Store {
   readonly #serverOf: (key: Key) => string;
   readonly #rows = new Map<Key, Row>();
   /** The ID of each client's latest write. */
-  readonly #written = new Map<string, number>();
+  readonly #lastWriteIds = new Map<string, number>();
   /** The unacknowledged invalidation of each key. These are lost in a crash; see `restore`. */
   readonly #pendingInvalidations = new Map<Key, number>();
   /** The latest write, exposed for the invariants. */
@@ -41,19 +41,19 @@ export class Store {
   #apply({ key, value, client, id }: LoggedWrite): Row {
     const row = { version: (this.#rows.get(key)?.version ?? 0) + 1, value };
     this.#rows.set(key, row);
-    this.#written.set(client, id);
+    this.#lastWriteIds.set(client, id);
     this.last = { key, row };
     return row;
   }
 
   onQuery(src: string, { key, origin, lease }: Query): void {
-    this.#out.send(src, { type: 'found', key, origin, lease, row: this.#rows.get(key) ?? nothing });
+    this.#out.send(src, { type: 'found', key, origin, lease, row: this.#rows.get(key) ?? unwrittenRow });
   }
 
   onWrite(src: string, { key, value, origin }: Write): void {
     const { client, id } = origin;
     const { bug } = this.#config;
-    if (id > (this.#written.get(client) ?? 0)) {
+    if (id > (this.#lastWriteIds.get(client) ?? 0)) {
       const write: LoggedWrite = { key, value, client, id };
       const { version } = this.#apply(write);
       const entry = { type: 'append', log: logName, entries: [write] } as const;

@@ -32,7 +32,7 @@ interface Replica {
   /** Defined only while the replica is writable. */
   pipeline: Pipeline | undefined;
   /** The number of records that all downstream nodes have acknowledged, which readers may see. */
-  shown: number;
+  visibleLength: number;
   /** False if a crash may have truncated the replica. */
   readonly isWhole: boolean;
 }
@@ -49,13 +49,13 @@ interface PendingAppend {
   readonly node: string;
   readonly origin: Origin;
   /** The record's index in the block. */
-  readonly place: number;
+  readonly index: number;
 }
 
 /** The primary's state for a block that it is writing. */
 interface Lease {
   readonly replica: Replica;
-  askers: PendingAppend[];
+  pending: PendingAppend[];
   /** Ticks since the pipeline last made progress. */
   idleTicks: number;
 }
@@ -87,25 +87,25 @@ export class DataNode {
 
   restore({ values, logs }: Durable): void {
     const { flush, blockSize } = this.#config;
-    for (const [name, hasEnd] of values) {
+    for (const [name, isComplete] of values) {
       if (!name.startsWith(prefix)) continue;
       const block = Number(name.slice(prefix.length));
       const records = [...((logs.get(name)?.entries ?? []) as readonly Json[] as readonly FileRecord[])];
-      const isWhole = flush === 'hsync' || hasEnd === true || records.length >= blockSize;
-      this.#replicas.set(block, { block, records, pipeline: undefined, shown: 0, isWhole });
+      const isWhole = flush === 'hsync' || isComplete === true || records.length >= blockSize;
+      this.#replicas.set(block, { block, records, pipeline: undefined, visibleLength: 0, isWhole });
     }
   }
 
   #create(block: number, pipeline: Pipeline | undefined): Replica {
-    const replica: Replica = { block, records: [], pipeline, shown: 0, isWhole: true };
+    const replica: Replica = { block, records: [], pipeline, visibleLength: 0, isWhole: true };
     this.#replicas.set(block, replica);
-    this.#persistCompleteness(block, false);
+    this.#saveIsComplete(block, false);
     return replica;
   }
 
   /** Persists the replica's completeness flag. This also syncs earlier lazy writes. */
-  #persistCompleteness(block: number, hasEnd: boolean): void {
-    this.#out.write({ type: 'put', key: `${prefix}${block}`, value: hasEnd });
+  #saveIsComplete(block: number, isComplete: boolean): void {
+    this.#out.write({ type: 'put', key: `${prefix}${block}`, value: isComplete });
   }
 
   /** Appends the records that the replica is missing. `records` starts at `offset`. */
@@ -130,26 +130,26 @@ export class DataNode {
     const { client, id } = record;
     const origin: Origin = { client, id };
     if (!this.#replicas.has(block)) {
-      this.#leases.set(block, { replica: this.#create(block, pipeline), askers: [], idleTicks: 0 });
+      this.#leases.set(block, { replica: this.#create(block, pipeline), pending: [], idleTicks: 0 });
     }
     const lease = this.#leases.get(block);
     if (lease === undefined) {
       this.#out.send(src, { type: 'refused', block, origin });
       return;
     }
-    const { replica, askers } = lease;
+    const { replica, pending } = lease;
     const known = replica.records.findIndex((each) => each.id === id && each.client === client);
-    const place = known >= 0 ? known : replica.records.length;
+    const index = known >= 0 ? known : replica.records.length;
     // If the block is full, the append is refused only once the name node has closed it and can allocate another.
-    askers.push({ node: src, origin, place });
-    if (known >= 0) this.#answer(lease);
-    else if (place < this.#config.blockSize) {
+    pending.push({ node: src, origin, index });
+    if (known >= 0) this.#replyToAcknowledged(lease);
+    else if (index < this.#config.blockSize) {
       this.#write(replica, [record]);
       if (this.#config.bug === 'acks-before-pipeline') {
-        this.acknowledged = { block, offset: place, records: [record] };
+        this.acknowledged = { block, offset: index, records: [record] };
         this.#out.send(src, { type: 'appended', origin });
       }
-      this.#forward(replica, place);
+      this.#forward(replica, index);
     }
   }
 
@@ -162,14 +162,14 @@ export class DataNode {
     } else this.#out.send(next, { type: 'packet', block, pipeline, offset, records: records.slice(offset) });
   }
 
-  #answer(lease: Lease): void {
-    const { shown } = lease.replica;
+  #replyToAcknowledged(lease: Lease): void {
+    const { visibleLength } = lease.replica;
     const waiting: PendingAppend[] = [];
-    for (const asker of lease.askers) {
-      if (asker.place < shown) this.#out.send(asker.node, { type: 'appended', origin: asker.origin });
-      else waiting.push(asker);
+    for (const append of lease.pending) {
+      if (append.index < visibleLength) this.#out.send(append.node, { type: 'appended', origin: append.origin });
+      else waiting.push(append);
     }
-    lease.askers = waiting;
+    lease.pending = waiting;
   }
 
   // The pipeline.
@@ -178,7 +178,7 @@ export class DataNode {
     const replica = this.#replicas.get(block) ?? (offset === 0 ? this.#create(block, pipeline) : undefined);
     if (replica?.pipeline === undefined || offset > replica.records.length) return;
     this.#receive(replica, offset, records);
-    if (pipeline.at(-1) === this.#id) replica.shown = replica.records.length;
+    if (pipeline.at(-1) === this.#id) replica.visibleLength = replica.records.length;
     this.#forward(replica, offset);
   }
 
@@ -186,18 +186,18 @@ export class DataNode {
     const { block, length } = ack;
     const replica = this.#replicas.get(block);
     if (replica?.pipeline === undefined) return;
-    const { shown, records } = replica;
-    const hasAdvanced = length > shown;
-    if (hasAdvanced) replica.shown = length;
+    const { visibleLength, records } = replica;
+    const hasAdvanced = length > visibleLength;
+    if (hasAdvanced) replica.visibleLength = length;
     const lease = this.#leases.get(block);
     if (lease === undefined) {
       const position = replica.pipeline.indexOf(this.#id);
       this.#out.send(replica.pipeline[position - 1] as string, ack);
     }
     if (lease === undefined || !hasAdvanced) return;
-    this.acknowledged = { block, offset: shown, records: records.slice(shown, length) };
+    this.acknowledged = { block, offset: visibleLength, records: records.slice(visibleLength, length) };
     lease.idleTicks = 0;
-    this.#answer(lease);
+    this.#replyToAcknowledged(lease);
     if (length >= this.#config.blockSize) this.#out.send(this.#nameNode, { type: 'full', block });
   }
 
@@ -205,7 +205,7 @@ export class DataNode {
   onClosed({ block }: Pick<Closed, 'block'>): void {
     const replica = this.#replicas.get(block);
     if (replica !== undefined) replica.pipeline = undefined;
-    for (const { node, origin } of this.#leases.get(block)?.askers ?? []) {
+    for (const { node, origin } of this.#leases.get(block)?.pending ?? []) {
       this.#out.send(node, { type: 'refused', block, origin });
     }
     this.#leases.delete(block);
@@ -215,7 +215,7 @@ export class DataNode {
     const replica = this.#replicas.get(block) ?? this.#create(block, undefined);
     if (this.#config.bug !== 'writes-after-seal') this.onClosed({ block });
     const { records, isWhole } = replica;
-    this.#persistCompleteness(block, isWhole);
+    this.#saveIsComplete(block, isWhole);
     this.#out.send(src, { type: 'sealed', block, length: records.length, isWhole });
   }
 
@@ -224,24 +224,24 @@ export class DataNode {
   onRead(src: string, { blocks: wanted, reading }: Read): void {
     const blocks: Content['blocks'][number][] = [];
     for (const [block, length] of wanted) {
-      const records = this.#readable(block, length);
+      const records = this.#readableRecords(block, length);
       if (records !== undefined) blocks.push([block, records]);
     }
     if (blocks.length > 0) this.#out.send(src, { type: 'content', reading, blocks });
   }
 
-  #readable(block: number, length: number | null): readonly FileRecord[] | undefined {
+  #readableRecords(block: number, length: number | null): readonly FileRecord[] | undefined {
     const { bug } = this.#config;
     const replica = this.#replicas.get(block);
     // Without a replica here, no record of an open block can have been acknowledged.
     if (replica === undefined) return length === null ? [] : undefined;
-    const { records, pipeline, shown } = replica;
+    const { records, pipeline, visibleLength } = replica;
     if (length !== null) {
       return records.length >= length || bug === 'counts-short-replicas' ? records.slice(0, length) : undefined;
     }
     // After a seal or a restart, this node does not know how much the other replicas have.
     if (pipeline === undefined) return undefined;
-    return records.slice(0, bug === 'shows-unacknowledged' ? records.length : shown);
+    return records.slice(0, bug === 'shows-unacknowledged' ? records.length : visibleLength);
   }
 
   // Block reports and re-replication.
@@ -260,7 +260,7 @@ export class DataNode {
     this.onClosed({ block });
     const replica = this.#replicas.get(block) ?? this.#create(block, undefined);
     this.#receive(replica, 0, records);
-    this.#persistCompleteness(block, true);
+    this.#saveIsComplete(block, true);
     this.#out.send(this.#nameNode, { type: 'copied', block, length: records.length });
   }
 
@@ -270,13 +270,13 @@ export class DataNode {
     if (++this.#tick % reportTicks === 0) this.report();
     for (const [block, lease] of this.#leases) {
       const { replica } = lease;
-      if (replica.shown >= blockSize) this.#out.send(this.#nameNode, { type: 'full', block });
-      else if (replica.shown < replica.records.length) {
+      if (replica.visibleLength >= blockSize) this.#out.send(this.#nameNode, { type: 'full', block });
+      else if (replica.visibleLength < replica.records.length) {
         lease.idleTicks++;
         if (lease.idleTicks > stalledTicks) {
           this.#out.cover('pipeline-stalled');
           this.#out.send(this.#nameNode, { type: 'stalled', block });
-        } else if (lease.idleTicks > 1) this.#forward(replica, replica.shown);
+        } else if (lease.idleTicks > 1) this.#forward(replica, replica.visibleLength);
       }
     }
   }

@@ -165,30 +165,31 @@ export class FileClient {
     this.#out.send(this.#nameNode, block === undefined ? locate : { ...locate, block });
   }
 
-  #searching(reading: Reading): Outstanding | undefined {
+  #outstandingForRead(reading: Reading): Outstanding | undefined {
     const outstanding = this.#outstandingFor(reading);
     return outstanding?.search.round === reading.round ? outstanding : undefined;
   }
 
   onLocated({ reading, blocks }: Located): void {
-    const outstanding = this.#searching(reading);
+    const outstanding = this.#outstandingForRead(reading);
     // A second reply in the same round may list other blocks, which would not match the contents collected so far.
     if (outstanding === undefined || outstanding.search.blocks.length > 0) return;
     outstanding.search.blocks = blocks;
-    const wanted = new Map<string, Read['blocks'][number][]>();
+    const blocksByNode = new Map<string, Read['blocks'][number][]>();
     for (const { block, length, nodes } of blocks) {
       // Rotate through the replicas, because one may be unreachable.
       const node = nodes[(reading.id + reading.round) % nodes.length];
       if (node === undefined) continue;
-      if (!wanted.has(node)) wanted.set(node, []);
-      wanted.get(node)?.push([block, length]);
+      if (!blocksByNode.has(node)) blocksByNode.set(node, []);
+      blocksByNode.get(node)?.push([block, length]);
     }
-    for (const [node, some] of wanted) this.#out.send(node, { type: 'read-blocks', blocks: some, reading });
+    for (const [node, nodeBlocks] of blocksByNode)
+      this.#out.send(node, { type: 'read-blocks', blocks: nodeBlocks, reading });
     if (blocks.length === 0) this.#finishRead(outstanding);
   }
 
   onContent({ reading, blocks: contents }: Content): void {
-    const outstanding = this.#searching(reading);
+    const outstanding = this.#outstandingForRead(reading);
     if (outstanding === undefined) return;
     const { blocks, found } = outstanding.search;
     for (const [block, records] of contents) found.set(block, records);

@@ -9,10 +9,14 @@ type Monitor = InvariantMonitor<ChunkStoreDescription>;
 const formatRecord = ({ client, id, value }: FileRecord): string =>
   `${JSON.stringify(value)} (${client}, request ${id})`;
 
-const isSame = (one: FileRecord, other: FileRecord): boolean => one.client === other.client && one.id === other.id;
+const isSameRecord = (one: FileRecord, other: FileRecord): boolean =>
+  one.client === other.client && one.id === other.id;
 
 /** Returns an observer that calls `check` once for each new extent in a node's description. */
-function extents(field: 'received' | 'acknowledged', check: (extent: Extent, node: number) => string | undefined) {
+function observeExtents(
+  field: 'received' | 'acknowledged',
+  check: (extent: Extent, node: number) => string | undefined,
+) {
   const seen: (Extent | undefined)[] = [];
   return (changed: number, nodes: readonly (ChunkStoreDescription | undefined)[]): string | undefined => {
     const extent = nodes[changed]?.[field];
@@ -25,13 +29,13 @@ function extents(field: 'received' | 'acknowledged', check: (extent: Extent, nod
 function oneOrder(nodeIds: readonly string[]): Monitor {
   /** Keyed by block. */
   const known = new Map<number, FileRecord[]>();
-  const observe = extents('received', ({ block, offset, records }, node) => {
+  const observe = observeExtents('received', ({ block, offset, records }, node) => {
     const others = known.get(block) ?? [];
     known.set(block, others);
     for (const [i, record] of records.entries()) {
       const other = others[offset + i];
       if (other === undefined) others[offset + i] = record;
-      else if (!isSame(other, record)) {
+      else if (!isSameRecord(other, record)) {
         return `${nodeIds[node]} has ${formatRecord(record)} as record ${offset + i} of block ${block}, but another replica has ${formatRecord(other)}`;
       }
     }
@@ -42,12 +46,12 @@ function oneOrder(nodeIds: readonly string[]): Monitor {
 
 function onePlace(): Monitor {
   /** Each client's last acknowledged record, and its block. */
-  const places = new Map<string, { readonly record: FileRecord; readonly block: number }>();
-  const observe = extents('acknowledged', ({ block, records }) => {
+  const lastAcknowledged = new Map<string, { readonly record: FileRecord; readonly block: number }>();
+  const observe = observeExtents('acknowledged', ({ block, records }) => {
     for (const record of records) {
-      const last = places.get(record.client);
-      places.set(record.client, { record, block });
-      if (last === undefined || last.block === block || !isSame(last.record, record)) continue;
+      const last = lastAcknowledged.get(record.client);
+      lastAcknowledged.set(record.client, { record, block });
+      if (last === undefined || last.block === block || !isSameRecord(last.record, record)) continue;
       return `${formatRecord(record)} was acknowledged in both block ${last.block} and block ${block}`;
     }
     return undefined;
@@ -65,7 +69,7 @@ function nothingCutOff(): Monitor {
     if (count <= length) return undefined;
     return `block ${block} was closed at length ${length}, but acknowledged up to length ${count}`;
   };
-  const acknowledge = extents('acknowledged', ({ block, offset, records }) => {
+  const acknowledge = observeExtents('acknowledged', ({ block, offset, records }) => {
     acknowledged.set(block, Math.max(offset + records.length, acknowledged.get(block) ?? 0));
     return checkBlock(block);
   });
@@ -80,7 +84,7 @@ function nothingCutOff(): Monitor {
 
 function nothingForgotten(nodeIds: readonly string[]): Monitor {
   let last = 0;
-  const receive = extents('received', ({ block }) => {
+  const receive = observeExtents('received', ({ block }) => {
     last = Math.max(last, block);
     return undefined;
   });

@@ -29,7 +29,7 @@ import { type Block, Namespace } from './namespace.ts';
 /** The write lease on an open block. */
 interface Lease {
   /** The tick of the last renewal. */
-  renewed: number;
+  renewedTick: number;
   /** While the block is being sealed: the tick at which sealing began, and the replies so far. */
   sealing: { readonly since: number; readonly answers: Map<string, Sealed> } | undefined;
 }
@@ -57,12 +57,12 @@ export class NameNode {
   /** Restores the namespace. Assumes that all leases are still held and all data nodes are alive. */
   start(durable: Durable): void {
     this.#namespace.restore(durable);
-    for (const { block, length } of this.#namespace.blocks) if (length === null) this.#lease(block);
+    for (const { block, length } of this.#namespace.blocks) if (length === null) this.#grantLease(block);
     for (const node of this.#dataNodes) this.#out.send(node, { type: 'ask-report' });
   }
 
-  #lease(block: number): void {
-    this.#leases.set(block, { renewed: this.#tick, sealing: undefined });
+  #grantLease(block: number): void {
+    this.#leases.set(block, { renewedTick: this.#tick, sealing: undefined });
   }
 
   #isAlive(node: string): boolean {
@@ -70,7 +70,7 @@ export class NameNode {
   }
 
   /** Returns the live nodes, or all nodes if none seems alive, because the name node itself may be partitioned. */
-  #alive(nodes: readonly string[]): readonly string[] {
+  #liveNodes(nodes: readonly string[]): readonly string[] {
     const alive = nodes.filter((node) => this.#isAlive(node));
     return alive.length > 0 ? alive : nodes;
   }
@@ -87,7 +87,7 @@ export class NameNode {
     let last = this.#namespace.blocksOf(key).at(-1);
     if (last === undefined || last.length !== null) {
       last = this.#namespace.add(key, (block) => this.#pipelineFor(block));
-      this.#lease(last.block);
+      this.#grantLease(last.block);
     }
     const { block, pipeline } = last;
     // A block that is being sealed is not writable. The client will retry.
@@ -97,15 +97,15 @@ export class NameNode {
   /** Picks a pipeline, rotating the primary with each block. */
   #pipelineFor(block: number): Pipeline {
     const first = block % this.#dataNodes.length;
-    const turn = [...this.#dataNodes.slice(first), ...this.#dataNodes.slice(0, first)];
-    return this.#alive(turn).slice(0, this.#config.replication);
+    const rotated = [...this.#dataNodes.slice(first), ...this.#dataNodes.slice(0, first)];
+    return this.#liveNodes(rotated).slice(0, this.#config.replication);
   }
 
   onLocate(src: string, { key, block: only, reading }: Locate): void {
     const blocks = this.#namespace.blocksOf(key).flatMap(({ block, length, pipeline }): readonly LocatedBlock[] => {
       // Skip blocks that were closed empty.
       if (length === 0 || (only !== undefined && block !== only)) return [];
-      return [{ block, length, nodes: length === null ? this.#alive(pipeline) : this.#holdersOf(block, length) }];
+      return [{ block, length, nodes: length === null ? this.#liveNodes(pipeline) : this.#holdersOf(block, length) }];
     });
     this.#out.send(src, { type: 'located', reading, blocks });
   }
@@ -125,7 +125,7 @@ export class NameNode {
     for (const block of leases) {
       const lease = this.#leases.get(block);
       if (lease === undefined) this.#out.send(src, { type: 'closed', block });
-      else lease.renewed = this.#tick;
+      else lease.renewedTick = this.#tick;
     }
   }
 
@@ -166,12 +166,12 @@ export class NameNode {
   #closeSealed(block: number, { since, answers }: NonNullable<Lease['sealing']>): void {
     const { pipeline } = this.#namespace.block(block) as Block;
     const isComplete = answers.size === pipeline.length;
-    const lengths = (some: readonly Sealed[]): readonly number[] => some.map(({ length }) => length);
+    const lengths = (replies: readonly Sealed[]): readonly number[] => replies.map(({ length }) => length);
     const all = [...answers.values()];
     const whole = all.filter(({ isWhole }) => isWhole);
     // If every replica may have been truncated, wait for all of them and use the longest.
-    const isEnough = isComplete || (whole.length > 0 && this.#tick - since >= this.#config.sealTicks);
-    if (!isEnough) return;
+    const canClose = isComplete || (whole.length > 0 && this.#tick - since >= this.#config.sealTicks);
+    if (!canClose) return;
     const length = whole.length > 0 ? Math.min(...lengths(whole)) : Math.max(...lengths(all));
     this.#out.cover('block-recovered');
     const holders = [...answers].flatMap(([node, answer]) => (answer.length >= length ? [node] : []));
@@ -217,13 +217,13 @@ export class NameNode {
       if (lease.sealing !== undefined) {
         this.#closeSealed(block, lease.sealing);
         if (this.#leases.has(block)) this.#seal(block, lease);
-      } else if (this.#tick - lease.renewed > leaseTicks) {
+      } else if (this.#tick - lease.renewedTick > leaseTicks) {
         this.#out.cover('lease-lapsed');
         this.#seal(block, lease);
       }
     }
     if (this.#tick % reportTicks !== 0) return;
-    const alive = this.#alive(this.#dataNodes);
+    const alive = this.#liveNodes(this.#dataNodes);
     for (const block of this.#namespace.blocks) this.#replicate(block, alive);
   }
 }

@@ -34,9 +34,9 @@ import type {
   Store,
 } from './messages.ts';
 import { digestOfVersions, ObjectStore, type StoredObject } from './object-store.ts';
-import { type Changes, noHints, Placement, reconciled } from './placement.ts';
+import { type Changes, mergeChanges, noHints, Placement } from './placement.ts';
 import { classify, readReply, type WriteRequest } from './requests.ts';
-import { emptyContext, eventsOf, latest, noVersions, synced, type Version } from './versions.ts';
+import { emptyContext, lastEventOf, latest, mergeVersions, noVersions, type Version } from './versions.ts';
 
 export interface DynamoDescription extends Description {
   /** A node is a coordinator while it is waiting for other nodes. */
@@ -62,7 +62,7 @@ interface Coordinated {
   /** For a read, the versions found so far. For a write, the versions to replicate. */
   versions: readonly Version[];
   /** The contacted nodes, each with the replica that it substitutes for, if any. */
-  readonly asked: Map<string, string | null>;
+  readonly contacted: Map<string, string | null>;
   /** The nodes that have responded, and for a read, their versions. */
   readonly answers: Map<string, readonly Version[]>;
   isAnswered: boolean;
@@ -104,10 +104,10 @@ export class Dynamo implements DynamoDescription {
   readonly #peerIncarnations = new Map<string, number>();
   readonly #forwards = new Map<number, Forwarded>();
   /** The forwarded writes that this incarnation has accepted. */
-  readonly #taken = new Set<string>();
+  readonly #acceptedForwards = new Set<string>();
   #isTimeoutSet = false;
   #incarnation = 0;
-  #number = 0;
+  #lastRequestNumber = 0;
   /** The number of keys that this incarnation has handed off. */
   #handOffs = 0;
   #nowMs = 0;
@@ -156,9 +156,9 @@ export class Dynamo implements DynamoDescription {
   }
   /** The number of keys held on behalf of other nodes. */
   get unfinished(): number {
-    let kept = 0;
-    for (const { isOwn } of this.objects.values()) if (!isOwn) kept++;
-    return kept;
+    let hintedCount = 0;
+    for (const { isOwn } of this.objects.values()) if (!isOwn) hintedCount++;
+    return hintedCount;
   }
 
   step(event: Event<DynamoBody>): readonly Effect<DynamoBody>[] {
@@ -198,11 +198,11 @@ export class Dynamo implements DynamoDescription {
 
   #start({ incarnation, durable }: StartEvent): void {
     this.#incarnation = incarnation;
-    this.#number = incarnation * numbersPerIncarnation;
+    this.#lastRequestNumber = incarnation * numbersPerIncarnation;
     const { [ringRecord]: changes, ...objects } = Object.fromEntries(durable.values);
     if (changes !== undefined) this.#applyRingChanges(changes as Changes);
     for (const name in objects) {
-      if (objects[name] !== null) this.#place(JSON.parse(name) as Scalar, objects[name] as ObjectRecord);
+      if (objects[name] !== null) this.#reinsert(JSON.parse(name) as Scalar, objects[name] as ObjectRecord);
     }
     if (this.objects.size > 0) this.#out.cover('restored');
     this.#repairRound();
@@ -224,7 +224,7 @@ export class Dynamo implements DynamoDescription {
   #merge(key: Scalar, versions: readonly Version[], hint: string | null = null): void {
     const known = this.objects.get(key);
     const ours = known?.versions ?? noVersions;
-    const merged = this.#reconciled(ours, versions);
+    const merged = this.#reconcile(ours, versions);
     const before = known?.hints ?? noHints;
     const hinted = hint === null || before.includes(hint) ? before : [...before, hint];
     const hints = this.#placement.hintsFor(this.#id, this.#store.rangeOf(key), hinted);
@@ -232,8 +232,8 @@ export class Dynamo implements DynamoDescription {
     this.#write(key, { versions: merged, server: known?.server ?? this.#newActorId(), hints });
   }
 
-  #reconciled(ours: readonly Version[], theirs: readonly Version[]): readonly Version[] {
-    return this.keepsSiblings ? synced(ours, theirs) : latest(ours, theirs);
+  #reconcile(ours: readonly Version[], theirs: readonly Version[]): readonly Version[] {
+    return this.keepsSiblings ? mergeVersions(ours, theirs) : latest(ours, theirs);
   }
 
   /**
@@ -264,14 +264,14 @@ export class Dynamo implements DynamoDescription {
    * Returns the first N healthy nodes of the preference list. A fallback node maps to its hint, the replica that it
    * substitutes for. Strict quorums use no fallback nodes.
    */
-  #healthy(range: number): ReadonlyMap<string, string | null> {
-    const { replicas: homesOf, ring } = this.#placement;
-    const homes = homesOf[range]!;
-    const missing = homes.filter((node) => !this.#isReachable(node));
+  #healthyNodes(range: number): ReadonlyMap<string, string | null> {
+    const { replicas: ownersByRange, ring } = this.#placement;
+    const owners = ownersByRange[range]!;
+    const missing = owners.filter((node) => !this.#isReachable(node));
     const healthy = new Map<string, string | null>();
-    for (const node of homes) if (this.#isReachable(node)) healthy.set(node, null);
+    for (const node of owners) if (this.#isReachable(node)) healthy.set(node, null);
     if (missing.length === 0 || this.#config.quorums === 'strict') return healthy;
-    for (const node of ring.preferences[range]!.slice(homes.length)) {
+    for (const node of ring.preferences[range]!.slice(owners.length)) {
       if (missing.length > 0 && this.#isReachable(node)) healthy.set(node, missing.shift()!);
     }
     return healthy;
@@ -289,7 +289,7 @@ export class Dynamo implements DynamoDescription {
     }
     const key = request.key as Scalar;
     const range = this.#store.rangeOf(key);
-    const healthy = this.#healthy(range);
+    const healthy = this.#healthyNodes(range);
     if (healthy.size < this.#quorum(kind === 'command', range)) {
       this.#out.cover('unavailable');
       this.#reply(client, id, errorReply('temporarilyUnavailable', 'too few nodes can be reached'));
@@ -309,7 +309,7 @@ export class Dynamo implements DynamoDescription {
    */
   #forward(client: string, request: Request, to: string): void {
     this.#out.cover('forwarded');
-    const number = ++this.#number;
+    const number = ++this.#lastRequestNumber;
     this.#send(to, { type: 'forward', life: this.#peerIncarnations.get(to) ?? 1, number, client, request });
     this.#forwards.set(number, { client, id: request.msg_id as number, to, age: 0 });
     this.#setTimeoutTimer();
@@ -320,8 +320,8 @@ export class Dynamo implements DynamoDescription {
    */
   #onForward(src: string, { life, number, client, request }: Forward): void {
     const name = `${src} ${number}`;
-    if (life !== this.#incarnation || this.#taken.has(name)) return;
-    this.#taken.add(name);
+    if (life !== this.#incarnation || this.#acceptedForwards.has(name)) return;
+    this.#acceptedForwards.add(name);
     this.#send(src, { type: 'taken', number });
     this.#coordinateWrite(client, request as unknown as WriteRequest);
   }
@@ -331,14 +331,14 @@ export class Dynamo implements DynamoDescription {
     const range = this.#store.rangeOf(key);
     const known = this.objects.get(key);
     const server = known?.server ?? this.#newActorId();
-    const last = eventsOf(server, known?.versions ?? noVersions);
+    const last = lastEventOf(server, known?.versions ?? noVersions);
     const version: Version = {
       value,
       dot: [server, last + 1],
       seen: bug === 'entry-per-server' ? { ...context, [server]: last } : context,
       timeMs: this.#nowMs,
     };
-    this.#merge(key, [version], this.#healthy(range).get(this.#id));
+    this.#merge(key, [version], this.#healthyNodes(range).get(this.#id));
     const versions = bug === 'sends-new-version-only' ? [version] : this.#store.versionsOf(key);
     this.#coordinate({ client, id: id!, key, isWrite: true, versions });
   }
@@ -352,8 +352,8 @@ export class Dynamo implements DynamoDescription {
       key,
       isWrite,
       versions,
-      number: ++this.#number,
-      asked: new Map(),
+      number: ++this.#lastRequestNumber,
+      contacted: new Map(),
       answers: new Map(),
       isAnswered: false,
       age: 0,
@@ -361,22 +361,22 @@ export class Dynamo implements DynamoDescription {
     this.#coordinated.set(coordinated.number, coordinated);
     this.#setTimeoutTimer();
     if (isWrite) coordinated.answers.set(this.#id, noVersions);
-    this.#askHealthy(coordinated);
+    this.#sendToHealthy(coordinated);
     this.#advance(coordinated);
   }
 
   /** Sends the request to the healthy nodes that have not received it yet. */
-  #askHealthy(request: Coordinated): void {
-    for (const [node, hint] of this.#healthy(this.#store.rangeOf(request.key))) {
-      if (request.asked.has(node)) continue;
-      request.asked.set(node, hint);
-      if (node !== this.#id) this.#ask(request, node);
-      else if (!request.isWrite) this.#take(request, node, this.#store.versionsOf(request.key));
+  #sendToHealthy(request: Coordinated): void {
+    for (const [node, hint] of this.#healthyNodes(this.#store.rangeOf(request.key))) {
+      if (request.contacted.has(node)) continue;
+      request.contacted.set(node, hint);
+      if (node !== this.#id) this.#sendRequest(request, node);
+      else if (!request.isWrite) this.#recordResponse(request, node, this.#store.versionsOf(request.key));
     }
   }
 
-  #ask({ number, key, isWrite, versions, asked }: Coordinated, node: string): void {
-    const hint = asked.get(node) ?? null;
+  #sendRequest({ number, key, isWrite, versions, contacted }: Coordinated, node: string): void {
+    const hint = contacted.get(node) ?? null;
     this.#send(node, isWrite ? { type: 'store', number, key, versions, hint } : { type: 'fetch', number, key });
   }
 
@@ -393,24 +393,24 @@ export class Dynamo implements DynamoDescription {
   #onAnswer(src: string, number: number, versions: readonly Version[]): void {
     const request = this.#coordinated.get(number);
     if (request === undefined || request.answers.has(src)) return;
-    this.#take(request, src, versions);
+    this.#recordResponse(request, src, versions);
     this.#advance(request);
   }
 
-  #take(request: Coordinated, node: string, versions: readonly Version[]): void {
+  #recordResponse(request: Coordinated, node: string, versions: readonly Version[]): void {
     request.answers.set(node, versions);
-    if (!request.isWrite) request.versions = this.#reconciled(request.versions, versions);
+    if (!request.isWrite) request.versions = this.#reconcile(request.versions, versions);
   }
 
   /** Replies to the client once R or W nodes have responded, and finishes once all unsuspected nodes have. */
   #advance(request: Coordinated): void {
-    const { client, id, key, isWrite, asked, answers } = request;
+    const { client, id, key, isWrite, contacted, answers } = request;
     if (!request.isAnswered && answers.size >= this.#quorum(isWrite, this.#store.rangeOf(key))) {
       request.isAnswered = true;
       this.#reply(client, id, isWrite ? { type: 'write_ok' } : this.#readReply(request));
     }
     if (!request.isAnswered) return;
-    for (const node of asked.keys()) if (!answers.has(node) && this.#isReachable(node)) return;
+    for (const node of contacted.keys()) if (!answers.has(node) && this.#isReachable(node)) return;
     this.#finish(request);
   }
 
@@ -428,8 +428,8 @@ export class Dynamo implements DynamoDescription {
     this.#coordinated.delete(number);
     if (isWrite) return;
     const range = this.#store.rangeOf(key);
-    for (const [node, had] of answers) {
-      if (!this.#placement.isReplica(node, range) || this.#reconciled(had, versions) === had) continue;
+    for (const [node, nodeVersions] of answers) {
+      if (!this.#placement.isReplica(node, range) || this.#reconcile(nodeVersions, versions) === nodeVersions) continue;
       this.#out.cover('read-repaired');
       if (node === this.#id) this.#merge(key, versions);
       else this.#send(node, { type: 'repair', key, versions });
@@ -463,14 +463,14 @@ export class Dynamo implements DynamoDescription {
 
   /** On every second check, suspects the nodes that have not responded and tries fallback nodes (§4.6). */
   #checkTimeout(request: Coordinated): void {
-    const { client, id, isWrite, asked, answers } = request;
+    const { client, id, isWrite, contacted, answers } = request;
     request.age++;
     if (request.age % 2 === 1) return;
-    const late = [...asked.keys()].filter((node) => !answers.has(node));
-    for (const node of late) this.#suspect(node);
-    this.#askHealthy(request);
+    const unresponsive = [...contacted.keys()].filter((node) => !answers.has(node));
+    for (const node of unresponsive) this.#suspect(node);
+    this.#sendToHealthy(request);
     if (!request.isAnswered && request.age < this.#config.givenUpAfterLooks) {
-      for (const node of late) this.#ask(request, node);
+      for (const node of unresponsive) this.#sendRequest(request, node);
       return;
     }
     if (!request.isAnswered) {
@@ -558,14 +558,14 @@ export class Dynamo implements DynamoDescription {
     const { members, changes } = this.#placement;
     if (members.includes(node) === (type === 'join') || (type === 'leave' && members.length === 1)) return;
     this.#out.cover(type === 'join' ? 'node-joined' : 'node-left');
-    this.#learn(changes.map((count, i) => (this.#nodeIds[i] === node ? count + 1 : count)));
+    this.#mergeRingChanges(changes.map((count, i) => (this.#nodeIds[i] === node ? count + 1 : count)));
   }
 
   /** Merges membership changes into this node's view of the ring. */
-  #learn(changes: Changes): void {
+  #mergeRingChanges(changes: Changes): void {
     const { changes: known } = this.#placement;
     if (changes.every((count, i) => count <= known[i]!)) return;
-    this.#applyRingChanges(reconciled(known, changes));
+    this.#applyRingChanges(mergeChanges(known, changes));
     this.#out.write({ type: 'put', key: ringRecord, value: this.#placement.changes });
     this.#out.log(`the ring has ${this.members.join(' ')}`);
     if (this.#config.bug !== 'leaves-keys-behind') return;
@@ -580,10 +580,10 @@ export class Dynamo implements DynamoDescription {
     const { objects } = this;
     this.#placement = this.#placementAfter(changes);
     this.#store = this.#emptyStore();
-    for (const { key, ...record } of objects.values()) this.#place(key, record);
+    for (const { key, ...record } of objects.values()) this.#reinsert(key, record);
   }
 
-  #place(key: Scalar, { versions, server, hints }: ObjectRecord): void {
+  #reinsert(key: Scalar, { versions, server, hints }: ObjectRecord): void {
     const range = this.#store.rangeOf(key);
     this.#store.set(key, { versions, server, hints: this.#placement.hintsFor(this.#id, range, hints) });
   }
@@ -593,8 +593,8 @@ export class Dynamo implements DynamoDescription {
   /** Builds a message with the root hashes of the key ranges that this node shares with `node`. */
   #rootsFor(node: string): Compare {
     const hashes: Compare['hashes'][number][] = [];
-    for (const [range, homes] of this.#placement.replicas.entries()) {
-      if (homes.includes(this.#id) && homes.includes(node)) hashes.push([range, 0, this.#store.hashAt(range, 0)]);
+    for (const [range, owners] of this.#placement.replicas.entries()) {
+      if (owners.includes(this.#id) && owners.includes(node)) hashes.push([range, 0, this.#store.hashAt(range, 0)]);
     }
     return this.#compareMessage(hashes);
   }
@@ -610,7 +610,7 @@ export class Dynamo implements DynamoDescription {
   #onCompare(src: string, { life, changes, hashes }: Compare): void {
     const hasRestarted = (this.#peerIncarnations.get(src) ?? 0) < life;
     if (hasRestarted) this.#peerIncarnations.set(src, life);
-    this.#learn(changes);
+    this.#mergeRingChanges(changes);
     if (this.#placement.changes.some((count, i) => count !== changes[i])) {
       this.#send(src, this.#rootsFor(src));
       return;
@@ -624,10 +624,10 @@ export class Dynamo implements DynamoDescription {
     else if (hasRestarted) this.#send(src, this.#rootsFor(src));
     if (leaves.length === 0) return;
     this.#out.cover('trees-differed');
-    this.#send(src, { type: 'exchange', epoch: this.#placement.epoch, leaves, objects: this.#inLeaves(leaves) });
+    this.#send(src, { type: 'exchange', epoch: this.#placement.epoch, leaves, objects: this.#objectsInLeaves(leaves) });
   }
 
-  #inLeaves(leaves: Exchange['leaves']): Exchange['objects'] {
+  #objectsInLeaves(leaves: Exchange['leaves']): Exchange['objects'] {
     return leaves.flatMap(([range, at]) =>
       this.#store.inLeaf(range, at).map(({ key, versions }) => [key, versions] as const),
     );
@@ -638,11 +638,11 @@ export class Dynamo implements DynamoDescription {
     // The ring has changed, so these leaves cover other keys.
     if (epoch !== this.#placement.epoch) return;
     const sent = new Map(objects);
-    const more = this.#inLeaves(leaves).filter(([key, versions]) => {
+    const missing = this.#objectsInLeaves(leaves).filter(([key, versions]) => {
       const theirs = sent.get(key) ?? noVersions;
-      return this.#reconciled(theirs, versions) !== theirs;
+      return this.#reconcile(theirs, versions) !== theirs;
     });
-    if (more.length > 0) this.#send(src, { type: 'exchange', epoch, leaves: [], objects: more });
+    if (missing.length > 0) this.#send(src, { type: 'exchange', epoch, leaves: [], objects: missing });
   }
 
   #reply(client: string, id: number, reply: Reply): void {

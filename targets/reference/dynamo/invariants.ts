@@ -10,7 +10,7 @@ import { type Dot, hasSeen, isDot, type Version } from './versions.ts';
 type Monitor = InvariantMonitor<DynamoDescription>;
 
 /** Returns a monitor that calls `check` on the object that each step changed. */
-const watch = (
+const monitorChangedObject = (
   check: (
     touched: StoredObject,
     node: DynamoDescription,
@@ -26,7 +26,7 @@ const watch = (
 
 const formatDot = ([server, event]: Dot): string => `write ${event} of ${server}`;
 
-const has = (versions: readonly Version[] | undefined, { dot }: Version): boolean =>
+const coversVersion = (versions: readonly Version[] | undefined, { dot }: Version): boolean =>
   versions?.some((version) => isDot(version.dot, dot) || hasSeen(version.seen, dot)) === true;
 
 /**
@@ -34,12 +34,12 @@ const has = (versions: readonly Version[] | undefined, { dot }: Version): boolea
  * legitimately frees its dot.
  */
 class Writes {
-  readonly #ofKey = new Map<Scalar, Map<string, (Version | undefined)[]>>();
+  readonly #byKey = new Map<Scalar, Map<string, (Version | undefined)[]>>();
 
   /** Records an object's versions. Returns the first version seen for each dot, indexed by server and counter. */
-  see({ key, versions }: StoredObject, node: string): ReadonlyMap<string, readonly (Version | undefined)[]> {
-    const known = this.#ofKey.get(key) ?? new Map<string, (Version | undefined)[]>();
-    if (known.size === 0) this.#ofKey.set(key, known);
+  record({ key, versions }: StoredObject, node: string): ReadonlyMap<string, readonly (Version | undefined)[]> {
+    const known = this.#byKey.get(key) ?? new Map<string, (Version | undefined)[]>();
+    if (known.size === 0) this.#byKey.set(key, known);
     for (const version of versions) {
       const [server, event] = version.dot;
       const events = known.get(server) ?? [];
@@ -53,9 +53,9 @@ class Writes {
 
 function uniqueDots(nodeIds: readonly string[]): Monitor {
   const writes = new Writes();
-  return watch((touched, { keepsSiblings }, _, changed) => {
+  return monitorChangedObject((touched, { keepsSiblings }, _, changed) => {
     if (!keepsSiblings) return undefined;
-    const known = writes.see(touched, nodeIds[changed]!);
+    const known = writes.record(touched, nodeIds[changed]!);
     for (const version of touched.versions) {
       const other = known.get(version.dot[0])?.[version.dot[1]];
       if (other === undefined || other === version || JSON.stringify(other) === JSON.stringify(version)) continue;
@@ -67,15 +67,15 @@ function uniqueDots(nodeIds: readonly string[]): Monitor {
 
 function noHoles(nodeIds: readonly string[]): Monitor {
   const writes = new Writes();
-  return watch((touched, { keepsSiblings }, _, changed) => {
+  return monitorChangedObject((touched, { keepsSiblings }, _, changed) => {
     if (!keepsSiblings) return undefined;
     const { versions } = touched;
-    const known = writes.see(touched, nodeIds[changed]!);
+    const known = writes.record(touched, nodeIds[changed]!);
     for (const { dot, seen } of versions) {
       const events = known.get(dot[0]) ?? [];
       for (let event = (seen[dot[0]] ?? 0) + 1; event < dot[1]; event++) {
         const earlier = events[event];
-        if (earlier === undefined || has(versions, earlier)) continue;
+        if (earlier === undefined || coversVersion(versions, earlier)) continue;
         return `${nodeIds[changed]} is missing ${formatDot(earlier.dot)}, although it has a later write of that server and none that supersedes it`;
       }
     }
@@ -84,18 +84,18 @@ function noHoles(nodeIds: readonly string[]): Monitor {
 }
 
 function handedOffIsStored(nodeIds: readonly string[]): Monitor {
-  return watch(({ key, versions, isOwn, hints }, { keepsSiblings }, descriptions, changed) => {
+  return monitorChangedObject(({ key, versions, isOwn, hints }, { keepsSiblings }, descriptions, changed) => {
     // A node that is down may have the write, but its state is not visible.
     if (isOwn || hints.length > 0 || !keepsSiblings || descriptions.includes(undefined)) return undefined;
     const isStored = (version: Version): boolean =>
-      descriptions.some((node, i) => i !== changed && has(node?.objects.get(key)?.versions, version));
+      descriptions.some((node, i) => i !== changed && coversVersion(node?.objects.get(key)?.versions, version));
     const lost = versions.find((version) => !isStored(version));
     return lost && `${nodeIds[changed]} deleted ${formatDot(lost.dot)}, which no other node has`;
   });
 }
 
 function equalTrees(nodeIds: readonly string[]): Monitor {
-  return watch(({ key, range, isOwn, digest }, node, descriptions, changed) => {
+  return monitorChangedObject(({ key, range, isOwn, digest }, node, descriptions, changed) => {
     if (!isOwn) return undefined;
     const root = node.rootOf(range);
     for (const [i, other] of descriptions.entries()) {

@@ -1,6 +1,6 @@
 /** Step-by-step tests of ring membership changes (DeCandia et al. 2007, §4.8.1 and §4.9). */
 import { expect, test } from 'vitest';
-import { reconciled } from './placement.ts';
+import { mergeChanges } from './placement.ts';
 import { Cluster } from './testing/cluster.ts';
 
 /** Returns the nodes that store `x`. */
@@ -86,8 +86,8 @@ test('the ring and pending handoffs survive a crash', () => {
 });
 
 test('concurrent changes merge to the latest for each node, and never leave the ring empty', () => {
-  expect(reconciled([0, 1, 2], [0, 0, 3])).toEqual([0, 1, 3]);
-  expect(reconciled([1, 1, 0], [0, 0, 1])).toEqual([2, 2, 2]);
+  expect(mergeChanges([0, 1, 2], [0, 0, 3])).toEqual([0, 1, 3]);
+  expect(mergeChanges([1, 1, 0], [0, 0, 1])).toEqual([2, 2, 2]);
   const cluster = new Cluster({ nodes: 2 });
   for (const node of ['n1', 'n2']) change(cluster, 'remove', node, 'n1');
   expect(cluster.state('n1').members).toEqual(['n2']);

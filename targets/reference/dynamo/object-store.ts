@@ -45,8 +45,8 @@ export class ObjectStore {
   readonly #trees = new Map<number, MerkleTree>();
   readonly #options: StoreOptions;
 
-  constructor(setting: StoreOptions) {
-    this.#options = setting;
+  constructor(options: StoreOptions) {
+    this.#options = options;
   }
 
   rangeOf(key: Scalar): number {

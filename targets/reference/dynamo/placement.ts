@@ -14,9 +14,9 @@ export type Changes = readonly number[];
 const isOut = (count: number): boolean => count % 2 === 1;
 
 /** Merges two views. If concurrent changes would leave the ring empty, all nodes rejoin. */
-export function reconciled(ours: Changes, theirs: Changes): Changes {
-  const both = ours.map((count, i) => Math.max(count, theirs[i]!));
-  return both.every(isOut) ? both.map((count) => count + 1) : both;
+export function mergeChanges(ours: Changes, theirs: Changes): Changes {
+  const merged = ours.map((count, i) => Math.max(count, theirs[i]!));
+  return merged.every(isOut) ? merged.map((count) => count + 1) : merged;
 }
 
 export class Placement {
@@ -46,8 +46,8 @@ export class Placement {
    */
   hintsFor(node: string, range: number, hints: readonly string[]): readonly string[] {
     if (this.isReplica(node, range)) return noHints;
-    const left = hints.filter((hint) => this.isReplica(hint, range));
-    return left.length > 0 ? left : this.replicas[range]!;
+    const remaining = hints.filter((hint) => this.isReplica(hint, range));
+    return remaining.length > 0 ? remaining : this.replicas[range]!;
   }
 }
 

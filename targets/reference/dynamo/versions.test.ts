@@ -1,17 +1,17 @@
 /** Compares dotted version vectors with explicit causal histories, which are plain sets of events. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { contextOf, eventsOf, latest, synced } from './versions.ts';
+import { contextOf, lastEventOf, latest, mergeVersions } from './versions.ts';
 
 const version = (value, dot, seen = {}, timeMs = 0) => ({ value, dot, seen, timeMs });
 
 test('two writes through one server are concurrent if neither client had seen the other', () => {
   const [one, other] = [version(1, ['a', 1]), version(2, ['a', 2])];
-  expect(synced([one], [other])).toEqual([one, other]);
+  expect(mergeVersions([one], [other])).toEqual([one, other]);
   const both = version(3, ['b', 1], contextOf([one, other]));
-  expect(synced([one, other], [both])).toEqual([both]);
-  expect(synced([both], [one])).toEqual([both]);
-  expect(eventsOf('a', [both])).toBe(2);
+  expect(mergeVersions([one, other], [both])).toEqual([both]);
+  expect(mergeVersions([both], [one])).toEqual([both]);
+  expect(lastEventOf('a', [both])).toBe(2);
 });
 
 test('the latest write wins, and ties are broken consistently', () => {
@@ -43,11 +43,11 @@ test('keeps the same versions as explicit causal histories', () => {
         } else if (does === 'write') {
           const { context, seen } = clients[client];
           histories.set(value, seen);
-          const added = version(value, [at, eventsOf(at, stores[at]) + 1], context);
-          stores[at] = synced(stores[at], [added]);
+          const added = version(value, [at, lastEventOf(at, stores[at]) + 1], context);
+          stores[at] = mergeVersions(stores[at], [added]);
           events[at] = new Set([...events[at], ...seen, value]);
         } else {
-          stores[to] = synced(stores[to], stores[at]);
+          stores[to] = mergeVersions(stores[to], stores[at]);
           events[to] = new Set([...events[to], ...events[at]]);
         }
         for (const name of ['a', 'b', 'c']) {

@@ -35,18 +35,18 @@ export const hasSeen = (vector: VersionVector, [server, event]: Dot): boolean =>
 /** Returns the context that supersedes all of `versions`. */
 export function contextOf(versions: readonly Version[]): VersionVector {
   const context: Record<string, number> = {};
-  const see = (server: string, event: number): void => {
+  const include = (server: string, event: number): void => {
     if ((context[server] ?? 0) < event) context[server] = event;
   };
   for (const { dot, seen } of versions) {
-    for (const server in seen) see(server, seen[server]!);
-    see(...dot);
+    for (const server in seen) include(server, seen[server]!);
+    include(...dot);
   }
   return context;
 }
 
 /** Returns the highest event of `server` that `versions` cover. */
-export function eventsOf(server: string, versions: readonly Version[]): number {
+export function lastEventOf(server: string, versions: readonly Version[]): number {
   let last = 0;
   for (const { dot, seen } of versions) last = Math.max(last, seen[server] ?? 0, dot[0] === server ? dot[1] : 0);
   return last;
@@ -56,7 +56,7 @@ export function eventsOf(server: string, versions: readonly Version[]): number {
  * Returns the versions of both sides that are not superseded, in canonical order. Returns `ours` itself if nothing is
  * new.
  */
-export function synced(ours: readonly Version[], theirs: readonly Version[]): readonly Version[] {
+export function mergeVersions(ours: readonly Version[], theirs: readonly Version[]): readonly Version[] {
   const isNew = ({ dot }: Version): boolean => !ours.some((known) => isDot(known.dot, dot) || hasSeen(known.seen, dot));
   const added = theirs.filter(isNew);
   if (added.length === 0) return ours;

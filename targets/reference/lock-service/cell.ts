@@ -44,8 +44,8 @@ type Snapshot = {
   readonly resources: readonly (readonly [Scalar, Resource])[];
 };
 
-const isText = (value: unknown): boolean => typeof value === 'string';
-const session = { node: isText, session: isWhole };
+const isString = (value: unknown): boolean => typeof value === 'string';
+const session = { node: isString, session: isWhole };
 const classifyLockRequest = classifierOf({
   // Sent by the master.
   'begin-epoch': { kind: 'command', fields: { epoch: isWhole } },
@@ -184,9 +184,9 @@ export class Cell implements StateMachine<State> {
     const key = request.key as Scalar;
     const client = request.client as Scalar;
     if (state.sessions.get(node) !== session) return errorReply('abort', 'the session has ended');
-    const held = state.locks.get(key);
-    if (held !== undefined && (held.node !== node || held.client !== client)) {
-      return errorReply('preconditionFailed', `client ${held.client} of ${held.node} holds the lock ${key}`);
+    const lock = state.locks.get(key);
+    if (lock !== undefined && (lock.node !== node || lock.client !== client)) {
+      return errorReply('preconditionFailed', `client ${lock.client} of ${lock.node} holds the lock ${key}`);
     }
     const sequencer = ++state.lastSequencer;
     state.locks.set(key, { node, session, client, sequencer });

@@ -22,7 +22,7 @@ const leaseTimers = 16;
 const idsPerIncarnation = 10_000_000;
 
 /** Submits a request to the cell on behalf of a client. Another node may also have submitted a relayed request. */
-type Ask = (client: string, request: Request, isRelayed?: boolean) => void;
+type Submit = (client: string, request: Request, isRelayed?: boolean) => void;
 
 export class Library {
   readonly #id: string;
@@ -30,7 +30,7 @@ export class Library {
   readonly name: string;
   readonly #config: LockServiceConfig;
   readonly #out: Outbox<LockServiceBody>;
-  readonly #ask: Ask;
+  readonly #submit: Submit;
   /** The local lease, shortened so that it ends no later than the master's at the maximum tolerated drift. */
   readonly #leaseMs: number;
   #nowMs = 0;
@@ -49,10 +49,10 @@ export class Library {
 
   // A lease starts when its KeepAlive is sent, because the reply can be delayed arbitrarily. Each KeepAlive therefore
   // has a timer.
-  #sent = 0;
+  #lastSent = 0;
   /** The last KeepAlive of this session that was answered, and the last whose lease timer has fired. */
-  #answered = 0;
-  #lapsed = 0;
+  #lastAnswered = 0;
+  #lastExpired = 0;
   readonly #sentAtMs = new Float64Array(leaseTimers);
 
   /** The sequencer of each held lock. */
@@ -65,13 +65,13 @@ export class Library {
   /** Each client's request that is blocked while the session is in jeopardy. */
   readonly #waiting = new Map<string, Request>();
 
-  constructor(id: string, config: LockServiceConfig, out: Outbox<LockServiceBody>, ask: Ask) {
+  constructor(id: string, config: LockServiceConfig, out: Outbox<LockServiceBody>, submit: Submit) {
     this.#id = id;
     this.name = `client-${id}`;
     this.#config = config;
     this.#leaseMs = Math.floor((config.leaseMs * (100 - config.clockDriftPercent)) / 100);
     this.#out = out;
-    this.#ask = ask;
+    this.#submit = submit;
   }
 
   set nowMs(nowMs: number) {
@@ -88,7 +88,7 @@ export class Library {
 
   #request(request: Request): void {
     this.#ticksUntilRetry = keepAlivesPerLease;
-    this.#ask(this.name, { ...request, node: this.#id, session: this.session, msg_id: ++this.#lastId });
+    this.#submit(this.name, { ...request, node: this.#id, session: this.session, msg_id: ++this.#lastId });
   }
 
   /** Starts a new session, dropping the previous session's locks and cache. */
@@ -96,10 +96,10 @@ export class Library {
     this.session++;
     this.#isOpen = false;
     this.#isInJeopardy = false;
-    this.#answered = 0;
-    this.#lapsed = this.#sent;
+    this.#lastAnswered = 0;
+    this.#lastExpired = this.#lastSent;
     this.held.clear();
-    this.#flush();
+    this.#flushCache();
     this.#out.clearTimer(graceTimer);
     this.#resumeWaiting();
     this.keepAlive();
@@ -111,7 +111,7 @@ export class Library {
     for (const [client, request] of waiting) this.onRequest(client, request);
   }
 
-  #flush(): void {
+  #flushCache(): void {
     this.cache.clear();
     this.#reading.clear();
   }
@@ -133,30 +133,30 @@ export class Library {
       this.#request({ type: 'open-session' });
       return;
     }
-    if (this.#answered > 0 && !this.#isInJeopardy && !this.#isSafe()) this.#enterJeopardy();
-    const place = ++this.#sent % leaseTimers;
-    this.#sentAtMs[place] = this.#nowMs;
-    this.#out.setTimer(`${leaseTimer}${place}`, this.#leaseMs);
+    if (this.#lastAnswered > 0 && !this.#isInJeopardy && !this.#hasValidLease()) this.#enterJeopardy();
+    const slot = ++this.#lastSent % leaseTimers;
+    this.#sentAtMs[slot] = this.#nowMs;
+    this.#out.setTimer(`${leaseTimer}${slot}`, this.#leaseMs);
     this.#request({ type: 'keep-alive', epoch: this.#epoch });
   }
 
-  leaseTimerFired(place: number): void {
-    const before = (this.#sent - place) % leaseTimers;
-    this.#lapsed = Math.max(this.#lapsed, this.#sent - before);
+  leaseTimerFired(slot: number): void {
+    const before = (this.#lastSent - slot) % leaseTimers;
+    this.#lastExpired = Math.max(this.#lastExpired, this.#lastSent - before);
   }
 
   /** Whether the lease is valid. Also checks the wall clock, because a paused node may see its timers late. */
-  #isSafe(): boolean {
+  #hasValidLease(): boolean {
     if (this.#config.bug === 'ignores-jeopardy') return this.#isOpen;
-    if (!this.#isOpen || this.#answered <= this.#lapsed) return false;
-    return this.#nowMs - (this.#sentAtMs[this.#answered % leaseTimers] as number) < this.#leaseMs;
+    if (!this.#isOpen || this.#lastAnswered <= this.#lastExpired) return false;
+    return this.#nowMs - (this.#sentAtMs[this.#lastAnswered % leaseTimers] as number) < this.#leaseMs;
   }
 
   /** Flushes the cache, because the master may have ended the session. */
   #enterJeopardy(): void {
     this.#isInJeopardy = true;
     this.#out.cover('jeopardy');
-    this.#flush();
+    this.#flushCache();
   }
 
   graceTimerFired(): void {
@@ -180,7 +180,7 @@ export class Library {
 
   #onLease(epoch: number): void {
     const { leaseMs, graceMs, bug } = this.#config;
-    this.#answered = this.#sent;
+    this.#lastAnswered = this.#lastSent;
     this.#out.setTimer(graceTimer, leaseMs + graceMs);
     if (this.#isInJeopardy) this.#out.cover('safe');
     this.#isInJeopardy = false;
@@ -188,7 +188,7 @@ export class Library {
     if (epoch === this.#epoch) return;
     // §2.9: after a failover, invalidations may have been missed. The new master waits for the next KeepAlive.
     this.#epoch = epoch;
-    if (bug !== 'cache-outlives-master') this.#flush();
+    if (bug !== 'cache-outlives-master') this.#flushCache();
     this.keepAlive();
   }
 
@@ -198,20 +198,20 @@ export class Library {
     const { type, key, msg_id: id } = request as Request & { readonly key: Scalar; readonly msg_id: number };
     this.#reading.delete(client);
     this.#waiting.delete(client);
-    const reply = type === 'use' ? this.#use(request) : type === 'read' ? this.#cached(key) : undefined;
+    const reply = type === 'use' ? this.#use(request) : type === 'read' ? this.#readFromCache(key) : undefined;
     if (reply !== undefined) {
       this.#out.send(client, inReplyTo(id, reply));
     } else if (type === 'use') {
       this.#waiting.set(client, request);
     } else if (type === 'acquire') {
-      this.#ask(client, { ...request, node: this.#id, session: this.session }, isRelayed);
-    } else if (type === 'read' && !isRelayed && this.#config.leases === 'trusted' && this.#isSafe()) {
+      this.#submit(client, { ...request, node: this.#id, session: this.session }, isRelayed);
+    } else if (type === 'read' && !isRelayed && this.#config.leases === 'trusted' && this.#hasValidLease()) {
       // Relayed reads are not cached. A duplicate could arrive after an invalidation and get the original's reply.
       this.#reading.set(client, key);
-      this.#ask(client, { ...request, node: this.#id }, isRelayed);
+      this.#submit(client, { ...request, node: this.#id }, isRelayed);
     } else {
       if (type === 'release' && this.held.get(key) === request.sequencer) this.held.delete(key);
-      this.#ask(client, request, isRelayed);
+      this.#submit(client, request, isRelayed);
     }
   }
 
@@ -234,12 +234,12 @@ export class Library {
     if (this.held.get(key as Scalar) !== sequencer) {
       return errorReply('preconditionFailed', `the lock ${key} is not held with sequencer ${sequencer}`);
     }
-    return this.#isSafe() ? { type: 'use_ok' } : undefined;
+    return this.#hasValidLease() ? { type: 'use_ok' } : undefined;
   }
 
-  #cached(key: Scalar): Reply | undefined {
+  #readFromCache(key: Scalar): Reply | undefined {
     const reply = this.cache.get(key);
-    if (reply === undefined || !this.#isSafe()) return undefined;
+    if (reply === undefined || !this.#hasValidLease()) return undefined;
     this.#out.cover('read-from-cache');
     return reply;
   }

@@ -56,27 +56,27 @@ class ReplyInterceptor extends Outbox<LockServiceBody> {
 
 export class LockService extends Paxos implements LockServiceDescription {
   readonly #cell: Cell;
-  readonly #answers: ReplyInterceptor;
+  readonly #interceptor: ReplyInterceptor;
   readonly #master: Master;
   readonly #library: Library;
 
   constructor({ id, nodeIds, config }: Boot<LockServiceConfig>) {
     const cell = new Cell(config.bug);
-    const answers = new ReplyInterceptor();
-    super({ id, nodeIds, config: { ...config, machine: cell, bug: null } }, answers);
+    const interceptor = new ReplyInterceptor();
+    super({ id, nodeIds, config: { ...config, machine: cell, bug: null } }, interceptor);
     this.#cell = cell;
-    this.#answers = answers;
-    this.#master = new Master(id, cell, config, answers, {
+    this.#interceptor = interceptor;
+    this.#master = new Master(id, cell, config, interceptor, {
       ballot: () => (this.role === 'leader' ? this.promised : 0),
       propose: (command) => super.propose(command),
       read: (query) => super.read(query),
       lastProposed: () => this.lastProposed,
       applied: () => this.applied,
     });
-    this.#library = new Library(id, config, answers, (client, request, isRelayed) =>
-      this.ask(client, request, isRelayed),
+    this.#library = new Library(id, config, interceptor, (client, request, isRelayed) =>
+      this.submit(client, request, isRelayed),
     );
-    answers.library = this.#library;
+    interceptor.library = this.#library;
   }
 
   get held(): ReadonlyMap<Scalar, number> {
@@ -119,7 +119,7 @@ export class LockService extends Paxos implements LockServiceDescription {
       this.#library.start(event.incarnation);
     }
     this.#master.trackLeadership();
-    const { libraryReplies } = this.#answers;
+    const { libraryReplies } = this.#interceptor;
     while (libraryReplies.length > 0) this.#library.onReply(libraryReplies.shift() as Reply);
   }
 

@@ -31,7 +31,7 @@ interface Change {
 export const sessionTimer = 'session-';
 
 /** An upper bound on a master's requests and changes in one epoch. */
-const perEpoch = 1_000_000;
+const idsPerEpoch = 1_000_000;
 
 export class Master {
   readonly #id: string;
@@ -44,18 +44,18 @@ export class Master {
   /** Equals the ballot once `begin-epoch` is applied. From then on, no request of an earlier master can take effect. */
   #epoch = 0;
   /** The counter for the ids of requests and changes. */
-  #count = 0;
+  #lastId = 0;
   /** KeepAlives that arrived before the epoch began. */
-  #early: Command[] = [];
+  #earlyKeepAlives: Command[] = [];
   /** Nodes whose lease has expired, but whose `end-session` is not applied yet. */
   readonly #expired = new Set<string>();
   /** Nodes whose caches may date from an earlier epoch. */
   readonly #unflushed = new Set<string>();
   /** The nodes that may have each file cached. */
-  readonly #caching = new Map<Scalar, Set<string>>();
+  readonly #cachingNodes = new Map<Scalar, Set<string>>();
   readonly #changes = new Map<Scalar, Change>();
   /** For each file, the highest slot that may contain a write to it. */
-  readonly #changing = new Map<Scalar, number>();
+  readonly #lastWriteSlots = new Map<Scalar, number>();
   /** For invariants: the last file modified, and the epoch of that write. */
   changed: { readonly key: Scalar; readonly epoch: number } | undefined;
 
@@ -74,9 +74,10 @@ export class Master {
     if (ballot === this.#ballot) return;
     this.#ballot = ballot;
     this.#epoch = 0;
-    this.#count = 0;
-    this.#early = [];
-    for (const memory of [this.#expired, this.#unflushed, this.#caching, this.#changes, this.#changing]) memory.clear();
+    this.#lastId = 0;
+    this.#earlyKeepAlives = [];
+    for (const collection of [this.#expired, this.#unflushed, this.#cachingNodes, this.#changes, this.#lastWriteSlots])
+      collection.clear();
     if (ballot > 0) this.#request({ type: 'begin-epoch', epoch: ballot });
   }
 
@@ -88,8 +89,8 @@ export class Master {
   }
 
   #request(request: Request): void {
-    this.#count++;
-    const id = this.#ballot * perEpoch + this.#count;
+    this.#lastId++;
+    const id = this.#ballot * idsPerEpoch + this.#lastId;
     this.#log.propose({ client: `cell-${this.#id}`, id, origin: this.#id, bornAt: this.#log.applied(), request });
   }
 
@@ -98,30 +99,30 @@ export class Master {
     if (this.#ballot === 0) return;
     const { node } = request as Request & Session;
     if (request.type === 'begin-epoch') {
-      if (request.epoch === this.#ballot) this.#begin();
+      if (request.epoch === this.#ballot) this.#beginEpoch();
     } else if (this.#epoch > 0) {
       this.#expired.delete(node);
-      this.#forget(node);
-      if (request.type === 'open-session') this.#extend(node, this.#config.leaseMs);
+      this.#forgetCache(node);
+      if (request.type === 'open-session') this.#extendLease(node, this.#config.leaseMs);
     }
   }
 
   /** §2.9: extends each session by the longest lease that an earlier master may have granted. */
-  #begin(): void {
+  #beginEpoch(): void {
     this.#epoch = this.#ballot;
     this.#out.cover('epoch-begun');
     const leaseMs = this.#config.bug === 'impatient-master' ? this.#config.heartbeatMs : this.#config.leaseMs;
     for (const node of this.#cell.state.sessions.keys()) {
       this.#unflushed.add(node);
-      this.#extend(node, leaseMs);
+      this.#extendLease(node, leaseMs);
     }
-    for (const query of this.#early.splice(0)) this.onKeepAlive(query);
+    for (const query of this.#earlyKeepAlives.splice(0)) this.onKeepAlive(query);
     this.#proposeUnblocked();
   }
 
   // Sessions (§2.8).
 
-  #extend(node: string, leaseMs: number): void {
+  #extendLease(node: string, leaseMs: number): void {
     this.#out.setTimer(`${sessionTimer}${node}`, leaseMs);
   }
 
@@ -132,12 +133,13 @@ export class Master {
   onKeepAlive(query: Command): void {
     this.trackLeadership();
     const { node, session, epoch } = query.request as Request & Session;
-    if (this.#epoch === 0) this.#early.push(query);
+    if (this.#epoch === 0) this.#earlyKeepAlives.push(query);
     if (this.#epoch === 0 || this.#expired.has(node)) return;
     if (this.#cell.state.sessions.get(node) === session) {
-      this.#extend(node, this.#config.leaseMs);
+      this.#extendLease(node, this.#config.leaseMs);
       if (epoch === this.#epoch && this.#unflushed.delete(node)) this.#proposeUnblocked();
-      for (const [key, { id }] of this.#changes) if (this.#caching.get(key)?.has(node)) this.#invalidate(node, key, id);
+      for (const [key, { id }] of this.#changes)
+        if (this.#cachingNodes.get(key)?.has(node)) this.#invalidate(node, key, id);
     }
     this.#log.read(query);
   }
@@ -153,7 +155,7 @@ export class Master {
     this.#out.log(`has not heard from ${node} for a lease period`);
     this.#expired.add(node);
     this.#endSession(node);
-    this.#forget(node);
+    this.#forgetCache(node);
   }
 
   #endSession(node: string): void {
@@ -162,9 +164,9 @@ export class Master {
   }
 
   /** Records that a node's cache is empty. */
-  #forget(node: string): void {
+  #forgetCache(node: string): void {
     this.#unflushed.delete(node);
-    for (const nodes of this.#caching.values()) nodes.delete(node);
+    for (const nodes of this.#cachingNodes.values()) nodes.delete(node);
     this.#proposeUnblocked();
   }
 
@@ -177,8 +179,8 @@ export class Master {
       this.#log.read(query);
       return;
     }
-    const nodes = this.#caching.get(key) ?? new Set();
-    this.#caching.set(key, nodes.add(node));
+    const nodes = this.#cachingNodes.get(key) ?? new Set();
+    this.#cachingNodes.set(key, nodes.add(node));
     this.#log.read({ ...query, request: { ...query.request, cachable: true } });
   }
 
@@ -186,7 +188,7 @@ export class Master {
   #isCachable(key: Scalar): boolean {
     if (this.#epoch === 0) return false;
     if (this.#config.bug === 'cachable-while-changing') return true;
-    return !this.#changes.has(key) && (this.#changing.get(key) ?? 0) <= this.#log.applied();
+    return !this.#changes.has(key) && (this.#lastWriteSlots.get(key) ?? 0) <= this.#log.applied();
   }
 
   /** Handles a write to a file, delaying it until no client has the file cached. */
@@ -200,23 +202,23 @@ export class Master {
       return;
     }
     if (!this.#mayBeCached(key)) {
-      this.#change(key, [command]);
+      this.#proposeWrites(key, [command]);
       return;
     }
-    const change = { id: this.#ballot * perEpoch + ++this.#count, commands: [command] };
+    const change = { id: this.#ballot * idsPerEpoch + ++this.#lastId, commands: [command] };
     this.#changes.set(key, change);
-    for (const node of this.#caching.get(key) ?? []) this.#invalidate(node, key, change.id);
+    for (const node of this.#cachingNodes.get(key) ?? []) this.#invalidate(node, key, change.id);
     if (this.#config.bug === 'impatient-change') this.#proposeUnblocked();
   }
 
   #mayBeCached(key: Scalar): boolean {
-    return this.#epoch === 0 || this.#unflushed.size > 0 || (this.#caching.get(key)?.size ?? 0) > 0;
+    return this.#epoch === 0 || this.#unflushed.size > 0 || (this.#cachingNodes.get(key)?.size ?? 0) > 0;
   }
 
-  #change(key: Scalar, commands: readonly Command[]): void {
+  #proposeWrites(key: Scalar, commands: readonly Command[]): void {
     this.changed = { key, epoch: this.#epoch };
     for (const command of commands) this.#log.propose(command);
-    this.#changing.set(key, this.#log.lastProposed());
+    this.#lastWriteSlots.set(key, this.#log.lastProposed());
   }
 
   #invalidate(node: string, key: Scalar, change: number): void {
@@ -225,7 +227,7 @@ export class Master {
 
   onInvalidated(node: string, { key, change }: Invalidated): void {
     if (this.#changes.get(key)?.id !== change) return;
-    this.#caching.get(key)?.delete(node);
+    this.#cachingNodes.get(key)?.delete(node);
     this.#proposeUnblocked();
   }
 
@@ -234,7 +236,7 @@ export class Master {
     for (const [key, { commands }] of this.#changes) {
       if (this.#mayBeCached(key) && this.#config.bug !== 'impatient-change') continue;
       this.#changes.delete(key);
-      this.#change(key, commands);
+      this.#proposeWrites(key, commands);
     }
   }
 }

@@ -29,10 +29,10 @@ function guaranteesWith(options: Readonly<Record<string, string>>): readonly Gua
     driftPpmMax: percent * 10_000 - naturalDriftPpm,
     except: `clock rates that differ by ${percent}% or more`,
   });
-  const ofLeases = options.leases === 'ignored' ? always : byLease;
+  const leaseGuarantee = options.leases === 'ignored' ? always : byLease;
   return [
     ...['exclusion-by-sequencer', 'recovery', 'invariants'].map(always),
-    ...['exclusion-by-lease', 'linearizable', 'causal'].map(ofLeases),
+    ...['exclusion-by-lease', 'linearizable', 'causal'].map(leaseGuarantee),
   ];
 }
 

@@ -20,7 +20,7 @@ interface Producer {
 interface Outstanding {
   readonly id: number;
   /** The unanswered request to each partition. */
-  readonly asked: Map<number, Produce | Consume>;
+  readonly requests: Map<number, Produce | Consume>;
   readonly isSend: boolean;
   msgs: Polled;
   /** In ticks. */
@@ -50,14 +50,14 @@ export class BrokerClients {
     // The abandoned send may still take effect, so switch to a new producer instead of reusing its sequence number.
     if (this.#outstanding.get(client)?.isSend) this.#producers.delete(client);
     const isSend = kind === 'command';
-    const asked = isSend ? this.#produce(client, id, request) : this.#consume(client, id, request);
-    const outstanding = { id, asked, isSend, msgs: {}, age: 0, isSubmitted: false };
+    const requests = isSend ? this.#produce(client, id, request) : this.#consume(client, id, request);
+    const outstanding = { id, requests, isSend, msgs: {}, age: 0, isSubmitted: false };
     this.#outstanding.set(client, outstanding);
-    if (asked.size === 0) this.#answer(client, outstanding, { type: 'poll_ok', msgs: {} });
+    if (requests.size === 0) this.#answer(client, outstanding, { type: 'poll_ok', msgs: {} });
     else this.#submit(outstanding);
   }
 
-  #produce(client: string, id: number, { key, msg }: Request): Outstanding['asked'] {
+  #produce(client: string, id: number, { key, msg }: Request): Outstanding['requests'] {
     const { id: broker, epoch, config } = this.#context;
     const producer = getOrInsert(this.#producers, client, () => ({
       name: `${broker}.${epoch}.${++this.#producerCount}`,
@@ -75,18 +75,18 @@ export class BrokerClients {
     return new Map([[partition, { type: 'produce', client, id, partition, record }]]);
   }
 
-  #consume(client: string, id: number, request: Request): Outstanding['asked'] {
-    const asked = new Map<number, Consume>();
+  #consume(client: string, id: number, request: Request): Outstanding['requests'] {
+    const requests = new Map<number, Consume>();
     for (const [key, offset] of Object.entries(request.offsets as Consume['offsets'])) {
       const partition = partitionOf(key, this.#context.config.partitions);
-      const offsets = { ...asked.get(partition)?.offsets, [key]: offset };
-      asked.set(partition, { type: 'consume', client, id, partition, offsets });
+      const offsets = { ...requests.get(partition)?.offsets, [key]: offset };
+      requests.set(partition, { type: 'consume', client, id, partition, offsets });
     }
-    return asked;
+    return requests;
   }
 
   #submit(outstanding: Outstanding): void {
-    for (const [partition, request] of outstanding.asked) {
+    for (const [partition, request] of outstanding.requests) {
       const leader = this.#context.metadata.partition(partition).leader;
       if (leader === null) continue;
       outstanding.isSubmitted = true;
@@ -102,16 +102,16 @@ export class BrokerClients {
   onProduceReply({ client, id, offset }: ProduceReply): void {
     const outstanding = this.#outstanding.get(client);
     if (outstanding?.id !== id) return;
-    for (const { partition, record } of outstanding.asked.values() as Iterable<Produce>)
+    for (const { partition, record } of outstanding.requests.values() as Iterable<Produce>)
       this.#producers.get(client)?.sequences.set(partition, record.sequence + 1);
     this.#answer(client, outstanding, { type: 'send_ok', offset });
   }
 
   onConsumeReply({ client, id, partition, msgs }: ConsumeReply): void {
     const outstanding = this.#outstanding.get(client);
-    if (outstanding?.id !== id || !outstanding.asked.delete(partition)) return;
+    if (outstanding?.id !== id || !outstanding.requests.delete(partition)) return;
     outstanding.msgs = { ...outstanding.msgs, ...msgs };
-    if (outstanding.asked.size === 0) this.#answerPoll(client, outstanding);
+    if (outstanding.requests.size === 0) this.#answerPoll(client, outstanding);
   }
 
   #answerPoll(client: string, outstanding: Outstanding): void {

@@ -16,7 +16,7 @@ export class Controller {
   }
 
   /** @param term the term in which this node leads, or 0 if it is not the leader */
-  lead(term: number): void {
+  setTerm(term: number): void {
     if (term === this.#term) return;
     this.#term = term;
     for (const id of this.#nodeIds) this.#lastHeartbeat.set(id, this.#context.tick);
@@ -27,8 +27,8 @@ export class Controller {
     if (this.#term === 0) return undefined;
     this.#lastHeartbeat.set(broker, this.#context.tick);
     const { epoch, isFenced } = this.#context.metadata.broker(broker);
-    const isNews = brokerEpoch > epoch || (brokerEpoch === epoch && isFenced);
-    return isNews ? { type: 'change-broker', broker, epoch: brokerEpoch, isFenced: false } : undefined;
+    const needsRegistration = brokerEpoch > epoch || (brokerEpoch === epoch && isFenced);
+    return needsRegistration ? { type: 'change-broker', broker, epoch: brokerEpoch, isFenced: false } : undefined;
   }
 
   /** Returns the changes that fence brokers whose sessions have timed out. */

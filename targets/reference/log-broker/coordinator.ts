@@ -95,12 +95,12 @@ export class Coordinator {
 
   #assignmentOf(member: string): Assignment {
     const members = [...this.#members.keys()];
-    const own = Array.from({ length: this.#context.config.partitions }, (_, partition) => partition).filter(
+    const assigned = Array.from({ length: this.#context.config.partitions }, (_, partition) => partition).filter(
       (partition) => members[partition % members.length] === member,
     );
     return {
       generation: this.#generation,
-      offsets: Object.fromEntries(own.map((partition) => [partition, this.#offsets.get(partition) ?? 0])),
+      offsets: Object.fromEntries(assigned.map((partition) => [partition, this.#offsets.get(partition) ?? 0])),
     };
   }
 

@@ -11,7 +11,7 @@ export class Follower {
   readonly #replicas: readonly (Replica | undefined)[];
   #fetches = 0;
   /** The in-flight fetch to each leader. */
-  readonly #open = new Map<string, { readonly id: number; readonly tick: number }>();
+  readonly #inFlight = new Map<string, { readonly id: number; readonly tick: number }>();
 
   constructor(context: BrokerContext, replicas: readonly (Replica | undefined)[]) {
     this.#context = context;
@@ -21,26 +21,26 @@ export class Follower {
   /** Fetches all partitions for which this broker follows `leader`. Replies to earlier fetches are then ignored. */
   fetchFrom(leader: string): void {
     const { id: self, epoch: brokerEpoch, metadata, out, tick } = this.#context;
-    const led = this.#replicas.filter(
+    const followed = this.#replicas.filter(
       (replica) => replica !== undefined && metadata.partitions[replica.partition]?.leader === leader,
     ) as readonly Replica[];
-    if (leader === self || led.length === 0) {
-      this.#open.delete(leader);
+    if (leader === self || followed.length === 0) {
+      this.#inFlight.delete(leader);
       return;
     }
     const id = brokerEpoch * fetchesPerIncarnation + ++this.#fetches;
-    this.#open.set(leader, { id, tick });
-    out.send(leader, { type: 'fetch', id, brokerEpoch, positions: led.map(({ position }) => position) });
+    this.#inFlight.set(leader, { id, tick });
+    out.send(leader, { type: 'fetch', id, brokerEpoch, positions: followed.map(({ position }) => position) });
   }
 
   onFetchReply(leader: string, { id, partitions }: FetchReply): void {
-    if (this.#open.get(leader)?.id !== id) return;
-    for (const fetched of partitions) this.#take(this.#replicas[fetched.partition] as Replica, fetched);
+    if (this.#inFlight.get(leader)?.id !== id) return;
+    for (const fetched of partitions) this.#applyFetched(this.#replicas[fetched.partition] as Replica, fetched);
     // The next fetch is sent once the records are durable, so it doubles as their acknowledgement.
     this.fetchFrom(leader);
   }
 
-  #take(replica: Replica, { records, highWatermark, diverging }: Fetched): void {
+  #applyFetched(replica: Replica, { records, highWatermark, diverging }: Fetched): void {
     if (diverging !== null) {
       this.#truncate(replica, diverging);
       return;
@@ -54,14 +54,14 @@ export class Follower {
    * fetch checks the epoch before it (KIP-279).
    */
   #truncate(replica: Replica, { epoch, endOffset }: EpochEnd): void {
-    const own = replica.endOfEpoch(epoch);
+    const localEnd = replica.endOfEpoch(epoch);
     this.#context.out.cover('log-truncated');
-    replica.truncate(own.epoch === epoch ? Math.min(own.endOffset, endOffset) : own.endOffset);
+    replica.truncate(localEnd.epoch === epoch ? Math.min(localEnd.endOffset, endOffset) : localEnd.endOffset);
   }
 
   /** Retries fetches that have timed out. */
   onTick(): void {
     const { tick, config } = this.#context;
-    for (const [leader, open] of this.#open) if (tick - open.tick >= config.retryTicks) this.fetchFrom(leader);
+    for (const [leader, open] of this.#inFlight) if (tick - open.tick >= config.retryTicks) this.fetchFrom(leader);
   }
 }

@@ -31,7 +31,7 @@ interface Transaction {
   readonly polled: { [key: string]: (readonly [offset: number, msg: Json])[] };
   readonly sent: number[];
   /** The unanswered requests to leaders, keyed by id. */
-  readonly asked: Map<number, Produce | Process>;
+  readonly requests: Map<number, Produce | Process>;
 }
 
 export class GroupMember {
@@ -43,7 +43,7 @@ export class GroupMember {
    * A suffix of the member id. It changes after a transaction with an unknown outcome, so that the new generation
    * fences a late commit.
    */
-  #name = 0;
+  #memberSuffix = 0;
 
   constructor(context: BrokerContext) {
     this.#context = context;
@@ -52,22 +52,22 @@ export class GroupMember {
   onRequest(client: string, request: Request): void {
     const { msg_id: id, sends } = request;
     if (typeof id !== 'number') return;
-    const areSends = Array.isArray(sends) && sends.every((send) => Array.isArray(send) && typeof send[0] === 'string');
-    if (!areSends) {
+    const isValid = Array.isArray(sends) && sends.every((send) => Array.isArray(send) && typeof send[0] === 'string');
+    if (!isValid) {
       const reply = errorReply('malformedRequest', 'process needs sends, pairs of a key and a message');
       this.#context.out.send(client, inReplyTo(id, reply));
       return;
     }
     this.#waiting.push({ client, id, sends: sends as unknown as Job['sends'], age: 0 });
-    if (this.#current === undefined) this.#next();
+    if (this.#current === undefined) this.#beginNextJob();
   }
 
-  #next(): void {
+  #beginNextJob(): void {
     const job = this.#waiting.shift();
     this.#current = undefined;
     if (job === undefined) return;
     const { id, epoch, config } = this.#context;
-    const member = `${id}.${epoch}.${this.#name}`;
+    const member = `${id}.${epoch}.${this.#memberSuffix}`;
     const name = `${member}.${++this.#count}`;
     this.#current = {
       name,
@@ -77,21 +77,21 @@ export class GroupMember {
       offsets: {},
       polled: {},
       sent: [],
-      asked: new Map(),
+      requests: new Map(),
     };
     const partitions = [...new Set(job.sends.map(([key]) => partitionOf(key, config.partitions)))];
-    this.#command({ does: 'begin', member, transaction: name, partitions }, 0);
+    this.#sendCommand({ does: 'begin', member, transaction: name, partitions }, 0);
   }
 
   /** Sends a command to the coordinator. `sequence` is 0 for a transaction's first command. */
-  #command(command: Command, sequence: number): void {
+  #sendCommand(command: Command, sequence: number): void {
     const { name } = this.#current as Transaction;
     const record = { producer: `${name} coordinated`, sequence, key: '', value: command, transaction: null };
     this.#produce(this.#context.config.partitions, record);
   }
 
   #produce(partition: number, record: Omit<Record, 'epoch'>): void {
-    this.#ask({ type: 'produce', client: '', id: this.#nextId(), partition, record });
+    this.#sendRequest({ type: 'produce', client: '', id: this.#nextId(), partition, record });
   }
 
   /** Returns an id that is unique across incarnations, because replies to an earlier one may arrive late. */
@@ -99,8 +99,8 @@ export class GroupMember {
     return this.#context.epoch * fetchesPerIncarnation + ++this.#count;
   }
 
-  #ask(request: Produce | Process): void {
-    this.#current?.asked.set(request.id, request);
+  #sendRequest(request: Produce | Process): void {
+    this.#current?.requests.set(request.id, request);
     this.#submit(request);
   }
 
@@ -111,12 +111,12 @@ export class GroupMember {
 
   /** Resends all outstanding requests, after a possible leader change. */
   submitAll(): void {
-    for (const request of this.#current?.asked.values() ?? []) this.#submit(request);
+    for (const request of this.#current?.requests.values() ?? []) this.#submit(request);
   }
 
   onProduceReply({ id, offset, result }: ProduceReply): void {
     const current = this.#current;
-    if (!current?.asked.delete(id)) return;
+    if (!current?.requests.delete(id)) return;
     if (current.stage === 'begin') this.#poll(current, result as Assignment);
     else if (current.stage === 'send') {
       current.sent.push(offset);
@@ -129,20 +129,20 @@ export class GroupMember {
     current.generation = generation;
     for (const partition in offsets) {
       const offset = offsets[partition] as number;
-      this.#ask({ type: 'process', id: this.#nextId(), partition: Number(partition), offset });
+      this.#sendRequest({ type: 'process', id: this.#nextId(), partition: Number(partition), offset });
     }
-    if (current.asked.size === 0) this.#send(current);
+    if (current.requests.size === 0) this.#send(current);
   }
 
   onProcessReply({ id, partition, records, next }: ProcessReply): void {
     const current = this.#current;
-    if (!current?.asked.delete(id)) return;
+    if (!current?.requests.delete(id)) return;
     current.offsets[partition] = next;
     for (const [offset, key, msg] of records) {
       current.polled[key] ??= [];
       current.polled[key].push([offset, msg]);
     }
-    if (current.asked.size === 0) this.#send(current);
+    if (current.requests.size === 0) this.#send(current);
   }
 
   /** Sends the next message, or commits. Sends are sequential, because a partition must receive them in order. */
@@ -151,7 +151,7 @@ export class GroupMember {
     const next = job.sends[sent.length];
     if (next === undefined) {
       current.stage = 'end';
-      this.#command({ does: 'end', transaction: name, commits: true, generation, offsets }, 1);
+      this.#sendCommand({ does: 'end', transaction: name, commits: true, generation, offsets }, 1);
       return;
     }
     current.stage = 'send';
@@ -171,7 +171,7 @@ export class GroupMember {
         ? { type: 'process_ok', polled, offsets: sent }
         : errorReply('abort', 'the group has other members now, or the transaction took too long'),
     );
-    this.#next();
+    this.#beginNextJob();
   }
 
   #reply({ client, id }: Job, reply: Reply): void {
@@ -192,8 +192,8 @@ export class GroupMember {
       // Only this member can commit the transaction, so the coordinator will eventually abort it.
       this.#answer(current, false);
     } else if (age >= forgottenTicks) {
-      this.#name++;
-      this.#next();
+      this.#memberSuffix++;
+      this.#beginNextJob();
     } else if (age % retryTicks === 0) this.submitAll();
   }
 }

@@ -13,7 +13,7 @@ type Monitor = InvariantMonitor<BrokerDescription>;
 type Descriptions = readonly (BrokerDescription | undefined)[];
 
 /** Compares by identity first, which almost always suffices. A record restored from disk may be a copy. */
-const isSame = (a: Record | undefined, b: Record): boolean =>
+const isSameRecord = (a: Record | undefined, b: Record): boolean =>
   a === b || (a !== undefined && a.epoch === b.epoch && a.producer === b.producer && a.sequence === b.sequence);
 
 const formatRecord = (record: Record | undefined): string =>
@@ -69,7 +69,7 @@ function logMatching(nodeIds: readonly string[]): Monitor {
   const committed = new Committed();
   return monitorNode((node, changed) => {
     return committed.observe(changed, node, (record, offset, { partition }, first) =>
-      first === undefined || isSame(first, record)
+      first === undefined || isSameRecord(first, record)
         ? undefined
         : `${nodeIds[changed]} committed ${formatRecord(record)} at offset ${offset} of partition ${partition}, but ${formatRecord(first)} was already committed there`,
     );
@@ -79,11 +79,16 @@ function logMatching(nodeIds: readonly string[]): Monitor {
 /**
  * Describes the first record from offset `from` on that was committed before `epoch` but is missing from the replica.
  */
-function missing(commits: readonly Commit[] = [], from: number, replica: Replica, epoch: number): string | undefined {
+function describeMissing(
+  commits: readonly Commit[] = [],
+  from: number,
+  replica: Replica,
+  epoch: number,
+): string | undefined {
   for (let offset = from; offset < commits.length; offset++) {
     const found = replica.at(offset);
     const { record, inEpoch } = commits[offset] as Commit;
-    if (inEpoch < epoch && !isSame(found, record))
+    if (inEpoch < epoch && !isSameRecord(found, record))
       return `has ${formatRecord(found)} at offset ${offset} of partition ${replica.partition}, but ${formatRecord(record)} was committed there in epoch ${inEpoch}`;
   }
   return undefined;
@@ -94,11 +99,11 @@ function leaderCompleteness(nodeIds: readonly string[]): Monitor {
   const lastEpochLed = nodeIds.map((): number[] => []);
 
   /** Checks the leaders of later epochs, which may already exist when a leader commits a record. */
-  const laterLeaders = (descriptions: Descriptions, { partition, leaderEpoch }: Replica, offset: number) => {
+  const checkLaterLeaders = (descriptions: Descriptions, { partition, leaderEpoch }: Replica, offset: number) => {
     for (let i = 0; i < descriptions.length; i++) {
       const replica = descriptions[i]?.leads(partition) ? descriptions[i]?.replicas[partition] : undefined;
       if (replica === undefined || replica.leaderEpoch <= leaderEpoch) continue;
-      const reason = missing(committed.commits[partition], offset, replica, replica.leaderEpoch);
+      const reason = describeMissing(committed.commits[partition], offset, replica, replica.leaderEpoch);
       if (reason !== undefined) return `${nodeIds[i]}, the leader of epoch ${replica.leaderEpoch}, ${reason}`;
     }
     return undefined;
@@ -110,11 +115,11 @@ function leaderCompleteness(nodeIds: readonly string[]): Monitor {
       if (replica === undefined || led[replica.partition] === replica.leaderEpoch) continue;
       if (!node.leads(replica.partition)) continue;
       led[replica.partition] = replica.leaderEpoch;
-      const reason = missing(committed.commits[replica.partition], 0, replica, replica.leaderEpoch);
+      const reason = describeMissing(committed.commits[replica.partition], 0, replica, replica.leaderEpoch);
       if (reason !== undefined) return `${nodeIds[changed]}, the leader of epoch ${replica.leaderEpoch}, ${reason}`;
     }
     return committed.observe(changed, node, (_, offset, replica, first) =>
-      first === undefined ? laterLeaders(descriptions, replica, offset) : undefined,
+      first === undefined ? checkLaterLeaders(descriptions, replica, offset) : undefined,
     );
   });
 }
@@ -124,13 +129,13 @@ function candidateCompleteness(nodeIds: readonly string[]): Monitor {
   const committed = new Committed();
   let version = 0;
 
-  function lacking(descriptions: Descriptions, latest: BrokerDescription, partition: number, from: number) {
+  function checkCandidates(descriptions: Descriptions, latest: BrokerDescription, partition: number, from: number) {
     const { isr, elr } = latest.metadata.partition(partition);
     for (let i = 0; i < descriptions.length; i++) {
       const id = nodeIds[i] as string;
       const replica = descriptions[i]?.replicas[partition];
       if (replica === undefined || !(isr.includes(id) || elr.includes(id))) continue;
-      const reason = missing(committed.commits[partition], from, replica, Number.POSITIVE_INFINITY);
+      const reason = describeMissing(committed.commits[partition], from, replica, Number.POSITIVE_INFINITY);
       if (reason !== undefined) return `${id}, which is eligible to lead, ${reason}`;
     }
     return undefined;
@@ -140,14 +145,14 @@ function candidateCompleteness(nodeIds: readonly string[]): Monitor {
     if (node.metadata.version > version) {
       version = node.metadata.version;
       for (let partition = 0; partition < node.metadata.partitions.length; partition++) {
-        const reason = lacking(descriptions, node, partition, 0);
+        const reason = checkCandidates(descriptions, node, partition, 0);
         if (reason !== undefined) return reason;
       }
     }
     return committed.observe(changed, node, (_, offset, { partition }, first) => {
       const latest = descriptions.find((each) => each?.metadata.version === version);
       if (first !== undefined || latest === undefined) return undefined;
-      return lacking(descriptions, latest, partition, offset);
+      return checkCandidates(descriptions, latest, partition, offset);
     });
   });
 }
@@ -160,9 +165,9 @@ function exactlyOnce(): Monitor {
     return committed.observe(changed, node, ({ producer, sequence }, offset, { partition }, first) => {
       if (first !== undefined) return undefined;
       sequences[partition] ??= new Map();
-      const ofPartition = sequences[partition] as Map<string, number>;
-      const next = (ofPartition.get(producer) ?? -1) + 1;
-      ofPartition.set(producer, sequence);
+      const lastSequences = sequences[partition] as Map<string, number>;
+      const next = (lastSequences.get(producer) ?? -1) + 1;
+      lastSequences.set(producer, sequence);
       return sequence === next
         ? undefined
         : `record ${sequence} of producer ${producer} was committed at offset ${offset} of partition ${partition}, but record ${next} was expected`;

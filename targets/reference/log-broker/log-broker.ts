@@ -101,10 +101,10 @@ export class LogBroker implements BrokerDescription {
   /** The number of leaderless or under-replicated partitions, plus the locally led ones with open transactions. */
   get unfinished(): number {
     const { partitions } = this.#context.metadata;
-    const isWhole = ({ leader, isr, replicas }: PartitionState): boolean =>
+    const isFullyReplicated = ({ leader, isr, replicas }: PartitionState): boolean =>
       leader !== null && isr.length === replicas.length;
     const open = [...this.#leaders.values()].filter((leader) => leader.hasOpenTransactions);
-    return partitions.filter((partition) => !isWhole(partition)).length + open.length;
+    return partitions.filter((partition) => !isFullyReplicated(partition)).length + open.length;
   }
   get metadata(): Metadata {
     return this.#context.metadata;
@@ -119,7 +119,7 @@ export class LogBroker implements BrokerDescription {
     if (event.type === 'start') this.#start(event);
     else if (event.type === 'message') this.#receive(event.message);
     else if (event.name === 'tick') this.#onTick();
-    else this.#control(event);
+    else this.#stepRaft(event);
     for (const effect of this.#context.out.take()) this.#effects.push(effect);
     return this.#effects;
   }
@@ -131,7 +131,7 @@ export class LogBroker implements BrokerDescription {
       (isForGroup ? this.#member : this.#clients).onRequest(src, body as Request);
       return;
     }
-    if (!deliver(this.#handlers, src, body)) this.#control({ type: 'message', nowMs: this.#nowMs, message });
+    if (!deliver(this.#handlers, src, body)) this.#stepRaft({ type: 'message', nowMs: this.#nowMs, message });
   }
 
   readonly #handlers: Handlers<BrokerMessage> = {
@@ -155,7 +155,7 @@ export class LogBroker implements BrokerDescription {
   #start(event: StartEvent): void {
     this.#context.epoch = event.incarnation;
     for (const replica of this.replicas) replica?.restore(event.durable);
-    this.#control(event);
+    this.#stepRaft(event);
     this.#context.out.setTimer('tick', this.#context.config.tickMs);
   }
 
@@ -180,13 +180,13 @@ export class LogBroker implements BrokerDescription {
 
   // The controllers.
 
-  #control(event: Event<BrokerBody>): void {
+  #stepRaft(event: Event<BrokerBody>): void {
     for (const effect of this.#raft.step(event as Event<RaftBody>)) {
       // Drop Raft's replies to proposals, because the outcome is visible in the metadata.
-      const isForOutside = effect.type !== 'mark' && (effect.type !== 'send' || !isClientId(effect.to));
-      if (isForOutside) this.#effects.push(effect);
+      const isExternal = effect.type !== 'mark' && (effect.type !== 'send' || !isClientId(effect.to));
+      if (isExternal) this.#effects.push(effect);
     }
-    this.#controller.lead(this.#raft.role === 'leader' ? this.#raft.term : 0);
+    this.#controller.setTerm(this.#raft.role === 'leader' ? this.#raft.term : 0);
     if (this.#metadataVersion !== this.#context.metadata.version) this.#onMetadata();
   }
 
@@ -200,7 +200,7 @@ export class LogBroker implements BrokerDescription {
     const subject = change.type === 'change-broker' ? change.broker : change.partition;
     const body = { ...change, msg_id: ++this.#proposals } as Body;
     const message = { src: `c-${id}.${epoch}-${subject}`, dest: id, body };
-    this.#control({ type: 'message', nowMs: this.#nowMs, message });
+    this.#stepRaft({ type: 'message', nowMs: this.#nowMs, message });
   }
 
   /**
@@ -212,7 +212,7 @@ export class LogBroker implements BrokerDescription {
     this.#metadataVersion = metadata.version;
     if (metadata.broker(id).epoch !== epoch) return;
     for (const replica of this.replicas) if (replica !== undefined) this.#applyRole(replica);
-    for (const follower of this.#sessions.keys()) this.#takeFetch(follower);
+    for (const follower of this.#sessions.keys()) this.#processFetch(follower);
     for (const leader of this.#nodeIds) this.#follower.fetchFrom(leader);
     this.#clients.submitAll();
     this.#member.submitAll();
@@ -266,10 +266,10 @@ export class LogBroker implements BrokerDescription {
     // Ignore a reordered fetch, because its positions are stale.
     if (fetch.id <= (this.#sessions.get(src)?.fetch.id ?? 0)) return;
     this.#sessions.set(src, { fetch, isOpen: true });
-    this.#takeFetch(src);
+    this.#processFetch(src);
   }
 
-  #takeFetch(follower: string): void {
+  #processFetch(follower: string): void {
     const { fetch } = this.#sessions.get(follower) as Session;
     for (const position of fetch.positions) {
       const leader = this.#leaders.get(position.partition);
@@ -284,7 +284,7 @@ export class LogBroker implements BrokerDescription {
     if (!session.isOpen) return;
     const partitions: Fetched[] = [];
     for (const position of session.fetch.positions) {
-      const fetched = this.#leaders.get(position.partition)?.answerTo(position, isDue);
+      const fetched = this.#leaders.get(position.partition)?.fetchResult(position, isDue);
       if (fetched !== undefined) partitions.push(fetched);
     }
     if (partitions.length === 0 && !isDue) return;

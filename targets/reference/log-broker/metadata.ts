@@ -79,9 +79,12 @@ export class Metadata {
     if (epoch < known.epoch || (epoch === known.epoch && isFenced === known.isFenced)) return;
     this.#brokers.set(id, { epoch, isFenced });
     // A restarted broker has lost its unsynced records. A broker's first registration removes it from nothing.
-    const hasLost = epoch > known.epoch && this.#config.flushIntervalMessages === neverFlushed;
-    const left = known.epoch === 0 ? this.partitions : this.partitions.map((each) => this.#without(each, id, hasLost));
-    this.partitions = left.map((partition) => this.#elected(partition));
+    const hasLostRecords = epoch > known.epoch && this.#config.flushIntervalMessages === neverFlushed;
+    const left =
+      known.epoch === 0
+        ? this.partitions
+        : this.partitions.map((each) => this.#withoutBroker(each, id, hasLostRecords));
+    this.partitions = left.map((partition) => this.#withLeader(partition));
     this.version++;
   }
 
@@ -98,14 +101,14 @@ export class Metadata {
     this.version++;
   }
 
-  #without(partition: PartitionState, id: string, hasLost: boolean): PartitionState {
+  #withoutBroker(partition: PartitionState, id: string, hasLostRecords: boolean): PartitionState {
     const { isr, elr, leader } = partition;
     if (!isr.includes(id) && !elr.includes(id) && leader !== id) return partition;
     const left = this.#withIsr(
       { ...partition, leader: leader === id ? null : leader },
       isr.filter((other) => other !== id),
     );
-    return hasLost ? { ...left, elr: left.elr.filter((other) => other !== id) } : left;
+    return hasLostRecords ? { ...left, elr: left.elr.filter((other) => other !== id) } : left;
   }
 
   /** Sets the ISR. While it is below the minimum, the replicas that leave it stay eligible. */
@@ -119,17 +122,17 @@ export class Metadata {
    * Elects a leader if there is none. As in Kafka, it prefers the ISR, then the ELR, then the last leader if both are
    * empty.
    */
-  #elected(partition: PartitionState): PartitionState {
+  #withLeader(partition: PartitionState): PartitionState {
     const { replicas, leader, isr, elr, lastLeader } = partition;
     if (leader !== null) return partition;
     const isAlive = (id: string): boolean => !this.broker(id).isFenced;
-    const isLost = isr.length === 0 && elr.length === 0;
+    const hasNoCandidate = isr.length === 0 && elr.length === 0;
     const clean = isr.find(isAlive) ?? elr.find(isAlive);
     const elected =
       this.#config.bug === 'elects-any-replica'
         ? replicas.find(isAlive)
         : (clean ??
-          (isLost && lastLeader !== null && isAlive(lastLeader) ? lastLeader : undefined) ??
+          (hasNoCandidate && lastLeader !== null && isAlive(lastLeader) ? lastLeader : undefined) ??
           (this.#config.uncleanLeaderElection === 'true' ? replicas.find(isAlive) : undefined));
     if (elected === undefined) return partition;
     const next = { ...partition, leader: elected, lastLeader: elected, leaderEpoch: partition.leaderEpoch + 1 };

@@ -35,7 +35,7 @@ export class PartitionLeader {
   readonly #context: BrokerContext;
   readonly #replica: Replica;
   /** The tick at which this epoch began. */
-  readonly #since: number;
+  readonly #startTick: number;
   /** The end offset when this epoch began. All records that earlier leaders committed precede it. */
   readonly #epochStart: number;
   /** All records before this offset are on the local disk. */
@@ -54,16 +54,16 @@ export class PartitionLeader {
   constructor(context: BrokerContext, replica: Replica) {
     this.#context = context;
     this.#replica = replica;
-    this.#since = context.tick;
+    this.#startTick = context.tick;
     this.#epochStart = replica.endOffset;
     this.#flushed = replica.endOffset;
     // Rebuild the producer state, because a retried record may have been appended in an earlier epoch.
-    for (let offset = 0; offset < replica.endOffset; offset++) this.#note(replica.at(offset) as Record, offset);
+    for (let offset = 0; offset < replica.endOffset; offset++) this.#indexRecord(replica.at(offset) as Record, offset);
     if (context.config.bug === 'forgets-sequences') this.#producers.clear();
     if (replica.partition === context.config.partitions) this.coordinator = new Coordinator(context, replica, this);
   }
 
-  #note(record: Record, offset: number): void {
+  #indexRecord(record: Record, offset: number): void {
     this.#producers.set(record.producer, { sequence: record.sequence, offset });
     this.#transactions.add(record, offset);
   }
@@ -99,7 +99,7 @@ export class PartitionLeader {
     if (isIdempotent && !isNext && this.#context.config.bug !== 'forgets-sequences') return;
     // A record after the marker would start a hanging transaction and block consumers forever (KIP-890).
     if (transaction === 'open' && this.#transactions.endOf(producer) !== undefined) return;
-    if (!this.#acksAlone && !this.#hasEnoughInSync()) {
+    if (!this.#acksBeforeReplication && !this.#hasEnoughInSync()) {
       this.#context.out.cover('not-enough-replicas');
       return;
     }
@@ -112,7 +112,7 @@ export class PartitionLeader {
   }
 
   /** Whether to acknowledge before replication. The coordinator's records always wait for the ISR. */
-  get #acksAlone(): boolean {
+  get #acksBeforeReplication(): boolean {
     return this.#context.config.acks === '1' && this.coordinator === undefined;
   }
 
@@ -121,13 +121,13 @@ export class PartitionLeader {
     const { producer, sequence, key, value, transaction } = fields;
     const record: Record = { epoch: leaderEpoch, producer, sequence, key, value, transaction };
     this.#replica.append([record]);
-    this.#note(record, offset);
+    this.#indexRecord(record, offset);
     this.#context.out.send(this.#context.id, { type: 'flushed', partition, leaderEpoch, offset: offset + 1 });
     return offset;
   }
 
   #acknowledgeOnceCommitted(waiting: Waiting): void {
-    if (this.#acksAlone || waiting.offset < this.#replica.highWatermark) this.#acknowledge(waiting);
+    if (this.#acksBeforeReplication || waiting.offset < this.#replica.highWatermark) this.#acknowledge(waiting);
     else this.#waiting.push(waiting);
   }
 
@@ -208,7 +208,7 @@ export class PartitionLeader {
     if (joins) this.#joining.add(from);
     // Under load a follower never reaches the end, so it only has to reach the end as of its previous fetch.
     const hasCaughtUp = joins || offset >= (before?.leaderEnd ?? endOffset);
-    const caughtUpTick = hasCaughtUp ? this.#context.tick : (before?.caughtUpTick ?? this.#since);
+    const caughtUpTick = hasCaughtUp ? this.#context.tick : (before?.caughtUpTick ?? this.#startTick);
     this.#followers.set(from, { offset, brokerEpoch, caughtUpTick, leaderEnd: endOffset });
     this.#advanceHighWatermark();
     return joins;
@@ -226,13 +226,13 @@ export class PartitionLeader {
   }
 
   /** Returns this partition's part of a fetch reply, or undefined if there is nothing to send yet. */
-  answerTo(position: FetchPosition, isDue: boolean): Fetched | undefined {
+  fetchResult(position: FetchPosition, isDue: boolean): Fetched | undefined {
     const { partition, leaderEpoch, endOffset, highWatermark } = this.#replica;
     if (position.leaderEpoch !== leaderEpoch) return undefined;
     const diverging = this.#divergence(position);
     if (diverging !== null) return { partition, records: [], highWatermark, diverging };
-    const hasNews = position.offset < endOffset || (isDue && position.highWatermark < highWatermark);
-    if (!hasNews) return undefined;
+    const hasUpdate = position.offset < endOffset || (isDue && position.highWatermark < highWatermark);
+    if (!hasUpdate) return undefined;
     const records = this.#replica.from(position.offset, this.#context.config.recordsPerFetch);
     return { partition, records, highWatermark, diverging };
   }
@@ -275,10 +275,10 @@ export class PartitionLeader {
   /** Returns an ISR proposal if the ISR should change, or if an earlier proposal to extend it is still pending. */
   proposal(): AlterPartition | undefined {
     const { replicas, isr, partitionEpoch, leaderEpoch } = this.#state;
-    const keepsUp = (id: string): boolean =>
+    const isKeepingUp = (id: string): boolean =>
       id === this.#context.id ||
-      this.#context.tick - (this.#followers.get(id)?.caughtUpTick ?? this.#since) <= this.#context.config.lagTicks;
-    const inSync = replicas.filter((id) => (isr.includes(id) || this.#joining.has(id)) && keepsUp(id));
+      this.#context.tick - (this.#followers.get(id)?.caughtUpTick ?? this.#startTick) <= this.#context.config.lagTicks;
+    const inSync = replicas.filter((id) => (isr.includes(id) || this.#joining.has(id)) && isKeepingUp(id));
     if (this.#joining.size === 0 && inSync.length === isr.length) return undefined;
     const epochOf = (id: string): number =>
       this.#followers.get(id)?.brokerEpoch ?? this.#context.metadata.broker(id).epoch;

@@ -42,14 +42,14 @@ export const functionByName = (name: string): JobFunction => functions[name]!;
 /** Assigns a pair to a partition by the hash of its key (§4.1). */
 export const partitionOf = ([key]: Pair, partitions: number): number => (digestOf(key) >>> 0) % partitions;
 
-const before = (a: Scalar, b: Scalar): boolean => (typeof a === typeof b ? a < b : typeof a === 'number');
+const isBefore = (a: Scalar, b: Scalar): boolean => (typeof a === typeof b ? a < b : typeof a === 'number');
 
 /** Reduces each key's values, in increasing key order (§4.2). The first reduce stage is stage 1. */
-export function reduced(name: string, stage: number, pairs: readonly Pair[]): readonly Pair[] {
+export function reducePairs(name: string, stage: number, pairs: readonly Pair[]): readonly Pair[] {
   const reduce = functionByName(name).reduces[stage - 1]!;
   const values = new Map<Scalar, Json[]>();
   for (const [key, value] of pairs) getOrInsert(values, key, () => []).push(value);
-  return [...values.keys()].sort((a, b) => (before(a, b) ? -1 : 1)).map((key) => reduce(key, values.get(key)!));
+  return [...values.keys()].sort((a, b) => (isBefore(a, b) ? -1 : 1)).map((key) => reduce(key, values.get(key)!));
 }
 
 /** Computes one output partition by sequential execution (§4.7). */
@@ -63,7 +63,7 @@ export function sequentialOutput(
   let pairs = splits.flatMap(map);
   for (let stage = 1; stage <= reduces.length; stage++) {
     const input = stage < reduces.length ? pairs : pairs.filter((pair) => partitionOf(pair, partitions) === partition);
-    pairs = [...reduced(name, stage, input)];
+    pairs = [...reducePairs(name, stage, input)];
   }
   return pairs;
 }

@@ -3,7 +3,7 @@ import type { Invariant, InvariantMonitor } from '../../../node-contract/system.
 import { sequentialOutput } from './functions.ts';
 import type { MapReduceDescription } from './map-reduce.ts';
 
-function asOnOneMachine(): InvariantMonitor<MapReduceDescription> {
+function matchesSequentialExecution(): InvariantMonitor<MapReduceDescription> {
   let last: MapReduceDescription['committed'];
   return {
     observe(changed, descriptions) {
@@ -11,10 +11,10 @@ function asOnOneMachine(): InvariantMonitor<MapReduceDescription> {
       if (committed === undefined || committed === last) return undefined;
       last = committed;
       const { job, partition, partitions, output, of } = committed;
-      const right = JSON.stringify(sequentialOutput(of.function, of.splits, partition, partitions));
+      const expected = JSON.stringify(sequentialOutput(of.function, of.splits, partition, partitions));
       const found = JSON.stringify(output);
-      if (found === right) return undefined;
-      return `job ${job} committed ${found} for partition ${partition}, but sequential execution gives ${right}`;
+      if (found === expected) return undefined;
+      return `job ${job} committed ${found} for partition ${partition}, but sequential execution gives ${expected}`;
     },
   };
 }
@@ -25,6 +25,6 @@ export const invariants: readonly Invariant<MapReduceDescription>[] = [
     violationTitle: 'Output differs from sequential execution',
     summary: 'Each committed output partition equals the result of sequential execution.',
     source: 'Dean and Ghemawat 2004 (MapReduce), §3.3',
-    monitor: asOnOneMachine,
+    monitor: matchesSequentialExecution,
   },
 ];

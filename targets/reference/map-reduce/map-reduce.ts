@@ -24,7 +24,8 @@ export interface MapReduceDescription extends Description {
   readonly commits: number;
 }
 
-const isListOf = (isOne: (value: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(isOne);
+const isListOf = (isElement: (value: unknown) => boolean) => (value: unknown) =>
+  Array.isArray(value) && value.every(isElement);
 
 const classify = classifierOf({
   submit: {
@@ -59,7 +60,7 @@ export class MapReduce implements MapReduceDescription {
     this.#worker = new Worker(config, this.#out);
     this.#outstanding = new OutstandingRequests(this.#out, {
       isQuery: ({ type }) => type === 'result',
-      ask: (origin, request) => this.#out.send(this.#masterId, { type: 'ask', origin, request }),
+      submit: (origin, request) => this.#out.send(this.#masterId, { type: 'ask', origin, request }),
       unavailableAfter: config.unavailableTicks,
       unavailableMessage: 'the master did not respond',
       forgottenAfter: config.forgottenTicks,
@@ -133,7 +134,7 @@ export class MapReduce implements MapReduceDescription {
       this.#out.send(client, inReplyTo(id, kind));
       return;
     }
-    this.#outstanding.ask({ client, id }, request);
+    this.#outstanding.submit({ client, id }, request);
   }
 
   #tick(): void {

@@ -76,7 +76,7 @@ export class Master {
   readonly #running = new Map<Scalar, Progress>();
   #lastAttempt = 0;
   /** The number of ticks for which each worker has owed a reply. */
-  readonly #silence = new Map<string, number>();
+  readonly #silentTicks = new Map<string, number>();
   /** The workers that are marked as failed. */
   readonly #failed = new Set<string>();
   /** For invariants: the number of committed outputs, and the latest one. */
@@ -210,7 +210,7 @@ export class Master {
   /** Starts an attempt. Returns false if no worker is available. */
   #assign({ submitted, stages }: Progress, stage: number, number: number): boolean {
     const { attempts } = stages[stage]!.tasks[number]!;
-    const worker = this.#idleWorker(attempts);
+    const worker = this.#pickWorker(attempts);
     if (worker === undefined) return false;
     const assign: Assign = {
       type: 'assign',
@@ -229,7 +229,7 @@ export class Master {
   }
 
   /** Picks, round-robin, a live worker that is not already running this task. */
-  #idleWorker(attempts: readonly Attempt[]): string | undefined {
+  #pickWorker(attempts: readonly Attempt[]): string | undefined {
     const { length } = this.#workers;
     for (let i = 0; i < length; i++) {
       const worker = this.#workers[(this.#lastAttempt + i) % length]!;
@@ -239,13 +239,13 @@ export class Master {
   }
 
   onCompleted(src: string, completed: Completed): void {
-    const { attempt, job: name, stage: place, task: number, output } = completed;
+    const { attempt, job: name, stage: index, task: number, output } = completed;
     if (output !== null) {
       this.#onOutput(name, number, attempt, output);
       return;
     }
     const job = this.#running.get(name);
-    const stage = job?.stages[place];
+    const stage = job?.stages[index];
     const task = stage?.tasks[number];
     if (job === undefined || stage === undefined || task === undefined) return;
     if (task.output === undefined) {
@@ -291,23 +291,23 @@ export class Master {
   }
 
   markAlive(worker: string): void {
-    this.#silence.delete(worker);
+    this.#silentTicks.delete(worker);
     this.#failed.delete(worker);
   }
 
   tick(): void {
     for (const worker of this.#failed) this.#out.send(worker, { type: 'ping' });
-    const asked = new Set<string>();
+    const polled = new Set<string>();
     for (const { attempts } of this.#tasks()) {
       for (const attempt of attempts) {
         attempt.ticks++;
-        asked.add(attempt.worker);
+        polled.add(attempt.worker);
         this.#out.send(attempt.worker, attempt.assign);
       }
     }
-    for (const worker of asked) {
-      const ticks = (this.#silence.get(worker) ?? 0) + 1;
-      this.#silence.set(worker, ticks);
+    for (const worker of polled) {
+      const ticks = (this.#silentTicks.get(worker) ?? 0) + 1;
+      this.#silentTicks.set(worker, ticks);
       if (ticks > this.#config.silentTicks) this.#fail(worker);
     }
     for (const job of this.#running.values()) this.#schedule(job);
@@ -332,9 +332,9 @@ export class Master {
   }
 }
 
-function endAttempts(task: Task | undefined, isOver: (attempt: Attempt) => boolean): void {
-  const place = task?.attempts.findIndex(isOver) ?? -1;
-  if (place >= 0) task!.attempts.splice(place, 1);
+function endAttempts(task: Task | undefined, matches: (attempt: Attempt) => boolean): void {
+  const index = task?.attempts.findIndex(matches) ?? -1;
+  if (index >= 0) task!.attempts.splice(index, 1);
 }
 
 const isComplete = ({ tasks, copies }: Stage): boolean =>

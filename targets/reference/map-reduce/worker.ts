@@ -7,7 +7,7 @@
 import type { Outbox } from '../../../node-contract/outbox.ts';
 import { getOrInsert } from '../../shared/maps.ts';
 import type { MapReduceConfig } from './config.ts';
-import { functionByName, type Pair, partitionOf, reduced } from './functions.ts';
+import { functionByName, type Pair, partitionOf, reducePairs } from './functions.ts';
 import type { Assign, Ended, Fetch, Gone, Location, MapReduceBody, Part } from './messages.ts';
 
 /** An attempt in progress. */
@@ -46,9 +46,9 @@ export class Worker {
       this.#report(src, output);
       return;
     }
-    const begun = this.#attempts.get(number);
-    const attempt = begun ?? { task, master: src, inputs: new Map(), fetches: 0, isReady: false };
-    if (begun === undefined) this.#attempts.set(number, attempt);
+    const existing = this.#attempts.get(number);
+    const attempt = existing ?? { task, master: src, inputs: new Map(), fetches: 0, isReady: false };
+    if (existing === undefined) this.#attempts.set(number, attempt);
     else this.#out.send(src, { type: 'running', attempt: number });
     this.#fetch(attempt);
   }
@@ -57,9 +57,9 @@ export class Worker {
 
   #fetch(attempt: Attempt): void {
     const { task, fetches } = attempt;
-    const missing = task.sources.filter((source) => !this.#isRead(attempt, source));
+    const missing = task.sources.filter((source) => !this.#isFetched(attempt, source));
     if (missing.length === 0) this.#begin(attempt);
-    else if (fetches === this.#config.fetchesMax) this.#giveUp(attempt, missing[0]!);
+    else if (fetches === this.#config.fetchesMax) this.#reportLostInput(attempt, missing[0]!);
     else {
       attempt.fetches++;
       for (const { worker, attempt: number } of missing) {
@@ -68,7 +68,7 @@ export class Worker {
     }
   }
 
-  #isRead({ inputs }: Attempt, { attempt }: Location): boolean {
+  #isFetched({ inputs }: Attempt, { attempt }: Location): boolean {
     const parts = inputs.get(attempt);
     if (parts === undefined) return false;
     return this.#config.bug === 'ends-at-last-part' ? parts.at(-1) !== undefined : !parts.includes(undefined);
@@ -84,8 +84,8 @@ export class Worker {
     const { pairsPerPart } = this.#config;
     const parts = Math.max(1, Math.ceil(pairs.length / pairsPerPart));
     for (let part = 0; part < parts; part++) {
-      const some = pairs.slice(part * pairsPerPart, (part + 1) * pairsPerPart);
-      this.#out.send(src, { type: 'part', attempt, reader, part, parts, pairs: some });
+      const partPairs = pairs.slice(part * pairsPerPart, (part + 1) * pairsPerPart);
+      this.#out.send(src, { type: 'part', attempt, reader, part, parts, pairs: partPairs });
     }
   }
 
@@ -94,16 +94,16 @@ export class Worker {
     if (attempt === undefined || attempt.isReady) return;
     const input = getOrInsert(attempt.inputs, source, () => Array.from({ length: parts }, () => undefined));
     input[part] = pairs;
-    if (attempt.task.sources.every((each) => this.#isRead(attempt, each))) this.#begin(attempt);
+    if (attempt.task.sources.every((each) => this.#isFetched(attempt, each))) this.#begin(attempt);
   }
 
   onGone({ attempt: source, reader }: Gone): void {
     const attempt = this.#attempts.get(reader);
     const lost = attempt?.task.sources.find((each) => each.attempt === source);
-    if (attempt !== undefined && lost !== undefined && !attempt.isReady) this.#giveUp(attempt, lost);
+    if (attempt !== undefined && lost !== undefined && !attempt.isReady) this.#reportLostInput(attempt, lost);
   }
 
-  #giveUp({ task, master }: Attempt, source: Location): void {
+  #reportLostInput({ task, master }: Attempt, source: Location): void {
     const { attempt, job, stage, task: number } = task;
     this.#attempts.delete(attempt);
     this.#out.cover('input-lost');
@@ -141,7 +141,7 @@ export class Worker {
   #execute({ task, inputs }: Attempt): readonly (readonly Pair[])[] {
     const { function: name, stage, split, sources, isLast } = task;
     const input = sources.flatMap(({ attempt }) => (inputs.get(attempt) ?? []).flatMap((pairs) => pairs ?? []));
-    const pairs = split === null ? reduced(name, stage, input) : functionByName(name).map(split, task.task);
+    const pairs = split === null ? reducePairs(name, stage, input) : functionByName(name).map(split, task.task);
     if (isLast) return [pairs];
     const partitions: Pair[][] = Array.from({ length: this.#config.partitions }, () => []);
     for (const pair of pairs) partitions[partitionOf(pair, partitions.length)]!.push(pair);

@@ -64,10 +64,10 @@ export class Acceptances {
       this.#slots.splice(0, slot - this.firstSlot);
       this.firstSlot = slot;
     }
-    let needless = 0;
-    while (needless < this.#journal.length && (this.#journal[needless] as PValue).slot < slot) needless++;
-    this.#journal.splice(0, needless);
-    this.#journalFirst += needless;
+    let obsolete = 0;
+    while (obsolete < this.#journal.length && (this.#journal[obsolete] as PValue).slot < slot) obsolete++;
+    this.#journal.splice(0, obsolete);
+    this.#journalFirst += obsolete;
     return this.#journalFirst;
   }
 

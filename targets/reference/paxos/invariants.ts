@@ -22,7 +22,7 @@ const formatValue = ({ command }: PValue): string =>
   command === null ? 'the no-op' : `request ${command.id} of ${command.client}`;
 
 /** A cursor per node that records how far a monitor has checked. It resets when the node restarts. */
-class Progress {
+class Cursors {
   readonly #nodes: (PaxosDescription | undefined)[];
   readonly #seen: number[];
 
@@ -48,12 +48,12 @@ class Progress {
 function agreement(nodeIds: readonly string[]): Monitor {
   const learned = new Ledger<{ readonly pvalue: PValue; readonly node: number }>();
   const snapshots = new Snapshots(nodeIds);
-  const progress = new Progress(nodeIds);
+  const cursors = new Cursors(nodeIds);
   return monitorNode((node, changed) => {
-    const seen = progress.advance(changed, node, node.chosen);
+    const seen = cursors.advance(changed, node, node.chosen);
     if (seen === node.chosen) return undefined;
-    const everywhere = snapshots.observe(changed, node.snapshotSlot);
-    if (everywhere !== undefined) learned.dropBefore(everywhere);
+    const minSnapshot = snapshots.observe(changed, node.snapshotSlot);
+    if (minSnapshot !== undefined) learned.dropBefore(minSnapshot);
     for (let slot = Math.max(seen + 1, learned.first); slot <= node.chosen; slot++) {
       // A slot is not observable if it arrived in a snapshot or was compacted in the same step.
       const pvalue = node.at(slot);
@@ -70,9 +70,9 @@ function agreement(nodeIds: readonly string[]): Monitor {
 
 /** Checks that every applied slot is chosen and is either in the snapshot or has an accepted value. */
 function appliedInOrder(nodeIds: readonly string[]): Monitor {
-  const progress = new Progress(nodeIds);
+  const cursors = new Cursors(nodeIds);
   return monitorNode((node, changed) => {
-    const seen = progress.advance(changed, node, node.applied);
+    const seen = cursors.advance(changed, node, node.applied);
     if (node.applied > node.chosen) {
       return `${nodeIds[changed]} applied slot ${node.applied}, but its highest chosen slot is ${node.chosen}`;
     }
@@ -87,13 +87,13 @@ function appliedInOrder(nodeIds: readonly string[]): Monitor {
 }
 
 function promisesKept(nodeIds: readonly string[]): Monitor {
-  const progress = new Progress(nodeIds);
+  const cursors = new Cursors(nodeIds);
   /** The highest promise that a proposer has received from each node. The node must keep it across crashes. */
-  const owed = nodeIds.map(() => 0);
+  const durablePromises = nodeIds.map(() => 0);
   const lastLed = nodeIds.map(() => 0);
   return monitorNode((node, changed) => {
-    const seen = progress.advance(changed, node, node.promised);
-    const bound = Math.max(seen, owed[changed] as number);
+    const seen = cursors.advance(changed, node, node.promised);
+    const bound = Math.max(seen, durablePromises[changed] as number);
     if (node.promised < bound) {
       return `${nodeIds[changed]} promised ballot ${formatBallot(bound, nodeIds)} but regressed to ${formatBallot(node.promised, nodeIds)}`;
     }
@@ -101,17 +101,18 @@ function promisesKept(nodeIds: readonly string[]): Monitor {
     // The quorum is complete once the proposer becomes leader, so later promises are irrelevant.
     if (node.role === 'leader') lastLed[changed] = node.promised;
     for (let i = 0; i < nodeIds.length; i++) {
-      if (i !== changed && node.promises[i] === 1) owed[i] = Math.max(owed[i] as number, node.promised);
+      if (i !== changed && node.promises[i] === 1)
+        durablePromises[i] = Math.max(durablePromises[i] as number, node.promised);
     }
     return undefined;
   });
 }
 
 function acceptsWhatIsPromised(nodeIds: readonly string[]): Monitor {
-  const progress = new Progress(nodeIds);
+  const cursors = new Cursors(nodeIds);
   return monitorNode((node, changed) => {
-    const isNew = progress.isNew(changed, node);
-    const seen = progress.advance(changed, node, node.acceptances);
+    const isNew = cursors.isNew(changed, node);
+    const seen = cursors.advance(changed, node, node.acceptances);
     for (let position = seen + 1; position <= node.acceptances; position++) {
       const pvalue = node.acceptance(position);
       if (pvalue === undefined) continue;
@@ -125,7 +126,7 @@ function acceptsWhatIsPromised(nodeIds: readonly string[]): Monitor {
 
 /** Checks that all acceptances with the same slot and ballot have the same command. */
 function oneProposalPerBallot(nodeIds: readonly string[]): Monitor {
-  const progress = new Progress(nodeIds);
+  const cursors = new Cursors(nodeIds);
   const snapshots = new Snapshots(nodeIds);
   const proposals = new Ledger<PValue[]>();
 
@@ -144,10 +145,10 @@ function oneProposalPerBallot(nodeIds: readonly string[]): Monitor {
   }
 
   return monitorNode((node, changed) => {
-    const seen = progress.advance(changed, node, node.acceptances);
+    const seen = cursors.advance(changed, node, node.acceptances);
     if (seen === node.acceptances) return undefined;
-    const everywhere = snapshots.observe(changed, node.snapshotSlot);
-    if (everywhere !== undefined) proposals.dropBefore(everywhere);
+    const minSnapshot = snapshots.observe(changed, node.snapshotSlot);
+    if (minSnapshot !== undefined) proposals.dropBefore(minSnapshot);
     for (let position = seen + 1; position <= node.acceptances; position++) {
       const pvalue = node.acceptance(position);
       if (pvalue === undefined || pvalue.slot < proposals.first) continue;
@@ -160,12 +161,12 @@ function oneProposalPerBallot(nodeIds: readonly string[]): Monitor {
 
 /** A learned value was chosen no later than its proposal's ballot, so every higher ballot must propose it. */
 function chosenIsStable(nodeIds: readonly string[]): Monitor {
-  const acceptances = new Progress(nodeIds);
-  const chosen = new Progress(nodeIds);
+  const acceptances = new Cursors(nodeIds);
+  const chosen = new Cursors(nodeIds);
   const snapshots = new Snapshots(nodeIds);
   const learned = new Ledger<PValue>();
 
-  function contradicts(pvalue: PValue): string | undefined {
+  function findContradiction(pvalue: PValue): string | undefined {
     const known = learned.get(pvalue.slot);
     if (known === undefined || pvalue.ballot <= known.ballot || sameCommand(known.command, pvalue.command)) {
       return undefined;
@@ -177,13 +178,13 @@ function chosenIsStable(nodeIds: readonly string[]): Monitor {
     const seen = acceptances.advance(changed, node, node.acceptances);
     for (let position = seen + 1; position <= node.acceptances; position++) {
       const pvalue = node.acceptance(position);
-      const reason = pvalue === undefined ? undefined : contradicts(pvalue);
+      const reason = pvalue === undefined ? undefined : findContradiction(pvalue);
       if (reason !== undefined) return reason;
     }
     const known = chosen.advance(changed, node, node.chosen);
     if (known === node.chosen) return undefined;
-    const everywhere = snapshots.observe(changed, node.snapshotSlot);
-    if (everywhere !== undefined) learned.dropBefore(everywhere);
+    const minSnapshot = snapshots.observe(changed, node.snapshotSlot);
+    if (minSnapshot !== undefined) learned.dropBefore(minSnapshot);
     for (let slot = Math.max(known + 1, learned.first); slot <= node.chosen; slot++) {
       const pvalue = node.at(slot);
       if (pvalue !== undefined && learned.get(slot) === undefined) learned.set(slot, pvalue);

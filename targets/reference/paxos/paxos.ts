@@ -123,7 +123,7 @@ export class Paxos implements PaxosDescription {
   readonly #leadership: Leadership;
   /** Commands that are waiting for the current sync to finish. They are then proposed as one batch. */
   #queue: Command[] = [];
-  #awaitsOwnDisk = false;
+  #isAwaitingSync = false;
   /** The latest Accept built in this step, reused for followers at the same position. */
   #lastAccept: Accept | null = null;
 
@@ -246,7 +246,7 @@ export class Paxos implements PaxosDescription {
     this.promised = saved ?? pvalues.reduce((greatest, { ballot }) => Math.max(greatest, ballot), 0);
     this.#out.log(`starts with promise ${this.#formatBallot(this.promised)}, snapshot ${this.chosen}`);
     // The previous incarnation may have heard from a leader just before it crashed.
-    this.#leaderTimeout.heard();
+    this.#leaderTimeout.onLeaderContact();
   }
 
   #restoreState(snapshot: Snapshot): void {
@@ -259,7 +259,7 @@ export class Paxos implements PaxosDescription {
   // Leader election. A node that does not hear from a leader in time starts phase 1.
 
   #onLeaderTimeout(): void {
-    if (!this.#leaderTimeout.isOver()) return;
+    if (!this.#leaderTimeout.hasExpired()) return;
     if (this.role === 'proposer') {
       this.#out.cover('prepare-repeated');
       this.#sendPrepare();
@@ -272,21 +272,21 @@ export class Paxos implements PaxosDescription {
    * Becomes a follower. Pending proposals can be abandoned: the next phase 1 recovers any that may have been chosen.
    */
   #stepDown(): void {
-    const was = this.role;
+    const previousRole = this.role;
     this.role = 'follower';
     this.#reported.clear();
-    if (was === 'leader') {
+    if (previousRole === 'leader') {
       this.#tallies.clear();
       // Queued commands are not in the log, so they can be dropped. Their origin nodes retry with the next leader.
       this.#queue = [];
       this.#leadership.end();
-      this.#awaitsOwnDisk = false;
+      this.#isAwaitingSync = false;
       this.#out.clearTimer('heartbeat');
       this.#out.clearTimer('check-quorum');
     }
-    if (was === 'follower') return;
+    if (previousRole === 'follower') return;
     this.leader = null;
-    this.#out.log(`becomes follower, was ${was}`);
+    this.#out.log(`becomes follower, was ${previousRole}`);
     this.#leaderTimeout.restart();
   }
 
@@ -304,7 +304,7 @@ export class Paxos implements PaxosDescription {
   #onLeaderContact(src: string, ballot: number): void {
     if (this.role !== 'follower') this.#stepDown();
     if (ballot > this.promised) this.#promise(ballot);
-    this.#leaderTimeout.heard();
+    this.#leaderTimeout.onLeaderContact();
     if (this.leader === src && this.#followed === ballot) return;
     this.leader = src;
     this.#followed = ballot;
@@ -337,7 +337,7 @@ export class Paxos implements PaxosDescription {
     this.#out.log(`begins phase 1 of ballot ${this.#formatBallot(this.#ballot)} from slot ${this.chosen + 1}`);
     this.#promise(this.#ballot);
     this.#reported.clear();
-    for (const pvalue of this.#accepted.from(this.chosen + 1)) this.#report(pvalue);
+    for (const pvalue of this.#accepted.from(this.chosen + 1)) this.#recordReported(pvalue);
     this.promises.fill(0);
     this.#sendPrepare();
     // Count our own promise only once it is durable. Otherwise a single-node cluster could reuse a ballot after a
@@ -353,8 +353,8 @@ export class Paxos implements PaxosDescription {
 
   /** Phase 1b. A ballot equal to the current promise is a retry by the same proposer, and is answered again. */
   #onPrepare(src: string, { ballot, from }: Prepare): void {
-    const isBound = this.role === 'leader' || (this.#leaderTimeout.hasActiveLeader && src !== this.leader);
-    if (this.#config.leaderStickiness && ballot > this.promised && isBound) {
+    const hasActiveLeader = this.role === 'leader' || (this.#leaderTimeout.hasActiveLeader && src !== this.leader);
+    if (this.#config.leaderStickiness && ballot > this.promised && hasActiveLeader) {
       this.#out.cover('prepare-ignored');
       return;
     }
@@ -376,12 +376,12 @@ export class Paxos implements PaxosDescription {
     if (this.role !== 'proposer' || ballot !== this.#ballot) return;
     this.promises[from] = 1;
     if (snapshot !== null && snapshot.slot > this.chosen) this.#installSnapshot(snapshot);
-    for (const pvalue of accepted) this.#report(pvalue);
-    if (countOf(this.promises) >= this.#quorum) this.#lead();
+    for (const pvalue of accepted) this.#recordReported(pvalue);
+    if (countOf(this.promises) >= this.#quorum) this.#becomeLeader();
   }
 
   /** PMS §2.2, phase 2a: keeps the highest-ballot value reported for each slot. */
-  #report(pvalue: PValue): void {
+  #recordReported(pvalue: PValue): void {
     const known = this.#reported.get(pvalue.slot);
     const { bug } = this.#config;
     if (bug === 'ignores-accepted-value') return;
@@ -391,7 +391,7 @@ export class Paxos implements PaxosDescription {
   }
 
   /** PMS §3: becomes leader, proposes the values recovered in phase 1, and fills the gaps with no-ops. */
-  #lead(): void {
+  #becomeLeader(): void {
     this.role = 'leader';
     this.leader = this.#id;
     this.#out.cover('leader-elected');
@@ -429,7 +429,7 @@ export class Paxos implements PaxosDescription {
     this.#broadcast();
     if (pvalues.length === 0) return;
     this.#out.write({ type: 'append', log: journalName, entries: pvalues });
-    this.#awaitsOwnDisk = true;
+    this.#isAwaitingSync = true;
     const first = (pvalues[0] as PValue).slot;
     const last = this.#lastSlot;
     const message = {
@@ -462,7 +462,7 @@ export class Paxos implements PaxosDescription {
   }
 
   #onHeartbeat(): void {
-    this.#leadership.beat();
+    this.#leadership.onHeartbeat();
     this.#resent.fill(0);
     this.#broadcast();
   }
@@ -474,27 +474,27 @@ export class Paxos implements PaxosDescription {
       this.#sendSnapshot(to);
       return;
     }
-    const wanted = Math.min(this.#lastSlot - sent, this.#config.maxPValuesPerMessage);
+    const batchSize = Math.min(this.#lastSlot - sent, this.#config.maxPValuesPerMessage);
     let message = this.#lastAccept;
     if (
       message === null ||
       message.first !== sent + 1 ||
-      message.last !== sent + wanted ||
+      message.last !== sent + batchSize ||
       message.round !== this.#leadership.round
     ) {
-      const pvalues = wanted === 0 ? noPValues : this.#ownProposals(sent + 1, sent + wanted);
+      const pvalues = batchSize === 0 ? noPValues : this.#ownProposals(sent + 1, sent + batchSize);
       message = {
         type: 'accept',
         ballot: this.#ballot,
         first: sent + 1,
         pvalues,
         chosen: this.chosen,
-        last: sent + wanted,
+        last: sent + batchSize,
         round: this.#leadership.round,
       };
       this.#lastAccept = message;
     }
-    this.#sent[to] = sent + wanted;
+    this.#sent[to] = sent + batchSize;
     this.#out.send(this.#nodeIds[to] as string, message);
   }
 
@@ -527,11 +527,11 @@ export class Paxos implements PaxosDescription {
 
   #onAccepted(from: number, { ballot, first, last, through, lacks, round }: Accepted): void {
     if (this.role !== 'leader' || ballot !== this.#ballot) return;
-    for (let slot = this.chosen + 1; slot <= through; slot++) this.#count(slot, from);
-    for (let slot = Math.max(first, through + 1); slot <= last; slot++) this.#count(slot, from);
+    for (let slot = this.chosen + 1; slot <= through; slot++) this.#countAcceptance(slot, from);
+    for (let slot = Math.max(first, through + 1); slot <= last; slot++) this.#countAcceptance(slot, from);
     this.#advanceChosen();
     if (from === this.#self) {
-      this.#awaitsOwnDisk = false;
+      this.#isAwaitingSync = false;
       if (this.#queue.length > 0) this.#proposeQueue();
       return;
     }
@@ -540,7 +540,7 @@ export class Paxos implements PaxosDescription {
     this.#leadership.answered(from, round);
   }
 
-  #count(slot: number, from: number): void {
+  #countAcceptance(slot: number, from: number): void {
     const tally = this.#tallies.get(slot);
     if (tally === undefined || tally.acceptors[from] === 1) return;
     tally.acceptors[from] = 1;
@@ -559,11 +559,11 @@ export class Paxos implements PaxosDescription {
   /** PMS §2.3: a value is chosen once a majority has accepted it. `chosen` advances only over a contiguous prefix. */
   #advanceChosen(): void {
     const { bug } = this.#config;
-    const needed = bug === 'learns-from-one' ? 1 : this.#quorum;
+    const quorum = bug === 'learns-from-one' ? 1 : this.#quorum;
     let slot = this.chosen + 1;
     for (; slot <= this.#lastSlot; slot++) {
       const tally = this.#tallies.get(slot);
-      if (tally === undefined ? bug !== 'gap-skipped' : tally.count < needed) break;
+      if (tally === undefined ? bug !== 'gap-skipped' : tally.count < quorum) break;
       this.#tallies.delete(slot);
     }
     if (slot === this.chosen + 1) return;
@@ -590,16 +590,16 @@ export class Paxos implements PaxosDescription {
 
   /** Phase 2b. Skips slots that are known to be chosen or were already accepted in the same ballot. */
   #acceptAll(pvalues: readonly PValue[]): void {
-    let fresh = pvalues;
+    let newPValues = pvalues;
     for (let i = 0; i < pvalues.length; i++) {
       const pvalue = pvalues[i] as PValue;
       const isKnown = pvalue.slot <= this.chosen || this.#accepted.at(pvalue.slot)?.ballot === pvalue.ballot;
-      if (isKnown && fresh === pvalues) fresh = pvalues.slice(0, i);
+      if (isKnown && newPValues === pvalues) newPValues = pvalues.slice(0, i);
       if (isKnown) continue;
-      if (fresh !== pvalues) (fresh as PValue[]).push(pvalue);
+      if (newPValues !== pvalues) (newPValues as PValue[]).push(pvalue);
       this.#accepted.add(pvalue);
     }
-    if (fresh.length > 0) this.#out.write({ type: 'append', log: journalName, entries: fresh });
+    if (newPValues.length > 0) this.#out.write({ type: 'append', log: journalName, entries: newPValues });
   }
 
   /**
@@ -676,14 +676,14 @@ export class Paxos implements PaxosDescription {
   // requests and to intercept those that reach the leader.
 
   /** Submits a request. `isRelayed` means that another node may also have received it. */
-  protected ask(client: string, request: Request, isRelayed = false): void {
+  protected submit(client: string, request: Request, isRelayed = false): void {
     this.#clients.onRequest(client, request, isRelayed);
   }
 
   /** Proposes a command. Leader only. */
   protected propose(command: Command): void {
     this.#queue.push(command);
-    if (!this.#awaitsOwnDisk) this.#proposeQueue();
+    if (!this.#isAwaitingSync) this.#proposeQueue();
   }
 
   /** Serves a query. Leader only. */

@@ -47,7 +47,7 @@ interface Acknowledged {
 function backupsHaveAll(nodeIds: readonly string[]): Monitor {
   let latest: Acknowledged | undefined;
 
-  function lacking(node: PrimaryBackupDescription | undefined, i: number): string | undefined {
+  function checkBackup(node: PrimaryBackupDescription | undefined, i: number): string | undefined {
     if (node === undefined || latest?.isBackup[i] !== true) return undefined;
     const { index, term, by } = latest;
     if (node.snapshotIndex >= index || node.termAt(index) === term) return undefined;
@@ -58,10 +58,10 @@ function backupsHaveAll(nodeIds: readonly string[]): Monitor {
     if (!node.isSynchronous) return undefined;
     const { commitIndex: index, term, view } = node;
     const isLatest = node.primary && term >= (latest?.term ?? 0) && node.termAt(index) === term;
-    if (!isLatest || (index === latest?.index && view === latest.view)) return lacking(node, changed);
+    if (!isLatest || (index === latest?.index && view === latest.view)) return checkBackup(node, changed);
     latest = { index, term, by: changed, view, isBackup: nodeIds.map((id) => view.backups.includes(id)) };
     for (let i = 0; i < descriptions.length; i++) {
-      const reason = lacking(descriptions[i], i);
+      const reason = checkBackup(descriptions[i], i);
       if (reason !== undefined) return reason;
     }
     return undefined;

@@ -67,7 +67,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
   #primary: string | null = null;
   commitIndex = 0;
   lastApplied = 0;
-  readonly #silence: LeaderTimeout;
+  readonly #primaryTimeout: LeaderTimeout;
   readonly #clients: LogClients;
 
   // Primary state. Arrays are indexed by node.
@@ -76,9 +76,9 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
   /** The nodes that must acknowledge each write and confirm each read: the whole view, including the primary. */
   readonly #members: { readonly isVoter: Uint8Array; quorum: number };
   /** Whether a view that this primary proposed may have been decided without its knowledge. */
-  #isViewOpen = false;
+  #isViewUncertain = false;
   /** The nodes that replied since the last quorum check, and those that were silent before it. */
-  readonly #heard: Uint8Array;
+  readonly #responded: Uint8Array;
   readonly #silent: Uint8Array;
   readonly #leadership: Leadership;
 
@@ -91,10 +91,10 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     this.#nextIndex = new Int32Array(size);
     this.#matchIndex = new Int32Array(size);
     this.#members = { isVoter: new Uint8Array(size), quorum: 0 };
-    this.#heard = new Uint8Array(size);
+    this.#responded = new Uint8Array(size);
     this.#silent = new Uint8Array(size);
     this.#views = new ViewService(id, nodeIds, this.#out, this, config.bug);
-    this.#silence = new LeaderTimeout(this.#out, 'silence', config.silenceMinMs, config.silenceMaxMs);
+    this.#primaryTimeout = new LeaderTimeout(this.#out, 'silence', config.silenceMinMs, config.silenceMaxMs);
     this.#clients = new LogClients(id, config, this.#out, {
       leader: () => this.#primary,
       decided: () => this.commitIndex,
@@ -198,13 +198,13 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
 
   #timerFired(name: string): void {
     if (name === 'heartbeat') this.#onHeartbeat();
-    else if (name === 'silence') this.#onSilence();
+    else if (name === 'silence') this.#onPrimaryTimeout();
     else if (name === 'check-quorum') this.#onCheckQuorum();
     else if (name === clientsTimer) this.#clients.timerFired();
   }
 
   #onHeartbeat(): void {
-    this.#leadership.beat();
+    this.#leadership.onHeartbeat();
     this.#sendToOthers();
     this.#views.resend();
     this.#out.setTimer('heartbeat', this.#config.heartbeatMs);
@@ -212,27 +212,27 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
 
   // Failover.
 
-  #onSilence(): void {
-    if (!this.#silence.isOver()) return;
+  #onPrimaryTimeout(): void {
+    if (!this.#primaryTimeout.hasExpired()) return;
     this.role = 'candidate';
     this.#primary = null;
-    this.#silence.restart();
-    if (this.#config.bug === 'takes-over-unasked') this.#takeOverUnasked();
+    this.#primaryTimeout.restart();
+    if (this.#config.bug === 'takes-over-unasked') this.#takeOverUnilaterally();
     else this.#proposeView();
   }
 
   /** Only an eligible candidate resets our timeout. Otherwise ineligible candidates could starve an eligible one. */
   #onPrepareView(src: string, request: PrepareView): void {
-    const isLet = this.#views.onPrepare(src, request);
-    if (isLet && src !== this.#primary && this.#mayTakeOver(src, this.view)) this.#silence.restart();
+    const isPromised = this.#views.onPrepare(src, request);
+    if (isPromised && src !== this.#primary && this.#mayTakeOver(src, this.view)) this.#primaryTimeout.restart();
   }
 
   #mayTakeOver(node: string, { primary, backups }: View): boolean {
     return !this.isSynchronous || node === primary || backups.includes(node);
   }
 
-  #takeOverUnasked(): void {
-    const view = this.#viewAfter(this.term + 1, this.view);
+  #takeOverUnilaterally(): void {
+    const view = this.#takeoverView(this.term + 1, this.view);
     if (view === undefined) return;
     this.#views.begin(view.term);
     this.#becomePrimary(view);
@@ -240,27 +240,27 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
 
   /** Refuses candidates while the primary is active. If any node may take over, also refuses those with older logs. */
   allowsProposer(node: string, { lastIndex, lastTerm }: PrepareView): boolean {
-    if (this.role === 'primary' || (this.#silence.hasActiveLeader && node !== this.#primary)) return false;
+    if (this.role === 'primary' || (this.#primaryTimeout.hasActiveLeader && node !== this.#primary)) return false;
     if (this.isSynchronous || node === this.#primary) return true;
     const { lastIndex: ownIndex, lastTerm: ownTerm } = this.#log;
     return lastTerm > ownTerm || (lastTerm === ownTerm && lastIndex >= ownIndex);
   }
 
   nextView(number: number, last: View): View | undefined {
-    return this.role === 'primary' ? this.#viewWithOthers(number, last) : this.#viewAfter(number, last);
+    return this.role === 'primary' ? this.#viewWithNewBackups(number, last) : this.#takeoverView(number, last);
   }
 
   /**
    * Builds the view for a takeover. It omits the old primary and any node outside the last view, which may lack writes.
    */
-  #viewAfter(number: number, last: View): View | undefined {
+  #takeoverView(number: number, last: View): View | undefined {
     if (!this.#mayTakeOver(this.#id, last)) {
       this.#out.cover('not-in-view');
       return undefined;
     }
-    const isLeftOut = (id: string): boolean =>
+    const isExcluded = (id: string): boolean =>
       this.isSynchronous && (id === last.primary || !this.#mayTakeOver(id, last));
-    const backups = this.#nodeIds.filter((id) => id !== this.#id && !isLeftOut(id));
+    const backups = this.#nodeIds.filter((id) => id !== this.#id && !isExcluded(id));
     return { number, term: number, primary: this.#id, backups };
   }
 
@@ -272,15 +272,15 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
   #becomePrimary(view: View): void {
     this.role = 'primary';
     this.#primary = this.#id;
-    this.#out.log(`becomes the primary of term ${view.term}, with ${namesOf(view.backups)}`);
+    this.#out.log(`becomes the primary of term ${view.term}, with ${formatBackups(view.backups)}`);
     this.#out.cover('took-over');
     this.#nextIndex.fill(this.#log.lastIndex + 1);
     this.#matchIndex.fill(0);
-    this.#heard.fill(0);
+    this.#responded.fill(0);
     this.#silent.fill(0);
-    this.#silence.stop();
+    this.#primaryTimeout.stop();
     this.#leadership.begin();
-    this.#waitForOnly(view);
+    this.#setMembers(view);
     this.#out.setTimer('heartbeat', this.#config.heartbeatMs);
     this.#out.setTimer('check-quorum', this.#config.silenceMaxMs);
     // Committing this no-op also commits the entries left by earlier primaries.
@@ -300,7 +300,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     if (this.role === 'primary') this.#stopServing(`term ${this.term} has begun`);
     this.role = 'backup';
     this.#primary = null;
-    this.#silence.restart();
+    this.#primaryTimeout.restart();
   }
 
   #stopServing(reason: string): void {
@@ -311,26 +311,26 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     this.#leadership.end();
     this.#out.clearTimer('heartbeat');
     this.#out.clearTimer('check-quorum');
-    this.#silence.restart();
+    this.#primaryTimeout.restart();
   }
 
   // Adding and removing backups.
 
   #onCheckQuorum(): void {
     const { isVoter } = this.#members;
-    this.#heard[this.#self] = 1;
-    const isMissed = isVoter.some((needed, i) => needed > (this.#heard[i] as number));
-    if (isMissed && countOf(this.#heard) < majorityOf(this.#nodeIds.length)) {
+    this.#responded[this.#self] = 1;
+    const hasSilentMember = isVoter.some((needed, i) => needed > (this.#responded[i] as number));
+    if (hasSilentMember && countOf(this.#responded) < majorityOf(this.#nodeIds.length)) {
       // Removing the silent backups needs a majority, and the other nodes may already have a new primary.
       this.#out.cover('stepped-down');
       this.#stopServing('it reached neither all its backups nor a majority');
       return;
     }
-    for (let i = 0; i < isVoter.length; i++) this.#silent[i] = 1 - (this.#heard[i] as number);
+    for (let i = 0; i < isVoter.length; i++) this.#silent[i] = 1 - (this.#responded[i] as number);
     if (this.#config.bug === 'drops-silent-first') this.#dropSilent();
-    this.#heard.fill(0);
+    this.#responded.fill(0);
     this.#out.setTimer('check-quorum', this.#config.silenceMaxMs);
-    if (isMissed && this.isSynchronous) this.#proposeView();
+    if (hasSilentMember && this.isSynchronous) this.#proposeView();
     else this.#views.abandon();
   }
 
@@ -347,7 +347,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
    * Builds a view of the responsive nodes that have every acknowledged write. Until the outcome is known, the primary
    * waits for the members of both views, because any of them could take over.
    */
-  #viewWithOthers(number: number, last: View): View | undefined {
+  #viewWithNewBackups(number: number, last: View): View | undefined {
     if (last.term !== this.term) {
       this.#views.abandon();
       return undefined;
@@ -357,7 +357,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     const backups = this.#nodeIds.filter((_, i) => i !== this.#self && this.#silent[i] === 0 && isReady(i));
     for (const id of backups) isVoter[this.#nodeIds.indexOf(id)] = 1;
     this.#members.quorum = countOf(isVoter);
-    this.#isViewOpen = true;
+    this.#isViewUncertain = true;
     return { number, term: this.term, primary: this.#id, backups };
   }
 
@@ -367,18 +367,18 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
   }
 
   #changeBackups(view: View): void {
-    this.#out.log(`continues with ${namesOf(view.backups)}`);
+    this.#out.log(`continues with ${formatBackups(view.backups)}`);
     this.#out.cover('backups-changed');
-    this.#waitForOnly(view);
+    this.#setMembers(view);
     this.#advanceCommitIndex();
     this.#leadership.electorateChanged();
   }
 
-  #waitForOnly({ backups }: View): void {
+  #setMembers({ backups }: View): void {
     const { isVoter } = this.#members;
     for (const [i, id] of this.#nodeIds.entries()) isVoter[i] = id === this.#id || backups.includes(id) ? 1 : 0;
     this.#members.quorum = countOf(isVoter);
-    this.#isViewOpen = false;
+    this.#isViewUncertain = false;
   }
 
   // Replication: primary.
@@ -437,7 +437,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
 
   #onUpdateReply(from: number, reply: UpdateReply): void {
     if (this.role !== 'primary' || reply.term !== this.term) return;
-    this.#heard[from] = 1;
+    this.#responded[from] = 1;
     this.#silent[from] = 0;
     if (reply.success) this.#onMatch(from, reply.index);
     else this.#backUp(from, reply);
@@ -452,8 +452,8 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     }
     if ((this.#nextIndex[from] as number) <= this.#log.lastIndex) this.#sendUpdate(from);
     if (!this.isSynchronous || this.#views.isProposing) return;
-    const isBack = this.#members.isVoter[from] === 0 && this.#hasAcknowledged(from);
-    if (isBack || this.#isViewOpen) this.#proposeView();
+    const hasCaughtUp = this.#members.isVoter[from] === 0 && this.#hasAcknowledged(from);
+    if (hasCaughtUp || this.#isViewUncertain) this.#proposeView();
   }
 
   #backUp(from: number, { prevIndex, index, conflictTerm }: UpdateReply): void {
@@ -508,7 +508,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
       return false;
     }
     if (term > this.term || this.role !== 'backup') this.#follow(term, null);
-    this.#silence.heard();
+    this.#primaryTimeout.onLeaderContact();
     if (this.#primary !== src) {
       this.#primary = src;
       this.#clients.submitAll();
@@ -523,12 +523,12 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     const conflictTerm = this.#log.termAt(prevIndex) ?? 0;
     const reply = { type: 'update-reply', term, round, prevIndex, conflictTerm: 0 } as const;
     if (this.#log.termAt(prevIndex) !== prevTerm) {
-      this.#out.send(src, { ...reply, success: false, index: this.#agreedBefore(prevIndex), conflictTerm });
+      this.#out.send(src, { ...reply, success: false, index: this.#lastPossibleMatch(prevIndex), conflictTerm });
       return;
     }
     const success: UpdateReply = { ...reply, success: true, index: lastNew };
     if (this.#config.bug === 'ack-before-sync') this.#out.send(src, success);
-    if (!this.#takeEntries(prevIndex, entries)) {
+    if (!this.#appendNewEntries(prevIndex, entries)) {
       this.#out.send(src, { ...reply, success: false, index: -1 });
       return;
     }
@@ -540,7 +540,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
   }
 
   /** Returns the last index that may match the primary's log, given a mismatch at `index`, or -1 if none can. */
-  #agreedBefore(index: number): number {
+  #lastPossibleMatch(index: number): number {
     const { snapshotIndex, lastIndex, firstIndex } = this.#log;
     if (index > lastIndex) return lastIndex;
     if (index < firstIndex) return snapshotIndex;
@@ -551,7 +551,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
    * Appends new entries and keeps matching ones, because the message may be stale. Returns false if the conflict is
    * inside the snapshot.
    */
-  #takeEntries(prevIndex: number, entries: readonly LogEntry[]): boolean {
+  #appendNewEntries(prevIndex: number, entries: readonly LogEntry[]): boolean {
     const lastNew = prevIndex + entries.length;
     let index = prevIndex + 1;
     while (index <= lastNew && this.#log.termAt(index) === entries[index - prevIndex - 1]?.term) index++;
@@ -559,9 +559,9 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     if (index > lastNew) return true;
     if (index <= this.#log.snapshotIndex) return false;
     if (index <= this.#log.lastIndex) this.#truncate(index);
-    const fresh = entries.slice(index - prevIndex - 1);
-    this.#log.append(fresh);
-    this.#out.write({ type: 'append', log: logName, entries: fresh });
+    const newEntries = entries.slice(index - prevIndex - 1);
+    this.#log.append(newEntries);
+    this.#out.write({ type: 'append', log: logName, entries: newEntries });
     return true;
   }
 
@@ -599,7 +599,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     if (!this.#log.restore(index, term, first, entries)) this.#discardLog(first, entries.length);
     this.#out.log(`starts in term ${this.term} with snapshot ${index} and entries to ${this.#log.lastIndex}`);
     // The previous incarnation may have heard from a primary just before it crashed.
-    this.#silence.heard();
+    this.#primaryTimeout.onLeaderContact();
   }
 
   #restoreState(snapshot: Snapshot): void {
@@ -642,9 +642,9 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     if (!this.#onPrimaryContact(src, term)) return;
     const { index } = snapshot;
     // A member of the view must keep the entries after the snapshot, because it may become the next primary.
-    const mayHelp = index > this.commitIndex || !this.isSynchronous;
-    const isOther = this.#log.termAt(index) !== snapshot.term || index < this.#log.snapshotIndex;
-    if (mayHelp && isOther) this.#installState(src, snapshot);
+    const mayInstall = index > this.commitIndex || !this.isSynchronous;
+    const differsFromLog = this.#log.termAt(index) !== snapshot.term || index < this.#log.snapshotIndex;
+    if (mayInstall && differsFromLog) this.#installState(src, snapshot);
     this.#out.send(src, {
       type: 'update-reply',
       term,
@@ -667,5 +667,5 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
   }
 }
 
-const namesOf = (backups: readonly string[]): string =>
+const formatBackups = (backups: readonly string[]): string =>
   backups.length === 0 ? 'no backup' : `backups ${backups.join(', ')}`;

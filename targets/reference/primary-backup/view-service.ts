@@ -52,7 +52,7 @@ export class ViewService {
   #phase: 0 | 1 | 2 = 0;
   /** The current phase's request, kept for retransmission. */
   #request: PrepareView | AcceptView | undefined;
-  readonly #answers: Uint8Array;
+  readonly #responded: Uint8Array;
   /** The latest view reported in phase 1. */
   #last: View;
 
@@ -70,7 +70,7 @@ export class ViewService {
     this.#bug = bug;
     this.view = { number: 0, term: 0, primary: null, backups: nodeIds };
     this.#last = this.view;
-    this.#answers = new Uint8Array(nodeIds.length);
+    this.#responded = new Uint8Array(nodeIds.length);
   }
 
   restore(values: ReadonlyMap<string, Json>): void {
@@ -117,7 +117,7 @@ export class ViewService {
     this.#last = this.view;
     const { view } = this;
     const number = this.#promised;
-    this.#ask({ type: 'prepare-view', number, lastIndex, lastTerm });
+    this.#broadcast({ type: 'prepare-view', number, lastIndex, lastTerm });
     // Send our own promise as a message, so that it counts only once it is durable.
     this.#out.send(this.#id, { type: 'promise-view', number, view });
   }
@@ -125,11 +125,11 @@ export class ViewService {
   onPromise(src: string, { number, view }: PromiseView): void {
     if (this.#phase !== 1 || number !== this.#promised) return;
     if (view.number > this.#last.number) this.#last = view;
-    this.#answered(src);
+    this.#recordResponse(src);
   }
 
   onAccepted(src: string, { number }: ViewAccepted): void {
-    if (this.#phase === 2 && number === this.view.number) this.#answered(src);
+    if (this.#phase === 2 && number === this.view.number) this.#recordResponse(src);
   }
 
   onRefused({ promised }: ViewRefused): void {
@@ -137,9 +137,9 @@ export class ViewService {
     if (promised >= this.#promised) this.abandon();
   }
 
-  #answered(node: string): void {
-    this.#answers[this.#nodeIds.indexOf(node)] = 1;
-    if (countOf(this.#answers) < majorityOf(this.#nodeIds.length)) return;
+  #recordResponse(node: string): void {
+    this.#responded[this.#nodeIds.indexOf(node)] = 1;
+    if (countOf(this.#responded) < majorityOf(this.#nodeIds.length)) return;
     if (this.#phase === 1) this.#sendAccept();
     else {
       this.#phase = 0;
@@ -156,13 +156,13 @@ export class ViewService {
     if (view === undefined) return;
     this.#phase = 2;
     this.#accept(view);
-    this.#ask({ type: 'accept-view', view });
+    this.#broadcast({ type: 'accept-view', view });
     this.#out.send(this.#id, { type: 'view-accepted', number: view.number });
   }
 
-  #ask(question: PrepareView | AcceptView): void {
-    this.#request = question;
-    this.#answers.fill(0);
+  #broadcast(request: PrepareView | AcceptView): void {
+    this.#request = request;
+    this.#responded.fill(0);
     this.resend();
   }
 
@@ -170,7 +170,7 @@ export class ViewService {
   resend(): void {
     if (this.#phase === 0 || this.#request === undefined) return;
     for (const [i, id] of this.#nodeIds.entries()) {
-      if (id !== this.#id && this.#answers[i] === 0) this.#out.send(id, this.#request);
+      if (id !== this.#id && this.#responded[i] === 0) this.#out.send(id, this.#request);
     }
   }
 

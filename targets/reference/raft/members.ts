@@ -31,7 +31,7 @@ export class Members implements Electorate {
     this.#nodeIds = nodeIds;
     this.isVoter = new Uint8Array(nodeIds.length);
     this.#configurations = [configuration(0, nodeIds)];
-    this.#adopt();
+    this.#updateVoters();
   }
 
   /** The index of the current configuration. */
@@ -64,14 +64,14 @@ export class Members implements Electorate {
   append(index: number, members: readonly string[]): void {
     if (index <= (this.#configurations[0] as Configuration).index) return;
     this.#configurations.push(configuration(index, members));
-    this.#adopt();
+    this.#updateVoters();
   }
 
   /** Discards the configurations from `index` onward after a log truncation. */
   truncate(index: number): void {
     if (this.since < index) return;
     this.#configurations = this.#configurations.filter((each, i) => i === 0 || each.index < index);
-    this.#adopt();
+    this.#updateVoters();
   }
 
   /** Replaces the configurations up to `index` with the one from a snapshot. */
@@ -80,10 +80,10 @@ export class Members implements Electorate {
       configuration(index, members),
       ...this.#configurations.filter((each) => each.index > index),
     ];
-    this.#adopt();
+    this.#updateVoters();
   }
 
-  #adopt(): void {
+  #updateVoters(): void {
     const { ids } = this;
     this.quorum = majorityOf(ids.length);
     for (let i = 0; i < this.isVoter.length; i++) this.isVoter[i] = ids.includes(this.#nodeIds[i] as string) ? 1 : 0;

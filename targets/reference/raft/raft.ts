@@ -85,7 +85,7 @@ export class Raft implements RaftDescription {
   readonly #matchIndex: Int32Array;
   /** Followers that get only empty AppendEntries until their log is confirmed to match at nextIndex - 1. */
   readonly #probing: Uint8Array;
-  readonly #ranked: Int32Array;
+  readonly #sortBuffer: Int32Array;
   /** The server that is catching up before it is added (§4.2.1), or -1. */
   #joining = -1;
   readonly #leadership: Leadership;
@@ -108,7 +108,7 @@ export class Raft implements RaftDescription {
     this.#nextIndex = new Int32Array(size);
     this.#matchIndex = new Int32Array(size);
     this.#probing = new Uint8Array(size);
-    this.#ranked = new Int32Array(size);
+    this.#sortBuffer = new Int32Array(size);
     const { electionTimeoutMinMs: minMs, electionTimeoutMaxMs: maxMs, reads } = config;
     this.#electionTimeout = new LeaderTimeout(this.#out, 'election', minMs, maxMs);
     this.#clients = new LogClients(id, config, this.#out, {
@@ -212,15 +212,15 @@ export class Raft implements RaftDescription {
   }
 
   #becomeFollower(term: number): void {
-    const was = this.role;
+    const previousRole = this.role;
     this.role = 'follower';
     if (term > this.term) {
       this.#setTermAndVote(term, null);
       this.leader = null;
     }
-    if (was === 'follower') return;
-    this.#out.log(`becomes follower in term ${this.term}, was ${was}`);
-    if (was !== 'leader') return;
+    if (previousRole === 'follower') return;
+    this.#out.log(`becomes follower in term ${this.term}, was ${previousRole}`);
+    if (previousRole !== 'leader') return;
     this.leader = null;
     // Queued commands are not in the log, so they can be dropped. Their origin nodes retry with the next leader.
     this.#queue = [];
@@ -231,17 +231,17 @@ export class Raft implements RaftDescription {
   }
 
   #onElectionTimeout(): void {
-    if (!this.#electionTimeout.isOver()) return;
+    if (!this.#electionTimeout.hasExpired()) return;
     if (this.role === 'candidate') this.#out.cover('split-vote');
     this.leader = null;
     // §4.2.2: a removed server keeps campaigning until its removal is committed, because it may still be needed.
     if (this.#isRemoved()) this.#electionTimeout.restart();
-    else if (this.#config.preVote) this.#askForPreVotes();
+    else if (this.#config.preVote) this.#startPreVote();
     else this.#startElection();
   }
 
   /** §9.6: starts a pre-vote. The term is not incremented until a majority would vote for this node. */
-  #askForPreVotes(): void {
+  #startPreVote(): void {
     this.#becomeCandidate('pre-candidate');
     if (isQuorum(this.#votes, this.#members)) this.#startElection();
     else this.#requestVotes(true, this.term + 1);
@@ -300,8 +300,8 @@ export class Raft implements RaftDescription {
       if (term > this.term) this.#becomeFollower(term);
       return;
     }
-    const asked = preVote ? 'pre-candidate' : 'candidate';
-    if (this.role !== asked || term !== (preVote ? this.term + 1 : this.term)) return;
+    const expectedRole = preVote ? 'pre-candidate' : 'candidate';
+    if (this.role !== expectedRole || term !== (preVote ? this.term + 1 : this.term)) return;
     this.#votes[from] = 1;
     if (!isQuorum(this.#votes, this.#members)) return;
     if (preVote) this.#startElection();
@@ -383,7 +383,7 @@ export class Raft implements RaftDescription {
   }
 
   #onHeartbeat(): void {
-    this.#leadership.beat();
+    this.#leadership.onHeartbeat();
     this.#broadcast(true);
   }
 
@@ -399,24 +399,24 @@ export class Raft implements RaftDescription {
       this.#sendSnapshot(to);
       return;
     }
-    const wanted =
+    const batchSize =
       withEntries && this.#probing[to] === 0
         ? Math.min(this.#log.lastIndex - prevLogIndex, this.#config.maxEntriesPerMessage)
         : 0;
     let message = this.#lastAppend;
-    if (message === null || message.prevLogIndex !== prevLogIndex || message.entries.length !== wanted) {
+    if (message === null || message.prevLogIndex !== prevLogIndex || message.entries.length !== batchSize) {
       message = {
         type: 'append-entries',
         term: this.term,
         prevLogIndex,
         prevLogTerm,
-        entries: wanted === 0 ? noEntries : this.#log.entriesFrom(next, wanted),
+        entries: batchSize === 0 ? noEntries : this.#log.entriesFrom(next, batchSize),
         leaderCommit: this.commitIndex,
         round: this.#leadership.round,
       };
       this.#lastAppend = message;
     }
-    this.#nextIndex[to] = next + wanted;
+    this.#nextIndex[to] = next + batchSize;
     this.#out.send(this.#nodeIds[to] as string, message);
   }
 
@@ -483,7 +483,7 @@ export class Raft implements RaftDescription {
     const { bug } = this.#config;
     const { isVoter, quorum, ids } = this.#members;
     const needed = bug === 'minority-quorum' ? Math.max(1, ids.length >>> 1) : quorum;
-    const index = nthGreatest(this.#matchIndex, isVoter, this.#ranked, needed);
+    const index = nthGreatest(this.#matchIndex, isVoter, this.#sortBuffer, needed);
     if (index <= this.commitIndex) return;
     if (this.#log.termAt(index) !== this.term && bug !== 'commit-old-term') return;
     this.commitIndex = index;
@@ -538,7 +538,7 @@ export class Raft implements RaftDescription {
   /** Handles contact from a leader whose term is at least ours. */
   #onLeaderContact(src: string, term: number): void {
     if (term > this.term || this.role !== 'follower') this.#becomeFollower(term);
-    this.#electionTimeout.heard();
+    this.#electionTimeout.onLeaderContact();
     if (this.leader === src) return;
     this.leader = src;
     this.#clients.submitAll();
@@ -547,13 +547,13 @@ export class Raft implements RaftDescription {
   #onAppendEntries(src: string, message: AppendEntries): void {
     const { term, prevLogIndex, prevLogTerm, entries, leaderCommit, round } = message;
     if (term < this.term) {
-      this.#refuse(src, message, 0, 0);
+      this.#reject(src, message, 0, 0);
       return;
     }
     this.#onLeaderContact(src, term);
     // The leader has every committed entry (§3.6.3), so the logs always match up to commitIndex.
     if (prevLogIndex > this.commitIndex && this.#log.termAt(prevLogIndex) !== prevLogTerm) {
-      this.#refuseConflict(src, message);
+      this.#rejectConflict(src, message);
       return;
     }
     const { bug } = this.#config;
@@ -569,9 +569,9 @@ export class Raft implements RaftDescription {
       round,
     };
     if (bug === 'ack-before-sync') this.#out.send(src, success);
-    this.#takeEntries(prevLogIndex, entries);
-    const known = bug === 'commit-beyond-match' || bug === 'no-truncate' ? this.#log.lastIndex : lastNew;
-    const commitIndex = Math.min(leaderCommit, known);
+    this.#appendNewEntries(prevLogIndex, entries);
+    const lastMatched = bug === 'commit-beyond-match' || bug === 'no-truncate' ? this.#log.lastIndex : lastNew;
+    const commitIndex = Math.min(leaderCommit, lastMatched);
     if (commitIndex > this.commitIndex) {
       this.commitIndex = commitIndex;
       this.#applyCommitted();
@@ -580,7 +580,7 @@ export class Raft implements RaftDescription {
   }
 
   /** Steps 3 and 4 of AppendEntries (figure 3.1). Truncates only on a conflict, because the message may be stale. */
-  #takeEntries(prevLogIndex: number, entries: readonly Entry[]): void {
+  #appendNewEntries(prevLogIndex: number, entries: readonly Entry[]): void {
     const { bug } = this.#config;
     const lastNew = prevLogIndex + entries.length;
     let index = Math.max(prevLogIndex, this.commitIndex) + 1;
@@ -592,9 +592,9 @@ export class Raft implements RaftDescription {
     }
     if (index > lastNew) return;
     this.#truncate(index);
-    const fresh = index === prevLogIndex + 1 ? entries : entries.slice(index - prevLogIndex - 1);
-    this.#log.append(fresh);
-    this.#out.write({ type: 'append', log: logName, entries: fresh });
+    const newEntries = index === prevLogIndex + 1 ? entries : entries.slice(index - prevLogIndex - 1);
+    this.#log.append(newEntries);
+    this.#out.write({ type: 'append', log: logName, entries: newEntries });
   }
 
   #truncate(index: number): void {
@@ -605,14 +605,14 @@ export class Raft implements RaftDescription {
     this.#out.write({ type: 'truncate', log: logName, from: index });
   }
 
-  #refuseConflict(src: string, message: AppendEntries): void {
+  #rejectConflict(src: string, message: AppendEntries): void {
     const { prevLogIndex } = message;
     const conflictTerm = this.#log.termAt(prevLogIndex);
-    if (conflictTerm === undefined) this.#refuse(src, message, 0, this.#log.lastIndex + 1);
-    else this.#refuse(src, message, conflictTerm, this.#log.firstOfTerm(prevLogIndex, this.commitIndex));
+    if (conflictTerm === undefined) this.#reject(src, message, 0, this.#log.lastIndex + 1);
+    else this.#reject(src, message, conflictTerm, this.#log.firstOfTerm(prevLogIndex, this.commitIndex));
   }
 
-  #refuse(src: string, message: AppendEntries, conflictTerm: number, conflictIndex: number): void {
+  #reject(src: string, message: AppendEntries, conflictTerm: number, conflictIndex: number): void {
     this.#out.send(src, {
       type: 'append-entries-reply',
       term: this.term,
@@ -643,7 +643,7 @@ export class Raft implements RaftDescription {
     if (!this.#log.restore(index, term, first, entries)) this.#discardLog(first, entries.length);
     this.#out.log(`starts in term ${this.term} with snapshot ${index} and entries to ${this.#log.lastIndex}`);
     // The previous incarnation may have heard from a leader just before it crashed.
-    this.#electionTimeout.heard();
+    this.#electionTimeout.onLeaderContact();
   }
 
   #restoreState(snapshot: Snapshot): void {
@@ -726,10 +726,10 @@ export class Raft implements RaftDescription {
     const { index, term } = snapshot;
     this.#out.cover('snapshot-installed');
     this.#out.log(`installs snapshot ${index}`);
-    const continues = this.#log.termAt(index) === term;
+    const hasLastEntry = this.#log.termAt(index) === term;
     this.#restoreState(snapshot);
     this.#out.write({ type: 'put', key: snapshotKey, value: snapshot });
-    if (continues && this.#config.bug !== 'snapshot-loses-tail') {
+    if (hasLastEntry && this.#config.bug !== 'snapshot-loses-tail') {
       this.#log.compact(index, term, this.#config.snapshotTail);
       this.#out.write({ type: 'compact', log: logName, before: this.#log.firstIndex });
     } else {

@@ -25,7 +25,7 @@ export class AbandonedTransactions {
   }
 
   /** Scans the groups that this node leads. */
-  look(led: readonly { readonly group: number; readonly state: GroupState }[]): void {
+  scan(led: readonly { readonly group: number; readonly state: GroupState }[]): void {
     this.#out.setTimer(scanTimer, this.#config.lookEveryMs);
     const before = this.#open;
     this.#open = new Set();

@@ -17,7 +17,7 @@ export class Balancer {
   readonly #groups: Groups;
   readonly #configure: (command: ConfigurationCommand) => void;
   /** The load at the last move. Nothing moves until the load changes. */
-  #balanced = 0;
+  #loadAtLastMove = 0;
 
   /** `configure` submits a command to the configuration service. */
   constructor(config: ShardedConfig, out: Outbox, groups: Groups, configure: (command: ConfigurationCommand) => void) {
@@ -34,8 +34,8 @@ export class Balancer {
     const { number, moving } = this.#groups.configuration();
     if (moving !== null) {
       this.#executeMove(moving, number);
-    } else if (load !== this.#balanced) {
-      this.#balanced = load;
+    } else if (load !== this.#loadAtLastMove) {
+      this.#loadAtLastMove = load;
       this.#configure({ type: 'move', number });
       // The shard is unavailable until the move completes, so continue soon.
       this.#retrySoon();

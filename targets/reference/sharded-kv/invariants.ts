@@ -8,7 +8,7 @@ import { agreement } from '../two-phase-commit/invariants.ts';
 import type { ShardedDescription } from './sharded-kv.ts';
 
 /** One group, as seen by a Raft monitor. */
-interface Watched {
+interface MonitoredGroup {
   readonly monitor: InvariantMonitor<RaftDescription>;
   /** Indexed by node. */
   readonly members: (RaftDescription | undefined)[];
@@ -18,10 +18,10 @@ interface Watched {
 const inEachGroup = (invariant: Invariant<RaftDescription>): Invariant<ShardedDescription> => ({
   ...invariant,
   monitor(nodeIds) {
-    const groups: Watched[] = [];
+    const groups: MonitoredGroup[] = [];
     /** A node's description is the same object throughout an incarnation. */
     const incarnations: (ShardedDescription | undefined)[] = [];
-    const follow = (i: number, node: ShardedDescription | undefined): void => {
+    const trackIncarnation = (i: number, node: ShardedDescription | undefined): void => {
       incarnations[i] = node;
       for (let group = 0; group < (node?.groups ?? groups).length; group++) {
         groups[group] ??= { monitor: invariant.monitor(nodeIds), members: nodeIds.map(() => undefined) };
@@ -30,7 +30,8 @@ const inEachGroup = (invariant: Invariant<RaftDescription>): Invariant<ShardedDe
     };
     return monitorNode((node, changed, descriptions) => {
       if (node.changed.length === 0) return undefined;
-      for (let i = 0; i < descriptions.length; i++) if (incarnations[i] !== descriptions[i]) follow(i, descriptions[i]);
+      for (let i = 0; i < descriptions.length; i++)
+        if (incarnations[i] !== descriptions[i]) trackIncarnation(i, descriptions[i]);
       for (const group of node.changed) {
         const { monitor, members } = groups[group]!;
         const reason = monitor.observe(changed, members);

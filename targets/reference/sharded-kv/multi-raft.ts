@@ -20,7 +20,7 @@ interface Member {
   /** Caches the node-level name for each of Raft's timer and record names. */
   readonly names: Map<string, string>;
   /** The last timer effect and its translation. It is cached because most steps set the same timer again. */
-  timer: { readonly given: SetTimer; readonly passed: SetTimer } | undefined;
+  timer: { readonly original: SetTimer; readonly translated: SetTimer } | undefined;
 }
 
 interface Call {
@@ -51,10 +51,10 @@ export class MultiRaft {
 
   readonly #calls = new Map<string, Call>();
   /** Caller ids that are free for reuse. Each has a session in the groups, so their number should stay small. */
-  readonly #idle: string[] = [];
+  readonly #idleCallers: string[] = [];
   #callers = 0;
   #callsMade = 0;
-  readonly #later: (() => void)[] = [];
+  readonly #deferred: (() => void)[] = [];
 
   /** @param machines each group's state machine, indexed by group number */
   constructor({ id, nodeIds, config }: Boot<ShardedConfig>, machines: readonly StateMachine<never>[]) {
@@ -79,7 +79,7 @@ export class MultiRaft {
     this.#incarnation = event.incarnation;
     for (const member of this.#members) {
       this.changed.push(member.group);
-      this.#step(member, { ...event, durable: durableOf(event.durable, nameIn(member.group, '')) });
+      this.#step(member, { ...event, durable: durableOf(event.durable, qualify(member.group, '')) });
     }
   }
 
@@ -97,7 +97,7 @@ export class MultiRaft {
    * `error` reply means that the request had no effect.
    */
   call(group: number, request: Request, then: (reply: Reply) => void): void {
-    const caller = this.#idle.pop() ?? `${callerPrefix}${this.#id}.${this.#incarnation}.${++this.#callers}`;
+    const caller = this.#idleCallers.pop() ?? `${callerPrefix}${this.#id}.${this.#incarnation}.${++this.#callers}`;
     const id = ++this.#callsMade;
     this.#calls.set(caller, { id, then });
     // Keep the spread last: adding a field after a spread makes the copy six times slower.
@@ -105,13 +105,13 @@ export class MultiRaft {
   }
 
   /** Defers a callback to the end of the step, so that it does not re-enter a group that is applying an entry. */
-  later(callback: () => void): void {
-    this.#later.push(callback);
+  defer(callback: () => void): void {
+    this.#deferred.push(callback);
   }
 
   /** Ends the step, and returns the effects of all groups. */
   take(): readonly Effect<ShardedBody>[] {
-    while (this.#later.length > 0) this.#later.shift()?.();
+    while (this.#deferred.length > 0) this.#deferred.shift()?.();
     const effects = this.#effects;
     if (effects.length === 0) return noEffects;
     this.#effects = [];
@@ -125,7 +125,7 @@ export class MultiRaft {
   #step(member: Member, event: Event<RaftBody>): void {
     const { raft, group } = member;
     const { role, term, revision, lastIndex, commitIndex } = raft;
-    for (const effect of raft.step(event)) this.#pass(member, effect);
+    for (const effect of raft.step(event)) this.#translateEffect(member, effect);
     if (raft.role !== role || raft.term !== term) {
       this.leads = this.groups.some(({ primary }) => primary);
       this.term = Math.max(this.term, raft.term);
@@ -133,7 +133,7 @@ export class MultiRaft {
     if (!this.changed.includes(group)) this.changed.push(group);
   }
 
-  #pass(member: Member, effect: Effect<RaftBody>): void {
+  #translateEffect(member: Member, effect: Effect<RaftBody>): void {
     switch (effect.type) {
       case 'send':
         this.#send(member, effect.to, effect.body);
@@ -142,17 +142,17 @@ export class MultiRaft {
         this.#effects.push(this.#timerOf(member, effect));
         break;
       case 'clear-timer':
-        this.#effects.push({ type: 'clear-timer', name: this.#named(member, effect.name) });
+        this.#effects.push({ type: 'clear-timer', name: this.#qualifiedName(member, effect.name) });
         break;
       case 'put':
-        this.#effects.push({ ...effect, key: this.#named(member, effect.key) });
+        this.#effects.push({ ...effect, key: this.#qualifiedName(member, effect.key) });
         break;
       case 'append':
-        this.#effects.push({ type: 'append', log: this.#named(member, effect.log), entries: effect.entries });
+        this.#effects.push({ type: 'append', log: this.#qualifiedName(member, effect.log), entries: effect.entries });
         break;
       case 'truncate':
       case 'compact':
-        this.#effects.push({ ...effect, log: this.#named(member, effect.log) });
+        this.#effects.push({ ...effect, log: this.#qualifiedName(member, effect.log) });
         break;
       case 'log':
         this.#effects.push({ type: 'log', text: `group ${member.group}: ${effect.text}` });
@@ -162,14 +162,15 @@ export class MultiRaft {
     }
   }
 
-  #timerOf(member: Member, given: SetTimer): SetTimer {
-    const { minMs, maxMs } = given;
+  #timerOf(member: Member, original: SetTimer): SetTimer {
+    const { minMs, maxMs } = original;
     const last = member.timer;
-    if (last?.given.name === given.name && last.given.minMs === minMs && last.given.maxMs === maxMs) return last.passed;
-    const name = this.#named(member, given.name);
-    if (!this.#timers.has(name)) this.#timers.set(name, { member, name: given.name });
-    member.timer = { given, passed: { type: 'set-timer', name, minMs, maxMs } };
-    return member.timer.passed;
+    if (last?.original.name === original.name && last.original.minMs === minMs && last.original.maxMs === maxMs)
+      return last.translated;
+    const name = this.#qualifiedName(member, original.name);
+    if (!this.#timers.has(name)) this.#timers.set(name, { member, name: original.name });
+    member.timer = { original, translated: { type: 'set-timer', name, minMs, maxMs } };
+    return member.timer.translated;
   }
 
   #send({ group }: Member, to: string, body: RaftBody): void {
@@ -186,27 +187,27 @@ export class MultiRaft {
     const call = this.#calls.get(caller);
     if (call === undefined || call.id !== body.in_reply_to) return;
     this.#calls.delete(caller);
-    this.#idle.push(caller);
-    this.later(() => call.then(body as Reply));
+    this.#idleCallers.push(caller);
+    this.defer(() => call.then(body as Reply));
   }
 
-  #named({ group, names }: Member, name: string): string {
+  #qualifiedName({ group, names }: Member, name: string): string {
     let named = names.get(name);
     if (named === undefined) {
-      named = nameIn(group, name);
+      named = qualify(group, name);
       names.set(name, named);
     }
     return named;
   }
 }
 
-const nameIn = (group: number, name: string): string => `group-${group}/${name}`;
+const qualify = (group: number, name: string): string => `group-${group}/${name}`;
 
 /** Returns one group's durable state, with the group prefix removed from its names. */
 function durableOf({ values, logs }: Durable, prefix: string): Durable {
-  const own = <Item>(items: ReadonlyMap<string, Item>): ReadonlyMap<string, Item> =>
+  const selectOwn = <Item>(items: ReadonlyMap<string, Item>): ReadonlyMap<string, Item> =>
     new Map(
       [...items].filter(([name]) => name.startsWith(prefix)).map(([name, item]) => [name.slice(prefix.length), item]),
     );
-  return { values: own<Json>(values), logs: own(logs) };
+  return { values: selectOwn<Json>(values), logs: selectOwn(logs) };
 }

@@ -13,7 +13,7 @@ export class RestartRecovery {
   readonly #out: Outbox;
   readonly #groups: Groups;
   /** Each shard group's reply to the fence. */
-  readonly #found = new Map<number, Fenced>();
+  readonly #fenceReplies = new Map<number, Fenced>();
 
   constructor(node: string, out: Outbox, groups: Groups) {
     this.#node = node;
@@ -22,11 +22,11 @@ export class RestartRecovery {
   }
 
   /** Resolves the transactions of incarnations before `incarnation`. `groups` must list every shard group. */
-  end(incarnation: number, groups: readonly number[]): void {
+  recover(incarnation: number, groups: readonly number[]): void {
     for (const group of groups) {
       this.#fence(group, incarnation, (fenced) => {
-        this.#found.set(group, fenced);
-        if (this.#found.size === groups.length) this.#conclude();
+        this.#fenceReplies.set(group, fenced);
+        if (this.#fenceReplies.size === groups.length) this.#conclude();
       });
     }
   }
@@ -39,17 +39,17 @@ export class RestartRecovery {
   }
 
   #conclude(): void {
-    const committed = new Set([...this.#found.values()].flatMap((fenced) => fenced.committed));
-    let left = 1;
+    const committed = new Set([...this.#fenceReplies.values()].flatMap((fenced) => fenced.committed));
+    let remaining = 1;
     const concluded = (): void => {
-      if (--left === 0) this.#forget();
+      if (--remaining === 0) this.#forget();
     };
-    for (const [group, { prepared }] of this.#found) {
+    for (const [group, { prepared }] of this.#fenceReplies) {
       for (const decision of ['commit', 'abort'] as const satisfies readonly Decision[]) {
         const txs = prepared.filter((tx) => committed.has(tx) === (decision === 'commit'));
         if (txs.length === 0) continue;
         this.#out.cover('former-life-ended');
-        left++;
+        remaining++;
         this.#groups.ask(group, { type: 'conclude', txs, decision }, ({ type }) => {
           if (type !== 'error') concluded();
         });
@@ -60,7 +60,7 @@ export class RestartRecovery {
 
   /** Lets the coordinators drop their commit records, once all participants have applied the decisions. */
   #forget(): void {
-    for (const [group, { committed }] of this.#found) {
+    for (const [group, { committed }] of this.#fenceReplies) {
       if (committed.length > 0) this.#groups.ask(group, { type: 'forget', txs: committed }, () => {});
     }
   }

@@ -90,13 +90,13 @@ export class ShardGroup implements StateMachine<GroupState> {
 
   init(): GroupState {
     const { offer, shards } = this.#config;
-    const own = Array.from({ length: shards }, (_, shard) => shard).filter(
+    const ownShards = Array.from({ length: shards }, (_, shard) => shard).filter(
       (shard) => firstGroupOf(shard, this.#config) === this.#group,
     );
     this.state = {
-      contents: new Map([...offer.contents()].filter(([key]) => own.includes(shardOf(key, shards)))),
-      shards: new Map(own.map((shard) => [shard, { since: 0, isFrozen: false }])),
-      arrivals: new Map(own.map((shard) => [shard, 0])),
+      contents: new Map([...offer.contents()].filter(([key]) => ownShards.includes(shardOf(key, shards)))),
+      shards: new Map(ownShards.map((shard) => [shard, { since: 0, isFrozen: false }])),
+      arrivals: new Map(ownShards.map((shard) => [shard, 0])),
       prepared: new Map(),
       queue: [],
       committed: new Map(),
@@ -183,7 +183,7 @@ export class ShardGroup implements StateMachine<GroupState> {
   }
 
   #isLocked({ prepared }: GroupState, steps: readonly Step[]): boolean {
-    for (const holder of prepared.values()) if (isConflict(holder.steps, steps)) return true;
+    for (const holder of prepared.values()) if (conflicts(holder.steps, steps)) return true;
     return false;
   }
 
@@ -192,15 +192,15 @@ export class ShardGroup implements StateMachine<GroupState> {
     if (isFenced(state, tx) || (share.type === 'commit' && state.aborted.delete(tx))) return decided('abort');
     if (!this.#serves(state, steps)) return wrongGroup;
     // Also queue behind conflicting waiters, so that they do not starve.
-    if (this.#isLocked(state, steps) || state.queue.some((other) => isConflict(other.steps, steps))) {
+    if (this.#isLocked(state, steps) || state.queue.some((other) => conflicts(other.steps, steps))) {
       state.queue.push(share);
       return waits;
     }
-    const done = executeSteps(state.contents, steps);
-    if ('type' in done) return { type: 'refused', reply: done };
-    if (share.type === 'commit') this.#commit(state, share, done.writes);
-    else this.#prepare(state, share, done.writes);
-    return { type: 'done', results: done.results };
+    const result = executeSteps(state.contents, steps);
+    if ('type' in result) return { type: 'refused', reply: result };
+    if (share.type === 'commit') this.#commit(state, share, result.writes);
+    else this.#prepare(state, share, result.writes);
+    return { type: 'done', results: result.results };
   }
 
   #prepare(state: GroupState, { tx, coordinator, steps }: Share & { readonly type: 'prepare' }, writes: Writes): void {
@@ -255,13 +255,13 @@ export class ShardGroup implements StateMachine<GroupState> {
    */
   #fence(state: GroupState, { node, life }: GroupCommand & { readonly type: 'fence' }): GroupReply {
     state.lives.set(node, Math.max(life, state.lives.get(node) ?? 0));
-    const isLeft = (tx: string): boolean => originOf(tx).node === node && isFenced(state, tx);
-    for (const tx of state.aborted) if (isLeft(tx)) state.aborted.delete(tx);
+    const isOrphaned = (tx: string): boolean => originOf(tx).node === node && isFenced(state, tx);
+    for (const tx of state.aborted) if (isOrphaned(tx)) state.aborted.delete(tx);
     this.#grant(state);
     return {
       type: 'fenced',
-      prepared: [...state.prepared.keys()].filter(isLeft),
-      committed: [...state.committed.keys()].filter(isLeft),
+      prepared: [...state.prepared.keys()].filter(isOrphaned),
+      committed: [...state.committed.keys()].filter(isOrphaned),
     };
   }
 
@@ -313,5 +313,5 @@ function isFenced({ lives }: GroupState, tx: string): boolean {
 }
 
 /** Whether both access a common key, and at least one of them writes it. */
-const isConflict = (a: readonly Step[], b: readonly Step[]): boolean =>
+const conflicts = (a: readonly Step[], b: readonly Step[]): boolean =>
   a.some(([f, key]) => b.some(([g, other]) => key === other && (f !== 'r' || g !== 'r')));

@@ -60,7 +60,7 @@ export class ShardedStore implements ShardedDescription {
     this.#shardGroups = Array.from({ length: config.groups }, (_, i) => {
       const group = i + 1;
       const granted = (tx: string, reply: GroupReply): void =>
-        this.#raft.later(() => this.#onGranted({ type: 'granted', group, tx, reply }));
+        this.#raft.defer(() => this.#onGranted({ type: 'granted', group, tx, reply }));
       return new ShardGroup(group, config, this.trace, granted);
     });
     this.#raft = new MultiRaft(boot, [this.#configuration, ...this.#shardGroups] as never);
@@ -123,9 +123,9 @@ export class ShardedStore implements ShardedDescription {
   #start(event: StartEvent): void {
     const { incarnation } = event;
     this.#raft.start(event);
-    this.#transactions.life = incarnation;
+    this.#transactions.incarnation = incarnation;
     const groups = this.#shardGroups.map((_, i) => i + 1);
-    if (incarnation > 1) this.#restartRecovery.end(incarnation, groups);
+    if (incarnation > 1) this.#restartRecovery.recover(incarnation, groups);
     this.#out.setTimer(scanTimer, this.#config.lookEveryMs);
     this.#out.setTimer(balanceTimer, this.#config.moveEveryMs);
   }
@@ -155,7 +155,7 @@ export class ShardedStore implements ShardedDescription {
       case scanTimer: {
         this.#transactions.forgetConcluded();
         const led = this.#shardGroups.map(({ state }, i) => ({ group: i + 1, state }));
-        this.#abandoned.look(led.filter(({ group }) => this.groups[group]!.role === 'leader'));
+        this.#abandoned.scan(led.filter(({ group }) => this.groups[group]!.role === 'leader'));
         break;
       }
       case balanceTimer:

@@ -37,7 +37,7 @@ interface Part {
   readonly group: number;
   readonly steps: Step[];
   /** The index of each step in the whole transaction. */
-  readonly places: number[];
+  readonly indexes: number[];
 }
 
 export const retryTimer = 'retry';
@@ -53,12 +53,12 @@ export class Transactions {
   readonly #config: ShardedConfig;
   readonly #out: Outbox;
   readonly #groups: Groups;
-  life = 0;
-  #begun = 0;
+  incarnation = 0;
+  #transactionCount = 0;
   /** Requests that are waiting to be retried, one per timer tick. */
   readonly #waiting: ClientRequest[] = [];
   /** The group that each transaction is waiting for, and the continuation for its reply. */
-  readonly #expected = new Map<string, { readonly group: number; readonly goOn: (answer: Answer) => void }>();
+  readonly #expected = new Map<string, { readonly group: number; readonly resume: (answer: Answer) => void }>();
   /** Commits that all participants have applied, and that the coordinator may therefore forget. */
   readonly #concluded: { readonly tx: string; readonly coordinator: number }[] = [];
 
@@ -75,29 +75,29 @@ export class Transactions {
     if (typeof kind === 'object') this.#out.send(client, inReplyTo(request.msg_id as number, kind));
     else {
       const steps = offer.steps(request, []);
-      this.#try({ client, request, steps, results: steps.map(() => null), tries: 0 });
+      this.#attempt({ client, request, steps, results: steps.map(() => null), tries: 0 });
     }
   }
 
-  #try(asked: ClientRequest): void {
-    const tx = transactionName({ node: this.#id, life: this.life }, ++this.#begun);
-    const parts = this.#partsOf(asked.steps);
+  #attempt(pending: ClientRequest): void {
+    const tx = transactionName({ node: this.#id, life: this.incarnation }, ++this.#transactionCount);
+    const parts = this.#partsOf(pending.steps);
     const [first] = parts;
-    if (first === undefined) this.#succeed(asked);
-    else if (parts.length === 1 && asked.steps.every(([f]) => f === 'r')) this.#read(asked, tx, first);
-    else this.#executePart(asked, tx, parts, 0);
+    if (first === undefined) this.#succeed(pending);
+    else if (parts.length === 1 && pending.steps.every(([f]) => f === 'r')) this.#read(pending, tx, first);
+    else this.#executePart(pending, tx, parts, 0);
   }
 
-  #read(asked: ClientRequest, tx: string, part: Part): void {
+  #read(pending: ClientRequest, tx: string, part: Part): void {
     this.#groups.ask(part.group, { type: 'read', steps: part.steps }, (answer) => {
       // Retry through the log, where the read can queue for the lock.
-      if (answer.type === 'locked') this.#executePart(asked, tx, [part], 0);
-      else this.#onExecuted(asked, part, answer, () => this.#succeed(asked));
+      if (answer.type === 'locked') this.#executePart(pending, tx, [part], 0);
+      else this.#onExecuted(pending, part, answer, () => this.#succeed(pending));
     });
   }
 
   /** Executes part `next`, after the earlier parts have prepared. The last part commits. */
-  #executePart(asked: ClientRequest, tx: string, parts: readonly Part[], next: number): void {
+  #executePart(pending: ClientRequest, tx: string, parts: readonly Part[], next: number): void {
     const part = parts[next]!;
     const { steps } = part;
     const groups = parts.map(({ group }) => group);
@@ -110,12 +110,12 @@ export class Transactions {
       isCommit ? { type: 'commit', tx, participants, steps } : { type: 'prepare', tx, coordinator, steps },
       (answer) => {
         if (answer.type !== 'done') this.#abort(tx, groups.slice(0, next));
-        this.#onExecuted(asked, part, answer, () => {
+        this.#onExecuted(pending, part, answer, () => {
           if (!isLast) {
-            this.#executePart(asked, tx, parts, next + 1);
+            this.#executePart(pending, tx, parts, next + 1);
             return;
           }
-          this.#succeed(asked);
+          this.#succeed(pending);
           this.conclude(tx, coordinator, isCommit ? participants : groups);
         });
       },
@@ -123,7 +123,7 @@ export class Transactions {
   }
 
   #execute(group: number, share: Share, then: (answer: Answer) => void): void {
-    this.#expected.set(share.tx, { group, goOn: then });
+    this.#expected.set(share.tx, { group, resume: then });
     this.#groups.ask(group, share, (answer) => {
       if (answer.type === 'waits') this.#out.cover('waited-for-lock');
       else this.onExecuted(group, share.tx, answer);
@@ -135,16 +135,16 @@ export class Transactions {
     const expected = this.#expected.get(tx);
     if (expected?.group !== group) return;
     this.#expected.delete(tx);
-    expected.goOn(answer);
+    expected.resume(answer);
   }
 
-  #onExecuted(asked: ClientRequest, { places }: Part, answer: Answer, then: () => void): void {
+  #onExecuted(pending: ClientRequest, { indexes }: Part, answer: Answer, then: () => void): void {
     if (answer.type !== 'done') {
-      this.#fail(asked, answer);
+      this.#fail(pending, answer);
       return;
     }
-    places.forEach((place, i) => {
-      asked.results[place] = answer.results[i]!;
+    indexes.forEach((index, i) => {
+      pending.results[index] = answer.results[i]!;
     });
     then();
   }
@@ -153,15 +153,15 @@ export class Transactions {
   #partsOf(steps: readonly Step[]): readonly Part[] {
     const { groups } = this.#groups.configuration();
     const parts: Part[] = [];
-    steps.forEach((step, place) => {
+    steps.forEach((step, index) => {
       const group = groups[shardOf(step[1], this.#config.shards)]!;
       let part = parts.find((each) => each.group === group);
       if (part === undefined) {
-        part = { group, steps: [], places: [] };
+        part = { group, steps: [], indexes: [] };
         parts.push(part);
       }
       part.steps.push(step);
-      part.places.push(place);
+      part.indexes.push(index);
     });
     return parts.length === 1 ? parts : parts.sort((a, b) => a.group - b.group);
   }
@@ -174,10 +174,10 @@ export class Transactions {
 
   /** Sends a commit to the participants. Once all have applied it, the coordinator may forget it. */
   conclude(tx: string, coordinator: number, participants: readonly number[]): void {
-    let left = participants.length;
+    let remaining = participants.length;
     for (const group of participants) {
       this.#groups.ask(group, { type: 'conclude', txs: [tx], decision: 'commit' }, ({ type }) => {
-        if (type !== 'error' && --left === 0) this.#concluded.push({ tx, coordinator });
+        if (type !== 'error' && --remaining === 0) this.#concluded.push({ tx, coordinator });
       });
     }
   }
@@ -192,21 +192,21 @@ export class Transactions {
     }
   }
 
-  #succeed(asked: ClientRequest): void {
-    this.#answer(asked, this.#config.offer.reply(asked.request, asked.results));
+  #succeed(pending: ClientRequest): void {
+    this.#answer(pending, this.#config.offer.reply(pending.request, pending.results));
   }
 
   /** Retries or rejects a request whose attempt had no effect. */
-  #fail(asked: ClientRequest, answer: Answer): void {
+  #fail(pending: ClientRequest, answer: Answer): void {
     if (answer.type === 'refused') {
-      this.#answer(asked, answer.reply);
+      this.#answer(pending, answer.reply);
     } else if (answer.type === 'error') {
-      this.#answer(asked, errorReply('temporarilyUnavailable', 'a group did not answer'));
-    } else if (++asked.tries >= this.#config.triesMax) {
-      this.#answer(asked, errorReply('txnConflict', `${asked.tries} attempts; last error: ${answer.type}`));
+      this.#answer(pending, errorReply('temporarilyUnavailable', 'a group did not answer'));
+    } else if (++pending.tries >= this.#config.triesMax) {
+      this.#answer(pending, errorReply('txnConflict', `${pending.tries} attempts; last error: ${answer.type}`));
     } else {
       this.#out.cover(coveragePoints[answer.type] as string);
-      this.#waiting.push(asked);
+      this.#waiting.push(pending);
       if (this.#waiting.length === 1) this.#setTimer();
     }
   }
@@ -222,6 +222,6 @@ export class Transactions {
   timerFired(): void {
     const next = this.#waiting.shift();
     if (this.#waiting.length > 0) this.#setTimer();
-    if (next !== undefined) this.#try(next);
+    if (next !== undefined) this.#attempt(next);
   }
 }

@@ -20,13 +20,13 @@ type Monitor = InvariantMonitor<SingleDecreeDescription>;
 type InstanceCheck<Memory> = (memory: Memory, instance: InstanceDescription, node: number) => string | undefined;
 
 /** Builds a monitor that checks the instance touched by each step, keeping a separate `Memory` per instance. */
-function watch<Memory>(create: () => Memory, look: InstanceCheck<Memory>): Monitor {
+function monitorInstances<Memory>(create: () => Memory, check: InstanceCheck<Memory>): Monitor {
   const memories = new Map<Scalar, Memory>();
   const incarnations: (SingleDecreeDescription | undefined)[] = [];
 
   function checkInstance(instance: InstanceDescription, node: number): string | undefined {
     const memory = getOrInsert(memories, instance.key, create);
-    const reason = look(memory, instance, node);
+    const reason = check(memory, instance, node);
     return reason === undefined ? undefined : `for key ${JSON.stringify(instance.key)}, ${reason}`;
   }
 
@@ -50,7 +50,7 @@ const quoted = (value: Json): string => JSON.stringify(value);
 
 function agreement(nodeIds: readonly string[]): Monitor {
   const create = (): { decided: Proposal | null; node: number } => ({ decided: null, node: -1 });
-  return watch(create, (memory, { decided }, node) => {
+  return monitorInstances(create, (memory, { decided }, node) => {
     if (decided === null) return undefined;
     if (memory.decided === null) {
       memory.decided = decided;
@@ -66,12 +66,12 @@ function agreement(nodeIds: readonly string[]): Monitor {
 const element = (value: Json): Json => (typeof value === 'object' ? JSON.stringify([value]) : value);
 
 function validity(nodeIds: readonly string[]): Monitor {
-  return watch(
+  return monitorInstances(
     () => new Set<Json>(),
-    (asked, { waiting, accepted, proposal, decided }, node) => {
-      for (const { value } of waiting) if (value !== null) asked.add(element(value));
+    (proposed, { waiting, accepted, proposal, decided }, node) => {
+      for (const { value } of waiting) if (value !== null) proposed.add(element(value));
       for (const found of [accepted, proposal, decided]) {
-        if (found === null || asked.has(element(found.value))) continue;
+        if (found === null || proposed.has(element(found.value))) continue;
         return `${nodeIds[node]} has ${quoted(found.value)}, which no client has proposed`;
       }
       return undefined;
@@ -84,55 +84,55 @@ interface BallotBounds {
   readonly seen: number[];
   /** The incarnation that `seen` belongs to. A crash may lose unsynced state, which no other node has seen. */
   readonly seenIn: (InstanceDescription | undefined)[];
-  readonly owed: number[];
+  readonly acknowledged: number[];
 }
 
 const createBounds = (nodeIds: readonly string[]) => (): BallotBounds => ({
   seen: nodeIds.map(() => 0),
   seenIn: nodeIds.map(() => undefined),
-  owed: nodeIds.map(() => 0),
+  acknowledged: nodeIds.map(() => 0),
 });
 
 /** Returns the lowest ballot that the node may now have, and records `ballot` as its latest observation. */
 function boundOf(
-  { seen, seenIn, owed }: BallotBounds,
+  { seen, seenIn, acknowledged }: BallotBounds,
   instance: InstanceDescription,
   node: number,
   ballot: number,
 ): number {
-  const bound = seenIn[node] === instance ? Math.max(seen[node]!, owed[node]!) : owed[node]!;
+  const bound = seenIn[node] === instance ? Math.max(seen[node]!, acknowledged[node]!) : acknowledged[node]!;
   seen[node] = ballot;
   seenIn[node] = instance;
   return bound;
 }
 
 /** Records that the flagged nodes have acknowledged `ballot`. */
-function recordAcknowledged({ owed }: BallotBounds, flags: Readonly<Uint8Array>, ballot: number): void {
-  for (let i = 0; i < flags.length; i++) if (flags[i] === 1 && owed[i]! < ballot) owed[i] = ballot;
+function recordAcknowledged({ acknowledged }: BallotBounds, flags: Readonly<Uint8Array>, ballot: number): void {
+  for (let i = 0; i < flags.length; i++) if (flags[i] === 1 && acknowledged[i]! < ballot) acknowledged[i] = ballot;
 }
 
 function promisesKept(nodeIds: readonly string[]): Monitor {
-  return watch(createBounds(nodeIds), (debts, instance, node) => {
+  return monitorInstances(createBounds(nodeIds), (bounds, instance, node) => {
     const { promised, phase, ballot, promises, acceptors } = instance;
-    const bound = boundOf(debts, instance, node, promised);
+    const bound = boundOf(bounds, instance, node, promised);
     if (promised < bound) {
       return `${nodeIds[node]} promised ballot ${formatBallot(bound, nodeIds)} but regressed to ${formatBallot(promised, nodeIds)}`;
     }
-    if (phase === 'prepare' || phase === 'accept') recordAcknowledged(debts, promises, ballot);
-    if (phase === 'accept') recordAcknowledged(debts, acceptors, ballot);
+    if (phase === 'prepare' || phase === 'accept') recordAcknowledged(bounds, promises, ballot);
+    if (phase === 'accept') recordAcknowledged(bounds, acceptors, ballot);
     return undefined;
   });
 }
 
 function acceptancesKept(nodeIds: readonly string[]): Monitor {
-  return watch(createBounds(nodeIds), (debts, instance, node) => {
+  return monitorInstances(createBounds(nodeIds), (bounds, instance, node) => {
     const { accepted, phase, ballot, acceptors } = instance;
-    const has = accepted?.ballot ?? 0;
-    const bound = boundOf(debts, instance, node, has);
-    if (has < bound) {
-      return `${nodeIds[node]} accepted a proposal in ballot ${formatBallot(bound, nodeIds)} but regressed to ${formatBallot(has, nodeIds)}`;
+    const acceptedBallot = accepted?.ballot ?? 0;
+    const bound = boundOf(bounds, instance, node, acceptedBallot);
+    if (acceptedBallot < bound) {
+      return `${nodeIds[node]} accepted a proposal in ballot ${formatBallot(bound, nodeIds)} but regressed to ${formatBallot(acceptedBallot, nodeIds)}`;
     }
-    if (phase === 'accept') recordAcknowledged(debts, acceptors, ballot);
+    if (phase === 'accept') recordAcknowledged(bounds, acceptors, ballot);
     return undefined;
   });
 }
@@ -142,7 +142,7 @@ function acceptsWhatIsPromised(nodeIds: readonly string[]): Monitor {
     seen: nodeIds.map((): Proposal | null => null),
     seenIn: nodeIds.map((): InstanceDescription | undefined => undefined),
   });
-  return watch(create, ({ seen, seenIn }, instance, node) => {
+  return monitorInstances(create, ({ seen, seenIn }, instance, node) => {
     const { accepted, promised } = instance;
     const isNew = seenIn[node] !== instance;
     seenIn[node] = instance;
@@ -162,7 +162,7 @@ function proposalOf(known: Proposal[], found: Proposal): Proposal {
 }
 
 function oneProposalPerBallot(nodeIds: readonly string[]): Monitor {
-  return watch(
+  return monitorInstances(
     (): Proposal[] => [],
     (known, { accepted, proposal, decided }) => {
       for (const found of [accepted, proposal, decided]) {
@@ -178,7 +178,7 @@ function oneProposalPerBallot(nodeIds: readonly string[]): Monitor {
 
 function chosenIsStable(nodeIds: readonly string[]): Monitor {
   const create = (): { known: Proposal[]; chosen: Proposal | null } => ({ known: [], chosen: null });
-  return watch(create, (memory, { accepted, proposal, decided }) => {
+  return monitorInstances(create, (memory, { accepted, proposal, decided }) => {
     const before = memory.known.length;
     if (accepted !== null) proposalOf(memory.known, accepted);
     if (proposal !== null) proposalOf(memory.known, proposal);
@@ -197,7 +197,7 @@ type Acceptors = Map<number, Set<number>>;
 
 function learnedIsChosen(nodeIds: readonly string[]): Monitor {
   const majority = (nodeIds.length >>> 1) + 1;
-  return watch(
+  return monitorInstances(
     (): Acceptors => new Map(),
     (acceptors, { accepted, decided }, node) => {
       if (accepted !== null) {

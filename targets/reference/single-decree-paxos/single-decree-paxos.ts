@@ -54,7 +54,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   readonly #out = new Outbox<SingleDecreeBody>();
   readonly instances = new Map<Scalar, Instance>();
   /** The instances with waiting clients, by timer name. */
-  readonly #awaited = new Map<string, Instance>();
+  readonly #activeInstances = new Map<string, Instance>();
   #isCheckTimerSet = false;
 
   term = 0;
@@ -73,10 +73,10 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   // Observable state.
 
   get role(): 'proposer' | 'acceptor' {
-    return this.#awaited.size > 0 ? 'proposer' : 'acceptor';
+    return this.#activeInstances.size > 0 ? 'proposer' : 'acceptor';
   }
   get primary(): boolean {
-    return this.#awaited.size > 0;
+    return this.#activeInstances.size > 0;
   }
 
   step(event: Event<SingleDecreeBody>): readonly Effect<SingleDecreeBody>[] {
@@ -84,7 +84,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
     if (event.type === 'message') this.#receive(event.message);
     else if (event.type === 'start') this.#start(event);
     else if (event.name === timeoutCheckTimer) this.#checkTimeouts();
-    else this.#timerFired(this.#awaited.get(event.name));
+    else this.#timerFired(this.#activeInstances.get(event.name));
     return this.#out.take();
   }
 
@@ -128,13 +128,13 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   }
 
   /** §2.5: "An acceptor records its intended response in stable storage before actually sending the response." */
-  #record({ name, promised, accepted }: Instance): void {
+  #persist({ name, promised, accepted }: Instance): void {
     const { bug } = this.#config;
-    const kept = bug === 'forgets-acceptance' ? null : accepted;
+    const persisted = bug === 'forgets-acceptance' ? null : accepted;
     // Even without a stored promise, the promised ballot is at least the highest accepted one.
     const record: AcceptorRecord = {
-      promised: bug === 'forgets-promise' ? (kept?.ballot ?? 0) : promised,
-      accepted: kept,
+      promised: bug === 'forgets-promise' ? (persisted?.ballot ?? 0) : promised,
+      accepted: persisted,
     };
     this.#out.save(name, record);
   }
@@ -150,7 +150,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
     }
   }
 
-  #note(instance: Instance, text: string): void {
+  #log(instance: Instance, text: string): void {
     this.#out.log(`${instance.name}: ${text}`);
   }
 
@@ -176,7 +176,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   /** §2.5: picks a ballot above any that this proposer has used. Its own durable promise records the highest one. */
   #beginPhase1(instance: Instance): void {
     const ballot = this.#ballotAbove(instance);
-    this.#note(instance, `begins phase 1 of ballot ${this.#formatBallot(ballot)}`);
+    this.#log(instance, `begins phase 1 of ballot ${this.#formatBallot(ballot)}`);
     instance.phase = 'prepare';
     instance.ballot = ballot;
     instance.promises.fill(0);
@@ -185,7 +185,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
     instance.proposal = null;
     for (const waiting of instance.waiting) waiting.isAsked = true;
     this.#promise(instance, ballot);
-    if (this.#config.bug !== 'forgets-ballot') this.#record(instance);
+    if (this.#config.bug !== 'forgets-ballot') this.#persist(instance);
     this.#sendToOthers({ type: 'prepare', instance: instance.key, ballot });
     this.#send(this.#id, { type: 'promise', instance: instance.key, ballot, accepted: instance.accepted });
     this.#setRepeatTimer(instance);
@@ -214,7 +214,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
     }
     if (ballot > instance.promised) {
       this.#promise(instance, ballot);
-      this.#record(instance);
+      this.#persist(instance);
       this.#backOffIfPreempted(instance, ballot);
     }
     this.#send(src, { type: 'promise', instance: instance.key, ballot, accepted: instance.accepted });
@@ -231,12 +231,12 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   #onPromise(from: number, instance: Instance, { ballot, accepted }: PromiseReply): void {
     if (instance.phase !== 'prepare' || ballot !== instance.ballot) return;
     instance.promises[from] = 1;
-    if (accepted !== null) this.#report(instance, accepted);
+    if (accepted !== null) this.#recordReported(instance, accepted);
     if (countOf(instance.promises) >= this.#quorum) this.#endPhase1(instance);
   }
 
   /** P2c: keeps the highest-numbered proposal among the responses. */
-  #report(instance: Instance, accepted: Proposal): void {
+  #recordReported(instance: Instance, accepted: Proposal): void {
     const { reported } = instance;
     const { bug } = this.#config;
     if (bug === 'ignores-accepted-value') return;
@@ -253,12 +253,12 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
       else this.#propose(instance, reported.value);
       return;
     }
-    const own = waiting.find(({ value }) => value !== null);
-    if (own === undefined) {
-      this.#answerNothing(instance);
+    const ownRequest = waiting.find(({ value }) => value !== null);
+    if (ownRequest === undefined) {
+      this.#replyNothingChosen(instance);
     } else {
-      own.isProposed = true;
-      this.#propose(instance, own.value);
+      ownRequest.isProposed = true;
+      this.#propose(instance, ownRequest.value);
     }
   }
 
@@ -266,7 +266,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
    * Reports that nothing was chosen when this phase 1 started. Requests that arrived later need another phase 1,
    * because a higher ballot may have chosen a value in the meantime.
    */
-  #answerNothing(instance: Instance): void {
+  #replyNothingChosen(instance: Instance): void {
     this.#out.cover('nothing-chosen');
     const { waiting } = instance;
     instance.waiting = waiting.filter(({ isAsked }) => !isAsked);
@@ -283,12 +283,12 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   #propose(instance: Instance, value: Json): void {
     const { key, ballot } = instance;
     const proposal: Proposal = { ballot, value };
-    this.#note(instance, `proposes ${JSON.stringify(value)} in ballot ${this.#formatBallot(ballot)}`);
+    this.#log(instance, `proposes ${JSON.stringify(value)} in ballot ${this.#formatBallot(ballot)}`);
     instance.phase = 'accept';
     instance.proposal = proposal;
     this.#sendToOthers({ type: 'accept', instance: key, ballot, value });
     instance.accepted = proposal;
-    this.#record(instance);
+    this.#persist(instance);
     this.#send(this.#id, { type: 'accepted', instance: key, ballot });
     this.#setRepeatTimer(instance);
   }
@@ -306,7 +306,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
         this.#backOffIfPreempted(instance, ballot);
       }
       instance.accepted = { ballot, value };
-      this.#record(instance);
+      this.#persist(instance);
     }
     this.#send(src, { type: 'accepted', instance: instance.key, ballot });
   }
@@ -331,14 +331,14 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
 
   #decide(instance: Instance, decided: Proposal): void {
     const { value } = decided;
-    this.#note(
+    this.#log(
       instance,
       `learns that ${JSON.stringify(value)} is chosen, in ballot ${this.#formatBallot(decided.ballot)}`,
     );
     instance.decided = decided;
     const { waiting } = instance;
     instance.waiting = [];
-    for (const request of waiting) this.#reply(request.client, request.id, answer(request.value, value));
+    for (const request of waiting) this.#reply(request.client, request.id, decisionReply(request.value, value));
     this.#becomeIdle(instance);
   }
 
@@ -353,7 +353,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   #backOffIfPreempted(instance: Instance, ballot: number): void {
     if ((instance.phase !== 'prepare' && instance.phase !== 'accept') || ballot <= instance.ballot) return;
     this.#out.cover('preempted');
-    this.#note(instance, `is preempted by ballot ${this.#formatBallot(ballot)}`);
+    this.#log(instance, `is preempted by ballot ${this.#formatBallot(ballot)}`);
     instance.phase = 'backoff';
     const { backoffMinMs: minMs, backoffMaxMs, backoffDoublingsMax } = this.#config;
     const maxMs = backoffMaxMs * 2 ** Math.min(instance.preemptions, backoffDoublingsMax);
@@ -393,7 +393,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
     instance.promises.fill(0);
     instance.acceptors.fill(0);
     this.#promise(instance, instance.ballot);
-    this.#record(instance);
+    this.#persist(instance);
     this.#propose(instance, value);
   }
 
@@ -401,7 +401,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   #becomeIdle(instance: Instance): void {
     instance.phase = 'idle';
     instance.preemptions = 0;
-    if (this.#awaited.delete(instance.name)) this.#out.clearTimer(instance.name);
+    if (this.#activeInstances.delete(instance.name)) this.#out.clearTimer(instance.name);
   }
 
   // Clients.
@@ -417,13 +417,13 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
     }
     const instance = this.#instance(request.key as Scalar);
     const value = kind === 'query' ? null : (request.value as Json);
-    const knows = instance.decided !== null;
-    if (knows || (value === null && this.#config.bug === 'learns-alone')) {
-      this.#reply(client, id, answer(value, instance.decided?.value ?? null));
+    const isDecided = instance.decided !== null;
+    if (isDecided || (value === null && this.#config.bug === 'learns-alone')) {
+      this.#reply(client, id, decisionReply(value, instance.decided?.value ?? null));
       return;
     }
     instance.waiting.push({ client, id, value, age: 0, isProposed: isRelayed && value !== null, isAsked: false });
-    this.#awaited.set(instance.name, instance);
+    this.#activeInstances.set(instance.name, instance);
     if (instance.phase === 'idle') this.#beginPhase1(instance);
     if (this.#isCheckTimerSet) return;
     this.#isCheckTimerSet = true;
@@ -435,8 +435,8 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   }
 
   #checkTimeouts(): void {
-    for (const instance of this.#awaited.values()) this.#expireRequests(instance);
-    this.#isCheckTimerSet = this.#awaited.size > 0;
+    for (const instance of this.#activeInstances.values()) this.#expireRequests(instance);
+    this.#isCheckTimerSet = this.#activeInstances.size > 0;
     if (this.#isCheckTimerSet) this.#setCheckTimer();
   }
 
@@ -465,7 +465,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
 }
 
 /** Builds the reply to a `propose` request, or to a `learn` request if `value` is null. */
-const answer = (value: Json, decided: Json): Reply => ({
+const decisionReply = (value: Json, decided: Json): Reply => ({
   type: value === null ? 'learn_ok' : 'propose_ok',
   value: decided,
 });

@@ -9,13 +9,13 @@
 import type { Outbox } from '../../../node-contract/outbox.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
 import type { ThreePhaseConfig } from './config.ts';
-import type { DecisionRecord, MayForget, Numbers, ThreePhaseBody } from './messages.ts';
+import type { DecisionRecord, MayForget, SequenceNumbers, ThreePhaseBody } from './messages.ts';
 
 /** The oldest decisions, which this site has asked permission to forget. */
 interface Batch {
   readonly name: string;
   readonly txs: readonly string[];
-  readonly upTo: Numbers;
+  readonly upTo: SequenceNumbers;
   /** The sites that no longer need any of these decisions. */
   readonly agreed: Set<string>;
 }
@@ -47,7 +47,7 @@ export class Decisions {
     this.#open = open;
   }
 
-  restore(incarnation: number, decided: readonly DecisionRecord[], forgotten: Numbers): void {
+  restore(incarnation: number, decided: readonly DecisionRecord[], forgotten: SequenceNumbers): void {
     this.#incarnation = incarnation;
     for (const [incarnation, number] of forgotten) this.#forgotten.set(incarnation, number);
     for (const record of decided) this.add(record);
@@ -70,7 +70,7 @@ export class Decisions {
   get all(): readonly DecisionRecord[] {
     return [...this.#records.values()];
   }
-  get forgotten(): Numbers {
+  get forgotten(): SequenceNumbers {
     return [...this.#forgotten];
   }
 
@@ -83,28 +83,28 @@ export class Decisions {
 
   forgetIfDue(): void {
     const excess = this.#records.size - this.#config.decidedMax;
-    if (excess > 0 && excess % this.#config.forgetAtOnce === 0) this.#askToForget();
+    if (excess > 0 && excess % this.#config.forgetAtOnce === 0) this.#requestForget();
   }
 
   /**
    * Asks the sites that have not yet agreed. Agreement is final, because a site never asks about a transaction that it
    * has decided or never voted on.
    */
-  #askToForget(): void {
-    this.#batch ??= this.#oldest();
+  #requestForget(): void {
+    this.#batch ??= this.#oldestBatch();
     const { name: batch, upTo, agreed } = this.#batch;
     if (this.#isOpenUpTo(upTo)) return;
     for (const id of this.#others) if (!agreed.has(id)) this.#out.send(id, { type: 'may-forget', batch, upTo });
     if (this.#others.length === 0) this.#forget(this.#batch);
   }
 
-  #oldest(): Batch {
+  #oldestBatch(): Batch {
     const txs: string[] = [];
     const highest = new Map<string, number>();
     for (const tx of this.#records.keys()) {
       if (txs.length === this.#config.forgetAtOnce) break;
       txs.push(tx);
-      raise(highest, parseTransactionId(tx));
+      recordHighest(highest, parseTransactionId(tx));
     }
     return { name: `${this.#incarnation}.${++this.#batches}`, txs, upTo: [...highest], agreed: new Set() };
   }
@@ -113,7 +113,7 @@ export class Decisions {
     if (!this.#isOpenUpTo(upTo)) this.#out.send(src, { type: 'forgettable', batch });
   }
 
-  #isOpenUpTo(upTo: Numbers): boolean {
+  #isOpenUpTo(upTo: SequenceNumbers): boolean {
     const highest = new Map(upTo);
     return [...this.#open.keys()].some((tx) => {
       const [incarnation, number] = parseTransactionId(tx);
@@ -131,23 +131,23 @@ export class Decisions {
   #forget({ txs, upTo }: Batch): void {
     this.#batch = null;
     this.#out.cover('forgotten');
-    for (const each of upTo) raise(this.#forgotten, each);
+    for (const each of upTo) recordHighest(this.#forgotten, each);
     for (const tx of txs) {
       const record = this.#records.get(tx)!;
       this.#records.delete(tx);
       if (record.name !== null && this.#named.get(record.name) === record) this.#named.delete(record.name);
     }
     // A backlog may have built up while a site was down.
-    if (this.#records.size >= this.#config.decidedMax + this.#config.forgetAtOnce) this.#askToForget();
+    if (this.#records.size >= this.#config.decidedMax + this.#config.forgetAtOnce) this.#requestForget();
   }
 }
 
 /** Splits a transaction ID into its coordinator incarnation and its sequence number. */
 function parseTransactionId(tx: string): readonly [life: string, number: number] {
-  const place = tx.lastIndexOf('.');
-  return [tx.slice(0, place), Number(tx.slice(place + 1))];
+  const separator = tx.lastIndexOf('.');
+  return [tx.slice(0, separator), Number(tx.slice(separator + 1))];
 }
 
-function raise(highest: Map<string, number>, [incarnation, number]: Numbers[number]): void {
+function recordHighest(highest: Map<string, number>, [incarnation, number]: SequenceNumbers[number]): void {
   if (number > (highest.get(incarnation) ?? 0)) highest.set(incarnation, number);
 }

@@ -38,10 +38,10 @@ export type Inquire = { readonly type: 'inquire'; readonly tx: string };
 export type Standing = { readonly type: 'standing'; readonly tx: string; readonly state: Undecided };
 
 /** A transaction sequence number for each coordinator incarnation. */
-export type Numbers = readonly (readonly [life: string, number: number])[];
+export type SequenceNumbers = readonly (readonly [life: string, number: number])[];
 
 /** Asks for permission to forget the decisions of transactions up to `upTo`. */
-export type MayForget = { readonly type: 'may-forget'; readonly batch: string; readonly upTo: Numbers };
+export type MayForget = { readonly type: 'may-forget'; readonly batch: string; readonly upTo: SequenceNumbers };
 
 /** Grants a `MayForget`: the sender has none of those transactions open. */
 export type Forgettable = { readonly type: 'forgettable'; readonly batch: string };
@@ -82,5 +82,5 @@ export type Checkpoint = {
   readonly undecided: readonly StateRecord[];
   readonly decided: readonly DecisionRecord[];
   /** The highest forgotten transaction numbers. */
-  readonly forgotten: Numbers;
+  readonly forgotten: SequenceNumbers;
 };

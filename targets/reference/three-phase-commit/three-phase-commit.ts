@@ -64,17 +64,17 @@ interface Coordinated {
   /** The sites that must acknowledge the precommit. */
   expected: readonly string[];
   /** Ticks since the phase began. */
-  waited: number;
+  ticksWaited: number;
 }
 
 /** An undecided transaction that this site has voted yes on. */
-interface Open {
+interface OpenTransaction {
   readonly tx: string;
   readonly name: Scalar | null;
   state: Undecided;
   readonly isRecovering: boolean;
   /** The states reported by other recovering sites. */
-  readonly standings: Map<string, Undecided>;
+  readonly recoveringStates: Map<string, Undecided>;
   /** Ticks until this site takes over or, if it is recovering, inquires again. */
   ticksLeft: number;
 }
@@ -94,7 +94,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
   #transactions = 0;
 
   readonly #coordinated = new Map<string, Coordinated>();
-  readonly #open = new Map<string, Open>();
+  readonly #open = new Map<string, OpenTransaction>();
   readonly #decisions: Decisions;
 
   // Observable state.
@@ -102,7 +102,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
   commits = 0;
   readonly trace = new CommitTrace();
 
-  #tickSet = false;
+  #isTicking = false;
 
   constructor({ id, nodeIds, config }: Boot<ThreePhaseConfig>) {
     this.#id = id;
@@ -142,8 +142,8 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     else if (event.type === 'start') this.#start(event);
     else this.#onTick();
     this.#checkpointIfDue();
-    if (!this.#tickSet && (this.#coordinated.size > 0 || this.#open.size > 0)) {
-      this.#tickSet = true;
+    if (!this.#isTicking && (this.#coordinated.size > 0 || this.#open.size > 0)) {
+      this.#isTicking = true;
       this.#out.setTimer('tick', this.#config.tickMs);
     }
     return this.#out.take();
@@ -189,48 +189,56 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
 
   #begin(client: NonNullable<Coordinated['client']>, name: Scalar, against: readonly string[]): void {
     const tx = `${this.#id}.${this.#incarnation}.${++this.#transactions}`;
-    this.#coordinated.set(tx, { tx, client, phase: 'voting', answers: new Map(), expected: this.#nodeIds, waited: 0 });
+    this.#coordinated.set(tx, {
+      tx,
+      client,
+      phase: 'voting',
+      answers: new Map(),
+      expected: this.#nodeIds,
+      ticksWaited: 0,
+    });
     this.#sendAll(this.#nodeIds, { type: 'vote-request', tx, name, against });
   }
 
   #onVote(src: string, tx: string, vote: 'yes' | 'no'): void {
-    const led = this.#coordinated.get(tx);
-    if (led?.phase !== 'voting') return;
+    const coordinated = this.#coordinated.get(tx);
+    if (coordinated?.phase !== 'voting') return;
     if (vote === 'no') {
       this.#out.cover('voted-no');
-      this.#decide(led, 'abort', errorReply('abort', `${src} voted no`));
+      this.#decide(coordinated, 'abort', errorReply('abort', `${src} voted no`));
       return;
     }
-    led.answers.set(src, 'wait');
-    if (led.answers.size < this.#nodeIds.length) return;
-    if (this.#config.bug === 'no-precommit') this.#decide(led, 'commit', { type: 'transact_ok' });
-    else this.#precommitAll(led, this.#nodeIds);
+    coordinated.answers.set(src, 'wait');
+    if (coordinated.answers.size < this.#nodeIds.length) return;
+    if (this.#config.bug === 'no-precommit') this.#decide(coordinated, 'commit', { type: 'transact_ok' });
+    else this.#precommitAll(coordinated, this.#nodeIds);
   }
 
-  #precommitAll(led: Coordinated, operational: readonly string[]): void {
-    led.phase = 'precommitting';
-    led.waited = 0;
-    led.answers.clear();
-    led.expected = operational;
-    this.#sendAll(operational, { type: 'precommit', tx: led.tx });
+  #precommitAll(coordinated: Coordinated, operational: readonly string[]): void {
+    coordinated.phase = 'precommitting';
+    coordinated.ticksWaited = 0;
+    coordinated.answers.clear();
+    coordinated.expected = operational;
+    this.#sendAll(operational, { type: 'precommit', tx: coordinated.tx });
   }
 
   #onAcknowledge(src: string, tx: string): void {
-    const led = this.#coordinated.get(tx);
-    if (led?.phase !== 'precommitting') return;
-    led.answers.set(src, 'precommit');
-    if (led.expected.every((id) => led.answers.has(id))) this.#decide(led, 'commit', { type: 'transact_ok' });
+    const coordinated = this.#coordinated.get(tx);
+    if (coordinated?.phase !== 'precommitting') return;
+    coordinated.answers.set(src, 'precommit');
+    if (coordinated.expected.every((id) => coordinated.answers.has(id)))
+      this.#decide(coordinated, 'commit', { type: 'transact_ok' });
   }
 
   /** Logs the decision first, so that it is durable before any other site learns of it. */
-  #decide(led: Coordinated, decision: Decision, reply: Reply): void {
-    const { tx, client } = led;
+  #decide(coordinated: Coordinated, decision: Decision, reply: Reply): void {
+    const { tx, client } = coordinated;
     this.#coordinated.delete(tx);
     if (decision === 'commit') {
       this.commits++;
       this.trace.add(tx, 'decided', decision, this.#nodeIds);
     }
-    this.#settle(tx, decision);
+    this.#applyDecision(tx, decision);
     this.#sendAll(this.#others, { type: 'decide', tx, decision });
     if (client !== null) this.#answer(client.id, client.msgId, reply);
   }
@@ -244,18 +252,18 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     } else if (against.includes(this.#id)) {
       this.#out.cover('voted-no-on-request');
       this.trace.add(tx, 'voted-no');
-      this.#conclude({ tx, name, vote: 'no', decision: 'abort' });
+      this.#logDecision({ tx, name, vote: 'no', decision: 'abort' });
       this.#out.send(src, { type: 'vote', tx, vote: 'no' });
     } else {
-      this.#adopt({ tx, name, state: 'wait' }, false, this.#config.silenceTicks);
+      this.#trackUndecided({ tx, name, state: 'wait' }, false, this.#config.silenceTicks);
       if (this.#config.bug !== 'wait-not-durable') this.#log.force({ tx, name, state: 'wait' });
       this.trace.add(tx, 'voted-yes');
       this.#out.send(src, { type: 'vote', tx, vote: 'yes' });
     }
   }
 
-  #adopt({ tx, name, state }: StateRecord, isRecovering: boolean, ticksLeft: number): void {
-    const open: Open = { tx, name, state, isRecovering, standings: new Map(), ticksLeft };
+  #trackUndecided({ tx, name, state }: StateRecord, isRecovering: boolean, ticksLeft: number): void {
+    const open: OpenTransaction = { tx, name, state, isRecovering, recoveringStates: new Map(), ticksLeft };
     this.#open.set(tx, open);
   }
 
@@ -268,36 +276,36 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     this.#out.send(src, { type: 'acknowledge', tx });
   }
 
-  #becomePrecommitted(open: Open): void {
+  #becomePrecommitted(open: OpenTransaction): void {
     if (open.state === 'precommit') return;
     open.state = 'precommit';
     this.#log.force({ tx: open.tx, name: open.name, state: 'precommit' });
   }
 
   #onDecide(src: string, tx: string, decision: Decision): void {
-    const led = this.#coordinated.get(tx);
+    const coordinated = this.#coordinated.get(tx);
     this.#coordinated.delete(tx);
-    if (this.#decisions.get(tx) === undefined && !this.#decisions.isForgotten(tx)) this.#settle(tx, decision);
-    if (led === undefined) return;
+    if (this.#decisions.get(tx) === undefined && !this.#decisions.isForgotten(tx)) this.#applyDecision(tx, decision);
+    if (coordinated === undefined) return;
     // Forward the decision, because other sites may be waiting for us as their coordinator.
     this.#sendAll(
       this.#others.filter((id) => id !== src),
       { type: 'decide', tx, decision },
     );
-    if (led.client === null) return;
+    if (coordinated.client === null) return;
     // We get here only if this coordinator was wrongly presumed failed and another site took over.
     const reply: Reply =
       decision === 'commit' ? { type: 'transact_ok' } : errorReply('abort', 'another site has decided');
-    this.#answer(led.client.id, led.client.msgId, reply);
+    this.#answer(coordinated.client.id, coordinated.client.msgId, reply);
   }
 
-  #settle(tx: string, decision: Decision): void {
+  #applyDecision(tx: string, decision: Decision): void {
     const open = this.#open.get(tx);
     if (open === undefined && this.#decisions.get(tx) !== undefined) return;
-    this.#conclude({ tx, name: open?.name ?? null, vote: open === undefined ? null : 'yes', decision });
+    this.#logDecision({ tx, name: open?.name ?? null, vote: open === undefined ? null : 'yes', decision });
   }
 
-  #conclude(record: DecisionRecord): void {
+  #logDecision(record: DecisionRecord): void {
     const { tx, decision } = record;
     this.#log.force(record);
     // Report the decision to the invariants only once it is durable. Until then a crash may undo it, and no other site
@@ -319,13 +327,13 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
 
   // Termination protocol. A site that times out takes over, but yields to any operational site earlier in node order.
 
-  #takeOver(open: Open): void {
+  #takeOver(open: OpenTransaction): void {
     const { tx } = open;
     this.#out.cover('took-over');
     this.#out.log(`takes over ${tx} in ${open.state}`);
     open.ticksLeft = this.#config.terminationTicks;
     const answers = new Map([[this.#id, open.state]]);
-    this.#coordinated.set(tx, { tx, client: null, phase: 'polling', answers, expected: [], waited: 0 });
+    this.#coordinated.set(tx, { tx, client: null, phase: 'polling', answers, expected: [], ticksWaited: 0 });
     this.#sendAll(this.#others, { type: 'poll', tx });
     this.#updateRole();
     if (this.#others.length === 0) this.#terminate(this.#coordinated.get(tx)!);
@@ -340,11 +348,11 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
       this.#abortUnvoted(src, tx);
     } else if (!open.isRecovering) {
       const isBefore = this.#nodeIds.indexOf(src) < this.#self;
-      const led = this.#coordinated.get(tx);
+      const coordinated = this.#coordinated.get(tx);
       // If two sites have taken over, the later one in node order yields.
-      if (isBefore && led !== undefined && led.client === null) this.#coordinated.delete(tx);
+      if (isBefore && coordinated !== undefined && coordinated.client === null) this.#coordinated.delete(tx);
       open.ticksLeft = this.#config.terminationTicks;
-      if (!isBefore && led === undefined) this.#takeOver(open);
+      if (!isBefore && coordinated === undefined) this.#takeOver(open);
       this.#out.send(src, { type: 'state', tx, state: open.state });
       this.#updateRole();
     }
@@ -354,15 +362,15 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
   #abortUnvoted(src: string, tx: string): void {
     if (this.#decisions.isForgotten(tx)) return;
     this.#out.cover('aborted-before-vote');
-    this.#settle(tx, 'abort');
+    this.#applyDecision(tx, 'abort');
     this.#out.send(src, { type: 'decide', tx, decision: 'abort' });
   }
 
   #onState(src: string, tx: string, state: Undecided): void {
-    const led = this.#coordinated.get(tx);
-    if (led?.phase !== 'polling') return;
-    led.answers.set(src, state);
-    if (led.answers.size === this.#nodeIds.length) this.#terminate(led);
+    const coordinated = this.#coordinated.get(tx);
+    if (coordinated?.phase !== 'polling') return;
+    coordinated.answers.set(src, state);
+    if (coordinated.answers.size === this.#nodeIds.length) this.#terminate(coordinated);
   }
 
   /**
@@ -372,15 +380,15 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
    * It is tempting to commit immediately when a site is in precommit. But if the new coordinator then fails partway,
    * the remaining sites may all be in wait and would abort.
    */
-  #terminate(led: Coordinated): void {
+  #terminate(coordinated: Coordinated): void {
     const { bug } = this.#config;
-    const states = [...led.answers.values()];
+    const states = [...coordinated.answers.values()];
     const commits = bug === 'commits-from-wait' || states.includes('precommit');
     if (bug === 'precommit-aborts' || !commits) {
-      this.#decide(led, 'abort', errorReply('abort', 'the sites that are up have aborted'));
+      this.#decide(coordinated, 'abort', errorReply('abort', 'the sites that are up have aborted'));
     } else {
       this.#out.cover('terminated-by-commit');
-      this.#precommitAll(led, [...led.answers.keys()]);
+      this.#precommitAll(coordinated, [...coordinated.answers.keys()]);
     }
   }
 
@@ -392,7 +400,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
       durable,
       (checkpoint) => {
         this.#decisions.restore(incarnation, checkpoint?.decided ?? [], checkpoint?.forgotten ?? []);
-        for (const record of checkpoint?.undecided ?? []) this.#adopt(record, true, 0);
+        for (const record of checkpoint?.undecided ?? []) this.#trackUndecided(record, true, 0);
       },
       (record) => this.#replay(record),
     );
@@ -400,7 +408,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     this.#updateRole();
     for (const open of [...this.#open.values()]) {
       this.#out.cover('recovering');
-      if (this.#config.bug === 'recovers-by-abort') this.#settle(open.tx, 'abort');
+      if (this.#config.bug === 'recovers-by-abort') this.#applyDecision(open.tx, 'abort');
       else this.#inquire(open);
     }
   }
@@ -410,14 +418,14 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
       this.#open.delete(record.tx);
       this.#decisions.add(record);
     } else {
-      this.#adopt(record, true, 0);
+      this.#trackUndecided(record, true, 0);
     }
   }
 
-  #inquire(open: Open): void {
+  #inquire(open: OpenTransaction): void {
     open.ticksLeft = this.#config.inquireTicks;
     this.#sendAll(this.#others, { type: 'inquire', tx: open.tx });
-    this.#decideTogether(open);
+    this.#decideAfterTotalFailure(open);
   }
 
   #onInquire(src: string, tx: string): void {
@@ -432,19 +440,19 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
   #onStanding(src: string, tx: string, state: Undecided): void {
     const open = this.#open.get(tx);
     if (open === undefined || !open.isRecovering) return;
-    open.standings.set(src, state);
-    this.#decideTogether(open);
+    open.recoveringStates.set(src, state);
+    this.#decideAfterTotalFailure(open);
   }
 
   /**
    * Recovers from a total failure. Any site may have decided before it crashed, so we must wait until every site is
    * back and reports no decision. Their logged states can no longer change, so they all reach the same result.
    */
-  #decideTogether(open: Open): void {
-    if (open.standings.size < this.#others.length) return;
+  #decideAfterTotalFailure(open: OpenTransaction): void {
+    if (open.recoveringStates.size < this.#others.length) return;
     this.#out.cover('decided-after-total-failure');
-    const states = [open.state, ...open.standings.values()];
-    this.#settle(open.tx, states.includes('precommit') ? 'commit' : 'abort');
+    const states = [open.state, ...open.recoveringStates.values()];
+    this.#applyDecision(open.tx, states.includes('precommit') ? 'commit' : 'abort');
   }
 
   #checkpointIfDue(): void {
@@ -457,8 +465,8 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
   // Timeouts.
 
   #onTick(): void {
-    this.#tickSet = false;
-    for (const led of this.#coordinated.values()) this.#tickCoordinator(led);
+    this.#isTicking = false;
+    for (const coordinated of this.#coordinated.values()) this.#tickCoordinator(coordinated);
     for (const open of this.#open.values()) {
       open.ticksLeft--;
       if (open.ticksLeft > 0) continue;
@@ -468,20 +476,20 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
   }
 
   /** Advances the coordinator's timeout. Sites that have not responded when it expires are presumed failed. */
-  #tickCoordinator(led: Coordinated): void {
-    led.waited++;
-    if (led.waited < this.#config.answerTicks) return;
-    switch (led.phase) {
+  #tickCoordinator(coordinated: Coordinated): void {
+    coordinated.ticksWaited++;
+    if (coordinated.ticksWaited < this.#config.answerTicks) return;
+    switch (coordinated.phase) {
       case 'voting':
         this.#out.cover('vote-missing');
-        this.#decide(led, 'abort', errorReply('temporarilyUnavailable', 'timed out collecting votes'));
+        this.#decide(coordinated, 'abort', errorReply('temporarilyUnavailable', 'timed out collecting votes'));
         break;
       case 'polling':
-        this.#terminate(led);
+        this.#terminate(coordinated);
         break;
       case 'precommitting':
         this.#out.cover('acknowledgement-missing');
-        this.#decide(led, 'commit', { type: 'transact_ok' });
+        this.#decide(coordinated, 'commit', { type: 'transact_ok' });
         break;
     }
   }

@@ -59,7 +59,7 @@ export class CommitTrace {
 /** Builds a monitor that checks each event once. A new description object means a restart, which resets the count. */
 export function monitorEvents<D extends TracedNode>(
   nodeIds: readonly string[],
-  check: (kind: CommitEvent, changed: number, descriptions: readonly (D | undefined)[]) => string | undefined,
+  check: (event: CommitEvent, changed: number, descriptions: readonly (D | undefined)[]) => string | undefined,
 ): InvariantMonitor<D> {
   const seen: (D | undefined)[] = nodeIds.map(() => undefined);
   const counts = nodeIds.map(() => 0);
@@ -69,8 +69,8 @@ export function monitorEvents<D extends TracedNode>(
       counts[changed] = 0;
     }
     for (; counts[changed]! < node.trace.count; counts[changed]!++) {
-      const kind = node.trace.at(counts[changed]!);
-      const reason = kind === undefined ? undefined : check(kind, changed, descriptions);
+      const event = node.trace.at(counts[changed]!);
+      const reason = event === undefined ? undefined : check(event, changed, descriptions);
       if (reason !== undefined) return reason;
     }
     return undefined;

@@ -8,7 +8,7 @@ import { type CommitEvent, monitorEvents, type TracedNode } from './commit-trace
 import type { Decision } from './messages.ts';
 import type { CommitDescription } from './two-phase-commit.ts';
 
-const pastOf: Readonly<Record<Decision, string>> = { commit: 'committed', abort: 'aborted' };
+const pastTense: Readonly<Record<Decision, string>> = { commit: 'committed', abort: 'aborted' };
 
 /**
  * Returns the event's decision if it is irrevocable. A coordinator's commit is excluded, because it is final only once
@@ -19,15 +19,15 @@ const finalDecision = ({ kind, decision }: CommitEvent): Decision | null =>
 
 function atomicity(nodeIds: readonly string[]): InvariantMonitor<TracedNode> {
   const decisions = new Map<string, { readonly decision: Decision; readonly node: string }>();
-  return monitorEvents(nodeIds, (kind, changed) => {
-    const { tx } = kind;
+  return monitorEvents(nodeIds, (event, changed) => {
+    const { tx } = event;
     const node = nodeIds[changed]!;
-    const decision = finalDecision(kind);
+    const decision = finalDecision(event);
     if (decision === null) return undefined;
     const first = decisions.get(tx);
     if (first === undefined) decisions.set(tx, { decision, node });
     else if (first.decision !== decision && first.node !== node) {
-      return `${first.node} ${pastOf[first.decision]} ${tx}, but ${node} ${pastOf[decision]} it`;
+      return `${first.node} ${pastTense[first.decision]} ${tx}, but ${node} ${pastTense[decision]} it`;
     }
     return undefined;
   });
@@ -35,37 +35,38 @@ function atomicity(nodeIds: readonly string[]): InvariantMonitor<TracedNode> {
 
 function stability(nodeIds: readonly string[]): InvariantMonitor<TracedNode> {
   const decisions = nodeIds.map(() => new Map<string, Decision>());
-  return monitorEvents(nodeIds, (kind, changed) => {
-    const { tx } = kind;
-    const decision = finalDecision(kind);
+  return monitorEvents(nodeIds, (event, changed) => {
+    const { tx } = event;
+    const decision = finalDecision(event);
     if (decision === null) return undefined;
-    const own = decisions[changed]!;
-    const first = own.get(tx);
-    if (first === undefined) own.set(tx, decision);
-    else if (first !== decision) return `${nodeIds[changed]} ${pastOf[first]} ${tx} and later ${pastOf[decision]} it`;
+    const nodeDecisions = decisions[changed]!;
+    const first = nodeDecisions.get(tx);
+    if (first === undefined) nodeDecisions.set(tx, decision);
+    else if (first !== decision)
+      return `${nodeIds[changed]} ${pastTense[first]} ${tx} and later ${pastTense[decision]} it`;
     return undefined;
   });
 }
 
 function unanimity(nodeIds: readonly string[]): InvariantMonitor<TracedNode> {
-  const yes = new Map(nodeIds.map((id) => [id, new Set<string>()]));
+  const yesVotes = new Map(nodeIds.map((id) => [id, new Set<string>()]));
   return monitorEvents(nodeIds, ({ tx, kind, decision, participants }, changed) => {
     const node = nodeIds[changed]!;
-    if (kind === 'voted-yes') yes.get(node)!.add(tx);
+    if (kind === 'voted-yes') yesVotes.get(node)!.add(tx);
     if (kind !== 'decided' || decision !== 'commit') return undefined;
-    const without = participants.find((participant) => !yes.get(participant)!.has(tx));
-    return without === undefined ? undefined : `${node} decided to commit ${tx}, but ${without} had not voted yes`;
+    const nonVoter = participants.find((participant) => !yesVotes.get(participant)!.has(tx));
+    return nonVoter === undefined ? undefined : `${node} decided to commit ${tx}, but ${nonVoter} had not voted yes`;
   });
 }
 
-/** Builds a monitor that requires a log record for every event that `says` describes. */
-const onLog =
-  (says: (kind: CommitEvent) => string | undefined) =>
+/** Builds a monitor that requires a log record for every event that `describe` describes. */
+const requireLogged =
+  (describe: (event: CommitEvent) => string | undefined) =>
   (nodeIds: readonly string[]): InvariantMonitor<CommitDescription> =>
-    monitorEvents(nodeIds, (kind, changed, descriptions) => {
-      const said = says(kind);
-      if (said === undefined || descriptions[changed]?.isLogged(kind.tx)) return undefined;
-      return `${nodeIds[changed]} ${said} ${kind.tx} without logging it`;
+    monitorEvents(nodeIds, (event, changed, descriptions) => {
+      const action = describe(event);
+      if (action === undefined || descriptions[changed]?.isLogged(event.tx)) return undefined;
+      return `${nodeIds[changed]} ${action} ${event.tx} without logging it`;
     });
 
 const source = 'Bernstein, Hadzilacos, Goodman 1987, §7.3';
@@ -102,14 +103,14 @@ export const invariants: readonly Invariant<CommitDescription>[] = [
     violationTitle: 'Vote not logged',
     summary: 'A node logs its prepared writes before it votes yes.',
     source: 'Bernstein, Hadzilacos, Goodman 1987, §7.4, DT log rule 2',
-    monitor: onLog(({ kind }) => (kind === 'voted-yes' ? 'voted yes on' : undefined)),
+    monitor: requireLogged(({ kind }) => (kind === 'voted-yes' ? 'voted yes on' : undefined)),
   },
   {
     name: 'commit-is-logged',
     violationTitle: 'Commit not logged',
     summary: 'A coordinator logs every decision to commit.',
     source: 'Bernstein, Hadzilacos, Goodman 1987, §7.4, DT log rule 3',
-    monitor: onLog(({ kind, decision }) =>
+    monitor: requireLogged(({ kind, decision }) =>
       kind === 'decided' && decision === 'commit' ? 'decided to commit' : undefined,
     ),
   },

@@ -36,31 +36,31 @@ export class Locks<Owner extends LockOwner> {
   }
 
   /** Queues a transaction until `grant` returns it. */
-  ask(owner: Owner): void {
-    let place = this.#queue.length;
-    while (place > 0 && isOlder(owner, this.#queue[place - 1]!)) place--;
-    this.#queue.splice(place, 0, owner);
+  enqueue(owner: Owner): void {
+    let index = this.#queue.length;
+    while (index > 0 && isOlder(owner, this.#queue[index - 1]!)) index--;
+    this.#queue.splice(index, 0, owner);
   }
 
   /** Grants all its locks to the oldest transaction that can proceed and returns it, or undefined if none can. */
   grant(): Owner | undefined {
     const queue = this.#queue;
-    for (const [place, owner] of queue.entries()) {
+    for (const [index, owner] of queue.entries()) {
       // Never overtake a conflicting older waiter. Otherwise readers could starve a writer.
-      if (queue.slice(0, place).some((older) => wouldConflict(older, owner))) continue;
-      for (const holder of this.#holdersAgainst(owner)) {
+      if (queue.slice(0, index).some((older) => wouldConflict(older, owner))) continue;
+      for (const holder of this.#conflictingHolders(owner)) {
         if (holder.state !== 'prepared' && !isOlder(holder, owner)) this.#wound(holder);
       }
-      if (this.#holdersAgainst(owner).length > 0) continue;
-      queue.splice(place, 1);
-      this.take(owner);
+      if (this.#conflictingHolders(owner).length > 0) continue;
+      queue.splice(index, 1);
+      this.acquire(owner);
       return owner;
     }
     return undefined;
   }
 
   /** Returns the distinct transactions that hold a conflicting lock. */
-  #holdersAgainst(owner: Owner): readonly Owner[] {
+  #conflictingHolders(owner: Owner): readonly Owner[] {
     const holders = new Set<Owner>();
     for (const key of owner.reads) {
       const writer = this.#locks.get(key)?.writer;
@@ -77,7 +77,7 @@ export class Locks<Owner extends LockOwner> {
   }
 
   /** Acquires all of a transaction's locks at once. The caller must ensure that none conflict. */
-  take(owner: Owner): void {
+  acquire(owner: Owner): void {
     for (const key of owner.reads) this.#lockOf(key).readers.add(owner);
     for (const key of owner.writes) this.#lockOf(key).writer = owner;
   }
@@ -90,13 +90,13 @@ export class Locks<Owner extends LockOwner> {
     }
     for (const key of owner.reads) {
       const lock = this.#locks.get(key);
-      if (lock?.readers.delete(owner)) this.#tidy(key, lock);
+      if (lock?.readers.delete(owner)) this.#deleteIfFree(key, lock);
     }
     for (const key of owner.writes) {
       const lock = this.#locks.get(key);
       if (lock === undefined || lock.writer !== owner) continue;
       lock.writer = undefined;
-      this.#tidy(key, lock);
+      this.#deleteIfFree(key, lock);
     }
   }
 
@@ -104,7 +104,7 @@ export class Locks<Owner extends LockOwner> {
     return getOrInsert(this.#locks, key, () => ({ writer: undefined, readers: new Set() }));
   }
 
-  #tidy(key: Scalar, { writer, readers }: Lock<Owner>): void {
+  #deleteIfFree(key: Scalar, { writer, readers }: Lock<Owner>): void {
     if (writer === undefined && readers.size === 0) this.#locks.delete(key);
   }
 }

@@ -52,17 +52,17 @@ export class RecordLog<LogRecord extends Json, Checkpoint extends { readonly nex
   /** Loads the checkpoint and replays the later records. Any prefix of the unsynced writes may have survived. */
   restore(
     durable: Durable,
-    take: (checkpoint: Checkpoint | undefined) => void,
+    loadCheckpoint: (checkpoint: Checkpoint | undefined) => void,
     replay: (record: LogRecord) => void,
   ): void {
     const checkpoint = durable.values.get(checkpointKey) as Checkpoint | undefined;
     if (checkpoint !== undefined) this.#next = checkpoint.next;
-    take(checkpoint);
+    loadCheckpoint(checkpoint);
     const log = durable.logs.get(logName);
     if (log === undefined) return;
     // A crash may have left records that the checkpoint already covers.
-    const known = Math.max(0, this.#next - log.first);
-    for (const record of log.entries.slice(known)) replay(record as LogRecord);
+    const covered = Math.max(0, this.#next - log.first);
+    for (const record of log.entries.slice(covered)) replay(record as LogRecord);
     this.#next = Math.max(this.#next, log.first + log.entries.length);
     this.#sinceCheckpoint = this.#next - log.first;
   }

@@ -22,11 +22,11 @@ export interface ShardedService {
   nameOf?(request: Request): Scalar;
 }
 
-const none: ReadonlyMap<Scalar, Json> = new Map();
+const noContents: ReadonlyMap<Scalar, Json> = new Map();
 
 const register: ShardedService = {
   service: 'register',
-  contents: () => none,
+  contents: () => noContents,
   classify: registerMachine.classify,
   steps(request) {
     const key = request.key as Scalar;
@@ -43,12 +43,12 @@ const register: ShardedService = {
 
 const txn: ShardedService = {
   service: 'txn',
-  contents: () => none,
+  contents: () => noContents,
   classify: txnMachine.classify,
   steps: (request) => request.txn as unknown as readonly Step[],
   reply: (request, results) => ({
     type: 'txn_ok',
-    txn: (request.txn as unknown as readonly Step[]).map(([f, key], place) => [f, key, results[place]!]),
+    txn: (request.txn as unknown as readonly Step[]).map(([f, key], index) => [f, key, results[index]!]),
   }),
 };
 
@@ -66,7 +66,7 @@ const bank: ShardedService = {
   },
   reply({ type }, results) {
     if (type !== 'read') return { type: 'transfer_ok' };
-    return { type: 'read_ok', value: Object.fromEntries(accounts.map((account, place) => [account, results[place]!])) };
+    return { type: 'read_ok', value: Object.fromEntries(accounts.map((account, index) => [account, results[index]!])) };
   },
 };
 
@@ -78,7 +78,7 @@ const isListOfNames = (value: unknown): boolean =>
 /** Gives every node one step per transaction. The keys are unique, so transactions never wait for locks. */
 const atomicCommit: ShardedService = {
   service: 'atomic-commit',
-  contents: () => none,
+  contents: () => noContents,
   classify: classifierOf({
     transact: {
       kind: 'command',

@@ -22,11 +22,11 @@ export function executeSteps(contents: ReadonlyMap<Scalar, Json>, steps: readonl
   const results: Json[] = [];
   let isAgainst = false;
   for (const [f, key, value] of steps) {
-    const held = writes.has(key) ? writes.get(key) : contents.get(key);
-    results.push(f === 'r' ? (held ?? null) : value);
+    const current = writes.has(key) ? writes.get(key) : contents.get(key);
+    results.push(f === 'r' ? (current ?? null) : value);
     if (f === 'vote') isAgainst ||= value === 'no';
     if (f === 'r' || f === 'vote') continue;
-    const after = changed(f, key, value, held);
+    const after = applyWrite(f, key, value, current);
     if (typeof after === 'object' && 'refusal' in after) return after.refusal;
     writes.set(key, after.value);
   }
@@ -35,32 +35,32 @@ export function executeSteps(contents: ReadonlyMap<Scalar, Json>, steps: readonl
 
 type Change = { readonly value: Json } | { readonly refusal: Reply };
 
-function changed(
+function applyWrite(
   f: 'w' | 'append' | 'cas' | 'take' | 'give',
   key: Scalar,
   value: Json,
-  held: Json | undefined,
+  current: Json | undefined,
 ): Change {
   switch (f) {
     case 'w':
       return { value };
     case 'append':
-      if (held === undefined || held === null) return { value: [value] };
-      if (Array.isArray(held)) return { value: [...(held as readonly Json[]), value] };
+      if (current === undefined || current === null) return { value: [value] };
+      if (Array.isArray(current)) return { value: [...(current as readonly Json[]), value] };
       return {
-        refusal: errorReply('abort', `append to key ${key}, which holds ${JSON.stringify(held)}, not a list`),
+        refusal: errorReply('abort', `append to key ${key}, which holds ${JSON.stringify(current)}, not a list`),
       };
     case 'cas': {
       const [from, to] = value as readonly [Json, Json];
-      const refusal = casError(key, from, held);
+      const refusal = casError(key, from, current);
       return refusal === undefined ? { value: to } : { refusal };
     }
     default:
-      return moved(key, f === 'take' ? -(value as number) : (value as number), held as number | undefined);
+      return adjustBalance(key, f === 'take' ? -(value as number) : (value as number), current as number | undefined);
   }
 }
 
-function moved(account: Scalar, amount: number, balance: number | undefined): Change {
+function adjustBalance(account: Scalar, amount: number, balance: number | undefined): Change {
   if (balance === undefined) return { refusal: errorReply('keyDoesNotExist', `there is no account ${account}`) };
   if (balance + amount >= 0) return { value: balance + amount };
   return { refusal: errorReply('preconditionFailed', `account ${account} has ${balance}, less than ${-amount}`) };

@@ -57,7 +57,7 @@ interface Part {
   readonly node: string;
   readonly steps: Step[];
   /** The positions of these steps within the whole transaction. */
-  readonly places: number[];
+  readonly indexes: number[];
   /** The execution that produced the results, or null until they arrive. */
   execution: string | null;
   vote: 'yes' | 'read-only' | null;
@@ -74,7 +74,7 @@ interface Coordinated {
   readonly results: Json[];
   phase: 'executing' | 'voting' | 'committing';
   /** Ticks since the phase began. */
-  waited: number;
+  ticksWaited: number;
 }
 
 /** A participant's view of a transaction. */
@@ -93,10 +93,10 @@ interface Cohort {
   isAgainst: boolean;
   changes: readonly (readonly [key: Scalar, value: Json])[];
   /** Ticks since the transaction arrived or, once it is prepared, since the vote. */
-  waited: number;
+  ticksWaited: number;
 }
 
-const overtakenMax = 1000;
+const earlyAbortsMax = 1000;
 
 export class TwoPhaseCommit implements CommitDescription {
   readonly #id: string;
@@ -121,7 +121,7 @@ export class TwoPhaseCommit implements CommitDescription {
   readonly #named = new Map<Scalar, Verdict>();
 
   /** Transactions whose abort arrived before their steps. */
-  readonly #overtaken = new Set<string>();
+  readonly #earlyAborts = new Set<string>();
 
   // The log, and the transactions that have a record in it (possibly not yet synced).
   readonly #log: RecordLog<LogRecord, Checkpoint>;
@@ -130,10 +130,10 @@ export class TwoPhaseCommit implements CommitDescription {
   // Observable state.
   role: 'participant' | 'blocked' = 'participant';
   commits = 0;
-  #blocking = 0;
+  #blockedCount = 0;
   readonly trace = new CommitTrace();
 
-  #tickSet = false;
+  #isTicking = false;
 
   constructor({ id, nodeIds, config }: Boot<CommitConfig>) {
     this.#id = id;
@@ -172,11 +172,11 @@ export class TwoPhaseCommit implements CommitDescription {
     else if (event.type === 'start') this.#start(event);
     else this.#onTick();
     this.#checkpointIfDue();
-    if (!this.#tickSet && (this.#coordinated.size > 0 || this.#cohorts.size > 0)) {
-      this.#tickSet = true;
+    if (!this.#isTicking && (this.#coordinated.size > 0 || this.#cohorts.size > 0)) {
+      this.#isTicking = true;
       this.#out.setTimer('tick', this.#config.tickMs);
     }
-    this.role = this.#blocking > 0 ? 'blocked' : 'participant';
+    this.role = this.#blockedCount > 0 ? 'blocked' : 'participant';
     return this.#out.take();
   }
 
@@ -213,12 +213,12 @@ export class TwoPhaseCommit implements CommitDescription {
     this.#incarnation = incarnation;
     this.#log.restore(
       durable,
-      (checkpoint) => (checkpoint === undefined ? this.#fill() : this.#restore(checkpoint)),
+      (checkpoint) => (checkpoint === undefined ? this.#loadInitialContents() : this.#restore(checkpoint)),
       (record) => this.#replay(record),
     );
     if (this.#config.bug === 'forgets-prepared-on-restart') this.#cohorts.clear();
     for (const cohort of this.#cohorts.values()) {
-      this.#locks.take(cohort);
+      this.#locks.acquire(cohort);
       this.#out.cover('prepared-restored');
       this.#out.send(cohort.coordinator, { type: 'inquire', tx: cohort.tx });
     }
@@ -232,7 +232,7 @@ export class TwoPhaseCommit implements CommitDescription {
   }
 
   /** Loads this shard's share of the service's initial contents. */
-  #fill(): void {
+  #loadInitialContents(): void {
     for (const [key, value] of this.#config.offer.contents()) {
       if (this.#ownerOf(key) === this.#id) this.#contents.set(key, value);
     }
@@ -319,7 +319,7 @@ export class TwoPhaseCommit implements CommitDescription {
       parts,
       results: steps.map(() => null),
       phase: 'executing',
-      waited: 0,
+      ticksWaited: 0,
     };
     this.#coordinated.set(tx, coordinated);
     const isWhole = parts.length === 1 && steps.every(([f]) => f === 'r');
@@ -332,18 +332,18 @@ export class TwoPhaseCommit implements CommitDescription {
 
   #partsOf(steps: readonly Step[]): Part[] {
     const parts = new Map<string, Part>();
-    steps.forEach((step, place) => {
+    steps.forEach((step, index) => {
       const node = this.#ownerOf(step[1]);
       const part = getOrInsert(parts, node, () => ({
         node,
         steps: [],
-        places: [],
+        indexes: [],
         execution: null,
         vote: null,
         isAcknowledged: false,
       }));
       part.steps.push(step);
-      part.places.push(place);
+      part.indexes.push(index);
     });
     return [...parts.values()];
   }
@@ -359,8 +359,8 @@ export class TwoPhaseCommit implements CommitDescription {
     const part = partOf(coordinated, src);
     // If the steps were executed twice, keep the execution ID and the results from the same, latest reply.
     part.execution = execution;
-    part.places.forEach((place, i) => {
-      coordinated.results[place] = results[i]!;
+    part.indexes.forEach((index, i) => {
+      coordinated.results[index] = results[i]!;
     });
     if (coordinated.parts.some((each) => each.execution === null)) return;
     if (coordinated.parts.length === 1 && part.steps.every(([f]) => f === 'r')) {
@@ -368,7 +368,7 @@ export class TwoPhaseCommit implements CommitDescription {
       return;
     }
     coordinated.phase = 'voting';
-    coordinated.waited = 0;
+    coordinated.ticksWaited = 0;
     for (const each of coordinated.parts)
       this.#out.send(each.node, { type: 'prepare', tx, execution: each.execution! });
   }
@@ -399,7 +399,7 @@ export class TwoPhaseCommit implements CommitDescription {
       return;
     }
     coordinated.phase = 'committing';
-    coordinated.waited = 0;
+    coordinated.ticksWaited = 0;
     coordinated.parts.splice(0, coordinated.parts.length, ...writers);
     if (this.#config.bug !== 'decision-not-logged') this.#force(committingRecord(coordinated));
     this.commits++;
@@ -409,7 +409,7 @@ export class TwoPhaseCommit implements CommitDescription {
       'commit',
       writers.map(({ node }) => node),
     );
-    this.#reply(coordinated, this.#successOf(coordinated));
+    this.#reply(coordinated, this.#successReply(coordinated));
     this.#sendCommit(coordinated);
     if (this.#config.bug === 'ends-before-acknowledged') this.#end(coordinated);
   }
@@ -468,10 +468,10 @@ export class TwoPhaseCommit implements CommitDescription {
   /** Completes a read-only transaction. Its reads were consistent, and no participant needs a decision. */
   #finish(coordinated: Coordinated): void {
     this.#coordinated.delete(coordinated.tx);
-    this.#reply(coordinated, this.#successOf(coordinated));
+    this.#reply(coordinated, this.#successReply(coordinated));
   }
 
-  #successOf({ client, results }: Coordinated): Reply {
+  #successReply({ client, results }: Coordinated): Reply {
     return client === null ? { type: 'none' } : this.#config.offer.reply(client.request, results);
   }
 
@@ -497,7 +497,7 @@ export class TwoPhaseCommit implements CommitDescription {
   #onExecute(src: string, { tx, age, name, steps, isWhole }: Execute): void {
     // Ignore duplicates. One that arrives after the transaction was dropped or lost in a crash cannot be recognized,
     // and starts a new execution.
-    if (this.#cohorts.has(tx) || this.#verdicts.has(tx) || this.#overtaken.has(tx)) return;
+    if (this.#cohorts.has(tx) || this.#verdicts.has(tx) || this.#earlyAborts.has(tx)) return;
     this.#clock = Math.max(this.#clock, age.clock);
     const writes = [...new Set(steps.filter(([f]) => f !== 'r').map(([, key]) => key))];
     const reads = [...new Set(steps.filter(([f, key]) => f === 'r' && !writes.includes(key)).map(([, key]) => key))];
@@ -514,10 +514,10 @@ export class TwoPhaseCommit implements CommitDescription {
       execution: null,
       isAgainst: false,
       changes: [],
-      waited: 0,
+      ticksWaited: 0,
     };
     this.#cohorts.set(tx, cohort);
-    this.#locks.ask(cohort);
+    this.#locks.enqueue(cohort);
     this.#grant();
     if (cohort.state === 'waiting') this.#out.cover('waited-for-lock');
   }
@@ -536,17 +536,17 @@ export class TwoPhaseCommit implements CommitDescription {
   #execute(cohort: Cohort): void {
     const { tx, coordinator, steps, isWhole } = cohort;
     cohort.state = 'executed';
-    const done = executeSteps(this.#contents, steps);
-    if ('type' in done) {
+    const result = executeSteps(this.#contents, steps);
+    if ('type' in result) {
       this.#drop(cohort);
-      this.#out.send(coordinator, { type: 'refused', tx, reply: done });
+      this.#out.send(coordinator, { type: 'refused', tx, reply: result });
       return;
     }
-    cohort.changes = [...done.writes];
-    cohort.isAgainst = done.isAgainst;
+    cohort.changes = [...result.writes];
+    cohort.isAgainst = result.isAgainst;
     cohort.execution = `${this.#incarnation}.${++this.#executions}`;
     if (isWhole) this.#drop(cohort);
-    this.#out.send(coordinator, { type: 'executed', tx, execution: cohort.execution, results: done.results });
+    this.#out.send(coordinator, { type: 'executed', tx, execution: cohort.execution, results: result.results });
   }
 
   /** Aborts an unprepared transaction, which a participant may do unilaterally at any time. */
@@ -600,7 +600,7 @@ export class TwoPhaseCommit implements CommitDescription {
   /** Prepares the transaction. From here on, only the coordinator can decide its outcome. */
   #voteYes(cohort: Cohort): void {
     cohort.state = 'prepared';
-    cohort.waited = 0;
+    cohort.ticksWaited = 0;
     if (this.#config.bug !== 'prepare-not-durable') this.#force(preparedRecord(cohort));
     this.trace.add(cohort.tx, 'voted-yes');
     this.#out.send(cohort.coordinator, { type: 'vote', tx: cohort.tx, vote: 'yes' });
@@ -614,7 +614,7 @@ export class TwoPhaseCommit implements CommitDescription {
     if (cohort === undefined) {
       // Either the decision was already applied, or the steps never arrived and may still be in flight.
       if (decision === 'commit') this.#out.send(src, { type: 'acknowledge', tx });
-      else this.#overtake(tx);
+      else this.#rememberEarlyAbort(tx);
       return;
     }
     if (cohort.state === 'prepared') this.#applyDecision(cohort, decision);
@@ -625,12 +625,12 @@ export class TwoPhaseCommit implements CommitDescription {
   }
 
   /** Remembers an abort that overtook its steps. Executing them later would take locks that no decision releases. */
-  #overtake(tx: string): void {
+  #rememberEarlyAbort(tx: string): void {
     if (this.#verdicts.has(tx)) return;
-    this.#overtaken.add(tx);
-    if (this.#overtaken.size <= overtakenMax) return;
-    const [oldest] = this.#overtaken;
-    this.#overtaken.delete(oldest!);
+    this.#earlyAborts.add(tx);
+    if (this.#earlyAborts.size <= earlyAbortsMax) return;
+    const [oldest] = this.#earlyAborts;
+    this.#earlyAborts.delete(oldest!);
   }
 
   #applyDecision(cohort: Cohort, decision: Decision): void {
@@ -646,9 +646,9 @@ export class TwoPhaseCommit implements CommitDescription {
     this.#conclude(cohort, decision);
   }
 
-  #conclude({ tx, name, changes, waited }: Cohort, decision: Decision): void {
+  #conclude({ tx, name, changes, ticksWaited }: Cohort, decision: Decision): void {
     this.#cohorts.delete(tx);
-    if (waited >= this.#config.repeatTicks) this.#blocking--;
+    if (ticksWaited >= this.#config.repeatTicks) this.#blockedCount--;
     if (decision === 'commit') for (const [key, value] of changes) this.#contents.set(key, value);
     this.#remember({ tx, name, vote: 'yes', decision });
   }
@@ -667,38 +667,38 @@ export class TwoPhaseCommit implements CommitDescription {
   // Timeouts.
 
   #onTick(): void {
-    this.#tickSet = false;
+    this.#isTicking = false;
     for (const coordinated of this.#coordinated.values()) this.#tickCoordinator(coordinated);
     for (const cohort of this.#cohorts.values()) this.#tickParticipant(cohort);
   }
 
   #tickCoordinator(coordinated: Coordinated): void {
     const { executionTicks, votingTicks, repeatTicks } = this.#config;
-    coordinated.waited++;
+    coordinated.ticksWaited++;
     if (coordinated.phase === 'committing') {
-      if (coordinated.waited % repeatTicks !== 0) return;
+      if (coordinated.ticksWaited % repeatTicks !== 0) return;
       this.#out.cover('commit-repeated');
       this.#sendCommit(coordinated);
-    } else if (coordinated.waited >= (coordinated.phase === 'executing' ? executionTicks : votingTicks)) {
+    } else if (coordinated.ticksWaited >= (coordinated.phase === 'executing' ? executionTicks : votingTicks)) {
       // The coordinator may abort for any reason until it has logged a commit.
       this.#out.cover('coordinator-timed-out');
-      const what = coordinated.phase === 'executing' ? 'the steps' : 'the votes';
-      this.#abort(coordinated, errorReply('temporarilyUnavailable', `not all of ${what} came in time`));
+      const awaited = coordinated.phase === 'executing' ? 'the steps' : 'the votes';
+      this.#abort(coordinated, errorReply('temporarilyUnavailable', `not all of ${awaited} came in time`));
     }
   }
 
   #tickParticipant(cohort: Cohort): void {
     const { repeatTicks, unvotedTicks, bug } = this.#config;
-    cohort.waited++;
+    cohort.ticksWaited++;
     if (cohort.state !== 'prepared') {
-      if (cohort.waited < unvotedTicks) return;
+      if (cohort.ticksWaited < unvotedTicks) return;
       this.#out.cover('participant-timed-out');
       this.#drop(cohort);
       this.#grant();
       return;
     }
-    if (cohort.waited === repeatTicks) this.#blocking++;
-    if (cohort.waited % repeatTicks !== 0) return;
+    if (cohort.ticksWaited === repeatTicks) this.#blockedCount++;
+    if (cohort.ticksWaited % repeatTicks !== 0) return;
     if (bug === 'unilateral-abort' || bug === 'unilateral-commit') {
       this.#applyDecision(cohort, bug === 'unilateral-abort' ? 'abort' : 'commit');
       this.#grant();
@@ -739,7 +739,7 @@ const restoredCohort = ({ tx, coordinator, age, name, reads, writes, locked }: P
   execution: null,
   isAgainst: false,
   changes: writes,
-  waited: 0,
+  ticksWaited: 0,
 });
 
 const committingRecord = ({ tx, parts }: Coordinated): Committing => ({
@@ -756,12 +756,12 @@ const restoredCoordinated = ({ tx, participants }: Committing): Coordinated => (
   parts: participants.map((node) => ({
     node,
     steps: [],
-    places: [],
+    indexes: [],
     execution: null,
     vote: 'yes',
     isAcknowledged: false,
   })),
   results: [],
   phase: 'committing',
-  waited: 0,
+  ticksWaited: 0,
 });

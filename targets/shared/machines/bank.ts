@@ -25,15 +25,16 @@ export const bankMachine: StateMachine<Balances> = {
     read: { kind: 'query', fields: {} },
   }),
   apply(balances, { from, to, amount }) {
-    const [giver, taker] = [String(from), String(to)];
-    const has = balances.get(giver);
-    if (has === undefined || !balances.has(taker)) {
-      return errorReply('keyDoesNotExist', `there is no account ${has === undefined ? giver : taker}`);
+    const [source, destination] = [String(from), String(to)];
+    const balance = balances.get(source);
+    if (balance === undefined || !balances.has(destination)) {
+      return errorReply('keyDoesNotExist', `there is no account ${balance === undefined ? source : destination}`);
     }
-    const moved = amount as number;
-    if (has < moved) return errorReply('preconditionFailed', `account ${giver} has ${has}, less than ${moved}`);
-    balances.set(giver, has - moved);
-    balances.set(taker, balances.get(taker)! + moved);
+    const transferred = amount as number;
+    if (balance < transferred)
+      return errorReply('preconditionFailed', `account ${source} has ${balance}, less than ${transferred}`);
+    balances.set(source, balance - transferred);
+    balances.set(destination, balances.get(destination)! + transferred);
     return { type: 'transfer_ok' };
   },
   query: (balances) => ({ type: 'read_ok', value: Object.fromEntries(balances) }),

@@ -15,7 +15,7 @@ export class LeaderTimeout {
   /** Whether the node has heard from the leader within the minimum timeout. */
   hasActiveLeader = false;
 
-  /** The bounds are inclusive. The owner must call `isOver` whenever `timer` fires. */
+  /** The bounds are inclusive. The owner must call `hasExpired` whenever `timer` fires. */
   constructor(out: Outbox, timer: string, minMs: number, maxMs: number) {
     this.#out = out;
     this.#timer = timer;
@@ -24,7 +24,7 @@ export class LeaderTimeout {
   }
 
   /** Restarts the timeout after contact from the leader. */
-  heard(): void {
+  onLeaderContact(): void {
     this.hasActiveLeader = true;
     this.#out.setTimer(this.#timer, this.#minMs);
   }
@@ -36,7 +36,7 @@ export class LeaderTimeout {
   }
 
   /** Handles the timer. Returns true if the whole timeout has elapsed, and otherwise starts the second part. */
-  isOver(): boolean {
+  hasExpired(): boolean {
     if (!this.hasActiveLeader) return true;
     this.hasActiveLeader = false;
     this.#out.setTimer(this.#timer, 0, this.#maxMs - this.#minMs);

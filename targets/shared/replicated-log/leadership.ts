@@ -66,7 +66,7 @@ export class Leadership {
   }
 
   /** Starts a new round. Call it before each heartbeat. */
-  beat(): void {
+  onHeartbeat(): void {
     this.round++;
     // The lease runs from when the round was sent, not from when it was acknowledged.
     this.#leaseRound = this.round;
@@ -108,7 +108,7 @@ export class Leadership {
     if (this.#waitingReads.length === 0 || this.#confirmingReads.length > 0 || !this.#leader.isCurrent()) return;
     this.#confirmingReads = this.#waitingReads;
     this.#waitingReads = [];
-    this.beat();
+    this.onHeartbeat();
     this.#confirmingRound = this.round;
     this.#leader.sendRound();
     if (this.#config.electorate.quorum === 1) this.#finishRounds();

@@ -90,8 +90,8 @@ export function logMatching(nodeIds: readonly string[]): Monitor {
   return monitorNode((node, changed) => {
     const first = (seen[changed] as LogCursor).firstNew(node);
     if (first > node.lastIndex) return undefined;
-    const everywhere = snapshots.observe(changed, node.snapshotIndex);
-    if (everywhere !== undefined) originals.dropBefore(everywhere);
+    const minSnapshot = snapshots.observe(changed, node.snapshotIndex);
+    if (minSnapshot !== undefined) originals.dropBefore(minSnapshot);
     for (let index = first; index <= node.lastIndex; index++) {
       const entry = node.entryAt(index) as Entry;
       const previousTerm = node.termAt(index - 1);
@@ -151,7 +151,7 @@ export function leaderCompleteness(nodeIds: readonly string[]): Monitor {
   const lastTermLed = nodeIds.map(() => 0);
 
   /** Reports the first entry from `from` onward that was committed in an earlier term and that the leader lacks. */
-  function missing(leader: LogDescription, id: string, from: number): string | undefined {
+  function describeMissing(leader: LogDescription, id: string, from: number): string | undefined {
     for (let index = Math.max(from, leader.snapshotIndex + 1, committed.first); index <= last; index++) {
       const expected = committed.get(index);
       if (expected === undefined || expected.inTerm >= leader.term) continue;
@@ -174,7 +174,7 @@ export function leaderCompleteness(nodeIds: readonly string[]): Monitor {
     for (let i = 0; i < descriptions.length; i++) {
       const other = descriptions[i];
       if (other === undefined || !other.primary || other.term <= node.term) continue;
-      const reason = missing(other, nodeIds[i] as string, from);
+      const reason = describeMissing(other, nodeIds[i] as string, from);
       if (reason !== undefined) return reason;
     }
     return undefined;
@@ -183,11 +183,11 @@ export function leaderCompleteness(nodeIds: readonly string[]): Monitor {
   return monitorNode((node, changed, descriptions) => {
     if (node.primary && node.term !== lastTermLed[changed]) {
       lastTermLed[changed] = node.term;
-      const reason = missing(node, nodeIds[changed] as string, 1);
+      const reason = describeMissing(node, nodeIds[changed] as string, 1);
       if (reason !== undefined) return reason;
     }
-    const everywhere = snapshots.observe(changed, node.snapshotIndex);
-    if (everywhere !== undefined) committed.dropBefore(everywhere);
+    const minSnapshot = snapshots.observe(changed, node.snapshotIndex);
+    if (minSnapshot !== undefined) committed.dropBefore(minSnapshot);
     if (node.commitIndex <= last) return undefined;
     return commit(node, descriptions);
   });
@@ -208,8 +208,8 @@ export function stateMachineSafety(nodeIds: readonly string[]): Monitor {
     if (known === node.lastApplied && nodes[changed] === node) return undefined;
     nodes[changed] = node;
     lastApplied[changed] = node.lastApplied;
-    const everywhere = snapshots.observe(changed, node.snapshotIndex);
-    if (everywhere !== undefined) applied.dropBefore(everywhere);
+    const minSnapshot = snapshots.observe(changed, node.snapshotIndex);
+    if (minSnapshot !== undefined) applied.dropBefore(minSnapshot);
     for (let index = Math.max(known + 1, applied.first); index <= node.lastApplied; index++) {
       // An entry is not observable if it arrived in a snapshot or was compacted in the same step.
       const entry = node.entryAt(index);
