@@ -7,7 +7,7 @@ import type { Outbox } from '../../../node-contract/outbox.ts';
 import type { CacheConfig } from './config.ts';
 import type { CacheBody, Invalidated, Key, LoggedWrite, Query, Renew, Row, Write } from './messages.ts';
 
-const logName = 'writes';
+export const storeLog = 'writes';
 
 const unwrittenRow: Row = { version: 0, value: null };
 
@@ -56,7 +56,7 @@ export class Store {
     if (id > (this.#lastWriteIds.get(client) ?? 0)) {
       const write: LoggedWrite = { key, value, client, id };
       const { version } = this.#apply(write);
-      const entry = { type: 'append', log: logName, entries: [write] } as const;
+      const entry = { type: 'append', log: storeLog, entries: [write] } as const;
       if (bug === 'never-syncs') this.#out.writeLazily(entry);
       else this.#out.write(entry);
       if (bug !== 'invalidates-first') this.#invalidate(key, version);
@@ -85,5 +85,3 @@ export class Store {
     for (const [key, version] of this.#pendingInvalidations) this.#invalidate(key, version);
   }
 }
-
-export { logName as storeLog };

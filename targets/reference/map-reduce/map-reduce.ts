@@ -130,11 +130,8 @@ export class MapReduce implements MapReduceDescription {
     const { msg_id: id } = request;
     if (typeof id !== 'number') return;
     const kind = classify(request);
-    if (typeof kind === 'object') {
-      this.#out.send(client, inReplyTo(id, kind));
-      return;
-    }
-    this.#outstanding.submit({ client, id }, request);
+    if (typeof kind === 'object') this.#out.send(client, inReplyTo(id, kind));
+    else this.#outstanding.submit({ client, id }, request);
   }
 
   #tick(): void {

@@ -2,7 +2,7 @@ import type { NodeSystem } from '../../../node-contract/system.ts';
 import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
 import { replicatedGuarantees } from '../../shared/machines/guarantees.ts';
 import { machineFor, machines } from '../../shared/machines/index.ts';
-import { logParameters } from '../../shared/replicated-log/tuning-parameters.ts';
+import { logParameters, snapshotTrigger } from '../../shared/replicated-log/tuning-parameters.ts';
 import { bugs } from './bugs.ts';
 import { correct, type PaxosConfig } from './config.ts';
 import { invariants } from './invariants.ts';
@@ -52,11 +52,7 @@ export const paxos: NodeSystem<Paxos, PaxosConfig, PaxosBody, PaxosDescription> 
       condition: { grows: 'chosen' },
       primary: true,
     },
-    {
-      name: 'snapshot',
-      summary: 'A node has taken a snapshot that is not yet durable.',
-      condition: { coveragePoint: 'snapshot-taken' },
-    },
+    snapshotTrigger,
   ],
   coveragePoints: {
     'leader-elected': 'A proposer received a quorum of promises and started phase 2 (Paxos Made Simple, §3).',

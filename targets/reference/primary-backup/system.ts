@@ -1,7 +1,7 @@
 import type { NodeSystem } from '../../../node-contract/system.ts';
 import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
 import { machineFor, machines } from '../../shared/machines/index.ts';
-import { logParameters } from '../../shared/replicated-log/tuning-parameters.ts';
+import { logParameters, snapshotTrigger } from '../../shared/replicated-log/tuning-parameters.ts';
 import { bugs } from './bugs.ts';
 import { correct, type PrimaryBackupConfig } from './config.ts';
 import { guaranteesWith } from './guarantees.ts';
@@ -59,11 +59,7 @@ export const primaryBackup: NodeSystem<
       condition: { grows: 'commitIndex' },
       primary: true,
     },
-    {
-      name: 'snapshot',
-      summary: 'A node has taken a snapshot that is not yet durable.',
-      condition: { coveragePoint: 'snapshot-taken' },
-    },
+    snapshotTrigger,
   ],
   coveragePoints: {
     'took-over': 'A node became the primary.',

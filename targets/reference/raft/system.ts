@@ -2,7 +2,7 @@ import type { NodeSystem } from '../../../node-contract/system.ts';
 import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
 import { replicatedGuarantees } from '../../shared/machines/guarantees.ts';
 import { machineFor, machines } from '../../shared/machines/index.ts';
-import { logParameters } from '../../shared/replicated-log/tuning-parameters.ts';
+import { logParameters, snapshotTrigger } from '../../shared/replicated-log/tuning-parameters.ts';
 import { bugs } from './bugs.ts';
 import { correct, type RaftConfig } from './config.ts';
 import { invariants } from './invariants.ts';
@@ -55,11 +55,7 @@ export const raft: NodeSystem<Raft, RaftConfig, RaftBody, RaftDescription> = wit
       condition: { grows: 'commitIndex' },
       primary: true,
     },
-    {
-      name: 'snapshot',
-      summary: 'A node has taken a snapshot that is not yet durable.',
-      condition: { coveragePoint: 'snapshot-taken' },
-    },
+    snapshotTrigger,
   ],
   coveragePoints: {
     'election-won': 'A candidate became leader (§3.4).',

@@ -1,5 +1,6 @@
 import type { NodeSystem } from '../../../node-contract/system.ts';
 import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
+import { forService } from '../../shared/machines/index.ts';
 import { logParameters } from '../../shared/replicated-log/tuning-parameters.ts';
 import { raft } from '../raft/system.ts';
 import { shardedServices } from '../two-phase-commit/sharded-services.ts';
@@ -9,7 +10,7 @@ import { invariants } from './invariants.ts';
 import type { ShardedBody } from './messages.ts';
 import { type ShardedDescription, ShardedStore } from './sharded-kv.ts';
 
-const services = ['register', 'txn', 'bank'] as const;
+const offers = new Map((['register', 'txn', 'bank'] as const).map((name) => [name, shardedServices.get(name)!]));
 
 const except = 'faults that lose or change what was synced to disk';
 
@@ -24,15 +25,9 @@ export const shardedKv: NodeSystem<ShardedStore, ShardedConfig, ShardedBody, Sha
       'James Corbett et al.: Spanner: Google’s Globally-Distributed Database (OSDI 2012)',
       'MIT 6.5840 Distributed Systems: Lab 5, Sharded Key/Value Service (2025)',
     ],
-    services: [...services],
+    services: [...offers.keys()],
     defaultWorkload: 'list-append',
-    configure(service) {
-      const offer = shardedServices.get(service);
-      if (offer === undefined || !services.some((name) => name === service)) {
-        throw new RangeError(`sharded-kv does not support the service ${service}; use one of ${services.join(', ')}`);
-      }
-      return correct(offer);
-    },
+    configure: (service) => correct(forService('sharded-kv', service, offers)),
     create: (boot) => new ShardedStore(boot),
     step: (node, event) => node.step(event),
     describe: (node) => node,

@@ -1,6 +1,7 @@
 import type { NodeSystem } from '../../../node-contract/system.ts';
 import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
 import { untoleratedDamage as except } from '../../shared/machines/guarantees.ts';
+import { forService } from '../../shared/machines/index.ts';
 import { bugs } from './bugs.ts';
 import { correct, type SingleDecreeConfig } from './config.ts';
 import { invariants } from './invariants.ts';
@@ -18,12 +19,7 @@ export const singleDecreePaxos: NodeSystem<
   sources: ['Leslie Lamport: Paxos Made Simple (ACM SIGACT News, 2001), section 2'],
   services: ['consensus'],
   defaultWorkload: 'consensus',
-  configure(service) {
-    if (service !== 'consensus') {
-      throw new RangeError(`single-decree-paxos does not support the service ${service}; use consensus`);
-    }
-    return correct;
-  },
+  configure: (service) => forService('single-decree-paxos', service, new Map([['consensus', correct]])),
   create: (boot) => new SingleDecreePaxos(boot),
   step: (node, event) => node.step(event),
   describe: (node) => node,

@@ -1,5 +1,6 @@
 import { type FaultName, faultsWhere } from '../../../node-contract/fault.ts';
 import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
+import { forService } from '../../shared/machines/index.ts';
 import { commitTriggers } from '../two-phase-commit/commit-trace.ts';
 import { agreement } from '../two-phase-commit/invariants.ts';
 import { checkpointParameter } from '../two-phase-commit/record-log.ts';
@@ -32,12 +33,7 @@ export const threePhaseCommit = withDiskFaultHandling<
   ],
   services: ['atomic-commit'],
   defaultWorkload: 'atomic-commit',
-  configure(service) {
-    if (service !== 'atomic-commit') {
-      throw new RangeError(`three-phase-commit does not support the service ${service}; use atomic-commit`);
-    }
-    return correct;
-  },
+  configure: (service) => forService('three-phase-commit', service, new Map([['atomic-commit', correct]])),
   create: (boot) => new ThreePhaseCommit(boot),
   step: (node, event) => node.step(event),
   describe: (node) => node,

@@ -1,5 +1,6 @@
 import type { NodeSystem } from '../../../node-contract/system.ts';
 import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
+import { forService } from '../../shared/machines/index.ts';
 import { bugs } from './bugs.ts';
 import { commitTriggers } from './commit-trace.ts';
 import { type CommitConfig, correct } from './config.ts';
@@ -23,15 +24,7 @@ export const twoPhaseCommit: NodeSystem<TwoPhaseCommit, CommitConfig, CommitBody
     ],
     services: [...shardedServices.keys()],
     defaultWorkload: 'list-append',
-    configure(service) {
-      const offer = shardedServices.get(service);
-      if (offer === undefined) {
-        throw new RangeError(
-          `two-phase-commit does not support the service ${service}; use one of ${[...shardedServices.keys()].join(', ')}`,
-        );
-      }
-      return correct(offer);
-    },
+    configure: (service) => correct(forService('two-phase-commit', service, shardedServices)),
     create: (boot) => new TwoPhaseCommit(boot),
     step: (node, event) => node.step(event),
     describe: (node) => node,

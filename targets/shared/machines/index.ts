@@ -30,11 +30,12 @@ const all = [
 
 export const machines: ReadonlyMap<ServiceName, StateMachine> = new Map(all.map((machine) => [machine.name, machine]));
 
-/** Returns the state machine for a service. Throws a RangeError that names `target` if there is none. */
-export function machineFor(target: string, service: ServiceName): StateMachine {
-  const machine = machines.get(service);
-  if (machine !== undefined) return machine;
-  throw new RangeError(
-    `${target} does not support the service ${service}; use one of ${[...machines.keys()].join(', ')}`,
-  );
+/** Returns the entry of `choices` for a service. Throws a RangeError that names `target` if there is none. */
+export function forService<T>(target: string, service: ServiceName, choices: ReadonlyMap<ServiceName, T>): T {
+  const choice = choices.get(service);
+  if (choice !== undefined) return choice;
+  const supported = `${choices.size > 1 ? 'one of ' : ''}${[...choices.keys()].join(', ')}`;
+  throw new RangeError(`${target} does not support the service ${service}; use ${supported}`);
 }
+
+export const machineFor = (target: string, service: ServiceName): StateMachine => forService(target, service, machines);

@@ -1,5 +1,6 @@
-/** Tuning parameters shared by all replicated logs. */
-import type { TuningParameter } from '../../../node-contract/system.ts';
+/** The tuning parameters and the trigger shared by all replicated logs. */
+
+import type { Trigger, TuningParameter } from '../../../node-contract/system.ts';
 
 export const logParameters: readonly TuningParameter[] = [
   {
@@ -27,3 +28,9 @@ export const logParameters: readonly TuningParameter[] = [
     max: 100_000,
   },
 ];
+
+export const snapshotTrigger: Trigger = {
+  name: 'snapshot',
+  summary: 'A node has taken a snapshot that is not yet durable.',
+  condition: { coveragePoint: 'snapshot-taken' },
+};
