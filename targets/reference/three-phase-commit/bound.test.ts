@@ -22,6 +22,7 @@ const perFailureNs = 2_100_000_000;
 const observed: NodeSystem = {
   ...(threePhaseCommit as NodeSystem),
   describe: (node) => openOf(node as ThreePhaseDescription),
+  invariants: [],
 };
 
 const voted = new WeakMap<ThreePhaseDescription, { seen: number; open: readonly string[] }>();

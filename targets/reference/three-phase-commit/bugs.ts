@@ -37,7 +37,7 @@ const planted = [
     name: 'impatient',
     summary: 'Sites are presumed failed after 10 ms, although messages and syncs can take longer.',
     source: `${paper}, the assumption that failures are detected`,
-    config: { tickMs: 10, answerTicks: 1, silenceTicks: 2, terminationTicks: 5 },
+    config: { bug: null, tickMs: 10, answerTicks: 1, silenceTicks: 2, terminationTicks: 5 },
   },
 ] as const satisfies readonly PlantedBug<ThreePhaseConfig>[];
 

@@ -31,9 +31,9 @@ export function testBugScenarios<Cluster extends { readonly broken: ReadonlyMap<
     test.each(situations.map((situation) => [situation.bug, situation] as const))('%s', (bug, situation) => {
       const { nodes, happens, correct, wrong } = situation;
       const size = nodes === undefined ? {} : { nodes };
-      const parameters = bugs.find(({ name }) => name === bug)?.config as object;
+      const parameters = bugs.find(({ name }) => name === bug)?.config as unknown as { readonly bug: string | null };
       // Some bugs consist only of parameters, which the correct run must not inherit.
-      const config = { ...('bug' in parameters ? { ...parameters, bug: null } : {}), ...right };
+      const config = { ...(parameters.bug !== null ? { ...parameters, bug: null } : {}), ...right };
       const repaired = open({ ...size, config });
       expect(happens(repaired)).toEqual(correct);
       expect([...repaired.broken]).toEqual([]);
