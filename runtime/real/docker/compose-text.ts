@@ -31,9 +31,7 @@ export function interpolate(text: string, variables: Variables, missing: (name: 
     const begin = /^\$\{([A-Za-z_][A-Za-z0-9_]*)(:?[-?+])?/.exec(rest);
     const length = begin === null ? -1 : lengthOfBraces(rest);
     if (begin === null || length < 0)
-      throw SpecError.invalidValue(
-        `"${text}" contains a $ that does not start a variable: write $$ for a dollar sign`,
-      );
+      throw SpecError.invalidValue(`"${text}" contains a $ that does not start a variable: write $$ for a dollar sign`);
     const [opening, name, operator] = begin as unknown as readonly [string, string, string?];
     const word = rest.slice(opening.length, length - 1);
     if (operator === undefined && word !== '')
