@@ -77,6 +77,8 @@ export interface Journal {
   steps?(steps: readonly TimedStep[]): void;
   /** Called at the end of a simulated run of Node.js programs. If absent, no code coverage is collected. */
   covered?(lines: LineCoverage): void;
+  /** Called at the end of a simulated run of native programs. @internal */
+  transcribed?(transcript: NativeTranscript): void;
   /** The time from which to record messages for a diagram. If absent, none are recorded. */
   readonly messagesFromMs?: number | undefined;
   /** An observer of every simulator step. */
@@ -179,6 +181,16 @@ export interface LoadedCode {
   readonly sha256: string;
 }
 
+/** The behaviour of a run's native programs, which must be the same whenever the run is repeated. @internal */
+export interface NativeTranscript {
+  /** The hashes of the order of all system calls, and of all bytes that were sent to the network. */
+  readonly schedule: string;
+  readonly output: string;
+  /** The first steps. Each call is four Latin-1 characters: its number and its thread, in little-endian order. */
+  readonly steps: readonly (readonly [node: string, timeNs: number, calls: string])[];
+  readonly callNames: readonly string[];
+}
+
 /** Everything that a runtime observed besides the history. */
 export interface Execution {
   /** Nanoseconds from the first event to the last, in the runtime's own time. */
@@ -206,6 +218,8 @@ export interface Execution {
   readonly servers?: readonly Server[];
   /** Present only for Node.js programs in the simulator. */
   readonly code?: LoadedCode;
+  /** Present only if the simulator ran native programs. @internal */
+  readonly transcript?: NativeTranscript;
   /** The assertions that the system has declared or evaluated. Absent if there are none. */
   readonly assertions?: readonly Assertion[];
   /** The verdict on a stack's last test commands that are not in the history. Absent if there are none. */

@@ -13,7 +13,16 @@ import { ErrorsWithoutFaults } from './errors-without-faults.ts';
 import type { ClusterView } from './generators/generator.ts';
 import { Interpreter } from './interpreter.ts';
 import type { RecordedMessages } from './message-log.ts';
-import type { Decider, Execution, Journal, NodeExit, ProgramFailure, Quiescence, Runtime } from './ports.ts';
+import type {
+  Decider,
+  Execution,
+  Journal,
+  NativeTranscript,
+  NodeExit,
+  ProgramFailure,
+  Quiescence,
+  Runtime,
+} from './ports.ts';
 import type { Test } from './resolved-test.ts';
 import { type Results, resultsOf } from './results.ts';
 import { maskSecrets } from './secrets.ts';
@@ -31,6 +40,8 @@ export interface RunOutcome {
   readonly history: History;
   /** The messages of the run, if they were recorded for a diagram. */
   readonly messages?: RecordedMessages;
+  /** @internal */
+  readonly transcript?: NativeTranscript;
 }
 
 /**
@@ -85,6 +96,8 @@ export async function runTest(
       },
     });
     const interrupted = signal?.aborted ?? false;
+    const { messages, transcript } = rawExecution;
+    if (transcript !== undefined) journal.transcribed?.(transcript);
     journal.flush();
     const history = builder.build();
     const execution = withTermsChecked(test, history, rawExecution);
@@ -102,7 +115,7 @@ export async function runTest(
       },
       await digestOf(journal, history),
     );
-    return { results, history, ...(execution.messages === undefined ? {} : { messages: execution.messages }) };
+    return { results, history, ...(messages && { messages }), ...(transcript && { transcript }) };
   } catch (error) {
     // Save the partial history for debugging. A flush error is ignored so that it does not hide the original error.
     try {

@@ -7,7 +7,7 @@ import { namedImage } from './systems/container-system.ts';
 import { checkHaproxy } from './systems/haproxy.ts';
 import { checkStack, testCommands } from './systems/stack.ts';
 import type { OfKind, TestedSystem } from './systems/target-kind.ts';
-import { firstPlan, runtimesFor } from './systems/validate-target.ts';
+import { runtimesFor } from './systems/validate-target.ts';
 import type { Nemesis, Workload } from './test-parts.ts';
 
 /** The parts that a spec names. */
@@ -126,11 +126,8 @@ function checkRuntimeAndSize(system: OfKind<'server' | 'existing-cluster'>, spec
   if (!runtimes.includes(runtime) && !(runtime === 'docker' && hasImage)) {
     const phrases = [...new Set(runtimes.map((each) => runtimePhrases[each]))];
     if (runtime === 'sim') {
-      const { entrypoint = [], command = [] } = system.kind === 'server' && !system.stack ? firstPlan(system) : {};
-      const [program, first = ''] = [...entrypoint, ...command];
-      const commandClause = program === undefined ? '' : `, but it starts with ${`${program} ${first}`.trim()}`;
       throw SpecError.unsupported(
-        `${name} can run in the simulator only if the command of its plan is node FILE or npm run SCRIPT${commandClause}: if it is a Node.js program, name its file in the command; otherwise use --runtime ${orList(runtimes)}`,
+        `${name} cannot run in the simulator, which runs the programs of this machine instead of images: select an installation with --program-dir, or use --runtime ${orList(runtimes)}`,
       );
     }
     if (runtime === 'process' && runtimes.includes('namespace')) {

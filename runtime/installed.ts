@@ -1,7 +1,8 @@
 /** Finds programs and libraries that are installed on this machine. */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
-import type { ContainerPlan, Installation } from '../harness/systems/container-system.ts';
+import { RuntimeFailed } from '../harness/diagnostics/failures.ts';
+import { type ContainerPlan, type Installation, installInstructions } from '../harness/systems/container-system.ts';
 import { isOlder, versionIn } from '../harness/systems/version-numbers.ts';
 
 /** Looks for a program on PATH and in the sbin folders. Returns undefined if it is not installed. */
@@ -39,4 +40,32 @@ export function findLibfaketime(): string | undefined {
   const folders = ['/usr/lib', '/usr/lib64', '/usr/local/lib'].filter((each) => existsSync(each));
   const candidates = folders.flatMap((each) => [each, ...readdirSync(each).map((name) => join(each, name))]);
   return candidates.map((each) => join(each, 'faketime', faketimeLibrary)).find((path) => existsSync(path));
+}
+
+/** Returns a text that changes with the plan's programs and files, or undefined if the plan does not list them. */
+export function fingerprintOf(plan: ContainerPlan): string | undefined {
+  const { image } = plan;
+  if (image === undefined || !('programs' in image)) return undefined;
+  const roots = [
+    serverOf(plan),
+    ...image.programs.map(({ name }) => findProgram(name)),
+    ...(image.files ?? []),
+    '/etc/ld.so.cache',
+  ];
+  const statOf = (path: string) => statSync(path, { throwIfNoEntry: false });
+  const descendantsOf = (root: string): string[] =>
+    statOf(root)?.isDirectory()
+      ? readdirSync(root, { recursive: true, encoding: 'utf8' }).map((name) => join(root, name))
+      : [];
+  const paths = roots.flatMap((root) => (root === undefined ? [] : [root, ...descendantsOf(root)]));
+  return JSON.stringify(paths.map((path) => [path, statOf(path)?.size, statOf(path)?.mtimeMs]));
+}
+
+/** Throws if a program that the plan lists is not installed. */
+export function checkPrograms({ image }: Pick<ContainerPlan, 'image'>): void {
+  if (image === undefined || !('programs' in image)) return;
+  const missing = image.programs.find(({ name }) => findProgram(name) === undefined);
+  if (missing !== undefined) {
+    throw new RuntimeFailed(`the nodes need ${missing.name}, which is not installed: ${installInstructions(missing)}`);
+  }
 }

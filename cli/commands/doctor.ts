@@ -51,6 +51,7 @@ function overviewOf({ general, bySystem, runtimes, nodeSupport }: Machine): read
   const workingRows: Row[] = [
     ['runtimes', runtimes.join(', ')],
     ['node', `${found.get('node')}${isSupported ? ', which the simulator supports' : ''}`],
+    ['simulator', found.get('supervisor') ? 'also runs databases and other native programs' : ''],
     ['tools', tools.join(', ')],
     ['server faults', ['process', ...faults.flatMap(([name, kind]) => (found.get(name) ? [kind] : []))].join(', ')],
     ['servers', installed.join(', ')],

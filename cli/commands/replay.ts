@@ -36,7 +36,7 @@ export async function replayCommand(run: string, { json, ...options }: GivenOpti
   return code;
 }
 
-function describe({ lines, sha256, difference, cutShort, versions, builds, code }: ReplayResults): string {
+function describe({ lines, sha256, difference, cutShort, versions, builds, code, servers }: ReplayResults): string {
   const [recorded, replaying] = (['recorded', 'replaying'] as const).map((side) =>
     displayText(`ftest ${versions[side]} (build ${builds[side] ?? 'unknown'})`),
   );
@@ -46,6 +46,10 @@ function describe({ lines, sha256, difference, cutShort, versions, builds, code 
   }
   if (code?.recorded.node !== code?.replaying.node) {
     notes.push(`recorded on Node ${code?.recorded.node}, replayed on Node ${code?.replaying.node}`);
+  }
+  const [recordedServers, replayingServers] = [servers?.recorded, servers?.replaying].map((all) => all?.join(', '));
+  if (recordedServers !== replayingServers) {
+    notes.push(displayText(`the servers differ: recorded with ${recordedServers}, replayed with ${replayingServers}`));
   }
   if (code?.recorded.sha256 !== code?.replaying.sha256) {
     notes.push(

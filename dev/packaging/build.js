@@ -15,6 +15,7 @@ import { bundleClient, bundlePlayground } from './browser-bundle.js';
 import { buildHashOf } from './build-hash.js';
 import { declareTypes } from './declarations.js';
 import { billOfMaterials, licencesOf } from './licences.js';
+import { packSupervisor, supervisorSources } from './supervisor.js';
 import { bundleDocker, dockerPackages, requiredBuiltins } from './third-party.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -234,13 +235,14 @@ await buildScript('check', onlyCheck);
 await buildScript('run', onlyRun);
 inputs.push(...(await bundleDocker(root, 'dist/vendor/docker.cjs')));
 await buildAssertions();
-const buildHash = buildHashOf(root, [...inputs, 'assert.ts']);
+const buildHash = buildHashOf(root, [...inputs, 'assert.ts', ...supervisorSources(root)]);
 for (const [path, textOf] of outputs) {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, textOf(buildHash));
 }
 for (const path of started)
   if (!existsSync(path)) throw new Error(`${path} is started by path, but is missing from the bundles`);
+packSupervisor(root, dist);
 if (isProgramsOnly) process.exit(0);
 cpSync(join(dist, 'assert.d.ts'), join(dist, 'assert.d.cts'));
 mkdirSync(join(dist, 'reports'), { recursive: true });

@@ -13,6 +13,7 @@ import type { Workload } from '../../harness/test-parts.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { NodeSystem, Target } from '../../node-contract/system.ts';
+import { withDatabases } from '../../targets/real/databases/with-databases.ts';
 import { workloads } from '../../workloads/index.ts';
 import { maelstromWorkloads } from '../../workloads/maelstrom/index.ts';
 
@@ -21,7 +22,7 @@ import { maelstromWorkloads } from '../../workloads/maelstrom/index.ts';
  * calls `plan` once to validate it. Throws a SpecError if the definition is invalid.
  */
 export function defineTarget(definition: TargetDefinition): Defined<ContainerSystem> {
-  const system = completeTarget(definition);
+  const system = completeTarget(definition, withDatabases);
   checkDefaultWorkload(system);
   checkGuarantees(system);
   return system;

@@ -1,8 +1,8 @@
 /** `explore` in the simulator. */
 import { availableParallelism } from 'node:os';
 import { type SearchSpace, spaceOf } from '../../explore/search/settings.ts';
+import { stepLimitS } from '../../harness/step-limit.ts';
 import type { Session } from '../progress.ts';
-import { stepLimitS } from '../runs/step-watchdog.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';
 import type { SearchMode } from './search-mode.ts';
 import { shrinkFinding, startWorkers, storeFinding } from './shrink-finding.ts';

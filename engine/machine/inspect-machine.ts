@@ -1,4 +1,5 @@
 /** Finds the runtimes and faults that work on this machine, and the programs that are missing. */
+import { probeSupervisor } from '../../runtime/sim/native/probe.ts';
 import { execFile } from 'node:child_process';
 import { release } from 'node:os';
 import { promisify } from 'node:util';
@@ -120,7 +121,7 @@ export async function inspectMachine(config: string | undefined, targetName?: st
     programs: system.kind === 'server' ? findPrograms(system) : [],
     faults: refusalsByNemesis(columnsOf(system)),
   };
-  const general = [...prerequisites, ...findOptionPrograms()];
+  const general = [...prerequisites, findSupervisor(), ...findOptionPrograms()];
   const bySystem = new Map(
     containerSystems(registry).map((system) => [
       system.name,
@@ -170,6 +171,16 @@ const findOptionPrograms = (): readonly Prerequisite[] =>
     found: findProgram(name) ?? null,
     otherwise: `needed for ${option}: apt-get install ${name}`,
   }));
+
+function findSupervisor(): Prerequisite {
+  const name = 'supervisor';
+  try {
+    probeSupervisor();
+    return { name, found: isRoot() ? 'there' : 'there, even without root', otherwise: '' };
+  } catch (error) {
+    return { name, found: null, otherwise: (error as Error).message };
+  }
+}
 
 function findFaketime(): Prerequisite {
   const otherwise = `needed for clock faults in third-party systems: apt-get install ${faketimePackage}`;

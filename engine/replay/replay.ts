@@ -1,4 +1,5 @@
 /** `replay`: repeats a simulated run and compares the two histories line by line, or replays a schedule. */
+import type { Server } from '../../harness/ports.ts';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -47,6 +48,8 @@ export interface ReplayResults {
   readonly builds: { readonly recorded: string | null; readonly replaying: string | null };
   /** The Node.js version and the files of both runs. Present only for Node.js programs. */
   readonly code?: { readonly recorded: LoadedCode; readonly replaying: LoadedCode };
+  /** The versions of the servers in both runs. Present only if a server reported one. */
+  readonly servers?: { readonly recorded: readonly string[]; readonly replaying: readonly string[] };
 }
 
 /** The options of `ftest replay`. `run` may also be a schedule file, or a folder of them. */
@@ -92,7 +95,7 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const stored = history.split('\n');
   if (stored.at(-1) === '') stored.pop();
   const comparison = new Comparison(stored);
-  const { code } = (await perform(run.spec, registry, comparison, session.signal)).results;
+  const { code, servers } = (await perform(run.spec, registry, comparison, session.signal)).results;
   session.signal.throwIfAborted();
   const cutShort = run.results === undefined;
   const difference = comparison.difference(cutShort);
@@ -105,8 +108,11 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
     versions: { recorded: run.versions.ftest, replaying: version },
     builds: { recorded: run.versions.build ?? null, replaying: build ?? null },
     ...(code && run.results?.code && { code: { recorded: run.results.code, replaying: code } }),
+    ...(servers && run.results?.servers && { servers: { recorded: versionsOf(run.results.servers), replaying: versionsOf(servers) } }),
   };
 }
+
+const versionsOf = (servers: readonly Server[]): readonly string[] => servers.flatMap(({ version }) => version ?? []);
 
 /** Reads the faults from the history, because older versions of ftest and killed runs stored no schedule. */
 async function withFaultsOf(run: RecordedRun, subject: Subject): Promise<Subject> {

@@ -1,7 +1,7 @@
 /** Performs one run of a spec. Every command that runs a test uses this. */
 
 import { worst } from '../../checkers/checker.ts';
-import { firstDifference, repeatOneIn } from '../../explore/search/determinism.ts';
+import { firstDifference, repeatOneIn, transcriptDifference } from '../../explore/search/determinism.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { locationOf } from '../../harness/diagnostics/error-location.ts';
 import {
@@ -48,7 +48,9 @@ export async function perform(
   const { valid, code } = run.results;
   if (code === undefined || (valid !== false && spec.seed % repeatOneIn !== 0) || signal?.aborted) return run;
   const rerun = await performWith((runtime) => runtime, spec, registry, unrecorded, signal);
-  const difference = firstDifference([...run.history.ops()], [...rerun.history.ops()], spec);
+  const difference =
+    transcriptDifference(run.transcript, rerun.transcript) ??
+    firstDifference([...run.history.ops()], [...rerun.history.ops()], spec);
   if (difference === undefined || signal?.aborted) return run;
   const checkers = { ...run.results.checkers, determinism: { valid: 'unknown' as const, reason: difference.reason } };
   return { ...run, results: { ...run.results, checkers, valid: worst([valid, 'unknown']) } };

@@ -2,10 +2,10 @@
  * A watchdog that kills the process if the target's code never returns. It runs on its own thread, because the blocked
  * thread can handle neither timers nor Ctrl-C.
  */
-import { Worker } from 'node:worker_threads';
 
-/** Must exceed the time for 20,000 events, after which the simulator yields to the event loop. */
-export const stepLimitS = Number(process.env.FTEST_STEP_LIMIT) || 30;
+import { Worker } from 'node:worker_threads';
+import { stepLimitS } from '../../harness/step-limit.ts';
+
 const beatEveryMs = 1000;
 
 /**

@@ -8,9 +8,9 @@ import { Worker } from 'node:worker_threads';
 import { ProgramHung } from '../../harness/diagnostics/failures.ts';
 import type { Execution, Session } from '../../harness/ports.ts';
 import { maskSecrets, registerSecret } from '../../harness/secrets.ts';
+import { stepLimitS } from '../../harness/step-limit.ts';
 import { unpackError, workerLimits } from '../../harness/worker-pool.ts';
 import { builtFile } from '../built-file.ts';
-import { stepLimitS } from '../runs/step-watchdog.ts';
 import { progressSlots, type Reply, type Request } from './messages.ts';
 import { checkEveryMs, cpuMsOf, stepTimer } from './stall.ts';
 

@@ -1,4 +1,5 @@
 /** Detects nondeterministic nodes. A run can be replayed only if the seed determines everything that the nodes do. */
+import type { NativeTranscript } from '../../harness/ports.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { displayTime, displayValue } from '../../history/display.ts';
 import { encodeOp } from '../../history/jsonl.ts';
@@ -11,6 +12,7 @@ export const repeatOneIn = 20;
 const stateMachineRule = 'a node must not use the system clock, random numbers, or state outside the node';
 const programRule =
   'the simulator does not control randomness inside OpenSSL, such as RSA keys, or changes to built-in prototypes';
+const nativeRule = 'the simulator does not control real files that change, or the random numbers of some processors';
 
 /** @param evidence the evidence, as a clause */
 export const notDeterministic = (evidence: string, { simulator }: Pick<TestSpec, 'simulator'> = {}): Violation => ({
@@ -36,6 +38,33 @@ export function firstDifference(first: readonly Op[], second: readonly Op[], spe
     );
   }
   return undefined;
+}
+
+/** Compares the native programs of two runs of one spec, and names the first system call that differs. */
+export function transcriptDifference(first?: NativeTranscript, second?: NativeTranscript): Violation | undefined {
+  if (first === undefined || second === undefined) return undefined;
+  if (first.schedule === second.schedule && first.output === second.output) return undefined;
+  const how = first.schedule === second.schedule ? 'the bytes that they sent' : firstCallDifference(first, second);
+  const reason = `the nodes are not deterministic: two runs with the same seed differ in ${how}; ${nativeRule}`;
+  return { ...notDeterministic(how), reason };
+}
+
+function* callsOf({ steps, callNames }: NativeTranscript): Generator<readonly [call: string, timeNs: number]> {
+  for (const [node, timeNs, calls] of steps) {
+    const field = (at: number): number => calls.charCodeAt(at) + 256 * calls.charCodeAt(at + 1);
+    for (let at = 0; at < calls.length; at += 4)
+      yield [`${callNames[field(at)]} in thread ${field(at + 2)} of ${node}`, timeNs];
+  }
+}
+
+function firstCallDifference(first: NativeTranscript, second: NativeTranscript): string {
+  const others = callsOf(second);
+  for (const [call, timeNs] of callsOf(first)) {
+    const [other = 'no further call'] = others.next().value ?? [];
+    if (other !== call)
+      return `a system call ${displayTime(timeNs)} after the start, where the first has ${call} and the second has ${other}`;
+  }
+  return 'the times of their system calls';
 }
 
 const inNs = (ns: number): string => `${ns} ns`;

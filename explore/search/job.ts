@@ -5,7 +5,7 @@ import type { StatsVerdict } from '../../checkers/properties/stats.ts';
 import { isNodeFailure, ProgramNotStarted } from '../../harness/diagnostics/failures.ts';
 import { type ErrorWithoutFault, kindOfError } from '../../harness/errors-without-faults.ts';
 import { undigested } from '../../harness/memory-journal.ts';
-import type { Journal, LineCoverage } from '../../harness/ports.ts';
+import type { Journal, LineCoverage, NativeTranscript } from '../../harness/ports.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
@@ -13,8 +13,12 @@ import { displayText } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { CoveredLines } from './code-coverage.ts';
 import { CoverageFeatures, Overlaps } from './coverage-features.ts';
-import { firstDifference, repeatOneIn } from './determinism.ts';
+
+
+
 import type { Progress } from './exploration.ts';
+
+
 import { QuickRuns } from './quick-runs.ts';
 import type { Recording } from './real-job.ts';
 import { invariantViolationOf, isSameViolation, type Violation, violationOf } from './violation.ts';
@@ -251,9 +255,16 @@ async function attempt(
       return { results, overlaps: overlaps.coverageFeatures, violation: violationOf(results, includeLimitations) };
     }
     const [first, second]: [Op[], Op[]] = [[], []];
-    const results = await perform(spec, { ...undigested, record: (op) => void first.push(op) });
-    await perform(spec, { ...undigested, record: (op) => void second.push(op) });
-    return { results, violation: firstDifference(first, second, spec) ?? violationOf(results, includeLimitations) };
+    const transcripts: NativeTranscript[] = [];
+    const recorderOf = (ops: Op[]): Journal => ({
+      ...undigested,
+      record: (op) => void ops.push(op),
+      transcribed: (transcript) => void transcripts.push(transcript),
+    });
+    const results = await perform(spec, recorderOf(first));
+    await perform(spec, recorderOf(second));
+    const difference = transcriptDifference(transcripts[0], transcripts[1]) ?? firstDifference(first, second, spec);
+    return { results, violation: difference ?? violationOf(results, includeLimitations) };
   } catch (error) {
     if (!isNodeFailure(error) && !(error instanceof ProgramNotStarted)) throw error;
     const reason = displayText(error.message.trim().replace(/\s*\n\s*/g, ' '));

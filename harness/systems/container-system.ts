@@ -1,6 +1,6 @@
 /**
  * The definition of a third-party server: how to start each node, in a container or as a local process, and how to talk
- * to it. The simulator can run such a target too if its command is `node FILE`.
+ * to it. The simulator can run such a target too, unless it needs a container image.
  */
 
 import type { ReplicaDigest } from '../../checkers/properties/convergence.ts';
@@ -8,6 +8,7 @@ import type { Outcome, ServiceName, ServiceOp } from '../../node-contract/servic
 import type { Guarantee, NodeSystem, Target, TargetOption, TuningParameter } from '../../node-contract/system.ts';
 import { specOptions } from '../options/spec-options.ts';
 import type { TestSpec } from '../spec.ts';
+import type { Database } from './databases.ts';
 import type { ExternalCluster } from './external-cluster.ts';
 import type { Reach } from './reach.ts';
 import type { StackSettings } from './stack.ts';
@@ -146,6 +147,8 @@ export interface Placement {
    * needs this only to find other files of the installation, such as jars.
    */
   readonly programDir?: string;
+  /** The connection URL of each of the target's `databases`, by name. */
+  readonly urls: Readonly<Record<string, string>>;
   /** The value of every target option and tuning parameter, including defaults. Numbers are given as text. */
   readonly options: Readonly<Record<string, string>>;
 }
@@ -169,6 +172,13 @@ export interface ContainerPlan {
    * command must still initialize empty volumes.
    */
   readonly initialize?: readonly string[];
+  /** Work that ftest does while `initialize` runs. No runtime skips the initialization then. @internal */
+  readonly preparation?: Preparation;
+  /**
+   * With `native`, the simulator runs a Node.js program under its supervisor, as it runs any other program. That is
+   * slower, but allows worker threads, child processes, and native addons.
+   */
+  readonly simulator?: 'native';
   /** Restarts the node one second after it exits unexpectedly. The exit still counts as a crash. */
   readonly restart?: 'always';
   /** Environment variables. */
@@ -199,6 +209,18 @@ export interface ContainerPlan {
    * jemalloc, such as Redis, hang with it.
    */
   readonly clock?: 'libfaketime';
+}
+
+/** Loads data into a server that a plan's `initialize` command has started, and then stops that server. @internal */
+export interface Preparation {
+  /** Returns a text that changes whenever the result would. */
+  key(): string;
+  /** @param execute Runs a command that can reach the server, with further variables. Rejects if it fails. */
+  run(
+    server: Pick<Endpoint, 'host' | 'ports'>,
+    execute: (command: readonly string[], environment: Readonly<Record<string, string>>) => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<void>;
 }
 
 /** The address at which ftest and its clients reach a node. */
@@ -410,6 +432,11 @@ export interface ContainerSystem extends ThirdPartySystem {
    * options. It may return undefined for no roles.
    */
   readonly roles?: Roles | ((options: Placement['options']) => Roles | undefined);
+  /**
+   * The databases that ftest starts before the nodes, by name. Each is a role of one node without clients. Without
+   * `roles`, the target's own nodes get the role `app`, and there are two by default.
+   */
+  readonly databases?: Readonly<Record<string, Database>>;
   /** The ports that clients connect to, the main port first. They are published on 127.0.0.1. */
   readonly clientPorts: readonly number[];
   /** Returns the client ports of one node, its main port first. Default: all of `clientPorts`. */
@@ -424,6 +451,10 @@ export interface ContainerSystem extends ThirdPartySystem {
   readonly peerPorts: readonly number[];
   /** Returns additional host names by which other nodes can reach this one, besides its id. */
   hostNames?(id: string): readonly string[];
+  /** Returns the callbacks that observe the nodes of a role, if they are not the target's own. @internal */
+  watcherOf?(
+    role: string | undefined,
+  ): Pick<ContainerSystem, 'clientPorts' | 'ready' | 'status' | 'version' | 'versionInLog'> | undefined;
   /** Set by `defineStack`. Compose then starts the nodes, and `plan` is not used. */
   readonly stack?: StackSettings;
   /** Returns the plan for starting one node. It is also called with sample placements for validation. */

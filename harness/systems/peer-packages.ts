@@ -39,6 +39,9 @@ function manifestOf(name: Peer, from: string): string | undefined {
   }
 }
 
+/** The simulator replaces `load`, because importing a module is real I/O. */
+export const packageLoader = { load: <Module>(importModule: () => Promise<Module>): Promise<Module> => importModule() };
+
 const checked = new Set<Peer>();
 
 /**
@@ -50,7 +53,7 @@ export async function importPeer<Module>(name: Peer, feature: string, load: () =
   if (!checked.has(name)) checkPeerVersion(name);
   checked.add(name);
   try {
-    return await load();
+    return await packageLoader.load(load);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error;
     throw SpecError.unavailable(`${feature} need the optional package ${name}: npm install ${name}`);

@@ -306,5 +306,7 @@ export function describeServers({ target, servers = [] }: Results): string {
     const location = servers.length === 1 ? '' : ` on ${nodes.join(', ')}`;
     return `${version ?? 'of unknown version'}${source === null ? '' : ` from ${source}`}${location}`;
   });
-  return parts.length === 0 ? '' : displayText(`${target} ${parts.join('; ')}`);
+  // The version of one of the target's databases starts with the database's name.
+  const namesItself = /^(?:PostgreSQL|Redis) /.test(servers[0]?.version ?? '');
+  return parts.length === 0 ? '' : displayText(`${namesItself ? '' : `${target} `}${parts.join('; ')}`);
 }

@@ -126,11 +126,11 @@ export class Containers implements PodMaker, SystemMaker {
         current = make(next, latestImage);
         return current.sandbox;
       },
-      initialize: async () => {
+      initialize: async (endpoint) => {
         if (plan.initialize === undefined) return;
         const { container } = current.first;
         const shared = { id, docker, pod: this.podOf(id), name: this.#name(`${id}-initialize`), volumes };
-        const filled = fillVolumes(plan, {
+        const filled = fillVolumes(plan, endpoint, {
           installation: (await dockerRequest(`inspect ${id}`, container.inspect())).Image,
           sandboxFor: (each) =>
             new ContainerSandbox({

@@ -49,6 +49,10 @@ export const diskFaults: ReadonlySet<FaultName> = new Set<FaultName>([
   'restore-disks',
 ]);
 
+/** Whether the test injects disk faults or waits for syncs. */
+export const needsDiskModel = ({ faults = [], triggers }: Test): boolean =>
+  faults.some((each) => diskFaults.has(each)) || hasFsyncTrigger(triggers);
+
 /**
  * Starts the disk server if the test injects disk faults into servers or waits for their syncs. State machines do not need it, because their
  * host injects those faults.

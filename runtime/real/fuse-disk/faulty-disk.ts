@@ -25,8 +25,7 @@ const holdMs = 300;
 export class FaultyDisk extends Disk {
   readonly #faults = new ActiveDiskFaults();
   /** Whether a sync has failed since the node started. */
-  #hasLostWrites = false;
-
+  hasFailedSync = false;
   #syncsUntilHold = 0;
   #onHeld = (): void => {};
   /** When the power failed, by `performance.now()`. Undefined while the disk has power. */
@@ -36,7 +35,6 @@ export class FaultyDisk extends Disk {
     this.#faults.inject(fault);
   }
 
-  /** The extra latency of each sync. */
   get delayMs(): number {
     return this.#faults.delayMs;
   }
@@ -77,7 +75,7 @@ export class FaultyDisk extends Disk {
     this.#faults.next = undefined;
     if (fails) {
       node.content.loseSync();
-      this.#hasLostWrites = true;
+      this.hasFailedSync = true;
       throw new FileError('EIO');
     }
     if (nextFault === 'torn-write') {
@@ -92,13 +90,13 @@ export class FaultyDisk extends Disk {
    * such pages at any time. Other unsynced data is kept.
    */
   reread(): void {
-    if (!this.#hasLostWrites) return;
-    this.#hasLostWrites = false;
+    if (!this.hasFailedSync) return;
+    this.hasFailedSync = false;
     for (const { content } of this.files()) content.reread();
   }
 
   override failPower(torn = false): void {
-    this.#hasLostWrites = false;
+    this.hasFailedSync = false;
     super.failPower(torn);
   }
 

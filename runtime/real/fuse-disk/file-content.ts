@@ -37,6 +37,11 @@ export class FileContent {
     return this.#pages.size * pageBytes;
   }
 
+  /** Yields the offset and the bytes of each page that is not a hole. */
+  *pages(): Generator<readonly [offset: number, bytes: Uint8Array]> {
+    for (const [index, page] of this.#pages) yield [index * pageBytes, page];
+  }
+
   get isSynced(): boolean {
     return this.#unsynced.size === 0 && this.#size === this.#sizeOnDisk;
   }

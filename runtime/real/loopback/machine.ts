@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { deserialize, serialize } from 'node:v8';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { SpecError } from '../../../harness/spec.ts';
 import {
@@ -11,9 +12,13 @@ import {
   type Ports,
   portsOf,
 } from '../../../harness/systems/container-system.ts';
+import { unprivilegedUser } from '../../../harness/systems/databases.ts';
+import { readTree, writeTree } from '../../file-tree.ts';
+import { checkPrograms, fingerprintOf } from '../../installed.ts';
 import type { Reaper } from '../os/reaper.ts';
 import type { Pod, PodMaker, PodSpec } from '../pods/pod.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
+import { fillVolumes } from '../third-party/initial-data.ts';
 import { sandboxForPlan } from '../third-party/several-programs.ts';
 import type { SystemSandbox } from '../third-party/system-node.ts';
 import type { SystemMaker } from '../third-party/system-nodes.ts';
@@ -96,15 +101,16 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
   }
 
   sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
-    if (plan.user !== undefined)
+    if (plan.user !== undefined && plan.user !== unprivilegedUser)
       throw SpecError.unsupported(
         `the plan of ${id} sets a user, but the process runtime runs all nodes as the current user`,
       );
+    checkPrograms(plan);
     const { reaper } = this.#options;
     const checkNoneEscaped = (): Promise<void> => this.#checkNoneEscaped(id);
     const sandboxes: LoopbackSandbox[] = [];
     this.#sandboxes.set(id, sandboxes);
-    const { sandbox } = sandboxForPlan(plan, ({ image, entrypoint = [], command = [], ...each }) => {
+    const sandboxFor = ({ image, entrypoint = [], command = [], ...each }: ContainerPlan): LoopbackSandbox => {
       const created = new LoopbackSandbox({
         id,
         command: [...entrypoint, ...command],
@@ -114,11 +120,24 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
       });
       sandboxes.push(created);
       return created;
-    });
+    };
+    const { sandbox, first } = sandboxForPlan(plan, sandboxFor);
     const upgraded = async (next: ContainerPlan): Promise<Sandbox> => (await this.sandboxOf(id, next)).sandbox;
     return Promise.resolve({
       sandbox,
       upgraded,
+      initialize: async (endpoint) => {
+        if (plan.preparation === undefined) return;
+        await fillVolumes(plan, endpoint, {
+          installation: `process ${fingerprintOf(plan)}`,
+          sandboxFor,
+          pack: async (folder) => serialize(readTree(folder)),
+          unpack: async (folder, archive) => {
+            writeTree(folder, deserialize(archive));
+            await first.giveToUser(folder);
+          },
+        });
+      },
       followLogs: (onLine) => this.#followLogs(id, plan.logFiles ?? [], onLine),
     });
   }

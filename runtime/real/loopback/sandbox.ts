@@ -7,8 +7,8 @@
 
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { mkdir, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { chmod, lchown, mkdir, readdir, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
@@ -30,7 +30,7 @@ export interface LoopbackSandboxOptions {
   /** The node's id. */
   readonly id: string;
   readonly command: readonly string[];
-  readonly plan: Pick<ContainerPlan, 'environment' | 'workingFolder' | 'volumes' | 'files'>;
+  readonly plan: Pick<ContainerPlan, 'environment' | 'workingFolder' | 'volumes' | 'files' | 'user'>;
   readonly reaper: Reaper;
   /** Called after each kill and pause. Rejects if one of the node's processes escaped. */
   checkNoneEscaped?(): Promise<void>;
@@ -55,7 +55,25 @@ export class LoopbackSandbox implements Sandbox {
   }
 
   async create(): Promise<void> {
-    for (const folder of this.#options.plan.volumes ?? []) await mkdir(folder, { recursive: true });
+    for (const folder of this.#options.plan.volumes ?? []) {
+      await mkdir(folder, { recursive: true });
+      await this.giveToUser(folder);
+    }
+  }
+
+  /** The plan's user applies only if ftest runs as root. */
+  get #identity(): { readonly uid: number; readonly gid: number } | undefined {
+    const [uid, gid = 0] = this.#options.plan.user?.split(':').map(Number) ?? [];
+    return uid === undefined || process.getuid?.() !== 0 ? undefined : { uid, gid };
+  }
+
+  /** Makes the plan's user the owner of a volume in the run's folder. */
+  async giveToUser(volume: string): Promise<void> {
+    const identity = this.#identity;
+    if (identity === undefined) return;
+    await chmod(dirname(volume), 0o711);
+    const names = ['', ...(await readdir(volume, { recursive: true }))];
+    await Promise.all(names.map((name) => lchown(join(volume, name), identity.uid, identity.gid)));
   }
 
   attach(onLine: (line: string) => void): Promise<Attached> {
@@ -130,6 +148,7 @@ export class LoopbackSandbox implements Sandbox {
     const [name, ...args] = command;
     const marker = randomUUID();
     const program = spawn(name as string, args, {
+      ...this.#identity,
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...plan.environment, FTEST_NODE: marker },

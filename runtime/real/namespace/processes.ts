@@ -2,7 +2,7 @@ import { appendFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
-import { findProgram, serverOf } from '../../installed.ts';
+import { findProgram, fingerprintOf, serverOf } from '../../installed.ts';
 import { settleAll } from '../../interruption.ts';
 import type { Disks } from '../fuse-disk/disks.ts';
 import type { Volume } from '../os/damage.ts';
@@ -19,7 +19,7 @@ import { sandboxForPlan } from '../third-party/several-programs.ts';
 import type { SystemSandbox } from '../third-party/system-node.ts';
 import type { SystemMaker } from '../third-party/system-nodes.ts';
 import { ProcessClock } from './clock.ts';
-import { checkInstallation, fingerprintOf } from './installation.ts';
+import { checkInstallation } from './installation.ts';
 import { folderOf, linkOf, ownerFile } from './leftovers.ts';
 import { Namespaces } from './namespaces.ts';
 import { AddressRange, prefixLength } from './range.ts';
@@ -158,10 +158,10 @@ export class Processes implements PodMaker, SystemMaker {
         [current, latest] = [make(next, true), next];
         return current.sandbox;
       },
-      initialize: async () => {
-        const installation = plan.initialize && findProgram('tar') && fingerprintOf(plan);
+      initialize: async (endpoint) => {
+        const installation = plan.initialize && (plan.preparation || findProgram('tar')) && fingerprintOf(plan);
         if (!installation) return;
-        await fillVolumes(plan, {
+        await fillVolumes(plan, endpoint, {
           installation,
           sandboxFor: ({ entrypoint: command = [], environment, user, workingFolder, files }) =>
             this.#sandbox({ id, volumes, command, environment, user, workingFolder, files, sharesFiles: true }),

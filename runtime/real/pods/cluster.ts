@@ -166,7 +166,11 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     await settleAll(nodes.map((node) => node.create()));
     this.nodes = new Map(nodes.map((node) => [node.id, node]));
     this.#throwIfStopped();
-    const steps: readonly Promise<unknown>[] = [this.#network.apply(), ...nodes.map((node) => node.start())];
+    const first = nodes.filter(({ id }) => this.#hosting.startsFirst?.(id));
+    const steps: Promise<unknown>[] = [this.#network.apply(), ...first.map((node) => node.start())];
+    if (first.length > 0) await settleAll(steps);
+    this.#throwIfStopped();
+    steps.push(...nodes.filter((node) => !first.includes(node)).map((node) => node.start()));
     // Report a failure immediately, because the other nodes may take a minute to become ready.
     await settleAll(steps.map((step) => step.catch((error) => this.#failStart(error))));
     this.#throwIfStopped();

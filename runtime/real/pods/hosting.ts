@@ -25,6 +25,8 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
   readonly network: Pick<PodSpec, 'ports' | 'tcpRetries'>;
   /** Returns a node's host names other than its id. */
   hostNames(id: string): readonly string[];
+  /** Whether the node must be ready before the others start for the first time. */
+  startsFirst?(id: string): boolean;
   /** Creates the nodes. Called once. */
   create(parts: ClusterParts): Promise<readonly PodNode[]>;
   /** Switches a node to the version in `test`. If the node was running, resolves when it is ready again. */

@@ -1,9 +1,11 @@
 /** Executes a test of ordinary Node.js programs on this thread. */
+
 import type { Execution, Session } from '../../../harness/ports.ts';
 import { runMaelstromProgram } from './maelstrom/run.ts';
 import { runAs } from './running.ts';
 import { freshTarget } from './servers/fresh-target.ts';
 import { runServers } from './servers/run.ts';
+import { SnapshotMissing } from './servers/snapshots.ts';
 import { type Supervision, simulateSession } from './simulate.ts';
 
 export interface ExecuteOptions extends Supervision {
@@ -13,10 +15,18 @@ export interface ExecuteOptions extends Supervision {
   readonly announce?: (line: string) => void;
 }
 
-export function executePrograms(
-  outer: Session,
-  { ftest, announce, ...supervision }: ExecuteOptions = {},
-): Promise<Execution> {
+export async function executePrograms(session: Session, options: ExecuteOptions = {}): Promise<Execution> {
+  for (;;) {
+    try {
+      return await executeOnce(session, options);
+    } catch (error) {
+      if (!(error instanceof SnapshotMissing)) throw error;
+      await error.prepare(options);
+    }
+  }
+}
+
+function executeOnce(outer: Session, { ftest, announce, ...supervision }: ExecuteOptions): Promise<Execution> {
   return simulateSession(
     outer,
     async (session, world) => {

@@ -1,8 +1,10 @@
 /** Runs a function as the harness of a new simulation on this thread. */
+
 import { Writable } from 'node:stream';
 import type { Execution, Journal, Session } from '../../../harness/ports.ts';
 import { LineSplitter } from '../../host/wire.ts';
 import { install } from './install.ts';
+import { transcriptOf } from './native/transcript.ts';
 import { nodeSupportOf } from './node-support.ts';
 import { observeResources } from './private/async-resources.ts';
 import { unlistTimeouts } from './private/timers.ts';
@@ -78,7 +80,13 @@ export function simulateSession(
     const execution = await execute({ ...session, journal, signal: controller.signal }, world);
     const support = nodeSupportOf();
     const remarks = [...(support.status === 'untested' ? [support.message] : []), ...(execution.remarks ?? [])];
-    return { ...execution, remarks, code: { node: process.versions.node, ...digestOfSources(world) } };
+    const transcript = world.stateOf(transcriptOf).finish();
+    return {
+      ...execution,
+      ...(transcript && { transcript }),
+      remarks,
+      code: { node: process.versions.node, ...digestOfSources(world) },
+    };
   };
   return simulate(session.test.spec.seed, main, { ...supervision, afterBatch });
 }

@@ -53,6 +53,11 @@ export class World {
     this.#queue.push(time, 0, 0, { owner, work });
   }
 
+  /** The time of the earliest event that is queued, or the present if there is none. */
+  get nextEventAt(): number {
+    return this.#queue.firstTime ?? this.now;
+  }
+
   /** Returns the state that `create` makes once for each run. */
   stateOf<State>(create: (world: World) => State): State {
     if (!this.#state.has(create)) this.#state.set(create, create(this));

@@ -41,8 +41,13 @@ export class NodeClock {
 
   /** Returns the wall clock's reading at simulated time `now`, rounded down. */
   wallMs(now: number): number {
+    return epochMs + Math.floor((this.monotonicNs(now) + this.wallOffsetNs(now)) / nsPerMs);
+  }
+
+  /** Returns how far the wall clock is ahead of the monotonic clock, apart from the epoch. */
+  wallOffsetNs(now: number): number {
     const strobeNs = this.#strobe === undefined ? 0 : strobeOffset(this.#strobe, now - this.#strobeSinceNs);
-    return epochMs + Math.floor((this.monotonicNs(now) + this.#skewNs + this.#bumpNs + strobeNs) / nsPerMs);
+    return this.#skewNs + this.#bumpNs + strobeNs;
   }
 
   /** Returns the simulated time, no earlier than `now`, when the monotonic clock reaches `monotonicNs` at this rate. */

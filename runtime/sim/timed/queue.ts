@@ -24,6 +24,10 @@ export class EventQueue<Payload> {
     return this.#size;
   }
 
+  get firstTime(): number | undefined {
+    return this.#size > 0 ? this.#times[0] : undefined;
+  }
+
   /** Whether an event is due before `time`, in nanoseconds. */
   isDueBefore(time: number): boolean {
     return this.#size > 0 && (this.#times[0] as number) < time;

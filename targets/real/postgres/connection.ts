@@ -1,7 +1,8 @@
 /** A connection to one PostgreSQL server. pg neither reconnects nor retries statements. */
+
 import type { ClientConfig } from 'pg';
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
-import { importPeer } from '../../../harness/systems/peer-packages.ts';
+import { loadPg } from '../../../harness/systems/postgres-client.ts';
 import type { TargetOption } from '../../../node-contract/system.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 
@@ -21,7 +22,7 @@ export async function connect(
   { isolation = 'serializable' }: Readonly<Record<string, string>> = {},
   overrides: ClientConfig = {},
 ): Promise<SqlConnection> {
-  const { Client } = (await importPeer('pg', 'the clients of PostgreSQL', () => import('pg'))).default;
+  const { Client } = await loadPg();
   const client = new Client({
     host,
     port: ports[postgresPort] as number,

@@ -70,18 +70,20 @@ const programs = [
 ];
 
 /** The modules that initdb and replication load. Their folder may also hold unrelated libraries. */
-const modules = /^(plpgsql|dict_snowball|libpqwalreceiver|\w+_and_\w+|euc\w+)\.so$/;
+const basicModules = /^(plpgsql|dict_snowball|libpqwalreceiver|\w+_and_\w+|euc\w+)\.so$/;
 
 /**
  * Describes an image of this machine's PostgreSQL, with further programs and files.
  *
  * @param from the lowest version that the plan supports.
+ * @param modules the names of the loadable modules to include.
  */
 export function machineImage(
   from: string,
   programDir?: string,
   others: readonly MachineProgram[] = [],
   files: readonly string[] = [],
+  modules = basicModules,
 ): Extract<ImageSource, { readonly programs: unknown }> {
   const server = findServer(programDir);
   // Naming the missing program produces an error with installation instructions.

@@ -26,6 +26,10 @@ const uptimeNs = (incarnation: Incarnation): number => monotonicNs(incarnation) 
 const wallMs = (incarnation: Incarnation): number =>
   startMs - epochMs + incarnation.machine.clock.wallMs(readClock(incarnation));
 
+/** Returns the difference between the wall time since the Unix epoch and the monotonic clock. */
+export const wallOffsetUs = ({ machine, now }: Incarnation): number =>
+  1000 * startMs + Math.round(machine.clock.wallOffsetNs(now) / 1000);
+
 const timeOriginOf = (incarnation: Incarnation): number => wallMs(incarnation) - uptimeNs(incarnation) / nsPerMs;
 
 function installDate(): void {

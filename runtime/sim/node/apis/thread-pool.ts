@@ -1,5 +1,7 @@
 /** Work that Node or V8 does on other threads. Its result is delivered as an event, at a time that the seed decides. */
+
 import crypto from 'node:crypto';
+import { packageLoader } from '../../../../harness/systems/peer-packages.ts';
 import type { Incarnation } from '../incarnation.ts';
 import { patch, runAs, type Untyped } from '../running.ts';
 
@@ -64,6 +66,7 @@ function installWebAssembly(): void {
 }
 
 export function installThreadPool(): void {
+  patch(packageLoader, 'load', offload);
   installCrypto();
   installWebAssembly();
 }

@@ -7,36 +7,18 @@
 import { constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { posix } from 'node:path';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
-import type { DamagedFile, FileDamage } from '../../../../harness/fault.ts';
-import { nsPerMs } from '../../../../history/time-units.ts';
-import { applyDamage, dataEnd, fileToDamage } from '../../../file-damage.ts';
-import { type Attributes, File, FileError, Folder, type Node, Special } from '../../../real/fuse-disk/disk.ts';
-import type { NodeDisk } from '../../../real/fuse-disk/disks.ts';
-import { type DiskFault, FaultyDisk } from '../../../real/fuse-disk/faulty-disk.ts';
+import { File, FileError, Folder, type Node, Special } from '../../../real/fuse-disk/disk.ts';
 import type { Machine } from '../incarnation.ts';
 import { runAs } from '../running.ts';
 import type { World } from '../world.ts';
 import { diskPathOf, nativePathOf } from './paths.ts';
+import { addDurableEntry, attributesOf, importedMs, SimulatedDisk } from './simulated-disk.ts';
 
-/** How long a machine stays silent after a power failure. It then resets its old connections. */
-const rebootNs = 1000 * nsPerMs;
 const symbolicLinksMax = 40;
 const nameBytesMax = 255;
 
 /** The real contents of these folders would differ between runs. */
 const hiddenFolders = ['/proc', '/sys', '/dev'];
-
-/** Real files all get this time, because a fresh checkout changes theirs. */
-const importedMs = Date.UTC(2025, 0, 1);
-
-export const attributesOf = (mode: number, timeMs = Date.now()): Attributes & { readonly bornMs: number } => ({
-  bornMs: timeMs,
-  mode,
-  uid: 0,
-  gid: 0,
-  readMs: timeMs,
-  changedMs: timeMs,
-});
 
 /** A path after its symbolic links have been followed. `node` is undefined if the last part does not exist. */
 export interface ResolvedPath {
@@ -52,23 +34,7 @@ export function contentOf({ content }: File): Buffer {
   return bytes;
 }
 
-/** Adds an entry that is durable from the start, without syncing the program's own changes. */
-function addDurableEntry(folder: Folder, name: string, node: Node): void {
-  node.links = 1;
-  folder.set(name, node);
-  folder.onDisk.set(name, node);
-}
-
-export class MachineDisk implements NodeDisk {
-  readonly ended = new Promise<void>(() => {});
-  readonly folders = [];
-  readonly disk = new FaultyDisk(attributesOf(constants.S_IFDIR | 0o755, importedMs));
-  /** Receives what is written to the plan's log files, by path. */
-  readonly followers = new Map<string, (bytes: Buffer) => void>();
-  hasLostWrites = false;
-  /** Called when a torn write has cut the power. */
-  readonly onPowerFailure = new Set<() => void>();
-  readonly #machine: Machine;
+export class MachineDisk extends SimulatedDisk {
   readonly #rootFolder = new Folder(attributesOf(constants.S_IFDIR | 0o755, importedMs));
   readonly #volumes = new Set<string>();
   /** The real paths that have been looked at. Each is copied only once, so that it can be deleted. */
@@ -77,7 +43,7 @@ export class MachineDisk implements NodeDisk {
   #inodes = 0;
 
   constructor(machine: Machine) {
-    this.#machine = machine;
+    super(machine);
     this.disk.root.set('/', this.#rootFolder);
   }
 
@@ -151,52 +117,19 @@ export class MachineDisk implements NodeDisk {
   sync(node: Node): void {
     this.disk.sync(node);
     if (this.disk.powerFailedAtMs === undefined) return;
-    this.#goSilent();
+    this.goSilent();
     for (const kill of this.onPowerFailure) kill();
     this.disk.restart();
   }
 
-  async inject(fault: DiskFault): Promise<void> {
-    if (fault.f === 'misdirect' || fault.f === 'ignored-fsync') this.hasLostWrites = true;
-    if (fault.f === 'restore-disks') this.hasLostWrites = false;
-    this.disk.inject(fault);
-  }
-
-  async syncAll(): Promise<void> {
-    this.disk.syncAll();
-  }
-
-  async reread(): Promise<void> {
-    this.disk.reread();
-  }
-
-  async failPower(kill?: () => Promise<void>): Promise<void> {
-    this.#goSilent();
-    this.disk.restart();
-    await kill?.();
-  }
-
-  damage(fault: FileDamage): DamagedFile | undefined {
-    const files = [...this.#volumes]
-      .flatMap((volume) => this.#filesIn(this.find(volume)))
-      .map(({ path, bytes }) => ({ path, bytes, sizeBytes: bytes.length, dataBytes: dataEnd(bytes) }));
-    const file = fileToDamage(fault, this.#machine.id, files);
-    if (file === undefined) return undefined;
-    const { content, done } = applyDamage(fault, this.#machine.id, file.path, file.bytes);
-    this.writeDurably(file.path, content);
-    return done;
+  protected filesInVolumes(): readonly { readonly path: string; readonly bytes: Buffer }[] {
+    return [...this.#volumes].flatMap((volume) => this.#filesIn(this.find(volume)));
   }
 
   #filesIn(resolved: ResolvedPath): readonly { readonly path: string; readonly bytes: Buffer }[] {
     const { path, node } = resolved;
     if (!(node instanceof Folder)) return node instanceof File ? [{ path, bytes: contentOf(node) }] : [];
     return this.namesIn(resolved).flatMap((name) => this.#filesIn(this.find(`${path}/${name}`, false)));
-  }
-
-  #goSilent(): void {
-    const machine = this.#machine;
-    machine.hasPower = false;
-    machine.world.at(machine.world.now + rebootNs, undefined, () => Object.assign(machine, { hasPower: true }));
   }
 
   #entryOf(folder: Folder, parent: string, name: string): Node | undefined {

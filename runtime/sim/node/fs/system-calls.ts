@@ -5,8 +5,9 @@ import { getSystemErrorMap } from 'node:util';
 import { File, FileError, Folder, type Node, Special } from '../../../real/fuse-disk/disk.ts';
 import { refuse } from '../escapes.ts';
 import type { Program } from '../programs/program.ts';
-import { attributesOf, diskOf, type MachineDisk, type ResolvedPath } from './machine-disk.ts';
+import { diskOf, type MachineDisk, type ResolvedPath } from './machine-disk.ts';
 import { diskPathOf } from './paths.ts';
+import { attributesOf } from './simulated-disk.ts';
 
 const { O_APPEND, O_CREAT, O_DIRECTORY, O_DSYNC, O_EXCL, O_NOFOLLOW, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = constants;
 

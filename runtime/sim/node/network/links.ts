@@ -100,6 +100,11 @@ export class Links implements PodNetwork, Proxies {
     return this.resolve(from.machine, address) ?? refuse(from, `contacted ${address} (a host outside the cluster)`);
   }
 
+  /** The names of all machines, for /etc/hosts. */
+  get hostNames(): readonly (readonly [string, Machine])[] {
+    return [...this.#byName].filter(([name, { address }]) => name !== address);
+  }
+
   get machines(): Iterable<Machine> {
     return this.#links.keys();
   }

@@ -46,6 +46,8 @@ export function digestOfSources(world: World): { readonly files: number; readonl
   return { files: hashes.length, sha256: createHash('sha256').update(hashes.join()).digest('hex') };
 }
 
+export const loadedPathsOf = (world: World): readonly string[] => [...world.stateOf(sourcesOf).keys()];
+
 /** The files that programs have loaded on this thread, except those of their dependencies. */
 export const userFiles = new Set<string>();
 

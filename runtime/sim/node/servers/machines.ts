@@ -1,8 +1,10 @@
 /** Provides simulated machines in place of pods, so that the cluster code of the real runtimes runs unchanged. */
 
-import type { DiskModel } from '../../../../harness/options/spec-options.ts';
+import { diskModelOf } from '../../../../harness/options/spec-options.ts';
+import type { Test } from '../../../../harness/resolved-test.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import { LineSplitter } from '../../../host/wire.ts';
+import { needsDiskModel } from '../../../real/fuse-disk/disks.ts';
 import type { Pod, PodMaker, PodSpec } from '../../../real/pods/pod.ts';
 import { type Certificates, makeCertificates } from '../../../real/third-party/certificates.ts';
 import { sandboxForPlan } from '../../../real/third-party/several-programs.ts';
@@ -11,20 +13,27 @@ import type { SystemMaker } from '../../../real/third-party/system-nodes.ts';
 import { offload } from '../apis/thread-pool.ts';
 import { changeClock } from '../clock-faults.ts';
 import { diskOf } from '../fs/machine-disk.ts';
+import type { SimulatedDisk } from '../fs/simulated-disk.ts';
 import { Machine } from '../incarnation.ts';
+import { NativeDisk } from '../native/disk.ts';
+import { needsSupervisor } from '../native/launch.ts';
 import { type Links, linksOf } from '../network/links.ts';
 import { runAs } from '../running.ts';
 import type { World } from '../world.ts';
 import { SimulatedSandbox } from './sandbox.ts';
+import { restoreSnapshot } from './snapshots.ts';
 
 const noPod = (): never => {
   throw new Error('simulated machines have no pod to run commands in');
 };
 
-function clockOf(machine: Machine): SystemClock {
+function clockOf(disk: SimulatedDisk): SystemClock {
   const noop = async (): Promise<void> => {};
   return {
-    change: async (change) => changeClock(machine, change),
+    change: async (change) => {
+      changeClock(disk.machine, change);
+      if (disk instanceof NativeDisk) disk.kernel.wake();
+    },
     starting: noop,
     started: noop,
     verify: noop,
@@ -40,10 +49,10 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
   readonly proxyIn = noPod;
   readonly #world: World;
   readonly #machines = new Map<string, Machine>();
-  readonly #diskModel: DiskModel;
+  readonly #test: Test;
 
-  constructor(world: World, diskModel: DiskModel) {
-    this.#diskModel = diskModel;
+  constructor(world: World, test: Test) {
+    this.#test = test;
     this.#world = world;
     this.network = this.proxies = world.stateOf(linksOf);
   }
@@ -70,10 +79,10 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
 
   async sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
     const machine = this.#machines.get(id) as Machine;
+    const disk = needsSupervisor(plan) ? new NativeDisk(machine, needsDiskModel(this.#test)) : diskOf(machine);
     const sandboxFor = (each: ContainerPlan) =>
-      sandboxForPlan(each, (programPlan) => new SimulatedSandbox(machine, programPlan));
-    const disk = diskOf(machine);
-    disk.disk.model = this.#diskModel;
+      sandboxForPlan(each, (programPlan) => new SimulatedSandbox(disk, programPlan));
+    disk.disk.model = diskModelOf(this.#test.spec);
     let latest = sandboxFor(plan);
     return {
       sandbox: latest.sandbox,
@@ -82,11 +91,18 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
         return latest.sandbox;
       },
       source: () => latest.first.file,
-      clock: clockOf(machine),
+      async initialize() {
+        if (disk instanceof NativeDisk && plan.initialize !== undefined) restoreSnapshot(disk, plan);
+      },
+      clock: clockOf(disk),
       disk,
       followLogs: async (line) => {
         for (const path of plan.logFiles ?? []) {
-          const lines = new LineSplitter((text) => runAs(this.#world.harness, () => line(text)));
+          const lines = new LineSplitter((text) =>
+            disk instanceof NativeDisk
+              ? this.#world.harness.after(0, () => line(text))
+              : runAs(this.#world.harness, () => line(text)),
+          );
           disk.followers.set(path, (bytes) => lines.push(bytes));
         }
       },

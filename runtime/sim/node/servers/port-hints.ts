@@ -9,7 +9,7 @@ export function missingServerHints(world: World): readonly string[] {
   const { machine, port } = first;
   const address = typeof port === 'number' ? `localhost:${port}` : port;
   return [
-    `${machine.id} tried to connect to ${address}, where nothing listens. The simulator runs only the nodes' own programs, so a database or another server beside them needs a real runtime.`,
+    `${machine.id} tried to connect to ${address}, where nothing listens. Declare PostgreSQL or Redis in the target's databases, and any other server as a role.`,
   ];
 }
 

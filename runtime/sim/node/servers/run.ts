@@ -1,7 +1,7 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
+import { imitationWarnings } from './imitations.ts';
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
-import { diskModelOf } from '../../../../harness/options/spec-options.ts';
 import type { Execution, Session } from '../../../../harness/ports.ts';
 import { driveRealTime } from '../../../../harness/real-time-driver.ts';
 import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/container-system.ts';
@@ -17,7 +17,7 @@ import { listeningHints, missingServerHints } from './port-hints.ts';
 export async function runServers(session: Session, system: ContainerSystem, world: World): Promise<Execution> {
   const { test, journal, signal } = session;
   const observer = new Observer(journal);
-  const machines = new SimulatedMachines(world, diskModelOf(test.spec));
+  const machines = new SimulatedMachines(world, test);
   const hosting = new SystemNodes(system, test, machines);
   const cluster = new PodCluster(test, machines, hosting, observer);
   const traffic = world.stateOf(trafficOf);
@@ -44,7 +44,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       duration,
       ...observer.observed(),
       ...traffic.observed(),
-      remarks: missingServerHints(world),
+      remarks: [...missingServerHints(world), ...imitationWarnings(world)],
       servers: hosting.servers.filter(({ version }) => version !== null),
       thrownErrors: hosting.thrownErrors,
       exits: hosting.exits,

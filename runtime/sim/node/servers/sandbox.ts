@@ -1,12 +1,17 @@
 /** Runs the program of a plan on a simulated machine, across its incarnations. */
+
 import type { DamagedFile, FileDamage } from '../../../../harness/fault.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import { LineSplitter } from '../../../host/wire.ts';
+import { serverOf } from '../../../installed.ts';
 import type { Attach } from '../../../real/os/shell.ts';
 import type { Sandbox, SandboxState } from '../../../real/pods/sandbox.ts';
 import { filesToWrite } from '../../../real/third-party/planned-files.ts';
-import { diskOf } from '../fs/machine-disk.ts';
+import type { SimulatedDisk } from '../fs/simulated-disk.ts';
 import type { Machine } from '../incarnation.ts';
+import { NativeDisk } from '../native/disk.ts';
+import { nativeLaunchOf } from '../native/launch.ts';
+import { NativeProgram } from '../native/program.ts';
 import { type Launch, Program } from '../programs/program.ts';
 import { runAs } from '../running.ts';
 import { withoutSimulatorFrames } from '../stack-traces.ts';
@@ -14,26 +19,42 @@ import { launchOf } from './launch.ts';
 
 const logLineLengthMax = 1024 * 1024;
 
+type Streams = Pick<Launch, 'output' | 'exited'>;
+
 export class SimulatedSandbox implements Sandbox {
+  /** The file that runs. */
+  readonly file: string;
   readonly #machine: Machine;
+  readonly #disk: SimulatedDisk;
   readonly #plan: ContainerPlan;
-  readonly #launch: Omit<Launch, 'output' | 'exited'>;
-  #program: Program | undefined;
-  #streams: Pick<Launch, 'output' | 'exited'> | undefined;
+  readonly #startProgram: (streams: Streams) => Program | NativeProgram;
+  #program: Program | NativeProgram | undefined;
+  #streams: Streams | undefined;
   #exited = Promise.resolve(0);
 
-  constructor(machine: Machine, plan: ContainerPlan) {
+  /** The kind of disk decides whether the program runs under the supervisor. */
+  constructor(disk: SimulatedDisk, plan: ContainerPlan) {
+    const { machine } = disk;
     this.#machine = machine;
+    this.#disk = disk;
     this.#plan = plan;
-    this.#launch = runAs(undefined, () => launchOf(machine.id, plan));
-  }
-
-  get file(): string {
-    return this.#launch.file;
+    if (disk instanceof NativeDisk) {
+      const launch = runAs(undefined, () => nativeLaunchOf(disk, plan));
+      this.file = serverOf(plan) ?? launch.file;
+      this.#startProgram = (streams) => {
+        const program = new NativeProgram(disk, { ...launch, ...streams });
+        program.closeInput();
+        return program;
+      };
+    } else {
+      const launch = runAs(undefined, () => launchOf(machine.id, plan));
+      this.file = launch.file;
+      this.#startProgram = (streams) => new Program(machine, { ...launch, ...streams });
+    }
   }
 
   async create(): Promise<void> {
-    const disk = diskOf(this.#machine);
+    const disk = this.#disk;
     // The caller expects a new sandbox to run at full speed, even if an upgrade replaces a slowed one.
     this.#machine.speedPercent = 100;
     for (const volume of this.#plan.volumes ?? []) disk.addVolume(volume);
@@ -41,10 +62,15 @@ export class SimulatedSandbox implements Sandbox {
   }
 
   readonly attach: Attach = async (line) => {
-    const { harness } = this.#machine.world;
+    const { world } = this.#machine;
+    const { harness } = world;
+    const isNative = this.#disk instanceof NativeDisk;
     const log = (text: string): void => {
       const filtered = withoutSimulatorFrames(text);
-      if (filtered !== '' || text === '') runAs(harness, () => line(filtered));
+      if (filtered === '' && text !== '') return;
+      // A native program's line arrives during a step, in which a trigger could not kill it.
+      if (isNative) world.at((this.#program as NativeProgram).now, harness, () => line(filtered));
+      else runAs(harness, () => line(filtered));
     };
     const splitters = [1, 2].map(() => new LineSplitter(log, logLineLengthMax));
     this.#exited = new Promise((resolve) => {
@@ -52,7 +78,8 @@ export class SimulatedSandbox implements Sandbox {
         output: (fd, bytes) => splitters[fd - 1]?.push(bytes),
         exited(code) {
           for (const splitter of splitters) splitter.end();
-          resolve(code);
+          if (isNative) harness.after(0, () => resolve(code));
+          else resolve(code);
         },
       };
     });
@@ -60,11 +87,11 @@ export class SimulatedSandbox implements Sandbox {
   };
 
   async start(): Promise<void> {
-    for (const { path, text } of filesToWrite(this.#plan, this.#program === undefined)) {
-      diskOf(this.#machine).writeDurably(path, Buffer.from(text));
+    for (const { path, text, secret } of filesToWrite(this.#plan, this.#program === undefined)) {
+      this.#disk.writeDurably(path, Buffer.from(text), secret && 0o600);
     }
     this.#machine.hasPower = true;
-    this.#program = new Program(this.#machine, { ...this.#launch, ...this.#streams! });
+    this.#program = this.#startProgram(this.#streams as Streams);
   }
 
   async kill(): Promise<void> {
@@ -94,6 +121,6 @@ export class SimulatedSandbox implements Sandbox {
   }
 
   async damage(fault: FileDamage): Promise<DamagedFile | undefined> {
-    return diskOf(this.#machine).damage(fault);
+    return this.#disk.damage(fault);
   }
 }

@@ -1,0 +1,84 @@
+/** Splits a SQL file into statements, by the lexical rules of PostgreSQL and psql. */
+import { readFileSync } from 'node:fs';
+import { SpecError } from '../spec.ts';
+
+export interface SqlStatement {
+  /** The statement, without the comments before it and the final semicolon. */
+  readonly text: string;
+  readonly line: number;
+  /** The line comments between the previous statement and this one, without their dashes. */
+  readonly comments: readonly string[];
+  /** The data that follows `COPY … FROM stdin`. */
+  readonly rows?: string;
+}
+
+/** Reads a file in UTF-8, or in UTF-16 with a byte order mark. */
+export function readSqlFile(path: string): string {
+  const bytes = readFileSync(path);
+  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf-8';
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch {
+    throw SpecError.invalidValue(`${path} is not text in UTF-8 or UTF-16: save it as UTF-8`);
+  }
+}
+
+/** A line comment, a command of psql, the start of a quoted section, a word, or any other character. */
+const token = /--[^\r\n]*|\\[^\r\n]*|\/\*|[eE]?'|"|\$(?:[\p{L}_][\p{L}\d_]*)?\$|[\p{L}_][\p{L}\d_$]*|\s+|./suy;
+
+/** Returns the index after a comment, string, or name that `opening` has begun. It is the end if nothing closes it. */
+function endOfQuoted(sql: string, from: number, opening: string): number {
+  if (opening !== '/*' && !/^e'$/i.test(opening)) {
+    const index = sql.indexOf(opening, from);
+    return index === -1 ? sql.length : index + opening.length;
+  }
+  const marks = opening === '/*' ? /\/\*|\*\//g : /\\.|''|'/gs;
+  marks.lastIndex = from;
+  for (let depth = 1; depth > 0; ) {
+    const [mark] = marks.exec(sql) ?? [];
+    if (mark === undefined) return sql.length;
+    depth += mark === '/*' ? 1 : mark === '*/' || mark === "'" ? -1 : 0;
+  }
+  return marks.lastIndex;
+}
+
+/** Throws a SpecError at a command of psql, except for those that pg_dump writes around its output. */
+export function* statementsOf(sql: string, path: string): Generator<SqlStatement> {
+  let [line, countedTo] = [1, 0];
+  const lineAt = (index: number): number => {
+    line += sql.slice(countedTo, index).match(/\r\n?|\n/g)?.length ?? 0;
+    countedTo = index;
+    return line;
+  };
+  let [start, depth, comments, previous] = [-1, 0, [] as string[], ''];
+  for (let at = 0; at <= sql.length; ) {
+    token.lastIndex = at;
+    const [text = ';'] = token.exec(sql) ?? [];
+    const word = text.toLowerCase();
+    const from = at;
+    at = /^(?:\/\*|e?'|"|\$.*\$)$/.test(word) ? endOfQuoted(sql, at + text.length, text) : at + text.length;
+    if (text.startsWith('\\') && !/^\\(?:un)?restrict\b/.test(text)) {
+      throw SpecError.unsupported(
+        `${path}:${lineAt(from)}: ${text.split(' ')[0]} is a command of psql, not SQL: remove it, or run psql with migrate`,
+      );
+    }
+    if (text.startsWith('--') && start === -1) comments.push(text.slice(2).trim());
+    if (/^(?:--|\\|\/\*|\s)/.test(text)) continue;
+    // Semicolons also occur in the bodies of rules and of SQL functions.
+    if (word === '(' || word === 'case' || (word === 'atomic' && previous === 'begin')) depth++;
+    if (word === ')' || word === 'end') depth = Math.max(0, depth - 1);
+    previous = word;
+    if (text !== ';' && start === -1) start = from;
+    if (text !== ';' || start === -1 || (depth > 0 && from < sql.length)) continue;
+    const statement = { text: sql.slice(start, from), line: lineAt(start), comments };
+    [start, depth, comments] = [-1, 0, []];
+    if (!/^copy\b.*\bfrom\s+stdin\b/is.test(statement.text)) {
+      yield statement;
+      continue;
+    }
+    const first = sql.indexOf('\n', at) + 1 || sql.length;
+    const length = `${sql.slice(first)}\n\\.`.search(/^\\\.\r?$/m);
+    yield { ...statement, rows: sql.slice(first, first + length) };
+    at = first + length + 2;
+  }
+}

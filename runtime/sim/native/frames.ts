@@ -1,0 +1,100 @@
+/**
+ * The frames that the simulator and the supervisor exchange. A frame has a type, three numbers, and a payload. The order
+ * of each list is that of its enumeration in supervisor/supervisor.h. Times are on the machine's monotonic clock.
+ */
+
+export const commands = [
+  /** The seed, the rarity of stalls, and the compute limit in seconds. The payload says whether to forward file changes. */
+  'configure',
+  /** The payload has pairs of a source and a target. The supervisor replies. */
+  'mount',
+  /** The program's id, its first stream, and its number of arguments. The payload has the words of `become_program`. */
+  'start',
+  /** A program. The supervisor replies once it has gone. */
+  'kill',
+  /** A program, and whether it is paused. */
+  'pause',
+  /** A process and a signal. */
+  'signal',
+  // These four take a stream. `close` adds an error number, and `throttle` a flag.
+  'send',
+  'shutDown',
+  'close',
+  'throttle',
+  /** The time, the time of the simulator's next event, and the wall clock's offset in microseconds. */
+  'run',
+  'end',
+  // The remaining commands are valid during a forwarded call. SystemCall describes them.
+  'readMemory',
+  'writeMemory',
+  'setArgument',
+  'execute',
+  'openStream',
+  'consume',
+  'beginConnecting',
+  'return',
+  'proceed',
+  'wait',
+] as const;
+
+export const events = [
+  /** The supervisor's process id. The payload lists the names and numbers of all system calls. */
+  'ready',
+  /** The time, and the next time at which a thread can run, or -1. The payload logs the calls of the step. */
+  'idle',
+  /** The time, the program, and the call's number. The payload is a `call_description`. */
+  'call',
+  'reply',
+  /** An error number. The payload names the action. */
+  'failed',
+  /** A program, and the call in which it is blocked, or -1 if it computes. */
+  'hung',
+  // The supervisor continues after the remaining events. Each ends with its time, and the first three start with a stream.
+  'received',
+  /** The index in `endings`. */
+  'ended',
+  /** Whether data waits for the program to read. */
+  'congested',
+  /** A program and its exit code. */
+  'exited',
+] as const;
+
+/** A program resets a connection by closing it with unread data. */
+export const endings = ['shutDown', 'closed', 'reset'] as const;
+
+export type Ending = (typeof endings)[number];
+export type Command = (typeof commands)[number];
+export type Values = readonly [number?, number?, number?];
+
+export interface Frame {
+  readonly type: (typeof events)[number];
+  readonly values: readonly [number, number, number];
+  /** Valid until the next frame is read. */
+  readonly payload: Buffer;
+}
+
+export const headerBytes = 32;
+
+/** Payloads are padded to a multiple of 8 bytes. */
+export const frameBytes = (payloadBytes: number): number => headerBytes + Math.ceil(payloadBytes / 8) * 8;
+
+/** Returns the length of the frame. */
+export function writeFrame(to: Buffer, at: number, command: Command, values: Values, payload?: Uint8Array): number {
+  to.writeUInt32LE(commands.indexOf(command), at);
+  to.writeUInt32LE(payload?.length ?? 0, at + 4);
+  for (let i = 0; i < 3; i++) to.writeDoubleLE(values[i] ?? 0, at + 8 + 8 * i);
+  if (payload !== undefined) to.set(payload, at + headerBytes);
+  return frameBytes(payload?.length ?? 0);
+}
+
+export const payloadBytesAt = (from: Buffer, at: number): number => from.readUInt32LE(at + 4);
+
+export const readFrame = (from: Buffer, at: number): Frame => ({
+  type: events[from.readUInt32LE(at)] as Frame['type'],
+  values: [from.readDoubleLE(at + 8), from.readDoubleLE(at + 16), from.readDoubleLE(at + 24)],
+  payload: from.subarray(at + headerBytes, at + headerBytes + payloadBytesAt(from, at)),
+});
+
+/** Encodes strings for C. */
+export const nullTerminated = (...words: readonly string[]): Buffer =>
+  Buffer.from(words.map((word) => `${word}\0`).join(''));

@@ -1,0 +1,178 @@
+/* Carries out the simulator's commands, both between steps and while it handles a forwarded system call. */
+#include "supervisor.h"
+#include <sys/socket.h>
+
+/* Returns false if the command is not one that is allowed at any time. */
+static bool apply_general_command(const struct frame *frame, char *payload) {
+  int64_t first = frame->values[0], second = frame->values[1], third = frame->values[2];
+  switch (frame->type) {
+    case SEND:
+      send_to_stream(first, payload, frame->length);
+      return true;
+    case SHUT_DOWN:
+      shut_down_stream(first);
+      return true;
+    case CLOSE:
+      close_stream(first, second);
+      return true;
+    case THROTTLE:
+      throttle_stream(first, second);
+      return true;
+    case CONFIGURE:
+      seed_random(first);
+      stall_one_in = second;
+      compute_limit_seconds = third;
+      forwards_file_changes = payload[0];
+      start_spin_timer();
+      return true;
+    default:
+      return false;
+  }
+}
+
+static void reply(long value, const void *payload, size_t length) {
+  send_event(REPLY, value, 0, 0, payload, length);
+  flush_events();
+}
+
+static void mount_all(const char *paths, size_t length) {
+  for (const char *source = paths; source < paths + length;) {
+    const char *target = source + strlen(source) + 1;
+    bind_mount(source, target);
+    source = target + strlen(target) + 1;
+  }
+}
+
+_Noreturn void serve_commands(void) {
+  for (;;) {
+    struct frame frame;
+    char *payload = receive_command(&frame);
+    if (apply_general_command(&frame, payload)) continue;
+    int64_t first = frame.values[0], second = frame.values[1], third = frame.values[2];
+    switch (frame.type) {
+      case MOUNT:
+        mount_all(payload, frame.length);
+        reply(0, NULL, 0);
+        break;
+      case START:
+        start_program(first, second, third, payload, frame.length);
+        break;
+      case KILL:
+        kill_program(first);
+        reply(0, NULL, 0);
+        break;
+      case PAUSE:
+        pause_program(first, second);
+        break;
+      case SIGNAL:
+        if (find_thread(first) != NULL && kill(first, second) == 0) notice_signals(first);
+        break;
+      case RUN:
+        set_clocks(first, third * MICROSECOND);
+        run_until(second);
+        break;
+      case END:
+        _exit(0);
+      default:
+        fail("understand a command");
+    }
+  }
+}
+
+/* The payload of the event CALL. The last four fields describe the first argument, as if it were a descriptor. */
+struct call_description {
+  double arguments[6];
+  double process, is_retry;
+  double stream, private_inode, position, flags;
+};
+
+static void announce_call(const struct thread *thread, int copy) {
+  struct call_description call = {.process = thread->leader->id, .is_retry = thread->is_retry};
+  struct stat status;
+  for (size_t i = 0; i < COUNT(call.arguments); i++) call.arguments[i] = (int64_t)thread->call.arguments[i];
+  if (copy >= 0 && fstat(copy, &status) == 0) {
+    call.flags = fcntl(copy, F_GETFL);
+    if (S_ISSOCK(status.st_mode)) call.stream = stream_id_of(copy);
+    if (is_private_file(&status)) {
+      call.private_inode = status.st_ino;
+      call.position = (int)call.flags & O_APPEND ? status.st_size : lseek(copy, 0, SEEK_CUR);
+    }
+  }
+  send_event(CALL, shared->now, thread->program, thread->call.number, &call, sizeof call);
+  flush_events();
+}
+
+static void reply_with_memory(const struct thread *thread, uint64_t address, size_t length) {
+  char *bytes = resize(NULL, length + 1);
+  long count = read_memory(thread, address, bytes, length);
+  reply(count, bytes, count < 0 ? 0 : count);
+  free(bytes);
+}
+
+/* With a payload, the argument becomes a pointer to a copy of it. */
+static uint64_t replacement_argument(int64_t value, const char *payload, size_t length) {
+  if (length == 0 || length > sizeof shared->replaced_argument) return value;
+  memcpy(shared->replaced_argument, payload, length);
+  return shared_page_address + (shared->replaced_argument - (char *)shared);
+}
+
+/* Discards one message or byte with which the simulator has made a socket readable. */
+static void consume(int copy) {
+  char token;
+  recv(copy, &token, 1, MSG_DONTWAIT);
+}
+
+/* Returns whether the command has decided the outcome of the call. */
+static bool apply_call_command(struct thread *thread, struct call *call, int copy) {
+  struct frame frame;
+  char *payload = receive_command(&frame);
+  if (apply_general_command(&frame, payload)) return false;
+  int64_t first = frame.values[0], second = frame.values[1], third = frame.values[2];
+  switch (frame.type) {
+    case READ_MEMORY:
+      reply_with_memory(thread, first, second);
+      return false;
+    case WRITE_MEMORY:
+      write_memory(thread, first, payload, frame.length);
+      return false;
+    case SET_ARGUMENT:
+      call->arguments[first] = replacement_argument(second, payload, frame.length);
+      return false;
+    case EXECUTE:
+      reply(execute_call(thread, call), NULL, 0);
+      return false;
+    case OPEN_STREAM:
+      reply(open_socket_stream(thread, first, second, third), NULL, 0);
+      return false;
+    case CONSUME:
+      consume(copy);
+      return false;
+    case BEGIN_CONNECTING:
+      begin_connecting(first, copy);
+      return false;
+    case RETURN:
+      finish_call(thread, first);
+      if (second > 0) suspend(thread, STALLED, shared->now + second);
+      return true;
+    case PROCEED:
+      proceed(thread);
+      return true;
+    case WAIT:
+      if (thread->has_executed_call) reenter_call(thread);
+      if (first != 0) watch(thread, call->arguments[0], first);
+      suspend(thread, first != 0 ? AWAITS_EVENT : STALLED, first != 0 ? NEVER : shared->now + second);
+      return true;
+    default:
+      fail("understand a command during a system call");
+  }
+}
+
+/* Lets the simulator handle the call. No other thread runs meanwhile. */
+void forward_call(struct thread *thread) {
+  struct call call = thread->call;
+  int copy = copy_descriptor(thread, call.arguments[0]);
+  announce_call(thread, copy);
+  while (!apply_call_command(thread, &call, copy)) continue;
+  if (copy >= 0) close(copy);
+  end_step_soon();
+}

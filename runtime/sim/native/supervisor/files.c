@@ -1,0 +1,122 @@
+/* Files. The kernel keeps the machine's own files in memory; the supervisor hides their real times. */
+#include "supervisor.h"
+#include <sys/file.h>
+
+/* Set if the simulator follows every change, in order to model what a power failure would lose. */
+bool forwards_file_changes;
+
+/* The time of the real machine's folders and devices. It is the start of 2025. */
+static const int64_t fixed_time = 1735689600 * SECOND;
+
+/* The wall time of the last write to each private file, by inode number. The kernel assigns those in order. */
+static int64_t *change_times;
+static size_t change_time_count;
+
+static dev_t private_device(void) {
+  static struct stat root;
+  if (root.st_dev == 0) check(stat("/", &root), "inspect the root folder");
+  return root.st_dev;
+}
+
+bool is_private_file(const struct stat *status) {
+  return status->st_dev == private_device() && (S_ISREG(status->st_mode) || S_ISDIR(status->st_mode));
+}
+
+static int64_t *change_time_of(ino_t inode) {
+  if (inode >= change_time_count) {
+    change_times = resize(change_times, 2 * (inode + 1) * sizeof *change_times);
+    while (change_time_count < 2 * (inode + 1)) change_times[change_time_count++] = 0;
+  }
+  return &change_times[inode];
+}
+
+void handle_file_change(struct thread *thread) {
+  if (forwards_file_changes) forward_call(thread);
+  else proceed(thread);
+}
+
+void write_to_file(struct thread *thread, const struct stat *status) {
+  *change_time_of(status->st_ino) = shared->now + shared->wall_clock_offset;
+  handle_file_change(thread);
+}
+
+/* A real file keeps the time of its last change, because Python compares it with that of the compiled module. */
+static struct timespec visible_time(const struct stat *status) {
+  int64_t time = fixed_time;
+  if (status->st_dev == private_device()) {
+    int64_t *changed = change_time_of(status->st_ino);
+    if (*changed == 0) *changed = shared->now + shared->wall_clock_offset;
+    time = *changed;
+  } else if (S_ISREG(status->st_mode) && status->st_size > 0 && status->st_nlink > 0) {
+    return status->st_mtim;
+  }
+  return (struct timespec){time / SECOND, time % SECOND};
+}
+
+static void fix_stat(struct thread *thread, uint64_t address) {
+  struct stat status;
+  long result = execute_call(thread, &thread->call);
+  if (result == 0 && read_memory(thread, address, &status, sizeof status) > 0) {
+    status.st_atim = status.st_ctim = status.st_mtim = visible_time(&status);
+    write_memory(thread, address, &status, sizeof status);
+  }
+  finish_call(thread, result);
+}
+
+void handle_stat(struct thread *thread) {
+  fix_stat(thread, thread->call.arguments[1]);
+}
+
+void handle_fstatat(struct thread *thread) {
+  fix_stat(thread, thread->call.arguments[2]);
+}
+
+/* The simulator decides what a program sees of /proc. */
+static void open_path(struct thread *thread, uint64_t path_address, int flags) {
+  static const char proc[] = "/proc/";
+  char start[sizeof proc - 1] = "";
+  read_memory(thread, path_address, start, sizeof start);
+  if (memcmp(start, proc, sizeof start) == 0) forward_call(thread);
+  else if (flags & (O_CREAT | O_TRUNC)) handle_file_change(thread);
+  else proceed(thread);
+}
+
+void handle_open(struct thread *thread) {
+  open_path(thread, thread->call.arguments[0], thread->call.arguments[1]);
+}
+
+void handle_openat(struct thread *thread) {
+  open_path(thread, thread->call.arguments[1], thread->call.arguments[2]);
+}
+
+void handle_pwrite(struct thread *thread) {
+  struct stat status;
+  int copy = copy_descriptor(thread, thread->call.arguments[0]);
+  if (copy >= 0 && fstat(copy, &status) == 0 && is_private_file(&status)) write_to_file(thread, &status);
+  else proceed(thread);
+  if (copy >= 0) close(copy);
+}
+
+/* Repeats a call that takes a lock without blocking, once per millisecond. */
+static void wait_for_lock(struct thread *thread, uint64_t nonblocking_operation) {
+  struct call call = thread->call;
+  call.arguments[1] = nonblocking_operation;
+  bool is_interrupted = check_signals(thread, 0) == INTERRUPTING_SIGNAL;
+  long result = execute_call(thread, &call);
+  if (result != -EAGAIN || is_interrupted) {
+    finish_call(thread, result == -EAGAIN ? -EINTR : result);
+    return;
+  }
+  reenter_call(thread);
+  suspend(thread, AWAITS_EVENT, shared->now + MILLISECOND);
+}
+
+void handle_flock(struct thread *thread) {
+  if (thread->call.arguments[1] & (LOCK_NB | LOCK_UN)) proceed(thread);
+  else wait_for_lock(thread, thread->call.arguments[1] | LOCK_NB);
+}
+
+/* The filter stops only the two commands that wait. */
+void handle_fcntl(struct thread *thread) {
+  wait_for_lock(thread, (int)thread->call.arguments[1] == F_SETLKW ? F_SETLK : F_OFD_SETLK);
+}

@@ -1,0 +1,197 @@
+/*
+ * Chooses which thread runs, and advances the clock when none can.
+ *
+ * Code between two system calls takes no virtual time. To expose races, a thread may lose its turn at a switch point,
+ * and may then be stalled, so that requests which arrive later can overtake it.
+ */
+#include "supervisor.h"
+
+enum {
+  CALL_DURATION = MICROSECOND,
+  /* The longest turn of a thread. */
+  SLICE = 5 * MILLISECOND,
+  /* How far a busy machine may run ahead of the rest of the simulation. */
+  QUANTUM = 250 * MICROSECOND,
+  SWITCH_ONE_IN = 4,
+  /* A stall lasts up to this long, doubled for a random number of times below STALL_DOUBLINGS. */
+  STALL_UNIT = 250 * MICROSECOND,
+  STALL_DOUBLINGS = 6,
+  /* The delay of a thread that keeps yielding, polling, or spinning doubles up to this many times. */
+  BACKOFF_DOUBLINGS = 10,
+  FREE_YIELDS = 4,
+  SPIN_DELAY = 100 * MICROSECOND,
+};
+
+int stall_one_in;
+
+/* The time of the simulator's next event, up to which the machine can run without hearing from it. */
+static int64_t horizon;
+
+/* The calls of this step, from which the simulator can tell where two runs diverge. */
+static struct logged_call {
+  uint16_t number, thread;
+} *call_log;
+static size_t call_count, call_capacity;
+
+/* Called when the simulator may have scheduled an event before the horizon. */
+void end_step_soon(void) {
+  horizon = 0;
+}
+
+void suspend(struct thread *thread, enum wait_kind wait, int64_t wakes_at) {
+  thread->wait = wait;
+  thread->wakes_at = wakes_at;
+  thread->is_retry = true;
+}
+
+void wake(struct thread *thread) {
+  unwatch_all(thread);
+  thread->wait = NOT_WAITING;
+}
+
+/* Lets the kernel execute the call as it is, which must not block. */
+void proceed(struct thread *thread) {
+  thread->is_in_call = false;
+}
+
+static int64_t backoff(int64_t unit, int count) {
+  return unit << (count < BACKOFF_DOUBLINGS ? count : BACKOFF_DOUBLINGS);
+}
+
+void handle_yield(struct thread *thread) {
+  finish_call(thread, 0);
+  suspend(thread, STALLED, shared->now + backoff(MICROSECOND, thread->consecutive_yields++));
+}
+
+/* Slows down a thread that polls in a loop. The call must have been executed. */
+void count_idle_call(struct thread *thread) {
+  int excess = thread->consecutive_yields++ - FREE_YIELDS;
+  if (excess >= 0) suspend(thread, STALLED, shared->now + backoff(MICROSECOND, excess));
+}
+
+static void begin_call(struct thread *thread) {
+  load_registers(thread);
+  thread->call = call_in_registers(thread);
+  thread->is_in_call = true;
+  thread->is_retry = thread->has_executed_call = thread->has_wall_deadline = false;
+  thread->bytes_written = 0;
+  shared->now += CALL_DURATION;
+  if (call_count == call_capacity) call_log = resize(call_log, (call_capacity += 4096) * sizeof *call_log);
+  call_log[call_count++] = (struct logged_call){thread->call.number, thread->id};
+}
+
+/* Returns whether the thread loses its turn before the call that it has just entered. */
+static bool is_preempted(struct thread *thread) {
+  if (!traced_call_of(thread->call.number).is_switch_point) return shared->now > shared->slice_end;
+  if (random_below(stall_one_in) != 0) return random_below(SWITCH_ONE_IN) == 0;
+  thread->wait = STALLED;
+  thread->wakes_at = shared->now + random_below(STALL_UNIT << random_below(STALL_DOUBLINGS));
+  return true;
+}
+
+static void dispatch_call(struct thread *thread) {
+  handler *handle = traced_call_of(thread->call.number).handle;
+  int yields = thread->consecutive_yields;
+  // Before a call such as bind, the simulator must know of every socket that was closed.
+  if (handle == NULL && !thread->is_retry) serve_streams();
+  (handle != NULL ? handle : forward_call)(thread);
+  if (thread->consecutive_yields == yields) thread->consecutive_yields = 0;
+}
+
+/* Runs the thread's own code up to its next stop. Returns whether it keeps its turn. */
+static bool advance(struct thread *thread) {
+  pid_t leader = thread->leader->id;
+  int status = run_to_next_stop(thread);
+  if (status == GONE) {
+    await_process_end(leader);
+    notice_signals(0);
+    return false;
+  }
+  if (status == SPINNING) {
+    suspend(thread, STALLED, shared->now + backoff(SPIN_DELAY, thread->consecutive_spins++));
+    return false;
+  }
+  thread->consecutive_spins = 0;
+  int event = status >> 16;
+  if (event == PTRACE_EVENT_SECCOMP) {
+    begin_call(thread);
+    return !is_preempted(thread);
+  }
+  if (event == PTRACE_EVENT_EXEC) prepare_new_image(thread);
+  else if (event != 0) adopt_child(thread, event);
+  else if (WSTOPSIG(status) != SIGSEGV || !emulate_instruction(thread)) thread->signal_to_deliver = WSTOPSIG(status);
+  return true;
+}
+
+static void take_turn(struct thread *thread) {
+  shared->slice_end = shared->now + SLICE;
+  while (thread->id != 0 && thread->wait == NOT_WAITING) {
+    if (thread->is_in_call) dispatch_call(thread);
+    else if (!advance(thread)) break;
+  }
+  report_exits();
+}
+
+/* Exchanges data with the simulator's streams, and wakes the threads whose descriptors are ready. */
+static void poll_waiting_threads(void) {
+  static struct pollfd *all;
+  static size_t capacity;
+  size_t count = 0;
+  serve_streams();
+  for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
+    for (size_t i = 0; i < thread->watched_count; i++) {
+      if (count == capacity) all = resize(all, (capacity += 256) * sizeof *all);
+      all[count++] = thread->watched[i];
+    }
+  }
+  int ready_count;
+  while ((ready_count = count == 0 ? 0 : poll(all, count, 0)) < 0) continue;
+  const struct pollfd *result = all;
+  for (struct thread *thread = threads; ready_count > 0 && thread != NULL; thread = thread->next) {
+    bool is_ready = false;
+    for (size_t i = 0; i < thread->watched_count; i++) is_ready |= result++->revents != 0;
+    if (is_ready) wake(thread);
+  }
+}
+
+/* Returns a random thread that can run. Sets `next` to the first time at which any thread can. */
+static struct thread *choose_thread(int64_t *next) {
+  struct thread *chosen = NULL;
+  int count = 0;
+  *next = NEVER;
+  for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
+    if (thread->is_paused) continue;
+    if (thread->wait != NOT_WAITING && thread->wakes_at <= shared->now) wake(thread);
+    if (thread->wait == NOT_WAITING && random_below(++count) == 0) chosen = thread;
+    int64_t runs_at = thread->wait == NOT_WAITING ? shared->now : thread->wakes_at;
+    if (runs_at < *next) *next = runs_at;
+  }
+  return chosen;
+}
+
+/* Runs threads until all wait or the quantum is over. Returns the first time at which one can run again. */
+static int64_t run_quantum(void) {
+  int64_t next, end = shared->now + QUANTUM;
+  for (bool polls = true;;) {
+    if (polls) poll_waiting_threads();
+    struct thread *thread = choose_thread(&next);
+    bool runs = thread != NULL && shared->now < end;
+    if (!runs && polls) return next;
+    if (runs) take_turn(thread);
+    polls = !runs || random_below(SWITCH_ONE_IN) == 0;
+  }
+}
+
+/*
+ * Runs quanta until there is something to report, or up to the simulator's next event. Skipping the round trips between
+ * them does not change the schedule, which therefore does not depend on unrelated events.
+ */
+void run_until(int64_t next_event) {
+  int64_t next;
+  horizon = next_event;
+  call_count = 0;
+  report_exits();
+  while ((next = run_quantum()) < horizon && !has_events()) shared->now = next;
+  send_event(IDLE, shared->now, next == NEVER ? -1 : next, 0, call_log, call_count * sizeof *call_log);
+  flush_events();
+}

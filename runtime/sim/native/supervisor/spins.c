@@ -1,0 +1,187 @@
+/*
+ * Detects a thread that waits for another in a loop without system calls.
+ *
+ * No other thread runs, so a thread whose registers and memory repeat will loop forever and can be suspended. Real time
+ * decides only when the supervisor looks: a probe that finds nothing changes nothing, and the place at which a spinning
+ * thread is suspended depends only on the loop and the seed.
+ */
+#include "supervisor.h"
+#include <sys/time.h>
+#include <time.h>
+
+enum {
+  TICK_MICROSECONDS = 4000,
+  /* The CPU time without a stop after which a thread is probed. It doubles after each probe. */
+  FIRST_PROBE = 4 * MILLISECOND,
+  /* The number of instructions that a probe follows. It doubles too. */
+  LOOP_LENGTH_MIN = 512,
+  LOOP_LENGTH_MAX = 16384,
+  /* A thread that uses no CPU time counts as blocked after this multiple of the limit. */
+  BLOCKED_TICK_RATIO = 10,
+  NOT_SPINNING = -4,
+};
+
+int compute_limit_seconds;
+
+/* The states of the thread during one pass through the loop. */
+static struct loop_state {
+  uint64_t registers, stack_pointer;
+} loop[LOOP_LENGTH_MAX];
+
+static void ignore_tick(int signal_number) {
+  (void)signal_number;
+}
+
+/* The timer only interrupts waitpid. */
+void start_spin_timer(void) {
+  struct timeval tick = {0, TICK_MICROSECONDS};
+  sigaction(SIGALRM, &(struct sigaction){.sa_handler = ignore_tick}, NULL);
+  setitimer(ITIMER_REAL, &(struct itimerval){tick, tick}, NULL);
+}
+
+/* Hashes the pages of a mapping that are in memory or in swap. Reading any other would allocate it. */
+static uint64_t hash_mapping(const struct thread *thread, int page_map, uint64_t start, uint64_t end, uint64_t hash) {
+  static uint64_t entries[4096];
+  static char page[PAGE_SIZE];
+  while (start < end) {
+    size_t count = (end - start) / PAGE_SIZE < COUNT(entries) ? (end - start) / PAGE_SIZE : COUNT(entries);
+    check(pread(page_map, entries, count * sizeof *entries, start / PAGE_SIZE * sizeof *entries), "read a page map");
+    for (size_t i = 0; i < count; i++, start += PAGE_SIZE) {
+      bool is_used = entries[i] >> 62 != 0;
+      if (is_used && read_memory(thread, start, page, sizeof page) > 0) hash = hash_bytes(hash, page, sizeof page);
+    }
+  }
+  return hash;
+}
+
+static uint64_t hash_writable_memory(const struct thread *thread) {
+  char path[32], line[8192], permissions[5];
+  uint64_t start, end, hash = hash_vector_registers(thread);
+  snprintf(path, sizeof path, "/proc/%d/pagemap", thread->id);
+  int page_map = open(path, O_RDONLY);
+  check(page_map, "read from /proc");
+  snprintf(path, sizeof path, "/proc/%d/maps", thread->id);
+  FILE *mappings = fopen(path, "r");
+  if (mappings == NULL) fail("read from /proc");
+  while (fgets(line, sizeof line, mappings) != NULL) {
+    bool is_writable = sscanf(line, "%lx-%lx %4s", &start, &end, permissions) == 3 && permissions[1] == 'w';
+    if (is_writable) hash = hash_mapping(thread, page_map, start, end, hash);
+  }
+  fclose(mappings);
+  close(page_map);
+  return hash;
+}
+
+/* Executes one instruction. Returns false if that is not possible, or if it caused a stop, which is put in `status`. */
+static bool step(struct thread *thread, int *status) {
+  if (!is_safe_to_step(thread)) return false;
+  resume(thread, PTRACE_SINGLESTEP);
+  int stop = await_stop(thread->id);
+  if (stop >> 8 != SIGTRAP) *status = stop;
+  else load_registers(thread);
+  return stop >> 8 == SIGTRAP;
+}
+
+/* Steps until the registers repeat. Returns the number of instructions, or 0 if they do not. */
+static int record_loop(struct thread *thread, int length_max, int *status) {
+  for (int length = 0; length < length_max;) {
+    loop[length++] = (struct loop_state){hash_registers(thread), stack_pointer(thread)};
+    if (!step(thread, status)) return 0;
+    if (hash_registers(thread) == loop[0].registers) return length;
+  }
+  return 0;
+}
+
+static bool is_unique_state(int index, int length) {
+  for (int i = 0; i < length; i++) {
+    if (i != index && loop[i].registers == loop[index].registers) return false;
+  }
+  return true;
+}
+
+/*
+ * The loop may take and release a lock. The first choice is in the outermost function, where it is least likely to be
+ * held. Every second choice is anywhere, so that a thread that waits for the lock gets it eventually.
+ */
+static int choose_place(const struct thread *thread, int length) {
+  uint64_t salt = random_below(UINT64_MAX), best_rank = 0, best_depth = 0;
+  int best = 0;
+  for (int i = 0; i < length; i++) {
+    uint64_t rank = hash_bytes(salt, &loop[i], sizeof loop[i]);
+    uint64_t depth = thread->consecutive_spins % 2 == 0 ? loop[i].stack_pointer : 0;
+    if (depth < best_depth || (depth == best_depth && rank <= best_rank) || !is_unique_state(i, length)) continue;
+    best = i;
+    best_rank = rank;
+    best_depth = depth;
+  }
+  return best;
+}
+
+/* Returns SPINNING, NOT_SPINNING, or a stop that the thread reached meanwhile. */
+static int find_spin(struct thread *thread, int length_max) {
+  int status = NOT_SPINNING;
+  load_registers(thread);
+  if (record_loop(thread, length_max, &status) == 0) return status;
+  uint64_t memory = hash_writable_memory(thread);
+  int length = record_loop(thread, length_max, &status);
+  if (length == 0 || hash_writable_memory(thread) != memory) return status;
+  for (int remaining = choose_place(thread, length); remaining > 0; remaining--) step(thread, &status);
+  return SPINNING;
+}
+
+/* Stepping while SIGTRAP is blocked would reset the program's handler. */
+static int probe(struct thread *thread, int length_max) {
+  uint64_t blocked;
+  ptrace(PTRACE_GETSIGMASK, thread->id, sizeof blocked, &blocked);
+  ptrace(PTRACE_SETSIGMASK, thread->id, sizeof blocked, &(uint64_t){blocked & ~(1UL << (SIGTRAP - 1))});
+  int status = find_spin(thread, length_max);
+  if (status != GONE) ptrace(PTRACE_SETSIGMASK, thread->id, sizeof blocked, &blocked);
+  return status;
+}
+
+/* Stops a running thread and probes it. */
+static int interrupt(struct thread *thread, int length_max) {
+  ptrace(PTRACE_INTERRUPT, thread->id, 0, 0);
+  int status = await_stop(thread->id);
+  if (status == GONE) return GONE;
+  load_registers(thread);
+  if (status >> 16 == PTRACE_EVENT_STOP) return is_in_kernel(thread) ? NOT_SPINNING : probe(thread, length_max);
+  // The thread stopped by itself first. The pending interruption must not disturb its call.
+  if (status >> 16 == PTRACE_EVENT_SECCOMP) reenter_call(thread);
+  return status;
+}
+
+static int64_t cpu_time_of(const struct thread *thread) {
+  clockid_t clock;
+  struct timespec time = {0};
+  if (clock_getcpuclockid(thread->leader->id, &clock) == 0) clock_gettime(clock, &time);
+  return time.tv_sec * SECOND + time.tv_nsec;
+}
+
+static _Noreturn void report_hang(const struct thread *thread, bool is_blocked) {
+  send_event(HUNG, thread->program, is_blocked ? thread->call.number : -1, 0, NULL, 0);
+  flush_events();
+  _exit(1);
+}
+
+/* Runs the thread's own code. Returns the wait status of its next stop, GONE, or SPINNING. */
+int run_to_next_stop(struct thread *thread) {
+  int64_t started = 0, probe_after = FIRST_PROBE, limit = compute_limit_seconds * SECOND;
+  int length_max = LOOP_LENGTH_MIN;
+  resume(thread, PTRACE_CONT);
+  for (int64_t ticks = 0;;) {
+    int status = await_stop_or_tick(thread->id);
+    if (status == TIMER_TICK) {
+      if (ticks++ == 0) started = cpu_time_of(thread);
+      int64_t used = cpu_time_of(thread) - started;
+      bool is_blocked = used < SECOND && ticks * TICK_MICROSECONDS * MICROSECOND > limit * BLOCKED_TICK_RATIO;
+      if (used > limit || is_blocked) report_hang(thread, is_blocked);
+      if (used < probe_after) continue;
+      status = interrupt(thread, length_max);
+      probe_after *= 2;
+      if (length_max < LOOP_LENGTH_MAX) length_max *= 2;
+    }
+    if (status != NOT_SPINNING && status >> 16 != PTRACE_EVENT_STOP) return status;
+    resume(thread, PTRACE_CONT);
+  }
+}

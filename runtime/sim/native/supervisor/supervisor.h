@@ -1,0 +1,244 @@
+/*
+ * The supervisor runs the programs of one simulated machine, one thread at a time and in virtual time.
+ *
+ * A seccomp filter stops a thread at each system call that could wait or that could reveal the real machine. A thread
+ * that must wait stays in that stop, and its handler runs again whenever the outcome may have changed. Calls without a
+ * handler are forwarded to the simulator, which owns the network, the disk model, and all faults.
+ *
+ * Each function is documented where it is defined.
+ */
+#pragma once
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ptrace.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/user.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+
+/* Times are nanoseconds on the machine's monotonic clock. */
+#define NEVER INT64_MAX
+#define MICROSECOND 1000L
+#define MILLISECOND 1000000L
+#define SECOND 1000000000L
+
+/* The memory that every process shares with the supervisor. The clock's code reads its first three fields. */
+struct shared_page {
+  int64_t now;
+  /* The time after which the running thread must let others run. */
+  int64_t slice_end;
+  int64_t wall_clock_offset;
+  int64_t zero_timeout[2];
+  char replaced_argument[1024];
+};
+
+struct call {
+  long number;
+  uint64_t arguments[6];
+};
+
+struct thread {
+  pid_t id;
+  /* The first thread of the process, which represents it. */
+  struct thread *leader;
+  /* The program that the simulator started, of which this thread is a descendant. */
+  int program;
+  /* Set only in a leader. */
+  int pidfd;
+  bool is_first_process;
+  bool is_paused;
+
+  struct user_regs_struct registers;
+  bool has_changed_registers;
+  int signal_to_deliver;
+  int consecutive_spins;
+  int consecutive_yields;
+
+  /* Set from the entry of a call until its outcome is decided. */
+  bool is_in_call;
+  bool has_executed_call;
+  struct call call;
+  /* Whether the call has already waited once. Its deadline and progress then still apply. */
+  bool is_retry;
+  int64_t deadline;
+  bool has_wall_deadline;
+  size_t bytes_written;
+
+  enum wait_kind { NOT_WAITING, STALLED, AWAITS_EVENT, AWAITS_FUTEX, AWAITS_CHILD, AWAITS_EXEC, AWAITS_SIBLINGS } wait;
+  int64_t wakes_at;
+  pid_t vfork_child;
+  /* The supervisor's copies of the descriptors that end the wait. */
+  struct pollfd *watched;
+  size_t watched_count;
+
+  struct thread *next;
+};
+
+/* The values of these two enumerations are the indexes in ../frames.ts, which describes each frame. */
+enum command {
+  CONFIGURE, MOUNT, START, KILL, PAUSE, SIGNAL, SEND, SHUT_DOWN, CLOSE, THROTTLE, RUN, END,
+  READ_MEMORY, WRITE_MEMORY, SET_ARGUMENT, EXECUTE, OPEN_STREAM, CONSUME, BEGIN_CONNECTING, RETURN, PROCEED, WAIT
+};
+enum event { READY, IDLE, CALL, REPLY, FAILED, HUNG, RECEIVED, ENDED, CONGESTED, EXITED };
+
+struct frame {
+  uint32_t type;
+  uint32_t length;
+  double values[3];
+};
+
+typedef void handler(struct thread *thread);
+
+/* A call that stops. It is forwarded if it has no handler. */
+struct traced_call {
+  handler *handle;
+  /* Whether the scheduler may switch threads before the call. */
+  bool is_switch_point;
+};
+
+/* channel.c */
+int open_channel(void);
+void send_event(enum event type, int64_t first, int64_t second, int64_t third, const void *payload, size_t length);
+void flush_events(void);
+bool has_events(void);
+char *receive_command(struct frame *frame);
+_Noreturn void fail(const char *action);
+void check(long result, const char *action);
+void *resize(void *memory, size_t bytes);
+
+/* commands.c */
+_Noreturn void serve_commands(void);
+handler forward_call;
+
+/* descriptors.c */
+handler handle_read, handle_recvfrom, handle_recvmsg, handle_accept;
+handler handle_write, handle_writev, handle_sendto, handle_sendmsg, handle_ioctl;
+int copy_descriptor(const struct thread *thread, int number);
+void watch(struct thread *thread, int number, short events);
+bool is_any_watched_ready(const struct thread *thread);
+void unwatch_all(struct thread *thread);
+
+/* files.c */
+extern bool forwards_file_changes;
+handler handle_open, handle_openat, handle_stat, handle_fstatat, handle_file_change, handle_pwrite;
+handler handle_flock, handle_fcntl;
+bool is_private_file(const struct stat *status);
+void write_to_file(struct thread *thread, const struct stat *status);
+
+/* isolation.c */
+void enter_namespaces(void);
+void build_root(void);
+void bind_mount(const char *source, const char *target);
+
+/* polls.c */
+handler handle_epoll_wait, handle_epoll_pwait, handle_poll, handle_ppoll, handle_select, handle_pselect;
+
+/* processes.c */
+extern struct thread *threads;
+void start_program(int program, int first_stream, int argument_count, char *words, size_t length);
+void kill_program(int program);
+void pause_program(int program, bool is_paused);
+struct thread *find_thread(pid_t id);
+void remove_thread(struct thread *thread, int status);
+void adopt_child(struct thread *parent, int event);
+void prepare_new_image(struct thread *thread);
+void await_process_end(pid_t leader);
+void report_exits(void);
+handler handle_exit, handle_wait4, handle_waitid;
+
+/* random.c */
+void seed_random(uint64_t seed);
+uint64_t random_below(uint64_t bound);
+uint64_t hash_bytes(uint64_t hash, const void *bytes, size_t length);
+long write_random(struct thread *thread, uint64_t address, size_t length);
+handler handle_getrandom;
+
+/* scheduler.c */
+extern int stall_one_in;
+void run_until(int64_t horizon);
+void end_step_soon(void);
+void suspend(struct thread *thread, enum wait_kind wait, int64_t wakes_at);
+void wake(struct thread *thread);
+handler handle_yield, proceed;
+void count_idle_call(struct thread *thread);
+
+/* signals.c */
+enum pending_signals { NO_SIGNAL, BLOCKED_SIGNAL, INTERRUPTING_SIGNAL };
+enum pending_signals check_signals(struct thread *thread, uint64_t mask_address);
+void notice_signals(pid_t leader);
+handler handle_kill, handle_pidfd_send_signal, handle_pause, handle_sigsuspend, handle_sigtimedwait;
+
+/* spins.c */
+enum { SPINNING = -2 };
+extern int compute_limit_seconds;
+void start_spin_timer(void);
+int run_to_next_stop(struct thread *thread);
+
+/* streams.c */
+void open_streams(void);
+void add_stream(int id, int fd);
+long open_socket_stream(struct thread *thread, int id, int type, bool is_forwarded);
+int stream_id_of(int copy);
+bool is_forwarded_stream(int id);
+int take_stream_error(int id, int copy);
+void send_to_stream(int id, const char *bytes, size_t length);
+void shut_down_stream(int id);
+void close_stream(int id, int error);
+void throttle_stream(int id, bool is_throttled);
+void begin_connecting(int id, int copy);
+void serve_streams(void);
+
+/* time.c */
+extern struct shared_page *shared;
+extern int shared_memory_id;
+void create_shared_page(void);
+void set_clocks(int64_t now, int64_t wall_clock_offset);
+int64_t read_duration(struct thread *thread, uint64_t address, long fraction_unit);
+void write_duration(struct thread *thread, uint64_t address, int64_t duration, long fraction_unit);
+bool has_timed_out(struct thread *thread, int64_t timeout);
+handler handle_clock_gettime, handle_gettimeofday, handle_time, handle_nanosleep, handle_clock_nanosleep, handle_futex;
+void wake_changed_futexes(const struct thread *leader);
+
+/* tracing.c */
+enum { GONE = -1, TIMER_TICK = -3 };
+long read_memory(const struct thread *thread, uint64_t address, void *bytes, size_t length);
+long write_memory(const struct thread *thread, uint64_t address, const void *bytes, size_t length);
+void load_registers(struct thread *thread);
+void resume(struct thread *thread, int request);
+int await_stop_or_tick(pid_t id);
+int await_stop(pid_t id);
+void await_first_stop(pid_t id);
+long execute_call(struct thread *thread, const struct call *call);
+void reenter_call(struct thread *thread);
+void finish_call(struct thread *thread, long result);
+
+/* x86-64.c */
+extern const uint64_t shared_page_address;
+struct traced_call traced_call_of(long number);
+void install_filter(void);
+long socket_call_number(void);
+struct call call_in_registers(const struct thread *thread);
+void put_call(struct thread *thread, const struct call *call);
+void put_result(struct thread *thread, long result);
+long result_in_registers(const struct thread *thread);
+void skip_call(struct thread *thread);
+void rewind_call(struct thread *thread);
+uint64_t stack_pointer(const struct thread *thread);
+bool is_safe_to_step(const struct thread *thread);
+bool is_in_kernel(const struct thread *thread);
+uint64_t hash_registers(const struct thread *thread);
+uint64_t hash_vector_registers(const struct thread *thread);
+void copy_clock_code(char *page);
+void virtualize_processor(struct thread *thread, uint64_t vdso);
+bool emulate_instruction(struct thread *thread);

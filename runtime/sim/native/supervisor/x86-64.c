@@ -1,0 +1,377 @@
+/* Everything that depends on the processor: system calls, registers, instructions, and the clock's code. */
+#include "supervisor.h"
+#include <asm/prctl.h>
+#include <cpuid.h>
+#include <elf.h>
+#include <linux/audit.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <stddef.h>
+#include <sys/auxv.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/shm.h>
+#include <sys/uio.h>
+
+/* System calls. */
+
+/* These never wait, and their results are the same in every run. The kernel executes them without a stop. */
+static const int allowed_calls[] = {
+  // Memory.
+  SYS_brk, SYS_munmap, SYS_mremap, SYS_mprotect, SYS_madvise, SYS_mlock, SYS_munlock, SYS_mlockall, SYS_munlockall,
+  SYS_membarrier, SYS_memfd_create, SYS_shmget, SYS_shmat, SYS_shmdt, SYS_shmctl,
+  // Descriptors.
+  SYS_close, SYS_close_range, SYS_dup, SYS_dup2, SYS_dup3, SYS_pipe, SYS_pipe2, SYS_socketpair, SYS_shutdown,
+  SYS_eventfd, SYS_eventfd2, SYS_signalfd, SYS_signalfd4, SYS_epoll_create, SYS_epoll_create1, SYS_epoll_ctl,
+  SYS_inotify_init, SYS_inotify_init1, SYS_inotify_add_watch, SYS_inotify_rm_watch,
+  // Files.
+  SYS_pread64, SYS_preadv, SYS_access, SYS_faccessat, SYS_faccessat2, SYS_getdents, SYS_getdents64, SYS_readlink,
+  SYS_readlinkat, SYS_getcwd, SYS_chdir, SYS_fchdir, SYS_umask, SYS_chmod, SYS_fchmod, SYS_fchmodat, SYS_chown,
+  SYS_fchown, SYS_lchown, SYS_fchownat, SYS_utime, SYS_utimes, SYS_utimensat, SYS_fadvise64, SYS_readahead,
+  SYS_sync_file_range, SYS_getxattr, SYS_lgetxattr, SYS_fgetxattr, SYS_listxattr, SYS_llistxattr, SYS_flistxattr,
+  SYS_fsetxattr,
+  // Processes and threads.
+  SYS_clone, SYS_clone3, SYS_fork, SYS_vfork, SYS_execve, SYS_execveat, SYS_exit_group, SYS_getpid, SYS_getppid,
+  SYS_gettid, SYS_getpgid, SYS_getpgrp, SYS_setpgid, SYS_getsid, SYS_setsid, SYS_pidfd_open, SYS_set_tid_address,
+  SYS_set_robust_list, SYS_arch_prctl, SYS_prctl, SYS_getrlimit, SYS_setrlimit, SYS_prlimit64, SYS_sched_getparam,
+  SYS_sched_getscheduler, SYS_sched_get_priority_min, SYS_sched_get_priority_max, SYS_clock_getres,
+  // Users.
+  SYS_getuid, SYS_geteuid, SYS_getgid, SYS_getegid, SYS_getresuid, SYS_getresgid, SYS_getgroups, SYS_setuid, SYS_setgid,
+  SYS_setreuid, SYS_setregid, SYS_setresuid, SYS_setresgid, SYS_setgroups, SYS_capget,
+  // Signals.
+  SYS_rt_sigaction, SYS_rt_sigprocmask, SYS_rt_sigreturn, SYS_rt_sigpending, SYS_sigaltstack, SYS_restart_syscall,
+};
+
+/* Programs try these, and use an older call if the kernel lacks them. */
+static const int missing_calls[] = {
+  SYS_rseq, SYS_statx, SYS_openat2, SYS_epoll_pwait2, SYS_io_uring_setup, SYS_io_setup, SYS_preadv2, SYS_pwritev2,
+  SYS_get_mempolicy, SYS_set_mempolicy, SYS_mbind, SYS_pkey_alloc, SYS_perf_event_open, SYS_timer_create,
+};
+
+/* Programs copy the data themselves if one of these does not support their descriptors. */
+static const int copying_calls[] = {SYS_sendfile, SYS_splice, SYS_copy_file_range};
+
+static const struct traced_call traced_calls[] = {
+  [SYS_read] = {handle_read, true},
+  [SYS_readv] = {handle_read, true},
+  [SYS_recvfrom] = {handle_recvfrom, true},
+  [SYS_recvmsg] = {handle_recvmsg, true},
+  [SYS_accept] = {handle_accept, true},
+  [SYS_accept4] = {handle_accept, true},
+  [SYS_write] = {handle_write, true},
+  [SYS_writev] = {handle_writev, true},
+  [SYS_sendto] = {handle_sendto, true},
+  [SYS_sendmsg] = {handle_sendmsg, true},
+  [SYS_pwrite64] = {handle_pwrite, true},
+  [SYS_pwritev] = {handle_pwrite, true},
+  // PostgreSQL asks for the size of a table between taking a snapshot and scanning it.
+  [SYS_lseek] = {proceed, true},
+  [SYS_ioctl] = {handle_ioctl, false},
+  [SYS_epoll_wait] = {handle_epoll_wait, false},
+  [SYS_epoll_pwait] = {handle_epoll_pwait, false},
+  [SYS_poll] = {handle_poll, false},
+  [SYS_ppoll] = {handle_ppoll, false},
+  [SYS_select] = {handle_select, false},
+  [SYS_pselect6] = {handle_pselect, false},
+  [SYS_futex] = {handle_futex, false},
+  [SYS_sched_yield] = {handle_yield, false},
+  [SYS_nanosleep] = {handle_nanosleep, false},
+  [SYS_clock_nanosleep] = {handle_clock_nanosleep, false},
+  [SYS_clock_gettime] = {handle_clock_gettime, false},
+  [SYS_gettimeofday] = {handle_gettimeofday, false},
+  [SYS_time] = {handle_time, false},
+  [SYS_getrandom] = {handle_getrandom, false},
+  [SYS_exit] = {handle_exit, false},
+  [SYS_wait4] = {handle_wait4, false},
+  [SYS_waitid] = {handle_waitid, false},
+  [SYS_kill] = {handle_kill, false},
+  [SYS_tkill] = {handle_kill, false},
+  [SYS_tgkill] = {handle_kill, false},
+  [SYS_rt_sigqueueinfo] = {handle_kill, false},
+  [SYS_rt_tgsigqueueinfo] = {handle_kill, false},
+  [SYS_pidfd_send_signal] = {handle_pidfd_send_signal, false},
+  [SYS_pause] = {handle_pause, false},
+  [SYS_rt_sigsuspend] = {handle_sigsuspend, false},
+  [SYS_rt_sigtimedwait] = {handle_sigtimedwait, false},
+  [SYS_open] = {handle_open, false},
+  [SYS_openat] = {handle_openat, false},
+  [SYS_stat] = {handle_stat, false},
+  [SYS_lstat] = {handle_stat, false},
+  [SYS_fstat] = {handle_stat, false},
+  [SYS_newfstatat] = {handle_fstatat, false},
+  [SYS_flock] = {handle_flock, true},
+  [SYS_fcntl] = {handle_fcntl, true},
+  [SYS_mmap] = {handle_file_change, false},
+  [SYS_truncate] = {handle_file_change, false},
+  [SYS_ftruncate] = {handle_file_change, false},
+  [SYS_mkdir] = {handle_file_change, false},
+  [SYS_mkdirat] = {handle_file_change, false},
+  [SYS_rmdir] = {handle_file_change, false},
+  [SYS_link] = {handle_file_change, false},
+  [SYS_linkat] = {handle_file_change, false},
+  [SYS_symlink] = {handle_file_change, false},
+  [SYS_symlinkat] = {handle_file_change, false},
+  [SYS_unlink] = {handle_file_change, true},
+  [SYS_unlinkat] = {handle_file_change, true},
+  [SYS_rename] = {handle_file_change, true},
+  [SYS_renameat] = {handle_file_change, true},
+  [SYS_renameat2] = {handle_file_change, true},
+};
+
+struct traced_call traced_call_of(long number) {
+  return (size_t)number < COUNT(traced_calls) ? traced_calls[number] : (struct traced_call){NULL, false};
+}
+
+long socket_call_number(void) {
+  return SYS_socket;
+}
+
+#define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
+#define IF_EQUAL(value, skip_if_true, skip_if_false) BPF_JUMP(BPF_JMP | BPF_JEQ, value, skip_if_true, skip_if_false)
+#define IF_SET(bits, skip_if_true, skip_if_false) BPF_JUMP(BPF_JMP | BPF_JSET, bits, skip_if_true, skip_if_false)
+#define DECIDE(action) BPF_STMT(BPF_RET, action)
+
+/* mmap stops only if it may share changes with a file, and fcntl only if it waits for a lock. */
+static const struct sock_filter filter_start[] = {
+  LOAD(arch), IF_EQUAL(AUDIT_ARCH_X86_64, 1, 0), DECIDE(SECCOMP_RET_KILL_PROCESS),
+  LOAD(nr), IF_EQUAL(SYS_mmap, 0, 4),
+  LOAD(args[2]), IF_SET(PROT_WRITE, 0, 7), LOAD(args[3]), IF_SET(MAP_SHARED, 4, 5),
+  IF_EQUAL(SYS_fcntl, 0, 5),
+  LOAD(args[1]), IF_EQUAL(F_SETLKW, 1, 0), IF_EQUAL(F_OFD_SETLKW, 0, 1),
+  DECIDE(SECCOMP_RET_TRACE), DECIDE(SECCOMP_RET_ALLOW),
+};
+
+static struct sock_filter *add_rules(struct sock_filter *rule, const int *numbers, size_t count, uint32_t action) {
+  for (size_t i = 0; i < count; i++) *rule++ = (struct sock_filter)IF_EQUAL(numbers[i], count - 1 - i, i == count - 1);
+  *rule++ = (struct sock_filter)DECIDE(action);
+  return rule;
+}
+
+/* Also makes the instructions that read the processor's time stamp counter fault. */
+void install_filter(void) {
+  static struct sock_filter rules[512];
+  memcpy(rules, filter_start, sizeof filter_start);
+  struct sock_filter *end = rules + COUNT(filter_start);
+  end = add_rules(end, allowed_calls, COUNT(allowed_calls), SECCOMP_RET_ALLOW);
+  end = add_rules(end, missing_calls, COUNT(missing_calls), SECCOMP_RET_ERRNO | ENOSYS);
+  end = add_rules(end, copying_calls, COUNT(copying_calls), SECCOMP_RET_ERRNO | EINVAL);
+  *end++ = (struct sock_filter)DECIDE(SECCOMP_RET_TRACE);
+  struct sock_fprog program = {end - rules, rules};
+  check(prctl(PR_SET_TSC, PR_TSC_SIGSEGV) | prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), "restrict a process");
+  check(syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, &program), "install a filter");
+}
+
+/* Registers. */
+
+enum { SYSCALL_INSTRUCTION = 0x050f, SYSCALL_LENGTH = 2 };
+
+struct call call_in_registers(const struct thread *thread) {
+  const struct user_regs_struct *r = &thread->registers;
+  return (struct call){r->orig_rax, {r->rdi, r->rsi, r->rdx, r->r10, r->r8, r->r9}};
+}
+
+void put_call(struct thread *thread, const struct call *call) {
+  struct user_regs_struct *r = &thread->registers;
+  struct call current = call_in_registers(thread);
+  unsigned long long *arguments[] = {&r->rdi, &r->rsi, &r->rdx, &r->r10, &r->r8, &r->r9};
+  for (size_t i = 0; i < COUNT(arguments); i++) *arguments[i] = call->arguments[i];
+  r->orig_rax = call->number;
+  thread->has_changed_registers |= memcmp(&current, call, sizeof current) != 0;
+}
+
+void put_result(struct thread *thread, long result) {
+  thread->has_changed_registers |= result != result_in_registers(thread);
+  thread->registers.rax = result;
+}
+
+long result_in_registers(const struct thread *thread) {
+  return thread->registers.rax;
+}
+
+void skip_call(struct thread *thread) {
+  thread->registers.orig_rax = -1;
+  thread->has_changed_registers = true;
+}
+
+/* Makes the thread execute its call's instruction again. */
+void rewind_call(struct thread *thread) {
+  thread->registers.rax = thread->registers.orig_rax;
+  thread->registers.rip -= SYSCALL_LENGTH;
+  skip_call(thread);
+}
+
+uint64_t stack_pointer(const struct thread *thread) {
+  return thread->registers.rsp;
+}
+
+bool is_in_kernel(const struct thread *thread) {
+  return (long)thread->registers.orig_rax >= 0;
+}
+
+uint64_t hash_registers(const struct thread *thread) {
+  const uint64_t arithmetic_and_direction_flags = 0xcd5;
+  struct user_regs_struct registers = thread->registers;
+  registers.orig_rax = 0;
+  registers.eflags &= arithmetic_and_direction_flags;
+  return hash_bytes(1, &registers, sizeof registers);
+}
+
+uint64_t hash_vector_registers(const struct thread *thread) {
+  // This word says which parts are in their initial state, which depends on context switches.
+  const size_t state_bitmap_index = 64;
+  static uint64_t state[2048];
+  struct iovec area = {state, sizeof state};
+  check(ptrace(PTRACE_GETREGSET, thread->id, NT_X86_XSTATE, &area), "read the vector registers");
+  state[state_bitmap_index] = 0;
+  return hash_bytes(1, state, area.iov_len);
+}
+
+/* Instructions. */
+
+enum { RDTSC = 0x310f, RDTSCP = 0xf9010f, CPUID = 0xa20f, PUSHF = 0x9c, POPF = 0x9d, INT3 = 0xcc };
+
+static uint32_t next_instruction(const struct thread *thread) {
+  uint32_t bytes = 0;
+  read_memory(thread, thread->registers.rip, &bytes, 3);
+  return bytes;
+}
+
+/* These instructions would reveal the trap flag to the program. */
+bool is_safe_to_step(const struct thread *thread) {
+  uint32_t bytes = next_instruction(thread);
+  uint8_t first = bytes;
+  return (uint16_t)bytes != SYSCALL_INSTRUCTION && first != PUSHF && first != POPF && first != INT3;
+}
+
+/* Hides the instructions that return random numbers or that can fail at random, and the number of the core. */
+static void emulate_cpuid(struct user_regs_struct *r) {
+  const uint32_t core_number = 0xff000000, transactional_memory = 1 << 4 | 1 << 11, read_core_number = 1 << 22;
+  uint32_t leaf = r->rax, a, b, c, d;
+  __cpuid_count(leaf, r->rcx, a, b, c, d);
+  if (leaf == 1) b &= ~core_number, c &= ~bit_RDRND;
+  if (leaf == 7) b &= ~(bit_RDSEED | transactional_memory), c &= ~read_core_number;
+  if (leaf == 0xb || leaf == 0x1f) d = 0;
+  r->rax = a, r->rbx = b, r->rcx = c, r->rdx = d;
+}
+
+/* Called at a segmentation fault. Returns false if it is the program's own. */
+bool emulate_instruction(struct thread *thread) {
+  struct user_regs_struct *r = &thread->registers;
+  load_registers(thread);
+  uint32_t bytes = next_instruction(thread);
+  if ((uint16_t)bytes == CPUID) {
+    emulate_cpuid(r);
+  } else if ((uint16_t)bytes == RDTSC || bytes == RDTSCP) {
+    shared->now += MICROSECOND;
+    r->rax = (uint32_t)shared->now;
+    r->rdx = shared->now >> 32;
+    if (bytes == RDTSCP) r->rcx = 0;
+  } else {
+    return false;
+  }
+  r->rip += bytes == RDTSCP ? 3 : 2;
+  thread->has_changed_registers = true;
+  return true;
+}
+
+/* The clock. */
+
+/* This address is in the gap below the stack, so a 32-bit jump from the vDSO reaches it. */
+const uint64_t shared_page_address = 0x7ffff8000000;
+
+/*
+ * The replacements for the functions of the vDSO. They are copied to the page after `struct shared_page`, and read the
+ * clock without a stop. Each reading takes 100 ns, so that a loop which waits for a time ends.
+ */
+extern const char clock_code[], clock_code_end[];
+extern const char code_clock_gettime[], code_gettimeofday[], code_time[], code_missing[];
+__asm__(
+  ".pushsection .rodata\n"
+  "clock_code:\n"
+  // Takes the clock's id in edi, and returns seconds in rax and nanoseconds in rdx.
+  "read_clock:\n"
+  "  lea clock_code - 4096(%rip), %r8\n"
+  "  mov (%r8), %rax; cmp 8(%r8), %rax; jle 1f\n"  // Past the end of the slice,
+  "  mov $24, %eax; syscall\n"                     // call sched_yield.
+  "1:addq $100, (%r8); mov (%r8), %rax\n"
+  "  cmp $11, %edi; ja 2f; mov $0x921, %ecx; bt %edi, %ecx; jnc 2f\n"  // For the clocks 0, 5, 8, and 11,
+  "  add 16(%r8), %rax\n"                                              // add the wall clock's offset.
+  "2:xor %edx, %edx; mov $1000000000, %ecx; div %rcx; ret\n"
+  "code_clock_gettime:\n"
+  "  call read_clock; mov %rax, (%rsi); mov %rdx, 8(%rsi); xor %eax, %eax; ret\n"
+  "code_gettimeofday:\n"
+  "  mov %rdi, %rsi; xor %edi, %edi; call read_clock; test %rsi, %rsi; jz 1f\n"
+  "  mov %rax, (%rsi); mov %edx, %eax; xor %edx, %edx; mov $1000, %ecx; div %ecx; mov %rax, 8(%rsi)\n"
+  "1:xor %eax, %eax; ret\n"
+  "code_time:\n"
+  "  mov %rdi, %rsi; xor %edi, %edi; call read_clock; test %rsi, %rsi; jz 1f; mov %rax, (%rsi)\n"
+  "1:ret\n"
+  // Returns ENOSYS, after which the C library makes a system call.
+  "code_missing:\n"
+  "  mov $-38, %rax; ret\n"
+  "clock_code_end:\n"
+  ".popsection\n");
+
+void copy_clock_code(char *page) {
+  memcpy(page, clock_code, (uintptr_t)clock_code_end - (uintptr_t)clock_code);
+}
+
+static const char *replacement_of(const char *name) {
+  if (strcmp(name, "__vdso_clock_gettime") == 0) return code_clock_gettime;
+  if (strcmp(name, "__vdso_gettimeofday") == 0) return code_gettimeofday;
+  return strcmp(name, "__vdso_time") == 0 ? code_time : code_missing;
+}
+
+/* Overwrites the start of an instruction sequence, even in read-only memory. Returns the word that was there. */
+static uint64_t patch_code(const struct thread *thread, uint64_t address, uint64_t code, int length) {
+  uint64_t original = ptrace(PTRACE_PEEKTEXT, thread->id, address, 0);
+  uint64_t kept = length == sizeof original ? 0 : original >> 8 * length << 8 * length;
+  check(ptrace(PTRACE_POKETEXT, thread->id, address, kept | code), "change the code of a process");
+  return original;
+}
+
+/* Makes each function of the thread's vDSO jump to its replacement. The supervisor's own vDSO has the same symbols. */
+static void redirect_vdso(const struct thread *thread, uint64_t vdso) {
+  enum { JUMP = 0xe9, JUMP_LENGTH = 5 };
+  const char *image = (const char *)getauxval(AT_SYSINFO_EHDR);
+  const Elf64_Ehdr *header = (const Elf64_Ehdr *)image;
+  const Elf64_Shdr *sections = (const Elf64_Shdr *)(image + header->e_shoff), *table = sections;
+  while (table->sh_type != SHT_DYNSYM) table++;
+  const Elf64_Sym *symbols = (const Elf64_Sym *)(image + table->sh_offset);
+  for (size_t i = 0; i < table->sh_size / sizeof *symbols; i++) {
+    const char *name = image + sections[table->sh_link].sh_offset + symbols[i].st_name;
+    if (strncmp(name, "__vdso_", strlen("__vdso_")) != 0) continue;
+    uint64_t from = vdso + symbols[i].st_value;
+    uint64_t to = shared_page_address + PAGE_SIZE + ((uintptr_t)replacement_of(name) - (uintptr_t)clock_code);
+    patch_code(thread, from, JUMP | (uint64_t)(uint32_t)(to - from - JUMP_LENGTH) << 8, JUMP_LENGTH);
+  }
+}
+
+/* Makes a thread that is about to run its own code execute a call that the filter allows. */
+static long inject_call(struct thread *thread, struct call call) {
+  struct user_regs_struct saved = thread->registers;
+  uint64_t original = patch_code(thread, saved.rip, SYSCALL_INSTRUCTION, SYSCALL_LENGTH);
+  put_call(thread, &call);
+  put_result(thread, call.number);
+  skip_call(thread);
+  for (int stops = 0; stops < 2;) {
+    resume(thread, PTRACE_SYSCALL);
+    int status = await_stop(thread->id);
+    stops += status == GONE || WSTOPSIG(status) == (SIGTRAP | 0x80);
+  }
+  load_registers(thread);
+  long result = result_in_registers(thread);
+  patch_code(thread, saved.rip, original, sizeof original);
+  thread->registers = saved;
+  thread->has_changed_registers = true;
+  return result;
+}
+
+/* Gives a new process image the virtual clock. It also makes CPUID fault, if the processor supports that. */
+void virtualize_processor(struct thread *thread, uint64_t vdso) {
+  long address = inject_call(thread, (struct call){SYS_shmat, {shared_memory_id, shared_page_address, SHM_EXEC}});
+  errno = -address;
+  check(address, "map the clock");
+  inject_call(thread, (struct call){SYS_arch_prctl, {ARCH_SET_CPUID, 0}});
+  if (vdso != 0) redirect_vdso(thread, vdso);
+}

@@ -1,0 +1,107 @@
+/** A system call that the supervisor has forwarded. Its thread is stopped, and no other runs until it has an outcome. */
+import { constants } from 'node:os';
+import type { Command, Frame, Values } from './frames.ts';
+import { callNames } from './supervisor.ts';
+
+export type ErrorName = keyof typeof constants.errno;
+
+export const failure = (error: ErrorName): number => -constants.errno[error];
+
+export type Outcome =
+  /** The result, which is a negated error number if the call fails. */
+  | number
+  /** The kernel executes the call, which must not block. */
+  | 'proceed'
+  | { readonly result: number; readonly delayNs: number }
+  /** The call is forwarded again after a delay, or once its first argument is writable. */
+  | { readonly retryAfterNs: number }
+  | 'retryWhenWritable';
+
+/** The commands that a call needs. `request` waits for the reply. */
+export interface Channel {
+  send(command: Command, values?: Values, payload?: Uint8Array): void;
+  request(command: Command, values?: Values, payload?: Uint8Array): Frame;
+}
+
+const pathBytesMax = 4096;
+const pollOut = 4;
+
+export class SystemCall {
+  readonly name: string;
+  /** Use `int` for an argument of 32 bits, whose upper half is undefined. */
+  readonly args: readonly [number, number, number, number, number, number];
+  readonly process: number;
+  /** Whether an earlier outcome made this call wait. */
+  readonly isRetry: boolean;
+  /** If the first argument is a descriptor: its stream or 0, the inode of its private file or 0, its offset and flags. */
+  readonly descriptor: Readonly<Record<'stream' | 'inode' | 'position' | 'flags', number>>;
+  readonly #channel: Channel;
+
+  constructor({ values, payload }: Frame, channel: Channel) {
+    const field = (index: number): number => payload.readDoubleLE(8 * index);
+    this.name = callNames[values[2]] ?? `number ${values[2]}`;
+    this.args = [field(0), field(1), field(2), field(3), field(4), field(5)];
+    this.process = field(6);
+    this.isRetry = field(7) === 1;
+    this.descriptor = { stream: field(8), inode: field(9), position: field(10), flags: field(11) };
+    this.#channel = channel;
+  }
+
+  int(index: number): number {
+    return (this.args[index] as number) | 0;
+  }
+
+  /** Reads the program's memory. Bytes that cannot be read are zero. */
+  read(address: number, length: number): Buffer {
+    return Buffer.concat([this.#channel.request('readMemory', [address, length]).payload], length);
+  }
+
+  readText(address: number): string {
+    const { payload } = this.#channel.request('readMemory', [address, pathBytesMax]);
+    return payload.toString('utf8', 0, payload.indexOf(0));
+  }
+
+  /** Reads 64-bit integers or pointers. */
+  readWords(address: number, count: number): number[] {
+    const bytes = this.read(address, 8 * count);
+    return Array.from({ length: count }, (_, i) => Number(bytes.readBigInt64LE(8 * i)));
+  }
+
+  /** Writes to the program's memory, unless the address is null. Returns 0, the result of a successful call. */
+  write(address: number, bytes: Uint8Array): 0 {
+    if (address !== 0) this.#channel.send('writeMemory', [address], bytes);
+    return 0;
+  }
+
+  writeWords(address: number, words: readonly number[]): 0 {
+    return this.write(address, new Uint8Array(BigInt64Array.from(words, BigInt).buffer));
+  }
+
+  /** Makes `execute` use another string for an argument. */
+  replaceText(index: number, text: string): void {
+    this.#channel.send('setArgument', [index], Buffer.from(`${text}\0`));
+  }
+
+  /** Lets the kernel execute the call, which must not block, and returns its result. */
+  execute(): number {
+    return this.#channel.request('execute').values[0];
+  }
+
+  /** Gives the program a new socket that is connected to a stream, and returns its descriptor. */
+  openStream(id: number, flags: number, forwardsData: boolean): number {
+    return this.#channel.request('openStream', [id, flags, Number(forwardsData)]).values[0];
+  }
+
+  /** Removes one of the bytes that made the first argument readable. */
+  consume(): void {
+    this.#channel.send('consume');
+  }
+
+  finish(outcome: Outcome): void {
+    if (typeof outcome === 'number') this.#channel.send('return', [outcome]);
+    else if (outcome === 'proceed') this.#channel.send('proceed');
+    else if (outcome === 'retryWhenWritable') this.#channel.send('wait', [pollOut]);
+    else if ('result' in outcome) this.#channel.send('return', [outcome.result, outcome.delayNs]);
+    else this.#channel.send('wait', [0, outcome.retryAfterNs]);
+  }
+}

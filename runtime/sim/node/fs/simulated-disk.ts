@@ -1,0 +1,92 @@
+/** The faults of a simulated machine's disk, whichever kind of program uses it. */
+import { constants } from 'node:fs';
+import type { DamagedFile, FileDamage } from '../../../../harness/fault.ts';
+import { nsPerMs } from '../../../../history/time-units.ts';
+import { applyDamage, dataEnd, fileToDamage } from '../../../file-damage.ts';
+import type { Attributes, Folder, Node } from '../../../real/fuse-disk/disk.ts';
+import type { NodeDisk } from '../../../real/fuse-disk/disks.ts';
+import { type DiskFault, FaultyDisk } from '../../../real/fuse-disk/faulty-disk.ts';
+import type { Machine } from '../incarnation.ts';
+
+/** How long a machine stays silent after a power failure. It then resets its old connections. */
+const rebootNs = 1000 * nsPerMs;
+
+/** Real files all get this time, because a fresh checkout changes theirs. */
+export const importedMs = Date.UTC(2025, 0, 1);
+
+export const attributesOf = (mode: number, timeMs = Date.now()): Attributes & { readonly bornMs: number } => ({
+  bornMs: timeMs,
+  mode,
+  uid: 0,
+  gid: 0,
+  readMs: timeMs,
+  changedMs: timeMs,
+});
+
+/** Adds an entry that is durable from the start, without syncing the program's own changes. */
+export function addDurableEntry(folder: Folder, name: string, node: Node): void {
+  node.links = 1;
+  folder.set(name, node);
+  folder.onDisk.set(name, node);
+}
+
+export abstract class SimulatedDisk implements NodeDisk {
+  readonly machine: Machine;
+  readonly ended = new Promise<void>(() => {});
+  readonly folders = [];
+  readonly disk = new FaultyDisk(attributesOf(constants.S_IFDIR | 0o755, importedMs));
+  /** Receives what is written to the plan's log files, by path. */
+  readonly followers = new Map<string, (bytes: Buffer) => void>();
+  hasLostWrites = false;
+  /** Called when a torn write has cut the power. */
+  readonly onPowerFailure = new Set<() => void>();
+
+  constructor(machine: Machine) {
+    this.machine = machine;
+  }
+
+  abstract addVolume(path: string): void;
+  /** Writes a file of the plan. */
+  abstract writeDurably(path: string, bytes: Buffer, mode?: number): void;
+  protected abstract filesInVolumes(): readonly { readonly path: string; readonly bytes: Buffer }[];
+
+  async inject(fault: DiskFault): Promise<void> {
+    if (fault.f === 'misdirect' || fault.f === 'ignored-fsync') this.hasLostWrites = true;
+    if (fault.f === 'restore-disks') this.hasLostWrites = false;
+    this.disk.inject(fault);
+  }
+
+  async syncAll(): Promise<void> {
+    this.disk.syncAll();
+  }
+
+  async reread(): Promise<void> {
+    this.disk.reread();
+  }
+
+  async failPower(kill?: () => Promise<void>): Promise<void> {
+    this.goSilent();
+    this.disk.restart();
+    await kill?.();
+  }
+
+  damage(fault: FileDamage): DamagedFile | undefined {
+    const files = this.filesInVolumes().map(({ path, bytes }) => ({
+      path,
+      bytes,
+      sizeBytes: bytes.length,
+      dataBytes: dataEnd(bytes),
+    }));
+    const file = fileToDamage(fault, this.machine.id, files);
+    if (file === undefined) return undefined;
+    const { content, done } = applyDamage(fault, this.machine.id, file.path, file.bytes);
+    this.writeDurably(file.path, content);
+    return done;
+  }
+
+  protected goSilent(): void {
+    const { machine } = this;
+    machine.hasPower = false;
+    machine.world.at(machine.world.now + rebootNs, undefined, () => Object.assign(machine, { hasPower: true }));
+  }
+}

@@ -1,0 +1,175 @@
+/**
+ * Connects the supervisor of one machine to the simulation.
+ *
+ * Each step is one event: the supervisor runs the machine's threads up to the simulator's next event, or until they wait
+ * and have something to report. The machine's time may then be slightly ahead, as that of a busy Node.js program is.
+ */
+import { ProgramHung } from '../../../../harness/diagnostics/failures.ts';
+import { stepLimitS } from '../../../../harness/step-limit.ts';
+import { type Command, type Ending, endings, type Frame, nullTerminated, type Values } from '../../native/frames.ts';
+import { RootFolder } from '../../native/root-folder.ts';
+import { callNames, Supervisor } from '../../native/supervisor.ts';
+import { type Channel, type Outcome, SystemCall } from '../../native/system-call.ts';
+import { wallOffsetUs } from '../apis/clocks.ts';
+import { Incarnation, type Machine } from '../incarnation.ts';
+import { runAs } from '../running.ts';
+import { transcriptOf } from './transcript.ts';
+
+/** The uptime at which the monotonic clock starts, because programs may treat small readings as special. */
+const bootNs = 1000e9;
+
+/** Each machine stalls its threads at one of these rates. Races need frequent stalls, and long sequences rare ones. */
+const stallRarities = [16, 64, 256, 1024];
+
+/** The simulator's end of a pipe or a socket. */
+export interface Stream {
+  readonly owner: Incarnation;
+  written?(bytes: Buffer): void;
+  ended?(ending: Ending): void;
+  congested?(isCongested: boolean): void;
+}
+
+/** A program with all of its processes. */
+export interface Supervised extends Incarnation {
+  handle(call: SystemCall): Outcome;
+  exited(code: number): void;
+}
+
+export class Kernel implements Channel {
+  readonly machine: Machine;
+  readonly root: RootFolder;
+  readonly streams = new Map<number, Stream>();
+  readonly programs = new Map<number, Supervised>();
+  /** Called after each step. */
+  readonly afterStep = new Set<() => void>();
+  readonly #supervisor: Supervisor;
+  /** Owns the events of the steps. */
+  readonly #owner: Incarnation;
+  /** The times of the events that are queued, the earliest last. */
+  readonly #alarms: number[] = [];
+  #nextStepAt = Number.POSITIVE_INFINITY;
+  #lastId = 0;
+  #isInStep = false;
+
+  /** Must be called outside the simulation. */
+  constructor(machine: Machine, forwardsFileChanges: boolean) {
+    this.machine = machine;
+    this.#supervisor = Supervisor.acquire();
+    this.#owner = new Incarnation(machine);
+    // A step that threw has left the supervisor in the middle of a call.
+    this.#owner.onEnd(() => runAs(undefined, () => this.#supervisor[this.#isInStep ? 'discard' : 'release']()));
+    const { timing } = this.#owner;
+    const settings = [timing.below(2 ** 31), timing.pick(stallRarities), stepLimitS] as const;
+    this.#supervisor.send('configure', settings, Buffer.of(Number(forwardsFileChanges)));
+    this.root = new RootFolder(this.#supervisor.root, (...paths) =>
+      this.request('mount', [], nullTerminated(...paths)),
+    );
+  }
+
+  /** Returns the first of some new ids for programs and streams. */
+  allocateIds(count = 1): number {
+    this.#lastId += count;
+    return this.#lastId - count + 1;
+  }
+
+  /** The machine's monotonic clock, including the time that the current step has taken. */
+  get monotonicNs(): number {
+    return bootNs + this.machine.clock.monotonicNs(this.#owner.now);
+  }
+
+  /** Queues a command, and schedules a step in which it takes effect. */
+  send(command: Command, values?: Values, payload?: Uint8Array): void {
+    if (!this.#owner.isAlive) return;
+    this.#supervisor.send(command, values, payload);
+    this.wake();
+  }
+
+  request(command: Command, values?: Values, payload?: Uint8Array): Frame {
+    this.#supervisor.send(command, values, payload);
+    return runAs(undefined, () => this.#exchange());
+  }
+
+  /** Schedules a step. During a call it is not needed, because the supervisor reads all commands before it continues. */
+  wake(): void {
+    if (!this.#isInStep) this.#scheduleStep(this.#owner.now);
+  }
+
+  #scheduleStep(time: number): void {
+    this.#nextStepAt = Math.min(time, this.#nextStepAt);
+    if (this.#nextStepAt >= (this.#alarms.at(-1) ?? Number.POSITIVE_INFINITY)) return;
+    this.#alarms.push(this.#nextStepAt);
+    this.machine.world.at(this.#nextStepAt, this.#owner, this.#onAlarm);
+  }
+
+  readonly #onAlarm = (): void => {
+    this.#alarms.pop();
+    if (this.#nextStepAt <= this.#owner.now) runAs(undefined, () => this.#step());
+    else this.#scheduleStep(this.#nextStepAt);
+  };
+
+  #step(): void {
+    const { world, clock } = this.machine;
+    const horizon = bootNs + clock.monotonicNs(Math.max(this.#owner.now, world.nextEventAt));
+    this.#isInStep = true;
+    let frame = this.request('run', [this.monotonicNs, horizon, wallOffsetUs(this.#owner) - bootNs / 1000]);
+    for (; frame.type === 'call'; frame = this.#exchange()) {
+      const call = new SystemCall(frame, this);
+      call.finish((this.programs.get(frame.values[1]) as Supervised).handle(call));
+    }
+    this.#isInStep = false;
+    world.stateOf(transcriptOf).addCalls(this.#owner, frame.payload);
+    const next = frame.values[1];
+    this.#nextStepAt = Number.POSITIVE_INFINITY;
+    if (this.#supervisor.hasQueuedCommands) this.wake();
+    else if (next !== -1) this.#scheduleStep(Math.max(this.#owner.now, this.#worldTimeOf(next)));
+    for (const work of this.afterStep) work();
+  }
+
+  #worldTimeOf(monotonicNs: number): number {
+    return this.machine.clock.whenMonotonic(monotonicNs - bootNs, this.machine.world.now);
+  }
+
+  /** Sends the queued commands, and handles events until the supervisor waits for more. Returns its last event. */
+  #exchange(): Frame {
+    const reports: Frame[] = [];
+    this.#supervisor.flush();
+    for (;;) {
+      const frame = this.#supervisor.receive();
+      const { type, values, payload } = frame;
+      if (type === 'hung') throw this.#hangOf(values[1]);
+      if (type !== 'idle' && type !== 'call' && type !== 'reply') {
+        reports.push({ type, values, payload: Buffer.from(payload) });
+        continue;
+      }
+      for (const report of reports) this.#dispatch(report);
+      if (type !== 'reply') this.#advanceTo(values[0]);
+      return frame;
+    }
+  }
+
+  #advanceTo(monotonicNs: number): void {
+    const time = this.#worldTimeOf(monotonicNs);
+    this.#owner.busyUntilNs = time;
+    for (const program of this.programs.values()) program.busyUntilNs = time;
+  }
+
+  #dispatch({ type, values: [id, value, time], payload }: Frame): void {
+    const stream = this.streams.get(id);
+    this.#advanceTo(time);
+    if (type === 'ended' && endings[value] !== 'shutDown') this.streams.delete(id);
+    if (type === 'exited') this.programs.get(id)?.exited(value);
+    else if (stream?.owner.isAlive !== true) return;
+    else if (type === 'received') stream.written?.(payload);
+    else if (type === 'ended') stream.ended?.(endings[value] as Ending);
+    else stream.congested?.(value === 1);
+  }
+
+  #hangOf(callNumber: number): Error {
+    const { id } = this.machine;
+    if (callNumber !== -1)
+      return new Error(`${id} is blocked in ${callNames[callNumber]}, which the supervisor did not expect`);
+    return new ProgramHung(
+      `${id} computed for ${stepLimitS} s without a system call; if it is not an endless loop, set FTEST_STEP_LIMIT to more seconds`,
+    );
+  }
+}

@@ -1,0 +1,99 @@
+/** An incarnation that runs an unmodified Linux program, with its threads and child processes, under the supervisor. */
+import { constants } from 'node:os';
+import { FileError } from '../../../real/fuse-disk/disk.ts';
+import { nullTerminated } from '../../native/frames.ts';
+import { failure, type Outcome, type SystemCall } from '../../native/system-call.ts';
+import { refuse } from '../escapes.ts';
+import { Incarnation } from '../incarnation.ts';
+import type { Launch } from '../programs/program.ts';
+import { runAs } from '../running.ts';
+import type { NativeDisk } from './disk.ts';
+import { fileCalls } from './file-calls.ts';
+import type { Kernel, Supervised } from './kernel.ts';
+import { factCalls } from './machine-facts.ts';
+import { socketCalls } from './socket-calls.ts';
+import { timerCalls } from './timers.ts';
+
+export type NativeLaunch = Pick<Launch, 'file' | 'args' | 'cwd' | 'env'>;
+
+/** Returns undefined to leave the call to the next table. */
+export type CallHandlers = Readonly<Record<string, (call: SystemCall, program: NativeProgram) => Outcome | undefined>>;
+
+const handlerTables = [socketCalls, timerCalls, factCalls, fileCalls];
+
+export class NativeProgram extends Incarnation implements Supervised {
+  readonly kernel: Kernel;
+  readonly disk: NativeDisk;
+  /** Called when input begins or ceases to wait for the program. */
+  onCongestion: ((isCongested: boolean) => void) | undefined;
+  /** The program's id. Its standard input, output, and error are the next three. */
+  readonly #id: number;
+  readonly #onExit: Launch['exited'];
+
+  constructor(disk: NativeDisk, launch: NativeLaunch & Pick<Launch, 'output' | 'exited'>) {
+    const { kernel } = disk;
+    const { cwd, file, args, env } = launch;
+    super(kernel.machine);
+    this.kernel = kernel;
+    this.disk = disk;
+    this.#onExit = launch.exited;
+    this.#id = kernel.allocateIds(4);
+    kernel.programs.set(this.#id, this);
+    kernel.streams.set(this.#id + 1, { owner: this, congested: (isCongested) => this.onCongestion?.(isCongested) });
+    for (const fd of [1, 2] as const) {
+      kernel.streams.set(this.#id + 1 + fd, { owner: this, written: (bytes) => launch.output(fd, bytes) });
+    }
+    const words = [cwd, file, file, ...args, ...Object.entries(env).map(([name, value]) => `${name}=${value}`)];
+    runAs(undefined, () => disk.prepareFor(words));
+    kernel.send('start', [this.#id, this.#id + 1, args.length + 1], nullTerminated(...words));
+  }
+
+  writeInput(bytes: Uint8Array): void {
+    this.kernel.send('send', [this.#id + 1], bytes);
+  }
+
+  closeInput(): void {
+    this.kernel.send('close', [this.#id + 1]);
+  }
+
+  signal(name: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {
+    if (!this.isAlive) return;
+    if (name === 'SIGSTOP') this.pause();
+    else if (name === 'SIGCONT') this.resume();
+    else {
+      // The program ends first, so that a machine without power does not close its connections.
+      this.exited(128 + constants.signals.SIGKILL);
+      this.kernel.request('kill', [this.#id]);
+      this.kernel.wake();
+    }
+  }
+
+  override pause(): void {
+    super.pause();
+    this.kernel.send('pause', [this.#id, 1]);
+  }
+
+  override resume(): void {
+    super.resume();
+    this.kernel.send('pause', [this.#id, 0]);
+  }
+
+  exited(code: number): void {
+    this.kernel.programs.delete(this.#id);
+    this.end();
+    this.world.at(this.now, this.world.harness, () => this.#onExit(code));
+  }
+
+  handle(call: SystemCall): Outcome {
+    try {
+      for (const handlers of handlerTables) {
+        const outcome = handlers[call.name]?.(call, this);
+        if (outcome !== undefined) return outcome;
+      }
+    } catch (error) {
+      if (error instanceof FileError) return failure(error.code);
+      throw error;
+    }
+    return refuse(this, `made the system call ${call.name}`);
+  }
+}

@@ -1,0 +1,91 @@
+/**
+ * UDP. Each datagram has its own latency, so datagrams may overtake each other. Broadcast and multicast reach every node
+ * of the cluster.
+ */
+import type { Incarnation, Machine } from '../incarnation.ts';
+import type { Address } from './connection.ts';
+import { isLoopback, linksOf } from './links.ts';
+import { Ports } from './ports.ts';
+import { trafficOf } from './traffic.ts';
+
+const datagramBytesMax = 65_507;
+/** The default of `net.core.rmem_default`. A paused process loses the datagrams that do not fit. */
+export const bufferBytes = 212_992;
+
+/** A rate limit drops a datagram that would wait longer, as it does in the real runtimes. */
+const queueNsMax = 1e9;
+
+export const isMulticast = (address: string): boolean => /^2(?:2[4-9]|3\d)\./.test(address);
+export const isBroadcast = (address: string): boolean => address.endsWith('.255');
+
+const socketsOf = (): Ports<DatagramSocket> => new Ports();
+
+/** Called in an event of the socket's owner. Returns false if it drops the datagram. */
+type Deliver = (bytes: Buffer, from: Address) => boolean;
+
+export class DatagramSocket {
+  readonly owner: Incarnation;
+  readonly groups = new Set<string>();
+  address = '0.0.0.0';
+  port = 0;
+  remote: Address | undefined;
+  readonly #deliver: Deliver;
+  #unreadBytes = 0;
+
+  constructor(owner: Incarnation, deliver: Deliver) {
+    this.owner = owner;
+    this.#deliver = deliver;
+  }
+
+  /** Returns the code of the error if the socket cannot be bound. */
+  bind(address: string, port: number, isShared: boolean): string | undefined {
+    const { world, machine } = this.owner;
+    const ports = world.stateOf(socketsOf);
+    this.address = isMulticast(address) ? '0.0.0.0' : address;
+    this.port = port || ports.allocate(machine);
+    return ports.bind(machine, this.port, this, isShared);
+  }
+
+  close(): void {
+    this.owner.world.stateOf(socketsOf).unbind(this.owner.machine, this.port, this);
+  }
+
+  /** Returns false if the datagram is too large. */
+  send(bytes: Buffer, { address, port }: Address): boolean {
+    const { owner } = this;
+    const { world, machine } = owner;
+    if (bytes.length > datagramBytesMax) return false;
+    const links = world.stateOf(linksOf);
+    const toAll = isMulticast(address) || isBroadcast(address);
+    const sender = isLoopback(address) ? address : machine.address;
+    for (const to of toAll ? links.machines : [links.resolveOrRefuse(owner, address)]) {
+      if (owner.isAlive) this.#transmit(bytes, to, { address, port }, sender);
+    }
+    return true;
+  }
+
+  #transmit(bytes: Buffer, to: Machine, { address, port }: Address, sender: string): void {
+    const { world, machine, now } = this.owner;
+    const link = world.stateOf(linksOf).between(machine, to);
+    const row = world.stateOf(trafficOf).sent(this, to, bytes);
+    const from = { address: sender, port: this.port };
+    if (link.idleAtNs - now > queueNsMax) return;
+    world.at(link.arrivalOf(link.enqueue(now, bytes.length)), undefined, () => {
+      if (!link.delivers()) return;
+      const receivers = world.stateOf(socketsOf).receivers(to, address, port);
+      const isGroup = isMulticast(address);
+      for (const each of isGroup || isBroadcast(address) ? receivers : receivers.slice(-1)) {
+        if (!isGroup || each.groups.has(address)) each.#receive(Buffer.from(bytes), from, row);
+      }
+    });
+  }
+
+  #receive(bytes: Buffer, from: Address, row: number): void {
+    if (this.#unreadBytes > bufferBytes || (this.remote !== undefined && this.remote.port !== from.port)) return;
+    this.#unreadBytes += bytes.length;
+    this.owner.after(0, () => {
+      this.#unreadBytes -= bytes.length;
+      if (this.#deliver(bytes, from)) this.owner.world.stateOf(trafficOf).arrived(row);
+    });
+  }
+}

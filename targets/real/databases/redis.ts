@@ -1,0 +1,60 @@
+/** Redis as one of a target's `databases`. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { resolve } from 'node:path';
+import { installationOnPath } from '../../../harness/systems/container-system.ts';
+import { databasePorts, type RedisDatabase } from '../../../harness/systems/databases.ts';
+import { findIn, programIn } from '../../../harness/systems/program-dir.ts';
+import type { DatabaseKind } from './with-databases.ts';
+
+const defaults = { appendonly: 'yes', appendfsync: 'always', save: '', 'protected-mode': 'no' };
+
+const wordsOf = (value: string | number | boolean): readonly string[] =>
+  typeof value === 'boolean' ? [value ? 'yes' : 'no'] : String(value).split(' ');
+
+export const redisKind: DatabaseKind<RedisDatabase> = {
+  fields: {},
+  refusalOf(setting, value) {
+    if (setting === 'io-threads' && Number(value) > 1)
+      return 'its I/O threads wait in a loop that the simulator cannot interrupt';
+    return ['port', 'dir', 'bind', 'daemonize', 'requirepass'].includes(setting)
+      ? 'ftest manages that setting'
+      : undefined;
+  },
+  plan({ settings, programDir }, { ports, folder }) {
+    const home = programDir && resolve(programDir);
+    const server = home ? (findIn(home, 'valkey-server') ?? programIn(home, 'redis-server')) : 'redis-server';
+    const all = { ...defaults, ...settings, port: ports[databasePorts.redis] as number };
+    const flags = Object.entries(all).flatMap(([name, value]) => [`--${name}`, ...wordsOf(value)]);
+    return {
+      image: home
+        ? {
+            programs: [{ name: 'sh', debianPackage: 'dash' }],
+            files: [server],
+            installation: { server, isSelected: true },
+          }
+        : {
+            programs: [
+              { name: server, toHaveIt: 'apt-get install redis-server, brew install redis, or set programDir' },
+            ],
+            official: 'redis:7.4',
+            installation: installationOnPath(server, '6.2'),
+          },
+      entrypoint: [server, ...flags, '--dir', folder],
+      volumes: [folder],
+    };
+  },
+  async version({ host, ports }, signal) {
+    const socket = connect({ host, port: ports[databasePorts.redis] as number });
+    try {
+      // PING fails while the server loads its data.
+      socket.write('PING\r\nINFO server\r\n');
+      let reply = '';
+      while (!/^-|redis_version:.*\r/.test(reply)) reply += (await once(socket, 'data', { signal }))[0];
+      if (reply.startsWith('-')) throw new Error(reply.split('\r')[0]);
+      return `Redis ${/redis_version:(.*)\r/.exec(reply)?.[1]}`;
+    } finally {
+      socket.on('error', () => {}).destroy();
+    }
+  },
+};

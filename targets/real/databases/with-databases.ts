@@ -1,0 +1,111 @@
+/** Expands a target's `databases` into roles, ports, plans, and readiness checks. */
+
+import { asJson } from '../../../harness/diagnostics/definition-checks.ts';
+import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
+import { SpecError } from '../../../harness/spec.ts';
+import type {
+  ContainerPlan,
+  ContainerSystem,
+  Endpoint,
+  Placement,
+  Roles,
+} from '../../../harness/systems/container-system.ts';
+import { type Database, databaseOf, databasePorts } from '../../../harness/systems/databases.ts';
+import { postgresKind } from './postgres.ts';
+import { redisKind } from './redis.ts';
+
+/** How ftest runs one kind of database. */
+export interface DatabaseKind<Definition> {
+  /** The fields beside `kind`, each with a description of its type and a check. */
+  readonly fields: Readonly<Record<string, readonly [type: string, isValid: (value: unknown) => boolean]>>;
+  /** Returns the reason why a setting is not allowed, if it is not. */
+  refusalOf(setting: string, value: string): string | undefined;
+  plan(database: Definition, placement: Placement): ContainerPlan;
+  /** Resolves with the server's version once it serves requests. */
+  version(endpoint: Endpoint, signal: AbortSignal): Promise<string | undefined>;
+}
+
+const kinds = { postgres: postgresKind, redis: redisKind } as Readonly<Record<string, DatabaseKind<Database>>>;
+
+const kindOf = ({ kind }: Database): DatabaseKind<Database> => kinds[kind] as DatabaseKind<Database>;
+
+const isSettings = (value: unknown): boolean =>
+  typeof value === 'object' &&
+  Object.values(value ?? [null]).every((each) => /^(?:string|number|boolean)$/.test(typeof each));
+
+const commonFields: DatabaseKind<Database>['fields'] = {
+  kind: ['a name', () => true],
+  settings: ['an object of strings, numbers, and booleans', isSettings],
+  programDir: ['a path', (value) => typeof value === 'string'],
+};
+
+const appNodesDefault = 2;
+
+function checkDatabase(name: string, database: Database): void {
+  const subject = `the database ${name}`;
+  if (!Object.hasOwn(kinds, database?.kind)) {
+    throw SpecError.invalidDefinition(
+      `${subject} must have the kind "postgres" or "redis", got ${asJson(database?.kind)}`,
+    );
+  }
+  const fields = { ...commonFields, ...kindOf(database).fields };
+  for (const [field, value] of Object.entries(database)) {
+    const [type, isValid] = fields[field] ?? [];
+    if (isValid === undefined)
+      throw SpecError.invalidDefinition(unknownName(`field of ${subject}`, field, Object.keys(fields)));
+    if (value === undefined || isValid(value)) continue;
+    throw SpecError.invalidDefinition(`${subject} has an invalid ${field}: expected ${type}, got ${asJson(value)}`);
+  }
+  for (const [setting, value] of Object.entries(database.settings ?? {})) {
+    const reason = kindOf(database).refusalOf(setting.toLowerCase(), String(value));
+    if (reason !== undefined)
+      throw SpecError.unsupported(`${subject} cannot set ${setting} to ${value}, because ${reason}`);
+  }
+}
+
+/** Expanding a target twice, as `extendTarget` does, has the same result as expanding it once. */
+export function withDatabases<System extends ContainerSystem>(system: System): System {
+  const { databases, roles, clientPorts, peerPorts } = system;
+  if (databases === undefined) return system;
+  if (typeof databases !== 'object' || databases === null || Array.isArray(databases)) {
+    throw SpecError.invalidDefinition(
+      `the target ${system.name} has invalid databases: expected an object such as { db: { kind: 'postgres' } }, got ${asJson(databases)}`,
+    );
+  }
+  for (const [name, database] of Object.entries(databases)) checkDatabase(name, database);
+  const ports: readonly number[] = Object.values(databases).map(({ kind }) => databasePorts[kind]);
+  const ownPorts = clientPorts.filter((port) => !ports.includes(port));
+  const withRoles = (own: Roles = { app: { nodes: system.sizes?.[0] ?? appNodesDefault, quorum: false } }): Roles => {
+    const taken = Object.keys(databases).find((name) => own[name] !== undefined && own[name].clients !== false);
+    if (taken !== undefined)
+      throw SpecError.invalidDefinition(`the target ${system.name} has both a role and a database named ${taken}`);
+    return {
+      ...own,
+      ...Object.fromEntries(Object.keys(databases).map((name) => [name, { nodes: 1, clients: false }])),
+    };
+  };
+  return {
+    ...system,
+    roles: typeof roles === 'function' ? (options) => withRoles(roles(options)) : withRoles(roles),
+    clientPorts: [...new Set([...clientPorts, ...ports])],
+    peerPorts: [...new Set([...peerPorts, ...ports])],
+    ...(system.clientRouting !== 'cluster' && {
+      balancedPorts: system.balancedPorts ?? Object.fromEntries(ownPorts.map((port) => [port, {}])),
+    }),
+    clientPortsOf(id) {
+      const database = databaseOf(system, id.replace(/1$/, ''));
+      return database === undefined ? (system.clientPortsOf?.(id) ?? ownPorts) : [databasePorts[database.kind]];
+    },
+    plan(placement) {
+      const database = databaseOf(system, placement.role);
+      return database === undefined ? system.plan(placement) : kindOf(database).plan(database, placement);
+    },
+    watcherOf(role) {
+      const database = databaseOf(system, role);
+      if (database === undefined) return undefined;
+      const { version } = kindOf(database);
+      const ready = (endpoint: Endpoint, signal: AbortSignal) => version(endpoint, signal).then(() => true);
+      return { clientPorts: [databasePorts[database.kind]], ready, version };
+    },
+  };
+}
