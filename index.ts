@@ -6,6 +6,7 @@
  *     const { results } = await run({ target: 'raft', nemesis: ['partition'], seed: 7 })
  *     const verdict = check(await readHistory('history.edn'), { workload: 'cas-register' })
  */
+
 export type { Validity, Verdict } from './checkers/checker.ts';
 export type { KeyFailure, LinearizableVerdict, Linearization } from './checkers/linearizable/evidence.ts';
 export {
@@ -32,11 +33,11 @@ export { check } from './engine/check/check.ts';
 export { type CheckedHistories, type CheckFilesOptions, checkFiles } from './engine/check/check-files.ts';
 export type { CheckedHistory, RefusedHistory } from './engine/check/checked-history.ts';
 export { type Config, defineConfig } from './engine/config/define-config.ts';
+export { defineTarget } from './engine/config/define-server.ts';
 export {
   defineCluster,
   defineStack,
   defineStateMachine,
-  defineTarget,
   type StateMachineDefinition,
 } from './engine/config/define-target.ts';
 export { extendTarget, type TargetExtension } from './engine/config/extend-target.ts';
@@ -78,6 +79,7 @@ export type {
   SystemClient,
   SystemOperation,
 } from './harness/systems/container-system.ts';
+export type { Database, PostgresDatabase, RedisDatabase } from './harness/systems/databases.ts';
 export type {
   ClusterFaults,
   ClusterLink,

@@ -1,7 +1,23 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+
 /** Returns the CPU time of all threads of this process. It depends less on machine load than wall time does. */
 export function cpuSeconds(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e6;
+}
+
+/** Returns the CPU time of this process's running children, and of all that they have waited for. It is 0 without /proc. */
+export function childCpuSeconds(): number {
+  const ticksPerSecond = 100;
+  const stats = (existsSync('/proc/self') ? readdirSync('/proc') : []).flatMap((pid) => {
+    try {
+      return [readFileSync(`/proc/${pid}/stat`, 'latin1').replace(/.*\) /s, '').split(' ').map(Number)];
+    } catch {
+      return [];
+    }
+  });
+  const children = stats.filter(([, parent]) => parent === process.pid);
+  return children.flatMap((fields) => fields.slice(11, 15)).reduce((sum, ticks) => sum + ticks, 0) / ticksPerSecond;
 }
 
 export interface ResourceUsage {

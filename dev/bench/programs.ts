@@ -1,47 +1,75 @@
 /**
- * Measures the simulator for Node.js programs with antietcd: three nodes, 20 s of load at 10 ops per second, and faults.
- * The CPU time is that of the whole process, including the checks and the garbage collector.
+ * Measures the simulator for programs. The CPU time is that of the whole process, including the checks and the garbage
+ * collector, and of all native programs and their supervisors.
  *
- *     npm run bench -- programs [RUNS]
+ *     npm run bench -- programs [antietcd|shop|etcd] [RUNS]
  */
 
+import { statfsSync } from 'node:fs';
+import { freemem, tmpdir, totalmem } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { findConfig } from '../../engine/config/config.ts';
 import { createRegistry } from '../../engine/registry.ts';
 import { performUnwatched } from '../../engine/runs/perform.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
-import { cpuSeconds } from './cpu-time.ts';
+import { withNodeNames } from '../../harness/systems/roles.ts';
+import { childCpuSeconds, cpuSeconds } from './cpu-time.ts';
 
 const warmUpRuns = 20;
 const reports = 5;
 
-const spec: TestSpec = {
-  ...defaultSpec('antietcd', 'register', 0, 3),
-  ...{ nemesis: ['partition', 'kill', 'pause'], rate: 10, timeLimitMs: 20_000, nemesisIntervalMs: 5000 },
+const cases: Readonly<Record<string, TestSpec>> = {
+  antietcd: {
+    ...defaultSpec('antietcd', 'register', 0, 3),
+    ...{ nemesis: ['partition', 'kill', 'pause'], rate: 10, timeLimitMs: 20_000, nemesisIntervalMs: 5000 },
+  },
+  shop: {
+    ...defaultSpec('shop', 'bank', 0, 2),
+    rate: 100,
+    timeLimitMs: 500,
+    config: 'examples/10-shop/ftest.config.ts',
+  },
+  etcd: { ...defaultSpec('etcd', 'register', 0, 3), rate: 25, timeLimitMs: 60_000 },
 };
 
-export async function benchPrograms([count = '1000']: readonly string[]): Promise<void> {
+export async function benchPrograms([name = 'antietcd', count = '1000']: readonly string[]): Promise<void> {
   setFlagsFromString('--expose-gc');
   const collectGarbage = runInNewContext('gc');
+  const { config, ...base } = cases[name] as TestSpec;
   // The simulation stays on this thread, so that its heap can be measured.
-  const registry = createRegistry({ isLocal: true });
+  const registry = createRegistry({
+    isLocal: true,
+    custom: config === undefined ? {} : ((await findConfig(config)) ?? {}),
+  });
+  const spec = withNodeNames(base, registry.targets.get(name)!);
+  const allCpuSeconds = (): number => cpuSeconds() + childCpuSeconds();
   let seed = 0;
-  const run = async (runs: number): Promise<number> => {
-    let [simulatedS, startCpuS] = [0, cpuSeconds()];
+  const run = async (runs: number): Promise<string> => {
+    let [simulatedS, startCpuS] = [0, allCpuSeconds()];
     for (let i = 0; i < runs; i++) {
       const { results } = await performUnwatched({ ...spec, seed: seed++ }, registry, unrecorded);
       simulatedS += results.simulatedMs / 1000;
     }
-    return simulatedS / (cpuSeconds() - startCpuS);
+    const cpuS = allCpuSeconds() - startCpuS;
+    return `${Math.round((60 * runs) / cpuS)} runs per CPU minute, ${(simulatedS / cpuS).toFixed(1)} simulated s per CPU s`;
   };
-  await run(warmUpRuns);
-  for (let report = 0; report < reports; report++) {
-    const rate = await run(Math.ceil(Number(count) / reports));
+  const runsPerReport = Math.ceil(Number(count) / reports);
+  await run(Math.min(warmUpRuns, runsPerReport));
+  for (let report = 1; report <= reports; report++) {
+    const speed = await run(runsPerReport);
     collectGarbage();
-    const [heap, rss] = [getHeapStatistics().used_heap_size, process.memoryUsage.rss()].map((bytes) => bytes >>> 20);
+    const { blocks, bfree, bsize } = statfsSync(tmpdir());
+    const bytes = [
+      getHeapStatistics().used_heap_size,
+      process.memoryUsage.rss(),
+      totalmem() - freemem(),
+      (blocks - bfree) * bsize,
+    ];
+    const [heap, rss, memory, disk] = bytes.map((each) => Math.round(each / 2 ** 20));
     console.log(
-      `${seed - warmUpRuns} runs: ${Math.round(rate)} simulated s per CPU s, heap ${heap} MiB, RSS ${rss} MiB`,
+      `${report * runsPerReport} runs: ${speed}; MiB: heap ${heap}, RSS ${rss}, machine ${memory}, disk ${disk}`,
     );
   }
 }

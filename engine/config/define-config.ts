@@ -15,7 +15,8 @@ import { services } from '../../node-contract/services/index.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { workloads as knownWorkloads } from '../../workloads/index.ts';
 import { fullTargetName } from '../registry.ts';
-import { checkDefaultWorkload, checkGuarantees, defineCluster, defineTarget } from './define-target.ts';
+import { defineTarget } from './define-server.ts';
+import { checkDefaultWorkload, checkGuarantees, defineCluster } from './define-target.ts';
 
 /** The contents of a config file. Names must be unique within each list. */
 export interface Config {

@@ -8,25 +8,12 @@ import type { ContainerSystem } from '../../harness/systems/container-system.ts'
 import type { ExternalCluster, FaultDefinitions } from '../../harness/systems/external-cluster.ts';
 import { completeStack, type StackDefinition } from '../../harness/systems/stack.ts';
 import { type ClusterDefinition, completeCluster } from '../../harness/systems/validate-cluster.ts';
-import { completeTarget, type TargetDefinition } from '../../harness/systems/validate-target.ts';
 import type { Workload } from '../../harness/test-parts.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { NodeSystem, Target } from '../../node-contract/system.ts';
-import { withDatabases } from '../../targets/real/databases/with-databases.ts';
 import { workloads } from '../../workloads/index.ts';
 import { maelstromWorkloads } from '../../workloads/maelstrom/index.ts';
-
-/**
- * Defines a target whose nodes are servers that ftest starts, in containers or as processes. Fills in defaults, and
- * calls `plan` once to validate it. Throws a SpecError if the definition is invalid.
- */
-export function defineTarget(definition: TargetDefinition): Defined<ContainerSystem> {
-  const system = completeTarget(definition, withDatabases);
-  checkDefaultWorkload(system);
-  checkGuarantees(system);
-  return system;
-}
 
 /**
  * Defines a Docker Compose stack as a target. The Compose files are resolved when a test starts. Throws a SpecError if

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import { firstPlan } from '../../harness/systems/validate-target.ts';
 import { thirdPartyTargets } from '../../targets/real/index.ts';
-import { defineTarget } from './define-target.ts';
+import { defineTarget } from './define-server.ts';
 import { extendTarget } from './extend-target.ts';
 
 const { etcd, redis } = thirdPartyTargets;

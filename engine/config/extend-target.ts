@@ -7,7 +7,7 @@ import type { ContainerPlan, ContainerSystem, Placement } from '../../harness/sy
 import { withProgramDir } from '../../harness/systems/program-dir.ts';
 import type { TargetDefinition } from '../../harness/systems/validate-target.ts';
 import type { ServiceName } from '../../node-contract/service.ts';
-import { defineTarget } from './define-target.ts';
+import { defineTarget } from './define-server.ts';
 
 /** The changes that `extendTarget` makes. Any other field of a target's definition replaces that of the base. */
 export interface TargetExtension extends Partial<TargetDefinition> {

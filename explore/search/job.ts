@@ -13,12 +13,8 @@ import { displayText } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { CoveredLines } from './code-coverage.ts';
 import { CoverageFeatures, Overlaps } from './coverage-features.ts';
-
-
-
+import { firstDifference, repeatOneIn, transcriptDifference } from './determinism.ts';
 import type { Progress } from './exploration.ts';
-
-
 import { QuickRuns } from './quick-runs.ts';
 import type { Recording } from './real-job.ts';
 import { invariantViolationOf, isSameViolation, type Violation, violationOf } from './violation.ts';

@@ -15,7 +15,7 @@ import {
 
 export function chooseProgramRun(random: Random, space: SearchSpace, preset: SimulatedBudget): TestSpec {
   const { base, fixed, nemeses, services } = space;
-  const nodes = chooseNodes(random, space, [3, 3, 3, 5]);
+  const nodes = chooseNodes(random, space, base.roles?.[0]?.hasQuorum === false ? [2, 2, 3] : [3, 3, 3, 5]);
   const timeLimitMs = fixed.has('timeLimitMs') ? base.timeLimitMs : random.pick(preset.durationsMs);
   const tolerated = preset.faults?.filter((names) => names.every((name) => nemeses.includes(name))) ?? [];
   const fields = {

@@ -72,6 +72,8 @@ _Noreturn void serve_commands(void) {
         run_until(second);
         break;
       case END:
+        // The kernel would kill them too, but without adding their CPU time to the launcher's.
+        while (threads != NULL) kill_program(threads->program);
         _exit(0);
       default:
         fail("understand a command");

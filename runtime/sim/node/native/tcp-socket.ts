@@ -146,6 +146,7 @@ export class TcpSocket extends Socket implements Receiver, Listener {
     this.#end = end;
     this.local = end.local;
     end.receiver = this;
+    end.ownsBlockedWrites = true;
   }
 
   #applyKeepAlive(): void {

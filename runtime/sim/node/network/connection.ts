@@ -57,6 +57,8 @@ export class ConnectionEnd {
   readonly remote: Address;
   receiver: Receiver | undefined;
   isEncrypted = false;
+  /** Whether even the bytes of a blocked write have left the program, so that closing does not drop them. */
+  ownsBlockedWrites = false;
   peer: ConnectionEnd | undefined;
   readonly #world: World;
   readonly #links: Links;
@@ -152,7 +154,8 @@ export class ConnectionEnd {
     if (this.#isClosed) return;
     // The bytes of a blocked write have not reached the kernel.
     const { segments } = this.#outbox;
-    while (this.#onWritable !== undefined && this.#unreadBytes > bufferBytes && segments.length > 1) {
+    const dropsBlockedWrite = this.#onWritable !== undefined && !this.ownsBlockedWrites;
+    while (dropsBlockedWrite && this.#unreadBytes > bufferBytes && segments.length > 1) {
       this.#unreadBytes -= (segments.pop() as Segment).sizeBytes;
     }
     if (this.peer === undefined) this.#isSilent = true;
