@@ -1,10 +1,9 @@
 /**
- * An Express service with real PostgreSQL and Redis in the deterministic simulator.
+ * Express services with real PostgreSQL and Redis in the deterministic simulator.
  *
  *     npx ftest explore shop --config examples/10-shop/ftest.config.ts --target-option bug=lost-update
  *
- * The other bugs need a workload: double-booking needs unique-ids, and expired-lock needs counter. The bug deadlock only
- * causes errors, so it needs --strict.
+ * The bug double-booking needs --workload unique-ids. The bug deadlock only causes errors, so it needs --strict.
  */
 import { fileURLToPath } from 'node:url';
 import { type ClientSetting, defineConfig, defineTarget, HttpClient, type ServiceOp, type SystemClient } from 'ftest';
@@ -28,23 +27,37 @@ const clientFor =
     };
   };
 
-const bugs = ['lost-update', 'double-booking', 'deadlock', 'expired-lock'];
+const bugOption = (...bugs: string[]) => ({ name: 'bug', values: ['none', ...bugs], summary: 'The bug to plant.' });
 
 const shop = defineTarget({
   name: 'shop',
   defaultWorkload: 'bank',
-  databases: { db: { kind: 'postgres', schema: beside('schema.sql') }, cache: { kind: 'redis' } },
+  databases: { db: { kind: 'postgres', schema: beside('schema.sql') } },
   clientPorts: [80],
-  options: [{ name: 'bug', values: ['none', ...bugs], summary: 'The bug to plant.' }],
+  options: [bugOption('lost-update', 'double-booking', 'deadlock')],
   plan: ({ ports, urls, options }) => ({
     command: ['node', beside('server.mjs')],
-    environment: { PORT: String(ports[80]), DATABASE_URL: urls.db!, REDIS_URL: urls.cache!, BUG: options.bug! },
+    environment: { PORT: String(ports[80]), DATABASE_URL: urls.db!, BUG: options.bug! },
   }),
   clients: {
     bank: clientFor(({ f, value }) => (f === 'read' ? ['GET', '/accounts'] : ['POST', '/transfers', value])),
     'unique-ids': clientFor(() => ['POST', '/tickets']),
+  },
+});
+
+const visits = defineTarget({
+  name: 'visits',
+  defaultWorkload: 'counter',
+  databases: { cache: { kind: 'redis' } },
+  clientPorts: [80],
+  options: [bugOption('expired-lock')],
+  plan: ({ ports, urls, options }) => ({
+    command: ['node', beside('visits.mjs')],
+    environment: { PORT: String(ports[80]), REDIS_URL: urls.cache!, BUG: options.bug! },
+  }),
+  clients: {
     counter: clientFor(({ f, value }) => (f === 'read' ? ['GET', '/visits'] : ['POST', '/visits', { count: value }])),
   },
 });
 
-export default defineConfig({ targets: [shop] });
+export default defineConfig({ targets: [shop, visits] });

@@ -12,7 +12,8 @@
 enum {
   TICK_MICROSECONDS = 4000,
   /* The CPU time without a stop after which a thread is probed. It doubles after each probe. */
-  FIRST_PROBE = 4 * MILLISECOND,
+  FIRST_PROBE = 24 * MILLISECOND,
+  FIRST_PROBE_AFTER_SPIN = MILLISECOND,
   /* The number of instructions that a probe follows. It doubles too. */
   LOOP_LENGTH_MIN = 512,
   LOOP_LENGTH_MAX = 16384,
@@ -166,7 +167,8 @@ static _Noreturn void report_hang(const struct thread *thread, bool is_blocked) 
 
 /* Runs the thread's own code. Returns the wait status of its next stop, GONE, or SPINNING. */
 int run_to_next_stop(struct thread *thread) {
-  int64_t started = 0, probe_after = FIRST_PROBE, limit = compute_limit_seconds * SECOND;
+  int64_t started = 0, limit = compute_limit_seconds * SECOND;
+  int64_t probe_after = thread->consecutive_spins > 0 ? FIRST_PROBE_AFTER_SPIN : FIRST_PROBE;
   int length_max = LOOP_LENGTH_MIN;
   resume(thread, PTRACE_CONT);
   for (int64_t ticks = 0;;) {
