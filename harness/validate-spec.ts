@@ -144,15 +144,8 @@ function checkRuntimeAndSize(system: OfKind<'server' | 'existing-cluster'>, spec
   }
 }
 
-/** Rejects the options that need the node contract, or another program beside the simulated ones. */
+/** Rejects the options that need the node contract. */
 function checkSimulatedProgram(spec: TestSpec): void {
-  const [needsProcess] = [
-    ...(specOptions(spec).client === undefined ? [] : ['--client']),
-    ...(balanceOf(spec) === 'haproxy' ? ['--balance haproxy'] : []),
-  ];
-  if (needsProcess !== undefined) {
-    throw SpecError.unsupported(`${needsProcess} starts a process, which the simulator cannot run: use a real runtime`);
-  }
   if (spec.schedule?.steps !== undefined || specOptions(spec).paranoid) {
     const what = spec.schedule?.steps === undefined ? '--paranoid' : 'a schedule with steps';
     throw SpecError.unsupported(`${what} applies only to state machines, and ${spec.target} is a program`);

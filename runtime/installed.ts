@@ -1,5 +1,5 @@
 /** Finds programs and libraries that are installed on this machine. */
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
 import { RuntimeFailed } from '../harness/diagnostics/failures.ts';
 import { type ContainerPlan, type Installation, installInstructions } from '../harness/systems/container-system.ts';
@@ -67,5 +67,17 @@ export function checkPrograms({ image }: Pick<ContainerPlan, 'image'>): void {
   const missing = image.programs.find(({ name }) => findProgram(name) === undefined);
   if (missing !== undefined) {
     throw new RuntimeFailed(`the nodes need ${missing.name}, which is not installed: ${installInstructions(missing)}`);
+  }
+}
+
+/** Returns the command in a file's `#!` line, without `env`. */
+export function interpreterOf(file: string): readonly string[] | undefined {
+  const head = Buffer.alloc(256);
+  const fd = openSync(file, 'r');
+  try {
+    const [, line] = /^#!\s*(?:\S*\/env\s+(?:-S\s*)?)?(.*)/.exec(head.toString('utf8', 0, readSync(fd, head))) ?? [];
+    return line?.trim().split(/\s+/);
+  } finally {
+    closeSync(fd);
   }
 }

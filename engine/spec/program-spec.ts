@@ -27,7 +27,7 @@ export function checkPrograms({ bin: first, args }: ProgramSpec, runtime: Runtim
     if (runtime === 'sim') {
       // The interpreter need not be installed, because the simulator takes its place.
       if (nodeCommandOf([bin, ...args]) === undefined) findProgram(bin);
-      simulatedCommandOf(programCommand({ bin, args }));
+      if (simulatedCommandOf(programCommand({ bin, args })) === undefined) checkExecutable(bin);
     } else if (isWebAssembly({ bin })) {
       throw SpecError.unsupported(`${bin} is WebAssembly, which runs only in the simulator: use --runtime sim`);
     } else checkExecutable(bin);

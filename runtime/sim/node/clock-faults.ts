@@ -9,4 +9,5 @@ export function changeClock(machine: Machine, change: ClockChange): void {
   else if (change.f === 'drift') changeClockRate(machine, () => clock.drift(change.partsPerMillion, world.now));
   else if (change.f === 'strobe') clock.strobe(change.deltaMs, change.periodMs, change.durationMs, world.now);
   else changeClockRate(machine, () => clock.reset(world.now));
+  machine.onClockChange?.();
 }

@@ -18,6 +18,8 @@ export class Machine {
   /** A machine without power neither answers nor resets connections. */
   hasPower = true;
   speedPercent = 100;
+  /** Called after a clock fault. */
+  onClockChange: (() => void) | undefined;
   starts = 0;
 
   constructor(world: World, id: string, address: string) {

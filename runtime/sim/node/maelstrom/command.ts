@@ -1,10 +1,12 @@
 /** Decides how the simulator runs the command of a Maelstrom program. This file must not load the simulator. */
+
 import { execFileSync } from 'node:child_process';
-import { closeSync, existsSync, openSync, readFileSync, readSync, realpathSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { type ProgramSpec, SpecError } from '../../../../harness/spec.ts';
 import { type NodeCommand, nodeCommandOf } from '../../../../harness/systems/node-command.ts';
+import { interpreterOf } from '../../../installed.ts';
 import type { Command } from '../../../real/os/node-process.ts';
 
 /** `file` is an absolute path. */
@@ -17,8 +19,11 @@ export const isWebAssembly = ({ bin }: Pick<ProgramSpec, 'bin'>): boolean => bin
 
 const goBuild = 'GOOS=js GOARCH=wasm go build -o node.wasm';
 
-/** Throws a SpecError if a file is missing, or if the program is not JavaScript, TypeScript, or Go for `GOOS=js`. */
-export function simulatedCommandOf(command: Command): SimulatedCommand {
+/**
+ * Returns undefined if the program needs the supervisor, because it is not JavaScript, TypeScript, or Go for `GOOS=js`.
+ * Throws a SpecError if a file is missing.
+ */
+export function simulatedCommandOf(command: Command): SimulatedCommand | undefined {
   const [bin, ...args] = command;
   const nodeCommand = nodeCommandOf(command);
   if (nodeCommand !== undefined) return { ...nodeCommand, file: scriptOf(nodeCommand.file) };
@@ -27,11 +32,7 @@ export function simulatedCommandOf(command: Command): SimulatedCommand {
   if (file === undefined) throw SpecError.fileAccess(`--bin ${bin} does not exist`);
   if (isWebAssembly({ bin })) return { runner: 'node', execArgv: [], file, args, go: goModuleOf(file) };
   const interpreter = interpreterOf(file) ?? (/\.[cm]?[jt]s$/.test(file) ? ['node'] : []);
-  const parsed = interpreter.length === 0 ? undefined : nodeCommandOf([...interpreter, realpathSync(file), ...args]);
-  if (parsed !== undefined) return parsed;
-  throw SpecError.unsupported(
-    `the simulator cannot run ${command.join(' ')}, because it is not a Node.js program: use --runtime process, or build a Go program with ${goBuild}`,
-  );
+  return interpreter.length === 0 ? undefined : nodeCommandOf([...interpreter, realpathSync(file), ...args]);
 }
 
 function scriptOf(name: string): string {
@@ -39,18 +40,6 @@ function scriptOf(name: string): string {
     return createRequire(resolve('index.js')).resolve(resolve(name));
   } catch {
     throw SpecError.fileAccess(`the program ${name} does not exist`);
-  }
-}
-
-/** Returns the command in a file's `#!` line, without `env`. */
-function interpreterOf(file: string): readonly string[] | undefined {
-  const head = Buffer.alloc(256);
-  const fd = openSync(file, 'r');
-  try {
-    const [, line] = /^#!\s*(?:\S*\/env\s+(?:-S\s*)?)?(.*)/.exec(head.toString('utf8', 0, readSync(fd, head))) ?? [];
-    return line?.trim().split(/\s+/);
-  } finally {
-    closeSync(fd);
   }
 }
 

@@ -5,17 +5,26 @@
  */
 
 import { existsSync, readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { randomStream } from '../../../../harness/random.ts';
+import type { Test } from '../../../../harness/resolved-test.ts';
+import { type ProgramSpec, SpecError } from '../../../../harness/spec.ts';
+import { needsDiskModel } from '../../../real/fuse-disk/disks.ts';
 import type { Command } from '../../../real/os/node-process.ts';
 import type { NodeMachine, Platform } from '../../../real/process/platform.ts';
+import { programCommand } from '../../../real/process/program.ts';
 import { clientLatency } from '../../timed/latency.ts';
 import { changeClock } from '../clock-faults.ts';
 import { driverTimeOf } from '../driver-time.ts';
 import { diskOf } from '../fs/machine-disk.ts';
+import type { SimulatedDisk } from '../fs/simulated-disk.ts';
 import { Machine } from '../incarnation.ts';
+import { NativeDisk } from '../native/disk.ts';
+import { nativeLaunchOf } from '../native/launch.ts';
+import { NativeProgram } from '../native/program.ts';
 import { linksOf } from '../network/links.ts';
 import { settingsOf } from '../programs/node-options.ts';
-import type { Launch } from '../programs/program.ts';
+import { type Launch, Program, type Streams } from '../programs/program.ts';
 import { runAs } from '../running.ts';
 import type { World } from '../world.ts';
 import { simulatedCommandOf } from './command.ts';
@@ -30,16 +39,22 @@ type Start = Omit<Launch, 'output' | 'exited'>;
 /** A program does not inherit ftest's environment, because a replay would depend on it. */
 function startOf(command: Command): Start {
   const parsed = simulatedCommandOf(command);
+  if (parsed === undefined)
+    throw SpecError.unsupported(
+      `cannot upgrade a Node.js program to ${command[0]} in the simulator: use --runtime process`,
+    );
   const { file, args, go } = parsed;
   const place = { cwd: process.cwd(), commandEnv: {}, defaults: { HOME: '/root', PATH: '/usr/bin:/bin' } };
   const settings = settingsOf(parsed, place, (path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined));
   return { ...settings, file, args, cwd: folder, ...(go && { main: goMain(file, go) }) };
 }
 
-export function simulatedPlatform(world: World): Platform {
+export function simulatedPlatform(world: World, test: Test): Platform {
   const random = randomStream(world.seed, 'links');
   const lastArrivals = new Map<string, number>();
   const starts = new Map<string, Start>();
+  const isNative =
+    runAs(undefined, () => simulatedCommandOf(programCommand(test.spec.program as ProgramSpec))) === undefined;
   let count = 0;
   return {
     time: driverTimeOf(world),
@@ -47,11 +62,23 @@ export function simulatedPlatform(world: World): Platform {
     machineOf({ id }, env) {
       const machine = new Machine(world, id, `10.0.${Math.floor(count / 250)}.${(count++ % 250) + 1}`);
       world.stateOf(linksOf).add(machine, []);
-      return nodeMachineOf(machine, (command) => {
+      if (isNative) {
+        const disk = new NativeDisk(machine, needsDiskModel(test));
+        return nodeMachineOf(disk, (command, streams) => {
+          const plan = {
+            command: command.with(0, existsSync(command[0]) ? resolve(command[0]) : command[0]),
+            environment: env,
+            workingFolder: folder,
+            volumes: [folder],
+          };
+          return new NativeProgram(disk, { ...runAs(undefined, () => nativeLaunchOf(disk, plan)), ...streams });
+        });
+      }
+      return nodeMachineOf(diskOf(machine), (command, streams) => {
         const key = command.join('\0');
         const start = starts.get(key) ?? runAs(undefined, () => startOf(command));
         starts.set(key, start);
-        return { ...start, env: { ...start.env, HOSTNAME: id, ...env } };
+        return new Program(machine, { ...start, env: { ...start.env, HOSTNAME: id, ...env }, ...streams });
       });
     },
     transmit(from, to, delayNs, arrive) {
@@ -63,8 +90,11 @@ export function simulatedPlatform(world: World): Platform {
   };
 }
 
-function nodeMachineOf(machine: Machine, startFor: (command: Command) => Start): NodeMachine {
-  const disk = diskOf(machine);
+function nodeMachineOf(
+  disk: SimulatedDisk,
+  start: (command: Command, streams: Streams) => Program | NativeProgram,
+): NodeMachine {
+  const { machine } = disk;
   let latest: SimulatedProcess | undefined;
   disk.addVolume(folder);
   void disk.syncAll();
@@ -73,7 +103,7 @@ function nodeMachineOf(machine: Machine, startFor: (command: Command) => Start):
     spawn(command, events) {
       void disk.reread();
       machine.hasPower = true;
-      latest = new SimulatedProcess(machine, startFor(command), events);
+      latest = new SimulatedProcess(machine, (streams) => start(command, streams), events);
       return latest;
     },
     setSpeed(percent) {

@@ -1,4 +1,4 @@
-/** One incarnation of a Maelstrom node as a simulated program, with pipes to the harness. */
+/** One incarnation of a Maelstrom node or of a client command as a simulated program, with pipes to the harness. */
 import { constants } from 'node:os';
 import { LineSplitter } from '../../../host/wire.ts';
 import {
@@ -10,7 +10,8 @@ import {
 import type { RunningProcess } from '../../../real/process/platform.ts';
 import { clientLatency } from '../../timed/latency.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
-import { type Launch, Program } from '../programs/program.ts';
+import type { NativeProgram } from '../native/program.ts';
+import type { Program, Streams } from '../programs/program.ts';
 import { withoutSimulatorFrames } from '../stack-traces.ts';
 
 /** Passes items to another incarnation in order. A reader that was paused or busy gets several at once. */
@@ -44,13 +45,13 @@ class Pipe<Item> {
 
 export class SimulatedProcess implements RunningProcess {
   readonly ended: Promise<Ended>;
-  readonly #program: Program;
+  readonly #program: Program | NativeProgram;
   readonly #input: Pipe<string>;
   #pipeLength = 0;
   #streamLength = 0;
   #isKilled = false;
 
-  constructor(machine: Machine, launch: Omit<Launch, 'output' | 'exited'>, events: NodeProcessEvents) {
+  constructor(machine: Machine, start: (streams: Streams) => Program | NativeProgram, events: NodeProcessEvents) {
     const output = new Pipe<() => void>(machine.world.harness, (reports) => {
       for (const report of reports) report();
     });
@@ -66,8 +67,7 @@ export class SimulatedProcess implements RunningProcess {
     this.ended = new Promise((resolveEnded) => {
       resolve = resolveEnded;
     });
-    this.#program = new Program(machine, {
-      ...launch,
+    this.#program = start({
       output: (fd, bytes) => splitters[fd - 1]?.push(bytes),
       exited: (code) => {
         for (const splitter of splitters) splitter.end();
@@ -78,11 +78,9 @@ export class SimulatedProcess implements RunningProcess {
       },
     });
     this.#input = new Pipe(this.#program, (lines) => {
-      const { stdin } = this.#program.process;
       const text = lines.join('');
       this.#pipeLength -= text.length;
-      stdin.push(text);
-      this.#streamLength = stdin.readableLength;
+      this.#streamLength = this.#program.writeInput(text);
     });
   }
 

@@ -17,6 +17,6 @@ export async function runMaelstromProgram(
   const { messagesFromMs } = session.journal;
   // Most simulated runs have no diagram. Their messages are only counted.
   const options = { command, announce, messagesFromMs: messagesFromMs ?? Number.POSITIVE_INFINITY };
-  const { messages, ...execution } = await runCluster(session, options, simulatedPlatform(world));
+  const { messages, ...execution } = await runCluster(session, options, simulatedPlatform(world, session.test));
   return messagesFromMs === undefined || messages === undefined ? execution : { ...execution, messages };
 }

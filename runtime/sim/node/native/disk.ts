@@ -88,24 +88,23 @@ export class NativeDisk extends SimulatedDisk {
   }
 
   override async reread(): Promise<void> {
-    if (this.disk.hasFailedSync) {
-      this.disk.reread();
-      this.#restoreFiles();
-    }
+    if (!this.disk.hasFailedSync) return;
+    this.disk.reread();
+    this.#restoreFiles();
   }
 
   override async failPower(kill?: () => Promise<void>): Promise<void> {
-    await super.failPower(kill);
+    const killed = super.failPower(kill);
+    // No program may still run while its files are replaced.
+    for (const killProgram of this.onPowerFailure) killProgram();
     this.#restoreFiles();
+    await killed;
   }
 
   /** Called when a torn write has cut the power. Programs cannot be killed in the middle of a step. */
   onTornWrite(): void {
     const { world } = this.machine;
-    const killAll = async (): Promise<void> => {
-      for (const kill of this.onPowerFailure) kill();
-    };
-    world.at(world.now, world.harness, () => void this.failPower(killAll));
+    world.at(world.now, world.harness, () => void this.failPower());
   }
 
   async holdSync(nth: number, held: () => void): Promise<void> {

@@ -58,6 +58,7 @@ export class Kernel implements Channel {
     this.#owner = new Incarnation(machine);
     // A step that threw has left the supervisor in the middle of a call.
     this.#owner.onEnd(() => runAs(undefined, () => this.#supervisor[this.#isInStep ? 'discard' : 'release']()));
+    machine.onClockChange = () => this.wake();
     const { timing } = this.#owner;
     const settings = [timing.below(2 ** 31), timing.pick(stallRarities), stepLimitS] as const;
     this.#supervisor.send('configure', settings, Buffer.of(Number(forwardsFileChanges)));

@@ -4,7 +4,7 @@ import { delimiter, dirname, resolve } from 'node:path';
 import { SpecError } from '../../../../harness/spec.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import { runsOnlyNode } from '../../../../harness/systems/node-command.ts';
-import { checkPrograms, findProgram } from '../../../installed.ts';
+import { checkPrograms, findProgram, interpreterOf } from '../../../installed.ts';
 import type { NativeDisk } from './disk.ts';
 import type { NativeLaunch } from './program.ts';
 
@@ -31,7 +31,13 @@ export function nativeLaunchOf({ machine, kernel }: NativeDisk, plan: ContainerP
     throw SpecError.fileAccess(`the working folder of ${machine.id}, ${cwd}, does not exist on this machine`);
   }
   const listed = image !== undefined && 'programs' in image ? image : { programs: [], files: [] };
-  const programs = [file, ...listed.programs.map((each) => findProgram(each.name) as string), process.execPath];
+  // A script's interpreter, or the first command of a shell, may be in a virtual environment.
+  const inner =
+    args[0] === '-c'
+      ? /^(?:exec\s+)?([\w.-]+)\s/.exec(args[1] ?? '')?.[1]
+      : existsSync(file) && interpreterOf(file)?.[0];
+  const others = [...(inner ? [inner] : []), ...listed.programs.map((each) => each.name)];
+  const programs = [...others.flatMap((each) => findProgram(each) ?? []), file, process.execPath];
   const PATH = [...new Set([...programs.map((path) => dirname(path)), ...systemFolders])].join(delimiter);
   const targets = programs.filter((path) => existsSync(path)).map((path) => realpathSync(path));
   kernel.root.exposeMentioned([process.cwd(), ...targets, JSON.stringify([listed.files, plan.files])].join(' '));

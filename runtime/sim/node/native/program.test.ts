@@ -184,6 +184,11 @@ attempt('n2', 80); attempt('n2', 81); attempt('unknown.example', 80)`;
     ]);
   });
 
+  test('has a loopback interface and one with its own address', async () => {
+    expect((await python('import socket; print(socket.if_nameindex())')).output).toBe("[(1, 'lo'), (2, 'eth0')]");
+    expect((await sh('hostname -I')).output).toBe('10.0.0.1');
+  });
+
   test('exchanges datagrams with other nodes', async () => {
     const open = 'import socket; udp = socket.socket(type=socket.SOCK_DGRAM)';
     const { result } = await onMachines(1, async (add) => {

@@ -5,7 +5,7 @@ import { nullTerminated } from '../../native/frames.ts';
 import { failure, type Outcome, type SystemCall } from '../../native/system-call.ts';
 import { refuse } from '../escapes.ts';
 import { Incarnation } from '../incarnation.ts';
-import type { Launch } from '../programs/program.ts';
+import type { Launch, Streams } from '../programs/program.ts';
 import { runAs } from '../running.ts';
 import type { NativeDisk } from './disk.ts';
 import { fileCalls } from './file-calls.ts';
@@ -24,13 +24,13 @@ const handlerTables = [socketCalls, timerCalls, factCalls, fileCalls];
 export class NativeProgram extends Incarnation implements Supervised {
   readonly kernel: Kernel;
   readonly disk: NativeDisk;
-  /** Called when input begins or ceases to wait for the program. */
-  onCongestion: ((isCongested: boolean) => void) | undefined;
   /** The program's id. Its standard input, output, and error are the next three. */
   readonly #id: number;
   readonly #onExit: Launch['exited'];
+  /** The amount of input since the program's pipe became full. Undefined while it is not. */
+  #backedUpInput: number | undefined;
 
-  constructor(disk: NativeDisk, launch: NativeLaunch & Pick<Launch, 'output' | 'exited'>) {
+  constructor(disk: NativeDisk, launch: NativeLaunch & Streams) {
     const { kernel } = disk;
     const { cwd, file, args, env } = launch;
     super(kernel.machine);
@@ -39,7 +39,12 @@ export class NativeProgram extends Incarnation implements Supervised {
     this.#onExit = launch.exited;
     this.#id = kernel.allocateIds(4);
     kernel.programs.set(this.#id, this);
-    kernel.streams.set(this.#id + 1, { owner: this, congested: (isCongested) => this.onCongestion?.(isCongested) });
+    kernel.streams.set(this.#id + 1, {
+      owner: this,
+      congested: (isCongested) => {
+        this.#backedUpInput = isCongested ? 0 : undefined;
+      },
+    });
     for (const fd of [1, 2] as const) {
       kernel.streams.set(this.#id + 1 + fd, { owner: this, written: (bytes) => launch.output(fd, bytes) });
     }
@@ -48,8 +53,11 @@ export class NativeProgram extends Incarnation implements Supervised {
     kernel.send('start', [this.#id, this.#id + 1, args.length + 1], nullTerminated(...words));
   }
 
-  writeInput(bytes: Uint8Array): void {
-    this.kernel.send('send', [this.#id + 1], bytes);
+  /** Returns the amount of input that does not fit into the program's pipe. */
+  writeInput(text: string): number {
+    this.kernel.send('send', [this.#id + 1], Buffer.from(text));
+    if (this.#backedUpInput !== undefined) this.#backedUpInput += text.length;
+    return this.#backedUpInput ?? 0;
   }
 
   closeInput(): void {

@@ -3,6 +3,7 @@
 import { constants } from 'node:os';
 import { statOf } from '../../../file-tree.ts';
 import { failure, type Outcome, type SystemCall } from '../../native/system-call.ts';
+import { interfaceIoctl, NetlinkSocket } from './interfaces.ts';
 import { MessageSocket, UdpSocket } from './message-sockets.ts';
 import type { CallHandlers, NativeProgram } from './program.ts';
 import { descriptorFlags, Socket, socketOptions } from './socket.ts';
@@ -43,12 +44,14 @@ const addressAt = (call: SystemCall, address: number): SocketAddress | undefined
 function createSocket(call: SystemCall, program: NativeProgram): Outcome {
   const [family, type] = [call.int(0), call.int(1) & ~descriptorFlags.all];
   if (family === families.unix) return 'proceed';
+  const flags = call.int(1) & descriptorFlags.all;
+  if (family === families.netlink) return call.openStream(new NetlinkSocket(program, family).id, flags, true);
   if (family !== families.ipv4 && family !== families.ipv6) return failure('EAFNOSUPPORT');
   if (!protocols.includes(call.int(2)) || (type !== types.stream && type !== types.datagram)) {
     return failure('EPROTONOSUPPORT');
   }
   const socket = type === types.stream ? new TcpSocket(program, family) : new UdpSocket(program, family);
-  return call.openStream(socket.id, call.int(1) & descriptorFlags.all, socket instanceof MessageSocket);
+  return call.openStream(socket.id, flags, socket instanceof MessageSocket);
 }
 
 const optionKeyOf = (call: SystemCall): string => `${call.int(1)} ${call.int(2)}`;
@@ -157,7 +160,7 @@ export const socketCalls: CallHandlers = {
   ),
   setsockopt: on(Socket, setOption, proceed),
   getsockopt: on(Socket, getOption, proceed),
-  ioctl: () => failure('ENOTTY'),
+  ioctl: (call, { machine }) => interfaceIoctl(call, machine),
   write: on(MessageSocket, (call, socket) => transmit(call, socket, singleBuffer(call))),
   writev: on(MessageSocket, (call, socket) => transmit(call, socket, bufferList(call, call.args[1], call.int(2)))),
   sendto: on(

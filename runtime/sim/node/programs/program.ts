@@ -32,6 +32,8 @@ export interface Launch extends Settings {
   exited(code: number): void;
 }
 
+export type Streams = Pick<Launch, 'output' | 'exited'>;
+
 /** Unwinds the stack after `process.exit`. A program may catch it, but has no effects any more. */
 export const exitSignal = Symbol('the process has exited');
 
@@ -72,6 +74,12 @@ export class Program extends Incarnation {
 
   write(fd: 1 | 2, bytes: Buffer): void {
     if (this.isAlive) this.launch.output(fd, bytes);
+  }
+
+  /** Returns the amount of input that the program has not read yet. */
+  writeInput(text: string): number {
+    this.process.stdin.push(text);
+    return this.process.stdin.readableLength;
   }
 
   /** Delivers a signal, such as `SIGTERM`. */

@@ -7,16 +7,18 @@ import { LineSplitter } from '../../../host/wire.ts';
 import { needsDiskModel } from '../../../real/fuse-disk/disks.ts';
 import type { Pod, PodMaker, PodSpec } from '../../../real/pods/pod.ts';
 import { type Certificates, makeCertificates } from '../../../real/third-party/certificates.ts';
+import type { StartClient } from '../../../real/third-party/client-command.ts';
 import { sandboxForPlan } from '../../../real/third-party/several-programs.ts';
 import type { SystemClock, SystemSandbox } from '../../../real/third-party/system-node.ts';
 import type { SystemMaker } from '../../../real/third-party/system-nodes.ts';
 import { offload } from '../apis/thread-pool.ts';
 import { changeClock } from '../clock-faults.ts';
 import { diskOf } from '../fs/machine-disk.ts';
-import type { SimulatedDisk } from '../fs/simulated-disk.ts';
 import { Machine } from '../incarnation.ts';
+import { SimulatedProcess } from '../maelstrom/process.ts';
 import { NativeDisk } from '../native/disk.ts';
-import { needsSupervisor } from '../native/launch.ts';
+import { nativeLaunchOf, needsSupervisor } from '../native/launch.ts';
+import { NativeProgram } from '../native/program.ts';
 import { type Links, linksOf } from '../network/links.ts';
 import { runAs } from '../running.ts';
 import type { World } from '../world.ts';
@@ -27,13 +29,10 @@ const noPod = (): never => {
   throw new Error('simulated machines have no pod to run commands in');
 };
 
-function clockOf(disk: SimulatedDisk): SystemClock {
+function clockOf(machine: Machine): SystemClock {
   const noop = async (): Promise<void> => {};
   return {
-    change: async (change) => {
-      changeClock(disk.machine, change);
-      if (disk instanceof NativeDisk) disk.kernel.wake();
-    },
+    change: async (change) => changeClock(machine, change),
     starting: noop,
     started: noop,
     verify: noop,
@@ -50,6 +49,7 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
   readonly #world: World;
   readonly #machines = new Map<string, Machine>();
   readonly #test: Test;
+  #clientDisk: NativeDisk | undefined;
 
   constructor(world: World, test: Test) {
     this.#test = test;
@@ -77,6 +77,14 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     });
   };
 
+  readonly startClient: StartClient = (command, events, environment) => {
+    const { machine } = this.#world.harness;
+    this.#clientDisk ??= new NativeDisk(machine, false);
+    const disk = this.#clientDisk;
+    const launch = runAs(undefined, () => nativeLaunchOf(disk, { command, environment }));
+    return new SimulatedProcess(machine, (streams) => new NativeProgram(disk, { ...launch, ...streams }), events);
+  };
+
   async sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
     const machine = this.#machines.get(id) as Machine;
     const disk = needsSupervisor(plan) ? new NativeDisk(machine, needsDiskModel(this.#test)) : diskOf(machine);
@@ -94,7 +102,7 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
       async initialize() {
         if (disk instanceof NativeDisk && plan.initialize !== undefined) restoreSnapshot(disk, plan);
       },
-      clock: clockOf(disk),
+      clock: clockOf(machine),
       disk,
       followLogs: async (line) => {
         for (const path of plan.logFiles ?? []) {

@@ -12,14 +12,12 @@ import type { Machine } from '../incarnation.ts';
 import { NativeDisk } from '../native/disk.ts';
 import { nativeLaunchOf } from '../native/launch.ts';
 import { NativeProgram } from '../native/program.ts';
-import { type Launch, Program } from '../programs/program.ts';
+import { Program, type Streams } from '../programs/program.ts';
 import { runAs } from '../running.ts';
 import { withoutSimulatorFrames } from '../stack-traces.ts';
 import { launchOf } from './launch.ts';
 
 const logLineLengthMax = 1024 * 1024;
-
-type Streams = Pick<Launch, 'output' | 'exited'>;
 
 export class SimulatedSandbox implements Sandbox {
   /** The file that runs. */
