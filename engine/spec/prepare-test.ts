@@ -6,7 +6,7 @@ import type { CustomParts } from '../../harness/custom-parts.ts';
 import { resolveTest, type Test } from '../../harness/resolved-test.ts';
 import { type ProgramSpec, type ScheduleSpec, SpecError, type TestSpec } from '../../harness/spec.ts';
 import { defaultNodeCountOf } from '../../harness/systems/container-system.ts';
-import { runsScript } from '../../harness/systems/node-command.ts';
+import { runsOnlyNode, runsScript } from '../../harness/systems/node-command.ts';
 import { checkProgramDir } from '../../harness/systems/program-dir.ts';
 import { recordedVariables, unnamedStack } from '../../harness/systems/stack.ts';
 import { type RegisteredSystem, type TestedSystem, withKind } from '../../harness/systems/target-kind.ts';
@@ -21,7 +21,7 @@ import { builtInTargets, createRegistry, fullTargetName } from '../registry.ts';
 import { type RequestedSeeds, requestedSeeds } from '../runs/seed-range.ts';
 import { createSpec, type SpecOptions, textOptionsOf } from './create-spec.ts';
 import { type Parts, type Subject, splitParts } from './parts.ts';
-import { isSimulable } from './program-spec.ts';
+import { isJavaScript } from './program-spec.ts';
 import { withStack } from './stack-target.ts';
 
 /** Races in a single server, or in a stack with one replica, need more than two clients. */
@@ -136,7 +136,7 @@ export async function prepareTest<Command extends TestCommand>(
   const clients = needsContention && !given.concurrency && { concurrency: contendingClients };
   const programArgs = args ?? program?.args ?? (givenBin === undefined ? file?.program?.args : undefined) ?? [];
   const programSpec = bin === undefined ? undefined : { bin, args: programArgs };
-  const mayBeSimulated = programSpec === undefined ? system && prefersSimulator(system) : isSimulable(programSpec);
+  const mayBeSimulated = programSpec === undefined ? system && prefersSimulator(system) : isJavaScript(programSpec);
   const needsRealTime = ['client', 'image', 'dockerfile', 'programDir'].some((field) => field in given);
   const simulated = command === 'explore' && mayBeSimulated && !needsRealTime && { runtime: options.runtime ?? 'sim' };
   const created = await createSpec(
@@ -178,9 +178,13 @@ export async function prepareTest<Command extends TestCommand>(
   } as PreparedTest<Command>;
 }
 
-/** A package's script may need a real runtime, which shows only when it is launched. */
-const prefersSimulator = (system: RegisteredSystem): boolean =>
-  runtimesFor(system).includes('sim') && !(system.kind === 'server' && runsScript(firstPlan(system)));
+/** A package's script may start anything, and other native programs are simulated only on request. */
+function prefersSimulator(system: RegisteredSystem): boolean {
+  const runtimes = runtimesFor(system);
+  if (system.kind !== 'server' || runtimes[0] === 'sim') return runtimes.includes('sim');
+  const plan = runtimes.includes('sim') && system.databases === undefined ? firstPlan(system) : undefined;
+  return plan !== undefined && runsOnlyNode(plan) && !runsScript(plan);
+}
 
 const isCustomWorkload = (name: unknown): boolean => typeof name === 'string' && !workloads.has(name);
 

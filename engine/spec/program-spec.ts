@@ -10,10 +10,11 @@ import type { GivenOptions } from '../options/table.ts';
 
 export const defaultRuntimeOf = (program: ProgramSpec): RuntimeName => (isWebAssembly(program) ? 'sim' : 'process');
 
-export function isSimulable(program: ProgramSpec): boolean {
+/** Whether the simulator can run the program without the supervisor. */
+export function isJavaScript(program: ProgramSpec): boolean {
   try {
     checkPrograms(program, 'sim');
-    return true;
+    return simulatedCommandOf(programCommand(program)) !== undefined;
   } catch (error) {
     if (error instanceof BadInput) return false;
     throw error;
