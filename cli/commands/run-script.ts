@@ -6,8 +6,8 @@ import { existsSync } from 'node:fs';
 import { defaultConfigNames } from '../../engine/config/config.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';
 import { fullTargetName } from '../../engine/registry.ts';
+import { withOptimizer } from '../../harness/optimizer.ts';
 import { targets } from '../../targets/reference/index.ts';
-import { withOptimizer } from '../short-command.ts';
 import { runCommand as runHere } from './run.ts';
 
 /** The options that cannot select another runtime or load the user's code. */

@@ -5,8 +5,8 @@
  */
 import { statSync } from 'node:fs';
 import { type Source, sourcesOf } from '../../../engine/check/sources.ts';
+import { withOptimizer } from '../../../harness/optimizer.ts';
 import { checkableWorkloads } from '../../../history-check/workloads.ts';
-import { withOptimizer } from '../../short-command.ts';
 import { checkCommand as checkHere } from './check.ts';
 
 export const checkCommand: typeof checkHere = async (files, options) => {

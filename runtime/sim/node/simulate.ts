@@ -1,6 +1,7 @@
 /** Runs a function as the harness of a new simulation on this thread. */
 
 import { Writable } from 'node:stream';
+import { withOptimizer } from '../../../harness/optimizer.ts';
 import type { Execution, Journal, Session } from '../../../harness/ports.ts';
 import { LineSplitter } from '../../host/wire.ts';
 import { install } from './install.ts';
@@ -17,6 +18,9 @@ import { World, type WorldObserver } from './world.ts';
 /** Callbacks for the thread that supervises a simulation. */
 export type Supervision = Partial<Pick<WorldObserver, 'progressed' | 'afterBatch'>>;
 
+/** Each run evaluates the programs' modules again, so optimized code rarely outlives it. */
+const optimizerFlags = { 'interrupt-budget': 2_000_000 };
+
 /** The simulations of a thread run one at a time, because they share its globals. */
 let previousSimulation: Promise<unknown> = Promise.resolve();
 
@@ -31,7 +35,7 @@ export function simulate<Result>(
     const world = new World(seed, { progressed, afterEvent: unlistTimeouts, afterBatch });
     const undos = [isolateGlobals(), observeResources(), saveSharedObjects()];
     try {
-      return await world.run(() => main(world));
+      return await withOptimizer(optimizerFlags, () => world.run(() => main(world)));
     } finally {
       for (const undo of undos) undo();
     }

@@ -103,9 +103,13 @@ export function withDatabases<System extends ContainerSystem>(system: System): S
     watcherOf(role) {
       const database = databaseOf(system, role);
       if (database === undefined) return undefined;
-      const { version } = kindOf(database);
-      const ready = (endpoint: Endpoint, signal: AbortSignal) => version(endpoint, signal).then(() => true);
-      return { clientPorts: [databasePorts[database.kind]], ready, version };
+      // Each connection to PostgreSQL starts a process, so the readiness check also fetches the version.
+      let version: string | undefined;
+      const ready = async (endpoint: Endpoint, signal: AbortSignal): Promise<boolean> => {
+        version = await kindOf(database).version(endpoint, signal);
+        return true;
+      };
+      return { clientPorts: [databasePorts[database.kind]], ready, version: async () => version };
     },
   };
 }

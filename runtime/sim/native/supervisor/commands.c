@@ -59,6 +59,7 @@ _Noreturn void serve_commands(void) {
         break;
       case KILL:
         kill_program(first);
+        notice_signals(0);
         reply(0, NULL, 0);
         break;
       case PAUSE:

@@ -6,7 +6,7 @@ static uint64_t bit_of(int signal_number) {
 }
 
 /* Returns false if the thread is being killed. */
-static bool read_pending(const struct thread *thread, uint64_t *pending) {
+static bool read_pending(struct thread *thread, uint64_t *pending) {
   siginfo_t queued[32];
   *pending = 0;
   for (unsigned is_shared = 0; is_shared <= 1; is_shared++) {
@@ -18,6 +18,7 @@ static bool read_pending(const struct thread *thread, uint64_t *pending) {
     if (count < 0) return false;
     for (long i = 0; i < count; i++) *pending |= bit_of(queued[i].si_signo);
   }
+  thread->has_no_signal = *pending == 0;
   return true;
 }
 
@@ -41,7 +42,7 @@ static uint64_t ignored_signals(const struct thread *thread) {
 /* Classifies the pending signals of a thread at the entry of a call, which may install the mask at `mask_address`. */
 enum pending_signals check_signals(struct thread *thread, uint64_t mask_address) {
   uint64_t pending, blocked;
-  if (!read_pending(thread, &pending) || pending == 0) return NO_SIGNAL;
+  if (thread->has_no_signal || !read_pending(thread, &pending) || pending == 0) return NO_SIGNAL;
   ptrace(PTRACE_GETSIGMASK, thread->id, sizeof blocked, &blocked);
   uint64_t mask = blocked;
   if (mask_address != 0) read_memory(thread, mask_address, &mask, sizeof mask);

@@ -62,6 +62,8 @@ struct thread {
   struct user_regs_struct registers;
   bool has_changed_registers;
   int signal_to_deliver;
+  /* Set while the thread is known to have no pending signal, which saves asking the kernel before each wait. */
+  bool has_no_signal;
   int consecutive_spins;
   int consecutive_yields;
 

@@ -1,4 +1,4 @@
-/** Tunes V8's optimizer for commands that end within seconds. */
+/** Tunes V8's optimizer for code that runs only for seconds. */
 import { setFlagsFromString } from 'node:v8';
 
 /** The defaults of V8 11, which Node 20 has. Later versions have a middle tier and need no tuning. */
@@ -11,7 +11,7 @@ const defaults = {
 type Flags = Partial<typeof defaults>;
 
 /**
- * Runs `work` with other flags. In a short command hundreds of functions become warm, and optimizing them fully takes
+ * Runs `work` with other flags. In short work hundreds of functions become warm, and optimizing them fully takes
  * longer than the work itself.
  */
 export async function withOptimizer<Result>(flags: Flags, work: () => Promise<Result>): Promise<Result> {
