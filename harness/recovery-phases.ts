@@ -23,7 +23,7 @@ import {
 import type { Generator } from './generators/generator.ts';
 import { rewrap } from './generators/ops.ts';
 import { specOptions } from './options/spec-options.ts';
-import { untilConverged, untilRoundsAgree } from './settling.ts';
+import { type BacklogLimits, untilConverged, untilRoundsAgree, whileBacklogShrinks } from './settling.ts';
 import { nodeIdsOf, type TestSpec } from './spec.ts';
 import { recoveryMsOf } from './systems/container-system.ts';
 import type { RegisteredSystem, TestedSystem } from './systems/target-kind.ts';
@@ -83,7 +83,7 @@ export function withRecovery(
 function recoveryPhases(
   spec: TestSpec,
   system: RegisteredSystem,
-  { probes, finalReads }: WorkloadParts,
+  { probes, finalReads, backlog }: WorkloadParts,
   { recoveryMs, scanRecoveryMs, probeTimeoutMs, scanTimeoutMs }: RecoveryLimits,
 ): readonly Generator[] {
   const pauseMs = pauseBetweenRoundsMs(spec, system);
@@ -104,6 +104,8 @@ function recoveryPhases(
   const finalReadsPhase = (withinMs: number, betweenRoundsMs: number | undefined): Generator => {
     if (finalReads === undefined) return nothing;
     const round = timeLimit(scanRecoveryMs + probeTimeoutMs, clients(withTimeout(scanTimeoutMs, finalReads)));
+    if (backlog !== undefined)
+      return sequence(phase('final-reads'), whileBacklogShrinks(round, backlog, backlogLimitsOf(spec, system)));
     const rounds = betweenRoundsMs === undefined ? round : untilRoundsAgree(round, withinMs, betweenRoundsMs);
     return sequence(phase('final-reads'), rounds);
   };
@@ -118,6 +120,12 @@ function recoveryPhases(
   const finalReadsAfter = ({ faults }: PastLoad): Generator =>
     finalReadsPhase(unsettledPauseMs, faults.some(({ error }) => error !== undefined) ? unsettledPauseMs : undefined);
   return [probePhase, afterLoad(phases(settling, nothing), finalReadsAfter)];
+}
+
+/** By default, a stall may last a minute, because queues commonly redeliver a task after 30 s. */
+export function backlogLimitsOf(spec: TestSpec, system: RegisteredSystem): BacklogLimits {
+  const { settleMs = recoveryMsOf(system) / 2, settleTimeoutMs = 600_000 } = specOptions(spec);
+  return { quietMs: settleMs, stallMs: 4 * settleMs, withinMs: settleTimeoutMs };
 }
 
 /** Returns the pause between rounds of final reads, or undefined if the run needs only one round. */

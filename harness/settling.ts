@@ -4,7 +4,17 @@
  */
 import type { Op, Process } from '../history/op.ts';
 import { type Value, valueKey } from '../history/value.ts';
-import { once, phase, sequence, synchronize } from './generators/combinators.ts';
+import {
+  deferred,
+  nemesis,
+  nothing,
+  once,
+  phase,
+  phases,
+  sequence,
+  sleep,
+  synchronize,
+} from './generators/combinators.ts';
 import type { Context, Emission, Generator } from './generators/generator.ts';
 import { rewrap } from './generators/ops.ts';
 
@@ -44,6 +54,34 @@ export function untilRoundsAgree(reads: Generator, withinMs: number, pauseMs = w
     events: null,
     before: undefined,
   });
+}
+
+/** The limits of a wait for work that the system does in the background, in milliseconds. */
+export interface BacklogLimits {
+  /** How long an empty backlog is watched, because work may be repeated late. */
+  readonly quietMs: number;
+  /** How long a backlog may go without shrinking before its work counts as lost. */
+  readonly stallMs: number;
+  readonly withinMs: number;
+}
+
+/** Repeats the reads as long as the backlog shrinks. Records `notConverged` if one remains at the time limit. */
+export function whileBacklogShrinks(
+  reads: Generator,
+  backlog: (context: Context) => number,
+  { quietMs, stallMs, withinMs }: BacklogLimits,
+): Generator {
+  const round = (lowest: number, lowestSinceMs: number, endMs: number): Generator => {
+    const next = (context: Context): Generator => {
+      const [count, nowMs] = [backlog(context), context.time / 1e6];
+      const sinceMs = count < lowest ? nowMs : lowestSinceMs;
+      if (nowMs - sinceMs >= (count === 0 ? quietMs : stallMs)) return nothing;
+      if (nowMs >= endMs) return count === 0 ? nothing : phase(notConverged);
+      return phases(nemesis(sleep(quietMs / 2)), round(Math.min(count, lowest), sinceMs, endMs));
+    };
+    return phases(reads, deferred(next));
+  };
+  return deferred(({ time }) => round(Number.POSITIVE_INFINITY, 0, time / 1e6 + withinMs));
 }
 
 /** A linked list of invocations and completions, newest first. */

@@ -4,7 +4,7 @@ import type { Checker } from '../checkers/checker.ts';
 import type { Op } from '../history/op.ts';
 import type { Body } from '../node-contract/message.ts';
 import type { Service, ServiceName } from '../node-contract/service.ts';
-import type { Trigger } from '../node-contract/system.ts';
+import type { Target, Trigger } from '../node-contract/system.ts';
 import type { FaultName } from './fault.ts';
 import type { Context, Generator } from './generators/generator.ts';
 import type { TestSpec } from './spec.ts';
@@ -48,9 +48,15 @@ export interface Workload {
   readonly judgesAnyOps?: true;
   /** Set if each client must stay on its node, which rules out `--balance`. */
   readonly keepsToNode?: true;
+  /** Set if `explore` uses it only for a target that names it, because its service does not imply its guarantee. */
+  readonly onRequest?: true;
   /** Instantiates the workload for one test. Throws a `SpecError` if an option is invalid. @internal */
   create(setting: Setting): WorkloadParts;
 }
+
+/** Whether a search of a target may choose the workload. */
+export const isSearched = ({ name, onRequest }: Workload, target: Target, spec: TestSpec): boolean =>
+  !onRequest || name === spec.workload || target.workloads?.includes(name) === true;
 
 /** An op that is retried after the heal to check that the target has recovered. */
 export interface Probe {
@@ -74,6 +80,8 @@ export interface WorkloadParts {
   readonly finalReads?: Generator;
   /** For eventually consistent systems: reads that precede the final reads and end once every node shows all writes. */
   readonly untilShown?: Generator;
+  /** Returns the amount of accepted work that the latest reads lack. The final reads repeat while it shrinks. */
+  readonly backlog?: (context: Context) => number;
   /** Observes every event of the run. `generator` misses the ops that complete after the time limit. */
   readonly watch?: (context: Context, event: Op) => void;
   /**

@@ -24,6 +24,7 @@ import { setWorkload } from './set.ts';
 import { setFullWorkload } from './set-full.ts';
 import { siblingsWorkload } from './siblings.ts';
 import { streamWorkload } from './stream.ts';
+import { tasksWorkload } from './tasks.ts';
 import { testCommandsWorkload } from './test-commands.ts';
 import { uniqueIdsWorkload } from './unique-ids.ts';
 import { watchWorkload } from './watch.ts';
@@ -39,6 +40,7 @@ export const workloads: ReadonlyMap<string, Workload> = new Map(
     queueWorkload,
     setWorkload,
     setFullWorkload,
+    tasksWorkload,
     counterWorkload,
     lockWorkload,
     fencingWorkload,

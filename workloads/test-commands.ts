@@ -8,6 +8,7 @@ import { commandExits } from '../checkers/properties/command-exits.ts';
 import {
   anyInOrder,
   clients,
+  deferred,
   nothing,
   once,
   phase,
@@ -15,9 +16,9 @@ import {
   sequence,
   stagger,
   timeLimit,
+  until,
 } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft, TestCommand } from '../harness/generators/generator.ts';
-import { rewrap } from '../harness/generators/ops.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import {
   isDriver,
@@ -145,17 +146,6 @@ const draftOf = ({ name, node }: TestCommand, timeoutMs: number): OpDraft => ({
 
 const runAlone = (command: TestCommand | undefined): Generator =>
   command === undefined ? nothing : clients(once(draftOf(command, soloTimeoutMs)));
-
-/** Creates a generator when it is first asked for an op. */
-function deferred(create: (context: Context) => Generator): Generator {
-  const lazy: Generator = { op: (context) => create(context).op(context), update: () => lazy };
-  return lazy;
-}
-
-const until = (isDone: () => boolean, generator: Generator): Generator => ({
-  op: (context) => (isDone() ? null : rewrap(generator.op(context), (rest) => until(isDone, rest))),
-  update: (context, event) => until(isDone, generator.update(context, event)),
-});
 
 export const testCommandsWorkload: Workload = {
   name: testCommands,

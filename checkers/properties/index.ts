@@ -22,6 +22,7 @@ import { sequentialInsertsProperty } from './sequential.ts';
 import { finalSetProperty } from './set.ts';
 import { setFullProperty } from './set-full.ts';
 import { siblingsProperty } from './siblings.ts';
+import { tasksProperty } from './tasks.ts';
 import { totalQueueProperty } from './total-queue.ts';
 import { uniqueIdsProperty } from './unique-ids.ts';
 import { watchProperty } from './watch/watch.ts';
@@ -30,6 +31,7 @@ import { writeSkewProperty } from './write-skew.ts';
 export const properties: readonly Property[] = [
   finalSetProperty,
   setFullProperty,
+  tasksProperty,
   gSetProperty,
   broadcastProperty,
   gCounterProperty,

@@ -23,7 +23,7 @@ import {
   verdictFrom,
 } from './object-checker.ts';
 import type { Property } from './property.ts';
-import { isStillGrowing, pendingElementsReason } from './still-growing.ts';
+import { isStillGrowing, pendingElementsReason, stillGrowingReason } from './still-growing.ts';
 
 /** Lists of elements are truncated to 100 entries. */
 export interface SetVerdict extends ObjectVerdict {
@@ -42,27 +42,42 @@ export interface SetVerdict extends ObjectVerdict {
   /** Elements in the final read whose adds crashed. */
   readonly recoveredCount: number;
   readonly recovered: readonly Json[];
-  /** Elements that the final read has more often than they were added. They cause a warning. */
+  /** Elements that the final read has more often than they were added. By default they cause a warning. */
   readonly duplicatedCount: number;
   readonly duplicated: readonly Json[];
+}
+
+/** How the checker treats elements that a final read lacks or repeats. */
+export interface SetRules {
+  readonly loss: 'forbidden' | 'allowed';
+  readonly duplicates: 'forbidden' | 'allowed' | 'warning';
+  /** The reason why missing elements may still arrive. They then make the verdict unknown. */
+  readonly pending: string | undefined;
 }
 
 /**
  * Every final read must pass; see finalRound. If the history ends in adds, the last read to complete is checked. Without
  * a read the verdict is unknown. Takes time linear in the ops and in what was read.
  */
-export function checkSet(history: History): ObjectsVerdict<SetVerdict> {
+export function checkSet(
+  history: History,
+  rulesFor = (_round: readonly number[]): SetRules => ({
+    loss: 'forbidden',
+    duplicates: 'warning',
+    pending: isStillGrowing(history) ? stillGrowingReason : undefined,
+  }),
+): ObjectsVerdict<SetVerdict> {
   return checkFinalRound(history, (round) => {
     const finalReadLines = new Set(round);
-    const isGrowing = isStillGrowing(history);
+    const rules = rulesFor(round);
     const verdict =
       unknownIfUnread(history, round) ??
-      checkObjects(history, (object) => checkFinalReads(object, finalReadLines, isGrowing));
+      checkObjects(history, (object) => checkFinalReads(object, finalReadLines, rules));
     return withFailedReadersNote(history, round, verdict);
   });
 }
 
-export const set: Checker = { name: 'set', check: checkSet };
+export const set: Checker = { name: 'set', check: (history) => checkSet(history) };
 
 export const finalSetProperty: Property = {
   name: 'final-set',
@@ -75,24 +90,24 @@ export const finalSetProperty: Property = {
 
 const NONE = -1;
 
-function checkFinalReads(object: ObjectCalls, finalReadLines: ReadonlySet<number>, isGrowing: boolean): SetVerdict {
+function checkFinalReads(object: ObjectCalls, finalReadLines: ReadonlySet<number>, rules: SetRules): SetVerdict {
   const { calls } = object;
   expectCalls(calls, 'set', ['add', 'read']);
   const reads = [...calls.f.keys()]
     .filter((call) => calls.f[call] === 'read' && calls.fate[call] === RETURNED)
     .sort((a, b) => calls.completion[b]! - calls.completion[a]!);
   if (reads.length === 0) throw new Untested('the set was never read');
-  let worst = checkRead(object, reads[0]!, isGrowing);
+  let worst = checkRead(object, reads[0]!, rules);
   for (const read of reads.slice(1).filter((call) => finalReadLines.has(calls.invocation[call]!))) {
     if (worst.valid === false) break;
-    const other = checkRead(object, read, isGrowing);
+    const other = checkRead(object, read, rules);
     const isWorse = worst.valid === true && (other.valid !== true || other.duplicatedCount > worst.duplicatedCount);
     if (isWorse || other.valid === false) worst = other;
   }
   return worst;
 }
 
-function checkRead(object: ObjectCalls, finalRead: number, isGrowing: boolean): SetVerdict {
+function checkRead(object: ObjectCalls, finalRead: number, rules: SetRules): SetVerdict {
   const { history, calls } = object;
   const elements = new ValueNumbers();
   const values: Value[] = [];
@@ -151,6 +166,18 @@ function checkRead(object: ObjectCalls, finalRead: number, isGrowing: boolean): 
     });
   }
 
+  for (const value of rules.duplicates === 'forbidden' ? duplicated : []) {
+    const element = elements.of(value);
+    if (element >= attemptCount) continue;
+    const add = addOf[element]!;
+    const addEnded = calls.fate[add] === RETURNED ? calls.completion[add]! : NONE;
+    findings.add('duplicated', () => ({
+      lines: [calls.invocation[add]!, addEnded, readBegan, readEnded],
+      sentence: `Process ${calls.process[add]} added ${formatValue(value)} ${formatWhen(history, calls.invocation[add]!)}, and the final read of ${readerOf(history, readBegan)} ${formatWhen(history, readEnded)} has it ${timesRead[element]} times.`,
+    }));
+  }
+
+  const pending = rules.loss === 'forbidden' ? rules.pending : undefined;
   const lost: Value[] = [];
   let acknowledgedCount = 0;
   for (let element = 0; element < attemptCount; element++) {
@@ -161,7 +188,7 @@ function checkRead(object: ObjectCalls, finalRead: number, isGrowing: boolean): 
     if (timesRead[element]! > 0 || endLine > readBegan) continue;
     const value = values[element]!;
     lost.push(value);
-    if (isGrowing) continue;
+    if (pending !== undefined || rules.loss === 'allowed') continue;
     findings.add('lost', () => ({
       lines: [startLine, endLine, readBegan, readEnded],
       sentence: `Process ${calls.process[add]} added ${formatValue(value)} ${formatWhen(history, endLine)}, but the final read of ${readerOf(history, readBegan)}, which began ${formatWhen(history, readBegan)}, does not have it.`,
@@ -169,17 +196,18 @@ function checkRead(object: ObjectCalls, finalRead: number, isGrowing: boolean): 
   }
 
   return {
-    ...verdictFrom(findings.reason(['lost', 'unexpected']), {
-      unknown: pendingElementsReason(isGrowing ? lost.length : 0),
+    ...verdictFrom(findings.reason(['lost', 'duplicated', 'unexpected']), {
+      unknown: pendingElementsReason(pending === undefined ? 0 : lost.length, pending),
     }),
-    ...(duplicated.length > 0 && {
-      warning: `${plural(duplicated.length, 'element')} appeared in the final read more often than ${duplicated.length === 1 ? 'it was' : 'they were'} added, such as ${formatValue(duplicated[0]!)}, so adds may have been applied twice`,
-    }),
+    ...(duplicated.length > 0 &&
+      rules.duplicates === 'warning' && {
+        warning: `${plural(duplicated.length, 'element')} appeared in the final read more often than ${duplicated.length === 1 ? 'it was' : 'they were'} added, such as ${formatValue(duplicated[0]!)}, so adds may have been applied twice`,
+      }),
     attemptCount,
     acknowledgedCount,
     okCount,
-    lostCount: isGrowing ? 0 : lost.length,
-    lost: isGrowing ? [] : listedElements(lost),
+    lostCount: pending === undefined ? lost.length : 0,
+    lost: pending === undefined ? listedElements(lost) : [],
     unexpectedCount: unexpected.length,
     unexpected: listedElements(unexpected),
     recoveredCount: recovered.length,

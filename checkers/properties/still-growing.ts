@@ -11,8 +11,8 @@ import { lineOfPhase } from './phases.ts';
 export const stillGrowingReason = 'the set was still growing at the deadline: extend it with --settle-timeout';
 
 /** The reason for an unknown verdict if `count` elements are missing from a growing set. Undefined if none is. */
-export const pendingElementsReason = (count: number): string | undefined =>
-  count === 0 ? undefined : `${plural(count, 'element')} had not appeared, but ${stillGrowingReason}`;
+export const pendingElementsReason = (count: number, cause = stillGrowingReason): string | undefined =>
+  count === 0 ? undefined : `${plural(count, 'element')} had not appeared, but ${cause}`;
 
 /**
  * Whether the rounds of final reads ended at their deadline, the last one added elements, and no reader has seen an element

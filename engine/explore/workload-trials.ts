@@ -18,7 +18,7 @@ import { reproduceCommand } from '../../harness/results.ts';
 import { defaultNemesisIntervalMs, type TestSpec } from '../../harness/spec.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
-import type { Workload } from '../../harness/test-parts.ts';
+import { isSearched, type Workload } from '../../harness/test-parts.ts';
 import { displayText, truncate } from '../../history/display.ts';
 import { builtInTargets } from '../registry.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';
@@ -47,9 +47,11 @@ export async function skippedWorkloads(
   // These tests never change their workload.
   if (given.workload !== undefined || spec.program !== undefined || specOptions(spec).client !== undefined) return [];
   const { system } = test;
-  const undeclared = [...registry.workloads.values()].filter(
-    (each) => system.services.includes(each.service) && each.service !== testCommands && !declares(system, each),
-  );
+  const undeclared = [...registry.workloads.values()]
+    .filter((each) => isSearched(each, system, spec))
+    .filter(
+      (each) => system.services.includes(each.service) && each.service !== testCommands && !declares(system, each),
+    );
   const skipped: SkippedWorkload[] = [];
   for (const { name: workload } of undeclared) {
     if (signal.aborted) break;

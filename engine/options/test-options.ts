@@ -163,6 +163,13 @@ const rows = {
     isExplored: true,
     misuse: needsWorkload('registers', ['register']),
   },
+  delivery: {
+    flags: '--delivery <guarantee>',
+    group: 'Workload',
+    help: 'how often each accepted task must take effect: exactly-once (default), at-least-once, or at-most-once',
+    commands: ['test', 'explore'],
+    misuse: needsWorkload('tasks', ['tasks']),
+  },
   keyDist: {
     ...transactionOption,
     flags: '--key-dist <name>',
@@ -559,14 +566,17 @@ const rows = {
     commands: ['test', 'bin', 'explore'],
     variants: { bin: { help: 'the idle time before the final reads, so that nodes can converge (default: 10)' } },
     misuse: (spec, system) =>
-      spec.program !== undefined || system === undefined || pauseBetweenRoundsMs(spec, system) !== undefined
+      spec.program !== undefined ||
+      spec.workload === 'tasks' ||
+      system === undefined ||
+      pauseBetweenRoundsMs(spec, system) !== undefined
         ? undefined
         : `has no effect, because ftest can tell when ${system.name} has converged: remove it`,
   },
   settleTimeoutMs: {
     flags: '--settle-timeout <s>',
     group: 'Verdict',
-    help: "the time that nodes get to converge or to finish their backlog after recovery (default: the target's recoveryMs, usually 30, or twice --settle)",
+    help: "the time that nodes get to converge or to finish their backlog after recovery (default: the target's recoveryMs, usually 30, or twice --settle; 600 for tasks)",
     commands: ['test', 'explore'],
     misuse: ({ program }) => (program === undefined ? undefined : 'does not apply to a program: use --settle'),
   },

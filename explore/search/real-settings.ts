@@ -11,6 +11,7 @@ import { type Registry, resolveTest, type Test } from '../../harness/resolved-te
 import { defaultNemesisIntervalMs, type TestSpec, unlessRejected } from '../../harness/spec.ts';
 import { hasFsyncTrigger } from '../../harness/systems/server-triggers.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
+import { isSearched } from '../../harness/test-parts.ts';
 import { type Guarantee, type TuningParameter, tuningParametersOf, valueSizeName } from '../../node-contract/system.ts';
 import { type OptionChoices, presets, type RealTimeBudget, realTimeRotation } from './presets.ts';
 import {
@@ -126,7 +127,7 @@ function chooseWorkloads(
   const { system, spec } = test;
   // A program or a client command implements only one workload.
   if (spec.program !== undefined || specOptions(spec).client !== undefined) return [];
-  const offered = random.shuffle([...registry.workloads.values()]);
+  const offered = random.shuffle([...registry.workloads.values()].filter((each) => isSearched(each, system, spec)));
   const services = system.services.filter((service) => service !== testCommands || spec.workload === testCommands);
   const anyWorkloads = random.shuffle(services).flatMap((each) => offered.filter(({ service }) => service === each));
   const preferred = workloads ?? (random.chance(2, 3) ? [spec.workload] : []);

@@ -18,7 +18,7 @@ import { operationsOf } from '../../harness/systems/container-system.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { processesOf } from '../../harness/systems/validate-target.ts';
 import { versionOf } from '../../harness/systems/versions.ts';
-import type { Nemesis, Setting, Workload } from '../../harness/test-parts.ts';
+import { isSearched, type Nemesis, type Setting, type Workload } from '../../harness/test-parts.ts';
 import { type Guarantee, type TuningParameter, tuningParametersOf } from '../../node-contract/system.ts';
 import { everyRestart } from './presets.ts';
 import { isServerNemesis, tolerates } from './tolerance.ts';
@@ -86,7 +86,9 @@ export function spaceOf(
       tolerates({ system, guarantees }, [nemesis], properties) &&
       appliesToTarget(nemesis, setting),
   );
-  const offered = [...workloads.values()].filter(({ service }) => services.includes(service));
+  const offered = [...workloads.values()].filter(
+    (each) => services.includes(each.service) && isSearched(each, system, base),
+  );
   const checked = withGuarantees(offered, guarantees, setting);
   return {
     base,

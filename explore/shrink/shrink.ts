@@ -325,7 +325,12 @@ const isBefore = (text: string, ms: number, spec: TestSpec): boolean =>
   readTimedFault(text, nodeIdsOf(spec), spec.roles).at < ms * 1e6;
 
 /** Without these options, a run could fail for behaviour that the user has allowed. */
-const permissiveOptions = [flagOf('consistencyModels'), flagOf('settleMs'), flagOf('settleTimeoutMs')];
+const permissiveOptions = [
+  flagOf('consistencyModels'),
+  flagOf('delivery'),
+  flagOf('settleMs'),
+  flagOf('settleTimeoutMs'),
+];
 
 /** Without these options, a run would test another release. */
 const releaseOptions = [flagOf('programDir'), flagOf('image'), flagOf('dockerfile')];

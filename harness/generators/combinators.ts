@@ -2,6 +2,7 @@
 export { any, anyInOrder, mix } from './choice.ts';
 export { concurrent } from './independent.ts';
 export {
+  deferred,
   each,
   limit,
   map,
@@ -10,6 +11,7 @@ export {
   phase,
   repeat,
   sequence,
+  until,
   untilOk,
 } from './ops.ts';
 export {

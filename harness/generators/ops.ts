@@ -182,6 +182,18 @@ function untilOkWith(generator: Generator, active: readonly Process[]): Generato
   };
 }
 
+/** Creates a generator when it is first asked for an op. */
+export function deferred(create: (context: Context) => Generator): Generator {
+  const lazy: Generator = { op: (context) => create(context).op(context), update: () => lazy };
+  return lazy;
+}
+
+/** Ends a generator as soon as the condition holds. */
+export const until = (isDone: (context: Context) => boolean, generator: Generator): Generator => ({
+  op: (context) => (isDone(context) ? null : rewrap(generator.op(context), (rest) => until(isDone, rest))),
+  update: (context, event) => until(isDone, generator.update(context, event)),
+});
+
 /** Records the start of a phase in the history. */
 export function phase(name: string): Generator {
   return once({ process: 'nemesis', f: 'phase', value: name });

@@ -5,6 +5,7 @@
  * with `specOptions` and change them with `withOptions`. Both use the library's field names and units, such as
  * `maxOutageMs` for `--max-outage`. Custom workloads and nemeses may add other names, which stay text.
  */
+import { deliveries } from '../../checkers/properties/tasks.ts';
 import * as types from './value-types.ts';
 
 /** The policies for choosing the node of each op. With `own`, client i always uses node i mod n. */
@@ -37,6 +38,7 @@ export const specOptionTypes = {
   minTxnLength: count,
   maxTxnLength: count,
   maxWritesPerKey: count,
+  delivery: types.oneOf(deliveries),
   topology: types.text,
   consistencyModels: types.keywords,
   targetOption: types.joined,
