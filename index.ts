@@ -40,6 +40,7 @@ export {
   defineStateMachine,
   type StateMachineDefinition,
 } from './engine/config/define-target.ts';
+export type { ContainerSystem, ExternalCluster, NodeSystem } from './engine/config/exported-targets.ts';
 export { extendTarget, type TargetExtension } from './engine/config/extend-target.ts';
 export {
   type ExploreOptions,
@@ -70,12 +71,12 @@ export { SpecError, type TestSpec } from './harness/spec.ts';
 export type {
   ClientSetting,
   ContainerPlan,
-  ContainerSystem,
   Endpoint,
   ImageSource,
   MachineProgram,
   MemberStatus,
   Placement,
+  PlanInput,
   SystemClient,
   SystemOperation,
 } from './harness/systems/container-system.ts';
@@ -83,7 +84,6 @@ export type { Database, PostgresDatabase, RedisDatabase } from './harness/system
 export type {
   ClusterFaults,
   ClusterLink,
-  ExternalCluster,
   FaultControl,
   FaultDefinition,
   FaultDefinitions,
@@ -122,7 +122,6 @@ export type {
   Guarantee,
   Invariant,
   InvariantMonitor,
-  NodeSystem,
   TargetOption,
   Trigger,
   TuningParameter,

@@ -32,10 +32,10 @@ export type BeginningFault = Exclude<
 >;
 
 /** All faults that `faultSchedules` can start. */
-export const beginningFaults: readonly BeginningFault[] = faultsWhere(({ serversOnly }) => !serversOnly).filter(
+export const beginningFaults = faultsWhere(({ serversOnly }) => !serversOnly).filter(
   // A schedule cannot know which versions are available to upgrade to.
   (f): f is BeginningFault => f !== 'any-order' && f !== 'upgrade',
-);
+) as readonly BeginningFault[] as readonly [BeginningFault, ...BeginningFault[]];
 
 /** Options for `faultSchedules`. */
 export interface FaultScheduleOptions {

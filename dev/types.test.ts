@@ -107,8 +107,25 @@ const withoutValue = `
     close() {},
   };`;
 
-test('the docs, the examples, the output of ftest init, and an outcome without a value all compile', () => {
+/** Uses of the types that compiled with earlier releases, beside the newer uses that must not break them. */
+const released = `
+  import type { ContainerSystem, ExternalCluster, NodeSystem, Placement, TargetDefinition } from 'ftest';
+  import { defineStateMachine, defineTarget, extendTarget, thirdPartyTargets } from 'ftest';
+  import { beginningFaults } from 'ftest/arbitraries';
+  declare const definition: TargetDefinition;
+  export const count = (target: NodeSystem | ContainerSystem | ExternalCluster) => target.promises.length;
+  export const points = (target: NodeSystem) => Object.keys(target.marks);
+  export const machine: NodeSystem<null, object> = defineStateMachine({
+    name: 'a', services: [], defaultWorkload: 'echo', create: () => null, step: () => [],
+  });
+  const server: ContainerSystem = defineTarget({ ...definition, plan: ({ urls }) => ({ environment: urls }) });
+  extendTarget(server, { name: 'b', flags: ({ urls }) => Object.values(urls) });
+  const placement: Placement = { id: 'n1', address: '', ports: {}, folder: '', members: [], options: {} };
+  export const plans = [definition.plan(placement), server.plan(placement), thirdPartyTargets.etcd.plan(placement)];
+  export const first: string = beginningFaults[0];`;
+
+test('the docs, the examples, the output of ftest init, and released uses of the types all compile', () => {
   const parts = [blocksOfDocs(), examples(), initFiles()];
   for (const [i, atLeast] of [6, 6, 4].entries()) expect(parts[i]!.length).toBeGreaterThanOrEqual(atLeast);
-  expect(compiled(Object.fromEntries([...parts.flat(), ['client.ts', withoutValue]]))).toBe('');
+  expect(compiled(Object.fromEntries([...parts.flat(), ['client.ts', withoutValue], ['released.ts', released]]))).toBe('');
 });

@@ -76,11 +76,6 @@ const withoutFormerNames = (text: string): string =>
 function exportsOf({ checker, program }: Project): readonly Declaration[] {
   const resolved = (symbol: TsSymbol): TsSymbol =>
     symbol.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
-  const exported = Object.entries(entries).flatMap(([entry, file]) => {
-    const module = checker.getSymbolAtLocation(program.getSourceFile(join(root, file))!)!;
-    return checker.getExportsOfModule(module).map((symbol) => [resolved(symbol), entry] as const);
-  });
-  const entryOf = new Map(exported);
   const declarationCache = new Map<TsSymbol, Declaration>();
   const isOurs = ({ declarations: [first] }: TsSymbol): boolean => !first?.path.includes('/node_modules/');
   const isInternal = (symbol: TsSymbol): boolean =>
@@ -187,5 +182,18 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
     });
   }
 
+  /** Replaces an exported type that only adds deprecated fields with the type that it extends. */
+  function documented(symbol: TsSymbol): TsSymbol {
+    if (!symbol.declarations[0]!.path.endsWith('/exported-targets.ts')) return symbol;
+    const found = new Set<TsSymbol>();
+    typesIn(nodesOf(symbol)[0]!, found);
+    return [...found].find((each) => each.name === symbol.name && each !== symbol)!;
+  }
+
+  const exported = Object.entries(entries).flatMap(([entry, file]) => {
+    const module = checker.getSymbolAtLocation(program.getSourceFile(join(root, file))!)!;
+    return checker.getExportsOfModule(module).map((symbol) => [documented(resolved(symbol)), entry] as const);
+  });
+  const entryOf = new Map(exported);
   return [...entryOf.keys()].map(declarationOf);
 }

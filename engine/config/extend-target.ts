@@ -3,21 +3,21 @@
 import { resolve } from 'node:path';
 import { type Defined, targetWithBothNames, withBothNames } from '../../harness/former-names.ts';
 import { SpecError } from '../../harness/spec.ts';
-import type { ContainerPlan, ContainerSystem, Placement } from '../../harness/systems/container-system.ts';
+import type { ContainerPlan, ContainerSystem, Placement, PlanInput } from '../../harness/systems/container-system.ts';
 import { withProgramDir } from '../../harness/systems/program-dir.ts';
 import type { TargetDefinition } from '../../harness/systems/validate-target.ts';
 import type { ServiceName } from '../../node-contract/service.ts';
 import { defineTarget } from './define-server.ts';
 
 /** The changes that `extendTarget` makes. Any other field of a target's definition replaces that of the base. */
-export interface TargetExtension extends Partial<TargetDefinition> {
+export interface TargetExtension<Input extends Placement = Placement> extends Partial<TargetDefinition<Input>> {
   /** The name of the new target. */
   readonly name: string;
   /**
    * Arguments to add to the server's command line, or a function that returns them for one node. If a node has several
    * processes, the first one gets them.
    */
-  readonly flags?: readonly string[] | ((placement: Placement) => readonly string[]);
+  readonly flags?: readonly string[] | ((placement: Input) => readonly string[]);
   /** The container image to run, such as `postgres:16`. The options `--image` and `--program-dir` override it. */
   readonly image?: string;
   /** The installation to run, relative to the working directory. The option `--program-dir` overrides it. */
@@ -30,12 +30,12 @@ export interface TargetExtension extends Partial<TargetDefinition> {
  * Defines a target that differs from `base` in its server flags, its version, its clients, or any other field. It keeps
  * the guarantees of `base`, so replace `guaranteesWith` if a flag weakens them. Throws a SpecError if the result is invalid.
  */
-export function extendTarget(base: ContainerSystem, extension: TargetExtension): Defined<ContainerSystem> {
+export function extendTarget(base: ContainerSystem, extension: TargetExtension<PlanInput>): Defined<ContainerSystem> {
   const { flags = [], image, programDir, clients = {}, plan = base.plan, ...fields } = withBothNames(extension);
   if (image !== undefined && programDir !== undefined) {
     throw SpecError.invalidDefinition(`the target ${fields.name} must have either image or programDir, not both`);
   }
-  const planForRelease = (placement: Placement): ContainerPlan => {
+  const planForRelease = (placement: PlanInput): ContainerPlan => {
     if (placement.programDir !== undefined) return plan(placement);
     if (programDir === undefined) return { ...plan(placement), ...(image !== undefined && { image: { image } }) };
     return withProgramDir(plan({ ...placement, programDir: resolve(programDir) }), resolve(programDir));

@@ -118,7 +118,7 @@ export interface Member {
   readonly role?: string;
 }
 
-/** The input of `plan`: the identity, address, and storage of one node, and the other members of its cluster. */
+/** The identity, address, and storage of one node, and the other members of its cluster. */
 export interface Placement {
   /** The node's id, such as `n1` or `watcher2`. It is also its host name on the cluster network. */
   readonly id: string;
@@ -147,10 +147,16 @@ export interface Placement {
    * needs this only to find other files of the installation, such as jars.
    */
   readonly programDir?: string;
-  /** The connection URL of each of the target's `databases`, by name. */
-  readonly urls: Readonly<Record<string, string>>;
+  /** The connection URL of each of the target's `databases`, by name. ftest always sets it. */
+  readonly urls?: Readonly<Record<string, string>>;
   /** The value of every target option and tuning parameter, including defaults. Numbers are given as text. */
   readonly options: Readonly<Record<string, string>>;
+}
+
+/** The placement that ftest passes to the `plan` of a definition. */
+export interface PlanInput extends Placement {
+  /** The connection URL of each of the target's `databases`, by name. */
+  readonly urls: Readonly<Record<string, string>>;
 }
 
 /** Describes the container or process of one node. It is created once and restarted after each kill. */

@@ -1,0 +1,31 @@
+/**
+ * The types of targets as the package exports them. Programs may rely on reading `promises` and `marks` from a target, so
+ * these fields are required here. A definition does not need them, because `defineTarget` and the others fill them in.
+ */
+import type * as servers from '../../harness/systems/container-system.ts';
+import type * as clusters from '../../harness/systems/external-cluster.ts';
+import type { Body } from '../../node-contract/message.ts';
+import type { Description } from '../../node-contract/node.ts';
+import type * as stateMachines from '../../node-contract/system.ts';
+
+export interface NodeSystem<
+  State = unknown,
+  Config = unknown,
+  B extends Body = Body,
+  D extends Description = Description,
+> extends stateMachines.NodeSystem<State, Config, B, D> {
+  /** @deprecated Use `guarantees`. */
+  readonly promises: readonly stateMachines.Guarantee[];
+  /** @deprecated Use `coveragePoints`. */
+  readonly marks: Readonly<Record<string, string>>;
+}
+
+export interface ContainerSystem extends servers.ContainerSystem {
+  /** @deprecated Use `guarantees`. */
+  readonly promises: readonly stateMachines.Guarantee[];
+}
+
+export interface ExternalCluster extends clusters.ExternalCluster {
+  /** @deprecated Use `guarantees`. */
+  readonly promises: readonly stateMachines.Guarantee[];
+}
