@@ -9,7 +9,7 @@ import { capabilitiesOf } from './capabilities.ts';
 import { unknownName } from './diagnostics/did-you-mean.ts';
 import type { FaultName } from './fault.ts';
 import { faultObstacles, hasNodesFor } from './fault-obstacles.ts';
-import { withBothNames } from './former-names.ts';
+import { definitionWithBothNames, withBothNames } from './former-names.ts';
 import type { Generator } from './generators/generator.ts';
 import { observed } from './generators/ops.ts';
 import type { Announce, Runtime } from './ports.ts';
@@ -112,7 +112,7 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
     ...(spec.nemesis.includes('upgrade') ? (versions ?? []) : []),
     ...(scheduled?.versions ?? []),
   ].map((to) => withVersion({ ...version, system, service }, to).guarantees);
-  const nemesisParts = nemeses.map((each) => withBothNames(each.create(setting)));
+  const nemesisParts = nemeses.map((each) => definitionWithBothNames(each.create(setting)));
   const faults = [
     ...new Set([...nemeses, ...(scheduled === undefined ? [] : [scheduled])].flatMap((each) => each.faults)),
   ];
