@@ -127,5 +127,7 @@ const released = `
 test('the docs, the examples, the output of ftest init, and released uses of the types all compile', () => {
   const parts = [blocksOfDocs(), examples(), initFiles()];
   for (const [i, atLeast] of [6, 6, 4].entries()) expect(parts[i]!.length).toBeGreaterThanOrEqual(atLeast);
-  expect(compiled(Object.fromEntries([...parts.flat(), ['client.ts', withoutValue], ['released.ts', released]]))).toBe('');
+  expect(compiled(Object.fromEntries([...parts.flat(), ['client.ts', withoutValue], ['released.ts', released]]))).toBe(
+    '',
+  );
 });

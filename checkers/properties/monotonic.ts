@@ -222,9 +222,9 @@ function finalRead({ length, f, fate, completion, output }: Calls): number {
 function* neighbours(rows: readonly Row[], origin: Origin | undefined): Iterable<readonly [Row, Row]> {
   const last = new Map<unknown, Row>();
   for (const row of rows) {
-    const from = origin === undefined ? 'anywhere' : row.from[origin];
-    if (from === undefined) continue;
-    const groupKey = typeof from === 'object' ? formatValue(from, Number.POSITIVE_INFINITY) : from;
+    const group = origin === undefined ? 'anywhere' : row.from[origin];
+    if (group === undefined) continue;
+    const groupKey = typeof group === 'object' ? formatValue(group, Number.POSITIVE_INFINITY) : group;
     const before = last.get(groupKey);
     if (before !== undefined) yield [before, row];
     last.set(groupKey, row);

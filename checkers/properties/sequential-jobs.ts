@@ -4,7 +4,7 @@ import { isArray, type Value, valueKey } from '../../history/value.ts';
 export type Pair = readonly [Value, Value];
 
 /** Returns the split of each occurrence of each word, with words in order of first appearance. */
-function occurrencesOf(splits: readonly (readonly Value[])[]): readonly (readonly [word: Value, splits: number[]])[] {
+function splitsByWord(splits: readonly (readonly Value[])[]): readonly (readonly [word: Value, splits: number[]])[] {
   const occurrences = new Map<string, [Value, number[]]>();
   for (const [number, words] of splits.entries()) {
     for (const word of words) {
@@ -18,11 +18,11 @@ function occurrencesOf(splits: readonly (readonly Value[])[]): readonly (readonl
 }
 
 const functions: Readonly<Record<string, (splits: readonly (readonly Value[])[]) => readonly Pair[]>> = {
-  'word-count': (splits) => occurrencesOf(splits).map(([word, occurrences]) => [word, occurrences.length]),
-  'inverted-index': occurrencesOf,
+  'word-count': (splits) => splitsByWord(splits).map(([word, occurrences]) => [word, occurrences.length]),
+  'inverted-index': splitsByWord,
   histogram(splits) {
     const words = new Map<number, number>();
-    for (const [, { length }] of occurrencesOf(splits)) words.set(length, (words.get(length) ?? 0) + 1);
+    for (const [, { length }] of splitsByWord(splits)) words.set(length, (words.get(length) ?? 0) + 1);
     return [...words];
   },
 };

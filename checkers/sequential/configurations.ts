@@ -18,7 +18,7 @@ export class Configurations {
   private left = new Int32Array(1 << 10);
   private right = new Int32Array(1 << 10);
   private table = new Int32Array(1 << 11).fill(-1);
-  private pairs = 0;
+  private pairCount = 0;
 
   constructor(vector: Int32Array) {
     let leafCount = 2;
@@ -33,7 +33,7 @@ export class Configurations {
 
   /** The number of interned pairs, which is greater than every id returned so far. */
   get size(): number {
-    return this.pairs;
+    return this.pairCount;
   }
 
   /** Sets one element of the current vector. */
@@ -74,7 +74,7 @@ export class Configurations {
       if (this.left[found] === left && this.right[found] === right) return found;
       slot = (slot + 1) & mask;
     }
-    const number = this.pairs++;
+    const number = this.pairCount++;
     if (number === this.left.length) this.grow();
     this.left[number] = left;
     this.right[number] = right;

@@ -67,8 +67,8 @@ const roundsMax = 200;
  * Returns undefined if the table would be too large.
  */
 export function saturate(program: Program, inRealTime = false): Saturation | undefined {
-  const ops = program.chains.reduce((sum, chain) => sum + chain.length, 0);
-  if (ops * program.chains.length > tableMax) return undefined;
+  const opCount = program.chains.reduce((sum, chain) => sum + chain.length, 0);
+  if (opCount * program.chains.length > tableMax) return undefined;
   return new ConstraintGraph(program, inRealTime ? barriersOf(program) : []).saturate();
 }
 
@@ -180,17 +180,17 @@ class ConstraintGraph {
   /** Orders each barrier after the ops that returned before it, and before the writes invoked after it. */
   private addBarriers(barriers: readonly number[]): void {
     const { writes, line, objects, object, call } = this.program;
-    const ops = this.nodes - barriers.length;
-    for (let node = 0; node < ops && barriers.length > 0; node++) {
+    const opCount = this.nodes - barriers.length;
+    for (let node = 0; node < opCount && barriers.length > 0; node++) {
       const op = this.opOf[node]!;
       const { calls } = objects[object[op]!]!;
       if (writes[op] !== NO_VALUE) {
         const barrierIndex = lastUpTo(barriers, line[op]!);
-        if (barrierIndex >= 0) this.add(ops + barrierIndex, node, FROM_INPUT, -1);
+        if (barrierIndex >= 0) this.add(opCount + barrierIndex, node, FROM_INPUT, -1);
       }
       if (calls.fate[call[op]!] === CRASHED) continue;
       const barrier = lastUpTo(barriers, calls.completion[call[op]!]!) + 1;
-      if (barrier < barriers.length) this.add(node, ops + barrier, FROM_INPUT, -1);
+      if (barrier < barriers.length) this.add(node, opCount + barrier, FROM_INPUT, -1);
     }
   }
 

@@ -74,7 +74,7 @@ export function generateTransactions(shape: TransactionShape): History {
   const push = (process: number, type: 'invoke' | 'ok' | 'fail' | 'info', value: Value): void => {
     builder.push({ time: (builder.length + 1) * nsPerLine, process, type, f: 'txn', value });
   };
-  const invoke = (client: number, process: number): void => {
+  const beginTransaction = (client: number, process: number): void => {
     const microOps = Array.from({ length: random.between(1, microOpsMax) }, () => keys.microOp());
     const request = microOps.map(
       ({ key, written }): Value => (written === undefined ? ['r', key.name, null] : [writeF, key.name, written]),
@@ -122,7 +122,7 @@ export function generateTransactions(shape: TransactionShape): History {
     return true;
   };
 
-  for (let client = 0; client < concurrency; client++) invoke(client, client);
+  for (let client = 0; client < concurrency; client++) beginTransaction(client, client);
   for (let idleClients = 0; idleClients < concurrency; ) {
     const client = random.below(concurrency);
     const pending = clients[client];
@@ -141,7 +141,7 @@ export function generateTransactions(shape: TransactionShape): History {
       continue;
     } else if (pending.committed) push(process, 'ok', pending.response);
     else push(process, 'fail', request);
-    if (invoked < transactions) invoke(client, next);
+    if (invoked < transactions) beginTransaction(client, next);
     else {
       clients[client] = undefined;
       idleClients++;

@@ -27,10 +27,10 @@ export function concurrent(options: IndependentKeys & { readonly threadsPerKey: 
   });
 }
 
-function beforeKey(independent: IndependentKeys, ordinal: number, step: number): Generator {
+function beforeKey(independent: IndependentKeys, ordinal: number, stride: number): Generator {
   const key = independent.keys(ordinal);
   if (key === undefined) return nothing;
-  const nextKey = (): Generator => beforeKey(independent, ordinal + step, step);
+  const nextKey = (): Generator => beforeKey(independent, ordinal + stride, stride);
   return new OnKey(key, independent.generator(key, ordinal), nextKey);
 }
 

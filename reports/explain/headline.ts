@@ -45,11 +45,11 @@ export function headlineOf(results: CheckedResults, lines: Lines): Headline | un
   const ops = opsOf(found, lines);
   const nodes = found.nodes ?? nodesOf(found, ops);
   // An invariant or a divergence usually involves several nodes, which are already named.
-  const namesNodes =
+  const shouldNameNodes =
     checker !== 'invariants' && checker !== 'convergence' && nodes.length > 0 && nodes.length <= nodesMax;
   // The node on which a loss was noticed need not be the one that lost the data.
   const observed = violation.at === 'missing' ? ' observed' : '';
-  const nodeSuffix = namesNodes
+  const nodeSuffix = shouldNameNodes
     ? `${observed} ${nodes.every((node) => node === haproxyId) ? 'behind' : 'on'} ${displayText(displayList(nodes))}`
     : '';
   // Include the Adya or Elle name of the anomaly for readers who know it.

@@ -60,7 +60,7 @@ export function renderWindows(id: string, candidates: readonly unknown[], window
         return value === undefined ? [] : [[middle(fromNs), value] as const];
       }),
     });
-    const latency = (name: string, style: Series['style'], quantile: 'p50' | 'p95' | 'p99'): Series =>
+    const latencySeries = (name: string, style: Series['style'], quantile: 'p50' | 'p95' | 'p99'): Series =>
       seriesOf(name, style, ({ latencyNs }) => latencyNs?.[quantile]);
     const opName = truncate(displayText(f), 40);
     const span = { startNs, endNs };
@@ -68,7 +68,11 @@ export function renderWindows(id: string, candidates: readonly unknown[], window
       {
         id: `${id}-latency-${i + 1}`,
         title: `Latency of ${opName}`,
-        series: [latency('median', 'first', 'p50'), latency('p95', 'second', 'p95'), latency('p99', 'third', 'p99')],
+        series: [
+          latencySeries('median', 'first', 'p50'),
+          latencySeries('p95', 'second', 'p95'),
+          latencySeries('p99', 'third', 'p99'),
+        ],
         ...span,
         logarithmic: true,
         textOf: (ns) => displayMs(ns / 1e6),

@@ -134,8 +134,8 @@ export function testPage(series: string, runs: readonly StoredRunSummary[]): Mar
       finishedRuns.flatMap((run) => {
         const value = measure(run);
         if (value === undefined) return [];
-        const name = `${whenOf(run)}, seed ${run.seed}, ${stateLabels[run.state]}: ${format(value)}`;
-        return [{ value, name, url: runUrl(run), kind: classOfState(run.state) }];
+        const label = `${whenOf(run)}, seed ${run.seed}, ${stateLabels[run.state]}: ${format(value)}`;
+        return [{ value, name: label, url: runUrl(run), kind: classOfState(run.state) }];
       }),
       format,
     );

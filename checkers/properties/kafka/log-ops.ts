@@ -202,8 +202,8 @@ function recordMicroOps(
       const key = messages.key(keyName(argument));
       // A completed send has [offset value], and otherwise just the value.
       const isPair = isCompleted && isArray(value) && value.length === 2;
-      const slot = isPair ? messages.slot(key, value[0]!) : NONE;
-      sends.push(messages.numberOf(key, isPair ? value[1]! : value), slot, i);
+      const offsetSlot = isPair ? messages.slot(key, value[0]!) : NONE;
+      sends.push(messages.numberOf(key, isPair ? value[1]! : value), offsetSlot, i);
       continue;
     }
     const polled = entriesOf(argument);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { checkAvailability } from '../../../checkers/properties/availability.ts';
 import { checkPerf } from '../../../checkers/properties/perf.ts';
 import { parseHistory } from '../../../history/read.ts';
-import { measuresOf } from './check-measures.ts';
+import { measurementLines } from './check-measures.ts';
 
 const lines = [
   '{"process":0,"type":"invoke","f":"read","value":null,"time":0}',
@@ -15,11 +15,13 @@ const lines = [
 
 test('availability and perf print what they measured', () => {
   const history = parseHistory(lines.join('\n'));
-  expect(measuresOf(checkAvailability(history), history)).toMatchSnapshot();
-  expect(measuresOf(checkPerf(history), history)[1]).toBe('  read   1     1     0   0.4    5 ms  5 ms  5 ms     5 ms');
+  expect(measurementLines(checkAvailability(history), history)).toMatchSnapshot();
+  expect(measurementLines(checkPerf(history), history)[1]).toBe(
+    '  read   1     1     0   0.4    5 ms  5 ms  5 ms     5 ms',
+  );
 });
 
 test('other checkers print no measurements', () => {
   const history = parseHistory(lines.join('\n'));
-  expect(measuresOf({ valid: true, keys: 1 }, history)).toEqual([]);
+  expect(measurementLines({ valid: true, keys: 1 }, history)).toEqual([]);
 });

@@ -10,7 +10,7 @@ const phasesMax = 20;
 const kindsMax = 20;
 
 /** Returns the lines to print, or none if the evidence has no measurements. */
-export function measuresOf(evidence: object, history: History): string[] {
+export function measurementLines(evidence: object, history: History): string[] {
   if ('phases' in evidence && 'share' in evidence) return availabilityLines(evidence as AvailabilityVerdict, history);
   return 'windows' in evidence && 'byF' in evidence ? perfLines(evidence as PerfVerdict) : [];
 }

@@ -12,7 +12,7 @@ import type { HistoryChecker } from '../../../history-check/history-checker.ts';
 import { describeOpenPairs } from '../../../history-check/proof.ts';
 import { describeToleratedLosses } from '../../../reports/explain/tolerated-losses.ts';
 import { verdictWord } from '../../../reports/explain/verdict.ts';
-import { measuresOf } from './check-measures.ts';
+import { measurementLines } from './check-measures.ts';
 
 /** The words that name a property and its violation. */
 type PropertyWording = Pick<HistoryChecker, 'property' | 'breach' | 'model'>;
@@ -66,7 +66,7 @@ export function describeChecked(
   if (valid === true) lines.push(...ordersOf(evidence, history));
   const toleratedLosses = valid === true ? describeToleratedLosses(evidence) : '';
   if (toleratedLosses !== '') lines.push(`  ${toleratedLosses}.`);
-  lines.push(...measuresOf(evidence, history));
+  lines.push(...measurementLines(evidence, history));
   return lines.map(displayText).join('\n');
 }
 

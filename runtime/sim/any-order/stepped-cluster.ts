@@ -299,10 +299,10 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
     const isBlocked = ({ src, dest }: Message): boolean =>
       src !== dest && (isolated.includes(src) || isolated.includes(dest));
     for (let steps = 0; steps < 10_000; steps++) {
-      const synced = this.nodeIds.filter((id) => this.sync(id)).length;
+      const syncedCount = this.nodeIds.filter((id) => this.sync(id)).length;
       const message = this.network[0];
       if (message === undefined) {
-        if (synced === 0) return;
+        if (syncedCount === 0) return;
       } else if (isBlocked(message)) this.network.shift();
       else this.deliver(0);
     }

@@ -4,7 +4,7 @@
  */
 
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
-import { asRead, type Call, clientFactory } from '../etcd/client.ts';
+import { asRead, clientFactory, type OpContext } from '../etcd/client.ts';
 import { encode, type TxnAnswer } from '../etcd/gateway.ts';
 import { lockClientOf, preconditionFailed } from '../ops.ts';
 
@@ -16,7 +16,7 @@ type Answer = TxnAnswer & { readonly header: { readonly revision: number } };
 const keyOf = ({ key }: ServiceOp): string => encode(`lock/${JSON.stringify(key)}`);
 const holderIn = (op: ServiceOp): string => JSON.stringify(lockClientOf(op));
 
-async function acquire(op: ServiceOp, { gateway, signal }: Call): Promise<Outcome> {
+async function acquire(op: ServiceOp, { gateway, signal }: OpContext): Promise<Outcome> {
   // A lease without a key has no effect, so a failure here is definite.
   const { ID: lease } = await asRead<{ readonly ID: string }>(gateway.call('lease/grant', { TTL: ttlSeconds }, signal));
   const key = keyOf(op);
@@ -30,7 +30,7 @@ async function acquire(op: ServiceOp, { gateway, signal }: Call): Promise<Outcom
     : preconditionFailed;
 }
 
-async function release(op: ServiceOp, { gateway, signal }: Call): Promise<Outcome> {
+async function release(op: ServiceOp, { gateway, signal }: OpContext): Promise<Outcome> {
   const key = keyOf(op);
   const argument = {
     compare: [{ key, target: 'VALUE', value: holderIn(op) }],
@@ -40,4 +40,4 @@ async function release(op: ServiceOp, { gateway, signal }: Call): Promise<Outcom
   return succeeded ? { type: 'ok' } : preconditionFailed;
 }
 
-export const openLock = clientFactory((op, call) => (op.f === 'acquire' ? acquire : release)(op, call));
+export const openLock = clientFactory((op, context) => (op.f === 'acquire' ? acquire : release)(op, context));

@@ -7,14 +7,14 @@ import { preconditionFailed } from '../ops.ts';
 import { Agent, contentOf, type Entry, Refusal } from './agent.ts';
 
 /** The context in which an op executes. */
-export interface Call {
+export interface OpContext {
   readonly agent: Agent;
   readonly options: ClientSetting['options'];
   /** Aborted when the harness stops waiting for the op. */
   readonly signal: AbortSignal;
 }
 
-type ExecuteOp = (op: ServiceOp, call: Call) => Promise<Outcome>;
+type ExecuteOp = (op: ServiceOp, context: OpContext) => Promise<Outcome>;
 
 export const clientFactory =
   (perform: ExecuteOp) =>
@@ -37,13 +37,13 @@ export const pathOf = (...segments: readonly unknown[]): string =>
   `kv/${segments.map((word) => encodeURIComponent(JSON.stringify(word ?? null))).join('/')}`;
 
 /** Returns the query parameter for the consistency mode of reads. */
-const modeOf = ({ options: { reads = 'consistent' } }: Call): string => (reads === 'default' ? '' : reads);
+const modeOf = ({ options: { reads = 'consistent' } }: OpContext): string => (reads === 'default' ? '' : reads);
 
-export const openRegister = clientFactory(async ({ f, key, value }, call) => {
-  const { agent, signal } = call;
+export const openRegister = clientFactory(async ({ f, key, value }, context) => {
+  const { agent, signal } = context;
   const path = pathOf('register', key);
   if (f === 'read') {
-    const [entry] = (await agent.get<readonly Entry[]>(`${path}?${modeOf(call)}`, signal)) ?? [];
+    const [entry] = (await agent.get<readonly Entry[]>(`${path}?${modeOf(context)}`, signal)) ?? [];
     return { type: 'ok', value: entry === undefined ? null : contentOf(entry) };
   }
   if (f === 'write') {
@@ -58,10 +58,10 @@ export const openRegister = clientFactory(async ({ f, key, value }, call) => {
 });
 
 /** Opens a set client, which stores one key per element. */
-export const openSet = clientFactory(async ({ f, key, value }, call) => {
-  const { agent, signal } = call;
+export const openSet = clientFactory(async ({ f, key, value }, context) => {
+  const { agent, signal } = context;
   if (f === 'read') {
-    const entries = await agent.get<readonly Entry[]>(`${pathOf('set', key)}/?recurse&${modeOf(call)}`, signal);
+    const entries = await agent.get<readonly Entry[]>(`${pathOf('set', key)}/?recurse&${modeOf(context)}`, signal);
     return { type: 'ok', value: (entries ?? []).map(contentOf) };
   }
   await agent.put(pathOf('set', key, value), value, signal);

@@ -12,7 +12,7 @@
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { lockClientOf, preconditionFailed } from '../ops.ts';
 import type { Entry } from './agent.ts';
-import { type Call, clientFactory, pathOf } from './client.ts';
+import { clientFactory, type OpContext, pathOf } from './client.ts';
 
 interface Session {
   readonly ID: string;
@@ -21,15 +21,15 @@ interface Session {
 
 const nameOf = (op: ServiceOp): string => JSON.stringify([op.key ?? null, lockClientOf(op)]);
 
-async function entryOf({ key }: ServiceOp, { agent, signal }: Call): Promise<Entry | undefined> {
+async function entryOf({ key }: ServiceOp, { agent, signal }: OpContext): Promise<Entry | undefined> {
   return (await agent.get<readonly Entry[]>(`${pathOf('lock', key)}?consistent`, signal))?.[0];
 }
 
-const destroy = ({ ID }: Session, { agent, signal }: Call): Promise<unknown> =>
+const destroy = ({ ID }: Session, { agent, signal }: OpContext): Promise<unknown> =>
   agent.put(`session/destroy/${ID}`, undefined, signal);
 
-async function acquire(op: ServiceOp, call: Call): Promise<Outcome> {
-  const { agent, options, signal } = call;
+async function acquire(op: ServiceOp, context: OpContext): Promise<Outcome> {
+  const { agent, options, signal } = context;
   const NodeChecks = options.NodeChecks === 'serfHealth' ? ['serfHealth'] : [];
   // No lock delay, so that a released lock can be acquired immediately.
   const request = { Name: nameOf(op), LockDelay: '0s', NodeChecks };
@@ -41,25 +41,25 @@ async function acquire(op: ServiceOp, call: Call): Promise<Outcome> {
   );
   if (!isAcquired) {
     // Failure is harmless, because the session holds nothing.
-    await destroy(session, call).catch(() => {});
+    await destroy(session, context).catch(() => {});
     return preconditionFailed;
   }
   // The lock was acquired, so a failure to read the token must not turn the op into a `fail`.
-  const entry = await entryOf(op, call).catch(() => undefined);
+  const entry = await entryOf(op, context).catch(() => undefined);
   if (entry?.Session !== session.ID) return { type: 'info', error: 'the lock was acquired, but its token is unknown' };
   return { type: 'ok', value: { client: lockClientOf(op), token: entry.LockIndex } };
 }
 
-async function release(op: ServiceOp, call: Call): Promise<Outcome> {
-  const sessions = (await call.agent.get<readonly Session[]>('session/list?consistent', call.signal)) ?? [];
-  const holder = (await entryOf(op, call))?.Session;
+async function release(op: ServiceOp, context: OpContext): Promise<Outcome> {
+  const sessions = (await context.agent.get<readonly Session[]>('session/list?consistent', context.signal)) ?? [];
+  const holder = (await entryOf(op, context))?.Session;
   const clientSessions = sessions.filter(({ Name }) => Name === nameOf(op));
   // Destroy pending sessions first, so that none of them acquires the lock once it is free.
-  for (const session of clientSessions.filter(({ ID }) => ID !== holder)) await destroy(session, call);
+  for (const session of clientSessions.filter(({ ID }) => ID !== holder)) await destroy(session, context);
   const held = clientSessions.find(({ ID }) => ID === holder);
   if (held === undefined) return preconditionFailed;
-  await destroy(held, call);
+  await destroy(held, context);
   return { type: 'ok' };
 }
 
-export const openLock = clientFactory((op, call) => (op.f === 'acquire' ? acquire : release)(op, call));
+export const openLock = clientFactory((op, context) => (op.f === 'acquire' ? acquire : release)(op, context));

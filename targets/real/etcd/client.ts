@@ -4,7 +4,7 @@ import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { EtcdFailure, Gateway } from './gateway.ts';
 
 /** The context in which an op executes. */
-export interface Call {
+export interface OpContext {
   readonly gateway: Gateway;
   readonly options: Readonly<Record<string, string>>;
   /** Aborted when the harness stops waiting for the op. */
@@ -14,7 +14,7 @@ export interface Call {
 }
 
 /** Executes an op. An `EtcdFailure` becomes `fail` if it is definite, and `info` otherwise. */
-export type ExecuteOp = (op: ServiceOp, call: Call) => Promise<Outcome>;
+export type ExecuteOp = (op: ServiceOp, context: OpContext) => Promise<Outcome>;
 
 export const clientFactory =
   (perform: ExecuteOp) =>
@@ -48,4 +48,4 @@ export async function asRead<Answer>(answer: Promise<unknown>): Promise<Answer> 
 }
 
 /** Whether reads are served from the member's local state, without consulting the other members. */
-export const isSerializable = ({ options }: Call): boolean => options.reads === 'serializable';
+export const isSerializable = ({ options }: OpContext): boolean => options.reads === 'serializable';

@@ -24,10 +24,10 @@ import { withDeadline } from '../../../harness/deadline.ts';
 import { errorCodes } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { dispatch, lockClientOf } from '../ops.ts';
-import { asRead, type Call, clientFactory } from './client.ts';
+import { asRead, clientFactory, type OpContext } from './client.ts';
 import { decode, EtcdFailure, encode, type KeyValue, prefixEnd, type RangeAnswer } from './gateway.ts';
 
-const isShort = ({ options }: Call): boolean => options.lease === '2s';
+const isShort = ({ options }: OpContext): boolean => options.lease === '2s';
 const shortTtlSeconds = 2;
 const longTtlSeconds = 3600;
 const renewEveryMs = 600;
@@ -46,33 +46,33 @@ function digestOf(op: ServiceOp): bigint {
 
 const refused = (op: ServiceOp, error: string): Outcome => ({ type: 'fail', value: op.value, error });
 
-async function acquire(op: ServiceOp, call: Call): Promise<Outcome> {
+async function acquire(op: ServiceOp, context: OpContext): Promise<Outcome> {
   const lease = String((digestOf(op) << BigInt(attemptBits)) | BigInt(randomInt(1, 2 ** attemptBits)));
-  const ttl = String(isShort(call) ? shortTtlSeconds : longTtlSeconds);
+  const ttl = String(isShort(context) ? shortTtlSeconds : longTtlSeconds);
   // A lease without a key has no effect, so a failure here is definite.
-  await asRead(call.gateway.call('lease/grant', { ID: lease, TTL: ttl }, call.signal));
+  await asRead(context.gateway.call('lease/grant', { ID: lease, TTL: ttl }, context.signal));
   const waitTimeout = AbortSignal.timeout(lockWaitMs);
-  const signal = AbortSignal.any([call.signal, waitTimeout]);
+  const signal = AbortSignal.any([context.signal, waitTimeout]);
   try {
-    await call.gateway.call('lock/lock', { name: encode(nameOf(op)), lease }, signal);
+    await context.gateway.call('lock/lock', { name: encode(nameOf(op)), lease }, signal);
   } catch (error) {
     if (!(error instanceof EtcdFailure)) throw error;
-    await revoke(lease, call);
+    await revoke(lease, context);
     return refused(op, waitTimeout.aborted ? errorCodes.preconditionFailed.name : error.message);
   }
-  const clientKey = (await keysOf(op, call)).find((kv) => leaseOf(kv) === lease);
+  const clientKey = (await keysOf(op, context)).find((kv) => leaseOf(kv) === lease);
   if (clientKey === undefined) return refused(op, 'the lease has ended');
-  if (isShort(call)) keepAlive(lease, call);
+  if (isShort(context)) keepAlive(lease, context);
   return { type: 'ok', value: { client: lockClientOf(op), token: Number(clientKey.create_revision) } };
 }
 
-async function release(op: ServiceOp, call: Call): Promise<Outcome> {
-  const keys = await keysOf(op, call);
+async function release(op: ServiceOp, context: OpContext): Promise<Outcome> {
+  const keys = await keysOf(op, context);
   const digest = digestOf(op);
   const isOfClient = (kv: KeyValue): boolean => BigInt(leaseOf(kv)) >> BigInt(attemptBits) === digest;
   const holder = keys[0];
   // Revoke waiting attempts first, so that none of them acquires the lock once it is free.
-  for (const kv of keys.toReversed().filter(isOfClient)) await revoke(leaseOf(kv), call);
+  for (const kv of keys.toReversed().filter(isOfClient)) await revoke(leaseOf(kv), context);
   if (holder !== undefined && isOfClient(holder)) return { type: 'ok', value: op.value };
   return refused(op, errorCodes.preconditionFailed.name);
 }
@@ -81,7 +81,7 @@ async function release(op: ServiceOp, call: Call): Promise<Outcome> {
  * Returns the keys of the lock's holder and waiters, oldest first. A failure is indeterminate, because the op may be
  * partly done.
  */
-async function keysOf(op: ServiceOp, { gateway, signal }: Call): Promise<readonly KeyValue[]> {
+async function keysOf(op: ServiceOp, { gateway, signal }: OpContext): Promise<readonly KeyValue[]> {
   const prefix = `${nameOf(op)}/`;
   const argument = {
     key: encode(prefix),
@@ -104,7 +104,7 @@ async function keysOf(op: ServiceOp, { gateway, signal }: Call): Promise<readonl
 const leaseOf = ({ key }: KeyValue): string => String(BigInt(`0x${decode(key).replace(/^.*\//s, '')}`));
 
 /** Renews a lease until it expires or the client is closed. Failed renewals are retried at the next interval. */
-function keepAlive(lease: string, { gateway, closed }: Call): void {
+function keepAlive(lease: string, { gateway, closed }: OpContext): void {
   const renew = async (): Promise<void> => {
     const signal = withDeadline(closed, renewEveryMs);
     try {
@@ -127,7 +127,7 @@ interface KeepAliveAnswer {
 /**
  * Ends an attempt by revoking its lease. An expired lease counts as success, and any other failure is indeterminate.
  */
-async function revoke(lease: string, { gateway, signal }: Call): Promise<void> {
+async function revoke(lease: string, { gateway, signal }: OpContext): Promise<void> {
   try {
     await gateway.call('lease/revoke', { ID: lease }, signal);
   } catch (error) {

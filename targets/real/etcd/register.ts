@@ -7,26 +7,31 @@ import { errorCodes } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { dispatch } from '../ops.ts';
 import { padded } from '../padding.ts';
-import { asRead, type Call, clientFactory, isSerializable } from './client.ts';
+import { asRead, clientFactory, isSerializable, type OpContext } from './client.ts';
 import { decode, encode, type RangeAnswer, type TxnAnswer } from './gateway.ts';
 
 const keyOf = ({ key }: ServiceOp): string => encode(`register/${JSON.stringify(key)}`);
-const asJson = (value: unknown, options: Call['options']): string => encode(padded(JSON.stringify(value), options));
+const asJson = (value: unknown, options: OpContext['options']): string =>
+  encode(padded(JSON.stringify(value), options));
 
-async function read(op: ServiceOp, call: Call): Promise<Outcome> {
-  const argument = { key: keyOf(op), serializable: isSerializable(call) };
-  const { kvs = [] } = await asRead<RangeAnswer>(call.gateway.call('kv/range', argument, call.signal));
+async function read(op: ServiceOp, context: OpContext): Promise<Outcome> {
+  const argument = { key: keyOf(op), serializable: isSerializable(context) };
+  const { kvs = [] } = await asRead<RangeAnswer>(context.gateway.call('kv/range', argument, context.signal));
   const stored = kvs[0]?.value;
   return { type: 'ok', value: stored === undefined ? null : JSON.parse(decode(stored)) };
 }
 
-async function write(op: ServiceOp, { gateway, signal, options }: Call): Promise<Outcome> {
+async function write(op: ServiceOp, { gateway, signal, options }: OpContext): Promise<Outcome> {
   await gateway.call('kv/put', { key: keyOf(op), value: asJson(op.value, options) }, signal);
   return { type: 'ok', value: op.value };
 }
 
 /** Compares and sets. An unwritten key matches no value, not even null. */
-async function cas(op: ServiceOp, { gateway, signal, options }: Call, encodeExpected: typeof asJson): Promise<Outcome> {
+async function cas(
+  op: ServiceOp,
+  { gateway, signal, options }: OpContext,
+  encodeExpected: typeof asJson,
+): Promise<Outcome> {
   const [from, to] = op.value as readonly [unknown, unknown];
   const key = keyOf(op);
   const argument = {
@@ -40,6 +45,6 @@ async function cas(op: ServiceOp, { gateway, signal, options }: Call, encodeExpe
 
 /** Creates a factory of register clients. `encodeExpected` encodes the expected value of a cas. */
 export const registerFactory = (encodeExpected: typeof asJson) =>
-  clientFactory(dispatch({ read, write, cas: (op, call) => cas(op, call, encodeExpected) }));
+  clientFactory(dispatch({ read, write, cas: (op, context) => cas(op, context, encodeExpected) }));
 
 export const openRegister = registerFactory(asJson);

@@ -5,28 +5,28 @@
 
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { dispatch } from '../ops.ts';
-import { asRead, type Call, clientFactory, isSerializable } from './client.ts';
+import { asRead, clientFactory, isSerializable, type OpContext } from './client.ts';
 import { decode, encode, prefixEnd, type RangeAnswer } from './gateway.ts';
 
 const prefixOf = ({ key = null }: ServiceOp): string => `set/${JSON.stringify(key)}/`;
 
-async function add(op: ServiceOp, { gateway, signal }: Call): Promise<Outcome> {
+async function add(op: ServiceOp, { gateway, signal }: OpContext): Promise<Outcome> {
   const element = JSON.stringify(op.value);
   await gateway.call('kv/put', { key: encode(prefixOf(op) + element), value: encode(element) }, signal);
   return { type: 'ok', value: op.value };
 }
 
 /** Returns the elements in insertion order. */
-async function read(op: ServiceOp, call: Call): Promise<Outcome> {
+async function read(op: ServiceOp, context: OpContext): Promise<Outcome> {
   const prefix = prefixOf(op);
   const argument = {
     key: encode(prefix),
     range_end: encode(prefixEnd(prefix)),
-    serializable: isSerializable(call),
+    serializable: isSerializable(context),
     sort_order: 'ASCEND',
     sort_target: 'CREATE',
   };
-  const { kvs = [] } = await asRead<RangeAnswer>(call.gateway.call('kv/range', argument, call.signal));
+  const { kvs = [] } = await asRead<RangeAnswer>(context.gateway.call('kv/range', argument, context.signal));
   return { type: 'ok', value: kvs.map(({ value = '' }) => JSON.parse(decode(value))) };
 }
 

@@ -7,7 +7,7 @@
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import type { ChangeRequest, PollRequest, WatchRequest, WatchResponse } from '../../../node-contract/services/watch.ts';
-import { type Call, clientFactory } from './client.ts';
+import { clientFactory, type OpContext } from './client.ts';
 import { decode, EtcdFailure, encode, type KeyValue, prefixEnd } from './gateway.ts';
 
 const prefix = 'watch/';
@@ -18,7 +18,7 @@ interface WriteAnswer {
   readonly responses?: readonly { readonly response_delete_range?: { readonly deleted?: string } }[];
 }
 
-async function write({ changes }: ChangeRequest, { gateway, signal }: Call): Promise<Outcome> {
+async function write({ changes }: ChangeRequest, { gateway, signal }: OpContext): Promise<Outcome> {
   const success = changes.map(([key, value]) =>
     value === null
       ? { request_delete_range: { key: nameOf(key) } }
@@ -52,7 +52,7 @@ class Stream {
   #ended: string | undefined;
   #onChange = (): void => {};
 
-  constructor({ key, from }: WatchRequest, { gateway, options, closed }: Call) {
+  constructor({ key, from }: WatchRequest, { gateway, options, closed }: OpContext) {
     const range = key === null ? { key: encode(prefix), range_end: encode(prefixEnd(prefix)) } : { key: nameOf(key) };
     const messages = [
       { create_request: { ...range, start_revision: String(from ?? 0) } },
@@ -121,17 +121,17 @@ class Stream {
 
 export function openWatch(setting: ClientSetting): SystemClient {
   const streams = new Map<number, Stream>();
-  const execute = async ({ f, value }: ServiceOp, call: Call): Promise<Outcome> => {
-    if (f === 'change') return write(value as ChangeRequest, call);
+  const execute = async ({ f, value }: ServiceOp, context: OpContext): Promise<Outcome> => {
+    if (f === 'change') return write(value as ChangeRequest, context);
     const { id } = value as WatchRequest | PollRequest;
     const open = streams.get(id);
     if (f === 'poll')
-      return open?.poll(value as PollRequest, call.signal) ?? { type: 'fail', value, error: 'no such watch' };
+      return open?.poll(value as PollRequest, context.signal) ?? { type: 'fail', value, error: 'no such watch' };
     if (f !== 'watch') throw new RangeError(`the watch service supports change, watch, and poll, not ${f}`);
     open?.close('replaced');
-    const stream = new Stream(value as WatchRequest, call);
+    const stream = new Stream(value as WatchRequest, context);
     streams.set(id, stream);
-    return { type: 'ok', value: { ...(value as WatchRequest), revision: await stream.created(call.signal) } };
+    return { type: 'ok', value: { ...(value as WatchRequest), revision: await stream.created(context.signal) } };
   };
   return clientFactory(execute)(setting);
 }

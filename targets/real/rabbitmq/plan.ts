@@ -14,7 +14,7 @@ const distribution = '/conf/distribution.config';
 const plugins = '/conf/enabled_plugins';
 
 /** Debian's folders for RabbitMQ and Erlang. Images have both on their PATH. */
-const installed = ['/usr/lib/rabbitmq', '/usr/lib/erlang'];
+const installFolders = ['/usr/lib/rabbitmq', '/usr/lib/erlang'];
 
 export const nameOf = (id: string): string => `rabbit@${id}`;
 
@@ -47,7 +47,7 @@ function distributionConfig(tls: TlsFiles): string {
   return `[{server, [${terms}]}, {client, [${terms}]}].\n`;
 }
 
-const script = `PATH=${installed.map((folder) => `${folder}/bin`).join(':')}:$PATH
+const script = `PATH=${installFolders.map((folder) => `${folder}/bin`).join(':')}:$PATH
 [ -e /usr/lib/rabbitmq/lib/rabbitmq_server-3.10.* ] || unset RABBITMQ_CONFIG_FILES
 exec rabbitmq-server "$@"`;
 
@@ -106,15 +106,17 @@ const image = (programDir: string | undefined): ImageSource => ({
     { name: 'rabbitmq-server', debianPackage: 'rabbitmq-server' },
     { name: 'sh', debianPackage: 'dash' },
   ],
-  files: [...tools.map((name) => `/usr/bin/${name}`), ...installed, ...(programDir ? [rootOf(programDir)] : [])].filter(
-    (path) => existsSync(path),
-  ),
+  files: [
+    ...tools.map((name) => `/usr/bin/${name}`),
+    ...installFolders,
+    ...(programDir ? [rootOf(programDir)] : []),
+  ].filter((path) => existsSync(path)),
   official: 'rabbitmq:3.13',
   installation: programDir
     ? { server: 'rabbitmq-server' }
     : {
         server: 'rabbitmq-server',
-        layout: installed.map((folder) => `${folder}/bin`),
+        layout: installFolders.map((folder) => `${folder}/bin`),
         // The server has no flag for its version. Quorum queues exist since 3.8.
         version: { command: ['sh', '-c', `echo /usr/lib/rabbitmq/lib/rabbitmq_server-* | sed 's/.*-//'`], from: '3.8' },
       },

@@ -11,13 +11,13 @@ import { Refused, Session } from './session.ts';
 export const clientPort = 2181;
 
 /** The context in which an op executes. */
-export interface Call {
+export interface OpContext {
   readonly session: Session;
   readonly options: Readonly<Record<string, string>>;
 }
 
 /** Executes an op. A `Refused` becomes `fail`. Any other rejection becomes `info`, or `fail` for a read. */
-export type ExecuteOp = (op: ServiceOp, call: Call) => Promise<Outcome>;
+export type ExecuteOp = (op: ServiceOp, context: OpContext) => Promise<Outcome>;
 
 export const addressOf = (endpoint: Endpoint) => reachPort(endpoint, clientPort);
 
@@ -44,6 +44,6 @@ export const pathOf = (kind: string, key: unknown = null): string => `/${kind}-$
 export const nameOf = (value: unknown): string => encodeURIComponent(JSON.stringify(value));
 
 /** With `reads=sync`, makes the server catch up with its leader. Otherwise the read sees the server's local state. */
-export async function beforeRead(path: string, { session, options }: Call): Promise<void> {
+export async function beforeRead(path: string, { session, options }: OpContext): Promise<void> {
   if (options.reads === 'sync') await session.sync(path);
 }

@@ -2,11 +2,11 @@
 import { beforeRead, clientFactory, nameOf, pathOf } from './client.ts';
 import { ignoreMissing, isRefused } from './session.ts';
 
-export const openSet = clientFactory(async ({ f, key, value }, call) => {
-  const { session } = call;
+export const openSet = clientFactory(async ({ f, key, value }, context) => {
+  const { session } = context;
   const path = pathOf('set', key);
   if (f === 'read') {
-    await beforeRead(path, call);
+    await beforeRead(path, context);
     const names = (await session.children(path).catch(ignoreMissing)) ?? [];
     return { type: 'ok', value: names.map((name) => JSON.parse(decodeURIComponent(name))) };
   }

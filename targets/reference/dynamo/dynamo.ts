@@ -20,10 +20,10 @@ import type { Scalar } from '../../shared/machines/requests.ts';
 import type { DynamoConfig } from './config.ts';
 import { childrenOf, isLeaf } from './merkle-tree.ts';
 import type {
-  Compare,
+  CompareHashes,
   DynamoBody,
   DynamoMessage,
-  Exchange,
+  ExchangeObjects,
   Fetch,
   Forward,
   HandedOff,
@@ -591,15 +591,15 @@ export class Dynamo implements DynamoDescription {
   // Replica synchronization (§4.7).
 
   /** Builds a message with the root hashes of the key ranges that this node shares with `node`. */
-  #rootsFor(node: string): Compare {
-    const hashes: Compare['hashes'][number][] = [];
+  #rootsFor(node: string): CompareHashes {
+    const hashes: CompareHashes['hashes'][number][] = [];
     for (const [range, owners] of this.#placement.replicas.entries()) {
       if (owners.includes(this.#id) && owners.includes(node)) hashes.push([range, 0, this.#store.hashAt(range, 0)]);
     }
     return this.#compareMessage(hashes);
   }
 
-  #compareMessage(hashes: Compare['hashes']): Compare {
+  #compareMessage(hashes: CompareHashes['hashes']): CompareHashes {
     return { type: 'compare', life: this.#incarnation, changes: this.#placement.changes, hashes };
   }
 
@@ -607,7 +607,7 @@ export class Dynamo implements DynamoDescription {
    * Descends into subtrees whose hashes differ, and exchanges the objects of differing leaves. Nodes with different
    * views of the ring reconcile those first, because their key ranges do not match.
    */
-  #onCompare(src: string, { life, changes, hashes }: Compare): void {
+  #onCompare(src: string, { life, changes, hashes }: CompareHashes): void {
     const hasRestarted = (this.#peerIncarnations.get(src) ?? 0) < life;
     if (hasRestarted) this.#peerIncarnations.set(src, life);
     this.#mergeRingChanges(changes);
@@ -627,13 +627,13 @@ export class Dynamo implements DynamoDescription {
     this.#send(src, { type: 'exchange', epoch: this.#placement.epoch, leaves, objects: this.#objectsInLeaves(leaves) });
   }
 
-  #objectsInLeaves(leaves: Exchange['leaves']): Exchange['objects'] {
+  #objectsInLeaves(leaves: ExchangeObjects['leaves']): ExchangeObjects['objects'] {
     return leaves.flatMap(([range, at]) =>
       this.#store.inLeaf(range, at).map(({ key, versions }) => [key, versions] as const),
     );
   }
 
-  #onExchange(src: string, { epoch, leaves, objects }: Exchange): void {
+  #onExchange(src: string, { epoch, leaves, objects }: ExchangeObjects): void {
     for (const [key, versions] of objects) this.#merge(key, versions);
     // The ring has changed, so these leaves cover other keys.
     if (epoch !== this.#placement.epoch) return;

@@ -69,14 +69,14 @@ export type RingChange = { readonly type: 'join' | 'leave'; readonly node: strin
  * Merkle tree hashes, each with its key range and tree index. Also gossips the sender's incarnation and view of the
  * ring.
  */
-export type Compare = {
+export type CompareHashes = {
   readonly type: 'compare';
   readonly life: number;
   readonly changes: Changes;
   readonly hashes: readonly (readonly [range: number, at: number, hash: number])[];
 };
 /** The sender's objects in the differing leaves. The receiver replies with any versions that the sender lacks. */
-export type Exchange = {
+export type ExchangeObjects = {
   readonly type: 'exchange';
   readonly epoch: number;
   readonly leaves: readonly (readonly [range: number, at: number])[];
@@ -94,8 +94,8 @@ export type DynamoMessage =
   | HandOff
   | HandedOff
   | RingChange
-  | Compare
-  | Exchange;
+  | CompareHashes
+  | ExchangeObjects;
 
 /** Also covers client requests and replies. */
 export type DynamoBody = DynamoMessage | (Body & { readonly type: string });

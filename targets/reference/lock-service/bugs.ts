@@ -27,7 +27,7 @@ const planted = [
     summary: 'A master answers KeepAlives and reads without confirming its leadership. Also disables check-quorum.',
     source: `${chubby}, §2.2 (master lease)`,
     workload: 'register',
-    config: { bug: null, reads: 'leader-state', checkQuorum: false },
+    config: { bug: null, readMode: 'leader-state', checkQuorum: false },
   },
   {
     name: 'ignores-jeopardy',

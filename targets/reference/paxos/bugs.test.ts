@@ -199,7 +199,7 @@ testBugScenarios({
   bugs,
   situations,
   open: (options) => new Cluster(options),
-  right: { reads: 'confirm' },
+  right: { readMode: 'confirm' },
   source: /§\d/,
 });
 

@@ -64,13 +64,13 @@ const planted = [
     name: 'stale-lease-read',
     summary: 'The leader serves reads under a wall-clock lease that ignores clock drift. Also disables check-quorum.',
     source: `${live}, §5.2`,
-    config: { bug: null, reads: 'lease', checkQuorum: false },
+    config: { bug: null, readMode: 'lease', checkQuorum: false },
   },
   {
     name: 'quorum-read-without-confirm',
     summary: 'A leader serves reads from local state without confirming its ballot. Also disables check-quorum.',
     source: `${live}, §5.2; ${moderate}, §4`,
-    config: { bug: null, reads: 'leader-state', checkQuorum: false },
+    config: { bug: null, readMode: 'leader-state', checkQuorum: false },
   },
 ] as const satisfies readonly PlantedBug<PaxosConfig>[];
 

@@ -139,7 +139,7 @@ export class Paxos implements PaxosDescription {
     this.promises = new Uint8Array(size);
     this.#sent = new Int32Array(size);
     this.#resent = new Int32Array(size);
-    const { leaderTimeoutMinMs: minMs, leaderTimeoutMaxMs: maxMs, reads } = config;
+    const { leaderTimeoutMinMs: minMs, leaderTimeoutMaxMs: maxMs, readMode } = config;
     this.#leaderTimeout = new LeaderTimeout(this.#out, 'leader', minMs, maxMs);
     this.#clients = new LogClients(id, config, this.#out, {
       leader: () => this.leader,
@@ -149,7 +149,7 @@ export class Paxos implements PaxosDescription {
       read: (query) => this.read(query),
     });
     this.#leadership = new Leadership(
-      { self: this.#self, electorate: allVoters(size, this.#quorum), reads, leaseMs: minMs },
+      { self: this.#self, electorate: allVoters(size, this.#quorum), readMode, leaseMs: minMs },
       {
         isCurrent: () => this.#isRecovered(),
         sendRound: () => this.#sendReadRound(),

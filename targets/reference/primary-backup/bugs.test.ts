@@ -172,7 +172,7 @@ const situations: readonly Situation[] = [
   },
 ];
 
-testBugScenarios({ bugs, situations, open: (options) => new Cluster(options), right: { reads: 'confirm' } });
+testBugScenarios({ bugs, situations, open: (options) => new Cluster(options), right: { readMode: 'confirm' } });
 
 describe('random schedules detect each bug', () => {
   const often = ['stale-primary', 'takes-over-unasked', 'joins-early', 'majority-is-enough', 'keeps-tail'];

@@ -12,7 +12,7 @@ const planted = [
     name: 'stale-primary',
     summary: 'A primary serves reads without confirming with its backups that it is still primary.',
     source: lab,
-    config: { bug: null, reads: 'leader-state' },
+    config: { bug: null, readMode: 'leader-state' },
   },
   {
     name: 'takes-over-unasked',

@@ -32,6 +32,6 @@ export const correct = (machine: StateMachine): PrimaryBackupConfig => ({
   forgottenAfterRetries: 40,
   leaderStickiness: true,
   checkQuorum: true,
-  reads: 'confirm',
+  readMode: 'confirm',
   bug: null,
 });

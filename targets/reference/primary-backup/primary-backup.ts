@@ -102,9 +102,9 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
       propose: (command) => this.#append({ term: this.term, command }),
       read: (query) => this.#leadership.read(query),
     });
-    const reads = this.isSynchronous ? config.reads : 'leader-state';
+    const readMode = this.isSynchronous ? config.readMode : 'leader-state';
     this.#leadership = new Leadership(
-      { self: this.#self, electorate: this.#members, reads, leaseMs: config.silenceMinMs },
+      { self: this.#self, electorate: this.#members, readMode, leaseMs: config.silenceMinMs },
       {
         isCurrent: () => this.#isCurrent,
         sendRound: () => this.#sendToOthers(),

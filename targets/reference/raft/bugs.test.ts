@@ -317,6 +317,6 @@ testBugScenarios({
   bugs,
   situations,
   open: (options) => new Cluster(options),
-  right: { reads: 'confirm' },
+  right: { readMode: 'confirm' },
   source: /§\d/,
 });

@@ -17,7 +17,7 @@ const planted = [
     name: 'stale-read',
     summary: 'A leader serves reads from local state without confirming its leadership. Also disables check-quorum.',
     source: `${thesis}, §6.4`,
-    config: { bug: null, reads: 'leader-state', checkQuorum: false },
+    config: { bug: null, readMode: 'leader-state', checkQuorum: false },
   },
   {
     name: 'no-log-check',
@@ -73,13 +73,13 @@ const planted = [
     name: 'lease-read-with-clock-skew',
     summary: 'The leader serves reads under a wall-clock lease that ignores clock skew. Also disables check-quorum.',
     source: `${thesis}, §6.4.1`,
-    config: { bug: null, reads: 'lease', checkQuorum: false },
+    config: { bug: null, readMode: 'lease', checkQuorum: false },
   },
   {
     name: 'reads-from-followers',
     summary: 'Every node serves reads from its local state.',
     source: `${thesis}, §6.4`,
-    config: { bug: null, reads: 'any-state' },
+    config: { bug: null, readMode: 'any-state' },
   },
   {
     name: 'minority-quorum',

@@ -36,6 +36,6 @@ export const correct = (machine: StateMachine): RaftConfig => ({
   leaderStickiness: true,
   checkQuorum: true,
   noOp: true,
-  reads: 'confirm',
+  readMode: 'confirm',
   bug: null,
 });

@@ -109,7 +109,7 @@ export class Raft implements RaftDescription {
     this.#matchIndex = new Int32Array(size);
     this.#probing = new Uint8Array(size);
     this.#sortBuffer = new Int32Array(size);
-    const { electionTimeoutMinMs: minMs, electionTimeoutMaxMs: maxMs, reads } = config;
+    const { electionTimeoutMinMs: minMs, electionTimeoutMaxMs: maxMs, readMode } = config;
     this.#electionTimeout = new LeaderTimeout(this.#out, 'election', minMs, maxMs);
     this.#clients = new LogClients(id, config, this.#out, {
       leader: () => this.leader,
@@ -119,7 +119,7 @@ export class Raft implements RaftDescription {
       read: (query) => this.#leadership.read(query),
     });
     this.#leadership = new Leadership(
-      { self: this.#self, electorate: this.#members, reads, leaseMs: minMs },
+      { self: this.#self, electorate: this.#members, readMode, leaseMs: minMs },
       {
         isCurrent: () => this.#isCurrent(),
         sendRound: () => this.#sendReadRound(),

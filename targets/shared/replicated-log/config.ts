@@ -9,7 +9,7 @@ import type { StateMachine } from '../machines/machine.ts';
  * - `leader-state`: any node that believes it is the leader answers from local state.
  * - `any-state`: every node answers from local state.
  */
-export type Reads = 'confirm' | 'lease' | 'leader-state' | 'any-state';
+export type ReadMode = 'confirm' | 'lease' | 'leader-state' | 'any-state';
 
 export interface ReplicatedLogConfig {
   readonly machine: StateMachine;
@@ -31,7 +31,7 @@ export interface ReplicatedLogConfig {
   readonly leaderStickiness: boolean;
   /** Whether a leader steps down if no quorum responds for a full election timeout. */
   readonly checkQuorum: boolean;
-  readonly reads: Reads;
+  readonly readMode: ReadMode;
   /** The enabled bug, if any. The shared code implements `duplicate-apply`, which disables deduplication. */
   readonly bug: string | null;
 }

@@ -4,7 +4,7 @@
  * they arrive. Reads that arrive during a round wait for the next one.
  */
 import { type Electorate, isQuorum } from '../quorum.ts';
-import type { Reads } from './config.ts';
+import type { ReadMode } from './config.ts';
 import type { Command } from './sessions.ts';
 
 export interface LeadershipConfig {
@@ -12,7 +12,7 @@ export interface LeadershipConfig {
   readonly self: number;
   /** The voters. They may change while the node is leader. */
   readonly electorate: Electorate;
-  readonly reads: Reads;
+  readonly readMode: ReadMode;
   /** How long after the start of a round no other node can become leader, assuming accurate clocks. */
   readonly leaseMs: number;
 }
@@ -90,9 +90,9 @@ export class Leadership {
   }
 
   read(query: Command): void {
-    const { reads } = this.#config;
-    const isLeased = reads === 'lease' && this.#leader.isCurrent() && this.nowMs < this.#leaseUntilMs;
-    if (isLeased || reads === 'leader-state') {
+    const { readMode } = this.#config;
+    const isLeased = readMode === 'lease' && this.#leader.isCurrent() && this.nowMs < this.#leaseUntilMs;
+    if (isLeased || readMode === 'leader-state') {
       this.#leader.answer(query);
     } else {
       this.#waitingReads.push(query);
@@ -123,9 +123,9 @@ export class Leadership {
     this.#answeredRound[this.#config.self] = this.round;
     if (this.#isConfirmed(this.#leaseRound)) this.#leaseUntilMs = this.#leaseRoundStartMs + this.#config.leaseMs;
     if (this.#confirmingReads.length === 0 || !this.#isConfirmed(this.#confirmingRound)) return;
-    const reads = this.#confirmingReads;
+    const readMode = this.#confirmingReads;
     this.#confirmingReads = [];
-    for (const read of reads) this.#leader.answer(read);
+    for (const read of readMode) this.#leader.answer(read);
     this.confirmReads();
   }
 

@@ -108,7 +108,7 @@ export class LogClients {
   /** Submits a request to the leader, if one is known. */
   #submit(outstanding: Outstanding): void {
     const { command, isQuery } = outstanding;
-    if (isQuery && this.#config.reads === 'any-state') {
+    if (isQuery && this.#config.readMode === 'any-state') {
       this.answerQuery(command);
       return;
     }

@@ -193,10 +193,10 @@ export function fsOf(incarnation: Incarnation): typeof realFs {
   fs.exists = (path: unknown, callback: (exists: boolean) => void) =>
     fs.access(path, (error: unknown) => callback(!error));
   fs.exists[promisify.custom] = (path: unknown) => new Promise((resolve) => fs.exists(path, resolve));
-  for (const kind of ['Read', 'Write']) {
-    const Stream = streamOf((realFs as Untyped)[`${kind}Stream`], fs);
-    fs[`${kind}Stream`] = fs[`File${kind}Stream`] = Stream;
-    fs[`create${kind}Stream`] = (path: unknown, options: unknown) => new Stream(path, options);
+  for (const direction of ['Read', 'Write']) {
+    const Stream = streamOf((realFs as Untyped)[`${direction}Stream`], fs);
+    fs[`${direction}Stream`] = fs[`File${direction}Stream`] = Stream;
+    fs[`create${direction}Stream`] = (path: unknown, options: unknown) => new Stream(path, options);
   }
   if ('Utf8Stream' in fs)
     fs.Utf8Stream = new Proxy(fs.Utf8Stream, { construct: (Real, [options]) => new Real({ fs, ...options }) });
