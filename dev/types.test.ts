@@ -110,6 +110,7 @@ const withoutValue = `
 /** Uses of the types that compiled with earlier releases, beside the newer uses that must not break them. */
 const released = `
   import type { ContainerSystem, ExternalCluster, NodeSystem, Placement, TargetDefinition } from 'ftest';
+  import type { Body, Nemesis, ProgressEvent, Workload } from 'ftest';
   import { defineStateMachine, defineTarget, extendTarget, thirdPartyTargets } from 'ftest';
   import { beginningFaults } from 'ftest/arbitraries';
   declare const definition: TargetDefinition;
@@ -122,6 +123,9 @@ const released = `
   extendTarget(server, { name: 'b', flags: ({ urls }) => Object.values(urls) });
   const placement: Placement = { id: 'n1', address: '', ports: {}, folder: '', members: [], options: {} };
   export const plans = [definition.plan(placement), server.plan(placement), thirdPartyTargets.etcd.plan(placement)];
+  export const signs = ({ moments = [] }: Parameters<Nemesis['create']>[0]) => moments.map(({ sign }) => sign);
+  export const traits = (event: ProgressEvent) => event.type === 'search' && event.snapshot.traits;
+  export const request: NonNullable<Workload['ownService']>['request'] = (): Body => ({ type: 'read' });
   export const first: string = beginningFaults[0];`;
 
 test('the docs, the examples, the output of ftest init, and released uses of the types all compile', () => {

@@ -3,6 +3,7 @@
  * through this module on their way in, and results on their way out, so that both names work everywhere.
  */
 import type { Trigger } from '../node-contract/system.ts';
+import type { NemesisParts } from './test-parts.ts';
 
 const formerNames = {
   guarantees: 'promises',
@@ -79,7 +80,14 @@ export function targetWithBothNames<T extends object>(target: T): Defined<T> {
   return definitionWithBothNames(fields) as Defined<T>;
 }
 
-function triggerWithBothNames(trigger: Trigger): Trigger {
+/** Like `definitionWithBothNames`, including triggers. A complete trigger is not copied, so that duplicates are found. */
+export function nemesisPartsWithBothNames(parts: NemesisParts): NemesisParts {
+  const fields = definitionWithBothNames(parts);
+  const triggers = fields.triggers?.map((each) => ('condition' in each ? each : triggerWithBothNames(each)));
+  return triggers === undefined ? fields : { ...fields, triggers };
+}
+
+export function triggerWithBothNames(trigger: Trigger): Trigger {
   const fields = definitionWithBothNames(trigger);
   return definitionWithBothNames({ ...fields, condition: withBothNames(fields.condition) });
 }

@@ -4,12 +4,12 @@ import type { Checker } from '../checkers/checker.ts';
 import { convergence } from '../checkers/properties/convergence.ts';
 import { stats } from '../checkers/properties/stats.ts';
 import type { Service, ServiceName } from '../node-contract/service.ts';
-import type { Guarantee, NodeSystem, Trigger } from '../node-contract/system.ts';
+import type { Guarantee, Moment, NodeSystem, Trigger } from '../node-contract/system.ts';
 import { capabilitiesOf } from './capabilities.ts';
 import { unknownName } from './diagnostics/did-you-mean.ts';
 import type { FaultName } from './fault.ts';
 import { faultObstacles, hasNodesFor } from './fault-obstacles.ts';
-import { definitionWithBothNames, withBothNames } from './former-names.ts';
+import { nemesisPartsWithBothNames, triggerWithBothNames, withBothNames } from './former-names.ts';
 import type { Generator } from './generators/generator.ts';
 import { observed } from './generators/ops.ts';
 import type { Announce, Runtime } from './ports.ts';
@@ -95,7 +95,7 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
   const setting: Setting = {
     spec,
     nodeIds: nodeIdsOf(spec),
-    ...withBothNames({ triggers }),
+    ...withBothNames({ triggers: triggers as readonly (Trigger & Moment)[] }),
     ...(roles.length === 0 ? {} : { roles }),
     ...(system.kind === 'server'
       ? { processes: processesOf(system, spec), operations: operationsOf(system, spec) }
@@ -112,7 +112,7 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
     ...(spec.nemesis.includes('upgrade') ? (versions ?? []) : []),
     ...(scheduled?.versions ?? []),
   ].map((to) => withVersion({ ...version, system, service }, to).guarantees);
-  const nemesisParts = nemeses.map((each) => definitionWithBothNames(each.create(setting)));
+  const nemesisParts = nemeses.map((each) => nemesisPartsWithBothNames(each.create(setting)));
   const faults = [
     ...new Set([...nemeses, ...(scheduled === undefined ? [] : [scheduled])].flatMap((each) => each.faults)),
   ];
@@ -169,7 +169,7 @@ function triggersOf(system: TestedSystem, spec: TestSpec, names: readonly string
     throw SpecError.unsupported(`the trigger ${name} requires the simulator: remove it, or use --runtime sim`);
   });
   const others = names.filter((name) => !isDeclared(name));
-  return [...declared, ...serverTriggersOf(system, spec, others)];
+  return [...declared, ...serverTriggersOf(system, spec, others).map(triggerWithBothNames)];
 }
 
 function withSimulator(spec: TestSpec, { kind }: TestedSystem): TestSpec {

@@ -4,7 +4,7 @@ import type { Checker } from '../checkers/checker.ts';
 import type { Op } from '../history/op.ts';
 import type { Body } from '../node-contract/message.ts';
 import type { Service, ServiceName } from '../node-contract/service.ts';
-import type { Target, Trigger } from '../node-contract/system.ts';
+import type { Moment, Target, Trigger } from '../node-contract/system.ts';
 import type { FaultName } from './fault.ts';
 import type { Context, Generator } from './generators/generator.ts';
 import type { TestSpec } from './spec.ts';
@@ -21,7 +21,7 @@ export interface Setting {
   /** The target's triggers. Default: none. */
   readonly triggers?: readonly Trigger[];
   /** @deprecated Use `triggers`. */
-  readonly moments?: readonly Trigger[];
+  readonly moments?: readonly Moment[];
   /** The process names of each multi-process node. */
   readonly processes?: ReadonlyMap<string, readonly string[]>;
   /** The names of the target's own operations that this cluster can run. */
@@ -135,7 +135,7 @@ export interface NemesisParts {
   /** The triggers that it waits for. A fault then hits the node that reached the trigger. */
   readonly triggers?: readonly Trigger[];
   /** @deprecated Use `triggers`. */
-  readonly moments?: readonly Trigger[];
+  readonly moments?: readonly Moment[];
   /** Whether the user asked for faults only at those triggers. */
   readonly onlyAtTriggers?: boolean;
   /** @deprecated Use `onlyAtTriggers`. */

@@ -71,7 +71,7 @@ export interface Service {
   /** Whether ops of this kind are read-only, so that a timeout can be recorded as `fail`. */
   isRead(f: string): boolean;
   /** Encodes an op as a request. The reply carries `msgId` as its `in_reply_to`. */
-  request(op: ServiceOp, msgId: number): RequestBody;
+  request(op: ServiceOp, msgId: number): Body | RequestBody;
   /** Decodes a reply, including Maelstrom's errors. A malformed reply gives `info` with `isNonsense` set. */
   outcome(op: ServiceOp, reply: Body): Outcome;
 }

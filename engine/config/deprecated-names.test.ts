@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
+import { nemesisPartsWithBothNames } from '../../harness/former-names.ts';
 import { clientsFindNodes } from '../../harness/systems/container-system.ts';
 import {
   defineCluster,
@@ -126,6 +127,11 @@ test.each([
     coveragePointsNotReached: ['missed'],
     marksNotReached: ['missed'],
   });
+});
+
+test('the parts of a nemesis may be inherited, and may have triggers with the former names', () => {
+  const parts = nemesisPartsWithBothNames(Object.create({ moments: former.moments, onlyAtMoments: true }));
+  expect(parts).toMatchObject({ triggers: current.triggers, onlyAtTriggers: true });
 });
 
 test.each(['guarantees', 'promises'])('%s replaces both names of a target that is spread or extended', (name) => {

@@ -16,6 +16,8 @@ export interface SearchCounts {
 }
 
 export interface SearchSnapshot extends SearchCounts {
+  /** @deprecated Use `coverageFeatures`. */
+  readonly traits: number;
   readonly elapsedMs: number;
   /** The fraction of the time or round limit that has been used, from 0 to 1. */
   readonly done: number;
