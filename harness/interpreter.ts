@@ -33,6 +33,8 @@ export interface InterpreterOptions {
   readonly balancer?: Balancer | undefined;
   /** The requested nemeses. */
   readonly nemeses?: readonly RequestedNemesis[] | undefined;
+  /** Receives the text of each `log` op. */
+  onLog?(time: number, text: string): void;
 }
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
@@ -194,7 +196,9 @@ export class Interpreter implements Decider {
     }
     const process = assignProcess(this.#context, draft).process as Process;
     const thread = this.#context.thread(process) as Thread;
-    if (draft.type === 'sleep') {
+    if (draft.type === 'log') {
+      this.#options.onLog?.(now, String(draft.value));
+    } else if (draft.type === 'sleep') {
       this.#occupy(thread, now + Math.round((draft.value as number) * nsPerMs));
     } else {
       this.#begin(draft, process, thread);

@@ -90,7 +90,7 @@ export async function runTest(
       journal: recording,
       signal,
       begin(view) {
-        decider = interpret(test, view);
+        decider = interpret(test, view, recording);
         if (signal?.aborted) decider.interrupt();
         return decider;
       },
@@ -147,7 +147,7 @@ export function checkFaults(test: Test, runtime: Runtime): void {
 }
 
 /** Creates the interpreter for a test. */
-export function interpret(test: Test, view: ClusterView): Interpreter {
+export function interpret(test: Test, view: ClusterView, journal: Journal): Interpreter {
   const { concurrency, opTimeoutMs, seed } = test.spec;
   const nodeIds = clientNodesOf(test);
   return new Interpreter({
@@ -161,6 +161,7 @@ export function interpret(test: Test, view: ClusterView): Interpreter {
     seed,
     view,
     nemeses: test.nemeses,
+    onLog: (time, text) => journal.log('harness', time, text),
   });
 }
 

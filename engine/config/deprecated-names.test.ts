@@ -129,6 +129,24 @@ test.each([
   });
 });
 
+test('a nemesis with a generator of its own can read atMoment and emit log ops', async () => {
+  const seen = [];
+  const generator = {
+    op({ view, free }) {
+      if (view.atMoment === undefined || seen.length > 0 || free.length === 0) return ['pending', this];
+      seen.push(view.atMoment.moments);
+      return [{ type: 'log', f: 'note', value: 'triggered' }, this];
+    },
+    update: () => generator,
+  };
+  const heal = { op: () => null, update: () => heal };
+  const nemesis = { name: 'watcher', summary: '', faults: [], create: ({ moments }) => ({ generator, heal, moments }) };
+  const target = machine({ ...former, step: echoing('mark') });
+  const { history } = await run({ target, seed: 1, timeLimitMs: 2000, nemesis: [nemesis] });
+  expect(seen).toEqual([['answer']]);
+  expect(history.nemesisLines().map((line) => history.f(line))).not.toContain('note');
+});
+
 test('the parts of a nemesis may be inherited, and may have triggers with the former names', () => {
   const parts = nemesisPartsWithBothNames(Object.create({ moments: former.moments, onlyAtMoments: true }));
   expect(parts).toMatchObject({ triggers: current.triggers, onlyAtTriggers: true });

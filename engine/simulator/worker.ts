@@ -41,7 +41,7 @@ async function execute({ spec, messagesFromMs }: Exclude<Request, string>): Prom
     messagesFromMs,
   };
   const { messages: log, ...execution } = await executePrograms(
-    { test, journal, signal, begin: (view) => interpret(test, view) },
+    { test, journal, signal, begin: (view) => interpret(test, view, journal) },
     {
       ftest: spec.config === undefined ? undefined : await publicModule(),
       announce: (announced) => void entries.push({ announced }),

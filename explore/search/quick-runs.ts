@@ -75,7 +75,7 @@ export function runUntilTimeLimit(test: Test): { readonly execution: Execution; 
   const execution = executeUntil(test.spec.timeLimitMs, {
     test,
     journal,
-    begin: (view) => interpret(test, view),
+    begin: (view) => interpret(test, view, journal),
   });
   return { execution, history: lines.build() };
 }

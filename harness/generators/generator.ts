@@ -25,8 +25,11 @@ export interface OpDraft {
   readonly node?: string;
   /** Replaces the run's op timeout for this op. */
   readonly timeoutMs?: number;
-  /** Default: `invoke`. A `sleep`, whose value is in milliseconds, keeps a thread busy and is not recorded. */
-  readonly type?: 'invoke' | 'sleep';
+  /**
+   * Default: `invoke`. The interpreter handles `sleep` (the value is in milliseconds) and `log` (the value is text)
+   * itself, and does not record them in the history.
+   */
+  readonly type?: 'invoke' | 'sleep' | 'log';
 }
 
 export type NodeState = 'running' | 'paused' | 'down';
@@ -84,6 +87,8 @@ export interface ClusterView {
   isSpared?(node: string): boolean;
   /** The node that is suspended at a trigger, if there is one. */
   readonly atTrigger?: TriggeredNode | undefined;
+  /** @deprecated Use `atTrigger`. */
+  readonly atMoment?: { readonly node: string; readonly moments: readonly string[] } | undefined;
   /** Tells the runtime that a nemesis is waiting for this trigger. It may be called repeatedly. */
   awaitTrigger?(name: string): void;
   /**

@@ -200,7 +200,7 @@ export function phase(name: string): Generator {
 }
 
 /** Whether the draft is a real op, as opposed to a sleep. */
-export const entersHistory = (op: OpDraft): boolean => op.type !== 'sleep';
+export const entersHistory = (op: OpDraft): boolean => op.type === undefined || op.type === 'invoke';
 
 /** Wraps the remainder of an emission in another generator. */
 export function rewrap(emission: Emission, wrap: (rest: Generator) => Generator): Emission {

@@ -13,6 +13,7 @@
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { Fault } from '../../../harness/fault.ts';
 import { isFaultOp } from '../../../harness/fault.ts';
+import { withBothNames } from '../../../harness/former-names.ts';
 import type { ClusterView } from '../../../harness/generators/generator.ts';
 import type { Completion } from '../../../harness/ports.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
@@ -84,6 +85,10 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
 
   get atTrigger(): ClusterView['atTrigger'] {
     return this.triggers.current;
+  }
+
+  get atMoment(): ClusterView['atMoment'] {
+    return this.atTrigger && withBothNames(this.atTrigger);
   }
 
   awaitTrigger(name: string): void {

@@ -6,6 +6,7 @@
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { NodeThrew } from '../../../harness/diagnostics/failures.ts';
 import { isFaultOp } from '../../../harness/fault.ts';
+import { withBothNames } from '../../../harness/former-names.ts';
 import type { TriggeredNode } from '../../../harness/generators/generator.ts';
 import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Completion, Decider, Decision, Execution, Quiescence, Runtime, Session } from '../../../harness/ports.ts';
@@ -129,6 +130,9 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
       hasConverged: () => describeLag(this.nodes, this.#targetProgress) === undefined,
       get atTrigger() {
         return atTriggers[0];
+      },
+      get atMoment() {
+        return atTriggers[0] && withBothNames(atTriggers[0]);
       },
     });
     let decision = this.#decide(decider);
