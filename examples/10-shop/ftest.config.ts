@@ -56,7 +56,9 @@ const visits = defineTarget({
     environment: { PORT: String(ports[80]), REDIS_URL: urls.cache!, BUG: options.bug! },
   }),
   clients: {
-    counter: clientFor(({ f, value }) => (f === 'read' ? ['GET', '/visits'] : ['POST', '/visits', { count: value }])),
+    counter: clientFor(({ f, key, value }) =>
+      f === 'read' ? ['GET', `/visits/${key}`] : ['POST', `/visits/${key}`, { count: value }],
+    ),
   },
 });
 
