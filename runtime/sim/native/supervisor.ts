@@ -60,7 +60,7 @@ export class Supervisor {
   }
 
   private constructor() {
-    const launcher = spawn(supervisorExecutable(), { stdio: 'ignore', detached: true, env: {} });
+    const launcher = spawn(supervisorExecutable(), { stdio: 'ignore', env: {} });
     launcher.on('error', () => {}).unref();
     const pathOf = (fd: number): string => `/proc/${launcher.pid}/fd/${fd}`;
     const sleeper = new Int32Array(new SharedArrayBuffer(4));

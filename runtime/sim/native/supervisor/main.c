@@ -55,6 +55,8 @@ static bool await_supervisor(pid_t supervisor, int channel) {
 }
 
 int main(void) {
+  // Ctrl-C must reach only ftest, which still heals and checks the run.
+  setpgid(0, 0);
   signal(SIGPIPE, SIG_IGN);
   int channel = open_channel();
   limit_descriptors();

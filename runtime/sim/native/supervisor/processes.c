@@ -117,7 +117,7 @@ static void reset_process(void) {
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, NULL);
   for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
-  setsid();
+  setpgid(0, 0);
   setrlimit(RLIMIT_STACK, &(struct rlimit){STACK_BYTES, STACK_BYTES});
   setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
   check(personality(ADDR_NO_RANDOMIZE), "disable address randomization");
