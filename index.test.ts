@@ -98,7 +98,7 @@ describe('a system in containers', () => {
   test('rejects other runtimes, unsupported node counts, and invalid ports', async () => {
     const target = defineTarget(definition);
     await expect(run({ target, runtime: 'sim' })).rejects.toThrow(
-      errorWith('unsupported', 'boxed', 'node FILE', '--runtime docker'),
+      errorWith('unsupported', 'boxed', '--program-dir', '--runtime docker'),
     );
     await expect(run({ target, nodes: 4 })).rejects.toThrow(errorWith('unsupported', 'boxed', '3 nodes', 4));
     await expect(run({ target: { ...target, clientPorts: [0] } })).rejects.toThrow(

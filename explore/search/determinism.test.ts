@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
-import { firstDifference } from './determinism.ts';
+import { firstDifference, transcriptDifference } from './determinism.ts';
 
 const read = (value, time = 2e7) => ({ index: 0, time, process: 1, type: 'ok', f: 'read', key: 0, value, node: 'n2' });
 
@@ -14,4 +14,17 @@ test.each([
 
 test('finds no difference between equal histories', () => {
   expect(firstDifference([read(2)], [read(2)])).toBeUndefined();
+});
+
+test('the transcripts of native programs are compared by their system calls and their output', () => {
+  const transcriptOf = (calls, output = 'same') => ({
+    ...{ schedule: calls, output, callNames: ['read', 'write'] },
+    steps: [['db1', 2e9, calls]],
+  });
+  const [read, write] = ['\0\0\x07\0', '\x01\0\x08\0'];
+  expect(transcriptDifference(transcriptOf(read), transcriptOf(read))).toBeUndefined();
+  expect(transcriptDifference(transcriptOf(read), transcriptOf(read, 'other')).reason).toContain('bytes');
+  expect(transcriptDifference(transcriptOf(read + read), transcriptOf(read + write)).reason).toMatch(
+    /read in thread 7 of db1 .* write in thread 8 of db1/,
+  );
 });

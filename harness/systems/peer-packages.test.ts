@@ -16,9 +16,9 @@ function checkWith(name: keyof typeof manifest.peerDependencies, version: string
   checkPeerVersion(name, join(project, 'node_modules/ftest/dist/index.js'));
 }
 
-test('rejects a version of pg that ignores the isolation level', () => {
-  expect(() => checkWith('pg', '8.2.2')).toThrow(errorWith('unavailable', '8.2.2', '8.3.0', 'npm install pg@latest'));
-  expect(() => checkWith('pg', '8.10.0')).not.toThrow();
+test('names the installed and the lowest version, and compares them as numbers', () => {
+  expect(() => checkWith('ioredis', '5.2.4')).toThrow(errorWith('unavailable', '5.2.4', '5.2.5', 'npm install ioredis@latest'));
+  expect(() => checkWith('ioredis', '5.10.0')).not.toThrow();
 });
 
 test.for(Object.entries(manifest.peerDependencies))(

@@ -10,7 +10,7 @@ type Peer = keyof typeof manifest.peerDependencies;
 
 /**
  * Throws a SpecError if the installed package is below ftest's peer range. Package managers may only warn about that,
- * and an old client can cause a wrong verdict: pg before 8.3 ignores the isolation level.
+ * and an old client can cause a wrong verdict.
  *
  * @param from the module whose import would find the package.
  */
