@@ -5,14 +5,17 @@ import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../cli/testing/ftest.ts';
 import { ftestHere } from '../cli/testing/here.ts';
 import { findProgram } from '../runtime/installed.ts';
-import { machineImage } from '../targets/real/postgres/installation.ts';
 import { hasPython, hasSupervisor, python } from '../runtime/sim/node/native/testing/machines.ts';
+import { machineImage } from '../targets/real/postgres/installation.ts';
 
 const cwd = fileURLToPath(new URL('..', import.meta.url));
 const store = temporaryFolder();
 
 async function simulate(line) {
-  const { stdout, stderr } = await ftestHere([...line.split(' '), '--seed', '1', '--store', store, '--no-report', '--json'], { cwd });
+  const { stdout, stderr } = await ftestHere(
+    [...line.split(' '), '--seed', '1', '--store', store, '--no-report', '--json'],
+    { cwd },
+  );
   expect(stdout, stderr).not.toBe('');
   return JSON.parse(stdout);
 }
@@ -22,41 +25,50 @@ const replays = async (results) =>
 
 const failed = ({ checkers }) => Object.keys(checkers).filter((name) => checkers[name].valid !== true);
 
-describe.runIf(hasSupervisor && findProgram('redis-server') && machineImage('13').installation)('the example with databases', () => {
-  const config = '--config examples/10-shop/ftest.config.ts';
-  const contention = '--rate 300 --time-limit 0.3 --concurrency 8';
+describe.runIf(hasSupervisor && findProgram('redis-server') && machineImage('13').installation)(
+  'the example with databases',
+  () => {
+    const config = '--config examples/10-shop/ftest.config.ts';
+    const contention = '--rate 300 --time-limit 0.3 --concurrency 8';
 
-  test.each([
-    ['lost-update', `shop ${contention}`, 'bank'],
-    ['double-booking', `shop --workload unique-ids ${contention}`, 'unique-ids'],
-    ['expired-lock', 'visits --nemesis pause --pause app --nemesis-interval 0.3 --rate 200 --time-limit 3', 'counter'],
-  ])('has the bug %s only if it is planted, and replays it', async (bug, line, checker) => {
-    const planted = await simulate(`${line} ${config} --target-option bug=${bug}`);
-    expect(failed(planted)).toEqual([checker]);
-    expect(await replays(planted)).toBe(true);
-    expect(failed(await simulate(`${line} ${config}`))).toEqual([]);
-  });
+    test.each([
+      ['lost-update', `shop ${contention}`, 'bank'],
+      ['double-booking', `shop --workload unique-ids ${contention}`, 'unique-ids'],
+      [
+        'expired-lock',
+        'visits --nemesis pause --pause app --nemesis-interval 0.3 --rate 200 --time-limit 3',
+        'counter',
+      ],
+    ])('has the bug %s only if it is planted, and replays it', async (bug, line, checker) => {
+      const planted = await simulate(`${line} ${config} --target-option bug=${bug}`);
+      expect(failed(planted)).toEqual([checker]);
+      expect(await replays(planted)).toBe(true);
+      expect(failed(await simulate(`${line} ${config}`))).toEqual([]);
+    });
 
-  test.runIf(hasPython)('takes its ops from a client in Python, which is simulated too', async () => {
-    const client = join(store, 'client.py');
-    const source = `#!${python}
+    test.runIf(hasPython)('takes its ops from a client in Python, which is simulated too', async () => {
+      const client = join(store, 'client.py');
+      const source = `#!${python}
 import os, socket, sys
 for _ in sys.stdin:
     server = socket.create_connection(os.environ['FTEST_ENDPOINT'].split(':'))
     server.sendall(b'POST /tickets HTTP/1.0\\r\\n\\r\\n')
     print('{"type": "ok", "value": %s}' % server.makefile().read().split()[-1])`;
-    writeFileSync(client, source, { mode: 0o755 });
-    const line = `shop ${config} --workload unique-ids --rate 20 --time-limit 1 --concurrency 2 --client ${client}`;
-    const results = await simulate(line);
-    expect(failed(results)).toEqual([]);
-    expect((await simulate(line)).history.sha256).toBe(results.history.sha256);
-  });
+      writeFileSync(client, source, { mode: 0o755 });
+      const line = `shop ${config} --workload unique-ids --rate 20 --time-limit 1 --concurrency 2 --client ${client}`;
+      const results = await simulate(line);
+      expect(failed(results)).toEqual([]);
+      expect((await simulate(line)).history.sha256).toBe(results.history.sha256);
+    });
 
-  test('has errors without a fault if a deadlock is not retried', async () => {
-    const { errorsWithoutFaults } = await simulate(`shop ${config} --rate 300 --time-limit 1.5 --concurrency 8 --target-option bug=deadlock`);
-    expect(JSON.stringify(errorsWithoutFaults)).toContain('deadlock detected');
-  });
-});
+    test('has errors without a fault if a deadlock is not retried', async () => {
+      const { errorsWithoutFaults } = await simulate(
+        `shop ${config} --rate 300 --time-limit 1.5 --concurrency 8 --target-option bug=deadlock`,
+      );
+      expect(JSON.stringify(errorsWithoutFaults)).toContain('deadlock detected');
+    });
+  },
+);
 
 describe.runIf(hasPython && findProgram('etcd'))('native programs in the simulator', () => {
   test.each([

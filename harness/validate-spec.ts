@@ -125,7 +125,7 @@ function checkRuntimeAndSize(system: OfKind<'server' | 'existing-cluster'>, spec
   const hasImage = namedImage(spec) !== undefined;
   if (!runtimes.includes(runtime) && !(runtime === 'docker' && hasImage)) {
     const phrases = [...new Set(runtimes.map((each) => runtimePhrases[each]))];
-    if (runtime === 'sim') {
+    if (runtime === 'sim' && system.kind === 'server' && system.stack === undefined) {
       throw SpecError.unsupported(
         `${name} cannot run in the simulator, which runs the programs of this machine instead of images: select an installation with --program-dir, or use --runtime ${orList(runtimes)}`,
       );

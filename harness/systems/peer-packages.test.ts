@@ -17,7 +17,9 @@ function checkWith(name: keyof typeof manifest.peerDependencies, version: string
 }
 
 test('names the installed and the lowest version, and compares them as numbers', () => {
-  expect(() => checkWith('ioredis', '5.2.4')).toThrow(errorWith('unavailable', '5.2.4', '5.2.5', 'npm install ioredis@latest'));
+  expect(() => checkWith('ioredis', '5.2.4')).toThrow(
+    errorWith('unavailable', '5.2.4', '5.2.5', 'npm install ioredis@latest'),
+  );
   expect(() => checkWith('ioredis', '5.10.0')).not.toThrow();
 });
 
