@@ -42,6 +42,10 @@ interface HasDatabases {
 export const databaseOf = ({ databases = {} }: HasDatabases, role = ''): Database | undefined =>
   Object.hasOwn(databases, role) ? databases[role] : undefined;
 
+/** Returns the database that a node runs, if any. Its role has one node. */
+export const databaseOfNode = (system: HasDatabases, id: string): Database | undefined =>
+  databaseOf(system, id.replace(/1$/, ''));
+
 /** Returns the URL of each database among the members, by name. */
 export const urlsOf = (
   system: HasDatabases,

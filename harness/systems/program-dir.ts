@@ -9,6 +9,7 @@ import { orList } from '../diagnostics/did-you-mean.ts';
 import { firstFlagSet } from '../options/spec-options.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
 import { type ContainerPlan, type ImageSource, type Placement, programDirOf } from './container-system.ts';
+import { databaseOfNode } from './databases.ts';
 import type { TestedSystem } from './target-kind.ts';
 import { plansOf } from './validate-target.ts';
 
@@ -129,5 +130,7 @@ export function checkProgramDir(system: TestedSystem, spec: TestSpec): void {
   }
   const other = firstFlagSet(spec, 'image', 'dockerfile');
   if (other !== undefined) throw SpecError.conflict(`--program-dir and --${other} cannot be combined`);
-  for (const [, plan] of plansOf(system, spec, { programDir })) withProgramDir(plan, programDir);
+  for (const [id, plan] of plansOf(system, spec, { programDir })) {
+    if (databaseOfNode(system, id) === undefined) withProgramDir(plan, programDir);
+  }
 }

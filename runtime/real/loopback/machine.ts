@@ -8,6 +8,7 @@ import { SpecError } from '../../../harness/spec.ts';
 import {
   type ContainerPlan,
   type ContainerSystem,
+  type Member,
   type Placement,
   type Ports,
   portsOf,
@@ -91,12 +92,12 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     });
   }
 
-  placeOf(id: string): Pick<Placement, 'ports' | 'folder' | 'members'> {
+  placeOf(id: string, members: readonly Member[]): Pick<Placement, 'ports' | 'folder' | 'members'> {
     const network = this.network as LoopbackNetwork;
     return {
       ports: network.portsFor(id, id),
       folder: join(this.#options.folder, id),
-      members: this.#options.nodeIds.map((to) => ({ id: to, address, ports: network.portsFor(id, to) })),
+      members: members.map((member) => ({ ...member, ports: network.portsFor(id, member.id) })),
     };
   }
 

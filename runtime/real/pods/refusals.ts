@@ -24,13 +24,14 @@ function thirdPartyRefusal(fault: FaultName, { redirect }: Kernel, system: Conta
   if (fault === 'strobe')
     return "libfaketime's clock cannot be updated fast enough; only state machines support strobe";
   if (!isClockFault(fault)) return undefined;
+  if (system.databases !== undefined) return 'the clocks of its databases can be changed only with --runtime sim';
   if (firstPlan(system).clock === undefined) return thirdPartyClockReason;
   return findLibfaketime() === undefined ? `libfaketime is missing: apt-get install ${faketimePackage}` : undefined;
 }
 
 /** Returns the reason why a system's volumes cannot be placed on faulty disks. */
 function diskRefusal(system: ContainerSystem): string | undefined {
-  if ((firstPlan(system).volumes ?? []).length === 0)
+  if (system.databases === undefined && (firstPlan(system).volumes ?? []).length === 0)
     return "the target's plan has no volumes to place on a faulty disk";
   const missing = missingDiskPrerequisite();
   return missing === undefined ? undefined : `disk faults need ${missing}`;

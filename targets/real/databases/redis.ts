@@ -1,10 +1,9 @@
 /** Redis as one of a target's `databases`. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { resolve } from 'node:path';
-import { installationOnPath } from '../../../harness/systems/container-system.ts';
+import { defaultDataFolder, installationOnPath } from '../../../harness/systems/container-system.ts';
 import { databasePorts, type RedisDatabase } from '../../../harness/systems/databases.ts';
-import { findIn, programIn } from '../../../harness/systems/program-dir.ts';
+import { serverIn } from './installations.ts';
 import type { DatabaseKind } from './with-databases.ts';
 
 const defaults = { appendonly: 'yes', appendfsync: 'always', save: '', 'protected-mode': 'no' };
@@ -22,12 +21,13 @@ export const redisKind: DatabaseKind<RedisDatabase> = {
       : undefined;
   },
   plan({ settings, programDir }, { ports, folder }) {
-    const home = programDir && resolve(programDir);
-    const server = home ? (findIn(home, 'valkey-server') ?? programIn(home, 'redis-server')) : 'redis-server';
-    const all = { ...defaults, ...settings, port: ports[databasePorts.redis] as number };
+    const server = programDir ? serverIn(programDir, 'valkey-server', 'redis-server') : 'redis-server';
+    // On the machine's own network, a server without a password must not be reachable from outside.
+    const bind = folder === defaultDataFolder ? '0.0.0.0' : '127.0.0.1';
+    const all = { ...defaults, ...settings, bind, port: ports[databasePorts.redis] as number };
     const flags = Object.entries(all).flatMap(([name, value]) => [`--${name}`, ...wordsOf(value)]);
     return {
-      image: home
+      image: programDir
         ? {
             programs: [{ name: 'sh', debianPackage: 'dash' }],
             files: [server],

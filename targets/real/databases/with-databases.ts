@@ -10,7 +10,7 @@ import type {
   Placement,
   Roles,
 } from '../../../harness/systems/container-system.ts';
-import { type Database, databaseOf, databasePorts } from '../../../harness/systems/databases.ts';
+import { type Database, databaseOf, databaseOfNode, databasePorts } from '../../../harness/systems/databases.ts';
 import { postgresKind } from './postgres.ts';
 import { redisKind } from './redis.ts';
 
@@ -31,6 +31,7 @@ const kindOf = ({ kind }: Database): DatabaseKind<Database> => kinds[kind] as Da
 
 const isSettings = (value: unknown): boolean =>
   typeof value === 'object' &&
+  !Array.isArray(value) &&
   Object.values(value ?? [null]).every((each) => /^(?:string|number|boolean)$/.test(typeof each));
 
 const commonFields: DatabaseKind<Database>['fields'] = {
@@ -50,7 +51,7 @@ function checkDatabase(name: string, database: Database): void {
   }
   const fields = { ...commonFields, ...kindOf(database).fields };
   for (const [field, value] of Object.entries(database)) {
-    const [type, isValid] = fields[field] ?? [];
+    const [type, isValid] = (Object.hasOwn(fields, field) && fields[field]) || [];
     if (isValid === undefined)
       throw SpecError.invalidDefinition(unknownName(`field of ${subject}`, field, Object.keys(fields)));
     if (value === undefined || isValid(value)) continue;
@@ -75,8 +76,10 @@ export function withDatabases<System extends ContainerSystem>(system: System): S
   for (const [name, database] of Object.entries(databases)) checkDatabase(name, database);
   const ports: readonly number[] = Object.values(databases).map(({ kind }) => databasePorts[kind]);
   const ownPorts = clientPorts.filter((port) => !ports.includes(port));
-  const withRoles = (own: Roles = { app: { nodes: system.sizes?.[0] ?? appNodesDefault, quorum: false } }): Roles => {
-    const taken = Object.keys(databases).find((name) => own[name] !== undefined && own[name].clients !== false);
+  const withRoles = (given: Roles = { app: { nodes: system.sizes?.[0] ?? appNodesDefault, quorum: false } }): Roles => {
+    // An earlier expansion has added the roles that have a watcher.
+    const own = Object.fromEntries(Object.entries(given).filter(([role]) => system.watcherOf?.(role) === undefined));
+    const taken = Object.keys(databases).find((name) => Object.hasOwn(own, name));
     if (taken !== undefined)
       throw SpecError.invalidDefinition(`the target ${system.name} has both a role and a database named ${taken}`);
     return {
@@ -93,7 +96,7 @@ export function withDatabases<System extends ContainerSystem>(system: System): S
       balancedPorts: system.balancedPorts ?? Object.fromEntries(ownPorts.map((port) => [port, {}])),
     }),
     clientPortsOf(id) {
-      const database = databaseOf(system, id.replace(/1$/, ''));
+      const database = databaseOfNode(system, id);
       return database === undefined ? (system.clientPortsOf?.(id) ?? ownPorts) : [databasePorts[database.kind]];
     },
     plan(placement) {
