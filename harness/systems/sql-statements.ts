@@ -17,10 +17,14 @@ export function readSqlFile(path: string): string {
   const bytes = readFileSync(path);
   const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf-8';
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    if (!text.includes('\0')) return text;
   } catch {
-    throw SpecError.invalidValue(`${path} is not text in UTF-8 or UTF-16: save it as UTF-8`);
+    // Reported below.
   }
+  throw SpecError.invalidValue(
+    `${path} is not plain SQL in UTF-8, or in UTF-16 with a byte order mark: save it as UTF-8`,
+  );
 }
 
 /** A line comment, a command of psql, the start of a quoted section, a word, or any other character. */
@@ -51,6 +55,7 @@ export function* statementsOf(sql: string, path: string): Generator<SqlStatement
     return line;
   };
   let [start, depth, comments, previous] = [-1, 0, [] as string[], ''];
+  let inBody = false;
   for (let at = 0; at <= sql.length; ) {
     token.lastIndex = at;
     const [text = ';'] = token.exec(sql) ?? [];
@@ -65,8 +70,11 @@ export function* statementsOf(sql: string, path: string): Generator<SqlStatement
     if (text.startsWith('--') && start === -1) comments.push(text.slice(2).trim());
     if (/^(?:--|\\|\/\*|\s)/.test(text)) continue;
     // Semicolons also occur in the bodies of rules and of SQL functions.
-    if (word === '(' || word === 'case' || (word === 'atomic' && previous === 'begin')) depth++;
-    if (word === ')' || word === 'end') depth = Math.max(0, depth - 1);
+    const isKeyword = inBody && previous !== '.' && previous !== 'as';
+    const beginsBody = word === 'atomic' && previous === 'begin';
+    if (word === '(' || beginsBody || (word === 'case' && isKeyword)) depth++;
+    if (word === ')' || (word === 'end' && isKeyword)) depth = Math.max(0, depth - 1);
+    inBody = beginsBody || (inBody && depth > 0);
     previous = word;
     if (text !== ';' && start === -1) start = from;
     if (text !== ';' || start === -1 || (depth > 0 && from < sql.length)) continue;

@@ -1,8 +1,12 @@
 /** Applies SQL files as psql would: one statement at a time, and each file in its own session. */
+import type { DatabaseError } from 'pg';
 import { SpecError } from '../../../harness/spec.ts';
 import { loadPg, type PostgresClient } from '../../../harness/systems/postgres-client.ts';
 import { readSqlFile, type SqlStatement, statementsOf } from '../../../harness/systems/sql-statements.ts';
 import { schemaFilesAt } from './inputs.ts';
+
+/** The comment after which a migration of dbmate, goose, sql-migrate, or node-pg-migrate undoes itself. */
+const downSection = /^(?:migrate:down|\+(?:goose|migrate) down|down migration)\b/i;
 
 export async function applySchema(
   path: string,
@@ -13,13 +17,24 @@ export async function applySchema(
   for (const file of files) {
     await using(async (client) => {
       for (const statement of statementsOf(readSqlFile(file), file)) {
-        await execute(client, statement).catch(({ message, position = 1 }) => {
-          const line = statement.line + statement.text.slice(0, position - 1).split('\n').length - 1;
-          throw SpecError.invalidValue(`${file}:${line}: ${message}`);
+        if (statement.comments.some((comment) => downSection.test(comment))) break;
+        await execute(client, statement).catch((error) => {
+          throw statementError(file, statement, error);
         });
       }
+      // Closing the session would silently undo an open transaction.
+      const [{ id }] = (await client.query('SELECT pg_current_xact_id_if_assigned() AS id')).rows;
+      if (id !== null) throw SpecError.invalidValue(`${file} ends inside a transaction: add COMMIT`);
     });
   }
+}
+
+function statementError(file: string, { text, line }: SqlStatement, error: DatabaseError): SpecError {
+  const { message, position = 1, where, code } = error;
+  const linesBefore = [...text].slice(0, Number(position) - 1).filter((character) => character === '\n').length;
+  const lacksRole = code === '42704' && message.startsWith('role ');
+  const advice = lacksRole ? ': create the role first, or run pg_dump with --no-owner --no-privileges' : '';
+  return SpecError.invalidValue(`${file}:${line + linesBefore}: ${message}${where ? ` (${where})` : ''}${advice}`);
 }
 
 async function execute(client: PostgresClient, { text, rows }: SqlStatement): Promise<unknown> {
