@@ -1,0 +1,1 @@
+CREATE TABLE counts (name text NOT NULL, amount int NOT NULL);
