@@ -12,6 +12,7 @@ import { commandNames } from '../engine/command-names.ts';
 import { createRegistry } from '../engine/registry.ts';
 import { resolveTest } from '../harness/resolved-test.ts';
 import { readTimedStep, writeTimedStep } from '../harness/schedule/step-syntax.ts';
+import { canSimulate } from '../targets/real/databases/testing/target.ts';
 import { realSystems } from '../targets/real/index.ts';
 import { ftest, temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
@@ -26,7 +27,7 @@ function newFolder() {
   mkdirSync(folder);
   symlinkSync(join(root, 'docs'), join(folder, 'docs'));
   mkdirSync(join(folder, 'node_modules'));
-  symlinkSync(join(root, 'node_modules/express'), join(folder, 'node_modules/express'));
+  for (const path of ['node_modules/express', 'node_modules/pg']) symlinkSync(join(root, path), join(folder, path));
   return folder;
 }
 
@@ -81,11 +82,14 @@ async function follow(page) {
   return cwd;
 }
 
-const runnable = pages().filter((page) => codeBlocks(page).some(isRunnable));
+const databasesGuide = 'docs/guides/databases.md';
+const runnable = pages().filter((page) => page !== databasesGuide && codeBlocks(page).some(isRunnable));
 const always = ['README.md', 'docs/guides/checking-histories.md'];
 const others = runnable.filter((page) => ![...always, 'docs/tutorial.md'].includes(page));
 
 test.each([...always, ...sampled(others, 5)])('the commands of %s end as it says', follow);
+
+test.skipIf(!canSimulate)(`the commands of ${databasesGuide} end as it says`, () => follow(databasesGuide));
 
 test('every step of the tutorial works, including its CI job', async () => {
   const cwd = await follow('docs/tutorial.md');

@@ -14,7 +14,7 @@ export interface CodeBlock {
 
 export function codeBlocks(page: string): readonly CodeBlock[] {
   const markdown = readPage(page);
-  const blocks = markdown.matchAll(/^```(\w*)\n(?:(?:\/\/|#) (\S+\.\w+)\n)?([\s\S]*?)^```$/gm);
+  const blocks = markdown.matchAll(/^```(\w*)\n(?:(?:\/\/|#|--) (\S+\.\w+)\n)?([\s\S]*?)^```$/gm);
   return [...blocks].map(({ 1: language = '', 2: file, 3: text = '', index }) => ({
     language,
     file,
