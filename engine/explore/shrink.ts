@@ -48,12 +48,13 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
   );
   const explicitOptions = readOptions('shrink', fields, ['run', 'target']);
   const options = withDefaults('shrink', explicitOptions);
-  const { run, spec, registry, isLocal } = await openRun(
-    path,
-    options.config,
-    { target, workload, nemesis },
-    checkShrinkable,
-  );
+  const {
+    run,
+    spec: storedSpec,
+    registry,
+    isLocal,
+  } = await openRun(path, options.config, { target, workload, nemesis }, checkShrinkable);
+  const spec = withGivenClient(storedSpec, options.client);
   // Reject unknown parts here, because an error from a worker loses its class.
   resolveTest(spec, registry);
   const violation = violationOf(run.results!, true)!;
@@ -61,7 +62,7 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
   await session.emit({ type: 'start', spec });
   if (!capabilitiesOf(spec.runtime).deterministic) {
     const original = {
-      spec: withGivenClient(spec, options.client),
+      spec,
       results: { ...run.results!, store: run.path },
       history: await readHistory(run.historyPath),
     };

@@ -1,5 +1,5 @@
 /** `replay`: repeats a simulated run and compares the two histories line by line, or replays a schedule. */
-import type { Server } from '../../harness/ports.ts';
+
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { realViolationOf } from '../../explore/search/real-job.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import type { Journal, LoadedCode } from '../../harness/ports.ts';
+import type { Journal, LoadedCode, Server } from '../../harness/ports.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
 import { readHistory } from '../../history/read.ts';
@@ -95,7 +95,8 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const stored = history.split('\n');
   if (stored.at(-1) === '') stored.pop();
   const comparison = new Comparison(stored);
-  const { code, servers } = (await perform(run.spec, registry, comparison, session.signal)).results;
+  const { code, servers } = (await perform(withGivenClient(run.spec, client), registry, comparison, session.signal))
+    .results;
   session.signal.throwIfAborted();
   const cutShort = run.results === undefined;
   const difference = comparison.difference(cutShort);
@@ -108,7 +109,10 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
     versions: { recorded: run.versions.ftest, replaying: version },
     builds: { recorded: run.versions.build ?? null, replaying: build ?? null },
     ...(code && run.results?.code && { code: { recorded: run.results.code, replaying: code } }),
-    ...(servers && run.results?.servers && { servers: { recorded: versionsOf(run.results.servers), replaying: versionsOf(servers) } }),
+    ...(servers &&
+      run.results?.servers && {
+        servers: { recorded: versionsOf(run.results.servers), replaying: versionsOf(servers) },
+      }),
   };
 }
 
