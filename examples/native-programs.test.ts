@@ -58,7 +58,8 @@ for _ in sys.stdin:
       const line = `shop ${config} --workload unique-ids --rate 20 --time-limit 1 --concurrency 2 --client ${client}`;
       const results = await simulate(line);
       expect(failed(results)).toEqual([]);
-      expect((await simulate(line)).history.sha256).toBe(results.history.sha256);
+      expect((await ftestHere(['replay', results.store], { cwd })).stderr).toContain('add --client');
+      expect((await ftestHere(['replay', results.store, '--client', client], { cwd })).stdout).toContain('identical');
     });
 
     test('has errors without a fault if a deadlock is not retried', async () => {

@@ -1,5 +1,15 @@
 /** Copies a folder to and from memory. */
-import { lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync, type Stats, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  type Stats,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 
 /** A file has `bytes`, a symbolic link has `target`, and a folder has neither. */
 export interface TreeEntry {

@@ -112,7 +112,10 @@ export function refusalOf(
     }
     if (namesInstallation(spec)) return 'a worker accepts no path of an installation from the queue';
     if (spec.program !== undefined || spec.config !== undefined) return 'a worker accepts only targets that it knows';
-    if (capabilitiesOf(spec.runtime).deterministic) continue;
+    if (capabilitiesOf(spec.runtime).deterministic) {
+      if (spec.options && specOptions(spec).client !== undefined) return 'a worker accepts no --client from the queue';
+      continue;
+    }
     if (task !== 'jobs' || spec.runtime !== runtime || runtime === 'external') {
       return `a worker accepts only simulator runs unless it is started with --runtime ${String(spec.runtime)}`;
     }

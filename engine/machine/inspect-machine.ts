@@ -1,5 +1,5 @@
 /** Finds the runtimes and faults that work on this machine, and the programs that are missing. */
-import { probeSupervisor } from '../../runtime/sim/native/probe.ts';
+
 import { execFile } from 'node:child_process';
 import { release } from 'node:os';
 import { promisify } from 'node:util';
@@ -23,6 +23,7 @@ import { missingNamespacePrerequisite, namespaceAlternatives } from '../../runti
 import { probeKernel as probeLocalKernel } from '../../runtime/real/namespace/runtime.ts';
 import { isRoot } from '../../runtime/real/os/root.ts';
 import type { Kernel } from '../../runtime/real/pods/kernel.ts';
+import { probeSupervisor } from '../../runtime/sim/native/probe.ts';
 import { type NodeSupport, nodeSupportOf } from '../../runtime/sim/node/node-support.ts';
 import { findConfig } from '../config/config.ts';
 import { createRegistry, fullTargetName } from '../registry.ts';

@@ -1,6 +1,6 @@
 import { nullTerminated } from './frames.ts';
 import { RootFolder } from './root-folder.ts';
-import { setUpAdvice, Supervisor } from './supervisor.ts';
+import { Supervisor, setUpAdvice } from './supervisor.ts';
 
 /** Runs a trivial program under the supervisor. Throws an error that says what to change if that does not work. */
 export function probeSupervisor(): void {

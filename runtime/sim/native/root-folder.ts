@@ -2,7 +2,16 @@
  * The files of a supervised machine. Its root folder is in memory, and shows the real machine's files read-only. A
  * folder that must be writable is replaced by a private one, which links to the real entries if it should keep them.
  */
-import { lstatSync, mkdirSync, readdirSync, readlinkSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
 /** The supervisor creates the first two. The real contents of the others would differ between runs. */
@@ -35,7 +44,8 @@ export class RootFolder {
   /** Shows the real entries of /tmp that the text mentions, because a project or a server may be installed there. */
   exposeMentioned(text: string): void {
     for (const [entry] of text.matchAll(/(?<![\w/.-])\/tmp\/[\w.@+-]+/g)) {
-      if (this.#exposed.has(entry) || this.#isBlank(entry, '/tmp') || lstatOf(this.path + entry) !== undefined) continue;
+      if (this.#exposed.has(entry) || this.#isBlank(entry, '/tmp') || lstatOf(this.path + entry) !== undefined)
+        continue;
       this.#exposed.add(entry);
       this.#mount(...this.#linkReal(entry));
     }
@@ -121,7 +131,8 @@ export class RootFolder {
       mkdirSync(this.path + path);
       return [`/.host${path}`, path];
     }
-    if (stats !== undefined) symlinkSync(stats.isSymbolicLink() ? readlinkSync(path) : `/.host${path}`, this.path + path);
+    if (stats !== undefined)
+      symlinkSync(stats.isSymbolicLink() ? readlinkSync(path) : `/.host${path}`, this.path + path);
     return [];
   }
 }

@@ -11,10 +11,12 @@ const ext4Magic = 0xef53;
 const release = '6.1.0';
 
 /** The files below /proc that are the same in every run. Any other is either in `procFiles` or absent. */
-const realProcFiles = /^(?:self|thread-self|\d+)\/(?:fd\b|task$|(?:task\/\d+\/)?(?:maps|comm|cmdline)$|exe|cwd|environ|auxv|limits)/;
+const realProcFiles =
+  /^(?:self|thread-self|\d+)\/(?:fd\b|task$|(?:task\/\d+\/)?(?:maps|comm|cmdline)$|exe|cwd|environ|auxv|limits)/;
 
 const procFiles: Readonly<Record<string, (program: NativeProgram, pid: number) => string>> = {
-  cpuinfo: () => processors.map((id) => `processor\t: ${id}\nmodel name\t: simulated\ncpu MHz\t\t: 1000.000\n\n`).join(''),
+  cpuinfo: () =>
+    processors.map((id) => `processor\t: ${id}\nmodel name\t: simulated\ncpu MHz\t\t: 1000.000\n\n`).join(''),
   meminfo: () =>
     `MemTotal: ${memoryKiB} kB\nMemFree: ${memoryKiB / 2} kB\nMemAvailable: ${memoryKiB / 2} kB\nBuffers: 0 kB\nCached: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n`,
   stat: () => `${[' ', ...processors].map((id) => `cpu${id}${' 0'.repeat(10)}\n`).join('')}btime 1767224600\n`,
@@ -23,7 +25,8 @@ const procFiles: Readonly<Record<string, (program: NativeProgram, pid: number) =
   mounts: () => '/dev/root / ext4 rw 0 0\n',
   version: () => `Linux version ${release}\n`,
   'self/mounts': () => '/dev/root / ext4 rw 0 0\n',
-  'self/stat': (_, pid) => `${pid} (program) R 1 ${pid} ${pid}${' 0'.repeat(13)} 1 0 0 67108864 16384${' 0'.repeat(28)}\n`,
+  'self/stat': (_, pid) =>
+    `${pid} (program) R 1 ${pid} ${pid}${' 0'.repeat(13)} 1 0 0 67108864 16384${' 0'.repeat(28)}\n`,
   'self/statm': () => '16384 16384 0 0 0 0 0\n',
   'self/status': (_, pid) => `Name:\tprogram\nState:\tR (running)\nPid:\t${pid}\nTracerPid:\t0\nVmRSS:\t65536 kB\n`,
   'sys/kernel/hostname': ({ machine }) => `${machine.id}\n`,

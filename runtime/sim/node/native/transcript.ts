@@ -27,7 +27,12 @@ export class Transcript {
   /** Returns undefined if no native program ran. */
   finish(): NativeTranscript | undefined {
     if (this.#steps.length === 0) return undefined;
-    return { schedule: this.#schedule.digest('hex'), output: this.#output.digest('hex'), steps: this.#steps, callNames };
+    return {
+      schedule: this.#schedule.digest('hex'),
+      output: this.#output.digest('hex'),
+      steps: this.#steps,
+      callNames,
+    };
   }
 }
 

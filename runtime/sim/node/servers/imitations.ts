@@ -20,6 +20,9 @@ export function imitationWarnings(world: World): readonly string[] {
   return imitations.flatMap(({ packages, kind, hides }) =>
     packages
       .filter((name) => paths.includes(`/node_modules/${name}/`))
-      .map((name) => `A node loaded ${name}, which ${hides}. To test with the real server, add { kind: '${kind}' } to the target's databases.`),
+      .map(
+        (name) =>
+          `A node loaded ${name}, which ${hides}. To test with the real server, add { kind: '${kind}' } to the target's databases.`,
+      ),
   );
 }

@@ -1,6 +1,5 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
-import { imitationWarnings } from './imitations.ts';
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
 import type { Execution, Session } from '../../../../harness/ports.ts';
 import { driveRealTime } from '../../../../harness/real-time-driver.ts';
@@ -11,6 +10,7 @@ import { SystemNodes } from '../../../real/third-party/system-nodes.ts';
 import { driverTimeOf } from '../driver-time.ts';
 import { trafficOf } from '../network/traffic.ts';
 import type { World } from '../world.ts';
+import { imitationWarnings } from './imitations.ts';
 import { SimulatedMachines } from './machines.ts';
 import { listeningHints, missingServerHints } from './port-hints.ts';
 
