@@ -1,4 +1,5 @@
 /** The harness's ports: a `Runtime` runs the nodes, and a `Journal` records the run. */
+
 import type { Verdict } from '../checkers/checker.ts';
 import type { ReplicaDigest } from '../checkers/properties/convergence.ts';
 import type { Op, Process } from '../history/op.ts';
@@ -7,6 +8,7 @@ import type { Assertion } from './assertions.ts';
 import type { FaultName } from './fault.ts';
 import type { ClusterView } from './generators/generator.ts';
 import type { RecordedMessages } from './message-log.ts';
+import type { ProgramStep } from './program-steps.ts';
 import type { Test } from './resolved-test.ts';
 import type { TimedStep } from './schedule/step-syntax.ts';
 import type { RuntimeName } from './spec.ts';
@@ -79,6 +81,8 @@ export interface Journal {
   covered?(lines: LineCoverage): void;
   /** Called at the end of a simulated run of native programs. @internal */
   transcribed?(transcript: NativeTranscript): void;
+  /** Called at the end of a simulated run of servers. If absent, their requests are not recorded. @internal */
+  readonly programSteps?: ((steps: readonly ProgramStep[]) => void) | undefined;
   /** The time from which to record messages for a diagram. If absent, none are recorded. */
   readonly messagesFromMs?: number | undefined;
   /** An observer of every simulator step. */
@@ -218,6 +222,8 @@ export interface Execution {
   readonly servers?: readonly Server[];
   /** Present only for Node.js programs in the simulator. */
   readonly code?: LoadedCode;
+  /** Present only if the journal asks for them. @internal */
+  readonly programSteps?: readonly ProgramStep[];
   /** Present only if the simulator ran native programs. @internal */
   readonly transcript?: NativeTranscript;
   /** The assertions that the system has declared or evaluated. Absent if there are none. */

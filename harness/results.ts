@@ -108,6 +108,8 @@ export interface Results {
   readonly valid: Validity;
   /** A summary of the violation. Absent if there is none, and in runs stored by older versions of ftest. */
   readonly headline?: Headline;
+  /** The lines of the trace that leads to the violation. Present only in a shrunk run. */
+  readonly trace?: readonly string[];
   /**
    * Why a violation is to be expected: `'bug'` if a bug was enabled, `'limit'` if every violation is a known limitation
    * of the target, and otherwise null.

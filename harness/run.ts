@@ -78,6 +78,7 @@ export async function runTest(
     invariantBroken: (broken) => journal.invariantBroken?.(broken),
     messagesFromMs: journal.messagesFromMs,
     trace: journal.trace,
+    programSteps: journal.programSteps,
     ...(journal.steps === undefined ? {} : { steps: (steps) => journal.steps?.(steps) }),
     ...(journal.covered === undefined ? {} : { covered: (lines) => journal.covered?.(lines) }),
   };
@@ -96,7 +97,8 @@ export async function runTest(
       },
     });
     const interrupted = signal?.aborted ?? false;
-    const { messages, transcript } = rawExecution;
+    const { messages, transcript, programSteps } = rawExecution;
+    if (programSteps !== undefined) journal.programSteps?.(programSteps);
     if (transcript !== undefined) journal.transcribed?.(transcript);
     journal.flush();
     const history = builder.build();

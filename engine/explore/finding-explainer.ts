@@ -1,5 +1,7 @@
 /** Records the steps of a shrunk run, and derives its trace and the additions to its headline. */
+
 import type { Journal } from '../../harness/ports.ts';
+import type { ProgramStep } from '../../harness/program-steps.ts';
 import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
 import { plural } from '../../history/display.ts';
@@ -40,6 +42,7 @@ export class FindingExplainer implements Explainer {
   /** Empty until `explain` or `explainError` has been called. */
   explanation: Explanation = { trace: [], states: [] };
   readonly #log = new StepLog();
+  #programSteps: readonly ProgramStep[] = [];
   readonly #spec: TestSpec;
   readonly #isMinimal: boolean;
   readonly #followsInvariant: boolean;
@@ -51,7 +54,10 @@ export class FindingExplainer implements Explainer {
   }
 
   watching(journal: Journal): Journal {
-    return this.#log.wrapJournal(journal);
+    const programSteps = (steps: readonly ProgramStep[]): void => {
+      this.#programSteps = steps;
+    };
+    return { ...this.#log.wrapJournal(journal), programSteps };
   }
 
   explain(outcome: TestedRun, stored: StoredRun): TestedRun {
@@ -71,7 +77,7 @@ export class FindingExplainer implements Explainer {
     const omissionNote = omitted === 0 ? [] : [`This omits ${plural(omitted, 'event')}. A longer trace is in ${file}`];
     this.explanation = { trace: [...lines, ...omissionNote], states };
     const headline = { ...results.headline, ...shrunkFacts(run, this.#isMinimal) };
-    return { ...outcome, results: { ...results, headline } };
+    return { ...outcome, results: { ...results, headline, trace: this.explanation.trace } };
   }
 
   /** Explains a run that ended in an error instead of a verdict. */
@@ -84,6 +90,13 @@ export class FindingExplainer implements Explainer {
     const nodeIds = nodeIdsOf(this.#spec);
     const steps = (this.#spec.schedule?.steps ?? []).map((text) => readTimedStep(text, nodeIds));
     const log = this.#log.entries;
-    return { history, log, past: causalPastOf(results, history, log), nodeIds, steps };
+    return {
+      history,
+      log,
+      past: causalPastOf(results, history, log),
+      nodeIds,
+      steps,
+      programSteps: this.#programSteps,
+    };
   }
 }

@@ -104,7 +104,12 @@ function lastReplyOf({ worker, progress }: Simulator, { test, journal, signal }:
       worker.off('message', onMessage).off('exit', onExit).off('error', onError);
       signal?.removeEventListener('abort', interrupt);
     };
-    post({ spec: test.spec, messagesFromMs: journal.messagesFromMs, covers: journal.covered !== undefined });
+    post({
+      spec: test.spec,
+      messagesFromMs: journal.messagesFromMs,
+      covers: journal.covered !== undefined,
+      explains: journal.programSteps !== undefined,
+    });
     if (signal?.aborted) interrupt();
   }).finally(() => cleanUp());
 }

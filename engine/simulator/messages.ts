@@ -6,7 +6,12 @@ import type { PackedError } from '../../harness/worker-pool.ts';
 import type { Op } from '../../history/op.ts';
 
 export type Request =
-  | { readonly spec: TestSpec; readonly messagesFromMs: number | undefined; readonly covers: boolean }
+  | {
+      readonly spec: TestSpec;
+      readonly messagesFromMs: number | undefined;
+      readonly covers: boolean;
+      readonly explains: boolean;
+    }
   | 'interrupt';
 
 /** One call to the journal, or a line for stderr. */

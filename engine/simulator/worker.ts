@@ -30,7 +30,7 @@ function send(finalFields?: Omit<Reply, 'entries' | 'secrets'>): void {
   port?.postMessage({ entries: entries.splice(0), secrets: registeredSecrets(), ...finalFields } satisfies Reply);
 }
 
-async function execute({ spec, messagesFromMs }: Exclude<Request, string>): Promise<Execution> {
+async function execute({ spec, messagesFromMs, explains }: Exclude<Request, string>): Promise<Execution> {
   const { signal } = interruption;
   const test = resolveTest(spec, await cachedRegistryOf(spec));
   const journal: Journal = {
@@ -39,6 +39,8 @@ async function execute({ spec, messagesFromMs }: Exclude<Request, string>): Prom
     nodeChanged: (change) => void entries.push({ change }),
     flush() {},
     messagesFromMs,
+    // The steps are sent with the execution.
+    programSteps: explains ? () => {} : undefined,
   };
   const { messages: log, ...execution } = await executePrograms(
     { test, journal, signal, begin: (view) => interpret(test, view, journal) },

@@ -4,7 +4,8 @@
  */
 import { displayText, displayTime } from '../../history/display.ts';
 import { describeResponse } from './op-text.ts';
-import { eventsOf, type TracedRun, type TraceEvent, weights } from './trace-events.ts';
+import { type TraceEvent, weights } from './trace-event.ts';
+import { eventsOf, type TracedRun } from './trace-events.ts';
 
 /** The number of events of one kind that keep their priority, by that priority. */
 const keptOfKind: Readonly<Record<number, number>> = { [weights.typical]: 1, [weights.notable]: 3 };

@@ -1,6 +1,8 @@
 /** Lists the events of a run that a trace may show, each with its priority. */
+
 import { isFaultOp } from '../../harness/fault.ts';
 import type { NodeChange } from '../../harness/ports.ts';
+import type { ProgramStep } from '../../harness/program-steps.ts';
 import type { TimedStep } from '../../harness/schedule/step-syntax.ts';
 import { truncate } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
@@ -8,6 +10,7 @@ import { valuesEqual } from '../../history/value.ts';
 import { type CausalPast, clientOf, isDuring, positionOf } from './causal-past.ts';
 import { type Receipt, receiptsOf } from './deliveries.ts';
 import { describeCompletion, describeInvocation } from './op-text.ts';
+import { programEvents } from './program-events.ts';
 import { anyPrimary, describePromotion, promotionsIn, titlesOf } from './roles.ts';
 import { type Lines, readSpans, type Span } from './spans.ts';
 import { isWrite, type LogEntry, type NodeStep } from './step-log.ts';
@@ -21,6 +24,7 @@ import {
   isFromEarlierTerm,
   isTimer,
 } from './step-text.ts';
+import { type TraceEvent, weights } from './trace-event.ts';
 
 export interface TracedRun {
   readonly history: Lines;
@@ -29,28 +33,7 @@ export interface TracedRun {
   readonly nodeIds: readonly string[];
   /** The steps of the run's schedule. */
   readonly steps?: readonly TimedStep[];
-}
-
-/** Event priorities. The lowest are dropped first. */
-export const weights = { routine: 0, change: 1, typical: 2, notable: 3, near: 4, always: 5 } as const;
-
-export interface TraceEvent {
-  /** See `positionOf`. */
-  readonly position: number;
-  readonly atNs: number;
-  /** Returns the event's sentence, followed by its details. Most events are never shown. */
-  lines(scale: number): readonly string[];
-  readonly weight: number;
-  /** Only the last few events of a kind keep their priority. */
-  readonly kind?: string;
-  /** The op, if this event is its request or its response. */
-  readonly span?: Span;
-  /** The node's step, if this event is one. */
-  readonly step?: NodeStep;
-  /** A step that tells this event in more detail, and so replaces it if both are shown. */
-  readonly replacedBy?: LogEntry | undefined;
-  /** The term, if this event only says that it began. */
-  readonly term?: number;
+  readonly programSteps?: readonly ProgramStep[];
 }
 
 /** Returns the events in order, up to the end of the evidence. */
@@ -76,7 +59,8 @@ export function eventsOf(run: TracedRun): readonly TraceEvent[] {
   // Every run ends with a heal. Omit it unless something relevant follows.
   const lastRelevant = causes.reduce((last, { position }) => Math.max(last, position), heal - 1);
   const end = past.end < Number.POSITIVE_INFINITY || past.ops.length === 0 ? past.end : lastRelevant;
-  return [...causes, ...faultEvents(nemesis, run.nodeIds), ...clusterEvents(run), ...clockEvents(run)]
+  const requests = programEvents(run.programSteps ?? [], history, end);
+  return [...causes, ...requests, ...faultEvents(nemesis, run.nodeIds), ...clusterEvents(run), ...clockEvents(run)]
     .filter(({ position }) => position <= end)
     .sort((a, b) => a.position - b.position);
 }

@@ -69,6 +69,12 @@ function rankOf(name: string, { checkers, headline }: Results): number {
 const worstCheckersFirst = (results: Results): [string, Verdict][] =>
   Object.entries(results.checkers).sort(([a], [b]) => rankOf(a, results) - rankOf(b, results));
 
+/** Stored results are untrusted, so the trace may have any type. */
+const renderTrace = ({ trace }: Results): Markup | null =>
+  Array.isArray(trace) && trace.length > 0
+    ? markup`<h3>Trace</h3><pre class="trace" tabindex="0">${trace.map((line) => displayText(String(line))).join('\n')}</pre>`
+    : null;
+
 function summary(results: Results, spec: TestSpec, timeline: Timeline, details: ReadonlyMap<string, Pane>): Markup {
   const { valid, warnings = [] } = results;
   const validRun = valid === true ? describeValidRun(results, timeline.lines) : undefined;
@@ -83,7 +89,7 @@ function summary(results: Results, spec: TestSpec, timeline: Timeline, details: 
     untested.length === 0
       ? null
       : markup`<div class="untested"><h3>Limits of this verdict</h3><ul>${untested.map((gap) => markup`<li>${displayText(gap)}</li>`)}</ul></div>`
-  }${valid === false ? renderEvidence('summary', results, timeline) : null}${actions([
+  }${valid === false ? renderEvidence('summary', results, timeline) : null}${renderTrace(results)}${actions([
     [valid !== true && details.get(worst?.[0] ?? '')?.id, 'Full explanation'],
     ['op-timeline', hasProblems ? 'Show in the timeline' : 'Open the timeline'],
     [hasProblems && hasMessages(timeline) && 'message-diagram', 'Show the messages'],

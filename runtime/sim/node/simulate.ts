@@ -64,6 +64,7 @@ export function simulateSession(
     nodeChanged: (change) => void writes.push(() => outer.nodeChanged?.(change)),
     flush() {},
     messagesFromMs: outer.messagesFromMs,
+    programSteps: outer.programSteps,
   };
   let interrupt: (() => void) | undefined;
   const afterBatch = (): void => {

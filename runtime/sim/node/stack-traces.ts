@@ -24,20 +24,38 @@ export function withoutSimulatorFrames(text: string): string {
     .join('');
 }
 
-/** Describes where the program is: its innermost frame, and the innermost one outside node_modules if that differs. */
-export function callSiteOf(incarnation: Incarnation): string | undefined {
+/** Returns the frames of the program's own files, innermost first, each with the text of the frame that it called. */
+function programFramesOf(incarnation: Incarnation): readonly { readonly location: string; readonly callee: string }[] {
   const { stackTraceLimit, prepareStackTrace } = Error;
   Object.assign(Error, { stackTraceLimit: 200, prepareStackTrace: undefined });
   const { stack = '' } = new Error();
   Object.assign(Error, { stackTraceLimit, prepareStackTrace });
   const files = incarnation.stateOf(loadedFiles);
-  const locations = stack.split('\n').flatMap((frame) => {
+  return stack.split('\n').flatMap((frame, i, frames) => {
     const [, file = '', line] = parseFrame(frame) ?? [];
     const isUserCode = files.size > 0 ? files.has(file) : line && !/^node:/.test(file) && !file.includes(ftestFolder);
-    return isUserCode ? `${runAs(undefined, () => relative('', file.replace('file://', '')))}:${line}` : [];
+    if (!isUserCode) return [];
+    return {
+      location: `${runAs(undefined, () => relative('', file.replace('file://', '')))}:${line}`,
+      callee: frames[i - 1] ?? '',
+    };
   });
-  const userLocation = locations.find((location) => !location.includes('node_modules'));
-  return userLocation === undefined || userLocation === locations[0]
-    ? locations[0]
-    : `${locations[0]} (from ${userLocation})`;
+}
+
+const isOwnCode = ({ location }: { readonly location: string }): boolean => !location.includes('node_modules');
+
+/** Describes where the program is: its innermost frame, and the innermost one outside node_modules if that differs. */
+export function callSiteOf(incarnation: Incarnation): string | undefined {
+  const frames = programFramesOf(incarnation);
+  const [innermost, own] = [frames[0]?.location, frames.find(isOwnCode)?.location];
+  return own === undefined || own === innermost ? innermost : `${innermost} (from ${own})`;
+}
+
+/**
+ * Returns the line outside node_modules that is sending a request. Returns undefined if a library sends it later, or if
+ * the line only returns a connection to its pool, which then sends another caller's request.
+ */
+export function issuingLineOf(incarnation: Incarnation): string | undefined {
+  const frame = incarnation.stateOf(loadedFiles).size === 0 ? undefined : programFramesOf(incarnation).find(isOwnCode);
+  return frame === undefined || /release|pool|\bend\b|close|destroy/i.test(frame.callee) ? undefined : frame.location;
 }

@@ -200,6 +200,7 @@ export class ConnectionEnd {
       this.#traffic.arrived(segment.logRow);
     }
     if (pieces.length > 0) {
+      this.#traffic.recorder?.wasRead(peer as ConnectionEnd, pieces);
       if (peer !== undefined) peer.#acknowledgeRead(sizeBytes);
       this.scheduleRead();
       receiver.received(pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces));

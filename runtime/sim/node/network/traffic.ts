@@ -1,26 +1,24 @@
 /** Counts the writes between nodes, and records them for the message diagram. */
+
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { allClients, MessageLog } from '../../../../harness/message-log.ts';
 import type { Execution } from '../../../../harness/ports.ts';
 import type { Op } from '../../../../history/op.ts';
-import type { Incarnation, Machine } from '../incarnation.ts';
+import type { Machine } from '../incarnation.ts';
+import type { Speaker, StepRecorder } from '../protocols/step-recorder.ts';
 import type { World } from '../world.ts';
 import { labelOf } from './message-labels.ts';
-
-/** A socket. `peer` is the other end of a connection. */
-export interface Sender {
-  readonly owner: Incarnation;
-  readonly peer?: Sender | undefined;
-  readonly isEncrypted?: boolean;
-}
 
 const currentOp = new AsyncLocalStorage<Op>();
 
 export class Traffic {
+  /** Set in the run that explains a finding, before any node starts. */
+  recorder: StepRecorder | undefined;
   readonly #world: World;
+  #begunNs = 0;
   #log: MessageLog | undefined;
   /** The op that each client socket was last used for. */
-  readonly #ops = new WeakMap<Sender, Op | undefined>();
+  readonly #ops = new WeakMap<Speaker, Op | undefined>();
   #messages = 0;
   #bytes = 0;
 
@@ -30,10 +28,10 @@ export class Traffic {
 
   /** Starts counting, and starts the diagram if `fromMs` is given. */
   begin(nodeIds: readonly string[], fromMs: number | undefined): void {
-    const begunNs = this.#world.now;
+    this.#begunNs = this.#world.now;
     this.#messages = this.#bytes = 0;
     if (fromMs === undefined) return;
-    const nowUs = (): number => Math.round((this.#world.now - begunNs) / 1000);
+    const nowUs = (): number => Math.round((this.#world.now - this.#begunNs) / 1000);
     this.#log = new MessageLog([allClients, ...nodeIds], nowUs, fromMs * 1000);
   }
 
@@ -43,18 +41,19 @@ export class Traffic {
   }
 
   /** Returns the row for `arrived`. Status polls and loopback traffic are left out. */
-  sent(sender: Sender, to: Machine, bytes: Buffer): number {
+  sent(sender: Speaker, to: Machine, bytes: Buffer): number {
     const from = sender.owner.machine;
     if (from === to) return -1;
     const clients = this.#world.harness.machine;
     const isBetweenNodes = from !== clients && to !== clients;
     if (isBetweenNodes) {
+      this.recorder?.sent(sender, bytes);
       this.#messages++;
       this.#bytes += bytes.length;
     }
     if (this.#log === undefined) return -1;
     if (from === clients) this.#ops.set(sender, currentOp.getStore());
-    const op = this.#ops.get(from === clients ? sender : (sender.peer as Sender));
+    const op = this.#ops.get(from === clients ? sender : (sender.peer as Speaker));
     if (!isBetweenNodes && op === undefined) return -1;
     return this.#log.sent(from.id, to.id, sender.isEncrypted ? 'TLS' : labelOf(bytes), op);
   }
@@ -63,11 +62,12 @@ export class Traffic {
     this.#log?.arrived(row);
   }
 
-  observed(): Pick<Execution, 'traffic' | 'messages'> {
+  observed(): Pick<Execution, 'traffic' | 'messages' | 'programSteps'> {
     const log = this.#log;
     return {
       traffic: { messages: this.#messages, bytes: this.#bytes },
       ...(log && { messages: log }),
+      ...(this.recorder && { programSteps: this.recorder.stepsSince(this.#begunNs) }),
     };
   }
 }

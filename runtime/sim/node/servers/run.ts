@@ -9,6 +9,7 @@ import { Observer } from '../../../real/real-time/observer.ts';
 import { SystemNodes } from '../../../real/third-party/system-nodes.ts';
 import { driverTimeOf } from '../driver-time.ts';
 import { trafficOf } from '../network/traffic.ts';
+import { StepRecorder } from '../protocols/step-recorder.ts';
 import type { World } from '../world.ts';
 import { imitationWarnings } from './imitations.ts';
 import { SimulatedMachines } from './machines.ts';
@@ -21,6 +22,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
   const hosting = new SystemNodes(system, test, machines);
   const cluster = new PodCluster(test, machines, hosting, observer);
   const traffic = world.stateOf(trafficOf);
+  if (journal.programSteps !== undefined) traffic.recorder = new StepRecorder();
   try {
     await cluster.start().catch((error: Error) => {
       if (!(error instanceof RuntimeFailed)) throw error;

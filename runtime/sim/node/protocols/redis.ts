@@ -1,0 +1,45 @@
+/** Decodes RESP2 and RESP3 (https://redis.io/docs/latest/develop/reference/protocol-spec/). */
+import { type Decoder, type Exchanges, valueText } from './decoder.ts';
+
+const depthMax = 32;
+
+/** Returns the text of the value at an offset, and its end. Returns undefined if it is incomplete. */
+function readValue(bytes: Buffer, at: number, depth = 0): readonly [text: string, end: number] | undefined {
+  const lineEnd = bytes.indexOf('\r\n', at);
+  if (lineEnd === -1 || depth > depthMax) return undefined;
+  const [type, line] = [String.fromCharCode(bytes[at] as number), bytes.toString('utf8', at + 1, lineEnd)];
+  let end = lineEnd + 2;
+  if (type === '_' || ('$*'.includes(type) && line === '-1')) return ['nil', end];
+  if ('$!='.includes(type)) {
+    const valueEnd = end + Number(line);
+    return valueEnd + 2 > bytes.length ? undefined : [valueText(bytes.subarray(end, valueEnd)), valueEnd + 2];
+  }
+  if (!'*~>%'.includes(type)) return [type === '-' ? `error: ${line}` : line, end];
+  const items: string[] = [];
+  while (items.length < Number(line) * (type === '%' ? 2 : 1)) {
+    const item = readValue(bytes, end, depth + 1);
+    if (item === undefined) return undefined;
+    items.push(item[0]);
+    end = item[1];
+  }
+  return [depth === 0 && items.length > 0 ? items.join(' ') : `[${items.join(' ')}]`, end];
+}
+
+export function redisDecoder(exchanges: Exchanges): Decoder {
+  /** A subscriber gets messages that answer no request, so its later responses are not shown. */
+  let isSubscribed = false;
+  return {
+    fromClient(bytes) {
+      const [command, length = 0] = readValue(bytes, 0) ?? [];
+      if (command === undefined) return 0;
+      isSubscribed ||= /^[ps]?subscribe /i.test(command);
+      if (!isSubscribed) exchanges.request(command.replace(/^(auth|hello) .*/is, '$1'));
+      return length;
+    },
+    fromServer(bytes) {
+      const [text, length = 0] = readValue(bytes, 0) ?? [];
+      if (text !== undefined && bytes.toString('latin1', 0, 1) !== '>') exchanges.respond(text);
+      return length;
+    },
+  };
+}
