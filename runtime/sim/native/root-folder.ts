@@ -2,22 +2,18 @@
  * The files of a supervised machine. Its root folder is in memory, and shows the real machine's files read-only. A
  * folder that must be writable is replaced by a private one, which links to the real entries if it should keep them.
  */
-import {
-  lstatSync,
-  mkdirSync,
-  readdirSync,
-  readlinkSync,
-  realpathSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { lstatSync, mkdirSync, readdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 
 /** The supervisor creates the first two. The real contents of the others would differ between runs. */
 const ownFolders = ['/proc', '/dev', '/sys', '/tmp', '/run', '/dev/shm', '/.ftest'];
 
 const devices = { fd: '/proc/self/fd', stdin: 'fd/0', stdout: 'fd/1', stderr: 'fd/2' };
+
+const symbolicLinksMax = 40;
+
+/** A path below a device, which no call can use. */
+const unresolvable = '/dev/null/loop';
 
 /** Performs bind mounts inside the machine. The paths are pairs of a source and a target. */
 type Mount = (...paths: readonly string[]) => void;
@@ -51,18 +47,22 @@ export class RootFolder {
     }
   }
 
-  /** Makes an empty, writable folder. It is a mount of its own, so that files cannot be renamed into it. */
-  addVolume(path: string): void {
-    const folder = this.#resolve(path);
-    if (this.#blank.has(folder)) return;
+  /**
+   * Makes an empty, writable folder, and returns its resolved path. It is a mount of its own, so that files cannot be
+   * renamed into it.
+   */
+  addVolume(path: string): string {
+    const folder = this.resolve(path);
+    if (this.#blank.has(folder)) return folder;
     if (lstatOf(this.path + folder) === undefined) this.#makeWritable(folder);
     this.#cover(folder);
     this.#blank.add(folder);
+    return folder;
   }
 
   /** Creates or replaces a file, and the folders above it. */
   write(path: string, content: string | Uint8Array, mode = 0o644): void {
-    const file = join(this.#resolve(dirname(path)), basename(path));
+    const file = this.resolve(path, false);
     if (!this.#isWritable(dirname(file)) && lstatOf(this.path + file)?.isFile()) {
       this.#mount(this.writeScratch(content, mode), file);
       return;
@@ -79,11 +79,25 @@ export class RootFolder {
     return `/.ftest/${name}`;
   }
 
-  /** Follows the real symbolic links in a path, such as that from /var/run to /run. */
-  #resolve(path: string): string {
-    if (path === '/' || this.#isBlank(path)) return path;
-    const inParent = join(this.#resolve(dirname(path)), basename(path));
-    return !this.#isBlank(inParent) && lstatOf(inParent)?.isSymbolicLink() ? realpathSync(inParent) : inParent;
+  /**
+   * Follows the symbolic links in a path as the machine's programs would. Only the result may be appended to `path`. A
+   * missing part stays as it is.
+   */
+  resolve(path: string, followsLast = true): string {
+    const names = path.split('/').filter((name) => name !== '');
+    let resolved = '/';
+    for (let links = 0; names.length > 0; ) {
+      const next = join(resolved, names.shift() as string);
+      const isLink = (followsLast || names.length > 0) && lstatOf(this.path + next)?.isSymbolicLink();
+      const target = isLink ? linkTargetOf(this.path + next) : undefined;
+      if (target === undefined) resolved = next;
+      else if (++links > symbolicLinksMax) return unresolvable;
+      else {
+        if (target.startsWith('/')) resolved = '/';
+        names.unshift(...target.split('/').filter((name) => name !== ''));
+      }
+    }
+    return resolved;
   }
 
   /** Whether the path is in a blank folder below `limit`. */
@@ -142,5 +156,14 @@ function lstatOf(path: string): ReturnType<typeof lstatSync> {
     return lstatSync(path);
   } catch {
     return undefined;
+  }
+}
+
+/** This process cannot read /proc/self of the machine. */
+function linkTargetOf(path: string): string {
+  try {
+    return readlinkSync(path);
+  } catch {
+    return unresolvable;
   }
 }

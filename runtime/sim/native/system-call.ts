@@ -13,9 +13,9 @@ export type Outcome =
   /** The kernel executes the call, which must not block. */
   | 'proceed'
   | { readonly result: number; readonly delayNs: number }
-  /** The call is forwarded again after a delay, or once its first argument is writable. */
+  /** The call is forwarded again after a delay, or once its socket has connected or failed to. */
   | { readonly retryAfterNs: number }
-  | 'retryWhenWritable';
+  | 'retryWhenConnected';
 
 /** The commands that a call needs. `request` waits for the reply. */
 export interface Channel {
@@ -24,7 +24,6 @@ export interface Channel {
 }
 
 const pathBytesMax = 4096;
-const pollOut = 4;
 
 export class SystemCall {
   readonly name: string;
@@ -100,8 +99,8 @@ export class SystemCall {
   finish(outcome: Outcome): void {
     if (typeof outcome === 'number') this.#channel.send('return', [outcome]);
     else if (outcome === 'proceed') this.#channel.send('proceed');
-    else if (outcome === 'retryWhenWritable') this.#channel.send('wait', [pollOut]);
+    else if (outcome === 'retryWhenConnected') this.#channel.send('wait');
     else if ('result' in outcome) this.#channel.send('return', [outcome.result, outcome.delayNs]);
-    else this.#channel.send('wait', [0, outcome.retryAfterNs]);
+    else this.#channel.send('wait', [outcome.retryAfterNs]);
   }
 }

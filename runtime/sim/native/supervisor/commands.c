@@ -162,8 +162,8 @@ static bool apply_call_command(struct thread *thread, struct call *call, int cop
       return true;
     case WAIT:
       if (thread->has_executed_call) reenter_call(thread);
-      if (first != 0) watch(thread, call->arguments[0], first);
-      suspend(thread, first != 0 ? AWAITS_EVENT : STALLED, first != 0 ? NEVER : shared->now + second);
+      if (first > 0) suspend(thread, STALLED, shared->now + first);
+      else wait_for_connection(thread);
       return true;
     default:
       fail("understand a command during a system call");

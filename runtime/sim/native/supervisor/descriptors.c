@@ -86,10 +86,12 @@ static void wait_until_ready(struct thread *thread, const struct descriptor *des
   }
 }
 
-static bool awaits_more_bytes(const struct descriptor *descriptor, int bytes_min) {
+/* A socket holds only so much, so a larger MSG_WAITALL returns early, as it would after a signal. */
+static bool awaits_more_bytes(const struct descriptor *descriptor, size_t wanted) {
+  enum { BUFFERED_BYTES_MAX = 65536 };
   int count = 0;
   ioctl(descriptor->copy, FIONREAD, &count);
-  return count < bytes_min && !is_ready(descriptor, POLLRDHUP);
+  return (size_t)count < wanted && count < BUFFERED_BYTES_MAX && !is_ready(descriptor, POLLRDHUP);
 }
 
 /* Reads from a signalfd, whose readiness only the thread itself can see. Returns whether that ended the call. */
@@ -108,22 +110,21 @@ static bool is_random_device(const struct stat *status) {
   return S_ISCHR(status->st_mode) && (status->st_rdev == makedev(1, 8) || status->st_rdev == makedev(1, 9));
 }
 
-/* With MSG_WAITALL, `bytes_min` is the size of the buffer. */
-static void receive(struct thread *thread, int flags, int bytes_min, bool is_accept) {
+/* `buffer` is the first of the call's buffers. */
+static void receive(struct thread *thread, int flags, struct iovec buffer, bool is_accept) {
   struct descriptor descriptor;
   if (!inspect(thread, flags, &descriptor)) return;
-  const uint64_t *arguments = thread->call.arguments;
   int error = descriptor.stream != 0 ? take_stream_error(descriptor.stream, descriptor.copy) : 0;
   if (error != 0) {
     finish_call(thread, -error);
   } else if (is_random_device(&descriptor.status)) {
-    finish_call(thread, write_random(thread, arguments[1], arguments[2]));
+    finish_call(thread, write_random(thread, (uint64_t)buffer.iov_base, buffer.iov_len));
   } else if (descriptor.blocks && !is_ready(&descriptor, POLLIN)) {
     bool has_read = descriptor.stream == 0 && try_to_read_signal(thread, &descriptor);
     if (!has_read) wait_until_ready(thread, &descriptor, POLLIN);
   } else if (is_forwarded_stream(descriptor.stream) || (is_accept && descriptor.stream != 0)) {
     forward_call(thread);
-  } else if (descriptor.blocks && bytes_min > 0 && awaits_more_bytes(&descriptor, bytes_min)) {
+  } else if (descriptor.blocks && flags & MSG_WAITALL && awaits_more_bytes(&descriptor, buffer.iov_len)) {
     suspend(thread, STALLED, shared->now + MILLISECOND);
   } else {
     proceed(thread);
@@ -131,21 +132,40 @@ static void receive(struct thread *thread, int flags, int bytes_min, bool is_acc
   close(descriptor.copy);
 }
 
+static struct iovec buffer_in_arguments(const struct thread *thread) {
+  return (struct iovec){(void *)thread->call.arguments[1], thread->call.arguments[2]};
+}
+
 void handle_read(struct thread *thread) {
-  receive(thread, 0, 0, false);
+  receive(thread, 0, buffer_in_arguments(thread), false);
+}
+
+void handle_readv(struct thread *thread) {
+  struct iovec list[2] = {0};
+  read_memory(thread, thread->call.arguments[1], list, thread->call.arguments[2] > 1 ? sizeof list : sizeof *list);
+  receive(thread, 0, list[list[0].iov_len == 0], false);
 }
 
 void handle_recvfrom(struct thread *thread) {
-  int flags = thread->call.arguments[3];
-  receive(thread, flags, flags & MSG_WAITALL ? thread->call.arguments[2] : 0, false);
+  receive(thread, thread->call.arguments[3], buffer_in_arguments(thread), false);
 }
 
 void handle_recvmsg(struct thread *thread) {
-  receive(thread, thread->call.arguments[2], 0, false);
+  receive(thread, thread->call.arguments[2], (struct iovec){0}, false);
 }
 
 void handle_accept(struct thread *thread) {
-  receive(thread, 0, 0, true);
+  receive(thread, 0, (struct iovec){0}, true);
+}
+
+/* Continues a blocking connect(2), which ends when the socket becomes writable. */
+void wait_for_connection(struct thread *thread) {
+  struct descriptor descriptor;
+  if (!inspect(thread, 0, &descriptor)) return;
+  if (check_signals(thread, 0) == INTERRUPTING_SIGNAL) finish_call(thread, -EINTR);
+  else if (has_timed_out(thread, socket_timeout(&descriptor, POLLOUT))) finish_call(thread, -EINPROGRESS);
+  else wait_until_ready(thread, &descriptor, POLLOUT);
+  close(descriptor.copy);
 }
 
 /* The buffers of a write, in the program's memory. */
@@ -216,7 +236,7 @@ static void transmit(struct thread *thread, int flags, const struct buffers *buf
 static struct buffers buffers;
 
 static const struct buffers *single_buffer(const struct thread *thread) {
-  buffers.list[0] = (struct iovec){(void *)thread->call.arguments[1], thread->call.arguments[2]};
+  buffers.list[0] = buffer_in_arguments(thread);
   buffers.count = 1;
   return &buffers;
 }

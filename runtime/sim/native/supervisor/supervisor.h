@@ -124,7 +124,7 @@ _Noreturn void serve_commands(void);
 handler forward_call;
 
 /* descriptors.c */
-handler handle_read, handle_recvfrom, handle_recvmsg, handle_accept;
+handler wait_for_connection, handle_read, handle_readv, handle_recvfrom, handle_recvmsg, handle_accept;
 handler handle_write, handle_writev, handle_sendto, handle_sendmsg, handle_ioctl;
 int copy_descriptor(const struct thread *thread, int number);
 void watch(struct thread *thread, int number, short events);

@@ -22,6 +22,8 @@ const nobody = 'nobody:x:65534:65534::/tmp:/bin/sh\n';
 /** AT_FDCWD, which stands for the working folder in place of a descriptor. */
 export const workingFolder = -100;
 
+export const pageBytes = 4096;
+
 export class NativeDisk extends SimulatedDisk {
   readonly kernel: Kernel;
   /** The device number of the machine's own files. */
@@ -30,6 +32,9 @@ export class NativeDisk extends SimulatedDisk {
   readonly isModelled: boolean;
   /** The model's nodes by inode number. */
   readonly nodes = new Map<number, Node>();
+  /** The files that a program has mapped for writing. */
+  readonly mappedFiles = new Set<File>();
+  /** The resolved paths. */
   readonly #volumes: string[] = [];
   /** The number of bytes of each log file that have been passed on. */
   readonly #followedBytes = new Map<string, number>();
@@ -44,16 +49,16 @@ export class NativeDisk extends SimulatedDisk {
   }
 
   addVolume(path: string): void {
-    if (this.#volumes.includes(path)) return;
-    this.#volumes.push(path);
-    runAs(undefined, () => this.kernel.root.addVolume(path));
+    const volume = runAs(undefined, () => this.kernel.root.addVolume(path));
+    if (!this.#volumes.includes(volume)) this.#volumes.push(volume);
   }
 
   writeDurably(path: string, bytes: Buffer, mode?: number): void {
     const content = path === '/etc/passwd' ? `${bytes}\n${nobody}` : bytes;
     runAs(undefined, () => {
       this.kernel.root.write(path, content, mode);
-      if (this.#hasStarted && this.#volumes.some((volume) => path.startsWith(`${volume}/`))) this.#model(path);
+      const file = this.kernel.root.resolve(path, false);
+      if (this.#hasStarted && this.#volumes.some((volume) => file.startsWith(`${volume}/`))) this.#model(file);
     });
   }
 
@@ -70,21 +75,45 @@ export class NativeDisk extends SimulatedDisk {
     for (const volume of this.#volumes) this.#model(volume);
   }
 
-  /** Returns the path under which this process reaches a program's file, unless an absolute symbolic link is in it. */
-  locate({ process }: SystemCall, path: string, from = workingFolder): string {
-    const root = this.kernel.root.path;
+  /** Returns the path under which this process reaches a program's file. */
+  locate({ process }: SystemCall, path: string, from = workingFolder, followsLast = true): string {
     const start = path.startsWith('/') ? '' : `/proc/${process}/${from === workingFolder ? 'cwd' : `fd/${from}`}/`;
-    return root + start + path;
+    return this.#placeOf(start + path, followsLast);
+  }
+
+  #placeOf(path: string, followsLast = true): string {
+    return this.kernel.root.path + this.kernel.root.resolve(path, followsLast);
+  }
+
+  /** Copies a part of a file into the model, as far as it differs. Changes through a mapping cause no system call. */
+  copyChanges(file: File, offset: number, bytes: Buffer): void {
+    const known = Buffer.allocUnsafe(pageBytes);
+    for (let at = 0; at < bytes.length; at += pageBytes) {
+      const page = bytes.subarray(at, at + pageBytes);
+      const length = Math.min(page.length, file.content.read(offset + at, known));
+      if (known.compare(page, 0, length, 0, length) !== 0) this.disk.write(file, offset + at, page.subarray(0, length));
+    }
+  }
+
+  override async syncAll(): Promise<void> {
+    for (const volume of this.mappedFiles.size > 0 ? this.#volumes : []) {
+      for (const { path, bytes } of this.pack(volume)) {
+        const file =
+          bytes && this.nodes.get(runAs(undefined, () => fs.statSync(this.#placeOf(`${volume}/${path}`)).ino));
+        if (file instanceof File && this.mappedFiles.has(file)) this.copyChanges(file, 0, bytes as Buffer);
+      }
+    }
+    this.disk.syncAll();
   }
 
   /** Returns the contents of a volume. */
   pack(volume: string): readonly TreeEntry[] {
-    return runAs(undefined, () => readTree(this.kernel.root.path + volume));
+    return runAs(undefined, () => readTree(this.#placeOf(volume)));
   }
 
   /** Fills an empty volume before the first start. */
   unpack(volume: string, entries: readonly TreeEntry[]): void {
-    runAs(undefined, () => writeTree(this.kernel.root.path + volume, entries));
+    runAs(undefined, () => writeTree(this.#placeOf(volume), entries));
   }
 
   override async reread(): Promise<void> {
@@ -131,12 +160,17 @@ export class NativeDisk extends SimulatedDisk {
       this.#model(posix.dirname(path));
       return;
     }
-    const node = this.nodeFor(place);
+    const node = this.durableNodeFor(place);
     addDurableEntry(parent, parent === this.disk.root ? path : posix.basename(path), node);
     if (node instanceof Folder) for (const name of fs.readdirSync(place).sort()) this.#model(`${path}/${name}`);
-    if (!(node instanceof File)) return;
+  }
+
+  durableNodeFor(place: string): Node {
+    const node = this.nodeFor(place);
+    if (!(node instanceof File)) return node;
     node.content.write(0, fs.readFileSync(place));
     node.content.sync();
+    return node;
   }
 
   /** Creates the model's node for a new file, without its content. */
@@ -158,8 +192,11 @@ export class NativeDisk extends SimulatedDisk {
     if (!this.isModelled || !this.#hasStarted) return;
     runAs(undefined, () => {
       this.nodes.clear();
+      this.mappedFiles.clear();
       for (const volume of this.#volumes) {
         const place = this.kernel.root.path + volume;
+        if (fs.statSync(place).dev !== this.device)
+          throw new Error(`the volume ${volume} is not in the simulated machine`);
         for (const name of fs.readdirSync(place)) fs.rmSync(`${place}/${name}`, { recursive: true });
         this.#restore(place, this.disk.root.get(volume), new Map());
       }
@@ -182,7 +219,7 @@ export class NativeDisk extends SimulatedDisk {
 
   #followLogs(): void {
     for (const [path, follow] of this.followers) {
-      const place = this.kernel.root.path + path;
+      const place = this.#placeOf(path);
       const size = fs.statSync(place, { throwIfNoEntry: false })?.size ?? 0;
       const start = Math.min(size, this.#followedBytes.get(path) ?? 0);
       this.#followedBytes.set(path, size);

@@ -2,19 +2,18 @@
  * The system calls that change or sync files. The kernel executes each change, and the disk model then repeats it.
  * Without disk faults, only syncs and allocations are forwarded.
  */
-import { constants, truncateSync } from 'node:fs';
+import { constants, readFileSync, truncateSync } from 'node:fs';
 import { posix } from 'node:path';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { statOf } from '../../../file-tree.ts';
 import { File, Folder, type Node } from '../../../real/fuse-disk/disk.ts';
 import { failure, type Outcome, type SystemCall } from '../../native/system-call.ts';
-import { type NativeDisk, readRange, workingFolder } from './disk.ts';
+import { type NativeDisk, pageBytes, readRange, workingFolder } from './disk.ts';
 import type { CallHandlers, NativeProgram } from './program.ts';
 
 /** Other threads run during a sync, which keeps the races around a commit visible. */
 const syncNs = { min: 200_000, max: 2_000_000 };
 
-const pageBytes = 4096;
 const flags = { keepSize: 1, syncMapping: 4, anonymous: 0x20, exchange: 2 } as const;
 
 /** A thread waits like this for the kill that follows a torn write. */
@@ -25,11 +24,16 @@ type PathArgument = readonly [path: number, folder?: number];
 
 function placeOf(call: SystemCall, disk: NativeDisk, [path, folder]: PathArgument): string {
   const text = call.readText(call.args[path] as number);
-  return disk.locate(call, text, folder === undefined ? workingFolder : call.int(folder));
+  return disk.locate(
+    call,
+    text,
+    folder === undefined ? workingFolder : call.int(folder),
+    /^(?:open|creat|truncate)/.test(call.name),
+  );
 }
 
 const placeOfDescriptor = (call: SystemCall, disk: NativeDisk, fd = call.int(0)): string =>
-  disk.locate(call, `/proc/${call.process}/fd/${fd}`);
+  `${disk.kernel.root.path}/proc/${call.process}/fd/${fd}`;
 
 function nodeAt(disk: NativeDisk, place: string): Node | undefined {
   const stats = statOf(place);
@@ -62,15 +66,18 @@ const changing =
     return result;
   };
 
-/** @param flagsIndex The argument that may hold O_TRUNC. */
+/** @param flagsIndex The argument that may hold O_TRUNC. Without it, an existing file is always truncated. */
 const creating = (argument: PathArgument, flagsIndex?: number): CallHandlers[string] =>
   changing(
     argument,
     ({ place, folder, name }, disk, call) => {
       const existing = nodeAt(disk, place);
-      const isHardLink = call.name.startsWith('link') && existing !== undefined;
-      if (!folder.entries.has(name)) disk.disk.link(folder, name, isHardLink ? existing : disk.nodeFor(place));
-      else if (existing instanceof File && call.int(flagsIndex ?? 0) & constants.O_TRUNC) disk.disk.resize(existing, 0);
+      if (folder.entries.has(name)) {
+        const truncates = flagsIndex === undefined || call.int(flagsIndex) & constants.O_TRUNC;
+        if (existing instanceof File && truncates) disk.disk.resize(existing, 0);
+      } else if (!call.name.startsWith('link')) disk.disk.link(folder, name, disk.nodeFor(place));
+      // A file that was created with O_TMPFILE is new to the model, and counts as synced.
+      else disk.disk.link(folder, name, existing ?? disk.durableNodeFor(place));
     },
     true,
   );
@@ -103,58 +110,32 @@ function sync(call: SystemCall, program: NativeProgram, complete: () => number):
   return untilKilled;
 }
 
-/** A writable mapping of a file. Its changes cause no system call, so they are found by comparison at each sync. */
-interface Mapping {
-  readonly file: File;
-  readonly process: number;
-  readonly address: number;
-  readonly offset: number;
-  readonly length: number;
-}
-
-const mappingsOf = (): Map<string, Mapping> => new Map();
-
-function syncNode(program: NativeProgram, node: Node | undefined, place?: string): 0 {
-  const { disk } = program;
-  const isMapped = [...program.stateOf(mappingsOf).values()].some(({ file }) => file === node);
-  if (node instanceof File && isMapped && place !== undefined)
-    copyChanges(disk, node, 0, readRange(place, 0, node.content.size));
+function syncNode(disk: NativeDisk, node: Node | undefined, place?: string): 0 {
+  if (node instanceof File && disk.mappedFiles.has(node) && place !== undefined) {
+    disk.copyChanges(node, 0, readRange(place, 0, node.content.size));
+  }
   if (node !== undefined) disk.disk.sync(node);
   return 0;
 }
 
-function copyChanges(disk: NativeDisk, file: File, offset: number, bytes: Buffer): void {
-  const known = Buffer.allocUnsafe(pageBytes);
-  for (let at = 0; at < bytes.length; at += pageBytes) {
-    const page = bytes.subarray(at, at + pageBytes);
-    const length = Math.min(page.length, file.content.read(offset + at, known));
-    if (known.compare(page, 0, length, 0, length) !== 0) disk.disk.write(file, offset + at, page.subarray(0, length));
-  }
-}
-
-function syncMapping(call: SystemCall, program: NativeProgram): 0 {
+function syncMapping(call: SystemCall, disk: NativeDisk): 0 {
   const [start, length] = call.args;
-  for (const { file, process, address, offset, length: size } of program.stateOf(mappingsOf).values()) {
-    if (process !== call.process || start < address || start >= address + size) continue;
-    copyChanges(
-      program.disk,
-      file,
-      offset + start - address,
-      call.read(start, Math.min(length, address + size - start)),
-    );
-    program.disk.disk.sync(file);
+  const mappings = readFileSync(`${disk.kernel.root.path}/proc/${call.process}/maps`, 'latin1');
+  for (const [, ...fields] of mappings.matchAll(/^(\w+)-(\w+) .w.s (\w+) \S+ \d+ +(.*)$/gm)) {
+    const [from = 0, to = 0, offset = 0] = fields.slice(0, 3).map((hex) => Number.parseInt(hex, 16));
+    const [first, end] = [Math.max(start, from), Math.min(start + length, to)];
+    const file = first < end ? nodeAt(disk, disk.locate(call, fields[3] as string)) : undefined;
+    if (!(file instanceof File)) continue;
+    disk.copyChanges(file, offset + first - from, call.read(first, end - first));
+    disk.disk.sync(file);
   }
   return 0;
 }
 
-function mmap(call: SystemCall, program: NativeProgram): Outcome {
-  const { disk } = program;
+function mmap(call: SystemCall, { disk }: NativeProgram): Outcome {
   const file = call.int(3) & flags.anonymous ? undefined : nodeAt(disk, placeOfDescriptor(call, disk, call.int(4)));
-  if (!(file instanceof File)) return 'proceed';
-  const [{ process }, address] = [call, call.execute()];
-  const mapping = { file, process, address, offset: call.args[5], length: call.args[1] };
-  if (address > 0) program.stateOf(mappingsOf).set(`${process} ${address}`, mapping);
-  return address;
+  if (file instanceof File) disk.mappedFiles.add(file);
+  return 'proceed';
 }
 
 /** @param offsetIndex The argument with the offset, if the call does not use the descriptor's. */
@@ -174,7 +155,7 @@ const writing =
       if (count > 0) disk.disk.write(file, offset, readRange(placeOfDescriptor(call, disk), offset, count));
       return count;
     };
-    if (openFlags & constants.O_DSYNC) return sync(call, program, () => write() + syncNode(program, file));
+    if (openFlags & constants.O_DSYNC) return sync(call, program, () => write() + syncNode(disk, file));
     return disk.disk.powerFailedAtMs === undefined ? write() : untilKilled;
   };
 
@@ -206,13 +187,13 @@ function fsync(call: SystemCall, program: NativeProgram): Outcome {
   const { disk } = program;
   if (call.descriptor.inode === 0) return 'proceed';
   return sync(call, program, () =>
-    syncNode(program, disk.nodes.get(call.descriptor.inode), placeOfDescriptor(call, disk)),
+    syncNode(disk, disk.nodes.get(call.descriptor.inode), placeOfDescriptor(call, disk)),
   );
 }
 
 const syncAll: CallHandlers[string] = (call, program) =>
   sync(call, program, () => {
-    program.disk.disk.syncAll();
+    void program.disk.syncAll();
     return 0;
   });
 
@@ -222,8 +203,6 @@ export const fileCalls: CallHandlers = {
   open: creating([0], 1),
   openat: creating([1, 0], 2),
   creat: creating([0]),
-  mknod: creating([0]),
-  mknodat: creating([1, 0]),
   mkdir: creating([0]),
   mkdirat: creating([1, 0]),
   link: creating([1]),
@@ -247,7 +226,7 @@ export const fileCalls: CallHandlers = {
   fsync,
   fdatasync: fsync,
   msync: (call, program) =>
-    call.int(2) & flags.syncMapping ? sync(call, program, () => syncMapping(call, program)) : 0,
+    call.int(2) & flags.syncMapping ? sync(call, program, () => syncMapping(call, program.disk)) : 0,
   sync: syncAll,
   syncfs: syncAll,
 };

@@ -1,6 +1,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -79,6 +88,23 @@ describe.runIf(hasSupervisor)('a supervised shell', () => {
     expect(result).toEqual(['synced\nlost\nlost', 'synced\nlogs']);
   });
 
+  test('keeps synced files whose path has an absolute symbolic link, and leaves the real folder of a linked volume alone', async () => {
+    const real = temporaryFolder();
+    mkdirSync(join(real, 'target'));
+    writeFileSync(join(real, 'target/real'), '');
+    symlinkSync(join(real, 'target'), join(real, 'link'));
+    const { result } = await onMachines(1, async (add) => {
+      const node = add();
+      node.disk.addVolume(join(real, 'link'));
+      await node.sh(`cd ${real}/link; mkdir v1; ln -s $PWD/v1 current; echo kept > current/file; sync current/file`)
+        .ended;
+      await node.disk.failPower();
+      return node.sh(`cat ${real}/link/v1/file`).ended;
+    });
+    expect(result.output).toBe('kept');
+    expect(readdirSync(join(real, 'target'))).toEqual(['real']);
+  });
+
   test('gets the errors of a failing and of a full disk until it is restored', async () => {
     const { result } = await onMachines(1, async (add) => {
       const node = add();
@@ -152,6 +178,23 @@ timed(lambda: select.select([os.pipe()[0]], [], [], 4))
 signal.signal(signal.SIGALRM, lambda *_: None); signal.setitimer(signal.ITIMER_REAL, 5)
 timed(signal.pause)`);
     expect(output).toBe('3\n4\n5');
+  });
+
+  test('keeps what it has synced through a mapping in a power failure', async () => {
+    const script = `import mmap, os
+for name in 'abc':
+    fd = os.open(name, os.O_CREAT | os.O_RDWR); os.write(fd, b'old'); os.fsync(fd)
+    with mmap.mmap(fd, 3) as memory:
+        memory[:] = name.encode() * 3
+        if name == 'a': memory.flush()
+    if name == 'b': os.fsync(fd)`;
+    const { result } = await onMachines(1, async (add) => {
+      const node = add();
+      await node.python(script).ended;
+      await node.disk.failPower();
+      return node.sh('cat a b c').ended;
+    });
+    expect(result.output).toBe('aaabbbold');
   });
 
   const echoServer = `import socket

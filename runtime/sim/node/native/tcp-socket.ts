@@ -74,12 +74,12 @@ export class TcpSocket extends Socket implements Receiver, Listener {
     const blocks = (call.descriptor.flags & descriptorFlags.nonblocking) === 0;
     if (this.#connectError !== undefined) return failure(this.#connectError);
     if (this.remote !== undefined) return call.isRetry ? 0 : failure('EISCONN');
-    if (this.#end !== undefined) return blocks ? 'retryWhenWritable' : failure('EALREADY');
+    if (this.#end !== undefined) return blocks ? 'retryWhenConnected' : failure('EALREADY');
     this.#attach(
       ConnectionEnd.connect(owner, owner.world.stateOf(linksOf).resolveOrRefuse(owner, address.address), address),
     );
     owner.kernel.send('beginConnecting', [this.id]);
-    return blocks ? 'retryWhenWritable' : failure('EINPROGRESS');
+    return blocks ? 'retryWhenConnected' : failure('EINPROGRESS');
   }
 
   override setOption(key: string, value: Buffer): void {

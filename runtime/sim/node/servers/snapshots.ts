@@ -5,8 +5,9 @@
 
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import { databasePorts } from '../../../../harness/systems/databases.ts';
-import type { TreeEntry } from '../../../file-tree.ts';
-import { fingerprintOf } from '../../../installed.ts';
+import manifest from '../../../../package.json' with { type: 'json' };
+import { statOf, type TreeEntry } from '../../../file-tree.ts';
+import { findProgram, fingerprintOf } from '../../../installed.ts';
 import {
   commandFailed,
   initialDataKey,
@@ -16,6 +17,7 @@ import {
   saveInitialData,
 } from '../../../real/third-party/initial-data.ts';
 import { withTimeout } from '../../../with-timeout.ts';
+import { supervisorExecutable } from '../../native/executable.ts';
 import { Machine } from '../incarnation.ts';
 import { NativeDisk } from '../native/disk.ts';
 import { linksOf } from '../network/links.ts';
@@ -57,7 +59,13 @@ export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan): void {
   const key = runAs(undefined, () => {
     const image = JSON.stringify(plan.image);
     if (!installations.has(image)) installations.set(image, `sim ${fingerprintOf(plan)}`);
-    return initialDataKey(plan, installations.get(image) as string);
+    // A plan need not list its programs, and the simulator decides the order of the command's work.
+    const files = (plan.initialize ?? []).flatMap((word) => [word, findProgram(word) ?? word]).map(statOf);
+    const stamps = files.map((stats) => stats?.isFile() && [stats.size, stats.mtimeMs]);
+    return initialDataKey(
+      plan,
+      JSON.stringify([installations.get(image), stamps, supervisorExecutable(), manifest.version]),
+    );
   });
   const snapshot = snapshots.get(key);
   if (snapshot === undefined) throw new SnapshotMissing(plan, key);
