@@ -1,6 +1,6 @@
 /** Finds the files from which a database is prepared, so that its cached data is rebuilt when they change. */
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { SpecError } from '../../../harness/spec.ts';
 import type { PostgresDatabase } from '../../../harness/systems/databases.ts';
@@ -8,8 +8,7 @@ import type { PostgresDatabase } from '../../../harness/systems/databases.ts';
 const filesMax = 20_000;
 
 /** The files that a migration tool may read. */
-const sourceFile =
-  /(?:\.(?:sql|prisma|[cm]?[jt]s|py|rb|go|hcl|xml|toml|ini|lock)|^(?:package|package-lock|pnpm-lock|_journal)\.\w+|^\.env)$/;
+const sourceFile = /\.(?:sql|prisma|[cm]?[jt]s|py|rb|go|rs|java|kt|cs|php|exs?|hcl|xml|toml|ini|lock|json|ya?ml|env)$/;
 
 /** Dependencies, and folders of stored runs. */
 const isSkipped = (folder: string, name: string): boolean =>
@@ -22,10 +21,14 @@ export function filesAt(path: string, names: RegExp): readonly string[] {
   if (stats === undefined) throw SpecError.fileAccess(`cannot prepare the database, because ${path} does not exist`);
   if (!stats.isDirectory()) return [path];
   const files: string[] = [];
+  const visited = new Set<string>();
   const visit = (folder: string): void => {
+    visited.add(realpathSync(folder));
     for (const entry of readdirSync(folder, { withFileTypes: true })) {
-      if (entry.isDirectory() && !isSkipped(folder, entry.name)) visit(join(folder, entry.name));
-      else if (!entry.isDirectory() && names.test(entry.name)) files.push(join(folder, entry.name));
+      const child = join(folder, entry.name);
+      const isFolder = (entry.isSymbolicLink() ? statSync(child, { throwIfNoEntry: false }) : entry)?.isDirectory();
+      if (!isFolder && names.test(entry.name)) files.push(child);
+      else if (isFolder && !isSkipped(folder, entry.name) && !visited.has(realpathSync(child))) visit(child);
       if (files.length > filesMax) {
         throw SpecError.invalidDefinition(
           `${path} has more than ${filesMax} source files: list the migrations in the database's inputs`,
