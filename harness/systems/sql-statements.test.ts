@@ -34,7 +34,7 @@ test.for(['\n', '\r\n', '\r'])('statements have their lines and comments with th
   ]);
 });
 
-test.for(['\n', '\r\n'])('the rows of COPY are not SQL, with the line ending %j', (ending) => {
+test.for(['\n', '\r\n', '\r'])('the rows of COPY are not SQL, with the line ending %j', (ending) => {
   const sql = ['COPY t FROM stdin;', "it's;\t\\N", '\\.', 'COPY u FROM stdin;', '\\.', 'A'].join(ending);
   expect(split(sql)).toMatchObject([{ rows: `it's;\t\\N${ending}` }, { rows: '', line: 4 }, { text: 'A', line: 6 }]);
 });

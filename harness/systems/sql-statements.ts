@@ -84,7 +84,7 @@ export function* statementsOf(sql: string, path: string): Generator<SqlStatement
       yield statement;
       continue;
     }
-    const first = sql.indexOf('\n', at) + 1 || sql.length;
+    const first = at + (/^.*(?:\r\n?|\n)?/.exec(sql.slice(at))?.[0].length ?? 0);
     const length = `${sql.slice(first)}\n\\.`.search(/^\\\.\r?$/m);
     yield { ...statement, rows: sql.slice(first, first + length) };
     at = first + length + 2;

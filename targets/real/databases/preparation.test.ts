@@ -1,12 +1,12 @@
 /** Tests how a database gets its schema, its migrations, and its settings. */
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
 import { usingPostgres } from '../../../harness/systems/postgres-client.ts';
-import { extendTarget, run } from '../../../index.ts';
+import { extendTarget, replay, run } from '../../../index.ts';
 import { applySchema } from './schema.ts';
 import { both, canSimulate, folderWith, hasServers, probed, targetWith, useService } from './testing/target.ts';
 
@@ -110,6 +110,16 @@ describe.skipIf(!canSimulate)('preparation', () => {
     const programDir = folderWith({});
     symlinkSync(process.execPath, join(programDir, 'node'));
     expect(await probed(both, { programDir }, (probe) => probe('command', ['PING']))).toBe('PONG');
+  });
+
+  test('replay reports the versions of the servers in both runs', async () => {
+    const [store, target] = [folderWith({}), () => targetWith({ cache: both.cache }, 'cache')];
+    const { results } = await run({ target: target(), store, report: false, seed: 1, timeLimitMs: 100 });
+    const [{ version }] = results.servers;
+    const path = join(store, 'latest/results.json');
+    writeFileSync(path, readFileSync(path, 'utf8').replace(version, 'Redis 1.0'));
+    const { servers } = await replay({ run: join(store, 'latest'), target: target() });
+    expect(servers).toEqual({ recorded: ['Redis 1.0'], replaying: [version] });
   });
 
   test.for([
