@@ -30,6 +30,7 @@ test('every workload is registered under its name and has a summary', () => {
     'queue',
     'set',
     'set-full',
+    'tasks',
     'counter',
     'lock',
     'fencing',

@@ -9,8 +9,7 @@ import { lineOfPhase } from './phases.ts';
 import type { Property } from './property.ts';
 import { checkSet } from './set.ts';
 
-export const deliveries = ['exactly-once', 'at-least-once', 'at-most-once'] as const;
-export type Delivery = (typeof deliveries)[number];
+export type Delivery = 'exactly-once' | 'at-least-once' | 'at-most-once';
 
 export const tasks = (delivery: Delivery = 'exactly-once'): Checker => ({
   name: 'tasks',

@@ -3,6 +3,7 @@ import { mentioning } from '../../dev/testing/error-with.ts';
 import { createRegistry } from '../../engine/registry.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec.ts';
 import { defaultNodeCountOf, untestedWarnings } from '../../harness/systems/container-system.ts';
+import { guaranteesOf } from '../../harness/systems/guarantees.ts';
 import { ftestHere } from '../testing/here.ts';
 
 const { targets, workloads } = createRegistry();
@@ -29,7 +30,7 @@ describe('guarantees', () => {
     const spec = defaultSpec(targetName, workloadName, 1, defaultNodeCountOf(target));
     const { checkers } = workloads.get(workloadName)!.create({ spec, nodeIds: nodeIdsOf(spec) });
     const promised = target.guarantees.map(({ property }) => property);
-    for (const { name } of checkers) expect(promised).toContain(name);
+    for (const { name } of checkers) expect(guaranteesOf(target.guarantees, name), name).not.toEqual([]);
     expect(promised).toContain('recovery');
     if (target.invariants.length > 0) expect(promised).toContain('invariants');
   });

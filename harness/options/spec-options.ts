@@ -5,7 +5,6 @@
  * with `specOptions` and change them with `withOptions`. Both use the library's field names and units, such as
  * `maxOutageMs` for `--max-outage`. Custom workloads and nemeses may add other names, which stay text.
  */
-import { deliveries } from '../../checkers/properties/tasks.ts';
 import * as types from './value-types.ts';
 
 /** The policies for choosing the node of each op. With `own`, client i always uses node i mod n. */
@@ -33,12 +32,12 @@ export const specOptionTypes = {
   values: types.oneOf(['small', 'distinct']),
   keyCount: count,
   reads: types.numberBetween('a percentage', 0, 100),
+  delivery: types.oneOf(['exactly-once', 'at-least-once', 'at-most-once'] as const),
   keyDist: types.oneOf(['exponential', 'uniform', 'zipf']),
   keyDistBase: count,
   minTxnLength: count,
   maxTxnLength: count,
   maxWritesPerKey: count,
-  delivery: types.oneOf(deliveries),
   topology: types.text,
   consistencyModels: types.keywords,
   targetOption: types.joined,

@@ -16,6 +16,12 @@ export interface LossyGuarantee extends Guarantee {
 /** All faults except the damage that nodes cannot detect. */
 const detectableFaults = faultsWhere(({ loses }) => loses !== 'synced-silently');
 
+/** The guarantees for a property. `tasks` has the ops of `set`, and so by default its guarantees. */
+export function guaranteesOf(guarantees: readonly Guarantee[], property: string): readonly Guarantee[] {
+  const own = guarantees.filter((guarantee) => guarantee.property === property);
+  return own.length === 0 && property === 'tasks' ? guaranteesOf(guarantees, 'set') : own;
+}
+
 /**
  * Whether a violation of `property` is a known limitation: the target has guarantees for the property, but none of them
  * covers every injected fault. A property without any guarantee has no known limitations.
@@ -25,7 +31,7 @@ export function isKnownLimitation(
   property: string,
   faults: Iterable<string>,
 ): boolean {
-  const relevant = guarantees.filter((guarantee) => guarantee.property === property);
+  const relevant = guaranteesOf(guarantees, property);
   const injected = [...faults];
   const isCovered = (under: Guarantee['under'], fault: string): boolean =>
     under === 'all' ? !durabilityFaults.has(fault) : under.includes(fault === 'upgrade' ? 'kill' : fault);

@@ -68,15 +68,15 @@ test('an option sets a configuration field and may change the guarantees', () =>
   const system = {
     ...raft,
     toleratesDiskDamage: undefined,
-    options: [{ name: 'reads', values: ['confirm', 'lease'], summary: '', field: 'reads' }],
+    options: [{ name: 'reads', values: ['confirm', 'lease'], summary: '', field: 'readMode' }],
     guaranteesWith: ({ reads = 'confirm' }) => (reads === 'confirm' ? raft.guarantees : [lenient]),
   };
   const registry = { ...createRegistry(), targets: indexTargets([system]) };
   const testWith = (text) =>
     resolveTest({ ...defaultSpec('raft', 'register', 1), options: { 'target-option': text } }, registry);
   expect(describeOptions(system)).toContain('reads=confirm|lease');
-  expect(testWith('snapshot-every=30')).toMatchObject({ config: { reads: 'confirm' }, guarantees: raft.guarantees });
-  expect(testWith('reads=lease')).toMatchObject({ config: { reads: 'lease' }, guarantees: [lenient] });
+  expect(testWith('snapshot-every=30')).toMatchObject({ config: { readMode: 'confirm' }, guarantees: raft.guarantees });
+  expect(testWith('reads=lease')).toMatchObject({ config: { readMode: 'lease' }, guarantees: [lenient] });
   expect(() => testWith('reads=leas')).toThrow(errorWith('unknown-name', '"leas"', 'lease'));
 });
 

@@ -15,7 +15,7 @@ test('a version overrides only the settings that it names', () => {
     bug: 'stale-read',
     options: { 'target-option': 'sessions=50,snapshot-every=20' },
   });
-  expect(upgraded.config).toMatchObject({ reads: 'leader-state', snapshotThreshold: 20, sessionsMax: 50 });
+  expect(upgraded.config).toMatchObject({ readMode: 'leader-state', snapshotThreshold: 20, sessionsMax: 50 });
   expect(withVersion(raft, 'bug=none').config).toEqual(raft.config);
   const etcd = testOf('etcd', { runtime: 'docker' });
   expect(withVersion(etcd, 'reads=serializable').targetOptions).toMatchObject({ reads: 'serializable' });
