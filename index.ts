@@ -89,6 +89,7 @@ export type {
   FaultDefinitions,
 } from './harness/systems/external-cluster.ts';
 export { type HttpAnswer, HttpClient, NoAnswer } from './harness/systems/http-client.ts';
+export type { Scenario, ScenarioContext } from './harness/systems/scenario.ts';
 export type { StackDefinition, StackSettings } from './harness/systems/stack.ts';
 export type { Credentials, TlsFiles } from './harness/systems/tls.ts';
 export type { ClusterDefinition } from './harness/systems/validate-cluster.ts';
@@ -130,3 +131,4 @@ export type { Scorecard } from './reports/html/scorecard.ts';
 export { type ComposeOptions, fromCompose } from './runtime/real/docker/compose.ts';
 export { thirdPartyTargets } from './targets/real/index.ts';
 export { type AskedOp, defineWorkload, type Turn, type WorkloadDefinition } from './workloads/define-workload.ts';
+export { defineScenario } from './workloads/scenario.ts';

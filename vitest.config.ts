@@ -14,6 +14,7 @@ const containers = ['runtime/real/docker/runtime.test.ts'];
 const systems = [
   ...testsOf('targets/real', 'examples'),
   'cli/commands/worker.test.ts',
+  'cli/rules.test.ts',
   'engine/fleet/queue-pool.test.ts',
 ];
 
@@ -28,6 +29,7 @@ const processes = [
   'cli/{cluster,config,containers,disk-full,docker-docs,interrupt,live,namespace,stack}.test.ts',
   'cli/{client-command,custom-parts,explore-real,program-assertions,program-run,simulated-program}.test.ts',
   'cli/service-verdicts.test.ts',
+  'workloads/scenario.test.ts',
 ];
 
 /** Those of them that need Docker, root, or a browser, or that wait for many seconds. */

@@ -1,5 +1,5 @@
 /**
- * The Vitest integration: `faultTest` runs a system under faults, and matchers check histories and runs. A failure
+ * The Vitest integration: `faultTest` and `scenarioTest` run a system under faults, and matchers check histories and runs. A failure
  * message explains the violation and how to reproduce it.
  *
  *     import { faultTest } from 'ftest/vitest'
@@ -14,11 +14,13 @@ import { type CheckHistoryOptions, type CheckTransactionsOptions, check } from '
 import { describeFailure } from './engine/fault-test.ts';
 import type { TestedRun } from './engine/runs/perform.ts';
 import type { RunOptions, RunSpec } from './engine/runs/run.ts';
+import type { Scenario } from './harness/systems/scenario.ts';
 import { History } from './history/history.ts';
 import type { Body } from './node-contract/message.ts';
 import type { Description } from './node-contract/node.ts';
 import { evidenceOf } from './reports/explain/evidence-text.ts';
 import { renderSummary } from './reports/terminal/terminal.ts';
+import { defineScenario } from './workloads/scenario.ts';
 
 export { casRegister, register } from './checkers/models/register.ts';
 
@@ -62,6 +64,17 @@ export function faultTest<State, Config, B extends Body, D extends Description>(
     const failure = await describeFailure({ signal, ...options }, shrinkForMs);
     if (failure !== undefined) expect.fail(failure);
   });
+}
+
+/** The options of `scenarioTest`: those of `faultTest`, without a workload. */
+export type ScenarioTest = Omit<FaultTest<unknown, unknown, Body, Description>, 'workload' | 'runs'> & {
+  /** The number of runs, with consecutive seeds from `seed`. Default: 20. */
+  readonly runs?: number;
+};
+
+/** Registers a test that runs a scenario once with each seed, and fails as `faultTest` does. */
+export function scenarioTest(name: string, options: ScenarioTest, scenario: Scenario): void {
+  faultTest(name, { ...options, runs: options.runs ?? 20, workload: defineScenario('scenario', scenario) });
 }
 
 expect.extend({

@@ -11,6 +11,8 @@ export interface Origin {
   readonly node: string;
   /** The test command. Absent for a service. */
   readonly command?: string;
+  /** A sentence about the event that led to the report, if that is known. */
+  readonly explanation?: string;
 }
 
 type AssertionKind = 'always' | 'always-or-unreachable' | 'sometimes' | 'reachable' | 'unreachable';

@@ -28,9 +28,13 @@ export const isSaturated = (load: Load | undefined): boolean => load !== undefin
 
 const isOverloaded = (load: Load | undefined): load is Required<Load> => (load?.cpuStarvation ?? 0) >= 0.5;
 
-export function loadOf({ rate, timeLimitMs }: TestSpec, history: History, execution: Execution): Load | undefined {
+export function loadOf(
+  { rate, timeLimitMs, isScenario }: TestSpec,
+  history: History,
+  execution: Execution,
+): Load | undefined {
   const { cpuSaturation, cpuStarvation = 0 } = execution;
-  if (cpuSaturation === undefined) return undefined;
+  if (cpuSaturation === undefined || isScenario) return undefined;
   const healLine = lineOfHeal(history);
   const invoked = history.clientInvocations().filter((line) => line < healLine).length;
   const loadMs = healLine < history.length ? Math.min(timeLimitMs, history.time(healLine) / 1e6) : timeLimitMs;

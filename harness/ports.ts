@@ -230,6 +230,8 @@ export interface Execution {
   readonly assertions?: readonly Assertion[];
   /** The verdict on a stack's last test commands that are not in the history. Absent if there are none. */
   readonly finalChecks?: Verdict;
+  /** Present only if a rule of `--audit` could not be evaluated. Its violations are among the assertions. */
+  readonly audit?: Verdict;
   /** Coverage points that were discovered during the run, and whether each was reached. */
   readonly coverage?: Readonly<Record<string, boolean>>;
   /** The fraction of the run in which the machine had no CPU time to spare. Absent in simulated time. */

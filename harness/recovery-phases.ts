@@ -123,7 +123,7 @@ function recoveryPhases(
 }
 
 /** By default, a stall may last a minute, because queues commonly redeliver a task after 30 s. */
-export function backlogLimitsOf(spec: TestSpec, system: RegisteredSystem): BacklogLimits {
+export function backlogLimitsOf(spec: TestSpec, system: TestedSystem): BacklogLimits {
   const { settleMs = recoveryMsOf(system) / 2, settleTimeoutMs = 600_000 } = specOptions(spec);
   return { quietMs: settleMs, stallMs: 4 * settleMs, withinMs: settleTimeoutMs };
 }

@@ -13,7 +13,14 @@ import { nemesisPartsWithBothNames, triggerWithBothNames, withBothNames } from '
 import type { Generator } from './generators/generator.ts';
 import { observed } from './generators/ops.ts';
 import type { Announce, Runtime } from './ports.ts';
-import { availabilityOf, faultCheckers, recoveryOf, requestedNemesis, thresholdsOf } from './run-checkers.ts';
+import {
+  asWarning,
+  availabilityOf,
+  faultCheckers,
+  recoveryOf,
+  requestedNemesis,
+  thresholdsOf,
+} from './run-checkers.ts';
 import { healPhase, scheduledRun, wholeRun } from './run-generator.ts';
 import { scheduledFaults } from './schedule/scheduled-faults.ts';
 import { scheduledOps } from './schedule/scheduled-ops.ts';
@@ -48,6 +55,7 @@ export interface Test extends Setting, Version {
   /** The guarantees of each version that nodes may be upgraded to. Absent without upgrades. */
   readonly laterGuarantees?: readonly (readonly Guarantee[])[];
   readonly service: Service;
+  readonly scenario?: Workload['scenario'];
   readonly greeting?: WorkloadParts['greeting'];
   /** The whole run: load and faults, heal, recovery, and final reads. */
   readonly generator: Generator;
@@ -73,14 +81,14 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
     input.program === undefined
       ? lookUp('target', input.target, registry.targets)
       : programSystem(input, input.program, [...registry.services.keys()]);
-  const spec = withSimulator(withNodeNames(input, system), system);
+  const workload = lookUp('workload', input.workload, registry.workloads);
+  const spec = withScenario(withSimulator(withNodeNames(input, system), system), workload);
   if (system.kind !== 'state-machine') {
     checkUnmasked(spec);
     // Clients and local servers inherit this environment.
     registerEnvironment(process.env);
     registerSecretsOf(spec);
   }
-  const workload = lookUp('workload', spec.workload, registry.workloads);
   lookUp('runtime', spec.runtime, registry.runtimes);
   const nemeses = spec.nemesis.map((name) => lookUp('nemesis', name, registry.nemeses));
   checkCombination(spec, { system, workload, nemeses }, registry.workloads.values());
@@ -133,6 +141,7 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
     ...(laterGuarantees.length === 0 ? {} : { laterGuarantees }),
     system,
     service,
+    ...(workload.scenario && { scenario: workload.scenario }),
     ...(parts.greeting === undefined ? {} : { greeting: parts.greeting }),
     generator:
       ops === undefined
@@ -153,7 +162,7 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
       ...faultCheckers(
         [...nemeses.map((each, i) => requestedNemesis(each, nemesisParts[i]!)), ...(scheduled?.requestedNemeses ?? [])],
         obstacles,
-      ),
+      ).map((checker) => (spec.isScenario ? asWarning(checker) : checker)),
     ],
   };
 }
@@ -176,6 +185,14 @@ function withSimulator(spec: TestSpec, { kind }: TestedSystem): TestSpec {
   const { simulator: _, ...others } = spec;
   if (kind !== 'state-machine' && capabilitiesOf(spec.runtime).deterministic) return { ...spec, simulator: 'node' };
   return spec.simulator === undefined ? spec : others;
+}
+
+/** A scenario is a single client. Its faults cannot be paced, because paced faults wait for successful ops. */
+function withScenario(spec: TestSpec, { scenario }: Workload): TestSpec {
+  const { isScenario, ...others } = spec;
+  if (scenario === undefined) return isScenario ? others : spec;
+  const { paced: _, ...unpaced } = others;
+  return { ...unpaced, concurrency: 1, isScenario: true };
 }
 
 function lookUp<Name extends string, Item>(kind: string, name: Name, items: ReadonlyMap<Name, Item>): Item {

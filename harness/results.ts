@@ -317,13 +317,18 @@ export function optionsOf(spec: TestSpec): readonly (readonly [name: string, val
   // Stacks and single servers have a different default.
   const hasOtherDefaultConcurrency =
     spec.nodes === 1 ? hasExplicitRuntime : spec.runtime === 'docker' && spec.nodeNames !== undefined;
-  add('concurrency', spec.concurrency, spec.concurrency !== defaults.concurrency || hasOtherDefaultConcurrency);
+  const hasConcurrency = spec.concurrency !== defaults.concurrency || hasOtherDefaultConcurrency;
+  add('concurrency', spec.concurrency, hasConcurrency && !spec.isScenario);
   add('rate', spec.rate, spec.rate !== defaults.rate);
-  add('time-limit', spec.timeLimitMs / 1000, spec.timeLimitMs !== defaults.timeLimitMs);
+  add('time-limit', spec.timeLimitMs / 1000, spec.timeLimitMs !== defaults.timeLimitMs || spec.isScenario === true);
   add('op-timeout', spec.opTimeoutMs / 1000, spec.opTimeoutMs !== defaults.opTimeoutMs);
   const defaultIntervalMs = defaultNemesisIntervalMs(spec.timeLimitMs);
   // An explicit interval turns pacing off.
-  const isUnpaced = !capabilitiesOf(spec.runtime).deterministic && spec.program === undefined && spec.paced !== true;
+  const isUnpaced =
+    !capabilitiesOf(spec.runtime).deterministic &&
+    !spec.isScenario &&
+    spec.program === undefined &&
+    spec.paced !== true;
   const hasInterval = spec.nemesisIntervalMs !== defaultIntervalMs || (isUnpaced && spec.nemesis.length > 0);
   add('nemesis-interval', spec.nemesisIntervalMs / 1000, hasInterval);
   if (spec.bug !== null) options.push(['bug', spec.bug]);

@@ -5,6 +5,7 @@ import { availability } from '../checkers/properties/availability.ts';
 import { faultsHappened, type RequestedNemesis } from '../checkers/properties/faults.ts';
 import { recovery } from '../checkers/properties/recovery.ts';
 import { thresholds } from '../checkers/properties/thresholds.ts';
+import { capitalize } from '../history/display.ts';
 import type { History } from '../history/history.ts';
 import { capabilitiesOf } from './capabilities.ts';
 import { specOptions } from './options/spec-options.ts';
@@ -73,3 +74,12 @@ export function faultCheckers(
   };
   return [{ name: 'faults', check }];
 }
+
+/** Turns an unknown verdict into a warning. A scenario often ends before a fault is due, or before it has hit anything. */
+export const asWarning = ({ name, check }: Checker): Checker => ({
+  name,
+  check(history) {
+    const { valid, reason = '', ...fields } = check(history);
+    return valid === true ? { ...fields, valid } : { ...fields, valid: true, warning: capitalize(reason) };
+  },
+});

@@ -10,6 +10,7 @@ import { checkAssertions } from './assertions.ts';
 import { capabilitiesOf } from './capabilities.ts';
 import { quoteLog } from './diagnostics/log-tail.ts';
 import { ErrorsWithoutFaults } from './errors-without-faults.ts';
+import { isFaultOp } from './fault.ts';
 import type { ClusterView } from './generators/generator.ts';
 import { Interpreter } from './interpreter.ts';
 import type { RecordedMessages } from './message-log.ts';
@@ -61,9 +62,11 @@ export async function runTest(
   checkFaults(test, runtime);
   const beganMs = performance.now();
   const builder = new HistoryBuilder();
-  const errorWatch = test.system.kind === 'state-machine' ? undefined : new ErrorsWithoutFaults();
+  const errorWatch = test.system.kind === 'state-machine' || test.scenario ? undefined : new ErrorsWithoutFaults();
   const recording: Journal = {
     record(op: Op) {
+      // A scenario's faults are not known in advance.
+      if (test.scenario && isFaultOp(op)) checkFaults({ ...test, faults: [op.value.f] }, runtime);
       builder.push(op);
       errorWatch?.record(op);
       journal.record(op);
@@ -193,6 +196,7 @@ function checkRun(test: Test, history: History, execution: Execution, interrupte
     const { reason, ...counts } = verdicts.commands ?? {};
     if (reason === noCommandCompleted && verdict.evaluated > 0) verdicts.commands = { ...counts, valid: true };
   }
+  if (execution.audit !== undefined) verdicts.audit = execution.audit;
   if (execution.finalChecks !== undefined) verdicts['final-checks'] = execution.finalChecks;
   if (execution.exits !== undefined) verdicts.nodes = checkExits(execution.exits);
   if (execution.misdeeds !== undefined) verdicts.nodes = checkProgramFailures(execution.misdeeds);

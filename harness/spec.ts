@@ -73,6 +73,8 @@ export interface TestSpec {
   readonly runtime: RuntimeName;
   /** Set if the simulator runs the nodes as ordinary Node.js programs. It is derived from the target and the runtime. */
   readonly simulator?: 'node';
+  /** Set if the workload is a scenario. It is derived from the workload. */
+  readonly isScenario?: true;
   /** The number of nodes. If the target has roles, it is the number of nodes in the first role. */
   readonly nodes: number;
   /** The names of all nodes, starting with those that `nodes` counts. Default: n1, n2, and so on. */

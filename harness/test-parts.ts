@@ -9,6 +9,7 @@ import type { FaultName } from './fault.ts';
 import type { Context, Generator } from './generators/generator.ts';
 import type { TestSpec } from './spec.ts';
 import type { RoleNodes } from './systems/roles.ts';
+import type { Scenario } from './systems/scenario.ts';
 
 /** The information that a workload or nemesis gets when it is instantiated for a test. */
 export interface Setting {
@@ -42,6 +43,8 @@ export interface Workload {
   readonly service: ServiceName;
   /** The definition of the service, if it is a custom service that belongs to this workload. @internal */
   readonly ownService?: Service;
+  /** The function that runs in place of the target's clients, if the workload is a scenario. @internal */
+  readonly scenario?: Scenario;
   /** Set if the checkers accept any sequence of ops, even without final reads. Schedules with `ops` require this. */
   readonly checksAnyOps?: true;
   /** @deprecated Use `checksAnyOps`. */

@@ -41,7 +41,12 @@ export function checkCombination(
   if (balanceOf(spec) === 'haproxy') checkHaproxy(system, spec);
   const { client } = specOptions(spec);
   if (client !== undefined) checkClientCommand(system, workload, client);
-  else if (!system.services.includes(workload.service)) {
+  else if (workload.scenario !== undefined) {
+    if (system.kind !== 'server')
+      throw SpecError.unsupported(
+        `a scenario needs servers that ftest starts, but ${system.name} is not such a target`,
+      );
+  } else if (!system.services.includes(workload.service)) {
     throw SpecError.unsupported(
       `workload "${workload.name}" needs the ${workload.service} service, but ${system.name} offers ${system.services.join(', ')}: ${workloadsFor(system, workloads)}`,
     );
@@ -60,6 +65,7 @@ export function checkCombination(
 
 function workloadsFor(system: Target, workloads: Iterable<Workload>): string {
   const supported = [...workloads].filter(({ service }) => system.services.includes(service));
+  if (supported.length === 0) return 'add a client for it to the target, or use --client';
   return `choose ${supported.map(({ name }) => name).join(' or ')}`;
 }
 
@@ -160,7 +166,7 @@ function checkClientCommand(system: TestedSystem, workload: Workload, command: s
     );
   }
   if (command.trim() === '') throw SpecError.missingValue('--client needs a command');
-  if (workload.service === testCommands) {
+  if (workload.service === testCommands || workload.scenario !== undefined) {
     throw SpecError.conflict(
       `the ${workload.name} workload has no clients: remove --client, or choose another --workload`,
     );

@@ -81,6 +81,9 @@ export function scheduleFaults<State>(options: FaultPolicy<State>): Generator {
   if (spec.paced) return new FaultGenerator(options, initial, 0);
   // A generator must not consume randomness for an op that is discarded, so the first time has a separate stream.
   const random = randomStream(spec.seed, `nemesis-${name}-first`);
+  // A scenario may take milliseconds or seconds, so each of several time scales is equally likely.
+  if (spec.isScenario)
+    return new FaultGenerator(options, initial, chooseTimeNs(random, spec.timeLimitMs / (4 << random.below(7))));
   const warmUpMs = Math.min(1000, spec.timeLimitMs / 5);
   const first = chooseTimeNs(random, Math.min(spec.nemesisIntervalMs, spec.timeLimitMs / 2 - warmUpMs));
   return new FaultGenerator(options, initial, Math.floor(warmUpMs * nsPerMs) + first);

@@ -22,7 +22,7 @@ import { checkDefaultWorkload, checkGuarantees, defineCluster } from './define-t
 export interface Config {
   /** Results of `defineTarget`, `defineStack`, `defineCluster`, or `defineStateMachine`. */
   readonly targets?: readonly AnySystem[];
-  /** Results of `defineWorkload`, for `--workload` in runs and in `ftest check`. */
+  /** Results of `defineWorkload` and `defineScenario`, for `--workload` in runs and in `ftest check`. */
   readonly workloads?: readonly Workload[];
   /** Results of `defineNemesis`, for `--nemesis`. */
   readonly nemeses?: readonly Nemesis[];

@@ -6,6 +6,7 @@ import { type Defined, targetWithBothNames } from '../../harness/former-names.ts
 import { defaultSpec, nodeIdsOf, SpecError } from '../../harness/spec.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import type { ExternalCluster, FaultDefinitions } from '../../harness/systems/external-cluster.ts';
+import { scenarioService } from '../../harness/systems/scenario.ts';
 import { completeStack, type StackDefinition } from '../../harness/systems/stack.ts';
 import { type ClusterDefinition, completeCluster } from '../../harness/systems/validate-cluster.ts';
 import type { Workload } from '../../harness/test-parts.ts';
@@ -88,10 +89,11 @@ function checkWorkload(
   const workload = custom?.find((each) => each.name === selected) ?? workloads.get(selected);
   if (workload === undefined) {
     if (custom === undefined && services.includes(selected)) return;
+    if (services.includes(scenarioService) && (custom === undefined || selected === scenarioService)) return;
     const known = [...workloads.keys(), ...(custom ?? []).map((each) => each.name)];
     throw SpecError.invalidDefinition(`the target ${name}: ${unknownName('workload', selected, known)}`);
   }
-  if (services.includes(workload.service)) return;
+  if (services.includes(workload.service) || workload.scenario !== undefined) return;
   throw SpecError.invalidDefinition(
     `the target ${name}: its ${selected === defaultWorkload ? 'default ' : ''}workload ${selected} needs the service ${workload.service}, but it offers only ${services.join(', ')}`,
   );

@@ -23,7 +23,7 @@ export interface TargetExtension<Input extends Placement = Placement> extends Pa
   /** The installation to run, relative to the working directory. The option `--program-dir` overrides it. */
   readonly programDir?: string;
   /** Clients that replace those of the base for the same services, or that add services. */
-  readonly clients?: TargetDefinition['clients'];
+  readonly clients?: NonNullable<TargetDefinition['clients']>;
 }
 
 /**

@@ -46,8 +46,14 @@ async function simulatedSpaceOf({ spec, registry, given, test }: PreparedTest<'e
   // A program implements one workload, and its nodes may have been named.
   const fixedByProgram =
     spec.program === undefined ? [] : ['workload', ...(spec.nodeNames === undefined ? [] : ['nodes'])];
-  return spaceOf(spec, new Set([...Object.keys(given), ...fixedByProgram]), test.system, registry, ({ faults }) =>
-    faults.some((fault) => sim?.refuses(fault, test.system) !== undefined),
+  // A scenario makes its own load, and its time limit is the duration of its faults.
+  const fixedByScenario = spec.isScenario ? ['timeLimitMs', 'concurrency', 'rate', 'opTimeoutMs'] : [];
+  return spaceOf(
+    spec,
+    new Set([...Object.keys(given), ...fixedByProgram, ...fixedByScenario]),
+    test.system,
+    registry,
+    ({ faults }) => faults.some((fault) => sim?.refuses(fault, test.system) !== undefined),
   );
 }
 

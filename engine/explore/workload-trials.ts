@@ -67,8 +67,8 @@ export async function skippedWorkloads(
 
 const notStarted = 'its trial did not start';
 
-function declares(system: TestedSystem, { name, service }: Workload): boolean {
-  if (name === system.defaultWorkload) return true;
+function declares(system: TestedSystem, { name, service, scenario }: Workload): boolean {
+  if (name === system.defaultWorkload || scenario !== undefined) return true;
   if (system.workloads !== undefined) return system.workloads.includes(name);
   const implementationOf = (each: TestedSystem): unknown =>
     each.kind === 'state-machine' ? each.step : 'clients' in each ? each.clients[service] : undefined;

@@ -3,7 +3,7 @@
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { orList } from '../../harness/diagnostics/did-you-mean.ts';
-import { balancePolicies, type OptionField, specOptionTypes } from '../../harness/options/spec-options.ts';
+import { balancePolicies, type OptionField, specOptions, specOptionTypes } from '../../harness/options/spec-options.ts';
 import * as types from '../../harness/options/value-types.ts';
 import { pauseBetweenRoundsMs } from '../../harness/recovery-phases.ts';
 import { defaultSpec, runtimeNames, type TestSpec } from '../../harness/spec.ts';
@@ -365,7 +365,7 @@ const rows = {
     flags: '--time-limit <s>',
     type: types.duration(86_400),
     group: 'Clients',
-    help: 'the duration of the load, such as 30 or 5m; simulated time in sim',
+    help: 'the duration of the load, such as 30 or 5m; simulated time in sim. For a scenario, the duration of the faults: by default 2 in sim, otherwise 10',
     commonHelp: 'the duration of the load (default: 60 s)',
     default: defaults.timeLimitMs,
     commands: allTestCommands,
@@ -559,6 +559,16 @@ const rows = {
     help: 'the fraction of ops that must succeed, from 0 to 1, or total',
     ...programOption,
   },
+  audit: {
+    flags: '--audit <file>',
+    group: 'Verdict',
+    help: 'a file of PostgreSQL queries that must return no rows, each after a comment "-- always: RULE" or "-- eventually: RULE"',
+    commands: ['test', 'explore'],
+    misuse: (_, system) =>
+      system?.kind === 'server' || system?.kind === 'existing-cluster'
+        ? undefined
+        : 'applies only to servers, stacks, and existing clusters: remove it',
+  },
   settleMs: {
     flags: '--settle <s>',
     group: 'Verdict',
@@ -568,6 +578,7 @@ const rows = {
     misuse: (spec, system) =>
       spec.program !== undefined ||
       spec.workload === 'tasks' ||
+      specOptions(spec).audit !== undefined ||
       system === undefined ||
       pauseBetweenRoundsMs(spec, system) !== undefined
         ? undefined
@@ -576,7 +587,7 @@ const rows = {
   settleTimeoutMs: {
     flags: '--settle-timeout <s>',
     group: 'Verdict',
-    help: "the time that nodes get to converge or to finish their backlog after recovery (default: the target's recoveryMs, usually 30, or twice --settle; 600 for tasks)",
+    help: "the time that nodes get to converge or to finish their backlog after recovery (default: the target's recoveryMs, usually 30, or twice --settle; 600 for tasks and audits)",
     commands: ['test', 'explore'],
     misuse: ({ program }) => (program === undefined ? undefined : 'does not apply to a program: use --settle'),
   },

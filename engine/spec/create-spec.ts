@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { specOptionTypes, withOptions } from '../../harness/options/spec-options.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import {
@@ -17,6 +17,7 @@ import {
 import { defaultNodeCountOf } from '../../harness/systems/container-system.ts';
 import { programDefaults, programSystem } from '../../harness/systems/program-system.ts';
 import { withNodeNames } from '../../harness/systems/roles.ts';
+import { scenarioService } from '../../harness/systems/scenario.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { runtimesFor } from '../../harness/systems/validate-target.ts';
@@ -80,10 +81,23 @@ function baseForTarget(
     );
   }
   const count = typeof nodes === 'number' ? nodes : defaultNodeCountOf(system);
-  const defaultWorkload =
-    client !== undefined && system.defaultWorkload === testCommands ? 'register' : system.defaultWorkload;
-  const base = defaultSpec(system.name, workload ?? defaultWorkload, seed, count);
+  const base = defaultSpec(system.name, workload ?? defaultWorkloadOf(system, registry, client), seed, count);
   return { system, base: { ...base, runtime: runtime ?? runtimesFor(system)[0]! } };
+}
+
+/** A target without clients runs the only scenario that is defined. */
+function defaultWorkloadOf(system: TestedSystem, { workloads }: Registry, client: string | undefined): string {
+  const { name, defaultWorkload } = system;
+  if (client !== undefined && [testCommands, scenarioService].includes(defaultWorkload)) return 'register';
+  if (defaultWorkload !== scenarioService || workloads.has(defaultWorkload)) return defaultWorkload;
+  const defined = [...workloads.values()].filter(({ scenario }) => scenario !== undefined).map((each) => each.name);
+  const scenarios = system.workloads ?? defined;
+  if (scenarios.length === 1 || system.workloads?.[0] !== undefined) return scenarios[0] as string;
+  throw SpecError.missingValue(
+    scenarios.length === 0
+      ? `${name} has no clients, and there is no scenario: add a result of defineScenario to the config's workloads`
+      : `${name} has no default workload: add --workload ${orList(scenarios)}`,
+  );
 }
 
 function baseForProgram({ target, seed }: SpecSource, program: ProgramSpec, options: SpecOptions): Base {

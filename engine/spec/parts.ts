@@ -15,7 +15,7 @@ import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { type RecordedRun, readRun } from '../../reports/store/recorded-run.ts';
-import { registryOf } from '../config/config.ts';
+import { findConfig, registryOf } from '../config/config.ts';
 import { createRegistry } from '../registry.ts';
 import { withStack } from './stack-target.ts';
 
@@ -25,7 +25,7 @@ export interface Parts<State = unknown, Config = unknown, B extends Body = Body,
    * defineCluster. A state machine that is passed by value runs only in the simulator.
    */
   readonly target?: string | NodeSystem<State, Config, B, D> | ContainerSystem | ExternalCluster | undefined;
-  /** The name of a workload, or the result of defineWorkload. */
+  /** The name of a workload, or the result of defineWorkload or defineScenario. */
   readonly workload?: string | Workload | undefined;
   /** Names of nemeses, and results of defineNemesis. */
   readonly nemesis?: readonly (string | Nemesis)[] | undefined;
@@ -87,6 +87,12 @@ export function splitParts({ target, workload, nemesis }: Parts): SplitParts {
   };
 }
 
+export const mergeParts = (config: CustomParts = {}, byValue: CustomParts = {}): CustomParts => ({
+  targets: [...(config.targets ?? []), ...(byValue.targets ?? [])],
+  workloads: [...(config.workloads ?? []), ...(byValue.workloads ?? [])],
+  nemeses: [...(config.nemeses ?? []), ...(byValue.nemeses ?? [])],
+});
+
 /**
  * Opens a stored run. Its custom parts come from `parts` if any are passed by value, and otherwise from `config` or the
  * config file that the run names. `check` can refuse the run before any config file is loaded.
@@ -101,10 +107,11 @@ export async function openRun(
   check(path, run);
   const spec = config === undefined ? run.spec : { ...run.spec, config };
   const { byValue } = splitParts(parts);
+  // A scenario that is passed by value may test a target from the config file.
+  const needsConfig = byValue?.targets.length === 0 && spec.config !== undefined;
+  const custom = mergeParts(needsConfig ? await findConfig(spec.config) : undefined, byValue);
   const registry =
-    byValue === undefined
-      ? await registryOf(spec)
-      : await withStack(createRegistry({ custom: byValue, isLocal: true }), spec);
+    byValue === undefined ? await registryOf(spec) : await withStack(createRegistry({ custom, isLocal: true }), spec);
   return { run, spec, registry, isLocal: byValue !== undefined };
 }
 

@@ -4,7 +4,14 @@ import { basename } from 'node:path';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import type { CustomParts } from '../../harness/custom-parts.ts';
 import { resolveTest, type Test } from '../../harness/resolved-test.ts';
-import { type ProgramSpec, type ScheduleSpec, SpecError, type TestSpec } from '../../harness/spec.ts';
+import {
+  defaultNemesisIntervalMs,
+  type ProgramSpec,
+  type ScheduleSpec,
+  SpecError,
+  type TestSpec,
+} from '../../harness/spec.ts';
+import { readAudit } from '../../harness/systems/audit-file.ts';
 import { defaultNodeCountOf } from '../../harness/systems/container-system.ts';
 import { runsOnlyNode, runsScript } from '../../harness/systems/node-command.ts';
 import { checkProgramDir } from '../../harness/systems/program-dir.ts';
@@ -20,7 +27,7 @@ import { type GivenOptions, type Options, optionsOf, withDefaults } from '../opt
 import { builtInTargets, createRegistry, fullTargetName } from '../registry.ts';
 import { type RequestedSeeds, requestedSeeds } from '../runs/seed-range.ts';
 import { createSpec, type SpecOptions, textOptionsOf } from './create-spec.ts';
-import { type Parts, type Subject, splitParts } from './parts.ts';
+import { mergeParts, type Parts, type Subject, splitParts } from './parts.ts';
 import { isJavaScript } from './program-spec.ts';
 import { withStack } from './stack-target.ts';
 
@@ -38,6 +45,8 @@ export interface SpecFields {
   readonly roles?: TestSpec['roles'] | undefined;
   /** Ignored, because the target and the runtime determine it. */
   readonly simulator?: TestSpec['simulator'] | undefined;
+  /** Ignored, because the workload determines it. */
+  readonly isScenario?: TestSpec['isScenario'] | undefined;
   /** Paces the faults even though `nemesisIntervalMs` is given. */
   readonly paced?: TestSpec['paced'] | undefined;
   /** The path of a schedule file, or its content. */
@@ -85,6 +94,7 @@ export async function prepareTest<Command extends TestCommand>(
     nodeNames,
     roles: _roles,
     simulator: _simulator,
+    isScenario: _isScenario,
     paced,
     schedule,
     options: texts,
@@ -152,7 +162,8 @@ export async function prepareTest<Command extends TestCommand>(
     created.program === undefined &&
     created.nemesis.length > 0 &&
     (paced ?? options.nemesisIntervalMs === undefined);
-  const { target: _, ...others } = created;
+  const hasScenarioDefaults = registry.workloads.get(created.workload)?.scenario && given.timeLimitMs === undefined;
+  const { target: _, ...others } = hasScenarioDefaults ? withScenarioTimes(created, options) : created;
   const withoutSchedule: TestSpec = {
     target: created.target,
     ...(usesConfig(created, config) ? { config: config!.path } : {}),
@@ -166,6 +177,7 @@ export async function prepareTest<Command extends TestCommand>(
   const spec = file?.addTo(withoutSchedule) ?? withoutSchedule;
   const test = resolveTest(spec, registry);
   checkProgramDir(test.system, test.spec);
+  readAudit(test.spec);
   for (const to of test.versions ?? []) checkProgramDir(test.system, withVersion(test, to).spec);
   return {
     spec: test.spec,
@@ -176,6 +188,12 @@ export async function prepareTest<Command extends TestCommand>(
     options,
     seeds,
   } as PreparedTest<Command>;
+}
+
+/** The time limit of a scenario is the duration of its faults. Real faults take longer to inject. */
+function withScenarioTimes(spec: TestSpec, { nemesisIntervalMs }: SpecOptions): TestSpec {
+  const timeLimitMs = capabilitiesOf(spec.runtime).virtualTime ? 2000 : 10_000;
+  return { ...spec, timeLimitMs, nemesisIntervalMs: nemesisIntervalMs ?? defaultNemesisIntervalMs(timeLimitMs) };
 }
 
 /** A package's script may start anything, and other native programs are simulated only on request. */
@@ -226,12 +244,6 @@ function isBuiltIn(target: string, options: SpecOptions, byValue: CustomParts = 
     )
   );
 }
-
-const mergeParts = (config: CustomParts = {}, byValue: CustomParts = {}): CustomParts => ({
-  targets: [...(config.targets ?? []), ...(byValue.targets ?? [])],
-  workloads: [...(config.workloads ?? []), ...(byValue.workloads ?? [])],
-  nemeses: [...(config.nemeses ?? []), ...(byValue.nemeses ?? [])],
-});
 
 const usesConfig = ({ target, workload, nemesis }: TestSpec, config: LoadedConfig | undefined): boolean =>
   config !== undefined &&

@@ -6,6 +6,7 @@ import { type Fault, faultsWhere, inverses, isFaultOp } from '../../harness/faul
 import type { NodeChange } from '../../harness/ports.ts';
 import { writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
 import { defaultNemesisIntervalMs, nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import { isScenarioFault } from '../../harness/systems/scenario.ts';
 import type { History } from '../../history/history.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 
@@ -33,7 +34,7 @@ function faultsOf(spec: TestSpec, history: History, changes: readonly NodeChange
   // Each fault has two lines: its invocation and its completion.
   for (let i = 0; i + 1 < lines.length && history.f(lines[i]!) !== 'phase'; i += 2) {
     const op = history.op(lines[i]!);
-    if (!isFaultOp(op)) continue;
+    if (!isFaultOp(op) || isScenarioFault(op.value)) continue;
     const { time, value: fault } = op;
     if (time >= spec.timeLimitMs * nsPerMs) break;
     const [trigger] = (history.value(lines[i + 1]!) as { readonly moments?: readonly string[] } | null)?.moments ?? [];

@@ -65,7 +65,8 @@ export function invariantViolationOf(results: Results, includeLimitations = fals
 /**
  * Returns the same kind for one key as for several. Otherwise shrinking could never remove the last op on another key.
  */
-function kindOf({ findings, results, exits, violated }: Verdict): string | undefined {
+function kindOf({ findings, results, exits, violated, location }: Verdict): string | undefined {
+  if (typeof location === 'string') return location;
   if (Array.isArray(violated)) return (violated as AssertionsVerdict['violated'])[0]?.message;
   if (Array.isArray(exits)) return uncaughtErrorOf(exits[0]);
   if (Array.isArray(findings)) return (findings as readonly Finding[])[0]?.kind;

@@ -7,6 +7,7 @@ import { isTriggerName, type TimedFault, writeInjectedFault } from '../../harnes
 import { timedOpOf, writeTimedOp } from '../../harness/schedule/op-syntax.ts';
 import { isAskStep, type TimedStep, writeTimedStep } from '../../harness/schedule/step-syntax.ts';
 import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec.ts';
+import { isScenarioFault } from '../../harness/systems/scenario.ts';
 import type { Op } from '../../history/op.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 
@@ -44,7 +45,7 @@ export class ScheduleRecorder implements Journal {
     // Each fault has two lines in the history: its invocation and its completion.
     this.#isFaultOpen = !this.#isFaultOpen;
     if (op.f === 'phase' && op.value === 'heal') this.#faultsBeforeHeal ??= this.#faults.length;
-    if (!isFaultOp(op)) return;
+    if (!isFaultOp(op) || isScenarioFault(op.value)) return;
     if (this.#isFaultOpen) {
       // Lines of one instant are nanoseconds apart. Round down, so that no message is delivered before any-order mode
       // begins.

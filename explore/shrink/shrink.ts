@@ -275,7 +275,7 @@ function smallerRuns(spec: TestSpec): readonly TestSpec[] {
   const rates = [...new Set([...(slower < rate ? [slower] : []), ...rounded])].filter((each) => each !== rate);
   return [
     ...(timeLimitMs > 100 ? [shorter(roundedUp(timeLimitMs / 2)), shorter(roundedUp(timeLimitMs * 0.8))] : []),
-    ...rates.map((each) => ({ ...spec, rate: each })),
+    ...(spec.isScenario ? [] : rates).map((each) => ({ ...spec, rate: each })),
     // Clients retry until the cluster recovers, so fewer clients and longer timeouts both mean fewer ops.
     ...(concurrency > nodes ? [{ ...spec, concurrency: nodes }] : []),
     ...(concurrency > 1

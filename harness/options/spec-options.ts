@@ -72,6 +72,7 @@ export const specOptionTypes = {
   availability: types.availability,
   settleMs: types.duration(3600),
   settleTimeoutMs: types.duration(86_400),
+  audit: types.text,
   strict: types.flag,
   logStderr: types.flag,
   logNetSend: types.flag,

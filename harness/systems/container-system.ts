@@ -477,8 +477,8 @@ export const recoveryAfter = (timersMs: Readonly<Record<string, number>>): numbe
   Object.values(timersMs).reduce((sum, ms) => sum + ms, thirdPartyRecoveryMs);
 
 /** How long after the heal a target may take to serve again, in milliseconds. */
-export const recoveryMsOf = (system: RegisteredSystem): number =>
-  system.kind === 'state-machine' ? 10_000 : (system.recoveryMs ?? thirdPartyRecoveryMs);
+export const recoveryMsOf = (system: TestedSystem): number =>
+  system.kind === 'state-machine' ? 10_000 : ('recoveryMs' in system && system.recoveryMs) || thirdPartyRecoveryMs;
 
 /** Returns the default number of nodes, or of nodes in the first role. */
 export function defaultNodeCountOf(system: RegisteredSystem): number {

@@ -28,3 +28,7 @@ export async function usingPostgres<Result>(
     void client.end().catch(() => {});
   }
 }
+
+/** Returns the SQLSTATE of an error that the server sent, or undefined for any other error. */
+export const sqlStateOf = (error: unknown): string | undefined =>
+  error instanceof Error && 'severity' in error && 'code' in error ? String(error.code) : undefined;

@@ -125,7 +125,7 @@ export function checkStack({ name, clients, stack, roles = {} }: ContainerSystem
     );
   }
   if (workload === testCommands) return;
-  if (specOptions(spec).client === undefined && Object.keys(clients).length === 0) {
+  if (!spec.isScenario && specOptions(spec).client === undefined && Object.keys(clients).length === 0) {
     throw SpecError.missingValue(`the ${workload} workload needs a client for ${name}: add --client COMMAND`);
   }
   if ([stack?.service ?? []].flat().length > 0) return;

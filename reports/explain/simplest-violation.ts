@@ -144,7 +144,7 @@ function fromAssertions({ checkers }: CheckedResults): Candidate | undefined {
   const name = `Assertion "${truncate(displayText(violation.message), 100)}" violated`;
   return {
     violationKind: { name, at: 'none' },
-    advice: `The output of ${displayText(violation.node)} is in the run's folder.`,
+    advice: displayText(violation.explanation ?? `The output of ${violation.node} is in the run's folder.`),
     checker: 'assertions',
     evidence: `${describeViolation(violation)}.`,
     lines: [],

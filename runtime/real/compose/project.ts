@@ -93,3 +93,11 @@ export function restartsAfter({ restart, deploy }: Service, code: number): boole
   const policy = deploy?.restart_policy === undefined ? (restart ?? 'no') : (deploy.restart_policy.condition ?? 'any');
   return policy.startsWith('on-failure') ? code !== 0 : policy !== 'no' && policy !== 'none';
 }
+
+/** Returns the URL with which the official image of PostgreSQL would be initialized from the service's variables. */
+export function postgresUrlOf({ environment = {} }: Service, address: string): string {
+  const read = (name: string, fallback: string): string =>
+    environment[name] ? encodeURIComponent(unescaped(environment[name])) : fallback;
+  const user = read('POSTGRES_USER', 'postgres');
+  return `postgres://${user}:${read('POSTGRES_PASSWORD', '')}@${address}/${read('POSTGRES_DB', user)}`;
+}

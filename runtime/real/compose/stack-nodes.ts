@@ -8,9 +8,11 @@ import type Docker from 'dockerode';
 import { coverageOf } from '../../../harness/assertions.ts';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { TestCommand } from '../../../harness/generators/generator.ts';
+import { firstFlagSet } from '../../../harness/options/spec-options.ts';
 import type { Completion, Execution, NodeExit } from '../../../harness/ports.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
 import { isFinalCommand, onRunningNodes, soloTimeoutMs } from '../../../harness/systems/command-selection.ts';
+import { databasePorts } from '../../../harness/systems/databases.ts';
 import { describeMissingVariables, testCommands } from '../../../harness/systems/stack.ts';
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
 import { plural } from '../../../history/display.ts';
@@ -23,15 +25,23 @@ import type { Attached } from '../os/shell.ts';
 import type { ClusterParts } from '../pods/hosting.ts';
 import type { PodNode } from '../pods/node.ts';
 import type { Observer } from '../real-time/observer.ts';
+import type { NamedNode } from '../real-time/addresses.ts';
 import type { SystemNode, SystemSandbox } from '../third-party/system-node.ts';
 import { SystemNodes } from '../third-party/system-nodes.ts';
 import { CommandRunner } from './command-runner.ts';
 import { EarlyKills } from './early-kills.ts';
 import { FinalChecks } from './final-checks.ts';
-import { restartsAfter } from './project.ts';
+import { postgresUrlOf, restartsAfter } from './project.ts';
 import { hasPod, podSettingsOf } from './run-project.ts';
 import { RunningStack } from './running-stack.ts';
-import { hostNamesOf, type StackContainer, type StackSystem, withImagePorts, withResolvedStack } from './stack.ts';
+import {
+  hostNamesOf,
+  peerPortsOf,
+  type StackContainer,
+  type StackSystem,
+  withImagePorts,
+  withResolvedStack,
+} from './stack.ts';
 import { prepareImages } from './stack-images.ts';
 
 /** The time limit for services that crash at first to come up. */
@@ -92,7 +102,7 @@ export async function prepareStack(
   const peerPorts = [...new Set([...system.peerPorts, ...[...exposed.values()].flat()])];
   const podSettings = (id: string) => podSettingsOf(resolved.containers.find((each) => each.id === id)!.service);
   const containers = new Containers({ ...options, podSettings });
-  return { containers, hosting: new StackNodes({ ...system, peerPorts }, test, stack, containers, signal) };
+  return { containers, hosting: new StackNodes({ ...system, peerPorts }, test, stack, containers, exposed, signal) };
 }
 
 class StackNodes extends SystemNodes {
@@ -102,6 +112,8 @@ class StackNodes extends SystemNodes {
   readonly #commands: CommandRunner;
   /** Whether a client provides the load. Otherwise the test commands do. */
   readonly #hasClient: boolean;
+  /** The ports of each service's image. Undefined if only the services that clients call need to be reachable. */
+  readonly #exposed: ReadonlyMap<string, readonly number[]> | undefined;
   readonly #seed: number;
   readonly #earlyKills: EarlyKills;
   readonly #interrupt: AbortSignal;
@@ -110,7 +122,14 @@ class StackNodes extends SystemNodes {
   readonly #restarts = new Map<string, NodeExit[]>();
   #nodes: readonly SystemNode[] = [];
 
-  constructor(system: StackSystem, test: Test, stack: RunningStack, containers: Containers, interrupt: AbortSignal) {
+  constructor(
+    system: StackSystem,
+    test: Test,
+    stack: RunningStack,
+    containers: Containers,
+    exposed: ReadonlyMap<string, readonly number[]>,
+    interrupt: AbortSignal,
+  ) {
     const sandboxes = new Map(stack.stack.containers.map((each) => [each.id, new ServiceSandbox(each, stack)]));
     const sandboxOf = async (id: string): Promise<SystemSandbox> => {
       const { ports } = stack.stack.containers.find((each) => each.id === id)!;
@@ -128,6 +147,7 @@ class StackNodes extends SystemNodes {
     this.#sandboxes = sandboxes;
     this.#commands = new CommandRunner(stack);
     this.#hasClient = test.service.name !== testCommands;
+    this.#exposed = test.scenario || firstFlagSet(test.spec, 'client', 'audit') ? exposed : undefined;
     this.#seed = test.spec.seed;
     this.#earlyKills = new EarlyKills(containers);
     this.#interrupt = interrupt;
@@ -135,6 +155,25 @@ class StackNodes extends SystemNodes {
 
   get testCommands(): readonly TestCommand[] | undefined {
     return this.#hasClient ? undefined : this.#commands.commands;
+  }
+
+  /** Returns the ports of a node's service, the main one first. */
+  furtherPortsOf(id: string): readonly number[] {
+    if (this.#exposed === undefined) return [];
+    const { name, ports } = this.#containerOf(id);
+    return [...ports, ...peerPortsOf(this.#stack.stack.project, [name]), ...(this.#exposed.get(name) ?? [])];
+  }
+
+  override get namedNodes(): readonly NamedNode[] {
+    return this.#nodes.flatMap(({ id, endpoint }) => {
+      const ports = this.furtherPortsOf(id);
+      const addressOf = (port: number): string => `${endpoint.host}:${endpoint.ports[port]}`;
+      const { postgres } = databasePorts;
+      const url = ports.includes(postgres)
+        ? postgresUrlOf(this.#containerOf(id).service, addressOf(postgres))
+        : undefined;
+      return ports[0] === undefined ? [] : { ...endpoint, address: addressOf(ports[0]), url };
+    });
   }
 
   /** Spares the services that have finished, and those with test commands unless every service has some. */

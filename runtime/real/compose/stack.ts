@@ -180,13 +180,13 @@ export function withResolvedStack(system: ContainerSystem, stack: Stack): StackS
   };
 }
 
-/** Returns the declared ports, and those that follow a service's name anywhere in the files, as in `db:5432`. */
-function peerPortsOf({ services }: Project): readonly number[] {
+/** Returns the ports that some services declare, and those that follow their names anywhere in the files, as in `db:5432`. */
+export function peerPortsOf({ services }: Project, names = Object.keys(services)): readonly number[] {
   const settings = Object.values(services).map(({ image: _, ...others }) => others);
   const mentioned = [...JSON.stringify(settings).matchAll(/([\w.-]{1,255}):(\d{1,5})\b/g)]
-    .filter(([, host]) => Object.hasOwn(services, host!))
+    .filter(([, host]) => names.includes(host!))
     .map(([, , port]) => Number(port));
-  return [...new Set([...Object.values(services).flatMap(declaredPorts), ...mentioned])].filter(isPort);
+  return [...new Set([...names.flatMap((name) => declaredPorts(services[name]!)), ...mentioned])].filter(isPort);
 }
 
 /** Returns every name under which Compose would let other containers reach this one. */

@@ -190,7 +190,7 @@ export class ExistingCluster implements ClusterView {
   #open(setting: PerClientSetting, prefix: string) {
     const service = this.#test.service.name;
     const shared = { ...setting, endpoints: this.#cluster.nodes, reach: this.#reach };
-    if (this.#command !== undefined) return this.#command.open({ ...shared, prefix });
+    if (this.#command !== undefined) return this.#command.open({ ...shared, prefix }, this.#cluster.nodes);
     let hasReadPrefix = false;
     const client = this.#cluster.clients[service]!({
       ...shared,

@@ -4,6 +4,7 @@ import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import type { FaultName } from '../../../harness/fault.ts';
 import type { Execution, Runtime, Session } from '../../../harness/ports.ts';
 import { driveRealTime } from '../../../harness/real-time-driver.ts';
+import { readAudit } from '../../../harness/systems/audit-file.ts';
 import { canBeInjected, type ExternalCluster } from '../../../harness/systems/external-cluster.ts';
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
 import { unlessAborted } from '../../interruption.ts';
@@ -12,6 +13,7 @@ import { onExit } from '../os/signals.ts';
 import { EventLoopWatch } from '../real-time/event-loop-stalls.ts';
 import { triggerRefusal } from '../real-time/node-faults.ts';
 import { machineNs, Observer } from '../real-time/observer.ts';
+import { withAudit } from '../real-time/audit.ts';
 import { ServerVersion, serversOf } from '../third-party/server-versions.ts';
 import { setUp } from '../third-party/set-up.ts';
 import { ExistingCluster } from './cluster.ts';
@@ -71,13 +73,15 @@ async function execute({ test, journal, signal, begin }: Session, options: Exter
     await unlessAborted(setUp(cluster, cluster.nodes, test.targetOptions), signal);
     const versions = cluster.nodes.map(({ node }) => new ServerVersion(node, undefined));
     await Promise.all(cluster.nodes.map((endpoint, i) => versions[i]?.query(cluster, endpoint)));
-    observer.begin();
-    existing.watch();
     const watch = new EventLoopWatch();
     const invoke = (op: Parameters<ExistingCluster['invoke']>[0]) => existing.invoke(op, signal);
-    const duration = await driveRealTime({ decider: begin(existing), journal, signal, clock: machineNs, invoke });
+    const driven = await withAudit({ test, signal }, readAudit(test.spec), cluster.nodes, observer, () => {
+      observer.begin();
+      existing.watch();
+      return driveRealTime({ decider: begin(existing), journal, signal, clock: machineNs, invoke });
+    });
     return {
-      duration,
+      ...driven,
       ...observer.observed(),
       remarks: watch.end(),
       thrownErrors: existing.thrownErrors,

@@ -27,7 +27,7 @@ import { Triggers } from '../real-time/triggers.ts';
 import type { Hosting } from './hosting.ts';
 import { Network } from './network.ts';
 import type { ClusterCallbacks, PodNode } from './node.ts';
-import type { Pod, PodMaker, PodNetwork } from './pod.ts';
+import type { Pod, PodMaker, PodNetwork, PodSpec } from './pod.ts';
 
 export class PodCluster extends RealCluster<PodNode> implements ClusterView, ClusterCallbacks {
   readonly triggers: Triggers;
@@ -194,10 +194,13 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     if (this.#stopped) throw new Error('the cluster was stopped during startup');
   }
 
-  async #makePod(
-    id: string,
-    spec = { hostNames: this.#hosting.hostNames(id), ...this.#hosting.network },
-  ): Promise<Pod> {
+  #podSpecOf(id: string): Omit<PodSpec, 'id'> {
+    const { network } = this.#hosting;
+    const ports = [...new Set([...network.ports, ...(this.#hosting.furtherPortsOf?.(id) ?? [])])];
+    return { hostNames: this.#hosting.hostNames(id), ...network, ports };
+  }
+
+  async #makePod(id: string, spec = this.#podSpecOf(id)): Promise<Pod> {
     const pod = await this.#maker.makePod({ id, ...spec });
     pod.ended.then(() => this.fail(new Error(`the pod that owns the network of ${id} has exited`))).catch(() => {});
     return pod;

@@ -4,6 +4,7 @@ import type { Completion, Execution, NodeExit, Server } from '../../../harness/p
 import type { Test } from '../../../harness/resolved-test.ts';
 import type { Op } from '../../../history/op.ts';
 import type { MembershipFault } from '../../operator.ts';
+import type { NamedNode } from '../real-time/addresses.ts';
 import type { ClusterCallbacks, PodNode } from './node.ts';
 import type { Delay } from './peer-link.ts';
 import type { Pod, PodSpec } from './pod.ts';
@@ -25,6 +26,10 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
   readonly network: Pick<PodSpec, 'ports' | 'tcpRetries'>;
   /** Returns a node's host names other than its id. */
   hostNames(id: string): readonly string[];
+  /** Returns the ports to publish for a node besides those of `network`. */
+  furtherPortsOf?(id: string): readonly number[];
+  /** The nodes of a third-party system that this machine can connect to. */
+  readonly namedNodes?: readonly NamedNode[];
   /** Whether the node must be ready before the others start for the first time. */
   startsFirst?(id: string): boolean;
   /** Creates the nodes. Called once. */

@@ -1,9 +1,11 @@
 /** Runs a test on a cluster of pods. */
 import type { Execution, Session } from '../../../harness/ports.ts';
 import { driveRealTime } from '../../../harness/real-time-driver.ts';
+import { readAudit } from '../../../harness/systems/audit-file.ts';
 import { unlessAborted } from '../../interruption.ts';
 import { EventLoopWatch } from '../real-time/event-loop-stalls.ts';
 import { machineNs, type Observer } from '../real-time/observer.ts';
+import { withAudit } from '../real-time/audit.ts';
 import type { PodCluster } from './cluster.ts';
 import type { Hosting } from './hosting.ts';
 
@@ -25,29 +27,32 @@ export interface PodRuntimeOptions {
  */
 export async function runOn(
   cluster: PodCluster,
-  { journal, signal, begin }: Session,
+  session: Session,
   hosting: Hosting,
   observer: Observer,
 ): Promise<Execution> {
+  const { test, journal, signal, begin } = session;
+  const audit = readAudit(test.spec);
   await unlessAborted(cluster.start(), signal);
-  observer.begin();
   const { exits } = hosting;
   // Only third-party clients run custom code in this process, which could block the event loop.
   const watch = exits === undefined ? undefined : new EventLoopWatch();
-  const decider = begin(cluster);
-  const duration = await driveRealTime({
-    decider,
-    journal,
-    signal,
-    clock: machineNs,
-    triggers: cluster.triggers,
-    invoke: (op) => cluster.invoke(op, signal),
+  const driven = await withAudit(session, audit, hosting.namedNodes ?? [], observer, () => {
+    observer.begin();
+    return driveRealTime({
+      decider: begin(cluster),
+      journal,
+      signal,
+      clock: machineNs,
+      triggers: cluster.triggers,
+      invoke: (op) => cluster.invoke(op, signal),
+    });
   });
   const remarks = watch?.end() ?? [];
   const extra = await hosting.observed?.();
   cluster.check();
   return {
-    duration,
+    ...driven,
     ...observer.observed(),
     ...extra,
     remarks: [...remarks, ...(extra?.remarks ?? [])],

@@ -36,8 +36,9 @@ function executeOnce(outer: Session, { ftest, announce, ...supervision }: Execut
       }
       if (system.kind !== 'server') throw new Error(`${system.name} is not a Node.js program`);
       const { config } = spec;
-      const fresh = config === undefined || !ftest ? undefined : await freshTarget(world, config, system.name, ftest);
-      return runServers(session, fresh ?? system, world);
+      const fresh = config === undefined || !ftest ? {} : await freshTarget(world, config, session.test, ftest);
+      const test = { ...session.test, ...(fresh.scenario && { scenario: fresh.scenario }) };
+      return runServers({ ...session, test }, fresh.system ?? system, world);
     },
     supervision,
   );

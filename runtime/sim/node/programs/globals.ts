@@ -15,6 +15,9 @@ const providers = new Map<string, Provider>();
 /** The original descriptor of each global that is currently an accessor. */
 const originals = new Map<string, PropertyDescriptor | undefined>();
 
+/** The symbols under which Vitest and Jest keep the state of `expect`, which scenarios call. */
+const expectSymbols = /matchers-object$|^expect-global$/;
+
 interface Globals {
   readonly variables: Record<string | symbol, unknown>;
   /** The incarnation's `globalThis`. */
@@ -23,9 +26,11 @@ interface Globals {
 
 export function globalsOf(): Globals {
   const variables: Globals['variables'] = Object.create(null);
-  // Symbols are not inherited, because libraries such as undici keep process-wide state under them.
+  // Other symbols are not inherited, because libraries such as undici keep process-wide state under them.
   const inherits = (name: string | symbol): boolean =>
-    typeof name === 'string' ? !originals.has(name) || originals.get(name) !== undefined : name === Symbol.toStringTag;
+    typeof name === 'string'
+      ? !originals.has(name) || originals.get(name) !== undefined
+      : name === Symbol.toStringTag || expectSymbols.test(name.description ?? '');
   const define = (name: string | symbol, descriptor: PropertyDescriptor): boolean => {
     if (typeof name === 'string') isolate(name);
     return Reflect.defineProperty(variables, name, descriptor);

@@ -3,15 +3,17 @@
  * state, which would otherwise carry over from one run to the next.
  */
 import { resolve } from 'node:path';
+import type { Test } from '../../../../harness/resolved-test.ts';
 import type { ContainerSystem } from '../../../../harness/systems/container-system.ts';
 import { withKind } from '../../../../harness/systems/target-kind.ts';
+import type { Workload } from '../../../../harness/test-parts.ts';
 import { escapeRule } from '../escapes.ts';
 import { loadBuiltin } from '../programs/builtins.ts';
 import { Modules } from '../programs/modules.ts';
 import type { World } from '../world.ts';
 
 /**
- * Returns the target as the file defines it. Returns undefined if the file needs something that is not simulated while it
+ * Returns the test's target and scenario, as far as the file defines them. Returns neither if the file needs something that is not simulated while it
  * loads, such as a native addon for another target.
  *
  * @param ftest The module that imports of 'ftest' yield.
@@ -19,19 +21,20 @@ import type { World } from '../world.ts';
 export async function freshTarget(
   { harness }: World,
   config: string,
-  name: string,
+  { system: { name }, spec }: Test,
   ftest: unknown,
-): Promise<ContainerSystem | undefined> {
+): Promise<{ readonly system?: ContainerSystem; readonly scenario?: Test['scenario'] }> {
   const modules = new Modules(harness, (id) => (id === 'ftest' ? ftest : loadBuiltin(id)), { name: 'jiti' });
   const rule = harness.stateOf(escapeRule);
   rule.isTolerated = true;
   try {
     const file = resolve(config);
-    const { targets = [] } = (await modules.importModule(file, file, undefined, false)).default;
+    const { targets = [], workloads = [] } = (await modules.importModule(file, file, undefined, false)).default;
     const system = targets.map(withKind).findLast((each: ContainerSystem) => each.name === name);
-    return rule.hasEscaped ? undefined : system;
+    const scenario = workloads.find((each: Workload) => each.name === spec.workload)?.scenario;
+    return rule.hasEscaped ? {} : { system, scenario };
   } catch {
-    return undefined;
+    return {};
   } finally {
     rule.isTolerated = false;
   }

@@ -3,13 +3,16 @@
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
 import type { Execution, Session } from '../../../../harness/ports.ts';
 import { driveRealTime } from '../../../../harness/real-time-driver.ts';
+import { readAudit } from '../../../../harness/systems/audit-file.ts';
 import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/container-system.ts';
 import { PodCluster } from '../../../real/pods/cluster.ts';
 import { Observer } from '../../../real/real-time/observer.ts';
+import { withAudit } from '../../../real/real-time/audit.ts';
 import { SystemNodes } from '../../../real/third-party/system-nodes.ts';
 import { driverTimeOf } from '../driver-time.ts';
 import { trafficOf } from '../network/traffic.ts';
 import { StepRecorder } from '../protocols/step-recorder.ts';
+import { runAs } from '../running.ts';
 import type { World } from '../world.ts';
 import { imitationWarnings } from './imitations.ts';
 import { SimulatedMachines } from './machines.ts';
@@ -31,19 +34,25 @@ export async function runServers(session: Session, system: ContainerSystem, worl
         .filter((hints) => hints.length > 0);
       throw new RuntimeFailed([error.message, ...listening, ...missingServerHints(world)].join('\n'));
     });
-    observer.begin();
-    traffic.begin(test.nodeIds, journal.messagesFromMs);
-    const duration = await driveRealTime({
-      decider: session.begin(cluster),
-      journal,
-      signal,
-      ...driverTimeOf(world),
-      triggers: cluster.triggers,
-      invoke: (op) => traffic.during(op, () => cluster.invoke(op, signal)),
+    const audit = runAs(undefined, () => readAudit(test.spec));
+    const driven = await withAudit(session, audit, hosting.namedNodes, observer, (onOp) => {
+      observer.begin();
+      traffic.begin(test.nodeIds, journal.messagesFromMs);
+      return driveRealTime({
+        decider: session.begin(cluster),
+        journal,
+        signal,
+        ...driverTimeOf(world),
+        triggers: cluster.triggers,
+        invoke(op) {
+          onOp();
+          return traffic.during(op, () => cluster.invoke(op, signal));
+        },
+      });
     });
     cluster.check();
     return {
-      duration,
+      ...driven,
       ...observer.observed(),
       ...traffic.observed(),
       remarks: [...missingServerHints(world), ...imitationWarnings(world)],

@@ -1,0 +1,68 @@
+/** Tests scenarios and audits against a service with PostgreSQL. workloads/scenario.test.ts has the tests without it. */
+import { cpSync, existsSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, test } from 'vitest';
+import { mentioning } from '../dev/testing/error-with.ts';
+import { ftest, temporaryFolder } from './testing/ftest.ts';
+
+const cwd = temporaryFolder();
+cpSync(fileURLToPath(new URL('testing/seats', import.meta.url)), cwd, { recursive: true });
+symlinkSync(fileURLToPath(new URL('../node_modules', import.meta.url)), join(cwd, 'node_modules'));
+
+async function json(command: string) {
+  const { stdout, stderr } = await ftest([...command.split(' '), '--json', '--no-report'], { cwd });
+  expect(stdout, stderr).not.toBe('');
+  return JSON.parse(stdout);
+}
+
+function audited(sql: string) {
+  writeFileSync(join(cwd, 'other.sql'), sql);
+  return ftest('seats --workload rush --audit other.sql --no-report'.split(' '), { cwd });
+}
+
+const hasPostgres = existsSync('/usr/lib/postgresql');
+
+describe.skipIf(!hasPostgres)('a scenario in a config', () => {
+  test('finds a race, which shrinks to no faults and replays', async () => {
+    const { findings } = await json('explore seats --target-option bug=race --nemesis kill --seed 1 --workers 1');
+    const { shrunk } = findings[0];
+    expect(shrunk.headline.line).toEqual(mentioning('ftest.config.ts:25', '2 tickets exist'));
+    expect(shrunk.faults).toEqual({});
+    expect((await ftest(['replay', shrunk.store, '--no-report'], { cwd })).code).toBe(1);
+  });
+
+  test('passes the fixed service under faults, and so does the audit', async () => {
+    const results = await json('seats --nemesis kill,reset --audit audit.sql --runs 3 --seed 1 --workers 1');
+    expect(results).toMatchObject({ valid: true, runs: 3 });
+  });
+});
+
+describe.skipIf(!hasPostgres)('an audit', () => {
+  test('shows the rows of an always rule, and the commit after which they appeared', async () => {
+    const { headline } = await json('seats --workload rush --audit audit.sql --target-option bug=race --seed 1');
+    expect(headline.evidence).toEqual(mentioning('no seat has two tickets', 'audit.sql:2', '{"seat":2}'));
+    expect(headline.advice).toEqual(mentioning('commit', 'tickets {"seat":2'));
+  });
+
+  test.each([
+    ['forget', false],
+    ['none', true],
+  ])('waits for an eventually rule with the bug %s', async (bug, valid) => {
+    const results = await json(`seats --workload rush --audit audit.sql --target-option bug=${bug} --seed 1`);
+    expect(results.valid).toBe(valid);
+    if (!valid) expect(results.headline.line).toEqual(mentioning('every ticket is mailed'));
+  });
+
+  test.each([
+    ['SELECT 1;', 254, 'other.sql:1'],
+    ['-- always: a\nSELECT 1\n-- always: b\nSELECT 2', 254, 'semicolon'],
+    ['-- always: a\nSELECT price FROM tickets', 254, 'price'],
+    ['-- database: cache\n-- always: a\nSELECT 1', 254, 'cache'],
+    ['-- always: a\nSELECT * FROM orders', 2, 'orders'],
+  ])('never passes or blames the system for %j', async (sql, code, word) => {
+    const ended = await audited(sql);
+    expect(ended.stdout + ended.stderr).toContain(word);
+    expect(ended.code).toBe(code);
+  });
+});
