@@ -35,7 +35,7 @@ interface Lane {
 
 const opsMax = 24;
 /** With more faults than this, each kind is drawn as one bar. */
-const faultsMax = 4;
+const separateFaultBarsMax = 4;
 /** With more terms of office than this, leaders are not drawn. */
 const leadersMax = 4;
 /** The number of role changes before a violation that has no ops. */
@@ -106,7 +106,8 @@ function opLanes(ops: readonly AnnotatedOp[], { lines, hasTimeline }: Backdrop):
 
 function faultLanes({ faults }: Backdrop, from: number, to: number): Lane[] {
   const active = faults.filter((fault) => fault.from <= to && (!fault.healed || fault.to >= from));
-  const groups = active.length <= faultsMax ? active.map((one) => [one]) : groupBy(active, ({ f }) => f).values();
+  const groups =
+    active.length <= separateFaultBarsMax ? active.map((one) => [one]) : groupBy(active, ({ f }) => f).values();
   return [...groups].map((group, i) => {
     const { f, label, detail, startNs, from: start } = group[0]!;
     const { endNs, healed, to: end } = group.reduce((last, one) => (one.to > last.to ? one : last));

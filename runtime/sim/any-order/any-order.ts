@@ -288,7 +288,7 @@ class AnyOrderRun {
 
   /** Handles the next event in order, or advances toward `until` if none is due. */
   #stepInOrder(until: number): void {
-    if (this.#now >= this.#operatorAt) this.#addMissing();
+    if (this.#now >= this.#operatorAt) this.#addRemovedNodes();
     const timer = this.#nextTimer();
     if (timer !== undefined && timer.at <= this.#now) {
       this.#blameNode(() => this.#cluster.fire(timer.node.id, timer.name));
@@ -306,7 +306,7 @@ class AnyOrderRun {
   }
 
   /** Adds removed nodes back to the cluster, one at a time. */
-  #addMissing(): void {
+  #addRemovedNodes(): void {
     const cluster = this.#cluster;
     this.#operatorAt = this.#now + operatorEveryNs;
     for (const targetNodes of cluster.nodeIds.filter((id) => cluster.acceptsChanges(id))) {
