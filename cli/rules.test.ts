@@ -29,11 +29,11 @@ describe.skipIf(!hasPostgres)('a scenario in a config', () => {
     const { shrunk } = findings[0];
     expect(shrunk.headline.line).toEqual(mentioning('ftest.config.ts:25', '2 tickets exist'));
     expect(shrunk.faults).toEqual({});
-    expect((await ftest(['replay', shrunk.store, '--no-report'], { cwd })).code).toBe(1);
+    expect((await ftest(['replay', shrunk.store], { cwd })).stdout).toContain('identical');
   });
 
   test('passes the fixed service under faults, and so does the audit', async () => {
-    const results = await json('seats --nemesis kill,reset --audit audit.sql --runs 3 --seed 1 --workers 1');
+    const results = await json('seats --nemesis kill,reset --audit audit.sql --runs 3 --seed 1');
     expect(results).toMatchObject({ valid: true, runs: 3 });
   });
 });

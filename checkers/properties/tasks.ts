@@ -39,7 +39,7 @@ export const tasksProperty: Property = {
   checker: () => tasks(),
   checkedFor: 'lost and repeated tasks',
   headlines: {
-    lost: { name: 'Accepted task never took effect', at: 'missing' },
+    lost: { name: 'Lost task', at: 'missing' },
     duplicated: { name: 'Task took effect more than once', at: 'all' },
   },
   ifValid: ['every accepted task took effect', 'lostCount'],
