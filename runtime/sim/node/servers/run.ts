@@ -6,8 +6,8 @@ import { driveRealTime } from '../../../../harness/real-time-driver.ts';
 import { readAudit } from '../../../../harness/systems/audit-file.ts';
 import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/container-system.ts';
 import { PodCluster } from '../../../real/pods/cluster.ts';
-import { Observer } from '../../../real/real-time/observer.ts';
 import { withAudit } from '../../../real/real-time/audit.ts';
+import { Observer } from '../../../real/real-time/observer.ts';
 import { SystemNodes } from '../../../real/third-party/system-nodes.ts';
 import { driverTimeOf } from '../driver-time.ts';
 import { trafficOf } from '../network/traffic.ts';
@@ -32,7 +32,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       const [listening = []] = test.nodeIds
         .map((id) => listeningHints(world, id, mainPortOf(system, id)))
         .filter((hints) => hints.length > 0);
-      throw new RuntimeFailed([error.message, ...listening, ...missingServerHints(world)].join('\n'));
+      throw new RuntimeFailed([error.message, ...listening, ...missingServerHints(world, system)].join('\n'));
     });
     const audit = runAs(undefined, () => readAudit(test.spec));
     const driven = await withAudit(session, audit, hosting.namedNodes, observer, (onOp) => {
@@ -55,7 +55,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       ...driven,
       ...observer.observed(),
       ...traffic.observed(),
-      remarks: [...missingServerHints(world), ...imitationWarnings(world)],
+      remarks: [...missingServerHints(world, system), ...imitationWarnings(world)],
       servers: hosting.servers.filter(({ version }) => version !== null),
       thrownErrors: hosting.thrownErrors,
       exits: hosting.exits,
