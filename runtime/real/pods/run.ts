@@ -3,9 +3,9 @@ import type { Execution, Session } from '../../../harness/ports.ts';
 import { driveRealTime } from '../../../harness/real-time-driver.ts';
 import { readAudit } from '../../../harness/systems/audit-file.ts';
 import { unlessAborted } from '../../interruption.ts';
+import { withAudit } from '../real-time/audit.ts';
 import { EventLoopWatch } from '../real-time/event-loop-stalls.ts';
 import { machineNs, type Observer } from '../real-time/observer.ts';
-import { withAudit } from '../real-time/audit.ts';
 import type { PodCluster } from './cluster.ts';
 import type { Hosting } from './hosting.ts';
 

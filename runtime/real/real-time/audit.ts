@@ -11,9 +11,9 @@ import { SpecError } from '../../../harness/spec.ts';
 import type { AuditFile, AuditRule } from '../../../harness/systems/audit-file.ts';
 import { type PostgresClient, sqlStateOf, usingPostgres } from '../../../harness/systems/postgres-client.ts';
 import { describeError, withTimeout } from '../../with-timeout.ts';
-import type { Observer } from './observer.ts';
 import { type NamedNode, postgresOf } from './addresses.ts';
 import { describeCommits, type Evaluation, evaluate, queryTimeoutMs } from './audit-queries.ts';
+import type { Observer } from './observer.ts';
 
 /**
  * Calls `drive`, which resolves with the duration of the run, and evaluates the audit during and after it. `drive` must call
