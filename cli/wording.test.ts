@@ -31,7 +31,7 @@ test('common errors', async () => {
     'raft --kill primaries',
     'raft --time-limit soon',
     'raft --bug stale',
-    'etcd --runtime sim',
+    'cockroachdb --runtime sim',
     'minimize store/latest',
     'check missing.edn',
     'replay missing',

@@ -112,8 +112,8 @@ describe('ftest explore', () => {
   });
 
   test('refuses the simulator for a target that cannot run there', async () => {
-    expect(await ftestHere(['explore', 'mongodb', '--runtime', 'sim'], { cwd })).toMatchObject(
-      rejection('unsupported', 'mongodb', 'simulator'),
+    expect(await ftestHere(['explore', 'cockroachdb', '--runtime', 'sim'], { cwd })).toMatchObject(
+      rejection('unsupported', 'cockroachdb', 'simulator'),
     );
   });
 });
