@@ -179,8 +179,7 @@ test('the watchdog ends an endless loop', async () => {
 });
 
 test.each([
-  ['etcd --runtime sim', 'node FILE'],
-  [`${short} --client true`, '--client'],
+  ['cockroachdb --runtime sim', '--program-dir'],
   [`${short} --nemesis any-order`, 'state machines'],
 ])('ftest %s is refused', async (line, words) => {
   const ended = await ftestHere(line.split(' '), { cwd: shared });
