@@ -276,7 +276,7 @@ describe('rejects', () => {
     [
       'target.ts',
       "import { defineTarget } from 'ftest';\n\ndefineTarget({ name: 'x' } as never);\n",
-      ['target.ts:3', 'target x', 'clients'],
+      ['target.ts:3', 'target x', 'plan'],
     ],
     ['shape.js', 'module.exports = { targets: 3 };\n', ['targets', 'array', 3]],
   ])('the config file %s', async (config, text, values) => {

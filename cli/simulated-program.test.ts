@@ -114,7 +114,7 @@ describe('a simulated Maelstrom program', () => {
   };
 
   test.each([
-    [{ bin: written('node.py', '#!/usr/bin/env python3') }, errorWith('unsupported', 'node.py', '--runtime process')],
+    [{ bin: written('node.py', '#!/usr/bin/env python3') }, errorWith('file-access', 'node.py', 'chmod +x')],
     [{ bin: written('wasi.wasm', wasmImporting('wasi_snapshot_preview1')) }, errorWith('unsupported', 'WASI')],
     [{ bin: written('go.wasm', wasmImporting('gojs')), runtime: 'process' }, errorWith('unsupported', 'sim')],
     [{ bin: 'node', args: ['missing.js'] }, errorWith('file-access', 'missing.js')],
