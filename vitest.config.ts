@@ -14,9 +14,11 @@ const containers = ['runtime/real/docker/runtime.test.ts'];
 const systems = [
   ...testsOf('targets/real', 'examples'),
   'cli/commands/worker.test.ts',
-  'cli/rules.test.ts',
   'engine/fleet/queue-pool.test.ts',
 ];
+
+/** Tests that run native programs in the simulator. They are CPU-bound, and would starve servers in real time. */
+const native = [...testsOf('targets/real/databases'), 'cli/rules.test.ts', 'examples/native-programs.test.ts'];
 
 /** Tests that mostly wait for processes, containers, or browsers. All other tests are CPU-bound. */
 const processes = [
@@ -103,14 +105,29 @@ export default defineConfig({
     sequence: { sequencer: SlowFirst },
     projects: [
       // `npm test`
-      { name: 'unit', ...roomy, ...computing, exclude: [...exclude, ...isolated, ...systems, ...processes, ...long] },
+      { name: 'unit', ...roomy, ...computing, exclude: [exclude, isolated, systems, native, processes, long].flat() },
       { name: 'isolated', ...waiting, include: isolated, exclude },
       { name: 'processes', ...lean, ...waiting, include: processes, exclude: [...exclude, ...realTime] },
       // `npm run test:systems`
       { name: 'long', ...roomy, ...computing, include: long, exclude },
       { name: 'containers', ...waiting, include: containers, exclude },
       { name: 'real-time', ...lean, ...waiting, include: realTime, exclude: [...exclude, ...containers] },
-      { name: 'systems', ...lean, ...waiting, sequence: { groupOrder: 3 }, include: systems, exclude },
+      {
+        name: 'systems',
+        ...lean,
+        ...waiting,
+        sequence: { groupOrder: 3 },
+        include: systems,
+        exclude: [...exclude, ...native],
+      },
+      {
+        name: 'native',
+        ...lean,
+        maxWorkers: availableParallelism() + 1,
+        sequence: { groupOrder: 4 },
+        include: native,
+        exclude,
+      },
     ].map((test) => ({ extends: true, test })),
   },
 });

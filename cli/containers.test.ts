@@ -17,7 +17,7 @@ describe('a container-only target', () => {
   test('is listed with its runtimes and options', async () => {
     const { targets } = JSON.parse((await ftest(['list', 'targets', '--json'])).stdout);
     const named = (name: string) => targets.find((target: { name: string }) => target.name === name);
-    expect(named('etcd').runtimes).toEqual(['docker', 'namespace']);
+    expect(named('etcd').runtimes).toEqual(['docker', 'namespace', 'sim']);
     expect(named('etcd').options).toContain('reads=linearizable|serializable');
     expect(named('raft').runtimes).toEqual(['sim', 'process', 'docker', 'namespace']);
     expect(named('raft').options).toContain('snapshot-every=200 (1 to 100000)');

@@ -1,6 +1,8 @@
 /** Shows that each fault reaches a database, and that the database serves again afterwards. */
+
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { isThorough } from '../../../dev/testing/cases.ts';
 import { errorWith } from '../../../dev/testing/error-with.ts';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
 import { createRegistry } from '../../../engine/registry.ts';
@@ -100,7 +102,8 @@ describe.for(Object.keys(isAvailable))('in the runtime %s', (name) => {
   test.skipIf(!hasServers || !isAvailable[name]).for([
     ['kill', 'db', 'kill', 'start'],
     ['partition', 'app:db', 'partition', 'heal'],
-  ])('--%s %s interrupts the service', async ([nemesis, aim, start, end]) => {
+  ])('--%s %s interrupts the service', async ([nemesis, aim, start, end], { skip }) => {
+    skip(!isThorough && name !== 'sim' && `${name} ${nemesis}` !== 'process partition');
     const { seen, ...results } = await runUntil(targetWith(databases, 'db'), {
       runtime: createRegistry({ isLocal: true }).runtimes.get(name),
       spec: {

@@ -1,9 +1,11 @@
 /** Tests how a database gets its schema, its migrations, and its settings. */
+
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { isThorough } from '../../../dev/testing/cases.ts';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
 import { usingPostgres } from '../../../harness/systems/postgres-client.ts';
 import { extendTarget, replay, run } from '../../../index.ts';
@@ -41,7 +43,7 @@ describe.for(['sim', 'process'])('in the runtime %s', (runtime) => {
       );
     });
 
-    test('is migrated again only if an input has changed', async () => {
+    test.runIf(isThorough || runtime === 'sim')('is migrated again only if an input has changed', async () => {
       const script = (name) => `psql "$DATABASE_URL" -c "CREATE TABLE t AS SELECT '${name}', clock_timestamp()"`;
       const folder = folderWith({ 'migrations/run.sh': script('first') });
       process.chdir(folder);
