@@ -20,6 +20,9 @@ const systems = [
 /** Tests that run native programs in the simulator. They are CPU-bound, and would starve servers in real time. */
 const native = [...testsOf('targets/real/databases'), 'cli/rules.test.ts', 'examples/native-programs.test.ts'];
 
+/** Tests of client programs, which must start within an op timeout in real time. They run alone. */
+const clientPrograms = ['examples/examples.test.ts'];
+
 /** Tests that mostly wait for processes, containers, or browsers. All other tests are CPU-bound. */
 const processes = [
   ...testsOf('runtime/real', 'runtime/sim/node'),
@@ -79,7 +82,6 @@ const slow = [
   'cli/commands/clean.test.ts',
   'cli/docker-docs.test.ts',
   'runtime/real/loopback/run.test.ts',
-  'examples/examples.test.ts',
   'examples/nodes.test.ts',
   'targets/real/etcd/members.test.ts',
   'targets/real/etcd/three-members.test.ts',
@@ -118,7 +120,7 @@ export default defineConfig({
         ...waiting,
         sequence: { groupOrder: 3 },
         include: systems,
-        exclude: [...exclude, ...native],
+        exclude: [...exclude, ...native, ...clientPrograms],
       },
       {
         name: 'native',
@@ -128,6 +130,7 @@ export default defineConfig({
         include: native,
         exclude,
       },
+      { name: 'client-programs', ...lean, sequence: { groupOrder: 5 }, include: clientPrograms, exclude },
     ].map((test) => ({ extends: true, test })),
   },
 });
