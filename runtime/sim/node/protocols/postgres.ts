@@ -35,7 +35,7 @@ const typed =
 export function postgresDecoder(exchanges: Exchanges): Decoder {
   const statements = new Map<string, string>();
   const portals = new Map<string, string>();
-  /** What the client has sent and the server has not finished: simple queries, executions, and syncs. */
+  /** Requests in flight: simple queries, executions, and syncs. */
   const pending: string[] = [];
   let rows: string[] = [];
   let results: string[] = [];

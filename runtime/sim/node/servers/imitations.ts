@@ -1,4 +1,4 @@
-/** Warns about packages that stand in for a database, because they hide the races that a run is meant to find. */
+/** Warns about packages that imitate a database, because they hide the races that a run is meant to find. */
 import { loadedPathsOf } from '../programs/modules.ts';
 import type { World } from '../world.ts';
 
