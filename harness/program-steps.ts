@@ -1,14 +1,27 @@
-/** A request between two simulated programs, such as a SQL statement. Times are nanoseconds since the load began. @internal */
+/**
+ * Something that a program did: a request such as a SQL statement, a one-way message, a file operation, or a log line.
+ * Times are nanoseconds since the load began.
+ *
+ * @internal
+ */
 export interface ProgramStep {
+  readonly kind: 'request' | 'message' | 'file' | 'log';
   readonly from: string;
-  readonly to: string;
+  /** The receiver of a request or a message. */
+  readonly to?: string;
   /** Identifies the connection, which for PostgreSQL is the session. */
-  readonly connection: number;
+  readonly connection?: number;
   readonly sentNs: number;
-  /** The user's own text, which is neither escaped nor masked. */
-  readonly request: string;
-  /** The line of the user's code that sent the request, if that is known. */
-  readonly site: string | undefined;
-  /** Absent if the server never answered. */
-  readonly response?: { readonly text: string; readonly sentNs: number; readonly hasArrived: boolean };
+  /** The user's own text, which is not escaped. */
+  readonly text: string;
+  /** The lines of code that issued the step, if they are known. */
+  readonly site?: string | undefined;
+  /** The history index of the op that the program was serving, if that is known. */
+  readonly op?: number | undefined;
+  /** The number of the scenario's request that the program was serving. */
+  readonly call?: number | undefined;
+  /** The result of a file operation, or the response to a request. Absent if the server never answered. */
+  readonly response?: { readonly text: string; readonly sentNs: number };
+  /** Set if the message or the response never arrived, or if the write was not durable when the power failed. */
+  readonly isLost?: boolean;
 }

@@ -2,7 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { LogTail, quoteLog } from './diagnostics/log-tail.ts';
 import { reproduceCommand } from './results.ts';
 import { scheduleOf } from './schedule/schedule-of.ts';
-import { maskSecrets, registerCommand, registerEnvironment, registerSecret, withSecretsMasked } from './secrets.ts';
+import {
+  maskCredentials,
+  maskSecrets,
+  registerCommand,
+  registerEnvironment,
+  registerSecret,
+  withSecretsMasked,
+} from './secrets.ts';
 import { defaultSpec } from './spec.ts';
 import { checkUnmasked, maskedSpec } from './spec-secrets.ts';
 
@@ -87,4 +94,16 @@ test('a spec is stored and printed without its secrets, and the masked one does 
   expect(scheduleOf(spec)).toContain('API_TOKEN=***');
   expect(() => checkUnmasked(maskedSpec(spec))).toThrow('--client');
   checkUnmasked(spec);
+});
+
+test.each([
+  ['{"user":"ann","password":"a \\" b","n":{"apiKey":7}}', '{"user":"ann","password":***,"n":{"apiKey":***}}'],
+  ['GET /a?token=abc&seat=1', 'GET /a?token=***&seat=1'],
+  ["ALTER USER ann PASSWORD 'a b'", 'ALTER USER ann PASSWORD ***'],
+  [
+    'UPDATE users SET password = $1 WHERE idempotency_key = 5',
+    'UPDATE users SET password = $1 WHERE idempotency_key = 5',
+  ],
+])('credentials in the payload %s are masked by their names', (text, masked) => {
+  expect(maskCredentials(text)).toBe(masked);
 });

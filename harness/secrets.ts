@@ -131,6 +131,16 @@ export function maskSecrets(text: string): string {
   );
 }
 
+/** A name and its value in JSON, a query, a form, a header, or SQL. */
+const field =
+  /(?<![\w-])([\w-]+)(\\?"? ?[:=] ?(?:Bearer |Basic )?| (?='))('[^']*'?|"(?:\\.|[^"\\])*"?|[^\s&;,'"{}[\]$]+)/g;
+
+/** Like `maskSecrets`, but also masks each value that follows the name of a credential. It is meant for payloads. */
+export const maskCredentials = (text: string): string =>
+  maskSecrets(text).replace(field, (_, name, separator, value) =>
+    isCredentialName(name) ? `${name}${separator}${secretMask}` : `${name}${separator}${maskCredentials(value)}`,
+  );
+
 /** Masks every string in arrays and plain objects. Returns the same value if it contains no secret. */
 export function withSecretsMasked<Data>(data: Data): Data {
   if (typeof data === 'string') return maskSecrets(data) as Data;

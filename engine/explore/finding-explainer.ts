@@ -38,11 +38,16 @@ export interface FindingContext {
   readonly followsInvariant?: boolean;
 }
 
+const noteOn = (omitted: number, pointer = ''): readonly string[] =>
+  omitted === 0
+    ? []
+    : [`This omits ${plural(omitted, pointer === '' ? 'repeated or irrelevant event' : 'event')}.${pointer}`];
+
 export class FindingExplainer implements Explainer {
   /** Empty until `explain` or `explainError` has been called. */
   explanation: Explanation = { trace: [], states: [] };
   readonly #log = new StepLog();
-  #programSteps: readonly ProgramStep[] = [];
+  #programSteps: readonly ProgramStep[] | undefined;
   readonly #spec: TestSpec;
   readonly #isMinimal: boolean;
   readonly #followsInvariant: boolean;
@@ -68,14 +73,11 @@ export class FindingExplainer implements Explainer {
     const defaultTrace = traceOfRun(run, eventsInTerminal);
     const { lines, omitted } = isSymptom && defaultTrace.omitted > 0 ? traceOfRun(run, eventsForSymptom) : defaultTrace;
     const states = describeStates(run.log, run.past);
-    const fileLines = [
-      ...traceOfRun(run, eventsInFile, scaleInFile).lines,
-      '',
-      ...describeStates(run.log, run.past, scaleInFile),
-    ];
+    const long = traceOfRun(run, eventsInFile, scaleInFile);
+    const fileLines = [...long.lines, ...noteOn(long.omitted), '', ...describeStates(run.log, run.past, scaleInFile)];
     const file = stored.writeFile('trace.txt', `${fileLines.join('\n').trimEnd()}\n`);
-    const omissionNote = omitted === 0 ? [] : [`This omits ${plural(omitted, 'event')}. A longer trace is in ${file}`];
-    this.explanation = { trace: [...lines, ...omissionNote], states };
+    const pointer = long.omitted < omitted ? ` A longer trace is in ${file}` : '';
+    this.explanation = { trace: [...lines, ...noteOn(omitted, pointer)], states };
     const headline = { ...results.headline, ...shrunkFacts(run, this.#isMinimal) };
     return { ...outcome, results: { ...results, headline, trace: this.explanation.trace } };
   }

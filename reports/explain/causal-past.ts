@@ -9,12 +9,16 @@ import type { LogEntry, NodeStep } from './step-log.ts';
 export interface CausalPast {
   /** The ops of the evidence. */
   readonly ops: readonly Span[];
+  /** Further ops that the proof needs. */
+  readonly premises: readonly Span[];
   /** The steps at which the violation shows: the one that broke an invariant, and those that answered `ops`. */
   readonly anchors: readonly NodeStep[];
   /** The steps that precede the evidence, including the anchors. */
   readonly steps: ReadonlySet<NodeStep>;
   /** The position at which the evidence is complete, or Infinity if it needs the whole run. */
   readonly end: number;
+  /** The time at which the evidence is complete, unless it needs the whole run. */
+  readonly endNs: number | undefined;
 }
 
 /** Places a log entry between the history lines around it. The position of a line is its index. */
@@ -37,7 +41,7 @@ export function lastSteps(log: readonly LogEntry[], position: number): readonly 
 
 /** Linear in the length of the log times the number of ops in the evidence. */
 export function causalPastOf(results: CheckedResults, history: Lines, log: readonly LogEntry[]): CausalPast {
-  const { lines = [], endNs } = evidenceExtent(results, history) ?? {};
+  const { lines = [], premises = [], endNs } = evidenceExtent(results, history) ?? {};
   const ops = spansOf(history, lines);
   const broken = log.find((entry) => entry.is === 'broken');
   const lastLine = ops.reduce((last, { index, completion = index }) => Math.max(last, completion), -1);
@@ -65,5 +69,5 @@ export function causalPastOf(results: CheckedResults, history: Lines, log: reado
     if (previous !== undefined) past.add(previous);
     if (sentBy !== undefined) past.add(sentBy);
   }
-  return { ops, anchors, steps: past, end };
+  return { ops, premises: spansOf(history, premises), anchors, steps: past, end, endNs };
 }

@@ -31,6 +31,8 @@ export interface Candidate {
   readonly nodes?: readonly string[];
   /** Overrides the time derived from `lines`. Null if the violation has no single point in time. */
   readonly timeNs?: number | null;
+  /** The time of a program's exit or failed assertion. Its trace ends there. */
+  readonly noticedNs?: number | undefined;
   /** Whether the evidence also depends on the rest of the history, if only on what is absent from it. */
   readonly needsRest?: boolean;
 }
@@ -87,15 +89,15 @@ const opsOf = (candidate: Candidate, lines: Lines): readonly Span[] =>
 export function evidenceExtent(
   results: CheckedResults,
   lines: Lines,
-): { readonly lines: readonly number[]; readonly endNs: number | undefined } | undefined {
+): (Pick<Candidate, 'lines' | 'premises'> & { readonly endNs: number | undefined }) | undefined {
   const found = simplestViolation(results, lines);
   if (found === undefined) return undefined;
-  if (found.timeNs !== undefined) return { lines: [], endNs: found.timeNs ?? undefined };
+  if (found.timeNs !== undefined) return { lines: [], endNs: found.timeNs ?? found.noticedNs };
   const ops = opsOf(found, lines);
   // The evidence for a lost write names only the write, so the later reads are needed too.
   const needsWholeRun = found.needsRest === true || ops.length <= (found.violationKind.at === 'missing' ? 1 : 0);
   const endNs = Math.max(...ops.map((op) => op.endNs ?? op.startNs));
-  return { lines: found.lines, endNs: needsWholeRun ? undefined : endNs };
+  return { ...found, endNs: needsWholeRun ? undefined : endNs };
 }
 
 /** Returns the time span of the evidence, or undefined if there is none or the history has no times. */

@@ -5,6 +5,7 @@ import type { ConvergenceVerdict } from '../../checkers/properties/convergence.t
 import type { Finding } from '../../checkers/properties/findings.ts';
 import type { Outage } from '../../checkers/properties/outages.ts';
 import { type AssertionsVerdict, describeViolation } from '../../harness/assertions.ts';
+import type { NodeExit } from '../../harness/ports.ts';
 import { displayList, displayMs, displayText, displayValue, truncate } from '../../history/display.ts';
 import { fromLinearizability, fromStaleness, fromTransactions } from './consistency-violations.ts';
 import { asSentence } from './field-text.ts';
@@ -149,6 +150,7 @@ function fromAssertions({ checkers }: CheckedResults): Candidate | undefined {
     evidence: `${describeViolation(violation)}.`,
     lines: [],
     timeNs: null,
+    noticedNs: violation.timeNs,
     nodes: [],
   };
 }
@@ -186,7 +188,17 @@ function fromReason(checker: string, verdict: Verdict, lines: Lines): Candidate 
     checker === 'thresholds'
       ? 'See the charts in the report for when ops failed or were slow.'
       : "The nodes' logs are in the run's folder.";
-  return { violationKind: { name, at: 'none' }, advice, checker, evidence, lines: [], timeNs: null, nodes: [] };
+  const noticedNs = (verdict.exits as readonly NodeExit[] | undefined)?.[0]?.time;
+  return {
+    violationKind: { name, at: 'none' },
+    advice,
+    checker,
+    evidence,
+    lines: [],
+    timeNs: null,
+    noticedNs,
+    nodes: [],
+  };
 }
 
 const customNameMax = 120;

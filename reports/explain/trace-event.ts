@@ -1,8 +1,18 @@
 import type { Span } from './spans.ts';
 import type { LogEntry, NodeStep } from './step-log.ts';
 
-/** Event priorities. The lowest are dropped first. */
-export const weights = { routine: 0, change: 1, typical: 2, notable: 3, near: 4, always: 5 } as const;
+/** Event priorities. The lowest are dropped first. The negative ones are dropped from the terminal even if it has room. */
+export const weights = {
+  never: -2,
+  inFile: -1,
+  routine: 0,
+  change: 1,
+  typical: 2,
+  notable: 3,
+  near: 4,
+  always: 5,
+  evidence: 6,
+} as const;
 
 export interface TraceEvent {
   /** See `positionOf`. */
@@ -13,6 +23,10 @@ export interface TraceEvent {
   readonly weight: number;
   /** Only the last few events of a kind keep their priority. */
   readonly kind?: string;
+  /** The time between this event and the evidence. It decides between events of equal weight. */
+  readonly distanceNs?: number;
+  /** The events of a lane share a column. Only the traces of programs have lanes. */
+  readonly lane?: string;
   /** The op, if this event is its request or its response. */
   readonly span?: Span;
   /** The node's step, if this event is one. */

@@ -4,13 +4,14 @@ import { isFaultOp } from '../../harness/fault.ts';
 import type { NodeChange } from '../../harness/ports.ts';
 import type { ProgramStep } from '../../harness/program-steps.ts';
 import type { TimedStep } from '../../harness/schedule/step-syntax.ts';
-import { truncate } from '../../history/display.ts';
+import { scenarioService } from '../../harness/systems/scenario.ts';
+import { displayValue, truncate } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { valuesEqual } from '../../history/value.ts';
 import { type CausalPast, clientOf, isDuring, positionOf } from './causal-past.ts';
 import { type Receipt, receiptsOf } from './deliveries.ts';
 import { describeCompletion, describeInvocation } from './op-text.ts';
-import { programEvents } from './program-events.ts';
+import { distanceFrom, programEvents } from './program-events.ts';
 import { anyPrimary, describePromotion, promotionsIn, titlesOf } from './roles.ts';
 import { type Lines, readSpans, type Span } from './spans.ts';
 import { isWrite, type LogEntry, type NodeStep } from './step-log.ts';
@@ -33,36 +34,93 @@ export interface TracedRun {
   readonly nodeIds: readonly string[];
   /** The steps of the run's schedule. */
   readonly steps?: readonly TimedStep[];
-  readonly programSteps?: readonly ProgramStep[];
+  readonly programSteps?: readonly ProgramStep[] | undefined;
 }
 
-/** Returns the events in order, up to the end of the evidence. */
+/** Returns the events in order. Those after the end of the evidence have the weight `never`. */
 export function eventsOf(run: TracedRun): readonly TraceEvent[] {
-  const { history, past } = run;
+  const { history, past, programSteps } = run;
   const nemesis = [...(history.nemesisLines?.() ?? Array(history.length).keys())]
     .map((line) => history.op(line))
     .filter(({ process }) => process === 'nemesis');
   const lineOf = (phase: string): number =>
     nemesis.find(({ f, value }) => f === 'phase' && value === phase)?.index ?? history.length;
   const [heal, finalReads] = [lineOf('heal'), lineOf('final-reads')];
-  const evidence = new Set(past.ops.map(({ index }) => index));
-  // The ops between these phases are probes of recovery.
-  const all = readSpans(history);
-  const spans = all.filter(({ index }) => evidence.has(index) || index < heal || index > finalReads);
+  const evidence = [...past.ops, ...past.premises];
+  const spans = readSpans(history);
+  const lastOfEvidence = past.ops.reduce((last, { index, completion = index }) => Math.max(last, completion), -1);
   // If the evidence needs the whole run, most messages arrive in the end, but too late to matter.
   const deadlines = [
     heal,
     ...nemesis.flatMap(({ f, index }, i) => (f === 'in-order' && i % 2 === 0 ? index : [])),
-    past.ops.reduce((last, { index, completion = index }) => Math.max(last, completion), -1),
+    lastOfEvidence,
   ];
-  const causes = [...opEvents(spans, past.ops), ...stepEvents(past, receiptsOf(run.log, all, past.end, deadlines))];
+  const routine = routineOps(spans, evidence, heal, finalReads, programSteps !== undefined);
+  const causes = [
+    ...opEvents(spans, evidence, routine),
+    ...stepEvents(past, receiptsOf(run.log, spans, past.end, deadlines)),
+  ];
   // Every run ends with a heal. Omit it unless something relevant follows.
-  const lastRelevant = causes.reduce((last, { position }) => Math.max(last, position), heal - 1);
+  const lastRelevant = causes.reduce(
+    (last, { position, weight }) => (weight < 0 ? last : Math.max(last, position)),
+    Math.max(heal - 1, lastOfEvidence),
+  );
   const end = past.end < Number.POSITIVE_INFINITY || past.ops.length === 0 ? past.end : lastRelevant;
-  const requests = programEvents(run.programSteps ?? [], history, end);
-  return [...causes, ...requests, ...faultEvents(nemesis, run.nodeIds), ...clusterEvents(run), ...clockEvents(run)]
-    .filter(({ position }) => position <= end)
-    .sort((a, b) => a.position - b.position);
+  const events = [...causes, ...faultEvents(nemesis, run.nodeIds), ...clusterEvents(run), ...clockEvents(run)];
+  const endNs = (programSteps && past.endNs) ?? Number.POSITIVE_INFINITY;
+  return (programSteps?.length ? withProgramSteps(events, programSteps, history, evidence, endNs) : events)
+    .map((event) => (event.position > end || event.atNs > endNs ? { ...event, weight: weights.never } : event))
+    .sort((a, b) => (programSteps ? a.atNs - b.atNs : 0) || a.position - b.position);
+}
+
+/**
+ * Returns the ops that add nothing to the evidence: those after the heal that repeat another one, and the probes of
+ * recovery that cannot have affected it. The steps of state machines already show what a probe changed.
+ */
+function routineOps(
+  spans: readonly Span[],
+  evidence: readonly Span[],
+  heal: number,
+  finalReads: number,
+  showsProbes: boolean,
+): ReadonlySet<Span> {
+  const textOf = ({ f, key, node, input, output, type }: Span): string =>
+    displayValue([f, key ?? null, node ?? null, input, output, type], Number.POSITIVE_INFINITY);
+  const seen = new Set(evidence.map(textOf));
+  const overlapsEvidence = ({ index, completion = index }: Span): boolean =>
+    evidence.some((op) => op.index < completion && index < (op.completion ?? op.index));
+  const isRoutine = (span: Span): boolean =>
+    seen.size === seen.add(textOf(span)).size || (!showsProbes && span.index < finalReads && !overlapsEvidence(span));
+  return new Set(spans.filter((span) => span.index > heal && isRoutine(span)));
+}
+
+/** Adds the steps of programs. They and the ops then compete by their distance from the evidence. */
+function withProgramSteps(
+  events: readonly TraceEvent[],
+  steps: readonly ProgramStep[],
+  history: Lines,
+  evidence: readonly Span[],
+  endNs: number,
+): readonly TraceEvent[] {
+  const program = programEvents(steps, history, evidence, endNs);
+  // A scenario does not say which of its requests went wrong, so its faults take their place.
+  const faults = evidence[0]?.f === scenarioService ? events.filter(({ weight }) => weight === weights.always) : [];
+  const distanceOf = distanceFrom([
+    ...program.anchorsNs,
+    ...faults.map(({ atNs }) => atNs),
+    ...evidence.map((op) => (op.type === 'info' ? op.startNs : op.endNs!)),
+    endNs,
+  ]);
+  const hidden = new Set(events.flatMap(({ span, weight }) => (span && weight < 0 ? `op ${span.index}` : [])));
+  const withLane = ({ kind, ...event }: TraceEvent, span: Span): TraceEvent => ({
+    ...event,
+    lane: `op ${span.index}`,
+    weight: event.weight === weights.notable ? weights.near : event.weight,
+  });
+  return [
+    ...events.map((event) => (event.span === undefined ? event : withLane(event, event.span))),
+    ...program.events.map((event) => (hidden.has(event.lane!) ? { ...event, weight: weights.never } : event)),
+  ].map((event) => ({ ...event, distanceNs: distanceOf(event.atNs) }));
 }
 
 const nodesOf = ({ value }: Op): readonly string[] | undefined =>
@@ -222,13 +280,21 @@ function classify(step: NodeStep, isSafetyViolation: boolean): Pick<TraceEvent, 
   };
 }
 
-function opEvents(spans: readonly Span[], evidence: readonly Span[]): readonly TraceEvent[] {
-  return spans.flatMap((span) => {
+function opEvents(
+  spans: readonly Span[],
+  evidence: readonly Span[],
+  routine: ReadonlySet<Span>,
+): readonly TraceEvent[] {
+  return spans.flatMap((span): TraceEvent | readonly TraceEvent[] => {
+    // The ops of a scenario only resume it. Its requests are steps, and the headline says how it failed.
+    if (span.f === scenarioService) return [];
     const { index, completion, key = null, startNs, endNs } = span;
     const isOnKey = evidence.length === 0 || evidence.some((op) => valuesEqual(op.key ?? null, key));
     const priority = evidence.some((op) => op.index === index)
-      ? { weight: weights.always }
-      : { weight: isOnKey ? weights.notable : weights.routine, kind: `${span.f} ${span.type} ${isOnKey}` };
+      ? { weight: weights.evidence }
+      : routine.has(span)
+        ? { weight: weights.never }
+        : { weight: isOnKey ? weights.notable : weights.routine, kind: `${span.f} ${span.type} ${isOnKey}` };
     const requestLines = (scale: number): string[] => [describeInvocation(span, scale)];
     const request = { position: index, atNs: startNs, lines: requestLines, span, ...priority };
     if (completion === undefined || endNs === undefined) return [request];

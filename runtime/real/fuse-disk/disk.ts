@@ -99,6 +99,8 @@ export class Folder extends Inode {
   readonly entries = new Map<string, Entry>();
   /** The entries that would survive a power failure. */
   readonly onDisk = new Map<string, Node>();
+  /** The value of `lastChange` at the last sync under the model `posix`. */
+  lastSyncedChange = 0;
   #lastPosition = 0;
 
   get(name: string): Node {
@@ -129,10 +131,17 @@ interface Change {
   readonly size?: number | undefined;
 }
 
+export interface DiskObserver {
+  /** Called for each write and directory change. `isDurable` is valid until the next power failure. */
+  changed(isDurable: () => boolean): void;
+  beforePowerFailure(): void;
+}
+
 export class Disk {
   /** Contains one folder for each of the node's volumes. */
   readonly root: Folder;
   model: DiskModel = 'ext4';
+  observer: DiskObserver | undefined;
   /** Directory changes that have not been persisted yet. */
   #journal: Change[] = [];
   #changes = 0;
@@ -187,6 +196,8 @@ export class Disk {
   write(file: File, offset: number, data: Uint8Array): void {
     file.content.write(offset, data);
     this.#lastWritten = file;
+    const { syncs } = file.content;
+    this.observer?.changed(() => file.content.syncs > syncs);
   }
 
   resize(file: File, size: number): void {
@@ -225,6 +236,7 @@ export class Disk {
    * writes to the same file.
    */
   failPower(torn = false): void {
+    this.observer?.beforePowerFailure();
     const file = this.#lastWritten;
     if (torn && file !== undefined && !file.content.isSynced) {
       this.#persistUpTo(file.lastChange, file);
@@ -237,7 +249,7 @@ export class Disk {
   }
 
   #change(edits: readonly Edit[], affected: readonly Node[], file?: File, size?: number): void {
-    this.#changes++;
+    const number = ++this.#changes;
     if (this.model !== 'posix') this.#journal.push({ edits, file, size });
     for (const { folder, name, node } of edits) {
       if (node === undefined) folder.entries.delete(name);
@@ -246,6 +258,11 @@ export class Disk {
       folder.attributes.changedMs = Date.now();
     }
     for (const node of affected) node.lastChange = this.#changes;
+    this.observer?.changed(() =>
+      this.model === 'posix'
+        ? edits.every(({ folder }) => folder.lastSyncedChange >= number)
+        : this.#changes - this.#journal.length >= number,
+    );
   }
 
   /**
@@ -269,6 +286,7 @@ export class Disk {
 }
 
 function persistEntries(folder: Folder, isRecursive = false): void {
+  folder.lastSyncedChange = folder.lastChange;
   folder.onDisk.clear();
   for (const [name, { node }] of folder.entries) {
     folder.onDisk.set(name, node);

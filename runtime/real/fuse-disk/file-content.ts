@@ -28,6 +28,9 @@ export class FileContent {
   #truncatedTo = Number.POSITIVE_INFINITY;
   #lastWrite: { readonly start: number; readonly end: number } | undefined;
 
+  /** The number of syncs that have succeeded. */
+  syncs = 0;
+
   get size(): number {
     return this.#size;
   }
@@ -93,6 +96,7 @@ export class FileContent {
    * @param misdirected Whether one page is written to the wrong offset.
    */
   sync(misdirected = false): void {
+    this.syncs++;
     this.truncateOnDisk(this.#truncatedTo);
     const page = misdirected ? [...this.#unsynced].find((each) => this.#pages.has(each)) : undefined;
     const old = page === undefined ? undefined : this.#onDisk.get(page);

@@ -12,7 +12,8 @@ export const escapeRule = (): { isTolerated: boolean; hasEscaped: boolean } => (
 /** Ends the run, and returns the error. `action` is a phrase such as `called child_process.spawn`. */
 export function reportEscape(incarnation: Incarnation, action: string): Error {
   const { world, machine } = incarnation;
-  const site = callSiteOf(incarnation);
+  const { own, library } = callSiteOf(incarnation);
+  const site = own && library ? `${library} (from ${own})` : (own ?? library);
   const subject = incarnation === world.harness ? "the target's client code" : machine.id;
   const error = SpecError.unsupported(
     `${subject} ${action}${site === undefined ? '' : ` at ${site}`}, which the simulator does not support: use a real runtime, such as --runtime process or docker`,

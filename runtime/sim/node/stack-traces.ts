@@ -9,9 +9,6 @@ export const loadedFiles = (): Set<string> => new Set();
 /** The URL of the folder that contains all of ftest's code, whether it is bundled or not. */
 const ftestFolder = import.meta.url.replace(/(?:\/[^/]*){4}$/, '/');
 
-const parseFrame = (frame: string): RegExpExecArray | null =>
-  /^\s+at (?:.*? \(|async )?(.+?):(\d+):\d+\)?$/.exec(frame);
-
 /** Removes the simulator's own frames, and the frames of Node below them. */
 export function withoutSimulatorFrames(text: string): string {
   if (!text.includes(ftestFolder)) return text;
@@ -24,38 +21,39 @@ export function withoutSimulatorFrames(text: string): string {
     .join('');
 }
 
-/** Returns the frames of the program's own files, innermost first, each with the text of the frame that it called. */
-function programFramesOf(incarnation: Incarnation): readonly { readonly location: string; readonly callee: string }[] {
+/** Where a program is. Each line is a file and a number, such as `server.js:12`. */
+export interface CallSite {
+  /** The innermost line outside node_modules. */
+  readonly own: string | undefined;
+  /** The innermost line, if it is inside node_modules. */
+  readonly library: string | undefined;
+  /** The name of the function that `own` calls. */
+  readonly callee: string;
+}
+
+function currentFrames(countMax: number): readonly NodeJS.CallSite[] {
   const { stackTraceLimit, prepareStackTrace } = Error;
-  Object.assign(Error, { stackTraceLimit: 200, prepareStackTrace: undefined });
-  const { stack = '' } = new Error();
+  Object.assign(Error, { stackTraceLimit: countMax, prepareStackTrace: (_: Error, frames: unknown) => frames });
+  const { stack } = new Error();
   Object.assign(Error, { stackTraceLimit, prepareStackTrace });
+  return Array.isArray(stack) ? stack : [];
+}
+
+export function callSiteOf(incarnation: Incarnation, framesMax = 200): CallSite {
   const files = incarnation.stateOf(loadedFiles);
-  return stack.split('\n').flatMap((frame, i, frames) => {
-    const [, file = '', line] = parseFrame(frame) ?? [];
-    const isUserCode = files.size > 0 ? files.has(file) : line && !/^node:/.test(file) && !file.includes(ftestFolder);
-    if (!isUserCode) return [];
-    return {
-      location: `${runAs(undefined, () => relative('', file.replace('file://', '')))}:${line}`,
-      callee: frames[i - 1] ?? '',
-    };
-  });
-}
-
-const isOwnCode = ({ location }: { readonly location: string }): boolean => !location.includes('node_modules');
-
-/** Describes where the program is: its innermost frame, and the innermost one outside node_modules if that differs. */
-export function callSiteOf(incarnation: Incarnation): string | undefined {
-  const frames = programFramesOf(incarnation);
-  const [innermost, own] = [frames[0]?.location, frames.find(isOwnCode)?.location];
-  return own === undefined || own === innermost ? innermost : `${innermost} (from ${own})`;
-}
-
-/**
- * Returns the line outside node_modules that is sending a request. Returns undefined if a library sends it later, or if
- * the line only returns a connection to its pool, which then sends another caller's request.
- */
-export function issuingLineOf(incarnation: Incarnation): string | undefined {
-  const frame = incarnation.stateOf(loadedFiles).size === 0 ? undefined : programFramesOf(incarnation).find(isOwnCode);
-  return frame === undefined || /release|pool|\bend\b|close|destroy/i.test(frame.callee) ? undefined : frame.location;
+  const frames = currentFrames(framesMax);
+  const fileOf = (frame: NodeJS.CallSite): string => frame.getFileName() ?? '';
+  const isInProgram = (file: string): boolean =>
+    files.size > 0 ? files.has(file) : !/^(?:node:|$)/.test(file) && !file.includes(ftestFolder);
+  // graceful-fs only wraps the functions of `fs`.
+  const inProgram = frames.filter((frame) => isInProgram(fileOf(frame)) && !fileOf(frame).includes('graceful-fs'));
+  const own = inProgram.find((frame) => !fileOf(frame).includes('node_modules'));
+  const lineOf = (frame: NodeJS.CallSite | undefined): string | undefined =>
+    frame && `${runAs(undefined, () => relative('', fileOf(frame).replace('file://', '')))}:${frame.getLineNumber()}`;
+  const callee = own && frames[frames.indexOf(own) - 1];
+  return {
+    own: lineOf(own),
+    library: inProgram[0] === own ? undefined : lineOf(inProgram[0]),
+    callee: `${callee?.getFunctionName()} ${callee?.getMethodName()}`,
+  };
 }

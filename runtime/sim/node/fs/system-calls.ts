@@ -4,7 +4,9 @@ import { fileURLToPath } from 'node:url';
 import { getSystemErrorMap } from 'node:util';
 import { File, FileError, Folder, type Node, Special } from '../../../real/fuse-disk/disk.ts';
 import { refuse } from '../escapes.ts';
+import { recorderOf } from '../network/traffic.ts';
 import type { Program } from '../programs/program.ts';
+import { type CallDetails, recordFileCall } from '../protocols/file-steps.ts';
 import { diskOf, type MachineDisk, type ResolvedPath } from './machine-disk.ts';
 import { diskPathOf } from './paths.ts';
 import { attributesOf } from './simulated-disk.ts';
@@ -81,12 +83,21 @@ export class SystemCalls {
   }
 
   /** Runs a call, and converts its error. A process that has ended can no longer change anything. */
-  call<Result>(syscall: string, paths: readonly Path[], perform: (...diskPaths: string[]) => Result): Result {
+  call<Result>(
+    syscall: string,
+    paths: readonly Path[],
+    perform: (...diskPaths: string[]) => Result,
+    details: CallDetails = {},
+  ): Result {
+    const program = this.#program;
+    const performOnDisk = (): Result =>
+      perform(...paths.map((path) => (textOf(path) ? diskPathOf(program.cwd, textOf(path)) : fail('ENOENT'))));
     try {
-      if (!this.#program.isAlive) fail('EIO');
-      return perform(
-        ...paths.map((path) => (textOf(path) ? diskPathOf(this.#program.cwd, textOf(path)) : fail('ENOENT'))),
-      );
+      if (!program.isAlive) fail('EIO');
+      const recorder = recorderOf(program);
+      if (recorder === undefined) return performOnDisk();
+      const path = this.#open.get(details.fd ?? -1)?.path;
+      return recordFileCall(recorder, program, { syscall, paths: path ? [path] : paths, ...details }, performOnDisk);
     } catch (error) {
       throw error instanceof FileError ? systemError(error.code, syscall, ...paths) : error;
     }
@@ -134,8 +145,11 @@ export class SystemCalls {
   }
 
   open(target: Path, flags: number, mode: number): number {
-    const file = this.call('open', [target], (path) =>
-      path in devices ? this.#deviceFile(devices[path] as Device) : this.#openFile(path, flags, mode),
+    const file = this.call(
+      'open',
+      [target],
+      (path) => (path in devices ? this.#deviceFile(devices[path] as Device) : this.#openFile(path, flags, mode)),
+      { flags },
     );
     this.#open.set(++this.#lastFd, file);
     return this.#lastFd;
@@ -179,49 +193,69 @@ export class SystemCalls {
 
   /** Reads at `position`, or at the file's own position if that is negative. */
   read(fd: number, target: Uint8Array, position: number): number {
-    return this.call('read', [], () => {
-      const file = this.file(fd);
-      if (file.device === 0) refuse(this.#program, 'read its standard input synchronously');
-      if (file.device === 'random') return crypto.getRandomValues(target.subarray(0, 65_536)).length;
-      if (!(file.node instanceof File)) return fail('EISDIR');
-      if (file.flags & O_WRONLY) fail('EBADF');
-      const count = file.node.content.read(position < 0 ? file.position : position, target);
-      if (position < 0) file.position += count;
-      return count;
-    });
+    return this.call(
+      'read',
+      [],
+      () => {
+        const file = this.file(fd);
+        if (file.device === 0) refuse(this.#program, 'read its standard input synchronously');
+        if (file.device === 'random') return crypto.getRandomValues(target.subarray(0, 65_536)).length;
+        if (!(file.node instanceof File)) return fail('EISDIR');
+        if (file.flags & O_WRONLY) fail('EBADF');
+        const count = file.node.content.read(position < 0 ? file.position : position, target);
+        if (position < 0) file.position += count;
+        return count;
+      },
+      { fd, bytes: target },
+    );
   }
 
   write(fd: number, bytes: Buffer, position: number): number {
-    return this.call('write', [], () => {
-      const file = this.file(fd);
-      const { node, flags, device } = file;
-      if (device === 1 || device === 2) this.#program.write(device, Buffer.from(bytes));
-      if (device !== undefined) return bytes.length;
-      if (!(node instanceof File && flags & (O_WRONLY | O_RDWR))) return fail('EBADF');
-      const at = flags & O_APPEND ? node.content.size : position < 0 ? file.position : position;
-      this.machineDisk.disk.requireSpace(node.content.bytesToAllocate(at, bytes.length));
-      if (bytes.length > 0) this.machineDisk.disk.write(node, at, bytes);
-      node.attributes.changedMs = Date.now();
-      if (position < 0) file.position = at + bytes.length;
-      this.machineDisk.followers.get(file.path)?.(bytes);
-      return bytes.length;
-    });
+    return this.call(
+      'write',
+      [],
+      () => {
+        const file = this.file(fd);
+        const { node, flags, device } = file;
+        if (device === 1 || device === 2) this.#program.write(device, Buffer.from(bytes));
+        if (device !== undefined) return bytes.length;
+        if (!(node instanceof File && flags & (O_WRONLY | O_RDWR))) return fail('EBADF');
+        const at = flags & O_APPEND ? node.content.size : position < 0 ? file.position : position;
+        this.machineDisk.disk.requireSpace(node.content.bytesToAllocate(at, bytes.length));
+        if (bytes.length > 0) this.machineDisk.disk.write(node, at, bytes);
+        node.attributes.changedMs = Date.now();
+        if (position < 0) file.position = at + bytes.length;
+        this.machineDisk.followers.get(file.path)?.(bytes);
+        return bytes.length;
+      },
+      { fd, bytes },
+    );
   }
 
   sync(fd: number, syscall = 'fsync'): void {
-    this.call(syscall, [], () => {
-      const { node, device } = this.file(fd);
-      if (device !== undefined) fail('EINVAL');
-      this.machineDisk.sync(node);
-    });
+    this.call(
+      syscall,
+      [],
+      () => {
+        const { node, device } = this.file(fd);
+        if (device !== undefined) fail('EINVAL');
+        this.machineDisk.sync(node);
+      },
+      { fd },
+    );
   }
 
   truncate(fd: number, size: number): void {
-    this.call('ftruncate', [], () => {
-      const { node, flags } = this.file(fd);
-      if (node instanceof File && flags & (O_WRONLY | O_RDWR)) this.#resize(node, size);
-      else fail('EINVAL');
-    });
+    this.call(
+      'ftruncate',
+      [],
+      () => {
+        const { node, flags } = this.file(fd);
+        if (node instanceof File && flags & (O_WRONLY | O_RDWR)) this.#resize(node, size);
+        else fail('EINVAL');
+      },
+      { fd },
+    );
   }
 
   #resize(file: File, size: number): void {

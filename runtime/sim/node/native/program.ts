@@ -5,7 +5,9 @@ import { nullTerminated } from '../../native/frames.ts';
 import { failure, type Outcome, type SystemCall } from '../../native/system-call.ts';
 import { refuse } from '../escapes.ts';
 import { Incarnation } from '../incarnation.ts';
+import { recorderOf } from '../network/traffic.ts';
 import type { Launch, Streams } from '../programs/program.ts';
+import { recordNativeCall } from '../protocols/file-steps.ts';
 import { runAs } from '../running.ts';
 import type { NativeDisk } from './disk.ts';
 import { fileCalls } from './file-calls.ts';
@@ -95,7 +97,9 @@ export class NativeProgram extends Incarnation implements Supervised {
   handle(call: SystemCall): Outcome {
     try {
       for (const handlers of handlerTables) {
-        const outcome = handlers[call.name]?.(call, this);
+        const handle = (): Outcome | undefined => handlers[call.name]?.(call, this);
+        const recorder = handlers === fileCalls ? recorderOf(this) : undefined;
+        const outcome = recorder === undefined ? handle() : recordNativeCall(recorder, this, call, handle);
         if (outcome !== undefined) return outcome;
       }
     } catch (error) {

@@ -116,6 +116,7 @@ export class ConnectionEnd {
     const port = typeof remote.port === 'string' ? '' : world.stateOf(listenersOf).allocate(machine);
     const end = new ConnectionEnd(owner, { address, port }, to, remote);
     end.#isCaller = true;
+    end.#traffic.recorder?.connecting(end);
     end.#send('syn');
     return end;
   }
@@ -200,7 +201,7 @@ export class ConnectionEnd {
       this.#traffic.arrived(segment.logRow);
     }
     if (pieces.length > 0) {
-      this.#traffic.recorder?.wasRead(peer as ConnectionEnd, pieces);
+      this.#traffic.recorder?.wasRead(peer as ConnectionEnd, sizeBytes);
       if (peer !== undefined) peer.#acknowledgeRead(sizeBytes);
       this.scheduleRead();
       receiver.received(pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces));

@@ -4,7 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { allClients, MessageLog } from '../../../../harness/message-log.ts';
 import type { Execution } from '../../../../harness/ports.ts';
 import type { Op } from '../../../../history/op.ts';
-import type { Machine } from '../incarnation.ts';
+import type { Incarnation, Machine } from '../incarnation.ts';
 import type { Speaker, StepRecorder } from '../protocols/step-recorder.ts';
 import type { World } from '../world.ts';
 import { labelOf } from './message-labels.ts';
@@ -30,6 +30,7 @@ export class Traffic {
   begin(nodeIds: readonly string[], fromMs: number | undefined): void {
     this.#begunNs = this.#world.now;
     this.#messages = this.#bytes = 0;
+    this.recorder?.begin(this.#begunNs);
     if (fromMs === undefined) return;
     const nowUs = (): number => Math.round((this.#world.now - this.#begunNs) / 1000);
     this.#log = new MessageLog([allClients, ...nodeIds], nowUs, fromMs * 1000);
@@ -37,17 +38,18 @@ export class Traffic {
 
   /** Attributes what a client sends during `invoke` to the op. */
   during<Result>(op: Op, invoke: () => Result): Result {
-    return this.#log === undefined ? invoke() : currentOp.run(op, invoke);
+    const traced = (): Result => (this.recorder === undefined ? invoke() : this.recorder.during(op, invoke));
+    return this.#log === undefined ? traced() : currentOp.run(op, traced);
   }
 
   /** Returns the row for `arrived`. Status polls and loopback traffic are left out. */
   sent(sender: Speaker, to: Machine, bytes: Buffer): number {
     const from = sender.owner.machine;
     if (from === to) return -1;
+    this.recorder?.sent(sender, to, bytes);
     const clients = this.#world.harness.machine;
     const isBetweenNodes = from !== clients && to !== clients;
     if (isBetweenNodes) {
-      this.recorder?.sent(sender, bytes);
       this.#messages++;
       this.#bytes += bytes.length;
     }
@@ -67,9 +69,15 @@ export class Traffic {
     return {
       traffic: { messages: this.#messages, bytes: this.#bytes },
       ...(log && { messages: log }),
-      ...(this.recorder && { programSteps: this.recorder.stepsSince(this.#begunNs) }),
+      ...(this.recorder && { programSteps: this.recorder.steps }),
     };
   }
 }
 
 export const trafficOf = (world: World): Traffic => new Traffic(world);
+
+/** Returns the recorder of steps, if this run explains a finding and its load has begun. */
+export function recorderOf({ world }: Incarnation): StepRecorder | undefined {
+  const { recorder } = world.stateOf(trafficOf);
+  return recorder?.hasBegun ? recorder : undefined;
+}

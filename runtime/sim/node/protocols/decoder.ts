@@ -1,10 +1,13 @@
 /** The decoders of application protocols, which describe requests and responses for traces. */
+import { maskSecrets } from '../../../../harness/secrets.ts';
 
 export interface Exchanges {
   /** Reports a request. */
   request(text: string): void;
   /** Reports the response to the oldest request that has none. It is ignored if there is no such request. */
   respond(text: string): void;
+  /** Reports a message that is neither. */
+  send(text: string): void;
 }
 
 /** Consumes one message from the start of the bytes, and returns its length. Returns 0 if it is incomplete. */
@@ -16,24 +19,46 @@ export interface Decoder {
 }
 
 const valueLengthMax = 200;
+/** Secrets are masked in this much text, so that the cut does not leave the start of one. */
+const maskedLengthMax = 4096;
+
+const isBinary = (text: string): boolean => text.includes('\0') || text.slice(0, -1).includes('\ufffd');
 
 /** Shows a value as text, or by its size if it is binary. */
 export function valueText(bytes: Buffer): string {
-  const text = bytes.toString('utf8', 0, valueLengthMax);
-  if (text.includes('\0') || text.slice(0, -1).includes('\ufffd')) return `(${bytes.length} bytes)`;
-  return bytes.length > valueLengthMax ? `${text}…` : text;
+  const text = maskSecrets(bytes.toString('utf8', 0, maskedLengthMax));
+  if (isBinary(text)) return `(${bytes.length} bytes)`;
+  return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}…` : text;
 }
 
-/** Only the first line of each write is read, because Node's HTTP sends a head in one write. */
-export const httpDecoder = (exchanges: Exchanges): Decoder => ({
-  fromClient(bytes) {
-    const [, request] = /^([A-Z]{3,7} \S+) HTTP\/1/.exec(bytes.toString('latin1', 0, 2048)) ?? [];
-    if (request !== undefined) exchanges.request(request);
-    return bytes.length;
-  },
-  fromServer(bytes) {
-    const [, status] = /^HTTP\/1\.\d ([2-5]\d\d)/.exec(bytes.toString('latin1', 0, 12)) ?? [];
-    if (status !== undefined) exchanges.respond(status);
-    return bytes.length;
-  },
-});
+/** Like `valueText`, but also shows the words in binary data, which often include keys and values. */
+export function payloadText(bytes: Buffer): string {
+  const text = bytes.toString('utf8', 0, maskedLengthMax);
+  const words = isBinary(text) ? (text.match(/[ -~]{4,}/g) ?? []) : [];
+  return [valueText(bytes), ...(words.length === 0 ? [] : [valueText(Buffer.from(words.join(' ')))])].join(' ');
+}
+
+/** Returns the part of a body that is in the same write as its head, after a space. */
+function bodyText(bytes: Buffer): string {
+  const start = bytes.indexOf('\r\n\r\n') + 4;
+  const [sizeLine = '', size = ''] = /^([\da-f]+)\r\n/i.exec(bytes.toString('latin1', start, start + 12)) ?? [];
+  const body = bytes.subarray(start + sizeLine.length).subarray(0, size ? Number.parseInt(size, 16) : undefined);
+  return start < 4 || body.length === 0 ? '' : ` ${valueText(body)}`;
+}
+
+/** Expects each head at the start of a write. Any other write is a message, so this also serves unknown protocols. */
+export function httpDecoder(exchanges: Exchanges): Decoder {
+  const reading =
+    (head: RegExp, report: (text: string) => void): Consume =>
+    (bytes) => {
+      const start = bytes.toString('latin1', 0, 2048);
+      const [, line] = head.exec(start) ?? [];
+      if (line !== undefined) report(`${line}${bodyText(bytes)}`);
+      else if (!/^\s*0?\s*$/.test(start)) exchanges.send(payloadText(bytes));
+      return bytes.length;
+    };
+  return {
+    fromClient: reading(/^([A-Z]{3,7} \S+) HTTP\/1/, exchanges.request),
+    fromServer: reading(/^HTTP\/1\.\d (101|[2-5]\d\d)/, exchanges.respond),
+  };
+}

@@ -26,7 +26,7 @@ function readValue(bytes: Buffer, at: number, depth = 0): readonly [text: string
 }
 
 export function redisDecoder(exchanges: Exchanges): Decoder {
-  /** A subscriber gets messages that answer no request, so its later responses are not shown. */
+  /** A subscriber gets messages that answer no request, so its later requests are not shown. */
   let isSubscribed = false;
   return {
     fromClient(bytes) {
@@ -38,7 +38,8 @@ export function redisDecoder(exchanges: Exchanges): Decoder {
     },
     fromServer(bytes) {
       const [text, length = 0] = readValue(bytes, 0) ?? [];
-      if (text !== undefined && bytes.toString('latin1', 0, 1) !== '>') exchanges.respond(text);
+      const isPush = bytes.toString('latin1', 0, 1) === '>' || (isSubscribed && /^[ps]?message /.test(text ?? ''));
+      if (text !== undefined) exchanges[isPush ? 'send' : 'respond'](text);
       return length;
     },
   };

@@ -1,108 +1,168 @@
-/** Records the requests between nodes, for the trace of a finding. It must not change the run. */
+/** Records what programs do, for the trace of a finding. It must not change the run. */
+import { getOrInsert } from '../../../../checkers/group-by.ts';
+import { assertionPrefix } from '../../../../harness/assertions.ts';
 import type { ProgramStep } from '../../../../harness/program-steps.ts';
-import type { Incarnation } from '../incarnation.ts';
-import { issuingLineOf } from '../stack-traces.ts';
-import { type Consume, type Decoder, type Exchanges, httpDecoder } from './decoder.ts';
-import { isPostgres, postgresDecoder } from './postgres.ts';
-import { redisDecoder } from './redis.ts';
+import type { Op } from '../../../../history/op.ts';
+import type { Incarnation, Machine } from '../incarnation.ts';
+import type { World } from '../world.ts';
+import { type AddStep, Conversation, type OpenStep, type Side } from './conversation.ts';
+import { payloadText } from './decoder.ts';
+import { type Origin, Origins, type Purpose } from './origins.ts';
 
-const stepsMax = 50_000;
-/** A connection with a longer message is no longer decoded. */
-const messageBytesMax = 16 * 2 ** 20;
+const stepsMax = 100_000;
 
-/** One end of a connection. */
+/** One end of a connection, or a UDP socket. */
 export interface Speaker {
   readonly owner: Incarnation;
   readonly peer?: Speaker | undefined;
   readonly isEncrypted?: boolean;
 }
 
-interface Recorded extends Omit<ProgramStep, 'response'> {
-  /** `end` is the number of bytes that the server had sent once the response was complete. */
-  response?: { readonly text: string; readonly sentNs: number; readonly end: number; readonly server: Direction };
+interface Connection {
+  /** The end that spoke first. */
+  readonly client: Speaker;
+  readonly conversation: Conversation;
+  /** Absent until the connection has a step. The connections of clients have the number 0. */
+  number?: number;
+  /** The purpose of the client's latest write, and the line that issued it. */
+  origin: Origin;
 }
 
-/** The bytes that one end has sent. */
-class Direction {
-  readonly #consume: Consume;
-  /** Undefined once decoding has failed. */
-  #rest: Buffer | undefined = Buffer.alloc(0);
-  /** The number of bytes that were sent, and the number that the peer has read. */
-  sent = 0;
-  read = 0;
+/** A line that returns a connection to its pool may thereby send the request of another caller. */
+const handsOver = /release|\bend\b|close|destroy/i;
 
-  constructor(consume: Consume) {
-    this.#consume = consume;
-  }
-
-  push(bytes: Buffer): void {
-    this.sent += bytes.length;
-    let rest = this.#rest && Buffer.concat([this.#rest, bytes]);
-    try {
-      for (let length = 1; rest?.length && length > 0; rest = rest.subarray(length)) length = this.#consume(rest);
-    } catch {
-      // The protocol was guessed from the first bytes, and may be another one.
-      rest = undefined;
-    }
-    this.#rest = rest && rest.length <= messageBytesMax ? rest : undefined;
-  }
-}
-
-function decoderFor(first: Buffer, exchanges: Exchanges): Decoder {
-  if (isPostgres(first)) return postgresDecoder(exchanges);
-  return /^\*\d+\r\n\$/.test(first.toString('latin1', 0, 16)) ? redisDecoder(exchanges) : httpDecoder(exchanges);
-}
+const sourceFrame = /\sat (?!.*node:).*:\d+:\d+/;
 
 export class StepRecorder {
-  readonly #steps: Recorded[] = [];
-  readonly #directions = new WeakMap<Speaker, Direction>();
-  #connections = 0;
+  readonly steps: ProgramStep[] = [];
+  readonly #origins = new Origins();
+  readonly #connections = new Map<Speaker, Connection>();
+  /** The origins of the connections that have sent nothing yet. */
+  readonly #openers = new WeakMap<Speaker, Origin>();
+  readonly #harness: Incarnation;
+  readonly #isScenario: boolean;
+  #begunNs: number | undefined;
+  #numbered = 0;
+  #calls = 0;
 
-  /** The end that speaks first counts as the client. */
-  sent(from: Speaker, bytes: Buffer): void {
-    if (from.peer === undefined || from.isEncrypted) return;
-    if (!this.#directions.has(from)) this.#open(from, from.peer, bytes);
-    this.#directions.get(from)?.push(bytes);
+  /** @param isScenario Whether the clients' requests are steps too, because the history does not list them. */
+  constructor({ harness }: Pick<World, 'harness'>, isScenario: boolean) {
+    this.#harness = harness;
+    this.#isScenario = isScenario;
   }
 
-  /** Called when the peer of `from` has read some of its bytes. */
-  wasRead(from: Speaker, pieces: readonly Buffer[]): void {
-    const direction = this.#directions.get(from);
-    if (direction !== undefined) direction.read += pieces.reduce((sum, { length }) => sum + length, 0);
+  get hasBegun(): boolean {
+    return this.#begunNs !== undefined;
   }
 
-  /** Returns the requests since a time, from which their times count. */
-  stepsSince(beginNs: number): readonly ProgramStep[] {
-    return this.#steps
-      .filter(({ sentNs }) => sentNs >= beginNs)
-      .map(({ response, ...step }) => ({
-        ...step,
-        sentNs: step.sentNs - beginNs,
-        ...(response && {
-          response: {
-            text: response.text,
-            sentNs: response.sentNs - beginNs,
-            hasArrived: response.server.read >= response.end,
-          },
-        }),
-      }));
+  /** Starts to keep steps. Earlier traffic is only decoded, because a statement may have been prepared in it. */
+  begin(nowNs: number): void {
+    this.#begunNs = nowNs;
+    this.#origins.setEnabled(true);
   }
 
-  #open(client: Speaker, server: Speaker, first: Buffer): void {
-    const unanswered: Recorded[] = [];
-    const place = { from: client.owner.machine.id, to: server.owner.machine.id, connection: ++this.#connections };
-    const decoder = decoderFor(first, {
-      request: (request) => {
-        const step = { ...place, request, sentNs: client.owner.now, site: issuingLineOf(client.owner) };
-        unanswered.push(step);
-        if (this.#steps.length < stepsMax) this.#steps.push(step);
-      },
-      respond(text) {
-        const step = unanswered.shift();
-        if (step !== undefined) step.response = { text, sentNs: server.owner.now, end: replies.sent, server: replies };
-      },
-    });
-    const replies = new Direction(decoder.fromServer);
-    this.#directions.set(client, new Direction(decoder.fromClient)).set(server, replies);
+  stop(): void {
+    this.#origins.setEnabled(false);
+  }
+
+  /** Returns the program's time since the load began. */
+  timeOf({ now }: Incarnation): number {
+    return now - (this.#begunNs ?? 0);
+  }
+
+  during<Result>({ index, process }: Op, invoke: () => Result): Result {
+    return process === 'nemesis' ? invoke() : this.#origins.serving({ op: index }, invoke);
+  }
+
+  connecting(end: Speaker): void {
+    this.#openers.set(end, this.#origins.of(end.owner));
+  }
+
+  sent(from: Speaker, to: Machine, bytes: Buffer): void {
+    const { owner, peer } = from;
+    const origin = this.#originOfWrite(from);
+    if (peer === undefined || from.isEncrypted) {
+      const text = peer === undefined ? payloadText(bytes) : '(encrypted)';
+      this.#openers.delete(from);
+      if (this.#isShown(owner.machine, to, origin)) this.add(owner, { kind: 'message', to: to.id, text }, origin);
+      return;
+    }
+    const connection = getOrInsert(this.#connections, from, () => this.#open(from, peer, bytes));
+    const side = sideOf(from, connection);
+    if (side === 'fromClient') connection.origin = origin;
+    connection.conversation.sent(side, bytes, this.timeOf(owner));
+  }
+
+  /** Called when the peer of `from` is about to handle some of its bytes. */
+  wasRead(from: Speaker, sizeBytes: number): void {
+    const connection = this.#connections.get(from);
+    if (connection === undefined || from.peer === undefined) return;
+    connection.conversation.wasRead(sideOf(from, connection), sizeBytes);
+    this.#origins.reading(from.peer.owner, from === connection.client ? connection.origin.purpose : undefined);
+  }
+
+  /** Indented lines continue the previous step. Only the first source line of a stack trace is kept. */
+  logged(program: Incarnation, line: string): void {
+    if (line.trim() === '' || line.includes(assertionPrefix)) return;
+    const last: OpenStep | undefined = this.steps.at(-1);
+    const continues = last?.kind === 'log' && last.from === program.machine.id && last.sentNs === this.timeOf(program);
+    if (!continues || !/^[\s}]/.test(line)) this.add(program, { kind: 'log', text: line });
+    else if (!/^\s+at /.test(line) || (sourceFrame.test(line) && !sourceFrame.test(last.text))) last.text += line;
+  }
+
+  add(
+    program: Incarnation,
+    fields: Omit<ProgramStep, 'from' | 'sentNs'>,
+    { own, library, purpose }: Origin = this.#origins.of(program),
+  ): OpenStep {
+    // The line at which a library writes to a socket or a log says nothing.
+    const lines = [fields.kind === 'file' && library?.replace(/.*node_modules./, ''), own];
+    const site = lines.filter(Boolean).join(', from ') || undefined;
+    // A library that sends messages on its own, such as a broker, serves many ops at once.
+    const served = fields.kind === 'message' && own === undefined ? undefined : purpose;
+    const step = { ...fields, ...served, from: program.machine.id, sentNs: this.timeOf(program), site };
+    if (this.hasBegun && this.steps.length < stepsMax) this.steps.push(step);
+    else if (this.hasBegun) this.stop();
+    return step;
+  }
+
+  #originOfWrite(from: Speaker): Origin {
+    if (!this.hasBegun) return {};
+    const [current, opener] = [this.#origins.of(from.owner), this.#openers.get(from)];
+    // A request may have waited for its connection. Its line then is the one that connected.
+    const origin = current.own === undefined && opener?.purpose !== undefined ? opener : current;
+    return handsOver.test(origin.callee ?? '') ? {} : origin;
+  }
+
+  /** Status polls and audits are left out. */
+  #isShown(from: Machine, to: Machine, { purpose }: Origin): boolean {
+    return ![from, to].includes(this.#harness.machine) || (this.#isScenario && purpose !== undefined);
+  }
+
+  #open(client: Speaker, server: Speaker, first: Buffer): Connection {
+    let lastOrigin: Origin | undefined;
+    const add: AddStep = (side, kind, text) => {
+      const [{ owner }, { owner: receiver }] = side === 'fromClient' ? [client, server] : [server, client];
+      if (!this.hasBegun || !this.#isShown(owner.machine, receiver.machine, connection.origin)) return {} as OpenStep;
+      connection.number ??= client.owner === this.#harness ? 0 : ++this.#numbered;
+      this.#openers.delete(client);
+      const fields = { kind, to: receiver.machine.id, connection: connection.number, text };
+      if (side === 'fromServer') return this.add(owner, fields);
+      if (owner === this.#harness)
+        connection.origin = { ...connection.origin, purpose: this.#nextCall(connection.origin) };
+      // A library may put the requests of several callers into one write.
+      const origin = connection.origin === lastOrigin ? {} : connection.origin;
+      lastOrigin = connection.origin;
+      return this.add(owner, fields, origin);
+    };
+    const connection: Connection = { client, conversation: new Conversation(first, add), origin: {} };
+    this.#connections.set(server, connection);
+    return connection;
+  }
+
+  #nextCall({ purpose }: Origin): Purpose {
+    return { ...purpose, call: ++this.#calls };
   }
 }
+
+const sideOf = (end: Speaker, { client }: Connection): Side => (end === client ? 'fromClient' : 'fromServer');

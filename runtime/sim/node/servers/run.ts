@@ -25,7 +25,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
   const hosting = new SystemNodes(system, test, machines);
   const cluster = new PodCluster(test, machines, hosting, observer);
   const traffic = world.stateOf(trafficOf);
-  if (journal.programSteps !== undefined) traffic.recorder = new StepRecorder();
+  if (journal.programSteps !== undefined) traffic.recorder = new StepRecorder(world, test.scenario !== undefined);
   try {
     await cluster.start().catch((error: Error) => {
       if (!(error instanceof RuntimeFailed)) throw error;
@@ -61,6 +61,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       exits: hosting.exits,
     };
   } finally {
+    traffic.recorder?.stop();
     cluster.stop();
   }
 }

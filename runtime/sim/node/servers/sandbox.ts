@@ -12,6 +12,7 @@ import type { Machine } from '../incarnation.ts';
 import { NativeDisk } from '../native/disk.ts';
 import { nativeLaunchOf } from '../native/launch.ts';
 import { NativeProgram } from '../native/program.ts';
+import { recorderOf } from '../network/traffic.ts';
 import { Program, type Streams } from '../programs/program.ts';
 import { runAs } from '../running.ts';
 import { withoutSimulatorFrames } from '../stack-traces.ts';
@@ -66,6 +67,7 @@ export class SimulatedSandbox implements Sandbox {
     const log = (text: string): void => {
       const filtered = withoutSimulatorFrames(text);
       if (filtered === '' && text !== '') return;
+      if (this.#program !== undefined) recorderOf(this.#program)?.logged(this.#program, filtered);
       // A native program's line arrives during a step, in which a trigger could not kill it.
       if (isNative) world.at((this.#program as NativeProgram).now, harness, () => line(filtered));
       else runAs(harness, () => line(filtered));

@@ -1,22 +1,22 @@
 import { expect, test } from 'vitest';
-import { programEvents } from '../../../../reports/explain/program-events.ts';
-import { StepRecorder } from './step-recorder.ts';
+import { registerSecret } from '../../../../harness/secrets.ts';
+import { Conversation } from './conversation.ts';
 
 /** Records alternating writes of a client and a server, each in pieces of a size, and returns the steps. */
 function record(writes, pieceBytes, { isLastRead = true } = {}) {
-  const recorder = new StepRecorder();
-  const ends = ['app1', 'db1'].map((id) => ({ owner: { now: 0, machine: { id }, stateOf: () => new Set() } }));
-  [ends[0].peer, ends[1].peer] = [ends[1], ends[0]];
+  const steps = [];
+  const add = (_, kind, text) => steps[steps.push({ kind, text }) - 1];
+  const conversation = new Conversation(Buffer.from(writes[0], 'latin1'), add);
   for (const [i, write] of writes.entries()) {
-    const bytes = Buffer.from(write, 'latin1');
-    const size = i === 0 ? bytes.length : pieceBytes;
-    for (let at = 0; at < bytes.length; at += size) recorder.sent(ends[i % 2], bytes.subarray(at, at + size));
-    if (isLastRead || i < writes.length - 1) recorder.wasRead(ends[i % 2], [bytes]);
+    const [bytes, side] = [Buffer.from(write, 'latin1'), i % 2 === 0 ? 'fromClient' : 'fromServer'];
+    for (let at = 0; at < bytes.length; at += pieceBytes)
+      conversation.sent(side, bytes.subarray(at, at + pieceBytes), 0);
+    if (isLastRead || i < writes.length - 1) conversation.wasRead(side, bytes.length);
   }
-  return recorder.stepsSince(0);
+  return steps;
 }
 
-const exchangesOf = (steps) => steps.map(({ request, response }) => `${request} => ${response?.text}`);
+const exchangesOf = (steps) => steps.map(({ text, response }) => `${text} => ${response?.text}`);
 
 const int32 = (value) => Buffer.from(Int32Array.of(value).buffer).reverse().toString('latin1');
 const message = (type, body = '') => `${type}${int32(4 + body.length)}${body}`;
@@ -55,9 +55,28 @@ test.each([1, 1000])('decodes pipelined commands of Redis from pieces of %i byte
   ]);
 });
 
-test('shows no requests for an unknown protocol, and marks a response that never arrived', () => {
-  expect(record(['\x10\x0e\0\x04MQTT', '\x20\x02\0\0'], 1000)).toEqual([]);
-  const steps = record(['POST /charge HTTP/1.1\r\n\r\n', 'HTTP/1.1 201 Created\r\n\r\n'], 1000, { isLastRead: false });
-  const [event] = programEvents(steps, { length: 0 }, Number.POSITIVE_INFINITY);
-  expect(event.lines(1)).toEqual(['app1 → db1 #1: POST /charge', '→ 201, but this response never arrived']);
+test.each([1, 1000])('decodes packets of MQTT from pieces of %i bytes, without passwords', (pieceBytes) => {
+  const writes = ['\x10\x10\0\x04MQTT\x04hunter234', '\x20\x02\0\0', '\x34\x07\0\x01q\0\x09hi', '\x50\x02\0\x09'];
+  const texts = record(writes, pieceBytes).map(({ text }) => text);
+  expect(texts).toEqual(['CONNECT', 'CONNACK', 'PUBLISH id 9 with QoS 2 to q: hi', 'PUBREC id 9']);
+});
+
+test('shows the words in the messages of an unknown protocol', () => {
+  expect(record(['\0\x01seat\x02\x03taken'], 1000)).toMatchObject([{ kind: 'message', text: '(13 bytes) seat taken' }]);
+});
+
+test('shows HTTP bodies without headers, and marks a response that never arrived', () => {
+  const writes = [
+    'POST /charge HTTP/1.1\r\nCookie: a\r\n\r\n{"cents":5}',
+    'HTTP/1.1 201 Created\r\n\r\n2\r\nok\r\n0\r\n\r\n',
+  ];
+  const steps = record(writes, 1000, { isLastRead: false });
+  expect(steps).toMatchObject([{ text: 'POST /charge {"cents":5}', response: { text: '201 ok' }, isLost: true }]);
+  expect(record(writes, 1000)[0].isLost).toBe(false);
+});
+
+test('masks a secret that the limit on length would cut', () => {
+  registerSecret('correct-horse-battery');
+  const [{ text }] = record([command('SET', `${'x'.repeat(190)}correct-horse-battery`)], 1000);
+  expect(text).not.toContain('correct');
 });

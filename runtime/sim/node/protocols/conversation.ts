@@ -1,0 +1,79 @@
+/** Turns the bytes of one connection into steps. It guesses the protocol from the client's first bytes. */
+import type { ProgramStep } from '../../../../harness/program-steps.ts';
+import { type Decoder, type Exchanges, httpDecoder } from './decoder.ts';
+import { isMqtt, mqttDecoder } from './mqtt.ts';
+import { isPostgres, postgresDecoder } from './postgres.ts';
+import { redisDecoder } from './redis.ts';
+
+/** A connection with a longer message is no longer decoded. */
+const messageBytesMax = 16 * 2 ** 20;
+
+export type OpenStep = { -readonly [Field in keyof ProgramStep]: ProgramStep[Field] };
+
+export type Side = 'fromClient' | 'fromServer';
+
+/** Records a step that the side has just sent, and returns it. */
+export type AddStep = (side: Side, kind: 'request' | 'message', text: string) => OpenStep;
+
+/** The bytes that one side has sent. */
+class Direction {
+  /** The start of an incomplete message. Undefined once decoding has failed. */
+  rest: Buffer | undefined = Buffer.alloc(0);
+  sentBytes = 0;
+  readBytes = 0;
+  /** The messages and responses that the other side has not read, each with the value of `sentBytes` at its end. */
+  readonly unread: { readonly step: OpenStep; readonly end: number }[] = [];
+}
+
+function decoderFor(first: Buffer, exchanges: Exchanges): Decoder {
+  if (isPostgres(first)) return postgresDecoder(exchanges);
+  if (isMqtt(first)) return mqttDecoder(exchanges);
+  return /^\*\d+\r\n\$/.test(first.toString('latin1', 0, 16)) ? redisDecoder(exchanges) : httpDecoder(exchanges);
+}
+
+export class Conversation {
+  readonly #directions = { fromClient: new Direction(), fromServer: new Direction() };
+  readonly #decoder: Decoder;
+  #side: Side = 'fromClient';
+  #nowNs = 0;
+
+  constructor(first: Buffer, add: AddStep) {
+    const unanswered: OpenStep[] = [];
+    this.#decoder = decoderFor(first, {
+      request: (text) => void unanswered.push(add(this.#side, 'request', text)),
+      respond: (text) => {
+        const step = unanswered.shift();
+        if (step !== undefined) this.#dispatch(Object.assign(step, { response: { text, sentNs: this.#nowNs } }));
+      },
+      send: (text) => this.#dispatch(add(this.#side, 'message', text)),
+    });
+  }
+
+  sent(side: Side, bytes: Buffer, nowNs: number): void {
+    const direction = this.#directions[side];
+    [this.#side, this.#nowNs] = [side, nowNs];
+    direction.sentBytes += bytes.length;
+    let rest = direction.rest && Buffer.concat([direction.rest, bytes]);
+    try {
+      for (let length = 1; rest?.length && length > 0; rest = rest.subarray(length)) length = this.#decoder[side](rest);
+    } catch {
+      // The protocol was guessed, and may be another one.
+      rest = undefined;
+    }
+    direction.rest = rest && rest.length <= messageBytesMax ? rest : undefined;
+  }
+
+  /** Notes that the other side has read more of what `side` sent. */
+  wasRead(side: Side, sizeBytes: number): void {
+    const direction = this.#directions[side];
+    direction.readBytes += sizeBytes;
+    const { unread, readBytes } = direction;
+    for (; unread[0] !== undefined && unread[0].end <= readBytes; unread.shift()) unread[0].step.isLost = false;
+  }
+
+  #dispatch(step: OpenStep): void {
+    const { unread, sentBytes } = this.#directions[this.#side];
+    step.isLost = true;
+    unread.push({ step, end: sentBytes });
+  }
+}
