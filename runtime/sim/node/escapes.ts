@@ -15,8 +15,9 @@ export function reportEscape(incarnation: Incarnation, action: string): Error {
   const { own, library } = callSiteOf(incarnation);
   const site = own && library ? `${library} (from ${own})` : (own ?? library);
   const subject = incarnation === world.harness ? "the target's client code" : machine.id;
+  const alternative = incarnation === world.harness ? '' : "add simulator: 'native' to the plan, or ";
   const error = SpecError.unsupported(
-    `${subject} ${action}${site === undefined ? '' : ` at ${site}`}, which the simulator does not support: use a real runtime, such as --runtime process or docker`,
+    `${subject} ${action}${site === undefined ? '' : ` at ${site}`}, which the simulator does not support: ${alternative}use a real runtime, such as --runtime process or docker`,
   );
   const rule = incarnation.stateOf(escapeRule);
   rule.hasEscaped = true;
