@@ -18,7 +18,12 @@ const systems = [
 ];
 
 /** Tests that run native programs in the simulator. They are CPU-bound, and would starve servers in real time. */
-const native = [...testsOf('targets/real/databases'), 'cli/rules.test.ts', 'examples/native-programs.test.ts'];
+const native = [
+  ...testsOf('targets/real/databases'),
+  'cli/rules.test.ts',
+  'examples/native-programs.test.ts',
+  'examples/ten-bugs.test.ts',
+];
 
 /** Tests of client programs, which must start within an op timeout in real time. They run alone. */
 const clientPrograms = ['examples/examples.test.ts'];

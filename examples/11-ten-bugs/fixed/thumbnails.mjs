@@ -1,0 +1,23 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { inBackground } from '../lib/background.mjs';
+import { serve } from '../lib/http.mjs';
+import { redis } from '../lib/redis.mjs';
+
+const resize = () => sleep(200);
+
+async function upload({ id }) {
+  await redis.rpush('uploads', id);
+  return id;
+}
+
+async function work() {
+  const id = await redis.lindex('uploads', 0);
+  if (id === null) return false;
+  await resize(id);
+  await redis.sadd('thumbnails', id);
+  await redis.lrem('uploads', 1, id);
+  return true;
+}
+
+void inBackground(500, work);
+serve({ 'POST /images': upload, 'GET /thumbnails': () => redis.smembers('thumbnails') });

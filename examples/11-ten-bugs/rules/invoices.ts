@@ -1,0 +1,8 @@
+import assert from 'node:assert/strict';
+import type { Scenario } from 'ftest';
+import { forIds, send } from '../lib/requests.ts';
+
+export const invoices: Scenario = async ({ url }) => {
+  const numbers = await forIds(10, 150, () => send('POST', url('app', '/invoices')));
+  assert.equal(new Set(numbers).size, numbers.length, `the invoices have the numbers ${numbers.join(', ')}`);
+};

@@ -1,0 +1,11 @@
+import assert from 'node:assert/strict';
+import type { Scenario } from 'ftest';
+import { forIds, send } from '../lib/requests.ts';
+
+export const logins: Scenario = async ({ url, eventually }) => {
+  const logIn = (user: number) => send('POST', url('app', `/login?user=${user}`));
+  await forIds(6, 300, logIn);
+  await eventually(() => forIds(6, 0, (user) => forIds(2, 0, () => logIn(user))));
+  for (let user = 1; user <= 6; user++)
+    await eventually(async () => assert.ok(await logIn(user), `user ${user} cannot log in`));
+};

@@ -1,0 +1,6 @@
+import type { Scenario } from 'ftest';
+import { forIds, send } from '../lib/requests.ts';
+
+export const search: Scenario = async ({ url }) => {
+  await forIds(4, 0, (id) => send('POST', url('app', `/articles?title=news-${id}`)));
+};

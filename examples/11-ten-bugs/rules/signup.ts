@@ -1,0 +1,6 @@
+import type { Scenario } from 'ftest';
+import { forIds, send } from '../lib/requests.ts';
+
+export const signup: Scenario = async ({ url }) => {
+  await forIds(6, 300, (id) => send('POST', url('app', `/users?id=${id}`)));
+};
