@@ -141,7 +141,7 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
   init: {
     summary: 'create a first test and a CI job for your system',
     description:
-      'For a Compose stack, creates a client and a GitHub workflow in the current folder, and adds the store to .gitignore. For other systems, creates ftest.config.ts, a Vitest test, and a GitHub workflow. Never overwrites a file. On a terminal, it prompts for settings that are not given as options.',
+      'For a Node.js application, finds its command, databases, migrations, and variables, and creates a target with a scenario. For a Compose stack, creates a client and a GitHub workflow in the current folder, and adds the store to .gitignore. For other systems, creates ftest.config.ts, a Vitest test, and a GitHub workflow. Never overwrites a file. On a terminal, it prompts for settings that are not given as options.',
   },
   doctor: {
     summary: 'check which runtimes and faults work here',

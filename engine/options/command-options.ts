@@ -207,9 +207,9 @@ export const commandOptions = {
   },
   kind: {
     flags: '--kind <kind>',
-    type: types.oneOf(['stack', 'service', 'state-machine']),
+    type: types.oneOf(['app', 'stack', 'service', 'state-machine']),
     group: 'Target',
-    help: 'stack (a Compose file), service (a program with an HTTP or TCP API), or state-machine (a protocol for the simulator) (default: service with --command or --port, stack if there is a Compose file, otherwise state-machine)',
+    help: 'app (a Node.js application), stack (a Compose file), service (a program with an HTTP or TCP API), or state-machine (a protocol for the simulator) (default: service with --command or --port, app for a Node.js project with PostgreSQL or Redis unless its Compose file builds an image, stack if there is a Compose file, otherwise state-machine)',
     commands: ['init'],
   },
   language: {

@@ -116,8 +116,9 @@ const rows = {
     group: 'Workload',
     help: "the ops that clients perform, and their checkers (default: the target's default)",
     commonHelp: 'the ops that clients perform, and their checkers',
-    commands: [...allTestCommands, 'check'],
+    commands: [...allTestCommands, 'check', 'init'],
     variants: {
+      init: { help: "the workload of the stack's client: register or tasks (default: register)" },
       bin: {
         flags: '-w, --workload <name>',
         help: 'the ops that clients perform, and their checkers',
@@ -563,7 +564,8 @@ const rows = {
     flags: '--audit <file>',
     group: 'Verdict',
     help: 'a file of PostgreSQL queries that must return no rows, each after a comment "-- always: RULE" or "-- eventually: RULE"',
-    commands: ['test', 'explore'],
+    commands: ['test', 'explore', 'init'],
+    variants: { init: { help: 'the audit of the stack, which is created unless it exists' } },
     misuse: (_, system) =>
       system?.kind === 'server' || system?.kind === 'existing-cluster'
         ? undefined

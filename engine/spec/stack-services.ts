@@ -7,6 +7,7 @@ import { declaredPorts, type Service } from '../../runtime/real/compose/project.
 export interface StackServices {
   /** The services that keep running. The most likely entry point of the application comes first. */
   readonly names: readonly string[];
+  readonly hasPostgres: boolean;
   /** Throws a SpecError unless clients can call these services, each given as `name` or `name:port`. */
   check(calledServices: readonly string[]): void;
 }
@@ -29,6 +30,7 @@ export async function readStackServices(compose: readonly string[]): Promise<Sta
   };
   return {
     names: [...ports.keys()].sort((a, b) => rank(b) - rank(a)),
+    hasPostgres: [...ports.values()].some((known) => known.includes(5432)),
     check(calledServices) {
       const problems = calledServices
         .filter((name) => ports.get(name)?.length === 0)

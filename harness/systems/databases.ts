@@ -15,6 +15,8 @@ export interface PostgresDatabase extends DatabaseSettings {
   readonly schema?: string;
   /** A command that runs once, after `schema`, with `DATABASE_URL` and the `PG` variables set. */
   readonly migrate?: readonly string[];
+  /** Returns more variables for `migrate`, given the database's URL. */
+  readonly migrateEnvironment?: (url: string) => Readonly<Record<string, string>>;
   /** The files and folders on which the result of `migrate` depends. Default: the source files in the working directory. */
   readonly inputs?: readonly string[];
 }

@@ -24,19 +24,19 @@ export type FileName = (typeof fileNames)[number];
 /** The name that the templates give to the target of each kind. */
 export const targetNames: Readonly<Record<Kind, string>> = { service: 'my-service', 'state-machine': 'my-protocol' };
 
-/** Fills in a template. `isLocked` says whether the project has an npm lock file, which `npm ci` requires. */
-export function contentOf(name: FileName, system: UserSystem, hasLockFile: boolean): string {
+/** Fills in a template. `hasLockFile` says whether the project has an npm lock file, which `npm ci` requires. */
+export function contentOf(name: FileName, system: UserSystem | { readonly kind: 'app' }, hasLockFile: boolean): string {
   const text = readFileSync(new URL(`../../templates/${system.kind}/${name}`, import.meta.url), 'utf8');
   if (name === '.github/workflows/ftest.yml') return hasLockFile ? text : text.replace('npm ci', 'npm install');
   if (name !== 'ftest.config.ts' || system.kind !== 'service') return text;
   return withConstant(withConstant(text, 'port', String(system.port)), 'command', quoted(system.command));
 }
 
-function withConstant(text: string, name: string, value: string): string {
+export function withConstant(text: string, name: string, value: string): string {
   return text.replace(new RegExp(`^const ${name} = .*;$`, 'm'), () => `const ${name} = ${value};`);
 }
 
-const quoted = (text: string): string => {
+export const quoted = (text: string): string => {
   const literal = JSON.stringify(text);
   return /['\\]/.test(literal) ? literal : `'${text}'`;
 };

@@ -26,7 +26,7 @@ const kindOf: AnswerParser<Kind> = (text) => {
 
 const portOf: AnswerParser<number> = (text) => commandOptions.port.type.parse(text, '--port');
 
-/** Asks one question. An empty answer selects `usually`. */
+/** Asks one question. An empty answer selects the default. */
 export type Ask = <Answer>(question: string, defaultAnswer: string, parse: AnswerParser<Answer>) => Promise<Answer>;
 
 const kindQuestion = `What do you want to test?

@@ -82,14 +82,14 @@ describe.skipIf(!hasCompose)('in a folder with a Compose file', () => {
     expect(readdirSync(cwd)).toEqual(['docker-compose.yml']);
   });
 
-  test('asks for the service and the language, and repeats a question after an invalid answer', async () => {
+  test('asks for the service, language, workload, and audit, and repeats a question after an invalid answer', async () => {
     const [input, output] = [new PassThrough(), new PassThrough({ encoding: 'utf8' })];
-    const answers = ['wbe', 'a-database', 'cobol', 'JavaScript'];
+    const answers = ['wbe', 'a-database', 'cobol', 'JavaScript', 'bank', 'tasks', ''];
     output.on('data', (said) => said.endsWith('] ') && input.write(`${answers.shift()}\n`));
     const before = process.cwd();
     process.chdir(project().cwd);
     const printed = await initStack({}, { input, output }).finally(() => process.chdir(before));
-    expect(printed).toContain('--service a-database --client ./client.mjs');
+    expect(printed).toContain('--service a-database --client ./client.mjs --workload tasks --audit audit.sql');
   });
 });
 
@@ -114,7 +114,7 @@ test.for(Object.keys(commands))(
     // The key is the status of the response, and 0 drops the connection instead.
     const server = createServer(async (request, response) => {
       requests.push([request.method, JSON.parse((await text(request)) || 'null')]);
-      const status = Number(request.url.split('/').at(-1));
+      const status = Number(/^\/registers\/(\d+)/.exec(request.url)?.[1] ?? 200);
       if (status === 0) response.destroy();
       else response.writeHead(status).end('0');
     });
@@ -134,11 +134,13 @@ test.for(Object.keys(commands))(
         ['read', 500, null, { type: 'fail' }],
         ['write', 500, 3, { type: 'info' }],
         ['write', 0, 4, { type: 'info' }],
+        ['add', undefined, 7, { type: 'ok' }],
+        ['read', undefined, null, { type: 'ok' }],
       ]);
     } finally {
       await new Promise((resolve) => server.close(resolve));
     }
-    expect(requests).toHaveLength(7);
+    expect(requests).toHaveLength(9);
     expect(requests.slice(0, 3)).toEqual([
       ['GET', null],
       ['PUT', 0],

@@ -13,8 +13,12 @@ import { hasLockFile, ignoreInGit, projectDependencies, refuseToReplace, write }
 type Language = NonNullable<Options<'init'>['language']>;
 
 const extensions: Readonly<Record<Language, string>> = { python: 'py', go: 'go', javascript: 'mjs' };
+const auditFile = 'audit.sql';
 const jobFile = '.github/workflows/ftest.yml';
 const compiledClient = 'ftest-client';
+
+const templateOf = (name: string): string =>
+  readFileSync(new URL(`../../templates/stack/${name}`, import.meta.url), 'utf8');
 
 /** Returns the value for `--compose` that selects the files which Compose itself would use in this folder. */
 export function findComposeFiles(): string | undefined {
@@ -50,6 +54,10 @@ export async function initStack(options: Options<'init'>, streams: Streams | und
     stack.check(text.split(','));
     return text;
   };
+  const readWorkload = (text: string): string => {
+    if (text === 'register' || text === 'tasks') return text;
+    throw BadInput.invalidValue(`init writes a client for register or tasks, not for ${JSON.stringify(text)}`);
+  };
   const defaults: string[] = [];
   const questions = async (ask: (flag: string) => Ask) => ({
     service:
@@ -65,8 +73,23 @@ export async function initStack(options: Options<'init'>, streams: Streams | und
       (await ask('language')('Which language for the client: python, go, or javascript?', projectLanguage(), (text) =>
         commandOptions.language.type.parse(text.toLowerCase(), '--language'),
       )),
+    workload: readWorkload(
+      options.workload ??
+        (await ask('workload')(
+          'Which workload: register (a key-value store) or tasks (a queue)?',
+          'register',
+          readWorkload,
+        )),
+    ),
+    audit:
+      options.audit ??
+      (streams && stack.hasPostgres && !existsSync(auditFile)
+        ? await ask('audit')('Check rules in PostgreSQL with an audit?', 'yes', (text) =>
+            /^y/i.test(text) ? auditFile : undefined,
+          )
+        : undefined),
   });
-  const { service, language } = await (streams === undefined
+  const { service, language, workload, audit } = await (streams === undefined
     ? questions((flag) => async (_question, defaultAnswer, parse) => {
         defaults.push(`  --${flag} ${defaultAnswer}`);
         return parse(defaultAnswer);
@@ -81,17 +104,21 @@ export async function initStack(options: Options<'init'>, streams: Streams | und
   const build = language === 'go' ? `go build -o ${compiledClient} ${client}` : undefined;
   const args = [
     ...['--compose', compose, '--service', service, '--client', `./${build ? compiledClient : client}`],
-    ...['--workload', 'register', '--nemesis', 'partition,kill', ...(store === 'store' ? [] : ['--store', store])],
+    ...['--workload', workload, ...(audit === undefined ? [] : ['--audit', audit])],
+    ...['--nemesis', 'partition,kill', ...(store === 'store' ? [] : ['--store', store])],
   ]
     .map(shellWord)
     .join(' ');
   const isInstalled = projectDependencies().includes('ftest');
   write(jobFile, jobOf({ args, build, store, isInstalled }));
-  write(client, readFileSync(new URL(`../../templates/stack/${template}`, import.meta.url), 'utf8'));
+  write(client, templateOf(template));
+  const writesAudit = audit !== undefined && !existsSync(audit);
+  if (writesAudit) write(audit, templateOf(auditFile));
   const ignored = ignoreInGit([`/${store}/`, ...(build ? [`/${compiledClient}`] : [])]);
 
   const rows = [
     [client, 'your client; the comments that start with "Edit" say what to change'],
+    ...(writesAudit ? [[audit, 'your rules, as queries that must return no rows']] : []),
     [jobFile, `a GitHub Actions workflow${isInstalled ? '' : '; edit it to name your copy of ftest'}`],
   ];
   const parts = [
@@ -99,7 +126,11 @@ export async function initStack(options: Options<'init'>, streams: Streams | und
     ...(ignored.length === 0 ? [] : [`Added to .gitignore: ${ignored.join(', ')}`]),
     ...(defaults.length === 0 ? [] : [`Defaults used:\n${defaults.join('\n')}`]),
     `Next, adapt ${client} to the API of ${service} and run:\n${build ? `  ${build}\n` : ''}  ${asTyped(`ftest ${args}`)}`,
-    `For a quick first run, omit --nemesis and add --time-limit 10 --settle 2.\nIf ${service} is not a key-value store, choose from ${asTyped('ftest list workloads')}, and change\n--workload in the workflow too.`,
+    `For a quick first run, omit --nemesis and add --time-limit 10 --settle 2.`,
+    `The client supports --workload register for a key-value store, and --workload tasks for a queue.\n${asTyped('ftest list workloads')} shows the others. Change --workload in the workflow too.`,
+    ...(stack.hasPostgres && audit === undefined
+      ? ['To check rules in PostgreSQL, add --audit FILE. See docs/guides/rules.md in the ftest package.']
+      : []),
   ];
   return `${parts.join('\n\n')}\n`;
 }

@@ -46,12 +46,23 @@ function withWriteErrors<Result>(name: string, action: () => Result): Result {
 /** Whether the project has an npm lock file, which `npm ci` requires. */
 export const hasLockFile = (): boolean => ['package-lock.json', 'npm-shrinkwrap.json'].some((name) => existsSync(name));
 
-/** Returns the dependencies in package.json, or none if it is missing or invalid. */
-export function projectDependencies(): readonly string[] {
+interface Manifest {
+  readonly main?: string;
+  readonly scripts?: Readonly<Record<string, string>>;
+  readonly dependencies?: object;
+  readonly devDependencies?: object;
+}
+
+/** Returns the contents of package.json, or nothing if it is missing or invalid. */
+export function readManifest(): Manifest {
   try {
-    const { dependencies, devDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
-    return Object.keys({ ...dependencies, ...devDependencies });
+    return JSON.parse(readFileSync('package.json', 'utf8')) ?? {};
   } catch {
-    return [];
+    return {};
   }
+}
+
+export function projectDependencies(): readonly string[] {
+  const { dependencies, devDependencies } = readManifest();
+  return Object.keys({ ...dependencies, ...devDependencies });
 }

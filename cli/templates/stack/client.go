@@ -1,6 +1,6 @@
 //go:build ignore
 
-// A client for ftest's register workload. Adapt the parts marked "Edit" to your service. The build tag above keeps this
+// A client for the workloads register and tasks. Adapt the parts marked "Edit" to your service. The build tag above keeps this
 // file out of your own package.
 //
 // ftest writes one op per line to stdin, and reads one outcome per line from stdout. Write logs to stderr.
@@ -8,6 +8,8 @@
 //	{"f": "read", "key": 0, "value": null}    answer with the value, or nil if it was never written
 //	{"f": "write", "key": 0, "value": 3}
 //	{"f": "cas", "key": 0, "value": [3, 4]}   set the key to 4 only if it is 3
+//	{"f": "add", "value": 7}                  tasks: submit task 7
+//	{"f": "read", "value": null}              tasks: list each task once for every time that it took effect
 //
 // An outcome is "ok" if the op happened, "fail" if it certainly did not, and "info" if that is unknown. Never retry an
 // op. For other workloads, see docs/guides/clients.md in the ftest package.
@@ -37,6 +39,12 @@ type outcome struct {
 
 // Edit: the method, path, and JSON body of each op. A key is an integer or a string.
 func requestOf(o op) (method, path string, body any) {
+	if o.F == "add" {
+		return "POST", "/tasks", o.Value
+	}
+	if o.Key == nil {
+		return "GET", "/effects", nil
+	}
 	path = fmt.Sprintf("/registers/%v", o.Key)
 	switch o.F {
 	case "read":

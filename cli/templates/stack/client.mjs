@@ -1,11 +1,13 @@
 #!/usr/bin/env node
-// A client for ftest's register workload. Adapt the parts marked "Edit" to your service.
+// A client for the workloads register and tasks. Adapt the parts marked "Edit" to your service.
 //
 // ftest writes one op per line to stdin, and reads one outcome per line from stdout. Write logs to stderr.
 //
 //     {"f": "read", "key": 0, "value": null}    answer with the value, or null if it was never written
 //     {"f": "write", "key": 0, "value": 3}
 //     {"f": "cas", "key": 0, "value": [3, 4]}   set the key to 4 only if it is 3
+//     {"f": "add", "value": 7}                  tasks: submit task 7
+//     {"f": "read", "value": null}              tasks: list each task once for every time that it took effect
 //
 // An outcome is "ok" if the op happened, "fail" if it certainly did not, and "info" if that is unknown. Never retry an
 // op. For other workloads, see docs/guides/clients.md in the ftest package.
@@ -16,6 +18,8 @@ import { text } from 'node:stream/consumers';
 
 /** Edit: the method, path, and JSON body of each op. A key is an integer or a string. */
 function requestOf({ f, key, value }) {
+  if (f === 'add') return { method: 'POST', path: '/tasks', body: value };
+  if (key === undefined || key === null) return { method: 'GET', path: '/effects' };
   const path = `/registers/${encodeURIComponent(key)}`;
   if (f === 'read') return { method: 'GET', path };
   if (f === 'write') return { method: 'PUT', path, body: value };

@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
-"""A client for ftest's register workload. Adapt the parts marked "Edit" to your service.
+"""A client for the workloads register and tasks. Adapt the parts marked "Edit" to your service.
 
 ftest writes one op per line to stdin, and reads one outcome per line from stdout. Write logs to stderr.
 
     {"f": "read", "key": 0, "value": null}    answer with the value, or None if it was never written
     {"f": "write", "key": 0, "value": 3}
     {"f": "cas", "key": 0, "value": [3, 4]}   set the key to 4 only if it is 3
+    {"f": "add", "value": 7}                  tasks: submit task 7
+    {"f": "read", "value": null}              tasks: list each task once for every time that it took effect
 
 An outcome is "ok" if the op happened, "fail" if it certainly did not, and "info" if that is unknown. Never retry an op.
 For other workloads, see docs/guides/clients.md in the ftest package.
@@ -18,6 +20,10 @@ import sys
 
 def request_of(f, key, value):
     """Edit: the method, path, and JSON body of each op. A key is an integer or a string."""
+    if f == "add":
+        return "POST", "/tasks", value
+    if key is None:
+        return "GET", "/effects", None
     path = f"/registers/{key}"
     if f == "read":
         return "GET", path, None

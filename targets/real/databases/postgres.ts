@@ -49,6 +49,7 @@ export const postgresKind: DatabaseKind<PostgresDatabase> = {
   fields: {
     schema: ['the path of a SQL file or a folder', (value) => typeof value === 'string'],
     migrate: ["a command such as ['npx', 'prisma', 'migrate', 'deploy']", isWords],
+    migrateEnvironment: ['a function from the URL to variables', (value) => typeof value === 'function'],
     inputs: ['an array of paths', isWords],
   },
   refusalOf: (setting) =>
@@ -101,9 +102,10 @@ function plan(database: PostgresDatabase, { ports, folder }: Placement): Contain
 }
 
 function preparationOf(database: PostgresDatabase, settings: string): Preparation {
-  const { schema, migrate } = database;
+  const { schema, migrate, migrateEnvironment } = database;
+  const anyUrl = urlOf('postgres', 'db', { [databasePorts.postgres]: databasePorts.postgres });
   return {
-    key: () => JSON.stringify([settings, migrate, inputsHashOf(database)]),
+    key: () => JSON.stringify([settings, migrate, migrateEnvironment?.(anyUrl), inputsHashOf(database)]),
     async run(server, execute, signal) {
       const url = urlAt(server);
       const using = (work: (client: PostgresClient) => Promise<unknown>) => usingPostgres(url, work, signal);
@@ -113,7 +115,8 @@ function preparationOf(database: PostgresDatabase, settings: string): Preparatio
       }
       if (schema !== undefined) await applySchema(schema, using);
       const variables = { PGHOST: server.host, PGPORT: new URL(url).port, PGUSER: 'postgres', PGDATABASE: 'postgres' };
-      if (migrate !== undefined) await execute(migrate, { DATABASE_URL: url, ...variables });
+      if (migrate !== undefined)
+        await execute(migrate, { DATABASE_URL: url, ...variables, ...migrateEnvironment?.(url) });
       // Only a signal shuts the server down cleanly. It ends this connection, so the statement fails.
       const stop = "COPY (SELECT WHERE false) TO PROGRAM 'read -r pid < postmaster.pid; kill -INT $pid'";
       await using((client) => client.query(stop)).catch(() => {});
