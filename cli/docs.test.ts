@@ -18,6 +18,7 @@ import { ftest, temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
 import { specOfCommand } from './testing/spec-of.ts';
 
+const appTutorial = 'docs/tutorial-app.md';
 const scratch = temporaryFolder();
 let folders = 0;
 
@@ -54,6 +55,8 @@ const normalized = (text) =>
 
 async function follow(page) {
   const cwd = newFolder();
+  if (page === appTutorial)
+    writeFileSync(join(cwd, 'package.json'), '{ "dependencies": { "express": "*", "pg": "*" } }');
   let run = ftestHere;
   let output: string | undefined;
   for (const block of codeBlocks(page)) {
@@ -82,14 +85,13 @@ async function follow(page) {
   return cwd;
 }
 
-const databasesGuide = 'docs/guides/databases.md';
-const runnable = pages().filter((page) => page !== databasesGuide && codeBlocks(page).some(isRunnable));
+const runnable = pages().filter((page) => page !== appTutorial && codeBlocks(page).some(isRunnable));
 const always = ['README.md', 'docs/guides/checking-histories.md'];
 const others = runnable.filter((page) => ![...always, 'docs/tutorial.md'].includes(page));
 
 test.each([...always, ...sampled(others, 5)])('the commands of %s end as it says', follow);
 
-test.skipIf(!canSimulate)(`the commands of ${databasesGuide} end as it says`, () => follow(databasesGuide));
+test.skipIf(!canSimulate)(`the commands of ${appTutorial} end as it says`, () => follow(appTutorial));
 
 test('every step of the tutorial works, including its CI job', async () => {
   const cwd = await follow('docs/tutorial.md');
@@ -105,7 +107,7 @@ test('every step of the tutorial works, including its CI job', async () => {
 test('every command that runs a built-in target is accepted, even if its server is missing', async () => {
   const registry = createRegistry();
   const commands = pages().flatMap((page) => blocksIn(page, 'sh').flatMap(({ text }) => commandsIn(text)));
-  const custom = ['late-store', 'replicas', 'my-protocol', 'my-counter', 'one-keeper', '--compose'];
+  const custom = ['late-store', 'replicas', 'my-protocol', 'my-counter', 'wallet', 'one-keeper', '--compose'];
   const runs = commands.filter(([first]) => ![...commandNames, ...custom].includes(first));
   expect(runs.length).toBeGreaterThan(50);
   for (const [target, ...options] of runs) {
