@@ -56,9 +56,11 @@ export async function describeCommits(
       `SELECT ${client.escapeLiteral(name)} || ' ' || to_json(ftest_row) AS text FROM ONLY ${name} AS ftest_row WHERE xmin::text = ANY($1)`,
   );
   const { rows } =
-    selects.length === 0 ? { rows: [] } : await client.query(`${selects.join(' UNION ALL ')} LIMIT ${rowsMax}`, [ids]);
+    selects.length === 0
+      ? { rows: [] }
+      : await client.query(`${selects.join(' UNION ALL ')} LIMIT ${rowsMax + 1}`, [ids]);
   const subject = ids.length === 1 ? 'the commit of transaction' : 'the commits of transactions';
-  const writes =
-    rows.length === 0 ? '' : `, which wrote ${truncate(displayList(rows.map(({ text }) => text)), writesLengthMax)}`;
+  const written = rows.map(({ text }, index) => (index < rowsMax ? text : 'more rows'));
+  const writes = rows.length === 0 ? '' : `, which wrote ${truncate(displayList(written), writesLengthMax)}`;
   return `The query first returned a row after ${subject} ${displayList(ids)}${writes}.`;
 }
