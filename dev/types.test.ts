@@ -62,8 +62,10 @@ function compiled(files: Readonly<Record<string, string>>): string {
 function blocksOf(page: string): [string, string][] {
   const files = new Map<string, string>();
   for (const block of codeBlocks(page).filter(({ language }) => ['js', 'ts', 'diff'].includes(language))) {
+    if (block.file?.endsWith('.sql')) continue;
     const path = `${page}/${block.file ?? `${block.line}/block.ts`}`;
-    files.set(path, applyBlock(block, files.get(path)));
+    // A diff of a file that the page has not shown applies to the output of ftest init.
+    files.set(path, applyBlock(block, files.get(path) ?? contentOf('ftest.config.ts', { kind: 'app' }, true)));
   }
   return [...files];
 }
@@ -89,7 +91,11 @@ const examples = (): Files =>
     .map((name) => [`examples/${name}`, readFileSync(join(root, 'examples', name), 'utf8')]);
 
 function initFiles(): Files {
-  const systems = [{ kind: 'service', command: "./a --name='b'", port: 80 }, { kind: 'state-machine' }] as const;
+  const systems = [
+    { kind: 'service', command: "./a --name='b'", port: 80 },
+    { kind: 'state-machine' },
+    { kind: 'app' },
+  ] as const;
   const code = fileNames.filter((name) => name.endsWith('.ts'));
   return systems.flatMap((system) =>
     code.map((name) => [`init/${system.kind}/${name}`, contentOf(name, system, true)] as const),

@@ -5,16 +5,16 @@
  */
 import { fileURLToPath } from 'node:url';
 import { defineConfig, defineScenario, defineTarget } from 'ftest';
-import { checkout } from './rules/checkout.ts';
-import { invoices } from './rules/invoices.ts';
-import { logins } from './rules/logins.ts';
-import { prices } from './rules/prices.ts';
-import { search } from './rules/search.ts';
-import { shifts } from './rules/shifts.ts';
-import { signup } from './rules/signup.ts';
-import { thumbnails } from './rules/thumbnails.ts';
-import { transfers } from './rules/transfers.ts';
-import { wallet } from './rules/wallet.ts';
+import { checkout } from './rules/checkout.js';
+import { invoices } from './rules/invoices.js';
+import { logins } from './rules/logins.js';
+import { prices } from './rules/prices.js';
+import { search } from './rules/search.js';
+import { shifts } from './rules/shifts.js';
+import { signup } from './rules/signup.js';
+import { thumbnails } from './rules/thumbnails.js';
+import { transfers } from './rules/transfers.js';
+import { wallet } from './rules/wallet.js';
 
 const beside = (name: string) => fileURLToPath(new URL(name, import.meta.url));
 

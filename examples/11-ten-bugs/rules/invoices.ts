@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Scenario } from 'ftest';
-import { forIds, send } from '../lib/requests.ts';
+import { forIds, send } from '../lib/requests.js';
 
 export const invoices: Scenario = async ({ url }) => {
   const numbers = await forIds(10, 150, () => send('POST', url('app', '/invoices')));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Scenario } from 'ftest';
-import { forIds, send } from '../lib/requests.ts';
+import { forIds, send } from '../lib/requests.js';
 
 export const logins: Scenario = async ({ url, eventually }) => {
   const logIn = (user: number) => send('POST', url('app', `/login?user=${user}`));

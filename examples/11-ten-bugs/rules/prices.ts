@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Scenario } from 'ftest';
-import { forIds, send } from '../lib/requests.ts';
+import { forIds, send } from '../lib/requests.js';
 
 export const prices: Scenario = async ({ url }) => {
   await forIds(6, 300, async (id) => {

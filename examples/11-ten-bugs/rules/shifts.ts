@@ -1,5 +1,5 @@
 import type { Scenario } from 'ftest';
-import { forIds, send } from '../lib/requests.ts';
+import { forIds, send } from '../lib/requests.js';
 
 export const shifts: Scenario = async ({ url }) => {
   await forIds(2, 0, (doctor) => send('POST', url('app', `/leave?shift=1&doctor=${doctor}`)));

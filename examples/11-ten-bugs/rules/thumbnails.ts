@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Scenario } from 'ftest';
-import { forIds, send } from '../lib/requests.ts';
+import { forIds, send } from '../lib/requests.js';
 
 export const thumbnails: Scenario = async ({ url, eventually }) => {
   const accepted = await forIds(4, 300, (id) => send('POST', url('app', `/images?id=${id}`)));

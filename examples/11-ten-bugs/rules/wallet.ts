@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Scenario } from 'ftest';
-import { forIds, send } from '../lib/requests.ts';
+import { forIds, send } from '../lib/requests.js';
 
 export const wallet: Scenario = async ({ url, sql, eventually }) => {
   await forIds(3, 0, () => send('POST', url('app', '/spend?id=1&amount=10')));
