@@ -16,8 +16,8 @@ export class Transcript {
   addCalls({ machine, now }: Incarnation, calls: Buffer): void {
     if (calls.length === 0) return;
     const step = [machine.id, now, calls.toString('latin1')] as const;
-    this.#schedule.update(step.join(), 'latin1');
     if (this.#steps.length < stepsMax) this.#steps.push(step);
+    else this.#schedule.update(step.join(), 'latin1');
   }
 
   addOutput(bytes: Buffer): void {
@@ -28,7 +28,7 @@ export class Transcript {
   finish(): NativeTranscript | undefined {
     if (this.#steps.length === 0) return undefined;
     return {
-      schedule: this.#schedule.digest('hex'),
+      schedule: this.#schedule.update(this.#steps.join(), 'latin1').digest('hex'),
       output: this.#output.digest('hex'),
       steps: this.#steps,
       callNames,
