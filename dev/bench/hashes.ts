@@ -1,25 +1,49 @@
 /**
- * `node dist/dev/bench/hashes.js FIRST COUNT [antietcd]`: prints the SHA-256 of each seed's history, for Raft or for
- * antietcd. The output must be identical across processes and machines, and for Raft also across versions of Node. A
- * negative count goes downwards, which shows that a run does not depend on the runs before it.
+ * `node dist/dev/bench/hashes.js FIRST COUNT [TARGET]`: prints the SHA-256 of each seed's history, its failed checks,
+ * and its faults, for one of the targets below. The output must be identical across processes, and for Raft also across
+ * machines and versions of Node. A negative count goes downwards, which shows that a run does not depend on earlier ones.
  */
 
 import { createRegistry } from '../../engine/registry.ts';
 import { performUnwatched } from '../../engine/runs/perform.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
-import { defaultSpec } from '../../harness/spec.ts';
+import { withOptions } from '../../harness/options/spec-options.ts';
+import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
 import { raftUnderPartitions } from './raft-under-partitions.ts';
 
-const [first, count] = process.argv.slice(2).map(Number) as [number, number];
-const registry = createRegistry();
 const nemesis = ['partition', 'kill', 'pause', 'clock'];
-const spec =
-  process.argv[4] === 'antietcd'
-    ? { ...defaultSpec('antietcd', 'register', 0, 3), rate: 10, timeLimitMs: 10_000, nemesisIntervalMs: 2500 }
-    : { ...raftUnderPartitions, timeLimitMs: 5000, nemesisIntervalMs: 500 };
+
+const nativeSpec = (target: string, workload: string, nodes: number): TestSpec => ({
+  ...defaultSpec(target, workload, 0, nodes),
+  nemesis: [...(nodes > 1 ? ['partition'] : []), 'kill', 'lose-unfsynced'],
+  ...{ rate: 10, timeLimitMs: 5000, nemesisIntervalMs: 1000 },
+});
+
+const specs: Readonly<Record<string, TestSpec>> = {
+  raft: { ...raftUnderPartitions, nemesis, timeLimitMs: 5000, nemesisIntervalMs: 500 },
+  antietcd: {
+    ...defaultSpec('antietcd', 'register', 0, 3),
+    nemesis,
+    rate: 10,
+    timeLimitMs: 10_000,
+    nemesisIntervalMs: 2500,
+  },
+  etcd: nativeSpec('etcd', 'register', 3),
+  redis: withOptions(nativeSpec('redis', 'set', 3), {
+    targetOption: 'appendfsync=always,min-replicas-to-write=1,wait=1',
+  }),
+  postgres: nativeSpec('postgres', 'list-append', 1),
+  nats: nativeSpec('nats', 'set', 3),
+  zookeeper: nativeSpec('zookeeper', 'set', 3),
+};
+
+const [first, count] = process.argv.slice(2).map(Number) as [number, number];
+const spec = specs[process.argv[4] ?? 'raft'] as TestSpec;
+const registry = createRegistry();
 
 for (let i = 0; i < Math.abs(count); i++) {
   const seed = first + i * Math.sign(count);
-  const { results } = await performUnwatched({ ...spec, nemesis, seed }, registry, unrecorded);
-  console.log(`${seed} ${results.history.sha256}`);
+  const { results } = await performUnwatched({ ...spec, seed }, registry, unrecorded);
+  const failed = Object.entries(results.checkers).flatMap(([name, { valid }]) => (valid === true ? [] : [name]));
+  console.log(seed, results.history.sha256, failed.join() || 'valid', JSON.stringify(results.faults));
 }
