@@ -8,6 +8,7 @@ import {
   chooseNodes,
   chooseSpec,
   type SearchSpace,
+  unlessFixed,
   withChosenOptions,
   withDiskModel,
   withoutUnusedOptions,
@@ -35,6 +36,18 @@ export function chooseProgramRun(random: Random, space: SearchSpace, preset: Sim
     ...(partition && space.hasPrimaries && { partition }),
     ...(keyCount && spec.workload === 'register' && { keyCount, reads }),
   };
-  const complete = withoutUnusedOptions(withChosenOptions(spec, options, base));
+  const chosen = withChosenOptions(spec, options, base);
+  const complete = withoutUnusedOptions(preset.options?.loseUnfsynced ? aimedAtSync(random, space, chosen) : chosen);
   return base.program === undefined ? withDiskModel(random, complete) : complete;
+}
+
+/**
+ * Often makes a single server lose power during a sync, if it can run alone and offers a set. That loses any write which it
+ * acknowledged too early.
+ */
+function aimedAtSync(random: Random, { base, fixed, sizes, workloads }: SearchSpace, spec: TestSpec): TestSpec {
+  const applies = base.program === undefined && workloads.includes('set') && (sizes?.includes(1) ?? true);
+  if (!applies || !spec.nemesis.includes('lose-unfsynced') || random.chance(1, 3)) return spec;
+  const single = { ...spec, ...unlessFixed({ nodes: 1, workload: 'set' }, fixed), options: {} };
+  return withChosenOptions(single, { loseUnfsynced: ['fsync:1'] }, base);
 }
