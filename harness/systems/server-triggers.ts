@@ -44,7 +44,7 @@ export const triggersInOptions = ({ options, roles = [] }: TestSpec): readonly s
   );
 
 /** Returns the triggers as coverage points, which nemeses can wait for. Throws a SpecError if one can never fire. */
-export function serverTriggersOf(system: TestedSystem, spec: TestSpec, names: readonly string[]): readonly Trigger[] {
+export function serverTriggersOf(system: TestedSystem, names: readonly string[]): readonly Trigger[] {
   return [...new Set(names)].map((name) => {
     const { on } = readServerTrigger(name);
     const refuse = (reason: string): never => {
@@ -52,7 +52,6 @@ export function serverTriggersOf(system: TestedSystem, spec: TestSpec, names: re
     };
     if (system.kind !== 'server') return refuse(`applies only to servers that ftest starts, not to ${system.name}`);
     if (on === 'status' && system.status === undefined) refuse(`needs a status function, which ${system.name} lacks`);
-    if (on === 'fsync' && spec.simulator !== undefined) refuse('needs --runtime namespace or docker');
     return { name, summary: '', condition: { coveragePoint: name } };
   });
 }

@@ -1,7 +1,6 @@
 /** The `fs` module of a program. It derives the synchronous, callback, and promise APIs from operations.ts. */
 import realFs from 'node:fs';
 import { promisify } from 'node:util';
-import { nsPerMs } from '../../../../history/time-units.ts';
 import { syncLatency } from '../../timed/latency.ts';
 import { refuse } from '../escapes.ts';
 import type { Incarnation } from '../incarnation.ts';
@@ -83,7 +82,7 @@ class Driver {
     );
 
   #syncNs(): number {
-    return syncLatency.sample(this.#program.timing) + Math.round(this.calls.machineDisk.disk.delayMs * nsPerMs);
+    return this.calls.machineDisk.beginSync(this.#program, syncLatency.sample(this.#program.timing));
   }
 
   #readInput(target: Buffer, callback: Callback): void {

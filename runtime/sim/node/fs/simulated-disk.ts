@@ -6,7 +6,7 @@ import { applyDamage, dataEnd, fileToDamage } from '../../../file-damage.ts';
 import type { Attributes, Folder, Node } from '../../../real/fuse-disk/disk.ts';
 import type { NodeDisk } from '../../../real/fuse-disk/disks.ts';
 import { type DiskFault, FaultyDisk } from '../../../real/fuse-disk/faulty-disk.ts';
-import type { Machine } from '../incarnation.ts';
+import type { Incarnation, Machine } from '../incarnation.ts';
 
 /** How long a machine stays silent after a power failure. It then resets its old connections. */
 const rebootNs = 1000 * nsPerMs;
@@ -40,6 +40,8 @@ export abstract class SimulatedDisk implements NodeDisk {
   hasLostWrites = false;
   /** Called when a torn write has cut the power. */
   readonly onPowerFailure = new Set<() => void>();
+  #syncsUntilTrigger = 0;
+  #onTrigger = (): void => {};
 
   constructor(machine: Machine) {
     this.machine = machine;
@@ -58,6 +60,20 @@ export abstract class SimulatedDisk implements NodeDisk {
 
   async syncAll(): Promise<void> {
     this.disk.syncAll();
+  }
+
+  async holdSync(nth: number, held: () => void): Promise<void> {
+    [this.#syncsUntilTrigger, this.#onTrigger] = [nth, held];
+  }
+
+  /**
+   * Returns the duration of a sync that begins now. A trigger fires shortly before the end, and does not prolong the sync,
+   * so that a schedule with only the time of the fault has the same effect.
+   */
+  beginSync({ now, world }: Incarnation, latencyNs: number): number {
+    const durationNs = latencyNs + Math.round(this.disk.delayMs * nsPerMs);
+    if (--this.#syncsUntilTrigger === 0) world.at(now + Math.floor(0.9 * durationNs), world.harness, this.#onTrigger);
+    return durationNs;
   }
 
   async reread(): Promise<void> {

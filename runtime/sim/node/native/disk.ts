@@ -136,11 +136,6 @@ export class NativeDisk extends SimulatedDisk {
     world.at(world.now, world.harness, () => void this.failPower());
   }
 
-  async holdSync(nth: number, held: () => void): Promise<void> {
-    const { harness } = this.machine.world;
-    this.disk.holdSync(nth, () => harness.after(0, held));
-  }
-
   protected filesInVolumes(): readonly { readonly path: string; readonly bytes: Buffer }[] {
     return this.#volumes.flatMap((volume) =>
       this.pack(volume).flatMap(({ path, bytes }) =>

@@ -100,7 +100,7 @@ const renaming = (from: PathArgument, to: PathArgument): CallHandlers[string] =>
 /** Syncs are delayed first, and take effect when they return. */
 function sync(call: SystemCall, program: NativeProgram, complete: () => number): Outcome {
   const { disk, timing } = program;
-  const delayNs = (): number => timing.between(syncNs.min, syncNs.max) + disk.disk.beginSync() * nsPerMs;
+  const delayNs = (): number => disk.beginSync(program, timing.between(syncNs.min, syncNs.max));
   if (!disk.isModelled) return { result: 0, delayNs: delayNs() };
   if (disk.disk.powerFailedAtMs !== undefined) return untilKilled;
   if (!call.isRetry) return { retryAfterNs: delayNs() };
