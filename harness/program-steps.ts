@@ -16,6 +16,8 @@ export interface ProgramStep {
   readonly text: string;
   /** The lines of code that issued the step, if they are known. */
   readonly site?: string | undefined;
+  /** Identifies the moment at which the user's line issued the step. It is the same in every replay. */
+  readonly issue?: string | undefined;
   /** The history index of the op that the program was serving, if that is known. */
   readonly op?: number | undefined;
   /** The number of the scenario's request that the program was serving. */

@@ -5,6 +5,7 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { locationOf, reasonOf } from '../../harness/diagnostics/error-location.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
+import { debugging } from '../../harness/step-limit.ts';
 import { exampleHint } from '../example-hint.ts';
 import { createRegistry } from '../registry.ts';
 import { withStack } from '../spec/stack-target.ts';
@@ -70,7 +71,12 @@ async function evaluate(path: string): Promise<unknown> {
   preferRunningCopy(file);
   const [{ createJiti }, ftest] = await Promise.all([import('jiti'), publicModule()]);
   // Disable the cache, which would leave files on disk and could be stale.
-  const jiti = createJiti(file, { fsCache: false, interopDefault: false, virtualModules: { ftest } });
+  const jiti = createJiti(file, {
+    fsCache: false,
+    interopDefault: false,
+    virtualModules: { ftest },
+    sourceMaps: debugging.isOn,
+  });
   const idle = whenIdle();
   try {
     const loaded = jiti.import<{ readonly default?: unknown }>(file);

@@ -68,7 +68,7 @@ export class FindingExplainer implements Explainer {
   explain(outcome: TestedRun, stored: StoredRun): TestedRun {
     const { results, history } = outcome;
     if (results.headline === undefined) return outcome;
-    const run = this.#traced(results, history);
+    const run = this.traced(results, history);
     const isSymptom = this.#followsInvariant && results.brokenInvariants.length > 0;
     const defaultTrace = traceOfRun(run, eventsInTerminal);
     const { lines, omitted } = isSymptom && defaultTrace.omitted > 0 ? traceOfRun(run, eventsForSymptom) : defaultTrace;
@@ -84,11 +84,12 @@ export class FindingExplainer implements Explainer {
 
   /** Explains a run that ended in an error instead of a verdict. */
   explainError(history: Lines): void {
-    const run = this.#traced({ checkers: {} }, history);
+    const run = this.traced({ checkers: {} }, history);
     this.explanation = { trace: traceOfRun(run, eventsInTerminal).lines, states: describeStates(run.log, run.past) };
   }
 
-  #traced(results: CheckedResults, history: Lines): TracedRun {
+  /** Returns the recorded run. */
+  traced(results: CheckedResults, history: Lines): TracedRun {
     const nodeIds = nodeIdsOf(this.#spec);
     const steps = (this.#spec.schedule?.steps ?? []).map((text) => readTimedStep(text, nodeIds));
     const log = this.#log.entries;

@@ -231,14 +231,33 @@ export const commandOptions = {
     type: types.integer('a port', 1, 65_535),
     group: 'Target',
     help: 'the port on which clients reach a node (default: 8080)',
-    commands: ['init', 'serve'],
+    commands: ['init', 'serve', 'replay'],
     variants: {
+      replay: {
+        type: types.integer('a port', 0, 65_535),
+        group: 'Debugging',
+        help: 'the port for --inspect on 127.0.0.1; 0 selects a free one (default: 9229)',
+      },
       serve: {
         type: types.integer('a port', 0, 65_535),
         help: 'the port to listen on; 0 selects a free one',
         default: 7357,
       },
     },
+  },
+  inspect: {
+    flags: '--inspect',
+    type: types.flag,
+    group: 'Debugging',
+    help: 'wait for a debugger, and stop at the last step before the violation',
+    commands: ['replay'],
+  },
+  stopAtMs: {
+    flags: '--stop-at <seconds>',
+    type: types.duration(86_400),
+    group: 'Debugging',
+    help: 'with --inspect, stop instead at the steps that have this time in the trace',
+    commands: ['replay'],
   },
   yes: {
     flags: '--yes',

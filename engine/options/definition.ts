@@ -19,6 +19,7 @@ export const optionGroups = [
   'Faults',
   'Verdict',
   'Seeds and repetition',
+  'Debugging',
   'Output',
 ] as const;
 

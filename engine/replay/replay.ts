@@ -9,6 +9,7 @@ import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { Journal, LoadedCode, Server } from '../../harness/ports.ts';
+import { debugging } from '../../harness/step-limit.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
 import { readHistory } from '../../history/read.ts';
@@ -60,6 +61,12 @@ export interface ReplayOptions<State, Config, B extends Body, D extends Descript
   readonly runs?: number | undefined;
   /** The client command, if the test has one. The stored command is never run. */
   readonly client?: string | undefined;
+  /** Whether to wait for a debugger, and stop at the last step before the violation. */
+  readonly inspect?: boolean | undefined;
+  /** The time in the trace at which `inspect` stops instead. */
+  readonly stopAtMs?: number | undefined;
+  /** The debugger's port on 127.0.0.1. Default: 9229. */
+  readonly port?: number | undefined;
 }
 
 /**
@@ -72,9 +79,12 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const [session, { run: path, target, workload, nemesis, ...fields }] = splitControls(
     input as ReplayOptions<unknown, unknown, Body, Description>,
   );
-  const { config, runs, client } = readOptions('replay', fields, ['run', 'target']);
+  const { config, runs, client, inspect, stopAtMs, port } = readOptions('replay', fields, ['run', 'target']);
   const parts = { target, workload, nemesis };
   const schedules = existsSync(requiredPath(path)) ? filesBelow(path, /\.ya?ml$/) : [];
+  if (!inspect && (stopAtMs ?? port) !== undefined) throw BadInput.invalidValue('--stop-at and --port need --inspect');
+  if (inspect && schedules.length > 0) throw notInspectable(path);
+  debugging.isOn = inspect === true;
   const withClient = (subject: Subject): Subject => ({ ...subject, spec: withGivenClient(subject.spec, client) });
   if (schedules.length > 0) {
     const files = schedules.map((file) => ({
@@ -85,6 +95,7 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   }
   const { run, ...subject } = await openRun(path, config, parts, checkReplayable);
   if (!capabilitiesOf(run.spec.runtime).deterministic) {
+    if (inspect) throw notInspectable(path);
     const original = run.results && realViolationOf(run.results, true);
     const prepared = withClient(await withFaultsOf(run, subject));
     return replaySchedules([{ file: path, prepare: async () => prepared, original }], runs, session);
@@ -95,8 +106,16 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const stored = history.split('\n');
   if (stored.at(-1) === '') stored.pop();
   const comparison = new Comparison(stored);
-  const { code, servers } = (await perform(withGivenClient(run.spec, client), registry, comparison, session.signal))
-    .results;
+  const spec = withGivenClient(run.spec, client);
+  const { results } = inspect
+    ? await (await import('./inspect.ts')).performInDebugger(
+        { spec, registry },
+        comparison,
+        { stopAtMs, port },
+        session,
+      )
+    : await perform(spec, registry, comparison, session.signal);
+  const { code, servers } = results;
   session.signal.throwIfAborted();
   const cutShort = run.results === undefined;
   const difference = comparison.difference(cutShort);
@@ -115,6 +134,9 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
       }),
   };
 }
+
+const notInspectable = (path: string): BadInput =>
+  BadInput.unsupported(`--inspect needs the folder of a simulated run, such as store/latest, and ${path} is not one`);
 
 const versionsOf = (servers: readonly Server[]): readonly string[] => servers.flatMap(({ version }) => version ?? []);
 

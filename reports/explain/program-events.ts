@@ -180,6 +180,7 @@ export function programEvents(
       ...(isMarked && { kind: `${step.from} ${step.kind}` }),
       ...(step.kind === 'log' && { kind: `${step.from} log at ${displayTime(step.sentNs)}` }),
       lane: laneOf(step),
+      issue: step.from === 'clients' || step.half === 'response' ? undefined : step.issue,
     };
   });
   const lastServed = sorted.findLast((step) => step.op !== undefined && timeOfStep(step) <= endNs)?.op;

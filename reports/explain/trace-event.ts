@@ -31,6 +31,8 @@ export interface TraceEvent {
   readonly span?: Span;
   /** The node's step, if this event is one. */
   readonly step?: NodeStep;
+  /** See `ProgramStep.issue`. */
+  readonly issue?: string | undefined;
   /** A step that tells this event in more detail, and so replaces it if both are shown. */
   readonly replacedBy?: LogEntry | undefined;
   /** The term, if this event only says that it began. */

@@ -16,7 +16,7 @@ import { saveSharedObjects } from './programs/shared-objects.ts';
 import { World, type WorldObserver } from './world.ts';
 
 /** Callbacks for the thread that supervises a simulation. */
-export type Supervision = Partial<Pick<WorldObserver, 'progressed' | 'afterBatch'>>;
+export type Supervision = Partial<Pick<WorldObserver, 'progressed' | 'afterBatch' | 'issuing'>>;
 
 /** Each run evaluates the programs' modules again, so optimized code rarely outlives it. */
 const optimizerFlags = { 'interrupt-budget': 2_000_000 };
@@ -28,11 +28,11 @@ let previousSimulation: Promise<unknown> = Promise.resolve();
 export function simulate<Result>(
   seed: number,
   main: (world: World) => Promise<Result>,
-  { progressed = () => {}, afterBatch = () => {} }: Supervision = {},
+  { progressed = () => {}, afterBatch = () => {}, issuing }: Supervision = {},
 ): Promise<Result> {
   const result = previousSimulation.then(async () => {
     install();
-    const world = new World(seed, { progressed, afterEvent: unlistTimeouts, afterBatch });
+    const world = new World(seed, { progressed, afterEvent: unlistTimeouts, afterBatch, issuing });
     const undos = [isolateGlobals(), observeResources(), saveSharedObjects()];
     try {
       return await withOptimizer(optimizerFlags, () => world.run(() => main(world)));

@@ -29,19 +29,21 @@ export interface CallSite {
   readonly library: string | undefined;
   /** The name of the function that `own` calls. */
   readonly callee: string;
+  /** Whether `own` is not running, but waits for the running code. */
+  readonly isAwaiting: boolean;
 }
 
-function currentFrames(countMax: number): readonly NodeJS.CallSite[] {
+function currentFrames(): readonly NodeJS.CallSite[] {
   const { stackTraceLimit, prepareStackTrace } = Error;
-  Object.assign(Error, { stackTraceLimit: countMax, prepareStackTrace: (_: Error, frames: unknown) => frames });
+  Object.assign(Error, { stackTraceLimit: 200, prepareStackTrace: (_: Error, frames: unknown) => frames });
   const { stack } = new Error();
   Object.assign(Error, { stackTraceLimit, prepareStackTrace });
   return Array.isArray(stack) ? stack : [];
 }
 
-export function callSiteOf(incarnation: Incarnation, framesMax = 200): CallSite {
+export function callSiteOf(incarnation: Incarnation): CallSite {
   const files = incarnation.stateOf(loadedFiles);
-  const frames = currentFrames(framesMax);
+  const frames = currentFrames();
   const fileOf = (frame: NodeJS.CallSite): string => frame.getFileName() ?? '';
   const isInProgram = (file: string): boolean =>
     files.size > 0 ? files.has(file) : !/^(?:node:|$)/.test(file) && !file.includes(ftestFolder);
@@ -53,6 +55,7 @@ export function callSiteOf(incarnation: Incarnation, framesMax = 200): CallSite 
   const callee = own && frames[frames.indexOf(own) - 1];
   return {
     own: lineOf(own),
+    isAwaiting: own?.isAsync() ?? false,
     library: inProgram[0] === own ? undefined : lineOf(inProgram[0]),
     callee: `${callee?.getFunctionName()} ${callee?.getMethodName()}`,
   };

@@ -17,6 +17,8 @@ export interface WorldObserver {
   afterEvent(): void;
   /** Called outside the simulation, after each batch of events. */
   afterBatch(): void;
+  /** Called whenever a line of the user's code starts some work, if steps are recorded. See `ProgramStep.issue`. */
+  readonly issuing?: ((issue: string) => void) | undefined;
 }
 
 interface Event {

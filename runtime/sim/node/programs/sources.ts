@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -12,6 +12,7 @@ import { compileFunction } from 'node:vm';
 import type { Jiti } from 'jiti';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { SpecError } from '../../../../harness/spec.ts';
+import { debugging } from '../../../../harness/step-limit.ts';
 import { classFields } from './class-fields.ts';
 import { nearest, tsconfigOf } from './packages.ts';
 import { replaceInCode, simulatedImportMeta, withSimulatedImport } from './rewriting.ts';
@@ -103,8 +104,29 @@ export function sourceOf(file: string, runner: Runner): Source {
 /** The text that V8 compiled for each file. The offsets in its coverage refer to it. */
 export const compiledTexts = new Map<string, string>();
 
+/** Maps each line to the same line of the file, so that a debugger shows the source. A file's own map is kept. */
+function withSourceMap(file: string, body: string): string {
+  const source = existsSync(file) ? readFileSync(file, 'utf8') : body;
+  if (source === body) return body;
+  const mappings = `AAAA${';AACA'.repeat(source.split('\n').length - 1)}`;
+  const map = JSON.stringify({
+    version: 3,
+    sources: [pathToFileURL(file)],
+    sourcesContent: [source],
+    names: [],
+    mappings,
+  });
+  const [, url = `data:application/json;base64,${Buffer.from(map).toString('base64')}`] =
+    /^\/\/# sourceMappingURL=(\S+)/m.exec(source) ?? [];
+  return `${body}\n//# sourceMappingURL=${url}`;
+}
+
 function compileBody(filename: string, body: string): Evaluate {
-  const evaluate = compileFunction(body, [...parameters, ...importParameters], { filename }) as Evaluate;
+  const evaluate = compileFunction(
+    debugging.isOn ? withSourceMap(filename, body) : body,
+    [...parameters, ...importParameters],
+    { filename },
+  ) as Evaluate;
   compiledTexts.set(filename, body);
   return evaluate;
 }

@@ -10,12 +10,10 @@ import { type CallSite, callSiteOf } from '../stack-traces.ts';
 
 export type Purpose = Pick<ProgramStep, 'op' | 'call'>;
 
-export type Origin = Partial<CallSite> & { readonly purpose?: Purpose | undefined };
+export type Origin = Partial<CallSite> & Pick<ProgramStep, 'issue'> & { readonly purpose?: Purpose | undefined };
 
 /** These resources belong to a connection, which serves many requests. */
 const sharedTypes = /WRAP$|^HTTP|^JSSTREAM|^ZLIB/;
-
-const framesMax = 40;
 
 export class Origins {
   readonly #origins = new WeakMap<object, Origin>();
@@ -39,7 +37,12 @@ export class Origins {
     if (running.incarnation !== program) return {};
     const input = this.#input?.reader === program && this.#input.atNs === program.world.now ? this.#input : undefined;
     const inherited = this.#origins.get(executionAsyncResource()) ?? input?.origin ?? {};
-    const site = callSiteOf(program, framesMax);
+    const site = callSiteOf(program);
+    if (site.own !== undefined && !site.isAwaiting) {
+      const issue = `${program.machine.id} ${program.now} ${site.own}`;
+      program.world.observer.issuing?.(issue);
+      return { ...inherited, ...site, issue };
+    }
     if (site.own !== undefined) return { ...inherited, ...site };
     return site.library === undefined ? inherited : { ...inherited, library: site.library };
   }

@@ -63,7 +63,7 @@ export function postgresDecoder(exchanges: Exchanges): Decoder {
     if ('CIsE'.includes(type)) {
       const fields = stringsOf(body);
       const message = `error: ${fields.find((field) => field.startsWith('M'))?.slice(1)}`;
-      results.push(type === 'E' ? message : rows.join(' ') || fields[0] || 'ok');
+      results.push(type === 'E' ? message : rows.join(' ') || fields[0]?.replace(/^SELECT 0$/, 'no rows') || 'ok');
       rows = [];
       if (pending[0] === 'E' && pending.shift()) finish();
     }

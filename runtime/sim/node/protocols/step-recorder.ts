@@ -113,14 +113,14 @@ export class StepRecorder {
   add(
     program: Incarnation,
     fields: Omit<ProgramStep, 'from' | 'sentNs'>,
-    { own, library, purpose }: Origin = this.#origins.of(program),
+    { own, library, purpose, issue }: Origin = this.#origins.of(program),
   ): OpenStep {
     // The line at which a library writes to a socket or a log says nothing.
     const lines = [fields.kind === 'file' && library?.replace(/.*node_modules./, ''), own];
     const site = lines.filter(Boolean).join(', from ') || undefined;
     // A library that sends messages on its own, such as a broker, serves many ops at once.
     const served = fields.kind === 'message' && own === undefined ? undefined : purpose;
-    const step = { ...fields, ...served, from: program.machine.id, sentNs: this.timeOf(program), site };
+    const step = { ...fields, ...served, from: program.machine.id, sentNs: this.timeOf(program), site, issue };
     if (this.hasBegun && this.steps.length < stepsMax) this.steps.push(step);
     else if (this.hasBegun) this.stop();
     return step;
