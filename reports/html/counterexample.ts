@@ -79,7 +79,7 @@ function renderCounterexample(
   return markup`<article aria-labelledby="${id}"><h3 id="${id}">${title}</h3><ol class="story">${explanationItems(explanationOf(failure).map(displayText))}</ol>${
     between.length === 0
       ? null
-      : markup`<h4>Cluster events during these ops</h4><ul class="between">${between.map((event) => markup`<li>${event}</li>`)}</ul>`
+      : markup`<h4>Faults and node events during these ops</h4><ul class="between">${between.map((event) => markup`<li>${event}</li>`)}</ul>`
   }${conflict.length === 0 ? null : markup`<h4>Conflicting ops</h4>${renderOps(conflict, backdrop)}`}${
     drawn === undefined
       ? null

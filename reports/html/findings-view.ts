@@ -24,6 +24,7 @@ import type { Drawn } from './drawing.ts';
 import { renderRoles } from './evidence-picture.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 import { section, table } from './page.ts';
+import { renderOverview } from './run-overview.ts';
 import { type Pane, panes, signed, verdictLabel, withCount } from './shell.ts';
 import { actions, figures, outcomeMeanings, renderEvidence, renderHeadline } from './summary.ts';
 import { hasMessages, type Timeline, timelineLink } from './timeline-view.ts';
@@ -85,7 +86,7 @@ function summary(results: Results, spec: TestSpec, timeline: Timeline, details: 
   const caveats = warnings
     .filter((warning) => !untested.includes(warning))
     .map((warning) => markup`<p class="warning">Warning: ${warning}</p>`);
-  return markup`${renderHeadline('headline', validRun?.line ?? describeVerdict(results), results)}${valid === false ? null : caveats}${
+  return markup`${renderHeadline('headline', validRun?.line ?? describeVerdict(results), results)}${valid === false ? null : [renderOverview(timeline), caveats]}${
     untested.length === 0
       ? null
       : markup`<div class="untested"><h3>Limits of this verdict</h3><ul>${untested.map((gap) => markup`<li>${displayText(gap)}</li>`)}</ul></div>`
@@ -93,6 +94,7 @@ function summary(results: Results, spec: TestSpec, timeline: Timeline, details: 
     [valid !== true && details.get(worst?.[0] ?? '')?.id, 'Full explanation'],
     ['op-timeline', hasProblems ? 'Show in the timeline' : 'Open the timeline'],
     [hasProblems && hasMessages(timeline) && 'message-diagram', 'Show the messages'],
+    [valid === false && results.servers !== undefined && 'node-logs', 'Show the logs'],
     [valid === true && 'coverage', 'See the coverage'],
   ])}${valid === false ? caveats : null}${expected === undefined ? null : markup`<p class="expected">${expected}</p>`}<div class="reproduce"><span id="reproduce-label">Reproduce</span><code id="reproduce" tabindex="0" role="textbox" aria-readonly="true" aria-labelledby="reproduce-label">${asTyped(results.reproduce)}</code><button type="button" id="copy">Copy</button></div>${playground(results, spec)}${section(
     'outcomes',

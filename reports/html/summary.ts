@@ -29,10 +29,12 @@ export function renderEvidence(id: string, results: ExplainedResults, backdrop: 
   const spans = evidenceOps(results, backdrop.lines);
   if (spans.length === 0)
     return window === undefined ? null : renderRoles(window.toNs, nodes, code ?? checker, backdrop);
+  // The faults that trigger a shrunk run may all have ended before its evidence begins.
+  const fromNs = headline?.cause === undefined ? window?.fromNs : 0;
   const verdict = checkers[checker];
   const reported = { code, ...findingIn(verdict, code), impossible: headlineFailure(results)?.completion };
   const shown = code === 'wrong-total' ? withConcurrentWrites(spans, backdrop.lines) : spans;
-  const picture = renderOps(annotate(shown, reported), backdrop, window?.fromNs);
+  const picture = renderOps(annotate(shown, reported), backdrop, fromNs);
   const [example] = verdict !== undefined && isTransactional(verdict) ? casesOf(verdict, code ?? '') : [];
   if (code === undefined || example?.steps === undefined || !canBeDrawn(example)) return picture;
   const cycle = new Map(spansOf(backdrop.lines, example.ops).map((span) => [span.index, span]));
@@ -86,6 +88,6 @@ export const figures = (rows: readonly (readonly [number: string, name: string, 
 export const outcomeMeanings = {
   ok: 'Took effect, and returned a result.',
   refused: 'The precondition was not met, as when a compare-and-set finds another value. This is a normal answer.',
-  fail: 'Certainly did not take effect, as when no leader is known. This is not a violation by itself.',
+  fail: 'Certainly did not take effect, as when the connection is refused. This is not a violation by itself.',
   info: 'Indeterminate, as after a timeout. It may have taken effect or not, and the checkers allow both.',
 } as const;
