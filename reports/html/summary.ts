@@ -26,6 +26,8 @@ export function renderHeadline(id: string, line: string, { headline }: Pick<Expl
 export function renderEvidence(id: string, results: ExplainedResults, backdrop: Backdrop): Part {
   const { headline, checkers } = results;
   const { code, checker = '', window, nodes = [] } = headline ?? {};
+  // The ops of a scenario only resume it, so they are worth drawing only beside faults.
+  if (checker === 'scenario' && backdrop.faults.length === 0) return null;
   const spans = evidenceOps(results, backdrop.lines);
   if (spans.length === 0)
     return window === undefined ? null : renderRoles(window.toNs, nodes, code ?? checker, backdrop);
