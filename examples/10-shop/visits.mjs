@@ -7,7 +7,8 @@ import { Redis } from 'ioredis';
 const { BUG, REDIS_URL, PORT } = process.env;
 
 // After a reconnection, ioredis would otherwise repeat commands that may have taken effect.
-const redis = new Redis(REDIS_URL, { autoResendUnfulfilledCommands: false }).on('error', () => {});
+// The timeout ends a connection whose server lost power and therefore never closed it.
+const redis = new Redis(REDIS_URL, { autoResendUnfulfilledCommands: false, socketTimeout: 5000 }).on('error', () => {});
 
 /** Runs a command only if the lock still has the token. */
 const ifLocked = (lock, token, ...command) =>
