@@ -4,11 +4,13 @@
  * machines and versions of Node. A negative count goes downwards, which shows that a run does not depend on earlier ones.
  */
 
+import { findConfig } from '../../engine/config/config.ts';
 import { createRegistry } from '../../engine/registry.ts';
 import { performUnwatched } from '../../engine/runs/perform.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
+import { withNodeNames } from '../../harness/systems/roles.ts';
 import { raftUnderPartitions } from './raft-under-partitions.ts';
 
 const nemesis = ['partition', 'kill', 'pause', 'clock'];
@@ -17,6 +19,13 @@ const nativeSpec = (target: string, workload: string, nodes: number): TestSpec =
   ...defaultSpec(target, workload, 0, nodes),
   nemesis: [...(nodes > 1 ? ['partition'] : []), 'kill', 'lose-unfsynced'],
   ...{ rate: 10, timeLimitMs: 5000, nemesisIntervalMs: 1000 },
+});
+
+/** The fixed versions of examples/10-shop. The first `postgres` on the PATH is their server. */
+const serviceSpec = (target: string, workload: string): TestSpec => ({
+  ...defaultSpec(target, workload, 0, 2),
+  ...{ config: 'examples/10-shop/ftest.config.ts', nemesis, concurrency: 4 },
+  ...{ rate: 25, timeLimitMs: 1000, nemesisIntervalMs: 400 },
 });
 
 const specs: Readonly<Record<string, TestSpec>> = {
@@ -28,6 +37,9 @@ const specs: Readonly<Record<string, TestSpec>> = {
     timeLimitMs: 10_000,
     nemesisIntervalMs: 2500,
   },
+  shop: serviceSpec('shop', 'bank'),
+  tickets: serviceSpec('shop', 'unique-ids'),
+  visits: serviceSpec('visits', 'counter'),
   etcd: nativeSpec('etcd', 'register', 3),
   redis: withOptions(nativeSpec('redis', 'set', 3), {
     targetOption: 'appendfsync=always,min-replicas-to-write=1,wait=1',
@@ -38,8 +50,9 @@ const specs: Readonly<Record<string, TestSpec>> = {
 };
 
 const [first, count] = process.argv.slice(2).map(Number) as [number, number];
-const spec = specs[process.argv[4] ?? 'raft'] as TestSpec;
-const registry = createRegistry();
+const base = specs[process.argv[4] ?? 'raft'] as TestSpec;
+const registry = createRegistry({ custom: (base.config && (await findConfig(base.config))) || {} });
+const spec = base.config === undefined ? base : withNodeNames(base, registry.targets.get(base.target)!);
 
 for (let i = 0; i < Math.abs(count); i++) {
   const seed = first + i * Math.sign(count);
