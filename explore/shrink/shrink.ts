@@ -21,6 +21,7 @@ import {
 } from '../../harness/spec.ts';
 import type { Finding } from '../search/job.ts';
 import { withoutUnusedOptions } from '../search/settings.ts';
+import { bursts } from './bursts.ts';
 import type { RecordedSchedule } from './recorded-schedule.ts';
 import { shorterSchedules } from './shorter-schedule.ts';
 import {
@@ -60,8 +61,15 @@ const fewParts = 8;
 const seedsTried = 6;
 /** The default op timeout. */
 const defaultOpTimeoutMs = 5000;
-/** Explicit steps leave almost nothing to chance, so one seed is enough. */
-const seedsFor = ({ schedule }: TestSpec): number => (schedule?.steps === undefined ? seedsTried : 1);
+/** A run of programs costs a hundred times as much. */
+const seedsTriedForPrograms = 3;
+
+function seedsFor({ schedule, simulator }: TestSpec): number {
+  // Explicit steps leave almost nothing to chance, so one seed is enough.
+  if (schedule?.steps !== undefined) return 1;
+  return simulator === undefined ? seedsTried : seedsTriedForPrograms;
+}
+
 /** Any change reshuffles an any-order run that has no recorded steps, so the violation has to be found again. */
 const seedsTriedAnyOrder = 300;
 /** Without a schedule, no fault can be removed, so finding one is worth many seeds. */
@@ -106,6 +114,11 @@ export async function shrink(finding: Finding, uncached: Shrinker): Promise<Find
     return shrinkToFixpoint(finding, smallerShortRuns, shrinker, seedsTriedAnyOrder);
   }
   let smallest = repeated ?? finding;
+  if (spec.simulator !== undefined) {
+    smallest = (await firstOf(bursts(smallest.spec), shrinker, 1)) ?? smallest;
+    // While much can be removed, another candidate is a better use of a run than another seed.
+    smallest = await minimize(smallest, { ...shrinker, attempt: (specs) => shrinker.attempt(specs, 1) });
+  }
   // The heal delivers everything that is in flight, so it could replace most steps, and would bury the cause in noise.
   const beforeHeal: Shrinker = {
     ...shrinker,
