@@ -7,6 +7,7 @@ import type { Value } from '../history/value.ts';
 import type { Assertion } from './assertions.ts';
 import type { FaultName } from './fault.ts';
 import type { ClusterView } from './generators/generator.ts';
+import type { IoSite } from './io-sites.ts';
 import type { RecordedMessages } from './message-log.ts';
 import type { ProgramStep } from './program-steps.ts';
 import type { Test } from './resolved-test.ts';
@@ -79,6 +80,12 @@ export interface Journal {
   steps?(steps: readonly TimedStep[]): void;
   /** Called at the end of a simulated run of Node.js programs. If absent, no code coverage is collected. */
   covered?(lines: LineCoverage): void;
+  /**
+   * If present, simulated programs report their I/O sites.
+   *
+   * @internal
+   */
+  readonly visited?: ((sites: readonly IoSite[]) => void) | undefined;
   /** Called at the end of a simulated run of native programs. @internal */
   transcribed?(transcript: NativeTranscript): void;
   /** Called at the end of a simulated run of servers. If absent, their requests are not recorded. @internal */
@@ -218,6 +225,8 @@ export interface Execution {
   readonly misdeeds?: readonly ProgramFailure[];
   /** Absent if no diagram was requested or the runtime cannot see messages. */
   readonly messages?: RecordedMessages;
+  /** @internal */
+  readonly sites?: readonly IoSite[];
   /** For third-party systems. A node that was upgraded appears in several entries. */
   readonly servers?: readonly Server[];
   /** Present only for Node.js programs in the simulator. */

@@ -178,7 +178,7 @@ function triggersOf(system: TestedSystem, spec: TestSpec, names: readonly string
     throw SpecError.unsupported(`the trigger ${name} requires the simulator: remove it, or use --runtime sim`);
   });
   const others = names.filter((name) => !isDeclared(name));
-  return [...declared, ...serverTriggersOf(system, others).map(triggerWithBothNames)];
+  return [...declared, ...serverTriggersOf(system, spec, others).map(triggerWithBothNames)];
 }
 
 function withSimulator(spec: TestSpec, { kind }: TestedSystem): TestSpec {

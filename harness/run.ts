@@ -82,6 +82,7 @@ export async function runTest(
     messagesFromMs: journal.messagesFromMs,
     trace: journal.trace,
     programSteps: journal.programSteps,
+    visited: journal.visited,
     ...(journal.steps === undefined ? {} : { steps: (steps) => journal.steps?.(steps) }),
     ...(journal.covered === undefined ? {} : { covered: (lines) => journal.covered?.(lines) }),
   };
@@ -100,7 +101,8 @@ export async function runTest(
       },
     });
     const interrupted = signal?.aborted ?? false;
-    const { messages, transcript, programSteps } = rawExecution;
+    const { messages, transcript, programSteps, sites } = rawExecution;
+    if (sites !== undefined) journal.visited?.(sites);
     if (programSteps !== undefined) journal.programSteps?.(programSteps);
     if (transcript !== undefined) journal.transcribed?.(transcript);
     journal.flush();

@@ -4,6 +4,7 @@
  * are already down are neither killed nor paused. Nodes that the cluster spares are hit only if they are named.
  */
 
+import type { Fault } from '../harness/fault.ts';
 import type { ClusterView, NodeState } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
@@ -65,13 +66,19 @@ export function processNemesis({ begin, summary }: ProcessNemesisDefinition): Ne
         if (random.chance(1, 2)) return { fault: { f: begin, nodes }, next };
         return { fault: { f: begin, nodes }, next, soonMs: chooseSoonMs(random) };
       };
+      /** In half of the restarts of a storm, the next kill does not wait for a server to become ready. */
+      const restartInStorm = (nodes: readonly string[], soonMs: number, random: Random): Fault =>
+        setting.processes !== undefined && random.chance(1, 2)
+          ? { f: 'start', nodes, waitMs: soonMs }
+          : { f: 'start', nodes };
       const restoreNodes = ({ nodes }: Outage, restart: Restart, random: Random): FaultChoice<Outage> => {
         if (restart === 'together' || (restart === 'one-by-one' && nodes.length === 1)) {
           return { fault: { f: end, nodes }, next: allUp };
         }
         const soonMs = chooseSoonMs(random);
         if (restart === 'storm') {
-          return { fault: { f: end, nodes }, next: { nodes, hits: 0, storms: random.between(1, stormsMax) }, soonMs };
+          const next = { nodes, hits: 0, storms: random.between(1, stormsMax) };
+          return { fault: restartInStorm(nodes, soonMs, random), next, soonMs };
         }
         const first = random.pick(nodes);
         const next: Outage = { nodes: nodes.filter((node) => node !== first), hits: hitsMax, restarting: true };
@@ -81,8 +88,8 @@ export function processNemesis({ begin, summary }: ProcessNemesisDefinition): Ne
       const storm = ({ nodes, hits }: Outage, storms: number, random: Random): FaultChoice<Outage> => {
         const soonMs = chooseSoonMs(random);
         if (hits === 0) return { fault: { f: begin, nodes }, next: { nodes, hits: 1, storms: storms - 1 }, soonMs };
-        const next = storms === 0 ? allUp : { nodes, hits: 0, storms };
-        return { fault: { f: end, nodes }, next, soonMs };
+        if (storms === 0) return { fault: { f: end, nodes }, next: allUp, soonMs };
+        return { fault: restartInStorm(nodes, soonMs, random), next: { nodes, hits: 0, storms }, soonMs };
       };
 
       const generator = scheduleFaults<Outage>({

@@ -99,8 +99,8 @@ export type Fault =
   | { readonly f: 'restore-packets'; readonly hits?: Readonly<Record<string, number>> }
   /** Crashes nodes, as SIGKILL does. */
   | { readonly f: 'kill'; readonly nodes: readonly string[] }
-  /** Restarts nodes that are down. */
-  | { readonly f: 'start'; readonly nodes: readonly string[] }
+  /** Restarts nodes that are down. With `waitMs`, the next fault may hit a server that is still starting after that time. */
+  | { readonly f: 'start'; readonly nodes: readonly string[]; readonly waitMs?: number }
   /** Freezes nodes, as SIGSTOP does. */
   | { readonly f: 'pause'; readonly nodes: readonly string[] }
   /** Undoes `pause`. */
@@ -211,6 +211,8 @@ export type FieldSyntax<Field = string> = { readonly field: Field } & (
   | { readonly is: 'nodes' | 'links' | 'node' | 'node?' | 'name' | 'version' | 'version?' }
   /** A number followed by `unit`, and preceded by the keyword `word` if there is one. */
   | { readonly is: 'amount'; readonly unit: Unit; readonly word?: string | undefined; readonly fallback?: 0 }
+  /** A duration that is preceded by the keyword `word`, and may be absent. */
+  | { readonly is: 'duration?'; readonly word: string }
   /** A number for each node: `n1 +300 ms n2 -5 s`. */
   | { readonly is: 'amounts'; readonly unit: Unit }
 );
@@ -268,7 +270,10 @@ const inverseTable = {
   heal: { syntax: [], effect: 'ends the partition' },
   release: { syntax: [], effect: 'delivers the held messages' },
   'restore-packets': { syntax: [], effect: 'ends all packet faults' },
-  start: { syntax: [nodes], effect: 'restarts nodes that are down' },
+  start: {
+    syntax: [nodes, { is: 'duration?', field: 'waitMs', word: 'wait' }],
+    effect: 'restarts nodes that are down, and waits until they are ready, or at most for the given time',
+  },
   resume: { syntax: [nodes], effect: 'resumes paused nodes' },
   'start-process': { syntax: [], effect: 'restarts all killed processes' },
   'resume-process': { syntax: [], effect: 'resumes all paused processes' },

@@ -64,6 +64,7 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
     transcript.write(describeInconclusiveRuns(results));
     if (unreached.length > 0) transcript.write(describeCoveragePoints(unreached, coveragePoints));
     transcript.write(describeCodeCoverage(results.unreachedCode));
+    transcript.write(describeSites(results));
   }
   transcript.write(describeErrors(results));
   if (options.json) printJson(results);
@@ -119,6 +120,15 @@ function describeCodeCoverage(files: ExploreResults['unreachedCode']): string {
     ...[...rows, ...more(gaps.length - filesListedMax)].map((row) => `  ${displayText(row)}`),
     '',
   ].join('\n');
+}
+
+/** Lists the I/O sites at which no fault was injected. `--json` has all of them. */
+function describeSites({ sites }: ExploreResults): string {
+  if (sites === undefined) return '';
+  const missed = sites.filter(({ faults }) => faults.length === 0);
+  const total = `The runs injected faults at ${sites.length - missed.length} of ${plural(sites.length, 'I/O site')}.`;
+  const rows = missed.slice(0, filesListedMax).map(({ site }) => `  ${displayText(site)}\n`);
+  return `${total}${missed.length === 0 ? '' : ' The others include:'}\n${rows.join('')}`;
 }
 
 /** One example of each kind of inconclusive run. An error or a failed recovery is preferred, because it may hide lost data. */

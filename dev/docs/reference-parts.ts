@@ -27,6 +27,7 @@ const losses = {
 
 function notationOf(part: FieldSyntax): string {
   if (part.is === 'amounts') return `NODE ±N ${part.unit} …`;
+  if (part.is === 'duration?') return `[${part.word} N ms]`;
   const words =
     part.is === 'amount'
       ? [part.word, 'N', part.unit].filter(Boolean).join(' ')

@@ -5,13 +5,14 @@ import type { UnreachedCode } from '../../explore/search/code-coverage.ts';
 import type { Progress } from '../../explore/search/exploration.ts';
 import type { InconclusiveRun } from '../../explore/search/job.ts';
 import { runErrorChecker } from '../../explore/search/real-job.ts';
+import type { SiteCoverage } from '../../explore/search/site-faults.ts';
 import type { Violation } from '../../explore/search/violation.ts';
 import type { ErrorWithoutFault } from '../../harness/errors-without-faults.ts';
-import { reproduceCommand } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';
 import type { Search } from './search.ts';
 import type { ShrinkResults } from './shrink.ts';
+import { storedCommandOf } from './shrink-finding.ts';
 import type { SkippedWorkload } from './workload-trials.ts';
 
 /** A violation that `explore` found and shrank. */
@@ -43,6 +44,8 @@ export interface ExploreResults {
   readonly unreached: readonly string[];
   /** For each of the user's files, the lines that no run executed. Present only for Node.js programs. */
   readonly unreachedCode?: readonly UnreachedCode[];
+  /** The I/O sites of simulated programs, and the faults that were injected at each. Absent if there is none. */
+  readonly sites?: readonly SiteCoverage[];
   /** For each checker, the first run that was unknown or showed a known limitation. */
   readonly doubts: readonly (Omit<InconclusiveRun, 'spec'> & { readonly reproduce: string })[];
   /** For each kind of error that a client threw before any fault, the first run that had it. Absent if there is none. */
@@ -61,7 +64,11 @@ export function resultsOf(
   { spec, options }: PreparedTest<'explore'>,
   signal: AbortSignal,
 ): ExploreResults {
-  const { progress, unreached, unreachedCode, runsMin } = exploration;
+  const { progress, unreached, unreachedCode, sites, runsMin } = exploration;
+  const withCommand = <Run extends { readonly spec: TestSpec }>({ spec, ...run }: Run) => ({
+    ...run,
+    reproduce: storedCommandOf(spec, options),
+  });
   const runs = progress.shortRuns + progress.longRuns;
   // A user who gives the number of rounds has decided how many runs are enough.
   const isTooShort = options.rounds === undefined && runs < runsMin;
@@ -86,14 +93,10 @@ export function resultsOf(
     progress,
     unreached,
     ...(unreachedCode.length === 0 ? {} : { unreachedCode }),
+    ...(sites.length === 0 ? {} : { sites }),
     doubts: exploration.inconclusiveRuns.map(withCommand),
     ...(exploration.errors.length > 0 && { errorsWithoutFaults: exploration.errors.map(withCommand) }),
     findings,
     interrupted: signal.aborted,
   };
 }
-
-const withCommand = <Run extends { readonly spec: TestSpec }>({ spec, ...run }: Run) => ({
-  ...run,
-  reproduce: reproduceCommand(spec),
-});

@@ -6,11 +6,10 @@ import { type Finding, isShorter } from '../../explore/search/job.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { withBothNames } from '../../harness/former-names.ts';
-import { reproduceCommand } from '../../harness/results.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import { nodeSupportOf } from '../../runtime/sim/node/node-support.ts';
-import type { LibraryOptions } from '../options/table.ts';
+import type { LibraryOptions, Options } from '../options/table.ts';
 import { type Controls, type Session, splitControls } from '../progress.ts';
 import { checkQueueable } from '../runs/run-many.ts';
 import { checkStore } from '../runs/writable.ts';
@@ -21,6 +20,7 @@ import { startQueuedJobs } from './queued-jobs.ts';
 import { realTimeMode } from './real-time-mode.ts';
 import { Search } from './search.ts';
 import type { SearchMode } from './search-mode.ts';
+import { storedCommandOf } from './shrink-finding.ts';
 import { simulatedMode } from './simulated-mode.ts';
 import { describeSkipped, skippedWorkloads } from './workload-trials.ts';
 
@@ -77,11 +77,11 @@ export async function explore<State, Config, B extends Body, D extends Descripti
       ...withBothNames({ coveragePoints: test.system.kind === 'state-machine' ? test.system.coveragePoints : {} }),
     });
     for (const job of search.abandoned) {
-      const repeated = asTyped(`${reproduceCommand(job.spec)}${job.runs > 1 ? ` --runs ${job.runs}` : ''}`);
+      const repeated = asTyped(`${storedCommandOf(job.spec, options)}${job.runs > 1 ? ` --runs ${job.runs}` : ''}`);
       const message = `abandoned a run that did not end; to reproduce it: ${repeated}`;
       session.emit({ type: 'notice', message });
     }
-    const findings = await shrinkFindings(search, mode, options.keepGoing === true, session);
+    const findings = await shrinkFindings(search, mode, options, session);
     const results = resultsOf(search, findings, prepared, session.signal);
     return skipped.length === 0 ? results : { ...results, skippedWorkloads: skipped };
   } finally {
@@ -92,9 +92,10 @@ export async function explore<State, Config, B extends Body, D extends Descripti
 async function shrinkFindings(
   { exploration, foundAfterMs }: Search,
   mode: SearchMode,
-  keepGoing: boolean,
+  options: Options<'explore'>,
   session: Session,
 ): Promise<readonly ExploreFinding[]> {
+  const { keepGoing } = options;
   const findings: ExploreFinding[] = [];
   for (const found of keepGoing ? exploration.findings : firstFindings(exploration.findings)) {
     const { small, stored } = await mode.shrink(found, findings.length === 0);
@@ -103,7 +104,7 @@ async function shrinkFindings(
     const finding = {
       violation: repeated.checker === 'determinism' ? repeated : found.violation,
       foundAfterS: Number(((foundAfterMs.get(found) ?? 0) / 1000).toFixed(1)),
-      reproduce: reproduceCommand(found.spec),
+      reproduce: storedCommandOf(found.spec, options),
       shrunk: stored.outcome?.results ?? null,
       schedule: stored.schedule,
       ...(small.hitRate && { hitRate: small.hitRate }),

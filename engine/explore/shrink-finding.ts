@@ -13,6 +13,7 @@ import { withDeadline } from '../../harness/deadline.ts';
 import { isNodeFailure } from '../../harness/diagnostics/failures.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
+import { reproduceCommand } from '../../harness/results.ts';
 import { scheduleOf } from '../../harness/schedule/schedule-of.ts';
 import { type TestSpec, unlessRejected } from '../../harness/spec.ts';
 import { type Pool, startLocalPool, startPool } from '../../harness/worker-pool.ts';
@@ -147,11 +148,24 @@ export async function storeFinding(
 }
 
 /** Writes a finding's schedule file. Returns the spec that names the file, and its path. */
-export function storeSchedule({ spec, violation }: Finding, { store }: StoreOptions): readonly [TestSpec, string] {
+export const storeSchedule = ({ spec, violation }: Finding, options: StoreOptions): readonly [TestSpec, string] =>
+  writeSchedule(spec, violation.checker, displayText(violation.reason), options);
+
+/** Returns the command for a run of a search. If the search planned its faults, it writes them to a schedule file. */
+export const storedCommandOf = (spec: TestSpec, options: StoreOptions): string =>
+  reproduceCommand(
+    spec.schedule === undefined ? spec : writeSchedule(spec, 'search', 'A run of a search.', options)[0],
+  );
+
+function writeSchedule(
+  spec: TestSpec,
+  kind: string,
+  title: string,
+  { store }: StoreOptions,
+): readonly [TestSpec, string] {
   const folder = join(store, 'schedules');
   mkdirSync(folder, { recursive: true });
-  const text = scheduleOf(spec, displayText(violation.reason));
-  const file = writeWithoutOverwriting(join(folder, `${spec.target}-${violation.checker}-${spec.seed}`), text);
+  const file = writeWithoutOverwriting(join(folder, `${spec.target}-${kind}-${spec.seed}`), scheduleOf(spec, title));
   return [spec.schedule === undefined ? spec : { ...spec, schedule: { ...spec.schedule, file } }, file];
 }
 

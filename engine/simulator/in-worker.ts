@@ -109,6 +109,7 @@ function lastReplyOf({ worker, progress }: Simulator, { test, journal, signal }:
       messagesFromMs: journal.messagesFromMs,
       covers: journal.covered !== undefined,
       explains: journal.programSteps !== undefined,
+      recordsSites: journal.visited !== undefined,
     });
     if (signal?.aborted) interrupt();
   }).finally(() => cleanUp());

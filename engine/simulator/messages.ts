@@ -11,6 +11,7 @@ export type Request =
       readonly messagesFromMs: number | undefined;
       readonly covers: boolean;
       readonly explains: boolean;
+      readonly recordsSites: boolean;
     }
   | 'interrupt';
 

@@ -30,7 +30,7 @@ function send(finalFields?: Omit<Reply, 'entries' | 'secrets'>): void {
   port?.postMessage({ entries: entries.splice(0), secrets: registeredSecrets(), ...finalFields } satisfies Reply);
 }
 
-async function execute({ spec, messagesFromMs, explains }: Exclude<Request, string>): Promise<Execution> {
+async function execute({ spec, messagesFromMs, explains, recordsSites }: Exclude<Request, string>): Promise<Execution> {
   const { signal } = interruption;
   const test = resolveTest(spec, await cachedRegistryOf(spec));
   const journal: Journal = {
@@ -39,8 +39,9 @@ async function execute({ spec, messagesFromMs, explains }: Exclude<Request, stri
     nodeChanged: (change) => void entries.push({ change }),
     flush() {},
     messagesFromMs,
-    // The steps are sent with the execution.
+    // The steps and the sites are sent with the execution.
     programSteps: explains ? () => {} : undefined,
+    visited: recordsSites ? () => {} : undefined,
   };
   const { messages: log, ...execution } = await executePrograms(
     { test, journal, signal, begin: (view) => interpret(test, view, journal) },

@@ -27,10 +27,11 @@ import {
   type JobReport,
   type RunError,
 } from './job.ts';
-import { realTimeRotation, simulatedRotation } from './presets.ts';
+import { realTimeRotation, simulatedRotation, siteBudget } from './presets.ts';
 import { chooseProgramRun } from './program-settings.ts';
 import { chooseRealRun, type RealSpace } from './real-settings.ts';
-import { chooseLongRun, chooseShortRun, crossover, type SearchSpace } from './settings.ts';
+import { chooseLongRun, chooseShortRun, crossover, type SearchSpace, withoutUnusedOptions } from './settings.ts';
+import { type SiteCoverage, SiteFaults } from './site-faults.ts';
 
 const longRunsPerRound = 12;
 const shortJobsPerLongRun = 2;
@@ -98,7 +99,10 @@ export class Exploration {
   readonly inconclusiveRuns: InconclusiveRun[] = [];
   /** The first error without a fault of each kind. */
   readonly errors: RunError[] = [];
+  readonly #sites: SiteFaults | undefined;
   #planned = 0;
+  /** The number of jobs that have followed a preset for programs. */
+  #presetJobs = 0;
   #progress: Progress;
 
   /** @param breadth multiplies the number of runs per round, to keep the workers of several machines busy */
@@ -106,6 +110,7 @@ export class Exploration {
     this.#space = space;
     this.#coveragePoints = new Set('coveragePoints' in space ? space.coveragePoints : []);
     this.#progress = 'test' in space ? { ...initialProgress, realTime: true } : initialProgress;
+    this.#sites = 'test' in space ? undefined : new SiteFaults(space);
     this.#breadth = breadth;
     this.#random = randomStream(seed, 'explore');
   }
@@ -143,9 +148,24 @@ export class Exploration {
     return { spec: { ...spec, seed: random.below(2 ** 31) }, runs, before };
   }
 
-  /** Only the runs with random faults may be derived from earlier ones. */
+  /** Two in three runs aim at I/O sites until each has had its faults, and later one in four. */
   #programJob(space: SearchSpace): Job {
-    const preset = simulatedRotation[this.#planned % simulatedRotation.length]!;
+    const sites = this.#sites;
+    const isTurnOfSites = sites?.hasPending ? this.#planned % 3 !== 0 : this.#planned % 4 === 1;
+    if (!sites?.isEnabled || !isTurnOfSites) return this.#presetJob(space);
+    const random = this.#random;
+    const withoutFaults = (): TestSpec =>
+      withoutUnusedOptions({
+        ...chooseProgramRun(random, space, siteBudget),
+        nemesis: [],
+        seed: random.below(2 ** 31),
+      });
+    return { spec: sites.next(random) ?? withoutFaults(), runs: 1, before: this.#planned++, recordsSites: true };
+  }
+
+  /** Only the runs with random faults may be derived from earlier ones. */
+  #presetJob(space: SearchSpace): Job {
+    const preset = simulatedRotation[this.#presetJobs++ % simulatedRotation.length]!;
     const choose = (): TestSpec => chooseProgramRun(this.#random, space, preset);
     if (preset.faults === undefined) return this.#job(choose, false);
     return { spec: { ...choose(), seed: this.#random.below(2 ** 31) }, runs: 1, before: this.#planned++ };
@@ -181,6 +201,7 @@ export class Exploration {
       if (report === undefined) return;
       const { spec } = jobs[i] as Job;
       this.#lines.add(report.lines);
+      this.#sites?.record(spec, report);
       this.#inconclusive.add(spec, report.runs, report.unknown);
       const isNovel = report.coverageFeatures.some((feature) => !this.#features.has(feature));
       for (const feature of report.coverageFeatures) this.#features.add(feature);
@@ -209,6 +230,11 @@ export class Exploration {
   /** Empty unless the nodes are Node.js programs. */
   get unreachedCode(): readonly UnreachedCode[] {
     return this.#lines.unreached;
+  }
+
+  /** Empty unless the nodes are simulated programs. */
+  get sites(): readonly SiteCoverage[] {
+    return this.#sites?.coverage ?? [];
   }
 
   get progress(): Progress {

@@ -4,6 +4,7 @@ import { worst } from '../../checkers/checker.ts';
 import type { StatsVerdict } from '../../checkers/properties/stats.ts';
 import { isNodeFailure, ProgramNotStarted } from '../../harness/diagnostics/failures.ts';
 import { type ErrorWithoutFault, kindOfError } from '../../harness/errors-without-faults.ts';
+import type { IoSite } from '../../harness/io-sites.ts';
 import { undigested } from '../../harness/memory-journal.ts';
 import type { Journal, LineCoverage, NativeTranscript } from '../../harness/ports.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
@@ -27,6 +28,8 @@ export interface Job {
   readonly before: number;
   /** If set, the job ignores other violations and stops when it finds this one. */
   readonly wanted?: Violation;
+  /** Whether the report lists the I/O sites that the run visited. */
+  readonly recordsSites?: boolean;
 }
 
 export interface Finding {
@@ -70,6 +73,7 @@ export interface JobReport extends Counts, Pick<Progress, 'faults' | 'versions'>
   readonly missedCoveragePoints: readonly string[];
   /** Empty unless the nodes are Node.js programs. */
   readonly lines: LineCoverage;
+  readonly sites?: readonly IoSite[];
   /** The first finding of each checker. */
   readonly findings: readonly Finding[];
 }
@@ -102,8 +106,12 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
   const findings = new Map<string, Finding>();
   const checkInterval = spec.simulator === undefined ? determinismCheckInterval : repeatOneIn;
   const collectsCoverage = spec.simulator !== undefined && wanted === undefined;
+  let sites: readonly IoSite[] | undefined;
+  const visited = (all: readonly IoSite[]): void => {
+    sites = all;
+  };
   const withCoverage: Perform = (each, journal) =>
-    perform(each, { ...journal, covered: (lines) => tally.lines.add(lines) });
+    perform(each, { ...journal, covered: (lines) => tally.lines.add(lines), ...(job.recordsSites && { visited }) });
   let done = 0;
   let extensions = 0;
   for (let isOver = false; done < runs && !isOver && !(isShort && tally.isMostlyUnknown(done)); done++) {
@@ -132,7 +140,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     }
     isOver = isVisible || wanted !== undefined || checker === 'recovery';
   }
-  return { runs: done, ...tally.sums(), findings: [...findings.values()] };
+  return { runs: done, ...tally.sums(), ...(sites && { sites }), findings: [...findings.values()] };
 }
 
 /**

@@ -174,6 +174,15 @@ export const simulatedRotation: readonly SimulatedBudget[] = [
   random,
 ].map(({ simulated }) => simulated);
 
+/** The load of the runs whose faults are aimed at I/O sites. It is long, so that a pause outlasts common leases. */
+export const siteBudget: SimulatedBudget = {
+  faults: [[]],
+  durationsMs: [60_000],
+  ops: [40],
+  clientsPerNode: [1],
+  options: { keyCount: 1, reads: 50 },
+};
+
 export const realTimeRotation: readonly RealTimeBudget[] = [
   contention,
   powerFailures,

@@ -199,8 +199,8 @@ export function chooseFaults(random: Random, { nemeses, defaultNemeses }: Search
 }
 
 /** Gives half of a server's runs with power failures the disk model of XFS, which keeps less than the default. */
-export function withDiskModel(random: Random, spec: TestSpec): TestSpec {
-  const losesPower = spec.nemesis.some((name) => name === 'lose-unfsynced' || name === 'torn-write');
+export function withDiskModel(random: Random, spec: TestSpec, nemeses = spec.nemesis): TestSpec {
+  const losesPower = nemeses.some((name) => name === 'lose-unfsynced' || name === 'torn-write');
   if (!losesPower || specOptions(spec).diskModel !== undefined || random.chance(1, 2)) return spec;
   return withOptions(spec, { diskModel: 'xfs' });
 }

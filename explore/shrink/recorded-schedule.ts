@@ -3,7 +3,12 @@
 import { isFaultOp } from '../../harness/fault.ts';
 import { undigested } from '../../harness/memory-journal.ts';
 import type { Journal } from '../../harness/ports.ts';
-import { isTriggerName, type TimedFault, writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
+import {
+  isTriggerName,
+  readTimedFault,
+  type TimedFault,
+  writeInjectedFault,
+} from '../../harness/schedule/fault-syntax.ts';
 import { timedOpOf, writeTimedOp } from '../../harness/schedule/op-syntax.ts';
 import { isAskStep, type TimedStep, writeTimedStep } from '../../harness/schedule/step-syntax.ts';
 import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec.ts';
@@ -23,6 +28,8 @@ const triggerLeadNs = 200;
 export class ScheduleRecorder implements Journal {
   readonly #nodeIds: readonly string[];
   readonly #concurrency: number;
+  /** The entries of the run's own schedule that wait for an I/O site. */
+  readonly #atSites: readonly TimedFault[];
   readonly #faults: TimedFault[] = [];
   readonly #ops: string[] = [];
   #steps: readonly TimedStep[] = [];
@@ -34,6 +41,9 @@ export class ScheduleRecorder implements Journal {
   constructor(spec: TestSpec) {
     this.#nodeIds = nodeIdsOf(spec);
     this.#concurrency = spec.concurrency;
+    this.#atSites = (spec.schedule?.faults ?? [])
+      .map((text) => readTimedFault(text, this.#nodeIds, spec.roles))
+      .filter(({ trigger }) => trigger?.startsWith('io:'));
   }
 
   record(op: Op): void {
@@ -57,7 +67,9 @@ export class ScheduleRecorder implements Journal {
     if (trigger === undefined || !isTriggerName(trigger)) return;
     // The node was stopped within a step, which no time can express. The entry must already wait when that step begins.
     const { at, fault } = this.#faults.pop() as TimedFault;
-    this.#faults.push({ at: Math.max(this.#faults.at(-1)?.at ?? 0, at - triggerLeadNs), fault, trigger });
+    // A site is reached earlier once other ops are removed, so its entry keeps its whole lead.
+    const waitsFrom = this.#atSites.findLast((each) => each.trigger === trigger && each.at <= at)?.at;
+    this.#faults.push({ at: Math.max(this.#faults.at(-1)?.at ?? 0, waitsFrom ?? at - triggerLeadNs), fault, trigger });
   }
 
   /**

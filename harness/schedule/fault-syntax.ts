@@ -152,12 +152,12 @@ class WordReader {
 }
 
 /** Whether an entry can end with this trigger: that of a server, or a single word. */
-export const isTriggerName = (name: string): boolean => /^(?:(?:log|status|fsync):|[\w-]+$)/.test(name);
+export const isTriggerName = (name: string): boolean => /^(?:(?:log|status|fsync|io):|[\w-]+$)/.test(name);
 
 /** Parses an entry such as `at 10 s kill n3`, in which `at` is optional. Throws `ScheduleSyntaxError` on a syntax error. */
 export function readTimedFault(text: string, nodeIds: readonly string[], roles: readonly RoleNodes[] = []): TimedFault {
   const names = new NodeNames(nodeIds, roles);
-  const [entry = '', trigger] = text.split(/\son\s+((?:log|status|fsync):.*|[\w-]+\s*$)/s);
+  const [entry = '', trigger] = text.split(/\son\s+((?:log|status|fsync|io):.*|[\w-]+\s*$)/s);
   const words = new WordReader(entry, names);
   words.skip('at');
   const first = words.peekWord();
@@ -198,6 +198,8 @@ function readPart(part: FieldSyntax, words: WordReader, names: NodeNames): unkno
       return words.peek() === undefined ? undefined : readNode(words.take('a node'), names);
     case 'links':
       return readLinks(words, names);
+    case 'duration?':
+      return words.skip(part.word) ? readAmount(words, 'ms', exampleOf('ms')) : undefined;
     case 'amounts':
       return readAmounts(words, part.unit, names);
     case 'amount': {
@@ -416,6 +418,8 @@ function writePart(part: FieldSyntax, value: unknown, nodeIds: readonly string[]
       return value === undefined ? [] : [value as string];
     case 'links':
       return writeLinks(value as readonly Link[], nodeIds);
+    case 'duration?':
+      return value === undefined ? [] : [part.word, decimal(value as number), 'ms'];
     case 'amounts':
       return Object.entries(value as Record<string, number>).map(
         ([node, by]) => `${node} ${by < 0 ? '' : '+'}${decimal(by)} ${part.unit}`,

@@ -1,6 +1,6 @@
 /**
  * The triggers of servers, which ftest can observe without any help from the target. A trigger is written in place of a
- * node selector, and its text is its name: `log:became leader`, `status:leader`, or `fsync:3`.
+ * node selector, and its text is its name: `log:became leader`, `status:leader`, `fsync:3`, or `io:COMMIT`.
  */
 
 import type { Trigger } from '../../node-contract/system.ts';
@@ -13,13 +13,15 @@ export type ServerTrigger =
   | { readonly on: 'log'; readonly pattern: RegExp }
   /** A node reports a new role, which must be `role` unless that is `any`. */
   | { readonly on: 'status'; readonly role: string }
+  /** A simulated program has issued a request or a file operation whose site begins with `text`. */
+  | { readonly on: 'io'; readonly text: string }
   /** A node is inside its nth sync since the nemesis began to wait. */
   | { readonly on: 'fsync'; readonly nth: number };
 
 /** The options that accept triggers. */
 const triggerOptions = ['kill', 'pause', 'loseUnfsynced', 'partition', 'clock'] as const;
 
-const serverTriggerPrefix = /^(log|status|fsync):/;
+const serverTriggerPrefix = /^(log|status|fsync|io):/;
 
 /** Throws a SpecError if the text after the prefix is invalid. */
 export function readServerTrigger(name: string): ServerTrigger {
@@ -29,6 +31,7 @@ export function readServerTrigger(name: string): ServerTrigger {
   };
   if (on === 'fsync') return /^[1-9]\d{0,8}$/.test(text) ? { on, nth: Number(text) } : refuse('a count, as in fsync:3');
   if (on === 'status') return text === '' ? refuse('a role or any, as in status:leader') : { on, role: text };
+  if (on === 'io') return text === '' ? refuse('the start of a request, as in io:COMMIT') : { on, text };
   try {
     if (text !== '') return { on: 'log', pattern: new RegExp(text) };
   } catch {}
@@ -44,7 +47,7 @@ export const triggersInOptions = ({ options, roles = [] }: TestSpec): readonly s
   );
 
 /** Returns the triggers as coverage points, which nemeses can wait for. Throws a SpecError if one can never fire. */
-export function serverTriggersOf(system: TestedSystem, names: readonly string[]): readonly Trigger[] {
+export function serverTriggersOf(system: TestedSystem, spec: TestSpec, names: readonly string[]): readonly Trigger[] {
   return [...new Set(names)].map((name) => {
     const { on } = readServerTrigger(name);
     const refuse = (reason: string): never => {
@@ -52,6 +55,7 @@ export function serverTriggersOf(system: TestedSystem, names: readonly string[])
     };
     if (system.kind !== 'server') return refuse(`applies only to servers that ftest starts, not to ${system.name}`);
     if (on === 'status' && system.status === undefined) refuse(`needs a status function, which ${system.name} lacks`);
+    if (on === 'io' && spec.simulator === undefined) refuse('needs --runtime sim');
     return { name, summary: '', condition: { coveragePoint: name } };
   });
 }

@@ -1,5 +1,6 @@
 /** A node across its incarnations. Its program is restarted in the same sandbox, in its pod's network. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isAssertionLine } from '../../../harness/assertions.ts';
 import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
 import type { ClockChange } from '../../host/clock.ts';
@@ -50,6 +51,8 @@ export abstract class PodNode extends RealNode<Incarnation> {
   protected readonly callbacks: ClusterCallbacks;
   /** Prevents a double start when a heal and a planned restart coincide. */
   #isAttaching = false;
+  /** Resolves when the latest start with a limited wait is complete. */
+  #unawaitedStart: Promise<unknown> | undefined;
   #lastLines: string[] = [];
   /** The requested speed, and below it the limit that is currently applied to the sandbox. */
   #speedPercent = 100;
@@ -67,9 +70,15 @@ export abstract class PodNode extends RealNode<Incarnation> {
     return this.#sandbox.create();
   }
 
-  /** Starts an incarnation and waits until it is ready. Returns false if it was already running or never got ready. */
-  async start(): Promise<boolean> {
-    if (this.incarnation !== undefined || this.#isAttaching) return false;
+  /**
+   * Starts an incarnation and waits until it is ready, or at most for `waitMs` after its program has started. Returns
+   * false if it was already running or never got ready.
+   */
+  async start(waitMs?: number): Promise<boolean> {
+    if (this.incarnation !== undefined || this.#isAttaching) {
+      if (waitMs === undefined) await this.#unawaitedStart;
+      return false;
+    }
     this.#lastLines = [];
     this.hasCrashed = false;
     this.#isAttaching = true;
@@ -87,10 +96,18 @@ export abstract class PodNode extends RealNode<Incarnation> {
     if (this.#limitPercent !== 100) await this.#limitCpu(100);
     await this.#sandbox.start();
     await this.started();
-    const awaitReady = await this.awaitReady(incarnation);
+    const isUp = this.#becomeReady(incarnation, settled);
+    if (waitMs === undefined) return isUp;
+    this.#unawaitedStart = isUp.catch((error) => this.callbacks.fail(error));
+    return Promise.race([isUp, sleep(waitMs, true)]);
+  }
+
+  async #becomeReady(incarnation: Incarnation, exitHandled: Promise<void>): Promise<boolean> {
+    const isReady = await this.awaitReady(incarnation);
     // If it crashed, wait until that is recorded, so that the next caller sees it as down.
-    if (!awaitReady && incarnation.hasEnded) await settled;
-    this.up = awaitReady && this.incarnation === incarnation;
+    if (!isReady && incarnation.hasEnded) await exitHandled;
+    if (this.incarnation !== incarnation) return false;
+    this.up = isReady;
     if (this.up && this.#speedPercent !== 100) await this.#limitCpu(this.#speedPercent);
     if (this.up) this.changed();
     return this.up;

@@ -16,7 +16,8 @@ const tornWriteWaitMs = 200;
 /** The fault operations of a node. Those that return a boolean return false if they had no effect. */
 export interface FaultyNode {
   kill(): boolean | Promise<boolean>;
-  start(): boolean | Promise<boolean>;
+  /** @param waitMs The longest wait for the node to become ready. */
+  start(waitMs?: number): boolean | Promise<boolean>;
   pause(): boolean | Promise<boolean>;
   resume(): boolean | Promise<boolean>;
   changeClock(change: ClockChange): void | Promise<void>;
@@ -63,8 +64,9 @@ export async function injectIntoNodes(
     return fault;
   };
   switch (fault.f) {
-    case 'kill':
     case 'start':
+      return { ...fault, nodes: await affected(fault.nodes, (node) => node.start(fault.waitMs)) };
+    case 'kill':
     case 'pause':
     case 'resume':
       return { ...fault, nodes: await affected(fault.nodes, (node) => node[fault.f]()) };

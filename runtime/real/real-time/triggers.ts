@@ -29,6 +29,15 @@ export class Triggers {
     this.#fire(node, (trigger) => trigger.on === 'log' && trigger.pattern.test(line));
   }
 
+  /** Whether any trigger waits for an I/O site. */
+  get watchesSites(): boolean {
+    return [...this.#triggers.values()].some(({ on }) => on === 'io');
+  }
+
+  visited(node: string, site: string): void {
+    this.#fire(node, (trigger) => trigger.on === 'io' && site.startsWith(trigger.text));
+  }
+
   /** A node that does not answer keeps its last role. */
   reported(node: string, role: string | undefined): void {
     if (role === undefined || role === this.#roles.get(node)) return;

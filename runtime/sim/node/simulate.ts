@@ -65,6 +65,7 @@ export function simulateSession(
     flush() {},
     messagesFromMs: outer.messagesFromMs,
     programSteps: outer.programSteps,
+    visited: outer.visited,
   };
   let interrupt: (() => void) | undefined;
   const afterBatch = (): void => {

@@ -28,13 +28,16 @@ export class Origins {
     }),
   );
 
+  #isEnabled = false;
+
   setEnabled(isEnabled: boolean): void {
+    this.#isEnabled = isEnabled;
     runAs(undefined, () => (isEnabled ? this.#hook.enable() : this.#hook.disable()));
   }
 
   /** Returns the origin of the running code. It has no lines for a native program. */
   of(program: Incarnation): Origin {
-    if (running.incarnation !== program) return {};
+    if (!this.#isEnabled || running.incarnation !== program) return {};
     const input = this.#input?.reader === program && this.#input.atNs === program.world.now ? this.#input : undefined;
     const inherited = this.#origins.get(executionAsyncResource()) ?? input?.origin ?? {};
     const site = callSiteOf(program);

@@ -1,4 +1,4 @@
-/** Records what programs do, for the trace of a finding. It must not change the run. */
+/** Records what programs do, for the trace of a finding and for faults at I/O sites. It must not change the run. */
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { assertionPrefix } from '../../../../harness/assertions.ts';
 import type { ProgramStep } from '../../../../harness/program-steps.ts';
@@ -33,6 +33,14 @@ const handsOver = /release|\bend\b|close|destroy/i;
 
 const sourceFrame = /\sat (?!.*node:).*:\d+:\d+/;
 
+export interface RecorderOptions {
+  /** Whether the steps are kept, with their origins. That slows a run down several times. */
+  readonly isTraced: boolean;
+  /** Whether the clients' requests are steps too, because the history does not list them. */
+  readonly isScenario: boolean;
+  readonly onStep?: (step: ProgramStep, program: Incarnation) => void;
+}
+
 export class StepRecorder {
   readonly steps: ProgramStep[] = [];
   readonly #origins = new Origins();
@@ -40,15 +48,14 @@ export class StepRecorder {
   /** The origins of the connections that have sent nothing yet. */
   readonly #openers = new WeakMap<Speaker, Origin>();
   readonly #harness: Incarnation;
-  readonly #isScenario: boolean;
+  readonly #options: RecorderOptions;
   #begunNs: number | undefined;
   #numbered = 0;
   #calls = 0;
 
-  /** @param isScenario Whether the clients' requests are steps too, because the history does not list them. */
-  constructor({ harness }: Pick<World, 'harness'>, isScenario: boolean) {
+  constructor({ harness }: Pick<World, 'harness'>, options: RecorderOptions) {
     this.#harness = harness;
-    this.#isScenario = isScenario;
+    this.#options = options;
   }
 
   get hasBegun(): boolean {
@@ -58,7 +65,7 @@ export class StepRecorder {
   /** Starts to keep steps. Earlier traffic is only decoded, because a statement may have been prepared in it. */
   begin(nowNs: number): void {
     this.#begunNs = nowNs;
-    this.#origins.setEnabled(true);
+    this.#origins.setEnabled(this.#options.isTraced);
   }
 
   stop(): void {
@@ -121,8 +128,10 @@ export class StepRecorder {
     // A library that sends messages on its own, such as a broker, serves many ops at once.
     const served = fields.kind === 'message' && own === undefined ? undefined : purpose;
     const step = { ...fields, ...served, from: program.machine.id, sentNs: this.timeOf(program), site, issue };
-    if (this.hasBegun && this.steps.length < stepsMax) this.steps.push(step);
-    else if (this.hasBegun) this.stop();
+    if (!this.hasBegun) return step;
+    this.#options.onStep?.(step, program);
+    if (this.#options.isTraced && this.steps.length < stepsMax) this.steps.push(step);
+    else this.stop();
     return step;
   }
 
@@ -136,7 +145,7 @@ export class StepRecorder {
 
   /** Status polls and audits are left out. */
   #isShown(from: Machine, to: Machine, { purpose }: Origin): boolean {
-    return ![from, to].includes(this.#harness.machine) || (this.#isScenario && purpose !== undefined);
+    return ![from, to].includes(this.#harness.machine) || (this.#options.isScenario && purpose !== undefined);
   }
 
   #open(client: Speaker, server: Speaker, first: Buffer): Connection {

@@ -1,15 +1,19 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
+import { siteNameOf, VisitedSites } from '../../../../harness/io-sites.ts';
 import type { Execution, Session } from '../../../../harness/ports.ts';
+import type { ProgramStep } from '../../../../harness/program-steps.ts';
 import { driveRealTime } from '../../../../harness/real-time-driver.ts';
 import { readAudit } from '../../../../harness/systems/audit-file.ts';
 import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/container-system.ts';
+import { databaseOfNode } from '../../../../harness/systems/databases.ts';
 import { PodCluster } from '../../../real/pods/cluster.ts';
 import { withAudit } from '../../../real/real-time/audit.ts';
 import { Observer } from '../../../real/real-time/observer.ts';
 import { SystemNodes } from '../../../real/third-party/system-nodes.ts';
 import { driverTimeOf } from '../driver-time.ts';
+import type { Incarnation } from '../incarnation.ts';
 import { trafficOf } from '../network/traffic.ts';
 import { StepRecorder } from '../protocols/step-recorder.ts';
 import { runAs } from '../running.ts';
@@ -25,7 +29,18 @@ export async function runServers(session: Session, system: ContainerSystem, worl
   const hosting = new SystemNodes(system, test, machines);
   const cluster = new PodCluster(test, machines, hosting, observer);
   const traffic = world.stateOf(trafficOf);
-  if (journal.programSteps !== undefined) traffic.recorder = new StepRecorder(world, test.scenario !== undefined);
+  const visited = new VisitedSites();
+  const onStep = (step: ProgramStep, program: Incarnation): void => {
+    const { kind, from } = step;
+    if (kind === 'log' || kind === 'message' || program === world.harness || databaseOfNode(system, from)) return;
+    const site = siteNameOf(step);
+    visited.add(site, step);
+    // A fault cannot be injected in the middle of the program's event.
+    if (cluster.triggers.watchesSites) world.at(program.now, world.harness, () => cluster.triggers.visited(from, site));
+  };
+  const isTraced = journal.programSteps !== undefined;
+  if (isTraced || journal.visited !== undefined || cluster.triggers.watchesSites)
+    traffic.recorder = new StepRecorder(world, { isTraced, isScenario: test.scenario !== undefined, onStep });
   try {
     await cluster.start().catch((error: Error) => {
       if (!(error instanceof RuntimeFailed)) throw error;
@@ -55,6 +70,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       ...driven,
       ...observer.observed(),
       ...traffic.observed(),
+      ...(journal.visited && { sites: visited.sites }),
       remarks: [...missingServerHints(world, system), ...imitationWarnings(world)],
       servers: hosting.servers.filter(({ version }) => version !== null),
       thrownErrors: hosting.thrownErrors,

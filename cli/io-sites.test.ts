@@ -1,0 +1,69 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { isThorough } from '../dev/testing/cases.ts';
+import { temporaryFolder } from './testing/ftest.ts';
+import { ftestHere } from './testing/here.ts';
+
+const cwd = temporaryFolder();
+
+// The server rewrites its file in place before it listens.
+writeFileSync(
+  join(cwd, 'server.mjs'),
+  `import fs from 'node:fs/promises';
+import http from 'node:http';
+const file = process.env.DATA + '/items';
+const items = JSON.parse('[' + (await fs.readFile(file, 'utf8').catch(() => '')).slice(1) + ']');
+await fs.writeFile(file, '');
+await new Promise((resolve) => setTimeout(resolve, 1500));
+await fs.appendFile(file, items.map((item) => ',' + item).join(''));
+http.createServer(async ({ url }, response) => {
+  if (url !== '/') await fs.appendFile(file, ',' + url.slice(1)).then(() => items.push(Number(url.slice(1))));
+  response.end(JSON.stringify(items));
+}).listen(process.env.PORT);`,
+);
+writeFileSync(
+  join(cwd, 'ftest.config.mjs'),
+  `import { defineConfig, defineTarget } from 'ftest';
+const set = ({ endpoint }) => ({
+  close() {},
+  async invoke({ f, value }, signal) {
+    const items = await (await fetch('http://' + endpoint.address + '/' + (f === 'add' ? value : ''), { signal })).json();
+    return { type: 'ok', value: f === 'add' ? value : items };
+  },
+});
+export default defineConfig({ targets: [defineTarget({
+  name: 'items', defaultWorkload: 'set', sizes: [1], clientPorts: [80], clients: { set },
+  guarantees: [{ property: 'set', under: ['kill'] }],
+  plan: ({ ports, folder }) => ({
+    command: ['node', 'server.mjs'], environment: { PORT: String(ports[80]), DATA: folder }, volumes: [folder],
+  }),
+})] });`,
+);
+
+const common = ['items', '--runtime', 'sim', '--seed', '1', '--no-report', '--json'];
+
+async function runWith(...faults) {
+  const entries = ['at 1 s kill n1', ...faults, 'at 5 s start n1'].map((text) => `  - ${text}\n`);
+  writeFileSync(join(cwd, 'faults.yaml'), `ftest-schedule: 1\nfaults:\n${entries.join('')}`);
+  const args = [...common, '--schedule', 'faults.yaml', '--time-limit', '6', '--rate', '8', '--concurrency', '1'];
+  const { stdout, stderr } = await ftestHere(args, { cwd });
+  expect(stdout, stderr).not.toBe('');
+  return JSON.parse(stdout);
+}
+
+test('a kill interrupts a restart only if the start does not wait', async () => {
+  expect((await runWith('at 2 s start n1', 'at 2.5 s kill n1')).valid).toBe(true);
+  expect((await runWith('at 2 s start n1 wait 100 ms', 'at 2.5 s kill n1')).checkers.set.valid).toBe(false);
+});
+
+test('a fault at an I/O site lands just after that step', async () => {
+  const killAt = (site) => runWith('at 2 s start n1 wait 0 ms', `at 2 s kill triggered on io:${site}`);
+  expect((await killAt('create or truncate')).checkers.set.valid).toBe(false);
+  expect(await killAt('read')).toMatchObject({ valid: true, faults: { kill: 2 } });
+});
+
+test.runIf(isThorough)('explore finds the crash during a restart', { timeout: 300_000 }, async () => {
+  const { findings } = JSON.parse((await ftestHere(['explore', ...common, '--rounds', '4'], { cwd })).stdout);
+  expect(findings.map(({ violation }) => violation.checker)).toEqual(['set']);
+});

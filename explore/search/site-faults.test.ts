@@ -1,0 +1,50 @@
+import { expect, test } from 'vitest';
+import { randomStream } from '../../harness/random.ts';
+import { defaultSpec } from '../../harness/spec.ts';
+import { SiteFaults } from './site-faults.ts';
+
+const base = { ...defaultSpec('app', 'set', 1, 2), simulator: 'node', timeLimitMs: 10_000, nemesis: ['kill'] };
+const siteAt = (name, seconds, to) => ({ name, visits: [{ from: 'n1', to, atNs: seconds * 1e9, previousNs: -1 }] });
+const sites = [siteAt('SELECT *', 1, 'n2'), siteAt('write /log', 2), siteAt('rename /late', 9.5)];
+
+function afterFirstRun(...fixed) {
+  const faults = new SiteFaults({ base, fixed: new Set(fixed), nemeses: ['kill', 'pause'] });
+  faults.record(base, { sites, faults: {} });
+  return faults;
+}
+
+function pendingRuns(faults) {
+  const [random, runs] = [randomStream(1, 'test'), []];
+  while (faults.hasPending) runs.push(faults.next(random));
+  return runs;
+}
+
+test('each site under load gets each tolerated fault once, the likeliest first', () => {
+  const schedules = pendingRuns(afterFirstRun()).map(({ schedule }) => schedule.faults);
+  expect(schedules.slice(0, 2)).toEqual([
+    ['at 0.95 s pause n1 on io:SELECT *', 'at 9 s resume n1'],
+    ['at 1.95 s kill n1 on io:write /log', 'at 2.3 s start n1 wait 0 ms'],
+  ]);
+  expect(new Set(schedules.map(String)).size).toBe(7);
+  expect(String(schedules)).not.toMatch(/late|response|reset|unfsynced/);
+});
+
+test("the user's nemeses and selectors restrict the faults", () => {
+  const firstEntries = (faults) => String(pendingRuns(faults).map(({ schedule }) => schedule.faults[0]));
+  expect(firstEntries(afterFirstRun('nemesis'))).not.toContain('pause');
+  expect(firstEntries(afterFirstRun('kill'))).not.toContain('kill');
+  expect(afterFirstRun('nemesis', 'kill').isEnabled).toBe(false);
+});
+
+test('a site counts as covered only if its fault was injected, and a site of the recovery keeps the earlier faults', () => {
+  const faults = afterFirstRun();
+  const [paused, killed] = pendingRuns(faults);
+  faults.record(paused, { sites: [], faults: {} });
+  faults.record(killed, { sites: [siteAt('truncate /log', 2.31)], faults: { kill: 1 } });
+  expect(faults.coverage.map((each) => each.faults)).toEqual([[], ['kill'], []]);
+  expect(pendingRuns(faults)[0].schedule.faults).toEqual([
+    ...killed.schedule.faults,
+    'at 2.3 s kill n1 on io:truncate /log',
+    'at 2.61 s start n1 wait 0 ms',
+  ]);
+});

@@ -1,0 +1,204 @@
+/**
+ * Aims faults at the I/O sites of simulated programs, as Filibuster (Meiklejohn et al., SoCC 2021) and CrashMonkey (Mohan
+ * et al., OSDI 2018) do. A run without faults reveals the sites. Each later run repeats one that visited a site, with one
+ * more fault at that visit. Those runs reveal the sites of error handling and recovery in turn. Faults are combined at
+ * random only after every site has had each kind of fault.
+ */
+import type { Fault } from '../../harness/fault.ts';
+import type { IoSite, SiteVisit } from '../../harness/io-sites.ts';
+import type { OptionField } from '../../harness/options/spec-options.ts';
+import type { Random } from '../../harness/random.ts';
+import { readTimedFault, type TimedFault, writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
+import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import { nsPerMs } from '../../history/time-units.ts';
+import type { JobReport } from './job.ts';
+import { type SearchSpace, withDiskModel } from './settings.ts';
+
+/** An I/O site that a search has seen. */
+export interface SiteCoverage {
+  /** The request or file operation, with `*` in place of its data. */
+  readonly site: string;
+  /** The kinds of fault that were injected at it. */
+  readonly faults: readonly string[];
+}
+
+interface Aim {
+  readonly nemesis: string;
+  /** The option with which the user restricts this nemesis. If it is given, the aim is not used. */
+  readonly option?: OptionField;
+  /** Lower ranks are tried first. */
+  readonly rank: Readonly<Record<'read' | 'change', number>>;
+  /** Returns the fault and its inverse, or undefined if it does not apply to the visit. */
+  faultsAt(visit: SiteVisit): readonly [Fault, Fault] | undefined;
+  /** Absent if the fault lasts for most of the run, so that leases and timeouts expire. */
+  readonly lastsMs?: number;
+}
+
+/** The restart does not wait, so that a further fault can interrupt the recovery. */
+const crash = (f: 'kill' | 'lose-unfsynced', node: string): readonly [Fault, Fault] => [
+  { f, nodes: [node] },
+  { f: 'start', nodes: [node], waitMs: 0 },
+];
+
+const onLink =
+  (fault: (links: { from: string; to: string }[]) => Fault): Aim['faultsAt'] =>
+  ({ from, to }) =>
+    to === undefined ? undefined : [fault([{ from, to }]), { f: 'restore-packets' }];
+
+const pause: Aim['faultsAt'] = ({ from }) => [
+  { f: 'pause', nodes: [from] },
+  { f: 'resume', nodes: [from] },
+];
+
+const aims: readonly Aim[] = [
+  {
+    nemesis: 'kill',
+    option: 'kill',
+    rank: { change: 0, read: 3 },
+    faultsAt: ({ from }) => crash('kill', from),
+    lastsMs: 300,
+  },
+  { nemesis: 'pause', option: 'pause', rank: { read: 0, change: 2 }, faultsAt: pause },
+  {
+    nemesis: 'lost-response',
+    rank: { change: 1, read: 3 },
+    faultsAt: onLink((links) => ({ f: 'lose-response', links, percent: 100, silenceMs: 0 })),
+    lastsMs: 50,
+  },
+  {
+    nemesis: 'lose-unfsynced',
+    option: 'loseUnfsynced',
+    rank: { change: 1, read: 4 },
+    faultsAt: ({ from, to }) => (to === undefined ? crash('lose-unfsynced', from) : undefined),
+    lastsMs: 300,
+  },
+  {
+    nemesis: 'reset',
+    rank: { change: 2, read: 3 },
+    faultsAt: onLink((links) => ({ f: 'reset-connection', links, percent: 100 })),
+    lastsMs: 50,
+  },
+  // A short pause holds one node's request back while others overtake it.
+  { nemesis: 'pause', option: 'pause', rank: { read: 2, change: 3 }, faultsAt: pause, lastsMs: 100 },
+  {
+    nemesis: 'kill',
+    option: 'kill',
+    rank: { change: 3, read: 4 },
+    faultsAt: ({ to }) => (to === undefined ? undefined : crash('kill', to)),
+    lastsMs: 300,
+  },
+];
+
+/** Only the order of the runs depends on this guess. */
+const changesNothing = /^(?:select|show|begin|start|[hm]?get|exists|info|ping|read|l?stat|f?access|open)/i;
+
+/** An entry begins to wait for its site this long before the recorded visit, so that it still fires in a shrunk run. */
+const leadNs = 50 * nsPerMs;
+const entriesMax = 6;
+const recordingsMax = 50;
+
+/** A site, and a run that visits it. */
+interface Recorded {
+  readonly spec: TestSpec;
+  readonly site: IoSite;
+}
+
+interface Attempt extends Recorded {
+  readonly aim: Aim;
+}
+
+const rankOf = ({ site, aim }: Attempt): number => aim.rank[changesNothing.test(site.name) ? 'read' : 'change'];
+
+export class SiteFaults {
+  readonly #aims: readonly Aim[];
+  /** The kinds of fault that have been injected at each site. */
+  readonly #injected = new Map<string, Set<string>>();
+  readonly #pending: Attempt[] = [];
+  /** The sites of the latest runs. */
+  readonly #recordings: (readonly Recorded[])[] = [];
+  /** The last fault of each planned run. */
+  readonly #planned = new WeakMap<TestSpec, { readonly site: string; readonly f: string }>();
+
+  constructor({ base, fixed, nemeses }: SearchSpace) {
+    const allowed = fixed.has('nemesis') ? base.nemesis : nemeses;
+    const isUsable = ({ nemesis, option }: Aim): boolean => allowed.includes(nemesis) && !fixed.has(option ?? '');
+    this.#aims = base.simulator === undefined || base.program !== undefined ? [] : aims.filter(isUsable);
+  }
+
+  /** Whether the search may inject any of these faults. */
+  get isEnabled(): boolean {
+    return this.#aims.length > 0;
+  }
+
+  /** Whether some site still lacks a kind of fault. */
+  get hasPending(): boolean {
+    return this.#pending.length > 0;
+  }
+
+  get coverage(): readonly SiteCoverage[] {
+    return [...this.#injected].map(([site, faults]) => ({ site, faults: [...faults] }));
+  }
+
+  /** Returns the next run, or undefined if a new run without faults is due. */
+  next(random: Random): TestSpec | undefined {
+    const attempt = this.#pending.shift() ?? this.#chooseAttempt(random);
+    if (attempt === undefined) return undefined;
+    const { spec, site, aim } = attempt;
+    const visit = random.pick(site.visits);
+    const faults = aim.faultsAt(visit);
+    if (faults === undefined) return undefined;
+    const next = withDiskModel(random, withFault(spec, site, visit, faults, aim.lastsMs), [aim.nemesis]);
+    this.#planned.set(next, { site: site.name, f: faults[0].f });
+    return next;
+  }
+
+  record(spec: TestSpec, { sites = [], faults }: JobReport): void {
+    const { site, f } = this.#planned.get(spec) ?? {};
+    const entries = entriesOf(spec);
+    if (f !== undefined && faults[f] === entries.filter(({ fault }) => fault.f === f).length)
+      this.#injected.get(site as string)?.add(f);
+    if (entries.length >= entriesMax) return;
+    const underLoad = sites.flatMap(({ name, visits }) => {
+      const early = visits.filter(({ atNs }) => atNs < lastFaultNs(spec));
+      return early.length === 0 ? [] : [{ spec, site: { name, visits: early } }];
+    });
+    for (const recorded of underLoad.filter((each) => !this.#injected.has(each.site.name))) {
+      this.#injected.set(recorded.site.name, new Set());
+      const usable = this.#aims.filter((aim) => aim.faultsAt(recorded.site.visits[0] as SiteVisit) !== undefined);
+      this.#pending.push(...usable.map((aim) => ({ ...recorded, aim })));
+    }
+    this.#pending.sort((a, b) => rankOf(a) - rankOf(b));
+    if (underLoad.length > 0) this.#recordings.push(underLoad);
+    if (this.#recordings.length > recordingsMax) this.#recordings.shift();
+  }
+
+  #chooseAttempt(random: Random): Attempt | undefined {
+    if (this.#recordings.length === 0 || random.chance(1, 4)) return undefined;
+    return { ...random.pick(random.pick(this.#recordings)), aim: random.pick(this.#aims) };
+  }
+}
+
+/** The last tenth of the load has no faults, so that ops can observe their effects. */
+const lastFaultNs = ({ timeLimitMs }: TestSpec): number => Math.floor(0.9 * timeLimitMs) * nsPerMs;
+
+const entriesOf = (spec: TestSpec): readonly TimedFault[] =>
+  (spec.schedule?.faults ?? []).map((text) => readTimedFault(text, nodeIdsOf(spec), spec.roles));
+
+function withFault(
+  spec: TestSpec,
+  { name }: IoSite,
+  { atNs, previousNs }: SiteVisit,
+  [fault, inverse]: readonly [Fault, Fault],
+  lastsMs = Number.POSITIVE_INFINITY,
+): TestSpec {
+  const entries = entriesOf(spec);
+  // An entry stops waiting for its trigger when the next one is due.
+  const earlier = entries.map(({ at }) => at).filter((at) => at <= atNs);
+  const added = [
+    { at: Math.max(0, atNs - leadNs, previousNs + 1, ...earlier), fault, trigger: `io:${name}` },
+    { at: Math.min(atNs + lastsMs * nsPerMs, lastFaultNs(spec)), fault: inverse },
+  ];
+  const faults = [...entries, ...added].sort((a, b) => a.at - b.at);
+  const texts = faults.map((each) => writeInjectedFault(each, nodeIdsOf(spec)));
+  return { ...spec, schedule: { file: 'schedule.yaml', options: [], faults: texts } };
+}

@@ -1,0 +1,50 @@
+/** I/O sites: the distinct requests and file operations of programs, without their data. */
+import type { ProgramStep } from './program-steps.ts';
+import { maskSecrets } from './secrets.ts';
+
+/** One execution of an I/O site. Times are nanoseconds since the load began. */
+export interface SiteVisit {
+  readonly from: string;
+  /** Absent for a file operation. */
+  readonly to?: string | undefined;
+  readonly atNs: number;
+  /** The time of the site's previous visit by any node, or -1. */
+  readonly previousNs: number;
+}
+
+export interface IoSite {
+  readonly name: string;
+  /** Its first few visits. */
+  readonly visits: readonly SiteVisit[];
+}
+
+const nameLengthMax = 60;
+const sitesMax = 100;
+const visitsMax = 6;
+
+/** Returns the start of a step's text, without parameters and bodies, and with `*` for literals and words with digits. */
+export function siteNameOf({ text }: Pick<ProgramStep, 'text'>): string {
+  const [head = ''] = maskSecrets(text.slice(0, 10 * nameLengthMax)).split(/ [[{]|: /);
+  return head
+    .replace(/'[^']*(?:'|$)|[\w-]+/g, (word) => (/^'|\d/.test(word) ? '*' : word))
+    .replace(/[\s\p{C}]+/gu, ' ')
+    .slice(0, nameLengthMax)
+    .trim();
+}
+
+/** Groups the steps of a run by their sites, in the order of their first visits. */
+export class VisitedSites {
+  readonly #visits = new Map<string, SiteVisit[]>();
+
+  add(name: string, { from, to, sentNs }: ProgramStep): void {
+    const visits = this.#visits.get(name) ?? [];
+    if (this.#visits.size < sitesMax) this.#visits.set(name, visits);
+    const previousNs = visits.at(-1)?.atNs ?? -1;
+    // A fault cannot be placed between the steps of one instant.
+    if (visits.length < visitsMax && sentNs > previousNs) visits.push({ from, to, atNs: sentNs, previousNs });
+  }
+
+  get sites(): readonly IoSite[] {
+    return [...this.#visits].map(([name, visits]) => ({ name, visits }));
+  }
+}
