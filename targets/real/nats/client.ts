@@ -40,7 +40,9 @@ export async function connect({ host, ports, tls }: Endpoint): Promise<NatsConne
 }
 
 export async function makeStream(endpoint: Endpoint, replicas: number): Promise<void> {
-  const [, { jetstreamManager }] = await load();
+  const [{ nuid }, { jetstreamManager }] = await load();
+  // The library's generator of names outlives a run, so a simulated run would depend on the earlier ones.
+  nuid.reset();
   const connection = await connect(endpoint);
   try {
     const manager = await jetstreamManager(connection);
