@@ -2,11 +2,14 @@
  * Measures the simulator for programs. The CPU time is that of the whole process, including the checks and the garbage
  * collector, and of all native programs and their supervisors.
  *
- *     npm run bench -- programs [antietcd|shop|etcd] [RUNS]
+ *     npm run bench -- programs [antietcd|shop|etcd|go-start|python-start|java-start] [RUNS]
+ *
+ * python-start needs the virtual environment of examples/12-native-bank.
  */
 
 import { statfsSync } from 'node:fs';
 import { freemem, tmpdir, totalmem } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { findConfig } from '../../engine/config/config.ts';
@@ -18,7 +21,10 @@ import { withNodeNames } from '../../harness/systems/roles.ts';
 import { childCpuSeconds, cpuSeconds } from './cpu-time.ts';
 
 const warmUpRuns = 20;
-const reports = 5;
+const reportsMax = 5;
+
+/** A run that does little more than start its nodes. */
+const almostEmpty = { rate: 100, timeLimitMs: 100, concurrency: 1 };
 
 const cases: Readonly<Record<string, TestSpec>> = {
   antietcd: {
@@ -32,6 +38,13 @@ const cases: Readonly<Record<string, TestSpec>> = {
     config: 'examples/10-shop/ftest.config.ts',
   },
   etcd: { ...defaultSpec('etcd', 'register', 0, 3), rate: 25, timeLimitMs: 60_000 },
+  'go-start': { ...defaultSpec('etcd', 'register', 0, 1), ...almostEmpty },
+  'python-start': {
+    ...defaultSpec('python-bank', 'bank', 0, 1),
+    ...almostEmpty,
+    config: 'examples/12-native-bank/ftest.config.ts',
+  },
+  'java-start': { ...defaultSpec('zookeeper', 'register', 0, 3), ...almostEmpty },
 };
 
 export async function benchPrograms([name = 'antietcd', count = '1000']: readonly string[]): Promise<void> {
@@ -43,18 +56,20 @@ export async function benchPrograms([name = 'antietcd', count = '1000']: readonl
     isLocal: true,
     custom: config === undefined ? {} : ((await findConfig(config)) ?? {}),
   });
-  const spec = withNodeNames(base, registry.targets.get(name)!);
-  const allCpuSeconds = (): number => cpuSeconds() + childCpuSeconds();
+  const spec = withNodeNames(base, registry.targets.get(base.target)!);
+  // The time of a supervisor counts only once it has exited.
+  const allCpuSeconds = (): Promise<number> => sleep(200).then(() => cpuSeconds() + childCpuSeconds());
   let seed = 0;
   const run = async (runs: number): Promise<string> => {
-    let [simulatedS, startCpuS] = [0, allCpuSeconds()];
+    let [simulatedS, startCpuS] = [0, await allCpuSeconds()];
     for (let i = 0; i < runs; i++) {
       const { results } = await performUnwatched({ ...spec, seed: seed++ }, registry, unrecorded);
       simulatedS += results.simulatedMs / 1000;
     }
-    const cpuS = allCpuSeconds() - startCpuS;
-    return `${Math.round((60 * runs) / cpuS)} runs per CPU minute, ${(simulatedS / cpuS).toFixed(1)} simulated s per CPU s`;
+    const cpuS = (await allCpuSeconds()) - startCpuS;
+    return `${Math.round((60 * runs) / cpuS)} runs per CPU minute, ${(cpuS / runs).toFixed(2)} CPU s per run, ${(simulatedS / cpuS).toFixed(1)} simulated s per CPU s`;
   };
+  const reports = Math.min(reportsMax, Number(count));
   const runsPerReport = Math.ceil(Number(count) / reports);
   await run(Math.min(warmUpRuns, runsPerReport));
   for (let report = 1; report <= reports; report++) {
