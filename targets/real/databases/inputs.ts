@@ -8,12 +8,17 @@ import type { PostgresDatabase } from '../../../harness/systems/databases.ts';
 const filesMax = 20_000;
 
 /** The files that a migration tool may read. */
-const sourceFile = /\.(?:sql|prisma|[cm]?[jt]s|py|rb|go|rs|java|kt|cs|php|exs?|hcl|xml|toml|ini|lock|json|ya?ml|env)$/;
+const sourceFile =
+  /\.(?:sql|prisma|[cm]?[jt]s|py|rb|go|rs|java|kt|cs|php|exs?|hcl|xml|toml|ini|lock|json|ya?ml|env|sh|[ct]sv|mod|sum|txt)$|^(?:Make|Rake|Gem|just)file$/i;
 
-/** Dependencies, and folders of stored runs. */
+/** A new version of a library may bring other tables. */
+const lockFiles = ['package-lock.json', 'pnpm-lock.yaml', 'yarn.lock', 'bun.lock'];
+
+/** The files that mark a Python environment, and a folder of stored runs. */
+const marks = ['pyvenv.cfg', 'latest/test.json'];
+
 const isSkipped = (folder: string, name: string): boolean =>
-  /^(?:\.|node_modules$|__pycache__$)/.test(name) ||
-  ['latest', 'pyvenv.cfg'].some((mark) => existsSync(join(folder, name, mark)));
+  /^(?:\.|node_modules$|__pycache__$)/.test(name) || marks.some((mark) => existsSync(join(folder, name, mark)));
 
 /** Returns the matching files at or below a path, with numbers in their names in numeric order. */
 export function filesAt(path: string, names: RegExp): readonly string[] {
@@ -64,6 +69,8 @@ function hashOf(file: string): string {
 export function inputsHashOf({ schema, migrate, inputs }: PostgresDatabase): string {
   const migrations =
     inputs?.flatMap((path) => filesAt(path, /./)) ?? (migrate === undefined ? [] : filesAt('.', sourceFile));
-  const files = [...(schema === undefined ? [] : schemaFilesAt(schema)), ...migrations];
+  const isFile = (word: string): boolean => existsSync(word) && statSync(word).isFile();
+  const named = migrate === undefined ? [] : [...migrate, ...lockFiles].filter(isFile);
+  const files = [...(schema === undefined ? [] : schemaFilesAt(schema)), ...migrations, ...named];
   return createHash('sha1').update(files.map(hashOf).join('\n')).digest('hex');
 }

@@ -48,13 +48,23 @@ test.for([
   ['README.md', false],
   ['node_modules/pg/index.js', false],
   ['store/run/results.js', false],
+  ['db/latest/1.SQL', true],
+  ['scripts/migrate.sh', true],
 ])('by default, whether %s is an input of migrate is %s', ([name, isInput], { onTestFinished }) => {
   const home = process.cwd();
-  const folder = folderWith({ 'store/latest': '' });
+  const folder = folderWith({ 'store/latest/test.json': '' });
   process.chdir(folder);
   onTestFinished(() => process.chdir(home));
   const hash = () => inputsHashOf({ kind: 'postgres', migrate: ['true'] });
   const before = hash();
   folderWith({ [name]: 'text' }, folder);
   expect(hash() !== before).toBe(isInput);
+});
+
+test('a file that migrate names is an input, even if inputs does not list it', () => {
+  const folder = folderWith({ 'run.sh': 'a' });
+  const db = { kind: 'postgres', migrate: ['sh', `${folder}/run.sh`], inputs: [folderWith({})] };
+  const before = inputsHashOf(db);
+  folderWith({ 'run.sh': 'bb' }, folder);
+  expect(inputsHashOf(db)).not.toBe(before);
 });
