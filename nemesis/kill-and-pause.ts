@@ -98,7 +98,9 @@ export function processNemesis({ begin, summary }: ProcessNemesisDefinition): Ne
         initial: allUp,
         aims,
         isOver: (outage) => outage.hits === 0,
-        canBegin(view) {
+        canBegin(view, { storms }) {
+          // A server that is still starting counts as down, but a storm may kill it.
+          if (storms !== undefined && setting.processes !== undefined) return true;
           const eligible = targets(view);
           return eligible.length > 0 && aims.hasMatch(view, eligible);
         },
