@@ -97,8 +97,8 @@ export class Search {
       throwIfNoneStarted(this.exploration);
       const [finding] = this.exploration.findings;
       if (finding === undefined || this.#options.keepGoing) continue;
-      if (finding.violation.isVisible) return;
-      // A violation that clients can observe is more informative than a broken invariant, so look a little longer.
+      if (finding.violation.isVisible && !this.exploration.isHardToShrink(finding)) return;
+      // A broken invariant is less informative than a symptom, and random faults than an aimed one, so look a little longer.
       this.#limits.rounds = Math.min(this.#limits.rounds, 2 * this.exploration.progress.rounds + 2);
       this.#endSoon();
     }
@@ -163,7 +163,8 @@ export class Search {
     if (this.#options.keepGoing) return;
     const { afterFinding } = this.#policy;
     if (afterFinding === 'cancel-jobs') this.#cancel.abort('unneeded');
-    else if (afterFinding === 'finish-jobs') this.#limits.ms = this.#elapsedMs;
+    else if (afterFinding === 'finish-jobs' && !this.exploration.isHardToShrink(finding))
+      this.#limits.ms = this.#elapsedMs;
     // Runs that fail to recover can make the rest of the round very slow.
     else if (violation.isVisible) this.#endSoon();
   }

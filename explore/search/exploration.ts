@@ -27,7 +27,7 @@ import {
   type JobReport,
   type RunError,
 } from './job.ts';
-import { realTimeRotation, simulatedRotation, siteBudget } from './presets.ts';
+import { realTimeRotation, simulatedRotation, siteBudgets } from './presets.ts';
 import { chooseProgramRun } from './program-settings.ts';
 import { chooseRealRun, type RealSpace } from './real-settings.ts';
 import { chooseLongRun, chooseShortRun, crossover, type SearchSpace, withoutUnusedOptions } from './settings.ts';
@@ -103,6 +103,7 @@ export class Exploration {
   #planned = 0;
   /** The number of jobs that have followed a preset for programs. */
   #presetJobs = 0;
+  #recordingJobs = 0;
   #progress: Progress;
 
   /** @param breadth multiplies the number of runs per round, to keep the workers of several machines busy */
@@ -156,7 +157,7 @@ export class Exploration {
     const random = this.#random;
     const withoutFaults = (): TestSpec =>
       withoutUnusedOptions({
-        ...chooseProgramRun(random, space, siteBudget),
+        ...chooseProgramRun(random, space, siteBudgets[this.#recordingJobs++ % siteBudgets.length]!),
         nemesis: [],
         seed: random.below(2 ** 31),
       });
@@ -188,7 +189,9 @@ export class Exploration {
   #chooseSpec(fresh: TestSpec, isShort: boolean): TestSpec {
     const random = this.#random;
     const isAlike = (spec: TestSpec): boolean => isShortRun(spec) === isShort;
-    const invisible = this.findings.filter(({ violation, spec }) => !violation.isVisible && isAlike(spec));
+    const invisible = this.findings.filter(
+      ({ violation, spec }) => !violation.isVisible && isAlike(spec) && spec.schedule === undefined,
+    );
     if (invisible.length > 0 && random.chance(1, 3)) return random.pick(invisible).spec;
     const novel = this.#corpus.filter(isAlike);
     return novel.length > 0 && random.chance(1, 2) ? crossover(random, random.pick(novel), fresh) : fresh;
@@ -199,25 +202,33 @@ export class Exploration {
     this.#progress = addReports(this.#progress, jobs, reports);
     reports.forEach((report, i) => {
       if (report === undefined) return;
-      const { spec } = jobs[i] as Job;
+      const { spec, recordsSites } = jobs[i] as Job;
       this.#lines.add(report.lines);
       this.#sites?.record(spec, report);
       this.#inconclusive.add(spec, report.runs, report.unknown);
       const isNovel = report.coverageFeatures.some((feature) => !this.#features.has(feature));
       for (const feature of report.coverageFeatures) this.#features.add(feature);
       for (const coveragePoint of report.missedCoveragePoints) this.#coveragePoints.add(coveragePoint);
-      if (isNovel) this.#corpus.push(spec);
+      // A run with faults at sites lacks the nemeses and their options that the user may have fixed.
+      if (isNovel && !recordsSites) this.#corpus.push(spec);
       if (this.#corpus.length > corpusSizeMax) this.#corpus.shift();
       for (const inconclusiveRun of report.inconclusiveRuns) addInconclusiveRun(this.inconclusiveRuns, inconclusiveRun);
       for (const error of report.errors ?? []) addRunError(this.errors, error);
       for (const finding of report.findings) {
         const name = findingKeyOf(finding, report);
-        if (isShorter(finding, this.#findings.get(name))) this.#findings.set(name, finding);
+        const known = this.#findings.get(name);
+        const isEasier = known !== undefined && this.isHardToShrink(known) && !this.isHardToShrink(finding);
+        if (isEasier || isShorter(finding, known)) this.#findings.set(name, finding);
       }
     });
   }
 
-  /** The first finding of each kind, or for an invariant the shortest. Violations that clients can observe come first. */
+  /** Whether a finding depends on random faults, and a fault at an I/O site could replace them. */
+  isHardToShrink({ spec }: Finding): boolean {
+    return this.#sites?.isEnabled === true && spec.nemesis.length > 0;
+  }
+
+  /** The first finding of each kind, or one that is easier to shrink. Violations that clients can observe come first. */
   get findings(): readonly Finding[] {
     return [...this.#findings.values()].sort((a, b) => Number(b.violation.isVisible) - Number(a.violation.isVisible));
   }

@@ -18,6 +18,8 @@ interface Budget {
 export interface SimulatedBudget extends Budget {
   readonly ops: readonly number[];
   readonly clientsPerNode: readonly number[];
+  /** Default: 500, 1,000, and 5,000. */
+  readonly opTimeoutsMs?: readonly number[];
   /** Options that do not apply to the workload or the target are left out. */
   readonly options?: OptionValues;
 }
@@ -52,6 +54,8 @@ export const presets = {
       durationsMs: [100, 200],
       ops: [80, 120],
       clientsPerNode: [3, 4],
+      // A database reports a deadlock only after about a second.
+      opTimeoutsMs: [5000],
       options: { keyCount: 1, reads: 70 },
     },
     realTime: {
@@ -174,14 +178,14 @@ export const simulatedRotation: readonly SimulatedBudget[] = [
   random,
 ].map(({ simulated }) => simulated);
 
-/** The load of the runs whose faults are aimed at I/O sites. It is long, so that a pause outlasts common leases. */
-export const siteBudget: SimulatedBudget = {
+/** The loads of the runs whose faults are aimed at I/O sites. Their pauses outlast either short or long timeouts. */
+export const siteBudgets: readonly SimulatedBudget[] = [4000, 60_000].map((durationMs) => ({
   faults: [[]],
-  durationsMs: [60_000],
+  durationsMs: [durationMs],
   ops: [40],
   clientsPerNode: [1],
   options: { keyCount: 1, reads: 50 },
-};
+}));
 
 export const realTimeRotation: readonly RealTimeBudget[] = [
   contention,

@@ -24,7 +24,7 @@ export function chooseProgramRun(random: Random, space: SearchSpace, preset: Sim
     concurrency: Math.max(nodes, 3) * random.pick(preset.clientsPerNode),
     rate: Math.ceil((random.pick(preset.ops) * 1000) / Math.min(60_000, timeLimitMs)),
     timeLimitMs,
-    opTimeoutMs: random.pick([500, 1000, 5000]),
+    opTimeoutMs: random.pick(preset.opTimeoutsMs ?? [500, 1000, 5000]),
     nemesisIntervalMs: Math.ceil(timeLimitMs / random.pick(preset.faults ? [4, 6] : [4, 6, 10])),
     nemesis: tolerated.length > 0 ? random.pick(tolerated) : chooseFaults(random, space),
   };

@@ -61,6 +61,7 @@ const aims: readonly Aim[] = [
   { nemesis: 'pause', option: 'pause', rank: { read: 0, change: 2 }, faultsAt: pause },
   {
     nemesis: 'lost-response',
+    option: 'between',
     rank: { change: 1, read: 3 },
     faultsAt: onLink((links) => ({ f: 'lose-response', links, percent: 100, silenceMs: 0 })),
     lastsMs: 50,
@@ -74,6 +75,7 @@ const aims: readonly Aim[] = [
   },
   {
     nemesis: 'reset',
+    option: 'between',
     rank: { change: 2, read: 3 },
     faultsAt: onLink((links) => ({ f: 'reset-connection', links, percent: 100 })),
     lastsMs: 50,
@@ -107,6 +109,12 @@ interface Attempt extends Recorded {
   readonly aim: Aim;
 }
 
+interface PlannedFault {
+  readonly site: string;
+  readonly f: string;
+  readonly visitsNs: readonly number[];
+}
+
 const rankOf = ({ site, aim }: Attempt): number => aim.rank[changesNothing.test(site.name) ? 'read' : 'change'];
 
 export class SiteFaults {
@@ -116,12 +124,15 @@ export class SiteFaults {
   readonly #pending: Attempt[] = [];
   /** The sites of the latest runs. */
   readonly #recordings: (readonly Recorded[])[] = [];
-  /** The last fault of each planned run. */
-  readonly #planned = new WeakMap<TestSpec, { readonly site: string; readonly f: string }>();
+  /** The attempts that have been queued, so that each is made once. */
+  readonly #queued = new Set<string>();
+  /** The last fault of each planned run, and the times at which all of its faults are expected. */
+  readonly #planned = new WeakMap<TestSpec, PlannedFault>();
 
   constructor({ base, fixed, nemeses }: SearchSpace) {
     const allowed = fixed.has('nemesis') ? base.nemesis : nemeses;
-    const isUsable = ({ nemesis, option }: Aim): boolean => allowed.includes(nemesis) && !fixed.has(option ?? '');
+    const isUsable = ({ nemesis, option }: Aim): boolean =>
+      allowed.includes(nemesis) && !fixed.has(option ?? '') && !(nemesis === 'kill' && fixed.has('restart'));
     this.#aims = base.simulator === undefined || base.program !== undefined ? [] : aims.filter(isUsable);
   }
 
@@ -147,8 +158,13 @@ export class SiteFaults {
     const visit = random.pick(site.visits);
     const faults = aim.faultsAt(visit);
     if (faults === undefined) return undefined;
-    const next = withDiskModel(random, withFault(spec, site, visit, faults, aim.lastsMs), [aim.nemesis]);
-    this.#planned.set(next, { site: site.name, f: faults[0].f });
+    // An entry that became due before an earlier fault has fired would cancel that fault.
+    const { visitsNs = [] } = this.#planned.get(spec) ?? {};
+    const previousNs = Math.max(visit.previousNs, ...visitsNs.filter((atNs) => atNs < visit.atNs));
+    const next = withDiskModel(random, withFault(spec, site, { ...visit, previousNs }, faults, aim.lastsMs), [
+      aim.nemesis,
+    ]);
+    this.#planned.set(next, { site: site.name, f: faults[0].f, visitsNs: [...visitsNs, visit.atNs] });
     return next;
   }
 
@@ -162,14 +178,21 @@ export class SiteFaults {
       const early = visits.filter(({ atNs }) => atNs < lastFaultNs(spec));
       return early.length === 0 ? [] : [{ spec, site: { name, visits: early } }];
     });
-    for (const recorded of underLoad.filter((each) => !this.#injected.has(each.site.name))) {
-      this.#injected.set(recorded.site.name, new Set());
-      const usable = this.#aims.filter((aim) => aim.faultsAt(recorded.site.visits[0] as SiteVisit) !== undefined);
-      this.#pending.push(...usable.map((aim) => ({ ...recorded, aim })));
-    }
+    for (const recorded of underLoad) this.#queue(recorded);
     this.#pending.sort((a, b) => rankOf(a) - rankOf(b));
     if (underLoad.length > 0) this.#recordings.push(underLoad);
     if (this.#recordings.length > recordingsMax) this.#recordings.shift();
+  }
+
+  #queue({ spec, site }: Recorded): void {
+    if (!this.#injected.has(site.name)) this.#injected.set(site.name, new Set());
+    for (const [i, aim] of this.#aims.entries()) {
+      // A fault that lasts for most of the run is another fault in a run of another length.
+      const key = `${i} ${aim.lastsMs ?? spec.timeLimitMs} ${site.name}`;
+      if (this.#queued.has(key) || aim.faultsAt(site.visits[0] as SiteVisit) === undefined) continue;
+      this.#queued.add(key);
+      this.#pending.push({ spec, site, aim });
+    }
   }
 
   #chooseAttempt(random: Random): Attempt | undefined {

@@ -31,9 +31,11 @@ export async function runServers(session: Session, system: ContainerSystem, worl
   const traffic = world.stateOf(trafficOf);
   const visited = new VisitedSites();
   const onStep = (step: ProgramStep, program: Incarnation): void => {
-    const { kind, from } = step;
-    if (kind === 'log' || kind === 'message' || program === world.harness || databaseOfNode(system, from)) return;
+    const { kind, from, to = from } = step;
+    if (kind === 'log' || kind === 'message' || !test.nodeIds.includes(from) || databaseOfNode(system, from)) return;
     const site = siteNameOf(step);
+    // Faults apply only to nodes, and to the links between them.
+    if (site === '' || (kind === 'request' && (to === from || !test.nodeIds.includes(to)))) return;
     visited.add(site, step);
     // A fault cannot be injected in the middle of the program's event.
     if (cluster.triggers.watchesSites) world.at(program.now, world.harness, () => cluster.triggers.visited(from, site));
