@@ -19,6 +19,9 @@ const repeatsKept = 3;
 /** Only the last steps of an op attract others, because its earlier ones are often attempts that failed. */
 const anchorsPerOp = 16;
 
+/** Redis clients send these commands on each new connection, and ignore their errors. */
+const handshake = /^(?:hello$|info$|client (?:setinfo|maint_notifications) )/i;
+
 const shortened = (text: string, lengthMax: number): string =>
   truncate(maskCredentials(text).replace(/\s+/g, ' ').trim(), lengthMax);
 
@@ -43,18 +46,20 @@ function partsOf(steps: readonly ProgramStep[]): readonly Part[] {
   });
 }
 
-/** Says when a request was sent, if it took long or if a transaction that may have held its lock ended meanwhile. */
+/**
+ * Says when a request was sent, if it took long or if a transaction that may have held its lock ended meanwhile. It never
+ * claims a lock wait, because a slow response looks the same.
+ */
 function describeWait(step: ProgramStep, all: readonly ProgramStep[]): string {
   const { to, text, sentNs } = step;
   const endsMeanwhile = (other: ProgramStep): boolean =>
     other.to === to &&
+    other.connection !== step.connection &&
     other.sentNs > sentNs &&
     other.sentNs < timeOfStep(step) &&
     /^(?:commit|rollback)/i.test(other.text);
-  const holder = /update|delete|insert|lock|for share/i.test(text) ? all.findLast(endsMeanwhile) : undefined;
-  if (holder !== undefined && holder.connection !== step.connection)
-    return `, sent at ${displayTime(sentNs)} and answered only after #${holder.connection} ended its transaction`;
-  return timeOfStep(step) - sentNs > slowNs ? `, sent at ${displayTime(sentNs)}` : '';
+  const mayHaveWaited = /update|delete|insert|lock|for share/i.test(text) && all.some(endsMeanwhile);
+  return mayHaveWaited || timeOfStep(step) - sentNs > slowNs ? `, sent at ${displayTime(sentNs)}` : '';
 }
 
 const lossNotes = {
@@ -167,7 +172,8 @@ export function programEvents(
   const [past, repeats] = [new Set(pastOf(steps, ops)), repeatsIn(steps)];
   const servers = new Set(steps.flatMap(({ kind, to }) => (kind === 'request' ? to : [])));
   // The statements that a database receives say more than its own files.
-  const isInternal = ({ kind, from, site }: ProgramStep): boolean => kind === 'file' && !site && servers.has(from);
+  const isInternal = ({ kind, from, site, text }: ProgramStep): boolean =>
+    !site && (kind === 'file' ? servers.has(from) : kind === 'request' && handshake.test(text));
   const sorted = partsOf(steps).toSorted((a, b) => timeOfStep(a) - timeOfStep(b));
   const events = sorted.map((step): TraceEvent => {
     const isMarked = step.isLost === true && step.kind !== 'message';

@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest';
+import { programEvents } from './program-events.ts';
+import { weights } from './trace-event.ts';
+
+const request = (connection, text, sentMs, answeredMs) => ({
+  kind: 'request',
+  from: 'app1',
+  to: 'db1',
+  connection,
+  text,
+  sentNs: sentMs * 1e6,
+  response: { text: 'ok', sentNs: answeredMs * 1e6 },
+});
+
+const eventsOf = (...steps) => programEvents(steps, { length: 0 }, [], Number.POSITIVE_INFINITY).events;
+
+test('does not claim that a statement waited for a concurrent commit', () => {
+  const [insert] = eventsOf(request(1, 'INSERT INTO t', 1, 4), request(2, 'COMMIT', 2, 5));
+  expect(insert.lines(1)).toEqual(['app1 → db1 #1: INSERT INTO t → ok, sent at 0.001 s']);
+});
+
+test('shows the handshake of a Redis client only in the long trace', () => {
+  const events = eventsOf(...['hello', 'client SETINFO a b', 'get info'].map((text, i) => request(1, text, i, i)));
+  expect(events.map(({ weight }) => weight)).toEqual([weights.inFile, weights.inFile, weights.near]);
+});
