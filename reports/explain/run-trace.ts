@@ -62,9 +62,11 @@ function columnsOf(events: readonly TraceEvent[]): (event: TraceEvent) => number
   const columns = new Map<string | undefined, number>([[undefined, 0]]);
   /** The last event in each column so far. */
   const ends: number[] = [];
+  // A step that serves no known op must not seem to continue one.
+  const servesOp = (i: number): boolean => /^(?:request|op) /.test(events[i]!.lane ?? '');
   for (const [i, { lane }] of events.entries()) {
     if (columns.has(lane)) continue;
-    const column = [...ends, -1].findIndex((end) => end < i);
+    const column = [...ends, -1].findIndex((end) => end < 0 || (end < i && servesOp(end) === servesOp(i)));
     ends[column] = lastEvents.get(lane)!;
     columns.set(lane, column);
   }

@@ -10,7 +10,11 @@ import { type CallSite, callSiteOf } from '../stack-traces.ts';
 
 export type Purpose = Pick<ProgramStep, 'op' | 'call'>;
 
-export type Origin = Partial<CallSite> & Pick<ProgramStep, 'issue'> & { readonly purpose?: Purpose | undefined };
+export interface Origin extends Partial<CallSite>, Pick<ProgramStep, 'issue'> {
+  readonly purpose?: Purpose | undefined;
+  /** Whether `own` is not on the stack, but started the asynchronous work that is running. */
+  readonly isInherited?: boolean;
+}
 
 /** These resources belong to a connection, which serves many requests. */
 const sharedTypes = /WRAP$|^HTTP|^JSSTREAM|^ZLIB/;
@@ -44,10 +48,10 @@ export class Origins {
     if (site.own !== undefined && !site.isAwaiting) {
       const issue = `${program.machine.id} ${program.now} ${site.own}`;
       program.world.observer.issuing?.(issue);
-      return { ...inherited, ...site, issue };
+      return { ...inherited, ...site, issue, isInherited: false };
     }
-    if (site.own !== undefined) return { ...inherited, ...site };
-    return site.library === undefined ? inherited : { ...inherited, library: site.library };
+    if (site.own !== undefined) return { ...inherited, ...site, isInherited: false };
+    return { ...inherited, library: site.library ?? inherited.library, isInherited: true };
   }
 
   serving<Result>(purpose: Purpose, work: () => Result): Result {

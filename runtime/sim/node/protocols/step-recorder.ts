@@ -47,6 +47,8 @@ export class StepRecorder {
   readonly #connections = new Map<Speaker, Connection>();
   /** The origins of the connections that have sent nothing yet. */
   readonly #openers = new WeakMap<Speaker, Origin>();
+  /** The lines that opened connections without serving an op, such as a client that the whole program shares. */
+  readonly #sharedLines = new WeakMap<Speaker, string>();
   readonly #harness: Incarnation;
   readonly #options: RecorderOptions;
   #begunNs: number | undefined;
@@ -82,7 +84,9 @@ export class StepRecorder {
   }
 
   connecting(end: Speaker): void {
-    this.#openers.set(end, this.#origins.of(end.owner));
+    const origin = this.#origins.of(end.owner);
+    this.#openers.set(end, origin);
+    if (origin.purpose === undefined && origin.own !== undefined) this.#sharedLines.set(end, origin.own);
   }
 
   sent(from: Speaker, to: Machine, bytes: Buffer): void {
@@ -138,8 +142,12 @@ export class StepRecorder {
   #originOfWrite(from: Speaker): Origin {
     if (!this.hasBegun) return {};
     const [current, opener] = [this.#origins.of(from.owner), this.#openers.get(from)];
-    // A request may have waited for its connection. Its line then is the one that connected.
-    const origin = current.own === undefined && opener?.purpose !== undefined ? opener : current;
+    // A shared client sends the commands that were queued while it connected, and their callers are unknown.
+    const isOpeningLine = current.own !== undefined && current.own === this.#sharedLines.get(from);
+    if (isOpeningLine && current.isInherited && current.purpose === undefined) return {};
+    // A request may have waited for its connection. Its line then is the one that connected, unless another op is running.
+    const hasWaited = current.own === undefined && opener?.purpose !== undefined;
+    const origin = hasWaited && (current.purpose ?? opener.purpose) === opener.purpose ? opener : current;
     return handsOver.test(origin.callee ?? '') ? {} : origin;
   }
 
