@@ -24,7 +24,7 @@ interface RecentEvent {
 }
 
 /**
- * Returns a sentence such as `At the violation (4.100 s), the partition had healed 8 ms earlier; n2 had restarted 3 ms
+ * Returns a sentence such as `At the violation (4.100 s), the partition had healed 8 ms earlier; n2 had resumed 3 ms
  * earlier.`, or undefined if nothing happened. Covers `nodes` and the current primaries.
  *
  * @param certainNs Role changes between this time and `toNs` may have followed the violation.
@@ -82,7 +82,7 @@ function lastOutage(nodeChanges: readonly NodeChange[]): readonly RecentEvent[] 
   const [stop, recovery] = [nodeChanges[at], nodeChanges[at + 1]];
   if (stop === undefined) return [];
   if (recovery === undefined) return [eventOf(stop, stop.role === 'down' ? 'crashed' : 'been paused')];
-  return [eventOf(recovery, stop.role === 'down' ? 'restarted' : 'resumed')];
+  return [eventOf(recovery, stop.role === 'down' ? 'finished restarting' : 'resumed')];
 }
 
 function lastStepDown(nodeChanges: readonly NodeChange[], titleOf: TitleOf): readonly RecentEvent[] {

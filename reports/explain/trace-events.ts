@@ -66,7 +66,7 @@ export function eventsOf(run: TracedRun): readonly TraceEvent[] {
     Math.max(heal - 1, lastOfEvidence),
   );
   const end = past.end < Number.POSITIVE_INFINITY || past.ops.length === 0 ? past.end : lastRelevant;
-  const events = [...causes, ...faultEvents(nemesis, run.nodeIds), ...clusterEvents(run), ...clockEvents(run)];
+  const events = [...causes, ...faultEvents(nemesis, run), ...clusterEvents(run), ...clockEvents(run)];
   const endNs = (programSteps && past.endNs) ?? Number.POSITIVE_INFINITY;
   return (programSteps?.length ? withProgramSteps(events, programSteps, history, evidence, endNs) : events)
     .map((event) => (event.position > end || event.atNs > endNs ? { ...event, weight: weights.never } : event))
@@ -127,10 +127,11 @@ const nodesOf = ({ value }: Op): readonly string[] | undefined =>
   (value as { readonly nodes?: readonly string[] } | null)?.nodes;
 
 /** A fault is placed at its invocation, but only its completion lists the nodes that it affected. */
-function faultEvents(nemesis: readonly Op[], nodeIds: readonly string[]): readonly TraceEvent[] {
+function faultEvents(nemesis: readonly Op[], { nodeIds, programSteps }: TracedRun): readonly TraceEvent[] {
   return nemesis.flatMap((invocation, i) => {
     const op = nemesis[i + 1] ?? invocation;
-    if (i % 2 === 1 || !isFaultOp(op) || op.f === 'start') return [];
+    // A state machine reports its restart at once, but a program runs for a while before it is found ready.
+    if (i % 2 === 1 || !isFaultOp(op) || (op.f === 'start' && programSteps === undefined)) return [];
     if (op.error !== undefined || nodesOf(op)?.length === 0) return [];
     return {
       position: invocation.index,
@@ -152,7 +153,7 @@ function clockEvents({ steps = [], log }: TracedRun): readonly TraceEvent[] {
 }
 
 /** Crashes, restarts, leaders, terms, lost messages, and broken invariants. */
-function clusterEvents({ log, past }: TracedRun): readonly TraceEvent[] {
+function clusterEvents({ log, past, programSteps }: TracedRun): readonly TraceEvent[] {
   const events: TraceEvent[] = [];
   const last = new Map<string, NodeChange>();
   const changes = log.flatMap((entry) => (entry.is === 'change' ? entry.change : []));
@@ -196,7 +197,7 @@ function clusterEvents({ log, past }: TracedRun): readonly TraceEvent[] {
       continue;
     }
     const replacedBy = log[entry.place - 1];
-    if (before?.role === 'down') add(`${node} restarts.`, { replacedBy });
+    if (before?.role === 'down') add(`${node} ${programSteps ? 'is found ready' : 'restarts'}.`, { replacedBy });
     const title = titleOf(entry.change);
     const isPromoted = promotions.has(entry.change);
     if (primary && before === undefined) add(`${node} starts as ${title}.`);
