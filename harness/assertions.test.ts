@@ -36,7 +36,7 @@ test('a violation keeps its first time, its location, and details that are not s
   const failed = line('always', true, true, false, more).replace('"ratio":0', '"ratio":-Infinity');
   const verdict = checkAssertions(logOf('{"other":1}', failed, failed).assertions);
   expect(verdict.violated).toMatchObject([{ timeNs: 1e9, node: 'app', details: '{"ratio":"-Infinity","text":"NaN"}' }]);
-  expect(verdict.reason).toEqual(mentioning('pay.py:7', '1.0 s'));
+  expect(verdict.reason).toEqual(mentioning('pay.py:7', '1.000 s'));
 });
 
 test("incomplete lines and the Go SDK's notice about cgo are ignored", () => {

@@ -4,6 +4,7 @@
  * @see https://antithesis.com/docs/using_antithesis/sdk/fallback/
  */
 import type { Verdict } from '../checkers/checker.ts';
+import { displayTime } from '../history/display.ts';
 import { maskSecrets } from './secrets.ts';
 
 /** The process that reported an assertion. */
@@ -156,5 +157,5 @@ export function describeViolation(violation: AssertionsVerdict['violated'][numbe
   const { message, kind, node, command, timeNs, location, details } = violation;
   const what = kind === 'unreachable' ? 'was reached' : 'was false';
   const where = `${command === undefined ? '' : `in ${command} `}on ${node}${location ? ` (${location})` : ''}`;
-  return `"${message}" ${what} at ${(timeNs / 1e9).toFixed(1)} s ${where}${details ? `, with ${details}` : ''}`;
+  return `"${message}" ${what} at ${displayTime(timeNs)} ${where}${details ? `, with ${details}` : ''}`;
 }

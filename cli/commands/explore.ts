@@ -145,4 +145,4 @@ function describeInconclusiveRuns({ progress: { unknown, limits }, doubts }: Exp
 }
 
 const describeFound = ({ foundAfterS, violation: { checker, reason } }: ExploreFinding): string =>
-  `Found after ${foundAfterS} s: ${checker}: ${displayText(reason)}`;
+  `Found after ${foundAfterS} s (before shrinking): ${checker}: ${displayText(reason)}`;

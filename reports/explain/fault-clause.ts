@@ -14,13 +14,13 @@ export const faultsWithin = (windows: readonly FaultWindow[], from: number, to: 
   windows.filter((window) => window.from <= to && (!window.healed || window.to > from));
 
 /** Returns a sentence such as `Faults in that time: partition (n1 | n2 n3) from 4.1 s; kill n2 from 5.0 s.` */
-export function describeContext(faults: readonly FaultWindow[]): string {
-  if (faults.length === 0) return 'No fault was active in that time.';
-  if (faults.length <= listedMax) return `Faults in that time: ${faults.map(describeFault).join('; ')}.`;
+export function describeContext(faults: readonly FaultWindow[], period = 'in that time'): string {
+  if (faults.length === 0) return `No fault was active ${period}.`;
+  if (faults.length <= listedMax) return `Faults ${period}: ${faults.map(describeFault).join('; ')}.`;
   const counts = [...new Set(faults.map(({ f }) => f))].map(
     (kind) => `${faults.filter(({ f }) => f === kind).length} × ${displayText(kind)}`,
   );
-  return `${plural(faults.length, 'fault')} in that time: ${displayList(counts)}.`;
+  return `${plural(faults.length, 'fault')} ${period}: ${displayList(counts)}.`;
 }
 
 export function describeFault({ f, label, detail, startNs }: FaultWindow): string {

@@ -59,7 +59,9 @@ export function headlineOf(results: CheckedResults, lines: Lines): Headline | un
   const [from, to] = [violation.isOld === true ? 0 : found.lines[0], found.firstShown ?? found.lines.at(-1)];
   const { windows } = readFaults(lines, nodesIn(lines));
   const hasWindow = from !== undefined && to !== undefined;
-  const context = hasWindow && windows.length > 0 && describeContext(faultsWithin(windows, from, to));
+  // The evidence of a scenario names no interval.
+  const period = checker === 'scenario' ? 'before the failure' : undefined;
+  const context = hasWindow && windows.length > 0 && describeContext(faultsWithin(windows, from, to), period);
   const timeRange = timeRangeOf(found, lines);
   const certainNs =
     timeRange && (found.timeNs ?? certainUntilNs(lines, Math.max(0, lastLineAt(lines, timeRange.toNs))));

@@ -71,7 +71,7 @@ function writeViolations(writer: SummaryWriter, { results, history }: Summary, c
   writer.heading(whyNotLinearizable(failure));
   writer.numbered(explanationOf(failure));
   const between = eventsBetween(failure, readFaults(history, nodesIn(history)).windows, results.nodeChanges, history);
-  if (between.length > 0) writer.heading('Cluster events during these ops');
+  if (between.length > 0) writer.heading('Faults and node events during these ops');
   for (const event of between) writer.paragraph(event, '    ', '      ');
   const conflict = (failure.conflict ?? failure.minimal).flatMap((index) => spansOf(history, [index]));
   if (conflict.length > 0) writeOps(writer, conflict, failure.completion, columns);
