@@ -24,7 +24,7 @@ const violations = {
   logins: 'cannot log in',
   search: 'every article is in the search index',
 };
-const quick = ['wallet', 'shifts'];
+const quick = ['shifts'];
 
 async function outputOf(name, line, expectedCode) {
   const audit = existsSync(join(cwd, `rules/${name}.sql`)) ? ['--audit', `rules/${name}.sql`] : [];

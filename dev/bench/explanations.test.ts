@@ -127,7 +127,7 @@ function isRecent(clause, end, entries) {
     /^(became|stopped being) (.*)/.exec(verb?.replace('stepped down', 'stopped being leader')) ?? [];
   if (change === 'became') return steps.some((e) => becomes(e, named, undefined, entries));
   if (change !== undefined) return steps.some((e) => stepsDown(e) && hasTitle(e.before, named, entries));
-  if (verb === 'restarted') return steps.some(restarts);
+  if (verb === 'finished restarting') return steps.some(restarts);
   if (verb === 'crashed') return steps.some(({ role }) => role === 'down');
   if (verb === 'healed') return faults.some(({ f }) => f === 'heal' || f === 'partition');
   if (verb === 'ended') return faults.length > 0;
