@@ -57,7 +57,7 @@ function optionRow({ field, commands: optionCommands }: Option): readonly string
     // Help texts name ftest as it was started, which must not affect the page.
     cell((option) =>
       helpOf(option, 'test')!
-        .replace(/(see|to) .*? (list|worker) /, '$1 ftest $2 ')
+        .replace(/(see|to) [^;,]*? (list|worker) /, '$1 ftest $2 ')
         .replaceAll('<', '&lt;'),
     ),
   ];
