@@ -1,7 +1,7 @@
 import type { Span } from './spans.ts';
 import type { LogEntry, NodeStep } from './step-log.ts';
 
-/** Event priorities. The lowest are dropped first. The negative ones are dropped from the terminal even if it has room. */
+/** Event priorities. The lowest are dropped first. The terminal never shows the negative ones. */
 export const weights = {
   never: -2,
   inFile: -1,
