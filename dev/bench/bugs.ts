@@ -1,87 +1,98 @@
 /**
- * `npm run bugs -- [BUG|TARGET …] [--write]`: measures how many runs it takes to find each named bug. Arguments filter
- * by bug name, by target, or by both. `--write` updates testdata/bugs.json and the target pages.
+ * `npm run bugs -- [BUG|TARGET|GROUP …]`: measures the CPU time that `explore` needs to find each bug without hints, and
+ * searches the fixed versions for false alarms. docs/contributing/validation.md describes the options.
  *
- * Exits with 1 if a bug was not found, and with 254 for an unknown name.
+ * Exits with 1 after a missed bug or a false alarm, and with 254 for bad arguments.
  */
-import { availableParallelism } from 'node:os';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { execa } from 'execa';
 import { exitCodes } from '../../cli/exit.ts';
-import { type RunPool, startRunPool } from '../../engine/runs/run-pool.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
-import { type Results, reproduceCommand } from '../../harness/results.ts';
-import type { TestSpec } from '../../harness/spec.ts';
-import type { NodeSystem } from '../../node-contract/system.ts';
-import { targets } from '../../targets/reference/index.ts';
-import { type BugMeasurement, combinations, findBestCombination } from './findings.ts';
-import { measured, writeMeasured } from './measured.ts';
-import { medianText, repeatSearch } from './median-runs.ts';
+import { integer } from '../../harness/options/value-types.ts';
+import { type BugCase, bugCases, tuningSubset, type Version } from './bug-cases.ts';
+import type { SearchRequest, SearchResult } from './bug-search.ts';
+import { root } from './measured.ts';
 
-const systems = [...targets.values()];
+const partOf = ({ name }: BugCase): string => (tuningSubset.includes(name) ? 'subset' : 'rest');
+const namesOf = (each: BugCase): readonly string[] => [each.name, each.target, each.group, partOf(each)];
 
-interface TargetBug {
-  readonly system: NodeSystem;
-  readonly bug: string;
+function readArguments() {
+  const text = { type: 'string' } as const;
+  const options = { seeds: text, limit: text, shrink: text, only: text };
+  const { values, positionals: names } = parseArgs({ allowPositionals: true, options });
+  const { seeds = '1,2,3', limit, shrink = '0', only } = values;
+  const known = [...new Set(bugCases.flatMap(namesOf))];
+  for (const name of names) if (!known.includes(name)) throw new Error(unknownName('bug', name, known));
+  if (![undefined, 'affected', 'fixed'].includes(only))
+    throw new Error(`--only expects affected or fixed, got ${only}`);
+  const seconds = integer('seconds', 0, 86_400);
+  const requestsFor = ({ group }: BugCase) =>
+    seeds.split(',').map((seed) => ({
+      seed: integer('a seed', 0, 2 ** 32 - 1).parse(seed, '--seeds'),
+      cpuSMax: seconds.parse(limit ?? (group === 'named' || group === 'patched' ? '60' : '300'), '--limit'),
+      shrinkS: seconds.parse(shrink, '--shrink'),
+    }));
+  const cases = bugCases.filter((each) => names.length === 0 || namesOf(each).some((name) => names.includes(name)));
+  return { cases, only, requestsFor };
 }
 
-const targetBugs: readonly TargetBug[] = systems.flatMap((system) =>
-  system.bugs.map(({ name }) => ({ system, bug: name })),
-);
+const interrupt = new AbortController();
 
-async function search({ system, bug }: TargetBug, pool: RunPool): Promise<BugMeasurement> {
-  let runs = 0;
-  let errors = 0;
-  const run = async (spec: TestSpec): Promise<Results | undefined> => {
-    runs++;
-    try {
-      return await pool.run(spec);
-    } catch (error) {
-      if (errors++ === 0) console.error(`${bug}: ${error}\n  ${reproduceCommand(spec)}`);
-      return undefined;
-    }
-  };
-  const finding = await findBestCombination(combinations(system, bug), run);
-  const { spec, invariant, violation } = finding;
-  const detections = [invariant, violation].map((each) => (each === null ? 'none' : `${each.name} (${each.seed})`));
-  console.log(
-    `${bug}: ${detections.join(', ')}; ${runs} runs, ${errors} without a verdict\n  ${reproduceCommand(spec)}`,
-  );
-  const searches = await repeatSearch(finding.spec, run);
-  console.log(`${bug}: median ${medianText(searches)}`);
-  return { ...finding, ...searches };
-}
-
-/** Stores the new findings and keeps those of the other bugs, in declaration order. */
-function write(newFindings: readonly BugMeasurement[]): void {
-  const findings = targetBugs.flatMap(({ system, bug }) => {
-    const isOfBug = ({ spec }: BugMeasurement): boolean => spec.target === system.name && spec.bug === bug;
-    const finding = newFindings.find(isOfBug) ?? measured().findings.find(isOfBug);
-    return finding === undefined ? [] : [finding];
-  });
-  writeMeasured({ findings });
-}
-
-async function main(args: readonly string[]): Promise<number> {
-  const names = args.filter((arg) => arg !== '--write');
-  const knownNames = [...targets.keys(), ...targetBugs.map(({ bug }) => bug)];
-  const unknown = names.find((name) => !knownNames.includes(name));
-  if (unknown !== undefined) {
-    console.error(unknownName('bug', unknown, knownNames));
-    return exitCodes.badInput;
-  }
-  const bugs = names.filter((name) => !targets.has(name));
-  const selected = targetBugs.filter(
-    ({ system, bug }) =>
-      (bugs.length === 0 || bugs.includes(bug)) && (bugs.length === names.length || names.includes(system.name)),
-  );
-  const pool = startRunPool(availableParallelism());
-  let newFindings: readonly BugMeasurement[];
+/** Makes each search in a process of its own, so that none profits from the compiled code of another. */
+async function search(version: Version, requests: readonly Omit<SearchRequest, 'options'>[]): Promise<SearchResult[]> {
+  console.log(version.name);
+  const cwd = mkdtempSync(join(tmpdir(), 'ftest-bugs-'));
   try {
-    newFindings = await Promise.all(selected.map((targetBug) => search(targetBug, pool)));
+    const { options, build = root } = version.prepare(cwd);
+    const results: SearchResult[] = [];
+    for (const request of requests) {
+      const args = [join(build, 'dist/dev/bench/bug-search.js'), JSON.stringify({ ...request, options })];
+      const result: SearchResult = JSON.parse((await execa(process.execPath, args, { cwd })).stdout);
+      interrupt.signal.throwIfAborted();
+      const { cpuS, runs, finding = 'no violation', problem } = result;
+      console.log(`  seed ${request.seed}, ${cpuS.toFixed(1)} s, ${runs} runs: ${finding}`);
+      if (problem !== undefined) console.log(`    failed: ${problem}`);
+      results.push(result);
+    }
+    return results;
   } finally {
-    await pool.close();
+    rmSync(cwd, { recursive: true, force: true });
   }
-  if (args.includes('--write')) write(newFindings);
-  return newFindings.every(({ invariant, violation }) => invariant ?? violation) ? exitCodes.valid : exitCodes.invalid;
 }
 
-process.exitCode = await main(process.argv.slice(2));
+/** Prints a line of totals, and returns whether all searches ended as expected. A miss counts with its whole time. */
+function summarize(title: string, results: readonly SearchResult[]): boolean {
+  const isFixed = title === 'fixed';
+  const passed = results.filter(({ finding, problem }) => !problem && (finding === undefined) === isFixed).length;
+  const meanS = Math.exp(results.reduce((sum, { cpuS }) => sum + Math.log(cpuS), 0) / results.length);
+  const outcome = isFixed ? 'were valid' : `found the bug; geometric mean ${meanS.toFixed(1)} s`;
+  console.log(`${title}: ${passed} of ${results.length} searches ${outcome}`);
+  return passed === results.length;
+}
+
+async function main(): Promise<number> {
+  const { cases, only, requestsFor } = readArguments();
+  const totals = new Map<string, readonly SearchResult[]>();
+  const searched = new Set<string>();
+  const add = async (title: string, version: Version | undefined, requests: ReturnType<typeof requestsFor>) => {
+    if (version === undefined || searched.has(version.name)) return;
+    searched.add(version.name);
+    totals.set(title, [...(totals.get(title) ?? []), ...(await search(version, requests))]);
+  };
+  for (const each of cases) {
+    if (only !== 'fixed') await add(`${partOf(each)}, ${each.group}`, each.affected, requestsFor(each));
+    if (only !== 'affected') await add('fixed', each.fixed, requestsFor(each).slice(0, 1));
+  }
+  const passed = [...totals].map(([title, results]) => summarize(title, results));
+  return passed.every(Boolean) ? exitCodes.valid : exitCodes.invalid;
+}
+
+// Ctrl-C stops the search. This process must survive it to remove the folder.
+process.once('SIGINT', () => interrupt.abort());
+process.exitCode = await main().catch((error: Error) => {
+  console.error(error.message);
+  return exitCodes.badInput;
+});

@@ -18,7 +18,7 @@ import { StepLog } from '../../reports/explain/step-log.ts';
 import { violationsOf } from '../../reports/explain/verdict.ts';
 import { isThorough } from '../testing/cases.ts';
 import { casesIf } from '../testing/outside.ts';
-import { measured } from './measured.ts';
+import { revealingTests } from './named-bugs.ts';
 
 const registry = createRegistry();
 const checked = { runs: 0, shrunk: 0, sentences: 0 };
@@ -260,7 +260,7 @@ async function shrunkRun(base) {
   return undefined;
 }
 
-const { findings } = measured();
+const findings = revealingTests();
 /** In these targets a primary has no role of its own. */
 const roleless = ['two-phase-commit', 'log-broker'].map((name) => findings.find(({ spec }) => spec.target === name));
 casesIf(isThorough, 'the explanations of every named bug', () => []);

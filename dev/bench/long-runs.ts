@@ -1,8 +1,7 @@
 /**
- * `npm run long -- soak|safe|findings [TARGET …] [--minutes N] [--workers N]`: runs checks that take hours, through the
+ * `npm run long -- safe|findings [TARGET …]`: runs checks that take hours, through the
  * command line. `safe` updates testdata/ and the manual after each target.
  *
- * - `soak` explores each reference target for 20 minutes of CPU time, so that machine load does not shorten the search.
  * - `safe` runs each third-party system with its documented safe settings under partitions, kills, and pauses, three
  *   times for one minute.
  * - `findings` runs each command of the findings page until it shows a violation, at most five times.
@@ -12,17 +11,12 @@
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
 import { execa } from 'execa';
-import type { Validity, Verdict } from '../../checkers/checker.ts';
+import type { Verdict } from '../../checkers/checker.ts';
 import { exitCodes } from '../../cli/exit.ts';
-import { requestedSeeds } from '../../engine/runs/seed-range.ts';
 import type { Results } from '../../harness/results.ts';
-import { targets } from '../../targets/reference/index.ts';
-import { interruptedAfter, parseUsage, reportUsageFlags } from './cpu-time.ts';
 import { measured, writeMeasured } from './measured.ts';
 
 /** The options that each target needs, beyond its defaults, to be safe. */
@@ -63,14 +57,13 @@ const program = fileURLToPath(new URL('../../cli/main.js', import.meta.url));
 interface CommandResult {
   readonly exitCode: number;
   readonly json: string;
-  readonly cpuS: number;
 }
 
-async function ftest(args: readonly string[], nodeFlags: readonly string[] = []): Promise<CommandResult> {
-  const line = [...nodeFlags, ...reportUsageFlags, program, ...args, '--json', '--quiet'];
+async function ftest(args: readonly string[]): Promise<CommandResult> {
+  const line = [program, ...args, '--json', '--quiet'];
   const { exitCode = exitCodes.harnessFailed, stdout, stderr } = await execa(process.execPath, line, { reject: false });
   if (exitCode > exitCodes.unknown) console.error(stderr);
-  return { exitCode, json: stdout, cpuS: exitCode > exitCodes.unknown ? 0 : parseUsage(stderr).cpuS };
+  return { exitCode, json: stdout };
 }
 
 const commit = spawnSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).stdout.trim();
@@ -78,21 +71,6 @@ const stamp = `${new Date().toISOString().slice(0, 10)}, ${commit}`;
 
 const inOrder = <Row extends { target: string }>(rows: readonly Row[], order: readonly string[]): Row[] =>
   rows.toSorted((a, b) => order.indexOf(a.target) - order.indexOf(b.target));
-
-async function soak(target: string, minutes: number, workers: number): Promise<boolean> {
-  const seed = requestedSeeds({}).first;
-  const args = ['explore', target, '--for=24h', `--workers=${workers}`, `--seed=${seed}`];
-  const { exitCode, json, cpuS } = await ftest(args, interruptedAfter(60 * minutes));
-  if (exitCode > exitCodes.unknown) return false;
-  const { progress, doubts, findings, unreached, interrupted } = JSON.parse(json);
-  // A search that stops with neither a finding nor an interrupt has hit a run that does not terminate.
-  const valid: Validity = findings.length === 0 && ((interrupted && progress.validWhole > 0) || 'unknown');
-  const { rounds, shortRuns, longRuns, unknown, limits, simulatedMs } = progress;
-  const runs = { shortRuns, longRuns, unknown, limits, simulatedMs };
-  const row = { target, valid, seed, rounds, cpuS: Math.round(cpuS), ...runs, measured: stamp };
-  console.log(JSON.stringify({ ...row, unreached, doubts, findings }));
-  return valid === true;
-}
 
 async function runSafeTests(target: string): Promise<boolean> {
   const options = safeOptions[target] ?? '';
@@ -154,20 +132,15 @@ function describeVerdict({ valid, expected, checkers }: Results): string {
 }
 
 async function main(): Promise<number> {
-  const { values, positionals } = parseArgs({
-    allowPositionals: true,
-    options: { minutes: { type: 'string', default: '20' }, workers: { type: 'string' } },
-  });
+  const positionals = process.argv.slice(2);
   const [part = '', ...selectedTargets] = positionals;
-  const workers = Number(values.workers ?? availableParallelism());
   const runPart = new Map([
-    ['soak', (name: string) => soak(name, Number(values.minutes), workers)],
     ['safe', runSafeTests],
     ['findings', reproduceFindings],
   ]).get(part);
-  const all = part === 'soak' ? [...targets.keys()].filter((name) => name !== 'echo') : Object.keys(safeOptions);
+  const all = Object.keys(safeOptions);
   if (runPart === undefined || !selectedTargets.every((name) => all.includes(name))) {
-    console.error(`expected soak, safe, or findings, optionally followed by targets, got "${positionals.join(' ')}"`);
+    console.error(`expected safe or findings, optionally followed by targets, got "${positionals.join(' ')}"`);
     return exitCodes.badInput;
   }
   let isAsExpected = true;

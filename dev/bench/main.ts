@@ -1,6 +1,5 @@
 /** `npm run bench -- NAME`: runs one benchmark, by default `commands`. */
 import { benchCommands } from './commands.ts';
-import { benchExploring } from './exploring.ts';
 import { benchLinearizability } from './linearizability.ts';
 import { benchPrograms } from './programs.ts';
 import { benchScaling } from './scaling.ts';
@@ -11,7 +10,6 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   scaling: benchScaling,
   sim: benchSimulator,
   programs: benchPrograms,
-  exploring: benchExploring,
   linearizability: benchLinearizability,
 };
 

@@ -4,11 +4,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { CampaignSummary } from './campaign-tables.ts';
-import type { BugMeasurement } from './findings.ts';
 import type { SafeRuns } from './long-run-tables.ts';
 
 export interface Measured {
-  readonly findings: readonly BugMeasurement[];
   readonly campaigns: readonly CampaignSummary[];
   readonly safe: readonly SafeRuns[];
 }
@@ -19,14 +17,12 @@ export const root = resolve(
   import.meta.url.endsWith('.ts') ? '../../..' : '../../../..',
 );
 const fileOf = {
-  findings: 'bugs.json',
   campaigns: 'campaigns.json',
   safe: 'safe.json',
 } as const;
 const pathOf = (part: keyof Measured): string => join(root, 'dev/bench/testdata', fileOf[part]);
 
 export const measured = (): Measured => ({
-  findings: JSON.parse(readFileSync(pathOf('findings'), 'utf8')),
   campaigns: JSON.parse(readFileSync(pathOf('campaigns'), 'utf8')),
   safe: JSON.parse(readFileSync(pathOf('safe'), 'utf8')),
 });

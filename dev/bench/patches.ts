@@ -3,10 +3,8 @@
  * a one-line description and a line `Target: NAME`. Each hunk has just enough context to match in only one place.
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { Explored, Limits } from './explored-case.ts';
 import { root } from './measured.ts';
 
 export interface Patch {
@@ -41,27 +39,12 @@ export function applyPatch({ path }: Patch, cwd: string, ...flags: readonly stri
   run(cwd, 'git', '--git-dir=none', 'apply', '--unidiff-zero', ...flags, path);
 }
 
-/** Explores the patch's target in a temporary copy of the working tree, including uncommitted changes. */
-export function measurePatched(patch: Patch, limits: Limits): Explored {
-  const copy = mkdtempSync(join(tmpdir(), 'ftest-patched-'));
-  // Ctrl-C stops the child process. This process must survive it to remove the copy.
-  const ignoreSignal = (): void => {};
-  let isInterrupted = false;
-  process.on('SIGINT', ignoreSignal);
-  try {
-    copySources(copy);
-    applyPatch(patch, copy);
-    run(copy, process.execPath, 'dev/packaging/build.js', '--programs');
-    const program = ['dist/dev/bench/patched-case.js', patch.target, JSON.stringify(limits)];
-    return JSON.parse(run(copy, process.execPath, ...process.execArgv, ...program));
-  } catch (error) {
-    isInterrupted = (error as { signal?: string }).signal === 'SIGINT';
-    throw error;
-  } finally {
-    rmSync(copy, { recursive: true, force: true });
-    process.off('SIGINT', ignoreSignal);
-    if (isInterrupted) process.kill(process.pid, 'SIGINT');
-  }
+/** Builds a patched copy of the working tree, including uncommitted changes, in `copy`. Returns that folder. */
+export function buildPatched(patch: Patch, copy: string): string {
+  copySources(copy);
+  applyPatch(patch, copy);
+  run(copy, process.execPath, 'dev/packaging/build.js', '--programs');
+  return copy;
 }
 
 function copySources(copy: string): void {

@@ -12,17 +12,16 @@ import {
   tuningParametersOf,
 } from '../../node-contract/system.ts';
 import { campaignsTable } from '../bench/campaign-tables.ts';
-import type { BugMeasurement } from '../bench/findings.ts';
 import { safeTable } from '../bench/long-run-tables.ts';
 import type { Measured } from '../bench/measured.ts';
-import { medianText } from '../bench/median-runs.ts';
+import { type RevealingTest, revealingTests } from '../bench/named-bugs.ts';
 import { code, markdownTable } from './markdown.ts';
 
 const isUntested = (system: RegisteredSystem): boolean => system.kind !== 'state-machine' && system.untested === true;
 
 /** Returns the generated part called `name`. Throws if the name is unknown. */
 export function targetPart(name: string, registry: Registry, measured: Measured): string {
-  const { findings, campaigns, safe } = measured;
+  const { campaigns, safe } = measured;
   const systems = [...registry.targets.values()];
   if (name === 'overview') return overview(systems.filter((system) => !isUntested(system)));
   if (name === 'untested') return overview(systems.filter(isUntested));
@@ -30,7 +29,7 @@ export function targetPart(name: string, registry: Registry, measured: Measured)
   if (name === 'safe') return safeTable(safe);
   const system = registry.targets.get(name);
   if (system === undefined) throw new Error(`a page refers to the unknown generated part ${name}`);
-  return targetSections(system, findings);
+  return targetSections(system);
 }
 
 function overview(systems: readonly RegisteredSystem[]): string {
@@ -44,11 +43,10 @@ function overview(systems: readonly RegisteredSystem[]): string {
 }
 
 /** A target's guarantees, followed by a section for each other part of its definition. */
-function targetSections(system: RegisteredSystem, findings: readonly BugMeasurement[]): string {
-  const { name, invariants, guarantees, bugs } = system;
+function targetSections(system: RegisteredSystem): string {
+  const { invariants, guarantees, bugs } = system;
   const stateMachine = system.kind === 'state-machine' ? system : undefined;
   const { options = [], triggers = [] } = stateMachine ?? {};
-  const targetFindings = findings.filter(({ spec }) => spec.target === name);
   return [
     markdownTable([guaranteeColumns, ...guaranteeRows(guarantees)]),
     ...(stateMachine === undefined ? [] : guaranteesByOptionTable(stateMachine)),
@@ -61,7 +59,7 @@ function targetSections(system: RegisteredSystem, findings: readonly BugMeasurem
       summaryTable('`--operation`', 'effect'),
     ),
     ...section('Triggers', triggers, summaryTable('trigger', 'description')),
-    ...section('Bugs', bugs, () => bugsTable(system, targetFindings)),
+    ...section('Bugs', bugs, () => bugsTable(system)),
   ].join('\n\n');
 }
 
@@ -132,17 +130,16 @@ const parametersTable = (parameters: readonly TuningParameter[]): string =>
     [2],
   );
 
-function bugsTable({ bugs }: RegisteredSystem, findings: readonly BugMeasurement[]): string {
+function bugsTable({ name: target, bugs }: RegisteredSystem): string {
+  const tests = revealingTests().filter(({ spec }) => spec.target === target);
   const rows = bugs.map(({ name, summary, source }) => {
-    const finding = findings.find(({ spec }) => spec.bug === name);
-    return [code(name), summary, source, ...(finding === undefined ? ['', '', ''] : columnsOf(finding))];
+    const test = tests.find(({ spec }) => spec.bug === name);
+    return [code(name), summary, source, ...(test === undefined ? ['', ''] : columnsOf(test))];
   });
-  const head = ['`--bug`', 'description', 'source', 'found with', 'checker; invariant', 'runs'];
-  return markdownTable([head, ...rows], [5]);
+  return markdownTable([['`--bug`', 'description', 'source', 'found with', 'checker; invariant'], ...rows]);
 }
 
-function columnsOf({ spec, invariant, violation, ...searches }: BugMeasurement): readonly string[] {
-  const { nemesis, nodes, nemesisIntervalMs, seed } = spec;
-  const settings = `${nemesis.join(',')}; ${nodes} nodes, interval ${nemesisIntervalMs / 1000} s, seed ${seed}`;
-  return [settings, `${violation?.name ?? 'none'}; ${invariant?.name ?? 'none'}`, medianText(searches)];
+function columnsOf({ spec, checker, invariant }: RevealingTest): readonly string[] {
+  const { nemesis, nodes, nemesisIntervalMs } = spec;
+  return [`${nemesis.join(',')}; ${nodes} nodes, interval ${nemesisIntervalMs / 1000} s`, `${checker}; ${invariant}`];
 }

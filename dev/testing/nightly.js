@@ -43,9 +43,9 @@ const simulatedTargets = () =>
 
 const outcomeOf = (exitCode) => ['valid', 'invalid', 'unknown'][exitCode] ?? 'failed';
 
-/** Runs one part of `npm run long`. */
-function long(part) {
-  const { status } = run(process.execPath, ['dist/dev/bench/long-runs.js', part]);
+/** Runs a program of dev/bench/. */
+function bench(name, ...args) {
+  const { status } = run(process.execPath, [`dist/dev/bench/${name}.js`, ...args]);
   return { isRight: status === 0, result: status === 0 ? 'passed' : 'failed' };
 }
 
@@ -97,15 +97,19 @@ const parts = {
   },
   exploring: {
     what: '`ftest explore` for 20 minutes of CPU time on each reference target',
-    run: () => long('soak'),
+    run: () => bench('bugs', 'named', '--only=fixed', '--limit=1200', `--seeds=${Math.floor(Date.now() / 1000)}`),
+  },
+  bugs: {
+    what: '`ftest explore` on each named and patched bug',
+    run: () => bench('bugs', 'named', 'patched', '--only=affected'),
   },
   safe: {
     what: 'each third-party system with safe settings, three times for one minute',
-    run: () => long('safe'),
+    run: () => bench('long-runs', 'safe'),
   },
   findings: {
     what: 'each command in docs/findings.md, up to five times',
-    run: () => long('findings'),
+    run: () => bench('long-runs', 'findings'),
   },
   systems: {
     what: 'the thorough tests of the installed third-party systems, one at a time',

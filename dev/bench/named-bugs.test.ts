@@ -1,5 +1,5 @@
-/** Checks that testdata/bugs.json covers every named bug, and reproduces a sample of its findings. */
-import { describe, expect, test } from 'vitest';
+/** Checks that testdata/named-bugs.tsv covers every named bug, and reproduces a sample of its findings. */
+import { expect, test } from 'vitest';
 import { createRegistry } from '../../engine/registry.ts';
 import { perform } from '../../engine/runs/perform.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
@@ -10,11 +10,9 @@ import type { History } from '../../history/history.ts';
 import { readFaults } from '../../reports/explain/fault-windows.ts';
 import { targets } from '../../targets/reference/index.ts';
 import { sampled } from '../testing/cases.ts';
-import { brokenInvariant, type Detection, visibleViolation } from './findings.ts';
-import { measured } from './measured.ts';
-import { medianText } from './median-runs.ts';
+import { revealingTests, seedsMax } from './named-bugs.ts';
 
-const { findings } = measured();
+const tests = revealingTests();
 const registry = createRegistry();
 
 const performed = (spec: TestSpec) =>
@@ -43,39 +41,28 @@ function expectOnlyEvidence({ headline, brokenInvariants }: Results, history: Hi
   expect(listed, context).toBeLessThanOrEqual(active.length);
 }
 
-/** Alternates between the invariant and the client-visible violation if a finding has both. */
-const sample = sampled(findings, 4).map(({ spec, invariant, violation }, i) => {
-  const column = violation === null || (invariant !== null && i % 2 === 0) ? 'invariant' : 'violation';
-  const conviction = (column === 'invariant' ? invariant : violation) as Detection;
-  return { bug: spec.bug, column, conviction, spec: { ...spec, seed: conviction.seed } };
+test('every named bug has a test that reveals it', () => {
+  const named = [...targets.values()].flatMap(({ name, bugs }) => bugs.map((bug) => `${name} ${bug.name}`));
+  expect(tests.map(({ spec }) => `${spec.target} ${spec.bug}`)).toEqual(named);
+  expect(tests.filter(({ checker, invariant }) => checker === 'none' && invariant === 'none')).toEqual([]);
 });
 
-describe('the bug tables of the target pages', () => {
-  test('have a finding for every named bug', () => {
-    const named = [...targets.values()].flatMap(({ name, bugs }) => bugs.map((bug) => `${name} ${bug.name}`));
-    expect(findings.map(({ spec }) => `${spec.target} ${spec.bug}`)).toEqual(named);
-    for (const { spec, invariant, violation } of findings) expect(invariant ?? violation, `${spec.bug}`).not.toBeNull();
-  });
-
-  test('count an unfinished search in the median as a lower bound', () => {
-    expect(medianText({ runs: [1, 9, 3, 2, 8], openRuns: 0 })).toBe('3');
-    expect(medianText({ runs: [], openRuns: 40 })).toBe('> 40');
-    expect(medianText({ runs: [10], openRuns: 30 })).toBe('> 30');
-    expect(medianText({ runs: [10, 2], openRuns: 28 })).toBe('10');
-  });
-});
-
-describe('the recorded seed', () => {
-  test.each(sample)('reproduces the $column of $bug', async ({ column, conviction, spec }) => {
-    const { results, history } = await performed(spec);
-    expectOnlyEvidence(results, history);
-    const seen = column === 'invariant' ? brokenInvariant(results) : visibleViolation(results);
-    expect(seen).toBe(conviction.name);
-    expect(results.expected).toBe('bug');
-  });
-
-  test.each(sample)('is valid without $bug', async ({ spec }) => {
-    const { valid, checkers } = await run({ ...spec, bug: null });
+test.each(sampled(tests, 4))(
+  'a seed reveals $spec.bug, and is valid without it',
+  async ({ spec, checker, invariant }) => {
+    let missing = [checker, invariant].filter((name) => name !== 'none');
+    let seed = 0;
+    while (missing.length > 0 && ++seed <= seedsMax) {
+      const { results, history } = await performed({ ...spec, seed });
+      const isDetected = (name) =>
+        results.checkers[name]?.valid === false || results.brokenInvariants[0]?.name === name;
+      if (!missing.some(isDetected)) continue;
+      missing = missing.filter((name) => !isDetected(name));
+      expectOnlyEvidence(results, history);
+      expect(results.expected).toBe('bug');
+    }
+    expect(missing).toEqual([]);
+    const { valid, checkers } = await run({ ...spec, seed, bug: null });
     expect(valid, JSON.stringify(checkers)).toBe(true);
-  });
-});
+  },
+);

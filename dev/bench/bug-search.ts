@@ -1,0 +1,71 @@
+/** The program that makes one search for bugs.ts. Takes a `SearchRequest` and prints a `SearchResult`, both as JSON. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type * as Library from '../../index.ts';
+import { treeCpuSeconds } from './cpu-time.ts';
+
+export interface SearchRequest {
+  readonly options: { readonly target: string; readonly [option: string]: string };
+  readonly seed: number;
+  readonly cpuSMax: number;
+  /** The time limit for shrinking. At 0, the search ends at its first finding. */
+  readonly shrinkS: number;
+}
+
+export interface SearchResult {
+  /** The CPU time of all threads and servers, up to the first finding or the end of the search. */
+  readonly cpuS: number;
+  readonly runs: number;
+  /** The checker and the command of the finding. */
+  readonly finding: string | undefined;
+  /** Why the result does not count. */
+  readonly problem: string | undefined;
+}
+
+// The library's own bundle starts workers and loads config files, as it does for users.
+const { explore, replay }: typeof Library = await import(new URL('../../index.js', import.meta.url).href);
+
+async function search({ options, seed, cpuSMax, shrinkS }: SearchRequest, store: string): Promise<SearchResult> {
+  const stop = new AbortController();
+  let foundCpuS: number | undefined;
+  process.once('SIGINT', () => stop.abort());
+  setInterval(() => foundCpuS === undefined && treeCpuSeconds() > cpuSMax && stop.abort(), 1000).unref();
+  const { runs, findings, progress, interrupted, reason } = await explore({
+    ...options,
+    ...(shrinkS > 0 && { shrinkForMs: shrinkS * 1000 }),
+    seed,
+    store,
+    workers: 1,
+    forMs: 86_400_000,
+    report: false,
+    quiet: true,
+    signal: stop.signal,
+    onProgress({ type }) {
+      if (type !== 'found') return;
+      foundCpuS ??= treeCpuSeconds();
+      if (shrinkS === 0) stop.abort();
+    },
+  });
+  const totals = { cpuS: foundCpuS ?? treeCpuSeconds(), runs };
+  if (findings[0] === undefined) {
+    const problem = progress.validWhole === 0 ? 'no run was valid' : interrupted ? undefined : reason;
+    return { ...totals, finding: undefined, problem };
+  }
+  const { violation, reproduce, shrunk, schedule } = findings[0];
+  const finding = `${violation.checker} in ${reproduce.replace(` --store ${store}`, '')}`;
+  if (shrinkS === 0 || shrunk === null) return { ...totals, finding, problem: undefined };
+  const replayed = await replay({ run: schedule, config: options.config });
+  return {
+    ...totals,
+    finding: `${finding}\n    shrunk to ${shrunk.stats.invoke} ops and the faults ${JSON.stringify(shrunk.faults)}`,
+    problem: 'valid' in replayed && replayed.valid === false ? undefined : 'its schedule does not reproduce it',
+  };
+}
+
+const store = mkdtempSync(join(tmpdir(), 'ftest-bugs-'));
+try {
+  console.log(JSON.stringify(await search(JSON.parse(process.argv[2]!), store)));
+} finally {
+  rmSync(store, { recursive: true, force: true });
+}
