@@ -2,7 +2,7 @@
  * Measures the simulator for programs. The CPU time is that of the whole process, including the checks and the garbage
  * collector, and of all native programs and their supervisors.
  *
- *     npm run bench -- programs [antietcd|shop|etcd|go-start|python-start|java-start] [RUNS]
+ *     npm run bench -- programs [antietcd|shop|scenario|etcd|go-start|python-start|java-start] [RUNS]
  *
  * python-start needs the virtual environment of examples/12-native-bank.
  */
@@ -36,6 +36,11 @@ const cases: Readonly<Record<string, TestSpec>> = {
     rate: 100,
     timeLimitMs: 500,
     config: 'examples/10-shop/ftest.config.ts',
+  },
+  scenario: {
+    ...defaultSpec('wallet', 'wallet', 0, 1),
+    ...{ config: 'examples/11-ten-bugs/ftest.config.ts', options: { 'target-option': 'version=fixed' } },
+    ...{ nemesis: ['kill', 'pause', 'partition', 'reset'], timeLimitMs: 2000, nemesisIntervalMs: 500, concurrency: 1 },
   },
   etcd: { ...defaultSpec('etcd', 'register', 0, 3), rate: 25, timeLimitMs: 60_000 },
   'go-start': { ...defaultSpec('etcd', 'register', 0, 1), ...almostEmpty },

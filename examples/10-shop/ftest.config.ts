@@ -39,6 +39,8 @@ const shop = defineTarget({
     command: ['node', beside('server.mjs')],
     environment: { PORT: String(ports[80]), DATABASE_URL: urls.db!, BUG: options.bug! },
   }),
+  // The service does no work in the background, so one round of final reads suffices.
+  settled: async () => true,
   clients: {
     bank: clientFor(({ f, value }) => (f === 'read' ? ['GET', '/accounts'] : ['POST', '/transfers', value])),
     'unique-ids': clientFor(() => ['POST', '/tickets']),

@@ -223,7 +223,7 @@ export interface Preparation {
   key(): string;
   /** @param execute Runs a command that can reach the server, with further variables. Rejects if it fails. */
   run(
-    server: Pick<Endpoint, 'host' | 'ports'>,
+    server: Pick<Endpoint, 'host' | 'ports'> & { readonly isSimulated?: boolean },
     execute: (command: readonly string[], environment: Readonly<Record<string, string>>) => Promise<void>,
     signal: AbortSignal,
   ): Promise<void>;

@@ -32,6 +32,9 @@ const defaults = {
 /** Small log segments keep the prepared data small. */
 const initdb = 'initdb --username=postgres --auth=trust --encoding=UTF8 --no-locale --no-sync --wal-segsize=1';
 
+/** Crash recovery otherwise syncs a thousand files in turn. On a real machine, `syncfs` would wait for unrelated files. */
+const syncAtOnce = 'ALTER SYSTEM SET recovery_init_sync_method = syncfs';
+
 /** A distribution's server uses the system's time zones. */
 const timeZones = ['/usr/share/zoneinfo'];
 
@@ -95,7 +98,7 @@ function plan(database: PostgresDatabase, { ports, folder }: Placement): Contain
     ...(folder === defaultDataFolder && { files: { '/etc/passwd': `nobody:x:${unprivilegedUser}::/:/bin/sh\n` } }),
     workingFolder: '/',
     initialize: ['sh', '-c', `${path}\n${create} && ${serve} -c fsync=off`],
-    preparation: preparationOf(database, JSON.stringify([initdb, settings])),
+    preparation: preparationOf(database, JSON.stringify([initdb, syncAtOnce, settings])),
     entrypoint: ['sh', '-c', `${path}\n${serve}`],
     volumes: [folder],
   };
@@ -117,6 +120,8 @@ function preparationOf(database: PostgresDatabase, settings: string): Preparatio
       const variables = { PGHOST: server.host, PGPORT: new URL(url).port, PGUSER: 'postgres', PGDATABASE: 'postgres' };
       if (migrate !== undefined)
         await execute(migrate, { DATABASE_URL: url, ...variables, ...migrateEnvironment?.(url) });
+      // PostgreSQL 13 lacks the setting.
+      if (server.isSimulated) await using((client) => client.query(syncAtOnce)).catch(() => {});
       // Only a signal shuts the server down cleanly. It ends this connection, so the statement fails.
       const stop = "COPY (SELECT WHERE false) TO PROGRAM 'read -r pid < postmaster.pid; kill -INT $pid'";
       await using((client) => client.query(stop)).catch(() => {});

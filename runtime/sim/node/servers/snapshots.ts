@@ -93,7 +93,7 @@ async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> 
   await runInitializer(
     plan,
     (each) => new SimulatedSandbox(disk, each),
-    { host: disk.machine.address, ports },
+    { host: disk.machine.address, ports, isSimulated: true },
     execute,
   );
   return (plan.volumes ?? []).map((volume) => disk.pack(volume));
