@@ -4,10 +4,14 @@
  */
 
 export const commands = [
+  /** The simulator's thread. The launcher starts a supervisor, which reports that it is ready. */
+  'begin',
   /** The seed, the rarity of stalls, and the compute limit in seconds. The payload says whether to forward file changes. */
   'configure',
   /** The payload has pairs of a source and a target. The supervisor replies. */
   'mount',
+  /** The payload has the path of a log file. */
+  'follow',
   /** The program's id, its first stream, and its number of arguments. The payload has the words of `become_program`. */
   'start',
   /** A program. The supervisor replies once it has gone. */
@@ -23,6 +27,7 @@ export const commands = [
   'throttle',
   /** The time, the time of the simulator's next event, and the wall clock's offset in microseconds. */
   'run',
+  /** The launcher replies once the machine has gone. */
   'end',
   // The remaining commands are valid during a forwarded call. SystemCall describes them.
   'readMemory',
@@ -40,7 +45,7 @@ export const commands = [
 export const events = [
   /** The supervisor's process id. The payload lists the names and numbers of all system calls. */
   'ready',
-  /** The time, and the next time at which a thread can run, or -1. The payload logs the calls of the step. */
+  /** The time, the next time at which a thread can run or -1, and whether a log was written. The payload lists the step's calls. */
   'idle',
   /** The time, the program, and the call's number. The payload is a `call_description`. */
   'call',
@@ -73,26 +78,48 @@ export interface Frame {
   readonly payload: Buffer;
 }
 
+/** Memory for frames. Until the code is optimized, a DataView is much faster than the methods of Buffer. */
+export class FrameBuffer {
+  bytes: Buffer = Buffer.alloc(65_536);
+  view = new DataView(this.bytes.buffer);
+
+  reserve(length: number): void {
+    if (length <= this.bytes.length) return;
+    this.bytes = Buffer.concat([this.bytes], 2 * length);
+    this.view = new DataView(this.bytes.buffer, this.bytes.byteOffset);
+  }
+}
+
 export const headerBytes = 32;
 
 /** Payloads are padded to a multiple of 8 bytes. */
 export const frameBytes = (payloadBytes: number): number => headerBytes + Math.ceil(payloadBytes / 8) * 8;
 
 /** Returns the length of the frame. */
-export function writeFrame(to: Buffer, at: number, command: Command, values: Values, payload?: Uint8Array): number {
-  to.writeUInt32LE(commands.indexOf(command), at);
-  to.writeUInt32LE(payload?.length ?? 0, at + 4);
-  for (let i = 0; i < 3; i++) to.writeDoubleLE(values[i] ?? 0, at + 8 + 8 * i);
-  if (payload !== undefined) to.set(payload, at + headerBytes);
+export function writeFrame(
+  to: FrameBuffer,
+  at: number,
+  command: Command,
+  values: Values,
+  payload?: Uint8Array,
+): number {
+  to.view.setUint32(at, commands.indexOf(command), true);
+  to.view.setUint32(at + 4, payload?.length ?? 0, true);
+  for (let i = 0; i < 3; i++) to.view.setFloat64(at + 8 + 8 * i, values[i] ?? 0, true);
+  if (payload !== undefined) to.bytes.set(payload, at + headerBytes);
   return frameBytes(payload?.length ?? 0);
 }
 
-export const payloadBytesAt = (from: Buffer, at: number): number => from.readUInt32LE(at + 4);
+export const payloadBytesAt = (from: FrameBuffer, at: number): number => from.view.getUint32(at + 4, true);
 
-export const readFrame = (from: Buffer, at: number): Frame => ({
-  type: events[from.readUInt32LE(at)] as Frame['type'],
-  values: [from.readDoubleLE(at + 8), from.readDoubleLE(at + 16), from.readDoubleLE(at + 24)],
-  payload: from.subarray(at + headerBytes, at + headerBytes + payloadBytesAt(from, at)),
+export const readFrame = (from: FrameBuffer, at: number): Frame => ({
+  type: events[from.view.getUint32(at, true)] as Frame['type'],
+  values: [
+    from.view.getFloat64(at + 8, true),
+    from.view.getFloat64(at + 16, true),
+    from.view.getFloat64(at + 24, true),
+  ],
+  payload: from.bytes.subarray(at + headerBytes, at + headerBytes + payloadBytesAt(from, at)),
 });
 
 /** Encodes strings for C. */

@@ -17,7 +17,10 @@ export function probeSupervisor(): void {
     let frame = request('run', [0, 1e9]);
     while (frame.type !== 'exited' && frame.type !== 'idle' && frame.type !== 'call') frame = supervisor.receive();
     if (frame.type !== 'exited' || frame.values[1] !== 0) throw new Error(`it could not run /bin/true: ${setUpAdvice}`);
-  } finally {
+    while (frame.type !== 'idle') frame = supervisor.receive();
+  } catch (error) {
     supervisor.discard();
+    throw error;
   }
+  supervisor.release();
 }

@@ -3,13 +3,15 @@
  * when this thread does.
  */
 import { spawn } from 'node:child_process';
-import { closeSync, existsSync, openSync, readSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readlinkSync, readSync, writeSync } from 'node:fs';
+import { basename } from 'node:path';
 import { getSystemErrorName } from 'node:util';
 import { SpecError } from '../../../harness/spec.ts';
 import { supervisorExecutable } from './executable.ts';
 import {
   type Command,
   type Frame,
+  FrameBuffer,
   frameBytes,
   headerBytes,
   payloadBytesAt,
@@ -36,9 +38,9 @@ export class Supervisor {
   root = '';
   readonly #commands: number;
   readonly #events: number;
-  #outgoing: Buffer = Buffer.alloc(65_536);
+  readonly #outgoing = new FrameBuffer();
   #outgoingEnd = 0;
-  #incoming: Buffer = Buffer.alloc(65_536);
+  readonly #incoming = new FrameBuffer();
   #incomingStart = 0;
   #incomingEnd = 0;
   #isReady = false;
@@ -47,6 +49,8 @@ export class Supervisor {
   static acquire(): Supervisor {
     const supervisor = idle.shift() ?? new Supervisor();
     try {
+      supervisor.send('begin', [Number(basename(readlinkSync('/proc/thread-self')))]);
+      supervisor.flush();
       const { values, payload } = supervisor.receive();
       supervisor.root = `/proc/${values[0]}/root`;
       supervisor.#isReady = true;
@@ -72,7 +76,6 @@ export class Supervisor {
     }
     this.#commands = openSync(pathOf(farEnds.commands), 'w');
     this.#events = openSync(pathOf(farEnds.events), 'r');
-    writeSync(this.#commands, '\0');
   }
 
   get hasQueuedCommands(): boolean {
@@ -81,7 +84,7 @@ export class Supervisor {
 
   /** Queues a command, which is sent at the next `flush`. */
   send(command: Command, values: Values = [], payload?: Uint8Array): void {
-    this.#outgoing = withCapacity(this.#outgoing, this.#outgoingEnd + frameBytes(payload?.length ?? 0));
+    this.#outgoing.reserve(this.#outgoingEnd + frameBytes(payload?.length ?? 0));
     this.#outgoingEnd += writeFrame(this.#outgoing, this.#outgoingEnd, command, values, payload);
   }
 
@@ -104,7 +107,7 @@ export class Supervisor {
   /** Sends the queued commands. The supervisor must be waiting for them. */
   flush(): void {
     for (let at = 0; at < this.#outgoingEnd; ) {
-      at += writeSync(this.#commands, this.#outgoing, at, this.#outgoingEnd - at);
+      at += writeSync(this.#commands, this.#outgoing.bytes, at, this.#outgoingEnd - at);
     }
     this.#outgoingEnd = 0;
   }
@@ -115,6 +118,7 @@ export class Supervisor {
     this.#isReady = false;
     this.send('end');
     this.flush();
+    this.receive();
     idle.push(this);
   }
 
@@ -125,20 +129,12 @@ export class Supervisor {
   }
 
   #fill(bytes: number): void {
-    this.#incoming = withCapacity(this.#incoming, this.#incomingStart + bytes);
+    this.#incoming.reserve(this.#incomingStart + bytes);
     while (this.#incomingEnd - this.#incomingStart < bytes) {
-      const count = readSync(
-        this.#events,
-        this.#incoming,
-        this.#incomingEnd,
-        this.#incoming.length - this.#incomingEnd,
-        null,
-      );
+      const buffer = this.#incoming.bytes;
+      const count = readSync(this.#events, buffer, this.#incomingEnd, buffer.length - this.#incomingEnd, null);
       if (count === 0) throw new Error('the supervisor of native programs exited unexpectedly');
       this.#incomingEnd += count;
     }
   }
 }
-
-const withCapacity = (buffer: Buffer, bytes: number): Buffer =>
-  bytes <= buffer.length ? buffer : Buffer.concat([buffer], 2 * bytes);

@@ -28,18 +28,15 @@ static void reserve(struct buffer *buffer, size_t bytes) {
 
 /*
  * Node.js can block only on a pipe that it has opened by name. The far ends therefore get known numbers, and stay open
- * until the simulator confirms that it has opened them in /proc. Returns a descriptor that hangs up when it has gone.
+ * until the first command shows that it has opened them in /proc. Returns a descriptor that hangs up when it has gone.
  */
 int open_channel(void) {
   enum { FAR_COMMAND_END = 100, FAR_EVENT_END = 101, PATIENCE_SECONDS = 60 };
   int inward[2], outward[2];
-  char confirmation;
   syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);
   if (pipe2(inward, O_CLOEXEC) < 0 || pipe2(outward, O_CLOEXEC) < 0) _exit(1);
   if (dup2(inward[1], FAR_COMMAND_END) < 0 || dup2(outward[0], FAR_EVENT_END) < 0) _exit(1);
-  alarm(PATIENCE_SECONDS);
-  if (read(inward[0], &confirmation, 1) != 1) _exit(1);
-  alarm(0);
+  if (poll(&(struct pollfd){inward[0], POLLIN, 0}, 1, PATIENCE_SECONDS * 1000) != 1) _exit(1);
   int far_ends[] = {inward[1], outward[0], FAR_COMMAND_END, FAR_EVENT_END};
   for (size_t i = 0; i < COUNT(far_ends); i++) close(far_ends[i]);
   event_pipe = outward[1];

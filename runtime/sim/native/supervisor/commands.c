@@ -54,6 +54,9 @@ _Noreturn void serve_commands(void) {
         mount_all(payload, frame.length);
         reply(0, NULL, 0);
         break;
+      case FOLLOW:
+        follow_file(payload);
+        break;
       case START:
         start_program(first, second, third, payload, frame.length);
         break;

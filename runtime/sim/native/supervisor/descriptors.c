@@ -76,10 +76,8 @@ static void wait_until_ready(struct thread *thread, const struct descriptor *des
     finish_call(thread, thread->bytes_written);
   } else if (is_due) {
     finish_call(thread, -EAGAIN);
-  } else if (is_interrupted && is_forwarded_stream(descriptor->stream)) {
-    finish_call(thread, -EINTR);
   } else if (is_interrupted) {
-    proceed(thread);
+    interrupt_call(thread, thread->deadline == NEVER);
   } else {
     watch(thread, thread->call.arguments[0], events);
     suspend(thread, AWAITS_EVENT, thread->deadline);
@@ -114,7 +112,7 @@ static bool is_random_device(const struct stat *status) {
 static void receive(struct thread *thread, int flags, struct iovec buffer, bool is_accept) {
   struct descriptor descriptor;
   if (!inspect(thread, flags, &descriptor)) return;
-  int error = descriptor.stream != 0 ? take_stream_error(descriptor.stream, descriptor.copy) : 0;
+  int error = take_stream_error(descriptor.stream, descriptor.copy);
   if (error != 0) {
     finish_call(thread, -error);
   } else if (is_random_device(&descriptor.status)) {
@@ -219,7 +217,11 @@ static bool is_byte_stream(const struct descriptor *descriptor) {
 static void transmit(struct thread *thread, int flags, const struct buffers *buffers, bool has_address) {
   struct descriptor descriptor;
   if (!inspect(thread, flags, &descriptor)) return;
-  if (is_private_file(&descriptor.status)) {
+  if (S_ISFIFO(descriptor.status.st_mode)) notice_write(&descriptor.status);
+  int error = thread->bytes_written == 0 ? take_stream_error(descriptor.stream, descriptor.copy) : 0;
+  if (error != 0) {
+    finish_call(thread, -error);
+  } else if (is_private_file(&descriptor.status)) {
     write_to_file(thread, &descriptor.status);
   } else if (has_address || is_forwarded_stream(descriptor.stream)) {
     forward_call(thread);

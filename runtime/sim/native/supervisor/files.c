@@ -8,6 +8,9 @@ bool forwards_file_changes;
 /* The time of the real machine's folders and devices. It is the start of 2025. */
 static const int64_t fixed_time = 1735689600 * SECOND;
 
+/* The device number of the private files. The real one depends on what else is mounted. */
+enum { VISIBLE_DEVICE = 0xf000 };
+
 /* The wall time of the last write to each private file, by inode number. The kernel assigns those in order. */
 static int64_t *change_times;
 static size_t change_time_count;
@@ -37,6 +40,7 @@ void handle_file_change(struct thread *thread) {
 
 void write_to_file(struct thread *thread, const struct stat *status) {
   *change_time_of(status->st_ino) = shared->now + shared->wall_clock_offset;
+  notice_write(status);
   handle_file_change(thread);
 }
 
@@ -58,6 +62,7 @@ static void fix_stat(struct thread *thread, uint64_t address) {
   long result = execute_call(thread, &thread->call);
   if (result == 0 && read_memory(thread, address, &status, sizeof status) > 0) {
     status.st_atim = status.st_ctim = status.st_mtim = visible_time(&status);
+    if (status.st_dev == private_device()) status.st_dev = VISIBLE_DEVICE;
     write_memory(thread, address, &status, sizeof status);
   }
   finish_call(thread, result);
@@ -103,12 +108,14 @@ static void wait_for_lock(struct thread *thread, uint64_t nonblocking_operation)
   call.arguments[1] = nonblocking_operation;
   bool is_interrupted = check_signals(thread, 0) == INTERRUPTING_SIGNAL;
   long result = execute_call(thread, &call);
-  if (result != -EAGAIN || is_interrupted) {
-    finish_call(thread, result == -EAGAIN ? -EINTR : result);
-    return;
+  if (result != -EAGAIN) {
+    finish_call(thread, result);
+  } else if (is_interrupted) {
+    interrupt_call(thread, true);
+  } else {
+    reenter_call(thread);
+    suspend(thread, AWAITS_EVENT, shared->now + MILLISECOND);
   }
-  reenter_call(thread);
-  suspend(thread, AWAITS_EVENT, shared->now + MILLISECOND);
 }
 
 void handle_flock(struct thread *thread) {

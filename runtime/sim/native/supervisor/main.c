@@ -16,14 +16,6 @@ static const char call_names[] =
 #include "call-names.h"
   ;
 
-/* Switching between a thread and its tracer is several times faster if both are on one processor. */
-static void stay_on_this_processor(void) {
-  cpu_set_t processors;
-  CPU_ZERO(&processors);
-  CPU_SET(sched_getcpu(), &processors);
-  sched_setaffinity(0, sizeof processors, &processors);
-}
-
 static _Noreturn void supervise(void) {
   char outer_pid[16] = "";
   prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -33,7 +25,6 @@ static _Noreturn void supervise(void) {
   open_streams();
   send_event(READY, atoi(outer_pid), 0, 0, call_names, sizeof call_names - 1);
   flush_events();
-  stay_on_this_processor();
   serve_commands();
 }
 
@@ -60,11 +51,18 @@ int main(void) {
   signal(SIGPIPE, SIG_IGN);
   int channel = open_channel();
   limit_descriptors();
+  start_pinning_process();
   enter_namespaces();
   for (;;) {
+    struct frame begin;
+    receive_command(&begin);
+    share_processor(begin.values[0]);
     pid_t supervisor = syscall(SYS_clone, CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWIPC | SIGCHLD, 0, 0, 0, 0);
     check(supervisor, "create a PID namespace");
     if (supervisor == 0) supervise();
     if (!await_supervisor(supervisor, channel)) return 0;
+    share_processor(0);
+    send_event(REPLY, 0, 0, 0, NULL, 0);
+    flush_events();
   }
 }

@@ -152,6 +152,7 @@ void start_program(int program, int first_stream, int argument_count, char *text
                        PTRACE_O_TRACEEXEC | PTRACE_O_TRACESYSGOOD | PTRACE_O_EXITKILL;
   int pipes[3][2];
   for (int fd = 0; fd < 3; fd++) check(pipe2(pipes[fd], O_CLOEXEC), "create a pipe");
+  for (int fd = 1; fd < 3; fd++) follow_pipe(pipes[fd][1]);
   pid_t id = fork();
   check(id, "start a process");
   if (id == 0) become_program(split_words(text, length, argument_count), argument_count, pipes);

@@ -127,7 +127,7 @@ static void take_turn(struct thread *thread) {
   shared->slice_end = shared->now + SLICE;
   while (thread->id != 0 && thread->wait == NOT_WAITING) {
     if (thread->is_in_call) dispatch_call(thread);
-    else if (!advance(thread)) break;
+    else if (!advance(thread) || has_logged) break;
   }
   report_exits();
 }
@@ -175,7 +175,7 @@ static int64_t run_quantum(void) {
   for (bool polls = true;;) {
     if (polls) poll_waiting_threads();
     struct thread *thread = choose_thread(&next);
-    bool runs = thread != NULL && shared->now < end;
+    bool runs = thread != NULL && shared->now < end && !has_logged;
     if (!runs && polls) return next;
     if (runs) take_turn(thread);
     polls = !runs || random_below(SWITCH_ONE_IN) == 0;
@@ -190,8 +190,9 @@ void run_until(int64_t next_event) {
   int64_t next;
   horizon = next_event;
   call_count = 0;
+  has_logged = false;
   report_exits();
-  while ((next = run_quantum()) < horizon && !has_events()) shared->now = next;
-  send_event(IDLE, shared->now, next == NEVER ? -1 : next, 0, call_log, call_count * sizeof *call_log);
+  while ((next = run_quantum()) < horizon && !has_events() && !has_logged) shared->now = next;
+  send_event(IDLE, shared->now, next == NEVER ? -1 : next, has_logged, call_log, call_count * sizeof *call_log);
   flush_events();
 }

@@ -81,7 +81,7 @@ static int connect_to_supervisor(int copy, int type) {
 
 /* Executes socket(2) in place of the thread's call. `flags` are SOCK_NONBLOCK and SOCK_CLOEXEC. */
 long open_socket_stream(struct thread *thread, int id, int flags, bool is_forwarded) {
-  long number = execute_call(thread, &(struct call){socket_call_number(), {AF_UNIX, SOCK_STREAM | flags}});
+  long number = execute_call(thread, &(struct call){SYS_socket, {AF_UNIX, SOCK_STREAM | flags}});
   if (number < 0) return number;
   struct stream_address address = address_of(id);
   int copy = copy_descriptor(thread, number);
@@ -108,7 +108,7 @@ bool is_forwarded_stream(int id) {
 }
 
 int take_stream_error(int id, int copy) {
-  int error = streams[id].error, unread = 0;
+  int error = id == 0 ? 0 : streams[id].error, unread = 0;
   if (error == 0 || ioctl(copy, FIONREAD, &unread) < 0 || unread > 0) return 0;
   streams[id].error = 0;
   return error;

@@ -89,7 +89,7 @@ struct thread {
 
 /* The values of these two enumerations are the indexes in ../frames.ts, which describes each frame. */
 enum command {
-  CONFIGURE, MOUNT, START, KILL, PAUSE, SIGNAL, SEND, SHUT_DOWN, CLOSE, THROTTLE, RUN, END,
+  BEGIN, CONFIGURE, MOUNT, FOLLOW, START, KILL, PAUSE, SIGNAL, SEND, SHUT_DOWN, CLOSE, THROTTLE, RUN, END,
   READ_MEMORY, WRITE_MEMORY, SET_ARGUMENT, EXECUTE, OPEN_STREAM, CONSUME, BEGIN_CONNECTING, RETURN, PROCEED, WAIT
 };
 enum event { READY, IDLE, CALL, REPLY, FAILED, HUNG, RECEIVED, ENDED, CONGESTED, EXITED };
@@ -108,6 +108,10 @@ struct traced_call {
   /* Whether the scheduler may switch threads before the call. */
   bool is_switch_point;
 };
+
+/* affinity.c */
+void share_processor(pid_t simulator);
+void start_pinning_process(void);
 
 /* channel.c */
 int open_channel(void);
@@ -142,6 +146,12 @@ void write_to_file(struct thread *thread, const struct stat *status);
 void enter_namespaces(void);
 void build_root(void);
 void bind_mount(const char *source, const char *target);
+
+/* logs.c */
+extern bool has_logged;
+void follow_pipe(int fd);
+void follow_file(const char *path);
+void notice_write(const struct stat *status);
 
 /* polls.c */
 handler handle_epoll_wait, handle_epoll_pwait, handle_poll, handle_ppoll, handle_select, handle_pselect;
@@ -224,12 +234,12 @@ void await_first_stop(pid_t id);
 long execute_call(struct thread *thread, const struct call *call);
 void reenter_call(struct thread *thread);
 void finish_call(struct thread *thread, long result);
+void interrupt_call(struct thread *thread, bool may_restart);
 
 /* x86-64.c */
 extern const uint64_t shared_page_address;
 struct traced_call traced_call_of(long number);
 void install_filter(void);
-long socket_call_number(void);
 struct call call_in_registers(const struct thread *thread);
 void put_call(struct thread *thread, const struct call *call);
 void put_result(struct thread *thread, long result);

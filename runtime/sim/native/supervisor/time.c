@@ -7,6 +7,9 @@
 /* Go's runtime takes many sleeps of a few microseconds, which would otherwise cause most of the stops. */
 enum { SLEEP_MIN = MILLISECOND };
 
+/* Go's monitor thread sleeps this long after any activity. It gets SLEEP_MIN, doubled for a random number of times. */
+enum { MONITOR_SLEEP = 20 * MICROSECOND, MONITOR_DOUBLINGS = 5 };
+
 /* A longer timeout counts as infinite, so that sums cannot overflow. */
 static const int64_t timeout_seconds_max = 4000000000;
 
@@ -93,7 +96,9 @@ static void sleep_for(struct thread *thread, int64_t duration, uint64_t remainde
 }
 
 void handle_nanosleep(struct thread *thread) {
-  sleep_for(thread, read_duration(thread, thread->call.arguments[0], 1), thread->call.arguments[1]);
+  int64_t duration = thread->is_retry ? 0 : read_duration(thread, thread->call.arguments[0], 1);
+  if (duration == MONITOR_SLEEP) duration = SLEEP_MIN << random_below(MONITOR_DOUBLINGS);
+  sleep_for(thread, duration, thread->call.arguments[1]);
 }
 
 void handle_clock_nanosleep(struct thread *thread) {
@@ -115,7 +120,7 @@ static void wait_on_futex(struct thread *thread, bool is_absolute) {
   int64_t time = read_duration(thread, arguments[3], 1);
   if (!has_expected_value(thread)) finish_call(thread, -EAGAIN);
   else if (has_timed_out(thread, is_absolute ? time_until(thread, clock, time) : time)) finish_call(thread, -ETIMEDOUT);
-  else if (check_signals(thread, 0) == INTERRUPTING_SIGNAL) finish_call(thread, -EINTR);
+  else if (check_signals(thread, 0) == INTERRUPTING_SIGNAL) interrupt_call(thread, time == NEVER);
   else suspend(thread, AWAITS_FUTEX, thread->deadline);
 }
 

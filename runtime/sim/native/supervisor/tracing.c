@@ -96,3 +96,11 @@ void finish_call(struct thread *thread, long result) {
   put_result(thread, result);
   thread->is_in_call = false;
 }
+
+/* Ends a call for a pending signal. If it may restart, the kernel repeats it after a handler that has SA_RESTART. */
+void interrupt_call(struct thread *thread, bool may_restart) {
+  enum { ERESTARTSYS = 512 };
+  // The kernel does not restart a call that was skipped.
+  if (may_restart && !thread->has_executed_call) execute_call(thread, &(struct call){.number = SYS_getpid});
+  finish_call(thread, may_restart ? -ERESTARTSYS : -EINTR);
+}

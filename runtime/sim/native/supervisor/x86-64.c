@@ -19,7 +19,7 @@
 static const int allowed_calls[] = {
   // Memory.
   SYS_brk, SYS_munmap, SYS_mremap, SYS_mprotect, SYS_madvise, SYS_mlock, SYS_munlock, SYS_mlockall, SYS_munlockall,
-  SYS_membarrier, SYS_memfd_create, SYS_shmget, SYS_shmat, SYS_shmdt, SYS_shmctl,
+  SYS_mlock2, SYS_membarrier, SYS_memfd_create, SYS_shmget, SYS_shmat, SYS_shmdt, SYS_shmctl,
   // Descriptors.
   SYS_close, SYS_close_range, SYS_dup, SYS_dup2, SYS_dup3, SYS_pipe, SYS_pipe2, SYS_socketpair, SYS_shutdown,
   SYS_eventfd, SYS_eventfd2, SYS_signalfd, SYS_signalfd4, SYS_epoll_create, SYS_epoll_create1, SYS_epoll_ctl,
@@ -29,15 +29,16 @@ static const int allowed_calls[] = {
   SYS_readlinkat, SYS_getcwd, SYS_chdir, SYS_fchdir, SYS_umask, SYS_chmod, SYS_fchmod, SYS_fchmodat, SYS_chown,
   SYS_fchown, SYS_lchown, SYS_fchownat, SYS_utime, SYS_utimes, SYS_utimensat, SYS_fadvise64, SYS_readahead,
   SYS_sync_file_range, SYS_getxattr, SYS_lgetxattr, SYS_fgetxattr, SYS_listxattr, SYS_llistxattr, SYS_flistxattr,
-  SYS_fsetxattr,
+  SYS_setxattr, SYS_lsetxattr, SYS_fsetxattr, SYS_removexattr, SYS_fremovexattr, SYS_futimesat,
   // Processes and threads.
   SYS_clone, SYS_clone3, SYS_fork, SYS_vfork, SYS_execve, SYS_execveat, SYS_exit_group, SYS_getpid, SYS_getppid,
   SYS_gettid, SYS_getpgid, SYS_getpgrp, SYS_setpgid, SYS_getsid, SYS_setsid, SYS_pidfd_open, SYS_set_tid_address,
   SYS_set_robust_list, SYS_arch_prctl, SYS_prctl, SYS_getrlimit, SYS_setrlimit, SYS_prlimit64, SYS_sched_getparam,
-  SYS_sched_getscheduler, SYS_sched_get_priority_min, SYS_sched_get_priority_max, SYS_clock_getres,
+  SYS_sched_getscheduler, SYS_sched_get_priority_min, SYS_sched_get_priority_max, SYS_clock_getres, SYS_get_robust_list,
   // Users.
   SYS_getuid, SYS_geteuid, SYS_getgid, SYS_getegid, SYS_getresuid, SYS_getresgid, SYS_getgroups, SYS_setuid, SYS_setgid,
-  SYS_setreuid, SYS_setregid, SYS_setresuid, SYS_setresgid, SYS_setgroups, SYS_capget,
+  SYS_setreuid, SYS_setregid, SYS_setresuid, SYS_setresgid, SYS_setgroups, SYS_capget, SYS_capset, SYS_setfsuid,
+  SYS_setfsgid,
   // Signals.
   SYS_rt_sigaction, SYS_rt_sigprocmask, SYS_rt_sigreturn, SYS_rt_sigpending, SYS_sigaltstack, SYS_restart_syscall,
 };
@@ -45,7 +46,9 @@ static const int allowed_calls[] = {
 /* Programs try these, and use an older call if the kernel lacks them. */
 static const int missing_calls[] = {
   SYS_rseq, SYS_statx, SYS_openat2, SYS_epoll_pwait2, SYS_io_uring_setup, SYS_io_setup, SYS_preadv2, SYS_pwritev2,
-  SYS_get_mempolicy, SYS_set_mempolicy, SYS_mbind, SYS_pkey_alloc, SYS_perf_event_open, SYS_timer_create,
+  SYS_get_mempolicy, SYS_set_mempolicy, SYS_mbind, SYS_pkey_alloc, SYS_perf_event_open, SYS_timer_create, SYS_seccomp,
+  SYS_sched_getattr, SYS_sched_setattr, SYS_userfaultfd, SYS_bpf, SYS_keyctl, SYS_kcmp, SYS_name_to_handle_at,
+  SYS_move_pages, SYS_process_vm_readv,
 };
 
 /* Programs copy the data themselves if one of these does not support their descriptors. */
@@ -122,19 +125,22 @@ struct traced_call traced_call_of(long number) {
   return (size_t)number < COUNT(traced_calls) ? traced_calls[number] : (struct traced_call){NULL, false};
 }
 
-long socket_call_number(void) {
-  return SYS_socket;
-}
-
 #define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
 #define IF_EQUAL(value, skip_if_true, skip_if_false) BPF_JUMP(BPF_JMP | BPF_JEQ, value, skip_if_true, skip_if_false)
 #define IF_SET(bits, skip_if_true, skip_if_false) BPF_JUMP(BPF_JMP | BPF_JSET, bits, skip_if_true, skip_if_false)
 #define DECIDE(action) BPF_STMT(BPF_RET, action)
 
-/* mmap stops only if it may share changes with a file, and fcntl only if it waits for a lock. */
+/* The last call of Linux 6.1, which programs are told that they run on. */
+enum { LAST_CALL = 450 };
+
 static const struct sock_filter filter_start[] = {
   LOAD(arch), IF_EQUAL(AUDIT_ARCH_X86_64, 1, 0), DECIDE(SECCOMP_RET_KILL_PROCESS),
-  LOAD(nr), IF_EQUAL(SYS_mmap, 0, 4),
+  LOAD(nr), BPF_JUMP(BPF_JMP | BPF_JGT, LAST_CALL, 0, 1), DECIDE(SECCOMP_RET_ERRNO | ENOSYS),
+  // Go's scheduler often polls without a timeout, but never in a loop. Unlike C libraries, it passes no size of a mask.
+  IF_EQUAL(SYS_epoll_pwait, 0, 4),
+  LOAD(args[3]), IF_EQUAL(0, 0, 11), LOAD(args[5]), IF_EQUAL(sizeof(uint64_t), 9, 10),
+  // mmap stops only if it may share changes with a file, and fcntl only if it waits for a lock.
+  IF_EQUAL(SYS_mmap, 0, 4),
   LOAD(args[2]), IF_SET(PROT_WRITE, 0, 7), LOAD(args[3]), IF_SET(MAP_SHARED, 4, 5),
   IF_EQUAL(SYS_fcntl, 0, 5),
   LOAD(args[1]), IF_EQUAL(F_SETLKW, 1, 0), IF_EQUAL(F_OFD_SETLKW, 0, 1),

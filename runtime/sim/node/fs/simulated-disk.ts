@@ -58,6 +58,10 @@ export abstract class SimulatedDisk implements NodeDisk {
     this.disk.inject(fault);
   }
 
+  follow(path: string, follower: (bytes: Buffer) => void): void {
+    this.followers.set(path, follower);
+  }
+
   async syncAll(): Promise<void> {
     this.disk.syncAll();
   }

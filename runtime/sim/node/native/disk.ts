@@ -7,6 +7,7 @@ import fs from 'node:fs';
 import { posix } from 'node:path';
 import { readTree, type TreeEntry, writeTree } from '../../../file-tree.ts';
 import { File, Folder, type Node, Special } from '../../../real/fuse-disk/disk.ts';
+import { nullTerminated } from '../../native/frames.ts';
 import type { SystemCall } from '../../native/system-call.ts';
 import { addDurableEntry, attributesOf, SimulatedDisk } from '../fs/simulated-disk.ts';
 import type { Machine } from '../incarnation.ts';
@@ -45,7 +46,7 @@ export class NativeDisk extends SimulatedDisk {
     this.isModelled = isModelled;
     this.kernel = runAs(undefined, () => new Kernel(machine, isModelled));
     this.device = runAs(undefined, () => fs.statSync(this.kernel.root.path).dev);
-    this.kernel.afterStep.add(() => this.#followLogs());
+    this.kernel.onLogged = () => this.#followLogs();
   }
 
   addVolume(path: string): void {
@@ -210,6 +211,11 @@ export class NativeDisk extends SimulatedDisk {
     this.nodes.set(fs.lstatSync(place).ino, node);
     if (node instanceof Folder)
       for (const [name, entry] of node.entries) this.#restore(`${place}/${name}`, entry.node, restored);
+  }
+
+  override follow(path: string, follower: (bytes: Buffer) => void): void {
+    super.follow(path, follower);
+    this.kernel.send('follow', [], nullTerminated(path));
   }
 
   #followLogs(): void {

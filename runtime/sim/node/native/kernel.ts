@@ -21,6 +21,9 @@ const bootNs = 1000e9;
 /** Each machine stalls its threads at one of these rates. Races need frequent stalls, and long sequences rare ones. */
 const stallRarities = [16, 64, 256, 1024];
 
+/** The time that a write to a log takes. A trigger needs a few nanoseconds to inject its fault. */
+const logWriteNs = 2000;
+
 /** The simulator's end of a pipe or a socket. */
 export interface Stream {
   readonly owner: Incarnation;
@@ -40,8 +43,8 @@ export class Kernel implements Channel {
   readonly root: RootFolder;
   readonly streams = new Map<number, Stream>();
   readonly programs = new Map<number, Supervised>();
-  /** Called after each step. */
-  readonly afterStep = new Set<() => void>();
+  /** Called after a step that has written to a log. */
+  onLogged = (): void => {};
   readonly #supervisor: Supervisor;
   /** Owns the events of the steps. */
   readonly #owner: Incarnation;
@@ -73,7 +76,12 @@ export class Kernel implements Channel {
     return this.#lastId - count + 1;
   }
 
-  /** The machine's monotonic clock, including the time that the current step has taken. */
+  /** The simulated time, including the time that the current step has taken. */
+  get now(): number {
+    return this.#owner.now;
+  }
+
+  /** The machine's monotonic clock at that time. */
   get monotonicNs(): number {
     return bootNs + this.machine.clock.monotonicNs(this.#owner.now);
   }
@@ -119,11 +127,14 @@ export class Kernel implements Channel {
     }
     this.#isInStep = false;
     world.stateOf(transcriptOf).addCalls(this.#owner, frame.payload);
-    const next = frame.values[1];
+    const [, next, hasLogged] = frame.values;
+    if (hasLogged) {
+      this.onLogged();
+      this.#owner.busyUntilNs += logWriteNs;
+    }
     this.#nextStepAt = Number.POSITIVE_INFINITY;
     if (this.#supervisor.hasQueuedCommands) this.wake();
     else if (next !== -1) this.#scheduleStep(Math.max(this.#owner.now, this.#worldTimeOf(next)));
-    for (const work of this.afterStep) work();
   }
 
   #worldTimeOf(monotonicNs: number): number {

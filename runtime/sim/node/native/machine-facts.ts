@@ -86,6 +86,8 @@ export const factCalls: CallHandlers = {
   sched_setscheduler: succeed,
   sched_setparam: succeed,
   setpriority: succeed,
+  ioprio_set: succeed,
+  ioprio_get: succeed,
   // The kernel returns 20 minus the nice value.
   getpriority: () => 20,
   // All pages count as resident.

@@ -16,6 +16,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { linksOf } from '../network/links.ts';
+import { runAs } from '../running.ts';
 import { hasPython, hasSupervisor, onMachines } from './testing/machines.ts';
 
 const sh = async (script, seed = 1) => (await onMachines(seed, (add) => add().sh(script).ended)).result;
@@ -75,6 +76,26 @@ describe.runIf(hasSupervisor)('a supervised shell', () => {
     });
     // The supervisor, the shell, ls, and perhaps grep.
     expect(result).toEqual([2, 2, 3, 3, expect.stringMatching(/^[34]$/)]);
+  });
+
+  test.each(['&1', '/data/log'])('can be killed between a line in %s and its next system call', async (log) => {
+    const { result } = await onMachines(1, async (add, world) => {
+      const node = add();
+      const running = node.sh(`: > before; echo line >${log}; : > after; sleep 1`);
+      running.onOutput = () =>
+        world.at(running.program.now + 10, world.harness, () => running.program.signal('SIGKILL'));
+      node.disk.follow('/data/log', running.onOutput);
+      await running.ended;
+      return node.sh('ls -I log').ended;
+    });
+    expect(result.output).toBe('before');
+  });
+
+  test('shares one processor with the simulator until the run ends', async () => {
+    const allowed = () => /Cpus_allowed_list:\s(.*)/.exec(readFileSync('/proc/thread-self/status', 'latin1'))[1];
+    const before = allowed();
+    const { result } = await onMachines(1, async (add) => ['n1', 'n2'].map(add) && runAs(undefined, allowed));
+    expect([result, allowed()]).toEqual([expect.stringMatching(/^\d+$/), before]);
   });
 
   test('loses only what it has not synced in a power failure', async () => {
@@ -178,6 +199,17 @@ timed(lambda: select.select([os.pipe()[0]], [], [], 4))
 signal.signal(signal.SIGALRM, lambda *_: None); signal.setitimer(signal.ITIMER_REAL, 5)
 timed(signal.pause)`);
     expect(output).toBe('3\n4\n5');
+  });
+
+  test('has a blocking accept interrupted by a signal, or restarted if the handler asks for that', async () => {
+    const { output } = await python(`import ctypes, errno, os, signal, socket, time
+libc, server = ctypes.CDLL(None, use_errno=True), socket.create_server(('', 80))
+if os.fork() == 0: time.sleep(5); socket.create_connection(('n1', 80)); time.sleep(5); os._exit(0)
+signal.signal(signal.SIGALRM, lambda *_: None)
+for interrupts in True, False:
+    signal.siginterrupt(signal.SIGALRM, interrupts); signal.alarm(1)
+    print(libc.accept(server.fileno(), None, None) > 0 or errno.errorcode[ctypes.get_errno()])`);
+    expect(output).toBe('EINTR\nTrue');
   });
 
   test('keeps what it has synced through a mapping in a power failure', async () => {

@@ -108,10 +108,10 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
         for (const path of plan.logFiles ?? []) {
           const lines = new LineSplitter((text) =>
             disk instanceof NativeDisk
-              ? this.#world.harness.after(0, () => line(text))
+              ? this.#world.at(disk.kernel.now, this.#world.harness, () => line(text))
               : runAs(this.#world.harness, () => line(text)),
           );
-          disk.followers.set(path, (bytes) => lines.push(bytes));
+          disk.follow(path, (bytes) => lines.push(bytes));
         }
       },
     };

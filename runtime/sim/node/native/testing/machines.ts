@@ -49,6 +49,7 @@ function startOn(disk, file, args) {
       ...{ file, args, cwd: '/data', env: { PATH: '/usr/bin:/bin' } },
       output(_, bytes) {
         running.output += bytes;
+        running.onOutput?.();
       },
       exited: (code) => resolve({ code, output: running.output.trim(), seconds: disk.machine.world.now / 1e9 }),
     });
