@@ -16,6 +16,8 @@ struct poll_form {
 static int64_t timeout_of(struct thread *thread, struct poll_form form) {
   uint64_t argument = thread->call.arguments[form.timeout_index];
   if (form.fraction_unit != 0) return read_duration(thread, argument, form.fraction_unit);
+  // Go rounds its timeouts down, and would poll again for the rest.
+  if (is_go_poller(thread) && (int)argument > 1) argument++;
   return (int)argument < 0 ? NEVER : (int)argument * MILLISECOND;
 }
 
@@ -65,6 +67,7 @@ void handle_epoll_wait(struct thread *thread) {
 }
 
 void handle_epoll_pwait(struct thread *thread) {
+  thread->has_polled_as_go |= is_go_poller(thread);
   wait_for_epoll(thread, thread->call.arguments[4]);
 }
 

@@ -161,6 +161,7 @@ static struct thread *choose_thread(int64_t *next) {
   *next = NEVER;
   for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
     if (thread->is_paused) continue;
+    if (thread->is_go_monitor) thread->wakes_at = thread->deadline + go_monitor_delay(thread);
     if (thread->wait != NOT_WAITING && thread->wakes_at <= shared->now) wake(thread);
     if (thread->wait == NOT_WAITING && random_below(++count) == 0) chosen = thread;
     int64_t runs_at = thread->wait == NOT_WAITING ? shared->now : thread->wakes_at;

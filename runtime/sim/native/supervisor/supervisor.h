@@ -66,6 +66,9 @@ struct thread {
   bool has_no_signal;
   int consecutive_spins;
   int consecutive_yields;
+  bool has_polled_as_go;
+  /* Set only while the thread sleeps. */
+  bool is_go_monitor;
 
   /* Set from the entry of a call until its outcome is decided. */
   bool is_in_call;
@@ -141,6 +144,12 @@ handler handle_open, handle_openat, handle_stat, handle_fstatat, handle_file_cha
 handler handle_flock, handle_fcntl;
 bool is_private_file(const struct stat *status);
 void write_to_file(struct thread *thread, const struct stat *status);
+
+/* go.c */
+enum { GO_POLL_EVENTS = 128, MASK_BYTES = 8 };
+bool is_go_poller(const struct thread *thread);
+bool is_go_monitor_sleep(int64_t duration);
+int64_t go_monitor_delay(const struct thread *monitor);
 
 /* isolation.c */
 void enter_namespaces(void);

@@ -7,9 +7,6 @@
 /* Go's runtime takes many sleeps of a few microseconds, which would otherwise cause most of the stops. */
 enum { SLEEP_MIN = MILLISECOND };
 
-/* Go's monitor thread sleeps this long after any activity. It gets SLEEP_MIN, doubled for a random number of times. */
-enum { MONITOR_SLEEP = 20 * MICROSECOND, MONITOR_DOUBLINGS = 5 };
-
 /* A longer timeout counts as infinite, so that sums cannot overflow. */
 static const int64_t timeout_seconds_max = 4000000000;
 
@@ -97,8 +94,8 @@ static void sleep_for(struct thread *thread, int64_t duration, uint64_t remainde
 
 void handle_nanosleep(struct thread *thread) {
   int64_t duration = thread->is_retry ? 0 : read_duration(thread, thread->call.arguments[0], 1);
-  if (duration == MONITOR_SLEEP) duration = SLEEP_MIN << random_below(MONITOR_DOUBLINGS);
   sleep_for(thread, duration, thread->call.arguments[1]);
+  thread->is_go_monitor = thread->is_in_call && is_go_monitor_sleep(duration);
 }
 
 void handle_clock_nanosleep(struct thread *thread) {

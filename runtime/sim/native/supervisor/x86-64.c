@@ -136,9 +136,9 @@ enum { LAST_CALL = 450 };
 static const struct sock_filter filter_start[] = {
   LOAD(arch), IF_EQUAL(AUDIT_ARCH_X86_64, 1, 0), DECIDE(SECCOMP_RET_KILL_PROCESS),
   LOAD(nr), BPF_JUMP(BPF_JMP | BPF_JGT, LAST_CALL, 0, 1), DECIDE(SECCOMP_RET_ERRNO | ENOSYS),
-  // Go's scheduler often polls without a timeout, but never in a loop. Unlike C libraries, it passes no size of a mask.
-  IF_EQUAL(SYS_epoll_pwait, 0, 4),
-  LOAD(args[3]), IF_EQUAL(0, 0, 11), LOAD(args[5]), IF_EQUAL(sizeof(uint64_t), 9, 10),
+  // Go's scheduler often polls without a timeout, but never in a loop. See `is_go_poller`.
+  IF_EQUAL(SYS_epoll_pwait, 0, 6), LOAD(args[2]), IF_EQUAL(GO_POLL_EVENTS, 0, 13),
+  LOAD(args[3]), IF_EQUAL(0, 0, 11), LOAD(args[5]), IF_EQUAL(MASK_BYTES, 9, 10),
   // mmap stops only if it may share changes with a file, and fcntl only if it waits for a lock.
   IF_EQUAL(SYS_mmap, 0, 4),
   LOAD(args[2]), IF_SET(PROT_WRITE, 0, 7), LOAD(args[3]), IF_SET(MAP_SHARED, 4, 5),

@@ -127,7 +127,7 @@ export class Kernel implements Channel {
     }
     this.#isInStep = false;
     world.stateOf(transcriptOf).addCalls(this.#owner, frame.payload);
-    const [, next, hasLogged] = frame.values;
+    const { 1: next, 2: hasLogged } = frame.values;
     if (hasLogged) {
       this.onLogged();
       this.#owner.busyUntilNs += logWriteNs;
@@ -165,7 +165,7 @@ export class Kernel implements Channel {
     for (const program of this.programs.values()) program.busyUntilNs = time;
   }
 
-  #dispatch({ type, values: [id, value, time], payload }: Frame): void {
+  #dispatch({ type, values: { 0: id, 1: value, 2: time }, payload }: Frame): void {
     const stream = this.streams.get(id);
     this.#advanceTo(time);
     if (type === 'ended' && endings[value] !== 'shutDown') this.streams.delete(id);
