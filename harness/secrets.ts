@@ -52,7 +52,7 @@ const normalized = (name: string): string =>
     .toLowerCase();
 
 /** Whether the name of a variable or flag suggests that its value is a credential. */
-const isCredentialName = (name: string): boolean =>
+export const isCredentialName = (name: string): boolean =>
   credentialName.test(normalized(name)) && ![settingName, dataKeyName].some((other) => other.test(normalized(name)));
 
 const isCommon = (value: string): boolean => commonWords.has(value.toLowerCase());

@@ -6,7 +6,7 @@ import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
 import { plural } from '../../history/display.ts';
 import { causalPastOf } from '../../reports/explain/causal-past.ts';
-import type { CheckedResults } from '../../reports/explain/headline.ts';
+import { type CheckedResults, evidenceExtent } from '../../reports/explain/headline.ts';
 import { traceOfRun } from '../../reports/explain/run-trace.ts';
 import { shrunkFacts } from '../../reports/explain/shrunk-headline.ts';
 import type { Lines } from '../../reports/explain/spans.ts';
@@ -67,7 +67,7 @@ export class FindingExplainer implements Explainer {
 
   explain(outcome: TestedRun, stored: StoredRun): TestedRun {
     const { results, history } = outcome;
-    if (results.headline === undefined) return outcome;
+    if (evidenceExtent(results, history) === undefined) return outcome;
     const run = this.traced(results, history);
     const isSymptom = this.#followsInvariant && results.brokenInvariants.length > 0;
     const defaultTrace = traceOfRun(run, eventsInTerminal);
@@ -78,8 +78,8 @@ export class FindingExplainer implements Explainer {
     const file = stored.writeFile('trace.txt', `${fileLines.join('\n').trimEnd()}\n`);
     const pointer = long.omitted < omitted ? ` A longer trace is in ${file}` : '';
     this.explanation = { trace: [...lines, ...noteOn(omitted, pointer)], states };
-    const headline = { ...results.headline, ...shrunkFacts(run, this.#isMinimal) };
-    return { ...outcome, results: { ...results, headline, trace: this.explanation.trace } };
+    const headline = results.headline && { ...results.headline, ...shrunkFacts(run, this.#isMinimal) };
+    return { ...outcome, results: { ...results, ...(headline && { headline }), trace: this.explanation.trace } };
   }
 
   /** Explains a run that ended in an error instead of a verdict. */

@@ -3,7 +3,7 @@
 import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
-import { describeError, errorsChecker } from '../../harness/errors-without-faults.ts';
+
 import { diskModelOf, specOptions } from '../../harness/options/spec-options.ts';
 import type { Results } from '../../harness/results.ts';
 import { maskSecrets } from '../../harness/secrets.ts';
@@ -39,10 +39,8 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
       : [`  inspect   ${asTyped(`ftest playground ${schedule}`)}`]),
   ];
   const { trace = [], states = [] } = explanation ?? {};
-  const errors =
-    violation.checker === errorsChecker ? (outcome?.results.errorsWithoutFaults ?? []).map(describeError) : [];
   const events = [
-    ...(errors.length > 0 ? errors : trace.length === 0 ? ['The violation needs no ops and no faults.'] : trace),
+    ...(trace.length === 0 ? ['The violation needs no ops and no faults.'] : trace),
     ...(outcome === undefined ? [`Then the run ends in an error: ${displayText(violation.reason)}`] : []),
   ];
   const traceLines = [

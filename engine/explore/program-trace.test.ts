@@ -1,4 +1,5 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
@@ -62,3 +63,53 @@ test('the trace of a program has its file operations and logs, with their lines,
   expect(trace.match(/200 nothing/g).length).toBeLessThan(4);
   expect(trace).toMatch(/This omits \d+/);
 });
+
+writeFileSync(
+  join(folder, 'locks.cjs'),
+  `const { Client, Pool } = require(${JSON.stringify(createRequire(import.meta.url).resolve('pg'))});
+  const [shared, pool] = [new Client(process.env.DB), new Pool({ connectionString: process.env.DB, max: 2 })];
+  let opening;
+  require('node:http').createServer(async ({ url }, response) => {
+    opening ??= shared.connect();
+    await shared.query('SELECT pg_sleep(0.03), $1::text', [url + ':6']);
+    await pool.query('SELECT pg_advisory_xact_lock(1), pg_sleep(0.2), $1::text', [url + ':7']);
+    response.end();
+  }).listen(80);`,
+);
+
+test.skipIf(!existsSync('/usr/lib/postgresql'))(
+  'queued statements keep their callers, and only real lock waits show',
+  async () => {
+    const options = {
+      target: defineTarget({
+        name: 'locks',
+        roles: { app: { nodes: 1 } },
+        databases: { db: { kind: 'postgres' } },
+        clientPorts: [80],
+        plan: ({ urls }) => ({ command: ['node', join(folder, 'locks.cjs')], environment: { DB: urls.db } }),
+      }),
+      workload: defineScenario('fails', async ({ url }) => {
+        expect(await Promise.all(['/a', '/b', '/c', '/d'].map((path) => fetch(url('app', path))))).toHaveLength(0);
+      }),
+      store: join(folder, 'store'),
+      report: false,
+    };
+    const { results } = await run({ ...options, runtime: 'sim', seed: 1 });
+    const { shrunk } = await shrink({ ...options, run: results.store, forMs: 1 });
+    expect(shrunk.history.sha256).toBe(
+      (await run({ ...options, schedule: join(shrunk.store, 'schedule.yaml') })).results.history.sha256,
+    );
+    const trace = shrunk.trace.join(' ');
+    const statements = [...trace.matchAll(/#\d for request (\d): SELECT.*?\[(\/.):(\d)\](.*?)locks\.cjs:(\d)/g)];
+    expect(statements).toHaveLength(8);
+    for (const [, request, path, line, , namedLine] of statements) {
+      expect(trace).toContain(`Request ${request} → app1: GET ${path}`);
+      expect(namedLine).toBe(line);
+    }
+    expect(statements.filter(([text]) => text.includes('waits for a lock')).map((match) => match[3])).toEqual([
+      '7',
+      '7',
+      '7',
+    ]);
+  },
+);

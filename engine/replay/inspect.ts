@@ -7,6 +7,7 @@ import type { Journal, Runtime } from '../../harness/ports.ts';
 import { displayText, displayTime } from '../../history/display.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { isStep } from '../../reports/explain/causal-past.ts';
+import { evidenceExtent } from '../../reports/explain/headline.ts';
 import type { LogEntry } from '../../reports/explain/step-log.ts';
 import type { TraceEvent } from '../../reports/explain/trace-event.ts';
 import { eventsOf, type TracedRun } from '../../reports/explain/trace-events.ts';
@@ -78,7 +79,7 @@ export async function performInDebugger(
   const { results, history } = await performUnwatched(spec, registry, explainer.watching(unrecorded), signal);
   signal.throwIfAborted();
   const run = explainer.traced(results, history);
-  const stops = stopsIn(run, results.headline === undefined, stopAtMs);
+  const stops = stopsIn(run, evidenceExtent(results, history) === undefined, stopAtMs);
   const runtime = pausing(await registry.runtimes.get(spec.runtime)!(undefined), stops, run.log);
   for (const stop of stops) await emit({ type: 'notice', message: `will stop at ${describeStop(stop)}` });
   const wasOpen = url() !== undefined;

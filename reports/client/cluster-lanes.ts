@@ -38,7 +38,7 @@ function nodeInterval({ role, term, primary, node, timeMs }: PageNodeChange, end
     startMs: timeMs,
     endMs,
     label: stopped || term === 0 ? role : `${role} ${term}`,
-    details: `${node}: ${role}\n${stopped ? '' : `term ${term}\n`}${describeInterval(timeMs, endMs)}`,
+    details: `${node}: ${role}\n${stopped || term === 0 ? '' : `term ${term}\n`}${describeInterval(timeMs, endMs)}`,
     color: stopped ? 'stopped' : primary ? 'primary' : role === 'candidate' ? 'candidate' : 'follower',
   };
 }

@@ -87,7 +87,7 @@ async function start(): Promise<void> {
     whenShown('message-diagram', () => mountSequence(run));
     const timeline = mountTimeline(run);
     showRangeText('ops-time', timeline?.range);
-    mountNodeLogs(timeline?.range);
+    mountNodeLogs(timeline?.range, run.head.problems[0]?.startMs);
     if (timeline !== undefined) {
       loadVisibleOps(run, timeline.range);
       mountOpSearch(run, (op) => timeline.find(op));

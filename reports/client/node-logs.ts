@@ -13,7 +13,8 @@ interface LogLine {
   readonly text: string;
 }
 
-export function mountNodeLogs(range: Range | undefined): void {
+/** @param evidenceMs When the evidence begins. The logs open there while the timeline shows that time. */
+export function mountNodeLogs(range: Range | undefined, evidenceMs = 0): void {
   const search = document.querySelector<HTMLInputElement>('#log-search');
   const countLabel = document.querySelector('#log-found');
   const body = document.querySelector<HTMLElement>('#log-lines tbody');
@@ -21,6 +22,7 @@ export function mountNodeLogs(range: Range | undefined): void {
   if (search === null || choice === null || countLabel === null || body === null) return;
   let rows = [...body.querySelectorAll<HTMLElement>('tr')];
   const scroller = body.closest<HTMLElement>('.scroll');
+  const startOf = ({ min, max }: Range): number => (min <= evidenceMs && evidenceMs <= max ? evidenceMs : min);
 
   const filter = (): void => {
     const words = search.value.toLowerCase().split(/\s+/).filter(Boolean);
@@ -42,25 +44,22 @@ export function mountNodeLogs(range: Range | undefined): void {
       const ms = timeOf(row);
       const isShown = range.min <= ms && ms <= range.max;
       row.classList.toggle('in-sight', isShown && range.span < range.fullMs);
-      if (ms >= range.min && !row.hidden) first ??= row;
+      if (ms >= startOf(range) && !row.hidden) first ??= row;
     }
-    scroller.scrollTop = first === undefined ? body.offsetTop : first.offsetTop - 2 * first.offsetHeight;
+    scroller.scrollTop = first === undefined ? scroller.scrollHeight : first.offsetTop - 2 * first.offsetHeight;
   };
 
   const fetcher = new DebouncedFetcher('logs');
   const syncWithTimeline = (): void => {
     highlightVisibleLines();
     if (!canFetch() || range === undefined) return;
-    fetcher.request(
-      { at: (range.min + range.max) / 2, words: `${choice.value} ${search.value}`.trim() },
-      async (response) => {
-        const { lines } = (await response.json()) as { readonly lines: readonly LogLine[] };
-        rows = lines.map(rowOf);
-        body.replaceChildren(...rows);
-        filter();
-        highlightVisibleLines();
-      },
-    );
+    fetcher.request({ at: startOf(range), words: `${choice.value} ${search.value}`.trim() }, async (response) => {
+      const { lines } = (await response.json()) as { readonly lines: readonly LogLine[] };
+      rows = lines.map(rowOf);
+      body.replaceChildren(...rows);
+      filter();
+      highlightVisibleLines();
+    });
   };
 
   const update = (): void => {

@@ -25,7 +25,7 @@ export function describeContext(faults: readonly FaultWindow[], period = 'in tha
 
 export function describeFault({ f, label, detail, startNs }: FaultWindow): string {
   // A partition that does not split the nodes into groups is described by its shape if its links are too many to list.
-  const hasDetail = detail !== '' && (f !== 'partition' || detail.includes('|') || detail.length <= 40);
+  const hasDetail = detail !== '' && (f !== 'partition' || label === f || detail.includes('|') || detail.length <= 40);
   const name = displayText(f === 'partition' && hasDetail && !label.includes(' at ') ? f : label);
   const startText = Number.isFinite(startNs) ? ` from ${displayTime(startNs)}` : '';
   return `${name}${hasDetail ? ` (${truncate(displayText(detail), detailMax)})` : ''}${startText}`;

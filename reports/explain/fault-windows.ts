@@ -89,8 +89,10 @@ function describe(f: string, fields: Fields, nodeIds: readonly string[]): { labe
   if (f === 'partition') {
     const direction =
       fields.direction === 'both' || fields.direction === undefined ? '' : ` (${String(fields.direction)})`;
+    const shape = String(fields.aim ?? fields.shape ?? '');
     return {
-      label: `partition ${String(fields.aim ?? fields.shape ?? '')}${direction}`.trim(),
+      // A schedule's list of links has no shape to name.
+      label: shape === 'links' ? f : `partition ${shape}${direction}`.trim(),
       detail: describePartition(linksIn(fields.cut), nodeIds),
     };
   }

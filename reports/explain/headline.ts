@@ -1,4 +1,5 @@
 import type { ViolationKind } from '../../checkers/properties/headlines.ts';
+import { errorsChecker } from '../../harness/errors-without-faults.ts';
 import type { Headline, Results } from '../../harness/results.ts';
 import { haproxyId } from '../../harness/systems/haproxy.ts';
 import { displayList, displayText, truncate } from '../../history/display.ts';
@@ -8,10 +9,11 @@ import { nodesIn } from './finding-trace.ts';
 import { describeRecentEvents, type TimeRange } from './recent-events.ts';
 import { certainUntilNs } from './roles.ts';
 import { simplestViolation } from './simplest-violation.ts';
-import { type Lines, lastLineAt, type Span, spansOf } from './spans.ts';
+import { type Lines, lastLineAt, linesOfSpans, readSpans, type Span, spansOf } from './spans.ts';
 
 /** The results that a headline needs. An imported history has only `checkers`. */
-export type CheckedResults = Pick<Results, 'checkers'> & Partial<Pick<Results, 'brokenInvariants' | 'nodeChanges'>>;
+export type CheckedResults = Pick<Results, 'checkers'> &
+  Partial<Pick<Results, 'brokenInvariants' | 'nodeChanges' | 'errorsWithoutFaults'>>;
 
 /** A violation before its nodes and faults are resolved. */
 export interface Candidate {
@@ -93,13 +95,23 @@ export function evidenceExtent(
   lines: Lines,
 ): (Pick<Candidate, 'lines' | 'premises'> & { readonly endNs: number | undefined }) | undefined {
   const found = simplestViolation(results, lines);
-  if (found === undefined) return undefined;
+  if (found === undefined) return extentOfError(results, lines);
   if (found.timeNs !== undefined) return { lines: [], endNs: found.timeNs ?? found.noticedNs };
   const ops = opsOf(found, lines);
   // The evidence for a lost write names only the write, so the later reads are needed too.
   const needsWholeRun = found.needsRest === true || ops.length <= (found.violationKind.at === 'missing' ? 1 : 0);
   const endNs = Math.max(...ops.map((op) => op.endNs ?? op.startNs));
   return { ...found, endNs: needsWholeRun ? undefined : endNs };
+}
+
+/** With `--strict`, the first op that ended in an error without a fault is the evidence. */
+function extentOfError(
+  { checkers, errorsWithoutFaults: [error] = [] }: CheckedResults,
+  lines: Lines,
+): ReturnType<typeof evidenceExtent> {
+  if (error === undefined || checkers[errorsChecker] === undefined) return undefined;
+  const op = readSpans(lines).find(({ f, type, endNs }) => f === error.f && type !== 'ok' && endNs === error.time);
+  return op && { lines: linesOfSpans([op]), endNs: error.time };
 }
 
 /** Returns the time span of the evidence, or undefined if there is none or the history has no times. */

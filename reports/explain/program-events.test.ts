@@ -16,7 +16,20 @@ const eventsOf = (...steps) => programEvents(steps, { length: 0 }, [], Number.PO
 
 test('does not claim that a statement waited for a concurrent commit', () => {
   const [insert] = eventsOf(request(1, 'INSERT INTO t', 1, 4), request(2, 'COMMIT', 2, 5));
-  expect(insert.lines(1)).toEqual(['app1 → db1 #1: INSERT INTO t → ok, sent at 0.001 s']);
+  expect(insert.lines(1)).toEqual(['app1 → db1 #1: INSERT INTO t → ok']);
+});
+
+test('shows the start and the end of a lock wait, and numbers transactions across connections', () => {
+  const update = { ...request(1, 'UPDATE t', 1, 6), lockWaitNs: 2e6, transaction: 1 };
+  expect(eventsOf(update, { ...request(2, 'END', 3, 5), transaction: 1 }).flatMap(({ lines }) => lines(1))).toEqual([
+    'app1 → db1 #1 T1: UPDATE t → waits for a lock',
+    'app1 → db1 #2 T2: END → ok',
+    'app1 ← db1 #1 T1: ok (after waiting for a lock)',
+  ]);
+});
+
+test('keeps a statement that is still in flight when the trace ends', () => {
+  expect(programEvents([request(1, 'COMMIT', 1, 5)], { length: 0 }, [], 3e6).events[0].atNs).toBe(1e6);
 });
 
 test('shows the handshake of a Redis client only in the long trace', () => {

@@ -1,8 +1,8 @@
 /** Turns the steps of programs into events of a trace, and ranks them by their distance from the evidence. */
 import { firstWhere } from '../../checkers/binary-search.ts';
-import { groupBy } from '../../checkers/group-by.ts';
-import type { ProgramStep } from '../../harness/program-steps.ts';
-import { maskCredentials } from '../../harness/secrets.ts';
+import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
+import { isFaultOp } from '../../harness/fault.ts';
+import { type ProgramStep, shortened } from '../../harness/program-steps.ts';
 import { displayTime, truncate } from '../../history/display.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { type Lines, lastLineAt, type Span } from './spans.ts';
@@ -10,7 +10,7 @@ import { type TraceEvent, weights } from './trace-event.ts';
 
 const lengthsMax = { text: 110, response: 60, line: 90 };
 
-/** A request that took longer says when it was sent. */
+/** A request that took longer, or was in flight at a fault, says when it was sent. */
 const slowNs = 20 * nsPerMs;
 
 /** A step that repeats an earlier one is kept if a new one or the end of its lane follows within this many steps. */
@@ -22,44 +22,62 @@ const anchorsPerOp = 16;
 /** Redis clients send these commands on each new connection, and ignore their errors. */
 const handshake = /^(?:hello$|info$|client (?:setinfo|maint_notifications) )/i;
 
-const shortened = (text: string, lengthMax: number): string =>
-  truncate(maskCredentials(text).replace(/\s+/g, ' ').trim(), lengthMax);
+/** A log line's own time would seem to contradict the trace's, which starts with the load. */
+const timestamp = /^\d{4}-\d\d-\d\d[T ][\d:.,]+(?:Z| UTC)? /;
 
-/** A request is placed at its response, because a statement that waits for a lock takes effect only then. */
-const timeOfStep = ({ response, sentNs }: ProgramStep): number => response?.sentNs ?? sentNs;
+/** The terminal shows this many of the lines that a program logs at once. */
+const burstMax = 3;
 
-/** A step, or one half of a request during which the server took steps of its own. */
+/** A request is placed at its response, because only then it has certainly taken effect. */
+const timeOfStep = ({ response, lockWaitNs, sentNs }: ProgramStep): number => response?.sentNs ?? lockWaitNs ?? sentNs;
+
+/** A step, or one half of a request during which the server waited for a lock or took steps, or the trace ends. */
 interface Part extends ProgramStep {
   readonly whole: ProgramStep;
   readonly half?: 'request' | 'response';
 }
 
-function partsOf(steps: readonly ProgramStep[]): readonly Part[] {
+/** Also numbers the transactions across all connections. */
+function partsOf(steps: readonly ProgramStep[], endNs: number): readonly Part[] {
   const callers = new Set(steps.flatMap(({ kind, from, site }) => (kind === 'request' || site ? from : [])));
+  const numbers = new Map<string, number>();
   return steps.flatMap((whole): Part | Part[] => {
-    const { response, isLost: _, ...request } = whole;
-    if (response === undefined || !callers.has(whole.to ?? '')) return { ...whole, whole };
+    const transaction =
+      whole.transaction && getOrInsert(numbers, `${whole.connection} ${whole.transaction}`, () => numbers.size + 1);
+    const part = { ...whole, transaction, whole };
+    const { response, isLost: _, ...request } = part;
+    const isSplit = callers.has(whole.to ?? '') || whole.lockWaitNs !== undefined || timeOfStep(whole) > endNs;
+    if (response === undefined || !isSplit) return part;
     return [
-      { ...request, whole, half: 'request' },
-      { ...whole, whole, half: 'response', site: undefined },
+      { ...request, half: 'request' },
+      { ...part, half: 'response', site: undefined },
     ];
   });
 }
 
-/**
- * Says when a request was sent, if it took long or if a transaction that may have held its lock ended meanwhile. It never
- * claims a lock wait, because a slow response looks the same.
- */
-function describeWait(step: ProgramStep, all: readonly ProgramStep[]): string {
-  const { to, text, sentNs } = step;
-  const endsMeanwhile = (other: ProgramStep): boolean =>
-    other.to === to &&
-    other.connection !== step.connection &&
-    other.sentNs > sentNs &&
-    other.sentNs < timeOfStep(step) &&
-    /^(?:commit|rollback)/i.test(other.text);
-  const mayHaveWaited = /update|delete|insert|lock|for share/i.test(text) && all.some(endsMeanwhile);
-  return mayHaveWaited || timeOfStep(step) - sentNs > slowNs ? `, sent at ${displayTime(sentNs)}` : '';
+function hasFaultBetween(history: Lines, fromNs: number, toNs: number): boolean {
+  for (let line = lastLineAt(history, toNs); line >= 0 && history.op(line).time >= fromNs; line--)
+    if (history.op(line).process === 'nemesis' && isFaultOp(history.op(line))) return true;
+  return false;
+}
+
+function describeResult(
+  { kind, half, text, sentNs, lockWaitNs, response }: Part,
+  history: Lines,
+  scale: number,
+): string | false {
+  if (lockWaitNs !== undefined)
+    return response ? '(after waiting for a lock)' : `→ waits for a lock${half ? '' : ', and gets no response'}`;
+  if (half !== undefined) return false;
+  if (response === undefined) return kind === 'request' && '→ no response';
+  const sent =
+    response.sentNs - sentNs > slowNs || hasFaultBetween(history, sentNs, response.sentNs)
+      ? `, sent at ${displayTime(sentNs)}`
+      : '';
+  return (
+    (response.text !== text.toUpperCase().replace(/;$/, '') || sent !== '') &&
+    `→ ${shortened(response.text, scale * lengthsMax.response)}${sent}`
+  );
 }
 
 const lossNotes = {
@@ -69,26 +87,29 @@ const lossNotes = {
   log: '',
 };
 
-function subjectOf({ from, to, connection, op, call, half }: Part, history: Lines): string {
+function subjectOf({ from, to, connection, transaction, op, call, half, isGuessed }: Part, history: Lines): string {
   if (from === 'clients') return half === 'response' ? `Request ${call} ← ${to}` : `Request ${call} → ${to}`;
-  const receiver =
-    to === undefined ? '' : ` ${half === 'response' ? '←' : '→'} ${to}${connection ? ` #${connection}` : ''}`;
-  if (call !== undefined) return `${from}${receiver} for request ${call}`;
-  return `${from}${receiver}${op === undefined ? '' : ` for process ${history.op(op).process}`}`;
+  const receiver = to && `${half === 'response' ? '←' : '→'} ${to}`;
+  const served = call === undefined ? op !== undefined && `process ${history.op(op).process}` : `request ${call}`;
+  const purpose = served && `${isGuessed ? 'probably ' : ''}for ${served}`;
+  return [from, receiver, connection && `#${connection}`, transaction && `T${transaction}`, purpose]
+    .filter(Boolean)
+    .join(' ');
 }
 
 /** Returns one line, or two if it would be long. */
-function describePart(part: Part, all: readonly ProgramStep[], history: Lines, scale: number): readonly string[] {
+function describePart(part: Part, history: Lines, scale: number): readonly string[] {
   const { kind, half, response, site, isLost } = part;
-  const body = shortened(half === 'response' ? response!.text : part.text, scale * lengthsMax.text);
+  const lengthMax = scale * lengthsMax.text;
+  const body =
+    kind === 'log'
+      ? truncate(shortened(part.text.replace(timestamp, ''), Number.POSITIVE_INFINITY), lengthMax)
+      : shortened(half === 'response' ? response!.text : part.text, lengthMax);
   const text = `${subjectOf(part, history)}${kind === 'log' ? ' logs' : ''}: ${body}`;
-  const result = response
-    ? `→ ${shortened(response.text, scale * lengthsMax.response)}${describeWait(part, all)}`
-    : kind === 'request' && '→ no response';
   const rest = [
-    half === undefined && response?.text !== part.text && result,
+    describeResult(part, history, scale),
     isLost && lossNotes[kind],
-    site && `(${site})`,
+    site && `(${part.isGuessed && (part.op ?? part.call) === undefined ? 'probably ' : ''}${site})`,
   ]
     .filter(Boolean)
     .join('  ');
@@ -96,9 +117,11 @@ function describePart(part: Part, all: readonly ProgramStep[], history: Lines, s
 }
 
 /** Groups the steps that belong together: those for one op or one request of a scenario, or else those of a connection. */
-function laneOf({ from, connection, op, call }: ProgramStep): string {
+function laneOf({ from, connection, transaction, site, op, call }: ProgramStep): string {
   if (call !== undefined) return `request ${call}`;
-  return op !== undefined ? `op ${op}` : connection === undefined ? from : `#${connection}`;
+  if (op !== undefined) return `op ${op}`;
+  // A background loop often alternates between a queue and a database.
+  return connection === undefined || (site !== undefined && transaction === undefined) ? from : `#${connection}`;
 }
 
 /** Returns the steps in the middle of loops, such as retries and polls. */
@@ -173,19 +196,33 @@ export function programEvents(
   const servers = new Set(steps.flatMap(({ kind, to }) => (kind === 'request' ? to : [])));
   // The statements that a database receives say more than its own files.
   const isInternal = ({ kind, from, site, text }: ProgramStep): boolean =>
-    !site && (kind === 'file' ? servers.has(from) : kind === 'request' && handshake.test(text));
-  const sorted = partsOf(steps).toSorted((a, b) => timeOfStep(a) - timeOfStep(b));
+    kind === 'file' ? !site && servers.has(from) : kind === 'request' && handshake.test(text);
+  const bursts = groupBy(
+    steps.filter(({ kind }) => kind === 'log'),
+    ({ from, sentNs }) => `${from} ${displayTime(sentNs)}`,
+  );
+  const minor = new Set([
+    ...steps.filter(isInternal),
+    ...[...bursts.values()].flatMap((lines) => lines.slice(burstMax)),
+  ]);
+  const sorted = partsOf(steps, endNs).toSorted((a, b) => timeOfStep(a) - timeOfStep(b));
   const events = sorted.map((step): TraceEvent => {
     const isMarked = step.isLost === true && step.kind !== 'message';
     const isHidden = repeats.has(step.whole) || !past.has(step.whole);
     return {
       position: lastLineAt(history, timeOfStep(step)) + 2 ** -25,
       atNs: timeOfStep(step),
-      lines: (scale) => describePart(step, steps, history, scale),
-      weight: isHidden ? weights.never : isMarked ? weights.always : isInternal(step) ? weights.inFile : weights.near,
+      lines: (scale) => describePart(step, history, scale),
+      weight: isHidden
+        ? weights.never
+        : isMarked
+          ? weights.always
+          : minor.has(step.whole)
+            ? weights.inFile
+            : weights.near,
       ...(isMarked && { kind: `${step.from} ${step.kind}` }),
-      ...(step.kind === 'log' && { kind: `${step.from} log at ${displayTime(step.sentNs)}` }),
       lane: laneOf(step),
+      framesLane: step.from === 'clients',
       issue: step.from === 'clients' || step.half === 'response' ? undefined : step.issue,
     };
   });

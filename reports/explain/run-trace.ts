@@ -111,6 +111,5 @@ function selectEvents(all: readonly TraceEvent[], eventsMax: number, weightMin: 
     lanes.add(event.lane);
     if (!isMandatory) optionalCount++;
   }
-  // A step is shown with the op that it serves.
-  return events.filter((event) => units.has(unitOf(event)) || (event.span && event.lane && lanes.has(event.lane)));
+  return events.filter((event) => units.has(unitOf(event)) || (event.framesLane && lanes.has(event.lane)));
 }

@@ -27,6 +27,8 @@ export interface TraceEvent {
   readonly distanceNs?: number;
   /** The events of a lane share a column. Only the traces of programs have lanes. */
   readonly lane?: string;
+  /** Whether this is the request or the response that its lane serves. It is shown with any other event of the lane. */
+  readonly framesLane?: boolean;
   /** The op, if this event is its request or its response. */
   readonly span?: Span;
   /** The node's step, if this event is one. */

@@ -115,6 +115,7 @@ function withProgramSteps(
   const withLane = ({ kind, ...event }: TraceEvent, span: Span): TraceEvent => ({
     ...event,
     lane: `op ${span.index}`,
+    framesLane: true,
     weight: event.weight === weights.notable ? weights.near : event.weight,
   });
   return [

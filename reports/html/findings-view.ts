@@ -36,6 +36,7 @@ export function findingsView(
   spec: TestSpec,
   timeline: Timeline,
   drawn: readonly (Drawn | undefined)[],
+  hasLogs: boolean,
 ): Pane {
   const budget = new ByteBudget();
   const details = new Map<string, Pane>();
@@ -55,7 +56,7 @@ export function findingsView(
     id: 'findings',
     label: failed === 0 ? 'Findings' : withCount('Findings', displayCount(failed)),
     content: panes('Findings', 'side', [
-      { id: 'summary', label: 'Summary', content: summary(results, spec, timeline, details) },
+      { id: 'summary', label: 'Summary', content: summary(results, spec, timeline, details, hasLogs) },
       ...[...details].sort(([a], [b]) => rankOf(a, results) - rankOf(b, results)).map(([, pane]) => pane),
     ]),
   };
@@ -70,13 +71,27 @@ function rankOf(name: string, { checkers, headline }: Results): number {
 const worstCheckersFirst = (results: Results): [string, Verdict][] =>
   Object.entries(results.checkers).sort(([a], [b]) => rankOf(a, results) - rankOf(b, results));
 
+/** Separates a line's time and indentation from its text, so that the text wraps within its column. */
+function traceLine(line: string): Markup {
+  const [margin] = /^ *(?:[\d.]+ s +)?/.exec(line)!;
+  const text = line.slice(margin.length);
+  const [before, marked, after] = text.split(/(^Fault: .*|✗ [a-z ]*[a-z]|→ waits for a lock)(.*)/);
+  return markup`<span><span>${margin}</span><span>${before}${marked ? markup`<b>${marked}</b>${after}` : null}\n</span></span>`;
+}
+
 /** Stored results are untrusted, so the trace may have any type. */
 const renderTrace = ({ trace }: Results): Markup | null =>
   Array.isArray(trace) && trace.length > 0
-    ? markup`<h3>Trace</h3><pre class="trace" tabindex="0">${trace.map((line) => displayText(String(line))).join('\n')}</pre>`
+    ? markup`<h3>Trace</h3><pre class="trace" tabindex="0">${trace.map((line) => traceLine(displayText(String(line))))}</pre>`
     : null;
 
-function summary(results: Results, spec: TestSpec, timeline: Timeline, details: ReadonlyMap<string, Pane>): Markup {
+function summary(
+  results: Results,
+  spec: TestSpec,
+  timeline: Timeline,
+  details: ReadonlyMap<string, Pane>,
+  hasLogs: boolean,
+): Markup {
   const { valid, warnings = [] } = results;
   const validRun = valid === true ? describeValidRun(results, timeline.lines) : undefined;
   const expected = describeExpected(results);
@@ -94,7 +109,7 @@ function summary(results: Results, spec: TestSpec, timeline: Timeline, details: 
     [valid !== true && details.get(worst?.[0] ?? '')?.id, 'Full explanation'],
     ['op-timeline', hasProblems ? 'Show in the timeline' : 'Open the timeline'],
     [hasProblems && hasMessages(timeline) && 'message-diagram', 'Show the messages'],
-    [valid === false && results.servers !== undefined && 'node-logs', 'Show the logs'],
+    [valid === false && hasLogs && 'node-logs', 'Show the logs'],
     [valid === true && 'coverage', 'See the coverage'],
   ])}${valid === false ? caveats : null}${expected === undefined ? null : markup`<p class="expected">${expected}</p>`}<div class="reproduce"><span id="reproduce-label">Reproduce</span><code id="reproduce" tabindex="0" role="textbox" aria-readonly="true" aria-labelledby="reproduce-label">${asTyped(results.reproduce)}</code><button type="button" id="copy">Copy</button></div>${playground(results, spec)}${section(
     'outcomes',

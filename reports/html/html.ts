@@ -13,7 +13,7 @@ import { drawingId } from './counterexample.ts';
 import { coverageView } from './coverage-view.ts';
 import { DrawingBudget, subjectOf } from './drawing.ts';
 import { findingsView } from './findings-view.ts';
-import type { NodeLogs } from './node-logs.ts';
+import { aroundPeriod, type NodeLogs } from './node-logs.ts';
 import { nodesView } from './nodes-view.ts';
 import { builtAssets, type PageAssets, renderPage, wordOf } from './page.ts';
 import type { PageProblem } from './page-data.ts';
@@ -50,9 +50,10 @@ export function renderHtml(input: ReportInput, assets: PageAssets = builtAssets(
   const subjects = violationsOf(results).map(({ failure }, i) => subjectOf(drawingId(`${i + 1}`), history, failure));
   const drawings = new DrawingBudget();
   const drawn = drawings.draw(timeline, subjects);
-  const logs = input.logs?.near(focusTimeOf(timeline.problems, timeline.faults) * 1e6);
+  const focusMs = focusTimeOf(timeline.problems, timeline.faults);
+  const logs = input.logs && aroundPeriod(input.logs, (timeline.problems[0]?.startMs ?? focusMs) * 1e6, focusMs * 1e6);
   const views = [
-    findingsView(results, spec, timeline, drawn),
+    findingsView(results, spec, timeline, drawn, Boolean(logs?.lines.length)),
     timelineView(timeline, isSampled),
     nodesView(timeline, { headlineNodes: results.headline?.nodes ?? [], spans: isSampled ? undefined : spans, logs }),
     coverageView(results, timeline),

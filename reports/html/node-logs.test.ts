@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { markup } from './markup.ts';
-import { readNodeLogs, renderNodeLogs } from './node-logs.ts';
+import { aroundPeriod, readNodeLogs, renderNodeLogs } from './node-logs.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ftest-logs-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -50,4 +50,11 @@ test('reads a long log around the given time, but searches all of it', () => {
   expect(found.lines[0]).toMatchObject({ node: 'n2', timeNs: 35e9 });
   expect(logs.near(0, 'two-39998.').lines).toMatchObject([{ timeNs: 39_998e9 }]);
   expect(markup`${renderNodeLogs(found)}`.text).toContain('ftest serve');
+});
+
+test('the excerpt for a period has the lines around both of its ends, each once', () => {
+  const logs = { near: (atNs) => ({ lines: [atNs, atNs + 1].map((timeNs) => ({ timeNs })), isAll: false }) };
+  const timesUntil = (toNs) => aroundPeriod(logs, 1, toNs).lines.map(({ timeNs }) => timeNs);
+  expect(timesUntil(2)).toEqual([1, 2, 3]);
+  expect(timesUntil(8)).toEqual([1, 2, 8, 9]);
 });

@@ -46,6 +46,14 @@ export function readNodeLogs(folder: string): NodeLogs {
   };
 }
 
+/** Returns the lines around both ends of a period. The cause of a violation is often at its start. */
+export function aroundPeriod(logs: NodeLogs, fromNs: number, toNs: number): LogExcerpt {
+  const early = logs.near(fromNs);
+  if (early.isAll || fromNs >= toNs) return early;
+  const lastNs = early.lines.at(-1)?.timeNs ?? 0;
+  return { lines: [...early.lines, ...logs.near(toNs).lines.filter(({ timeNs }) => timeNs > lastNs)], isAll: false };
+}
+
 function logsIn(path: string): string[] {
   try {
     return readdirSync(path)
@@ -147,7 +155,7 @@ export function renderNodeLogs(near: LogExcerpt, nodes: readonly string[] = []):
     markup`<p class="search"><label>Node <select class="field" id="log-node"><option value="">all</option>${[...new Set([...nodes.map(displayText), ...lines.map(({ node }) => node)])].map((node) => markup`<option>${node}</option>`)}</select></label><label>Search <input class="field" type="search" id="log-search"></label><span id="log-found" role="status">${plural(lines.length, 'line')}</span></p><p class="hint">Each timestamp links to the timeline. Lines in the timeline's visible range are highlighted.${
       isAll
         ? null
-        : markup` <span class="unserved">Only the lines nearest to the first violation or fault are included. Use <code>ftest serve</code> to see all of them.</span><span class="served">Only the lines nearest to the visible time range are listed. A search covers the complete logs.</span>`
+        : markup` <span class="unserved">Only the lines nearest to the start and the end of the first violation, or to the first fault, are included. Use <code>ftest serve</code> to see all of them.</span><span class="served">Only the lines nearest to the visible time range are listed. A search covers the complete logs.</span>`
     }</p><div id="log-lines">${table('Node logs', ['Time', 'Node', 'Line'], rows)}</div>`,
   );
 }

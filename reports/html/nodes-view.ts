@@ -18,11 +18,17 @@ interface Nodes {
   readonly logs: LogExcerpt | undefined;
 }
 
+/** The nodes of an application are only up, paused, or down. */
+const hasRoles = ({ nodeChanges }: Pick<Timeline, 'nodeChanges'>): boolean =>
+  nodeChanges.some(({ primary, term }) => primary || term > 0);
+
+const titleOfChanges = (timeline: Timeline): string => (hasRoles(timeline) ? 'Role changes' : 'State changes');
+
 export function nodesView(timeline: Timeline, nodes: Nodes): Pane {
   const { nodeChanges } = timeline;
   const logs = nodes.logs === undefined ? null : renderNodeLogs(nodes.logs, timeline.nodes);
   const noLogs = section('node-logs', 'Node logs', markup`<p>The nodes wrote no logs.</p>`);
-  const label = withCount('Role changes', displayCount(nodeChanges.length));
+  const label = withCount(titleOfChanges(timeline), displayCount(nodeChanges.length));
   return {
     id: 'nodes',
     label: 'Nodes and logs',
@@ -37,7 +43,7 @@ export function nodesView(timeline: Timeline, nodes: Nodes): Pane {
 function nodeTable({ nodes, nodeChanges, faults }: Timeline, { headlineNodes, spans, logs }: Nodes): Part {
   const opsByNode = groupBy(spans ?? [], ({ node }) => node);
   const outcomes = spans === undefined ? [] : (['ok', 'refused', 'fail', 'info'] as const);
-  const hasRoles = nodeChanges.length > 0;
+  const states = hasRoles({ nodeChanges }) ? ['Last role', 'Primary in'] : nodeChanges.length > 0 ? ['Last state'] : [];
   const rows = nodes.map((id) => {
     const changes = nodeChanges.filter(({ node }) => node === id);
     const primaryTerms = new Set(changes.filter(({ primary }) => primary).map(({ term }) => term));
@@ -48,32 +54,35 @@ function nodeTable({ nodes, nodeChanges, faults }: Timeline, { headlineNodes, sp
     const hasLog = logs?.lines.some(({ node }) => node === id) === true;
     return [
       markup`${displayText(id)}${headlineNodes.includes(id) ? markup` <span class="count wrong">in the headline</span>` : null}`,
-      ...(hasRoles
-        ? [displayText(changes.at(-1)?.role ?? ''), primaryTerms.size === 0 ? '' : plural(primaryTerms.size, 'term')]
-        : []),
+      ...[
+        displayText(changes.at(-1)?.role ?? ''),
+        primaryTerms.size === 0 ? '' : plural(primaryTerms.size, 'term'),
+      ].slice(0, states.length),
       [...hits].map(([f, { length }]) => `${length} × ${displayText(f)}`).join(', '),
       hasLog ? markup`<a href="#node-logs?node=${encodeURIComponent(id)}">log</a>` : '',
       ...outcomes.map((outcome) => displayCount(opsByNode.get(id)?.filter(({ type }) => type === outcome).length ?? 0)),
     ];
   });
-  const head = ['Node', ...(hasRoles ? ['Last role', 'Primary in'] : []), 'Faults on the node', 'Log'];
+  const head = ['Node', ...states, 'Faults on the node', 'Log'];
   const counts = outcomes.map((outcome) => `Ops ${outcome}`);
   return section('node-list', 'Nodes', table('Nodes', [...head, ...counts], rows, head.length));
 }
 
-function roleChanges({ nodeChanges }: Timeline): Part {
+function roleChanges(timeline: Timeline): Part {
+  const { nodeChanges } = timeline;
+  const [title, hasTerms] = [titleOfChanges(timeline), hasRoles(timeline)];
   const rows = nodeChanges
     .slice(0, changesMax)
     .map(({ time, node, role, term }) => [
       timelineLink(displayTime(time), time),
       displayText(node),
       displayText(role),
-      term,
+      ...(hasTerms ? [term] : []),
     ]);
   return section(
     'role-changes',
-    'Role changes',
-    table('Role changes', ['Time', 'Node', 'New role', 'Term'], rows),
+    title,
+    table(title, ['Time', 'Node', ...(hasTerms ? ['New role', 'Term'] : ['New state'])], rows),
     truncationHint(rows.length, nodeChanges.length),
   );
 }

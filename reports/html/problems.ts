@@ -1,5 +1,6 @@
 /** Locates a run's violations in time, for the timeline, the charts, and the message diagram. */
 import type { KeyFailure } from '../../checkers/linearizable/evidence.ts';
+import type { AssertionsVerdict } from '../../harness/assertions.ts';
 import type { ProgramFailure } from '../../harness/ports.ts';
 import type { Headline } from '../../harness/results.ts';
 import { displayText, truncate } from '../../history/display.ts';
@@ -85,13 +86,15 @@ function anomalyProblems({ checkers, headline }: ExplainedResults, lines: Lines)
     .flatMap(({ anomaly, ops }) => ofOps(anomaly, spansOf(lines, ops)));
 }
 
-/** Returns the first invariant violation or node error. Later ones are usually its consequences. */
+/** Returns the first invariant violation, node error, or failed assertion. Later ones are usually its consequences. */
 function nodeProblems({ brokenInvariants = [], checkers, headline }: ExplainedResults): PageProblem[] {
   const { misdeeds = [] } = (checkers.nodes ?? {}) as { readonly misdeeds?: readonly ProgramFailure[] };
+  const { violated = [] } = (checkers.assertions ?? {}) as Partial<AssertionsVerdict>;
   if (headline?.checker === 'invariants') return [];
   return [
     ...brokenInvariants.map(({ name, violationTitle, time }) => problemAtTime(violationTitle ?? name, time)),
     ...misdeeds.map(({ node, time }) => problemAtTime(`Error on ${node}`, time)),
+    ...violated.map(({ message, timeNs }) => problemAtTime(message, timeNs)),
   ].slice(0, 1);
 }
 

@@ -16,6 +16,7 @@ import type { Ports } from '../../../harness/systems/container-system.ts';
 import type { Delay } from '../pods/peer-link.ts';
 import type { PodNetwork } from '../pods/pod.ts';
 import { type Proxies, Relays } from '../third-party/relays.ts';
+import { RequestLog } from '../third-party/request-log.ts';
 import { type Connection, connectionsOf } from './connections.ts';
 import { ProxiedConnection } from './proxied-connection.ts';
 
@@ -187,6 +188,10 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
     } finally {
       for (const socket of sockets) socket.on('error', () => {}).destroy();
     }
+  }
+
+  async logRequests(write: (line: string) => void): Promise<void> {
+    this.#relays.log = new RequestLog((key, line) => write(`${key.replace(' ', ' → ')} ${line}`));
   }
 
   close(): void {

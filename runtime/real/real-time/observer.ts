@@ -2,6 +2,7 @@
 import { performance } from 'node:perf_hooks';
 import { AssertionLog, assertionPrefix, coverageOf } from '../../../harness/assertions.ts';
 import type { Execution, Journal, NodeChange } from '../../../harness/ports.ts';
+import { requestLog } from '../../../harness/program-steps.ts';
 
 interface Observed {
   readonly id: string;
@@ -29,7 +30,8 @@ export class Observer {
 
   /** Records a line of a node's output. The reports of `ftest/assert` are kept out of the log. */
   log(node: string, line: string): void {
-    const start = line.indexOf(assertionPrefix);
+    // A request may quote an assertion, for example on its way to a log collector.
+    const start = node === requestLog ? -1 : line.indexOf(assertionPrefix);
     const report = start === -1 ? undefined : line.slice(start).replace(`"file":"${process.cwd()}/`, '"file":"');
     if (report === undefined || !this.assertions.add(report, { node }, this.now())) {
       this.#journal.log(node, this.now(), line);

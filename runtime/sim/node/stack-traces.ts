@@ -1,7 +1,9 @@
 /** Reduces stack traces to the frames of the user's program. */
 import { relative } from 'node:path';
+import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { Incarnation } from './incarnation.ts';
 import { runAs } from './running.ts';
+import { type SourceLine, sourceMapOf } from './source-maps.ts';
 
 /** The files that an incarnation has loaded. */
 export const loadedFiles = (): Set<string> => new Set();
@@ -27,7 +29,7 @@ export interface CallSite {
   readonly own: string | undefined;
   /** The innermost line, if it is inside node_modules. */
   readonly library: string | undefined;
-  /** The name of the function that `own` calls. */
+  /** The names of the function that `own` calls, which may be an anonymous wrapper, and of the next one. */
   readonly callee: string;
   /** Whether `own` is not running, but waits for the running code. */
   readonly isAwaiting: boolean;
@@ -41,6 +43,8 @@ function currentFrames(): readonly NodeJS.CallSite[] {
   return Array.isArray(stack) ? stack : [];
 }
 
+const sourceMaps = (): Map<string, ReturnType<typeof sourceMapOf>> => new Map();
+
 export function callSiteOf(incarnation: Incarnation): CallSite {
   const files = incarnation.stateOf(loadedFiles);
   const frames = currentFrames();
@@ -49,14 +53,23 @@ export function callSiteOf(incarnation: Incarnation): CallSite {
     files.size > 0 ? files.has(file) : !/^(?:node:|$)/.test(file) && !file.includes(ftestFolder);
   // graceful-fs only wraps the functions of `fs`.
   const inProgram = frames.filter((frame) => isInProgram(fileOf(frame)) && !fileOf(frame).includes('graceful-fs'));
-  const own = inProgram.find((frame) => !fileOf(frame).includes('node_modules'));
-  const lineOf = (frame: NodeJS.CallSite | undefined): string | undefined =>
-    frame && `${runAs(undefined, () => relative('', fileOf(frame).replace('file://', '')))}:${frame.getLineNumber()}`;
-  const callee = own && frames[frames.indexOf(own) - 1];
+  const sourceOf = (frame: NodeJS.CallSite): SourceLine => {
+    const [file, line] = [fileOf(frame).replace('file://', ''), frame.getLineNumber() ?? 0];
+    if (file.includes('node_modules')) return { file, line };
+    const maps = incarnation.world.stateOf(sourceMaps);
+    return runAs(undefined, () => getOrInsert(maps, file, () => sourceMapOf(file))(line, frame.getColumnNumber() ?? 1));
+  };
+  // A bundle also contains libraries.
+  const own = inProgram.find((frame) => !sourceOf(frame).file.includes('node_modules'));
+  const lineOf = (frame: NodeJS.CallSite | undefined): string | undefined => {
+    const source = frame && sourceOf(frame);
+    return source && `${runAs(undefined, () => relative('', source.file))}:${source.line}`;
+  };
+  const callees = own ? frames.slice(0, frames.indexOf(own)).slice(-2) : [];
   return {
     own: lineOf(own),
     isAwaiting: own?.isAsync() ?? false,
     library: inProgram[0] === own ? undefined : lineOf(inProgram[0]),
-    callee: `${callee?.getFunctionName()} ${callee?.getMethodName()}`,
+    callee: callees.map((frame) => `${frame.getFunctionName()} ${frame.getMethodName()}`).join(' '),
   };
 }

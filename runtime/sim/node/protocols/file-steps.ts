@@ -1,14 +1,14 @@
 /** Records the file operations of programs as steps, and marks those that a power failure found not durable. */
 import { constants, readlinkSync } from 'node:fs';
 import { displayTime } from '../../../../history/display.ts';
+import type { OpenStep } from '../../../protocols/conversation.ts';
+import { payloadText } from '../../../protocols/decoder.ts';
 import { type Disk, type DiskObserver, FileError, type Node } from '../../../real/fuse-disk/disk.ts';
 import type { SystemCall } from '../../native/system-call.ts';
 import { wallOffsetUs } from '../apis/clocks.ts';
 import { diskOf } from '../fs/machine-disk.ts';
 import type { Incarnation } from '../incarnation.ts';
 import type { NativeProgram } from '../native/program.ts';
-import type { OpenStep } from './conversation.ts';
-import { payloadText } from './decoder.ts';
 import type { StepRecorder } from './step-recorder.ts';
 
 /** The steps since the last power failure that changed a disk. */

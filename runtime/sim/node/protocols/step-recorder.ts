@@ -3,11 +3,12 @@ import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { assertionPrefix } from '../../../../harness/assertions.ts';
 import type { ProgramStep } from '../../../../harness/program-steps.ts';
 import type { Op } from '../../../../history/op.ts';
+import { type AddStep, Conversation, type OpenStep, type Side } from '../../../protocols/conversation.ts';
+import { payloadText } from '../../../protocols/decoder.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import type { World } from '../world.ts';
-import { type AddStep, Conversation, type OpenStep, type Side } from './conversation.ts';
-import { payloadText } from './decoder.ts';
-import { type Origin, Origins, type Purpose } from './origins.ts';
+import { watchLockWaits } from './lock-waits.ts';
+import { callersOf, type Origin, Origins, type Purpose, type Waiter } from './origins.ts';
 
 const stepsMax = 100_000;
 
@@ -26,6 +27,10 @@ interface Connection {
   number?: number;
   /** The purpose of the client's latest write, and the line that issued it. */
   origin: Origin;
+  /** The client's latest request, which the server's steps serve. */
+  request?: OpenStep | undefined;
+  /** The promises that the client has settled since it last received a complete response. */
+  waiters: Waiter[];
 }
 
 /** A line that returns a connection to its pool may thereby send the request of another caller. */
@@ -42,13 +47,14 @@ export interface RecorderOptions {
 }
 
 export class StepRecorder {
-  readonly steps: ProgramStep[] = [];
+  readonly #steps: OpenStep[] = [];
+  readonly #originOf = new WeakMap<OpenStep, Origin>();
+  /** The requests whose responses a program received together, and the promises that it then settled. */
+  readonly #receipts: { readonly requests: readonly OpenStep[]; readonly waiters: readonly Waiter[] }[] = [];
   readonly #origins = new Origins();
   readonly #connections = new Map<Speaker, Connection>();
   /** The origins of the connections that have sent nothing yet. */
   readonly #openers = new WeakMap<Speaker, Origin>();
-  /** The lines that opened connections without serving an op, such as a client that the whole program shares. */
-  readonly #sharedLines = new WeakMap<Speaker, string>();
   readonly #harness: Incarnation;
   readonly #options: RecorderOptions;
   #begunNs: number | undefined;
@@ -58,6 +64,17 @@ export class StepRecorder {
   constructor({ harness }: Pick<World, 'harness'>, options: RecorderOptions) {
     this.#harness = harness;
     this.#options = options;
+  }
+
+  /** The steps so far, each with the best evidence of its origin. */
+  get steps(): readonly ProgramStep[] {
+    for (const { requests, waiters } of this.#receipts.splice(0)) {
+      const guesses = requests.map((step) => this.#originOf.get(step) ?? {});
+      for (const [i, caller] of callersOf(guesses, waiters).entries()) this.#originOf.set(requests[i]!, caller);
+    }
+    // A request precedes the steps that serve it.
+    for (const step of this.#steps) Object.assign(step, attributionOf(step, this.#originOf.get(step)!));
+    return this.#steps;
   }
 
   get hasBegun(): boolean {
@@ -84,9 +101,7 @@ export class StepRecorder {
   }
 
   connecting(end: Speaker): void {
-    const origin = this.#origins.of(end.owner);
-    this.#openers.set(end, origin);
-    if (origin.purpose === undefined && origin.own !== undefined) this.#sharedLines.set(end, origin.own);
+    this.#openers.set(end, { ...this.#origins.of(end.owner), isInherited: true });
   }
 
   sent(from: Speaker, to: Machine, bytes: Buffer): void {
@@ -108,14 +123,25 @@ export class StepRecorder {
   wasRead(from: Speaker, sizeBytes: number): void {
     const connection = this.#connections.get(from);
     if (connection === undefined || from.peer === undefined) return;
-    connection.conversation.wasRead(sideOf(from, connection), sizeBytes);
-    this.#origins.reading(from.peer.owner, from === connection.client ? connection.origin.purpose : undefined);
+    const { conversation, client, request, origin, waiters } = connection;
+    const received = conversation.wasRead(sideOf(from, connection), sizeBytes);
+    if (!this.#options.isTraced) return;
+    const reader = from.peer.owner;
+    const isResponse = from !== client && reader !== this.#harness && received !== undefined;
+    this.#origins.reading(
+      reader,
+      from === client ? (request ?? origin.purpose) : undefined,
+      isResponse ? waiters : undefined,
+    );
+    if (!isResponse || received.length === 0) return;
+    this.#receipts.push({ requests: received.filter(({ kind }) => kind !== 'message'), waiters });
+    connection.waiters = [];
   }
 
   /** Indented lines continue the previous step. Only the first source line of a stack trace is kept. */
   logged(program: Incarnation, line: string): void {
     if (line.trim() === '' || line.includes(assertionPrefix)) return;
-    const last: OpenStep | undefined = this.steps.at(-1);
+    const last: OpenStep | undefined = this.#steps.at(-1);
     const continues = last?.kind === 'log' && last.from === program.machine.id && last.sentNs === this.timeOf(program);
     if (!continues || !/^[\s}]/.test(line)) this.add(program, { kind: 'log', text: line });
     else if (!/^\s+at /.test(line) || (sourceFrame.test(line) && !sourceFrame.test(last.text))) last.text += line;
@@ -124,17 +150,13 @@ export class StepRecorder {
   add(
     program: Incarnation,
     fields: Omit<ProgramStep, 'from' | 'sentNs'>,
-    { own, library, purpose, issue }: Origin = this.#origins.of(program),
+    origin = this.#origins.of(program),
   ): OpenStep {
-    // The line at which a library writes to a socket or a log says nothing.
-    const lines = [fields.kind === 'file' && library?.replace(/.*node_modules./, ''), own];
-    const site = lines.filter(Boolean).join(', from ') || undefined;
-    // A library that sends messages on its own, such as a broker, serves many ops at once.
-    const served = fields.kind === 'message' && own === undefined ? undefined : purpose;
-    const step = { ...fields, ...served, from: program.machine.id, sentNs: this.timeOf(program), site, issue };
+    const step = { ...fields, from: program.machine.id, sentNs: this.timeOf(program) };
+    this.#originOf.set(step, origin);
     if (!this.hasBegun) return step;
     this.#options.onStep?.(step, program);
-    if (this.#options.isTraced && this.steps.length < stepsMax) this.steps.push(step);
+    if (this.#options.isTraced && this.#steps.length < stepsMax) this.#steps.push(step);
     else this.stop();
     return step;
   }
@@ -142,9 +164,6 @@ export class StepRecorder {
   #originOfWrite(from: Speaker): Origin {
     if (!this.hasBegun) return {};
     const [current, opener] = [this.#origins.of(from.owner), this.#openers.get(from)];
-    // A shared client sends the commands that were queued while it connected, and their callers are unknown.
-    const isOpeningLine = current.own !== undefined && current.own === this.#sharedLines.get(from);
-    if (isOpeningLine && current.isInherited && current.purpose === undefined) return {};
     // A request may have waited for its connection. Its line then is the one that connected, unless another op is running.
     const hasWaited = current.own === undefined && opener?.purpose !== undefined;
     const origin = hasWaited && (current.purpose ?? opener.purpose) === opener.purpose ? opener : current;
@@ -166,20 +185,35 @@ export class StepRecorder {
       const fields = { kind, to: receiver.machine.id, connection: connection.number, text };
       if (side === 'fromServer') return this.add(owner, fields);
       if (owner === this.#harness)
-        connection.origin = { ...connection.origin, purpose: this.#nextCall(connection.origin) };
+        connection.origin = { ...connection.origin, purpose: this.#nextCall(connection.origin), isInherited: false };
       // A library may put the requests of several callers into one write.
       const origin = connection.origin === lastOrigin ? {} : connection.origin;
       lastOrigin = connection.origin;
-      return this.add(owner, fields, origin);
+      const step = this.add(owner, fields, origin);
+      connection.request = kind === 'request' ? step : undefined;
+      return step;
     };
-    const connection: Connection = { client, conversation: new Conversation(first, add), origin: {} };
+    const connection: Connection = { client, conversation: new Conversation(first, add), origin: {}, waiters: [] };
+    if (this.#options.isTraced) watchLockWaits(server.owner, connection.conversation, () => this.timeOf(server.owner));
     this.#connections.set(server, connection);
     return connection;
   }
 
   #nextCall({ purpose }: Origin): Purpose {
-    return { ...purpose, call: ++this.#calls };
+    return { op: purpose?.op, call: ++this.#calls };
   }
+}
+
+function attributionOf(
+  { kind }: OpenStep,
+  { own, library, purpose, issue, isInherited }: Origin,
+): Partial<ProgramStep> {
+  // The line at which a library writes to a socket or a log says nothing.
+  const lines = [kind === 'file' && library?.replace(/.*node_modules./, ''), own];
+  const site = lines.filter(Boolean).join(', from ') || undefined;
+  // A library that sends messages on its own, such as a broker, serves many ops at once.
+  const { op, call, isGuessed }: Purpose = (kind === 'message' && own === undefined ? undefined : purpose) ?? {};
+  return { site, issue, op, call, isGuessed: isGuessed || (kind === 'request' && isInherited) };
 }
 
 const sideOf = (end: Speaker, { client }: Connection): Side => (end === client ? 'fromClient' : 'fromServer');

@@ -1,5 +1,5 @@
 /** The decoders of application protocols, which describe requests and responses for traces. */
-import { maskSecrets } from '../../../../harness/secrets.ts';
+import { maskSecrets } from '../../harness/secrets.ts';
 
 export interface Exchanges {
   /** Reports a request. */
@@ -8,6 +8,10 @@ export interface Exchanges {
   respond(text: string): void;
   /** Reports a message that is neither. */
   send(text: string): void;
+  /** Reports the id of the server's process for this connection. */
+  servedBy(process: number): void;
+  /** Reports whether a transaction is open after the requests that have been answered. */
+  ready(isInTransaction: boolean): void;
 }
 
 /** Consumes one message from the start of the bytes, and returns its length. Returns 0 if it is incomplete. */
@@ -36,29 +40,4 @@ export function payloadText(bytes: Buffer): string {
   const text = bytes.toString('utf8', 0, maskedLengthMax);
   const words = isBinary(text) ? (text.match(/[ -~]{4,}/g) ?? []) : [];
   return [valueText(bytes), ...(words.length === 0 ? [] : [valueText(Buffer.from(words.join(' ')))])].join(' ');
-}
-
-/** Returns the part of a body that is in the same write as its head, after a space. */
-function bodyText(bytes: Buffer): string {
-  const start = bytes.indexOf('\r\n\r\n') + 4;
-  const [sizeLine = '', size = ''] = /^([\da-f]+)\r\n/i.exec(bytes.toString('latin1', start, start + 12)) ?? [];
-  const body = bytes.subarray(start + sizeLine.length).subarray(0, size ? Number.parseInt(size, 16) : undefined);
-  return start < 4 || body.length === 0 ? '' : ` ${valueText(body)}`;
-}
-
-/** Expects each head at the start of a write. Any other write is a message, so this also serves unknown protocols. */
-export function httpDecoder(exchanges: Exchanges): Decoder {
-  const reading =
-    (head: RegExp, report: (text: string) => void): Consume =>
-    (bytes) => {
-      const start = bytes.toString('latin1', 0, 2048);
-      const [, line] = head.exec(start) ?? [];
-      if (line !== undefined) report(`${line}${bodyText(bytes)}`);
-      else if (!/^\s*0?\s*$/.test(start)) exchanges.send(payloadText(bytes));
-      return bytes.length;
-    };
-  return {
-    fromClient: reading(/^([A-Z]{3,7} \S+) HTTP\/1/, exchanges.request),
-    fromServer: reading(/^HTTP\/1\.\d (101|[2-5]\d\d)/, exchanges.respond),
-  };
 }

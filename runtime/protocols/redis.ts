@@ -1,4 +1,5 @@
 /** Decodes RESP2 and RESP3 (https://redis.io/docs/latest/develop/reference/protocol-spec/). */
+import { isCredentialName, secretMask } from '../../harness/secrets.ts';
 import { type Decoder, type Exchanges, valueText } from './decoder.ts';
 
 const depthMax = 32;
@@ -11,6 +12,7 @@ function readValue(bytes: Buffer, at: number, depth = 0): readonly [text: string
   let end = lineEnd + 2;
   if (type === '_' || ('$*'.includes(type) && line === '-1')) return ['nil', end];
   if ('$!='.includes(type)) {
+    if (!/^\d+$/.test(line)) throw new Error('not a length');
     const valueEnd = end + Number(line);
     return valueEnd + 2 > bytes.length ? undefined : [valueText(bytes.subarray(end, valueEnd)), valueEnd + 2];
   }
@@ -19,7 +21,9 @@ function readValue(bytes: Buffer, at: number, depth = 0): readonly [text: string
   while (items.length < Number(line) * (type === '%' ? 2 : 1)) {
     const item = readValue(bytes, end, depth + 1);
     if (item === undefined) return undefined;
-    items.push(item[0]);
+    // The fields of a hash alternate with their values.
+    const previous = items.at(-1) ?? '';
+    items.push(/^[\w-]+$/.test(previous) && isCredentialName(previous) ? secretMask : item[0]);
     end = item[1];
   }
   return [depth === 0 && items.length > 0 ? items.join(' ') : `[${items.join(' ')}]`, end];

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { registerSecret } from '../../../../harness/secrets.ts';
+import { registerSecret } from '../../harness/secrets.ts';
 import { Conversation } from './conversation.ts';
 
 /** Records alternating writes of a client and a server, each in pieces of a size, and returns the steps. */
@@ -40,6 +40,30 @@ test.each([1, 7, 1000])('decodes statements of PostgreSQL from pieces of %i byte
     'UPDATE t SET a = $1, b = $2 [x, NULL] => error: deadlock detected',
     'SELECT $1 [(2 bytes)] => skipped after an error',
     'COMMIT => undefined',
+  ]);
+});
+
+test('masks the parameters, literals, and results of columns that hold credentials', () => {
+  const columns = `\0\x02${['name', 'api_key'].map((name) => name + '\0'.repeat(19)).join('')}`;
+  const writes = [
+    ...[startUp, ready],
+    execute(`INSERT INTO u (name, "passwordHash") VALUES (f(1, $1), $2), ('b,', 'x')`, 'a', 'x') + sync,
+    message('T', columns) + message('D', values('a', 'x')) + message('C', 'INSERT 0 2\0') + ready,
+    execute('UPDATE u SET password = $2 WHERE name = $1', 'a', 'x'),
+  ];
+  expect(exchangesOf(record(writes, 1000))).toEqual([
+    `INSERT INTO u (name, "passwordHash") VALUES (f(1, $1), $2), ('b,', ***) [a, ***] => (a, ***)`,
+    'UPDATE u SET password = $2 WHERE name = $1 [a, ***] => undefined',
+  ]);
+});
+
+test('joins an HTTP head with a body that is written later', () => {
+  const head = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n';
+  const post = 'POST /a HTTP/1.1\r\nIdempotency-Key: k\r\nContent-Length: 30\r\n\r\n';
+  const writes = ['HEAD / HTTP/1.1\r\n\r\n', head, post + 'x'.repeat(30), `${head}ok`];
+  expect(exchangesOf(record(writes, 19))).toEqual([
+    'HEAD / => 200',
+    `POST /a [Idempotency-Key: k] ${'x'.repeat(30)} => 200 ok`,
   ]);
 });
 

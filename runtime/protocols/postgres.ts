@@ -1,5 +1,7 @@
 /** Decodes version 3 of PostgreSQL's protocol (https://www.postgresql.org/docs/current/protocol-message-formats.html). */
+import { isCredentialName, secretMask } from '../../harness/secrets.ts';
 import { type Consume, type Decoder, type Exchanges, valueText } from './decoder.ts';
+import { statementText } from './sql-credentials.ts';
 
 const sslRequestCode = 80_877_103;
 const rowsShownMax = 3;
@@ -22,6 +24,10 @@ function valuesAt(body: Buffer, offset: number): string[] {
   });
 }
 
+/** Reads the names in a description of rows. Each is followed by 18 bytes about its type. */
+const columnsOf = (body: Buffer): string[] =>
+  [...body.toString('latin1', 2).matchAll(/([^\0]*)\0.{18}/gs)].map(([, name]) => name as string);
+
 /** Frames the messages that start with a type and a length. */
 const typed =
   (handle: (type: string, body: Buffer) => void): Consume =>
@@ -37,6 +43,10 @@ export function postgresDecoder(exchanges: Exchanges): Decoder {
   const portals = new Map<string, string>();
   /** Requests in flight: simple queries, executions, and syncs. */
   const pending: string[] = [];
+  /** The SQL of the requests in flight, and the columns of each SQL text that returns a credential. */
+  const running: string[] = [];
+  const secretColumns = new Map<string, readonly boolean[]>();
+  let latestSql = '';
   let rows: string[] = [];
   let results: string[] = [];
   let awaitsSslAnswer = false;
@@ -47,18 +57,30 @@ export function postgresDecoder(exchanges: Exchanges): Decoder {
     else if (type === 'B') {
       const formatsAt = Buffer.byteLength(name + second) + 2;
       const parameters = valuesAt(body, formatsAt + 2 + 2 * body.readUInt16BE(formatsAt));
-      portals.set(name, `${statements.get(second)}${parameters.length === 0 ? '' : ` [${parameters.join(', ')}]`}`);
-    } else if (type === 'Q' || type === 'E') exchanges.request(type === 'Q' ? name : (portals.get(name) as string));
+      portals.set(name, statementText(statements.get(second) ?? second, parameters));
+    } else if (type === 'Q' || type === 'E')
+      exchanges.request(type === 'Q' ? statementText(name) : (portals.get(name) as string));
+    if ('PBQ'.includes(type)) latestSql = type === 'Q' ? name : (statements.get(type === 'P' ? name : second) ?? '');
+    if ('QE'.includes(type)) running.push(latestSql);
     if ('QES'.includes(type)) pending.push(type);
   });
 
   const finish = (): void => {
+    running.shift();
     exchanges.respond(results.join('; ') || 'skipped after an error');
     results = [];
   };
   const response = typed((type, body) => {
-    if (type === 'D' && rows.length <= rowsShownMax)
-      rows.push(rows.length < rowsShownMax ? `(${valuesAt(body, 0).join(', ')})` : '…');
+    // A driver may have a prepared statement described only once, before it runs.
+    const sql = running[0] ?? latestSql;
+    if (type === 'K') exchanges.servedBy(body.readInt32BE(0));
+    else if (type === 'T') {
+      const isSecret = columnsOf(body).map(isCredentialName);
+      if (isSecret.includes(true)) secretColumns.set(sql, isSecret);
+    } else if (type === 'D' && rows.length <= rowsShownMax) {
+      const values = valuesAt(body, 0).map((value, i) => (secretColumns.get(sql)?.[i] ? secretMask : value));
+      rows.push(rows.length < rowsShownMax ? `(${values.join(', ')})` : '…');
+    }
     // A command is complete, empty, suspended, or has failed.
     if ('CIsE'.includes(type)) {
       const fields = stringsOf(body);
@@ -76,6 +98,7 @@ export function postgresDecoder(exchanges: Exchanges): Decoder {
     )
       finish();
     results = [];
+    exchanges.ready(body.toString('latin1') !== 'I');
   });
 
   return {

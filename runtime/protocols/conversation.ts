@@ -1,6 +1,7 @@
 /** Turns the bytes of one connection into steps. It guesses the protocol from the client's first bytes. */
-import type { ProgramStep } from '../../../../harness/program-steps.ts';
-import { type Decoder, type Exchanges, httpDecoder } from './decoder.ts';
+import type { ProgramStep } from '../../harness/program-steps.ts';
+import type { Decoder, Exchanges } from './decoder.ts';
+import { httpDecoder } from './http.ts';
 import { isMqtt, mqttDecoder } from './mqtt.ts';
 import { isPostgres, postgresDecoder } from './postgres.ts';
 import { redisDecoder } from './redis.ts';
@@ -32,18 +33,33 @@ function decoderFor(first: Buffer, exchanges: Exchanges): Decoder {
 }
 
 export class Conversation {
+  /** The requests without a response, the oldest first. */
+  readonly unanswered: OpenStep[] = [];
+  /** The id of the server's process, if the protocol reveals it. */
+  serverProcess: number | undefined;
   readonly #directions = { fromClient: new Direction(), fromServer: new Direction() };
   readonly #decoder: Decoder;
   #side: Side = 'fromClient';
   #nowNs = 0;
 
   constructor(first: Buffer, add: AddStep) {
-    const unanswered: OpenStep[] = [];
+    const { unanswered } = this;
+    let lastAnswered: OpenStep | undefined;
+    let transaction: number | undefined;
+    let transactions = 0;
     this.#decoder = decoderFor(first, {
-      request: (text) => void unanswered.push(add(this.#side, 'request', text)),
+      request: (text) => void unanswered.push(Object.assign(add(this.#side, 'request', text), { transaction })),
       respond: (text) => {
-        const step = unanswered.shift();
-        if (step !== undefined) this.#dispatch(Object.assign(step, { response: { text, sentNs: this.#nowNs } }));
+        lastAnswered = unanswered.shift();
+        if (lastAnswered) this.#dispatch(Object.assign(lastAnswered, { response: { text, sentNs: this.#nowNs } }));
+      },
+      servedBy: (process) => {
+        this.serverProcess = process;
+      },
+      ready(isInTransaction) {
+        transaction = isInTransaction ? (transaction ?? ++transactions) : undefined;
+        if (lastAnswered) lastAnswered.transaction ??= transaction;
+        for (const step of unanswered) step.transaction = transaction;
       },
       send: (text) => this.#dispatch(add(this.#side, 'message', text)),
     });
@@ -63,12 +79,17 @@ export class Conversation {
     direction.rest = rest && rest.length <= messageBytesMax ? rest : undefined;
   }
 
-  /** Notes that the other side has read more of what `side` sent. */
-  wasRead(side: Side, sizeBytes: number): void {
+  /**
+   * Notes that the other side has read more of what `side` sent. Returns the steps whose message or response it has thereby
+   * received in full, or undefined if the bytes belong to no step.
+   */
+  wasRead(side: Side, sizeBytes: number): readonly OpenStep[] | undefined {
     const direction = this.#directions[side];
     direction.readBytes += sizeBytes;
     const { unread, readBytes } = direction;
-    for (; unread[0] !== undefined && unread[0].end <= readBytes; unread.shift()) unread[0].step.isLost = false;
+    if (unread.length === 0) return undefined;
+    const received = unread.splice(0, unread.findLastIndex(({ end }) => end <= readBytes) + 1);
+    return received.map(({ step }) => Object.assign(step, { isLost: false }));
   }
 
   #dispatch(step: OpenStep): void {
