@@ -77,6 +77,7 @@ describe('errors without a fault', () => {
       valid: false,
       violation: { checker: 'errors' },
     });
+    expect(findings[0].shrunk.trace.join(' ')).toEqual(mentioning('logs: Error: request', 'status 500'));
     expect((await search(service(''), { ...options, strict: true })).valid).toBe(true);
   });
 });

@@ -111,5 +111,16 @@ function selectEvents(all: readonly TraceEvent[], eventsMax: number, weightMin: 
     lanes.add(event.lane);
     if (!isMandatory) optionalCount++;
   }
+  for (const event of inShortGaps(events, (each) => units.has(each))) {
+    units.add(unitOf(event));
+    lanes.add(event.lane);
+  }
   return events.filter((event) => units.has(unitOf(event)) || (event.framesLane && lanes.has(event.lane)));
+}
+
+/** Returns the steps of programs in gaps that are too short to be marked. They would seem not to have happened. */
+function inShortGaps(events: readonly TraceEvent[], isKept: (event: TraceEvent) => boolean): readonly TraceEvent[] {
+  const steps = events.filter(({ lane, span }) => lane !== undefined && span === undefined);
+  const kept = [-1, ...steps.flatMap((step, i) => (isKept(step) ? i : []))];
+  return kept.slice(1).flatMap((end, i) => (end - kept[i]! <= gapMin ? steps.slice(kept[i]! + 1, end) : []));
 }
