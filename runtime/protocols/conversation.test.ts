@@ -57,6 +57,17 @@ test('masks the parameters, literals, and results of columns that hold credentia
   ]);
 });
 
+test('decodes binary integers by the description of a prepared statement', () => {
+  const column = `\0\x01n${'\0'.repeat(7)}${int32(23)}${'\0'.repeat(8)}`;
+  const writes = [
+    ...[startUp, ready, message('P', '\0SELECT -$1\0\0\0') + sync],
+    message('t', `\0\x01${int32(23)}`) + message('T', column) + ready,
+    execute('SELECT -$1', int32(7)) + sync,
+    message('D', values(int32(-7))) + message('C', 'SELECT 1\0') + ready,
+  ];
+  expect(exchangesOf(record(writes, 1000))).toEqual(['SELECT -$1 [7] => (-7)']);
+});
+
 test('joins an HTTP head with a body that is written later', () => {
   const head = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n';
   const post = 'POST /a HTTP/1.1\r\nIdempotency-Key: k\r\nContent-Length: 30\r\n\r\n';

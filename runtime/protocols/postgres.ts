@@ -14,19 +14,42 @@ export const isPostgres = (bytes: Buffer): boolean =>
 
 const stringsOf = (body: Buffer): string[] => body.toString('utf8').split('\0');
 
+/** A column or a parameter. `type` is an OID. */
+interface Field {
+  readonly type: number;
+  readonly isSecret?: boolean;
+}
+
+const integerTypes = [20, 21, 23];
+
+function fieldText(value: Buffer, { type, isSecret }: Field = { type: 0 }): string {
+  if (isSecret) return secretMask;
+  // Drivers such as pgx and asyncpg use the binary format.
+  const isBinaryInteger = integerTypes.includes(type) && value.some((byte) => byte < 32 || byte > 126);
+  return isBinaryInteger
+    ? String(BigInt.asIntN(8 * value.length, BigInt(`0x${value.toString('hex')}`)))
+    : valueText(value);
+}
+
 /** Reads a count and that many values, as in a row or the parameters of a statement. */
-function valuesAt(body: Buffer, offset: number): string[] {
+function valuesAt(body: Buffer, offset: number, fields: readonly Field[] = []): string[] {
   let at = offset + 2;
-  return Array.from({ length: body.readUInt16BE(offset) }, () => {
+  return Array.from({ length: body.readUInt16BE(offset) }, (_, i) => {
     const length = body.readInt32BE(at);
     at += 4 + Math.max(0, length);
-    return length < 0 ? 'NULL' : valueText(body.subarray(at - length, at));
+    return length < 0 ? 'NULL' : fieldText(body.subarray(at - length, at), fields[i]);
   });
 }
 
-/** Reads the names in a description of rows. Each is followed by 18 bytes about its type. */
-const columnsOf = (body: Buffer): string[] =>
-  [...body.toString('latin1', 2).matchAll(/([^\0]*)\0.{18}/gs)].map(([, name]) => name as string);
+/** Reads a description of rows. Each name is followed by 18 bytes, which include the type. */
+const columnsOf = (body: Buffer): Field[] =>
+  [...body.toString('latin1', 2).matchAll(/([^\0]*)\0.{6}(.{4}).{8}/gs)].map(([, name, type]) => ({
+    type: Buffer.from(type!, 'latin1').readInt32BE(),
+    isSecret: isCredentialName(name!),
+  }));
+
+const parametersOf = (body: Buffer): Field[] =>
+  Array.from({ length: body.readUInt16BE() }, (_, i) => ({ type: body.readInt32BE(2 + 4 * i) }));
 
 /** Frames the messages that start with a type and a length. */
 const typed =
@@ -43,9 +66,10 @@ export function postgresDecoder(exchanges: Exchanges): Decoder {
   const portals = new Map<string, string>();
   /** Requests in flight: simple queries, executions, and syncs. */
   const pending: string[] = [];
-  /** The SQL of the requests in flight, and the columns of each SQL text that returns a credential. */
+  /** The SQL of the requests in flight. */
   const running: string[] = [];
-  const secretColumns = new Map<string, readonly boolean[]>();
+  /** The server's descriptions of each SQL text. */
+  const [columns, parameterFields] = [new Map<string, Field[]>(), new Map<string, Field[]>()];
   let latestSql = '';
   let rows: string[] = [];
   let results: string[] = [];
@@ -56,8 +80,9 @@ export function postgresDecoder(exchanges: Exchanges): Decoder {
     if (type === 'P') statements.set(name, second);
     else if (type === 'B') {
       const formatsAt = Buffer.byteLength(name + second) + 2;
-      const parameters = valuesAt(body, formatsAt + 2 + 2 * body.readUInt16BE(formatsAt));
-      portals.set(name, statementText(statements.get(second) ?? second, parameters));
+      const sql = statements.get(second) ?? second;
+      const parameters = valuesAt(body, formatsAt + 2 + 2 * body.readUInt16BE(formatsAt), parameterFields.get(sql));
+      portals.set(name, statementText(sql, parameters));
     } else if (type === 'Q' || type === 'E')
       exchanges.request(type === 'Q' ? statementText(name) : (portals.get(name) as string));
     if ('PBQ'.includes(type)) latestSql = type === 'Q' ? name : (statements.get(type === 'P' ? name : second) ?? '');
@@ -74,13 +99,10 @@ export function postgresDecoder(exchanges: Exchanges): Decoder {
     // A driver may have a prepared statement described only once, before it runs.
     const sql = running[0] ?? latestSql;
     if (type === 'K') exchanges.servedBy(body.readInt32BE(0));
-    else if (type === 'T') {
-      const isSecret = columnsOf(body).map(isCredentialName);
-      if (isSecret.includes(true)) secretColumns.set(sql, isSecret);
-    } else if (type === 'D' && rows.length <= rowsShownMax) {
-      const values = valuesAt(body, 0).map((value, i) => (secretColumns.get(sql)?.[i] ? secretMask : value));
-      rows.push(rows.length < rowsShownMax ? `(${values.join(', ')})` : '…');
-    }
+    else if (type === 'T') columns.set(sql, columnsOf(body));
+    else if (type === 't') parameterFields.set(sql, parametersOf(body));
+    else if (type === 'D' && rows.length <= rowsShownMax)
+      rows.push(rows.length < rowsShownMax ? `(${valuesAt(body, 0, columns.get(sql)).join(', ')})` : '…');
     // A command is complete, empty, suspended, or has failed.
     if ('CIsE'.includes(type)) {
       const fields = stringsOf(body);

@@ -45,6 +45,8 @@ export class Kernel implements Channel {
   readonly programs = new Map<number, Supervised>();
   /** Called after a step that has written to a log. */
   onLogged = (): void => {};
+  /** Observers that are called after each step. */
+  readonly afterStep = new Set<() => void>();
   readonly #supervisor: Supervisor;
   /** Owns the events of the steps. */
   readonly #owner: Incarnation;
@@ -135,6 +137,7 @@ export class Kernel implements Channel {
     this.#nextStepAt = Number.POSITIVE_INFINITY;
     if (this.#supervisor.hasQueuedCommands) this.wake();
     else if (next !== -1) this.#scheduleStep(Math.max(this.#owner.now, this.#worldTimeOf(next)));
+    for (const observe of this.afterStep) observe();
   }
 
   #worldTimeOf(monotonicNs: number): number {
