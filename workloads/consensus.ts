@@ -54,6 +54,9 @@ function recentKey(context: Context, count: number): number {
   return keys - context.stream(stream).below(Math.min(count, keys));
 }
 
+/** Returns the current key or the next, so that a learn races with the decision. */
+const undecidedKey = (context: Context): number => decisionsOf(context).keys + context.stream(stream).below(2);
+
 /** Returns a key with a recent unanswered proposal, or an older key. */
 function earlierKey(context: Context): number {
   const random = context.stream(stream);
@@ -71,7 +74,8 @@ function nextOp(context: Context): OpDraft {
   const random = context.stream(stream);
   const choice = decisionsOf(context).keys === 0 ? 0 : random.below(8);
   if (choice < 4) return proposeNext(context);
-  if (choice < 6) return { f: 'learn', key: recentKey(context, recentMax), value: null };
+  if (choice === 4) return { f: 'learn', key: undecidedKey(context), value: null };
+  if (choice === 5) return { f: 'learn', key: recentKey(context, recentMax), value: null };
   const key = earlierKey(context);
   return choice === 6 ? { f: 'learn', key, value: null } : { f: 'propose', key, value: ++decisionsOf(context).values };
 }

@@ -30,7 +30,7 @@ import {
 import { realTimeRotation, simulatedRotation, siteBudgets } from './presets.ts';
 import { chooseProgramRun } from './program-settings.ts';
 import { chooseRealRun, type RealSpace } from './real-settings.ts';
-import { chooseLongRun, chooseShortRun, crossover, type SearchSpace, withoutUnusedOptions } from './settings.ts';
+import { chooseLongRun, chooseShortRun, crossover, isShortRun, type SearchSpace, withoutUnusedOptions } from './settings.ts';
 import { type SiteCoverage, SiteFaults } from './site-faults.ts';
 
 const longRunsPerRound = 12;
@@ -44,13 +44,16 @@ const runsMinWithShort = 100;
 /** The size of the corpus of runs that reached new coverage. The oldest are dropped first. */
 const corpusSizeMax = 200;
 
+/** A round that adds less than this share to the coverage features has stalled. */
+const stalledGrowthMax = 0.01;
+
 /** Totals for an exploration so far. */
 export interface Progress {
   /** Completed rounds. */
   readonly rounds: number;
-  /** Runs in the any-order simulator. */
+  /** Runs in the any-order simulator, or brief timed runs if the target does not tolerate that. */
   readonly shortRuns: number;
-  /** Runs in the timed simulator, or in real time. */
+  /** The other runs, simulated or in real time. */
   readonly longRuns: number;
   /** Runs whose verdict was unknown. */
   readonly unknown: number;
@@ -101,6 +104,7 @@ export class Exploration {
   readonly errors: RunError[] = [];
   readonly #sites: SiteFaults | undefined;
   #planned = 0;
+  #isStalled = false;
   /** The number of jobs that have followed a preset for programs. */
   #presetJobs = 0;
   #recordingJobs = 0;
@@ -124,17 +128,17 @@ export class Exploration {
   /** The number of runs below which finding nothing means nothing. It is enough to try each preset once. */
   get runsMin(): number {
     if ('test' in this.#space) return realTimeRotation.length;
-    return includesShortRuns(this.#space) ? runsMinWithShort : longRunsPerRound;
+    return this.#space.hasShortRuns ? runsMinWithShort : longRunsPerRound;
   }
 
   /** Returns the jobs of the next round. Long and short runs alternate, so that even part of a round has both. */
   plan(): readonly Job[] {
-    const space = this.#space;
-    if ('test' in space) return this.#realJobs(space);
+    if ('test' in this.#space) return this.#realJobs(this.#space);
+    const space = { ...this.#space, isStalled: this.#isStalled && !this.#simulatesPrograms };
     const random = this.#random;
     return Array.from({ length: this.#breadth * longRunsPerRound }).flatMap(() => [
       this.#simulatesPrograms ? this.#programJob(space) : this.#job(() => chooseLongRun(random, space), false),
-      ...Array.from({ length: includesShortRuns(space) ? shortJobsPerLongRun : 0 }, () =>
+      ...Array.from({ length: space.hasShortRuns ? shortJobsPerLongRun : 0 }, () =>
         this.#job(() => chooseShortRun(random, space), true),
       ),
     ]);
@@ -188,7 +192,8 @@ export class Exploration {
   /** Chooses between the fresh spec and a spec derived from a promising earlier run. */
   #chooseSpec(fresh: TestSpec, isShort: boolean): TestSpec {
     const random = this.#random;
-    const isAlike = (spec: TestSpec): boolean => isShortRun(spec) === isShort;
+    const hasShortRuns = 'base' in this.#space && this.#space.hasShortRuns;
+    const isAlike = (spec: TestSpec): boolean => isShortRun(spec) === isShort || !hasShortRuns;
     const invisible = this.findings.filter(
       ({ violation, spec }) => !violation.isVisible && isAlike(spec) && spec.schedule === undefined,
     );
@@ -200,6 +205,7 @@ export class Exploration {
   /** Records the reports of a round, given in the order of its jobs. A round with a missing report is incomplete. */
   recordRound(jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): void {
     this.#progress = addReports(this.#progress, jobs, reports);
+    const featuresBefore = this.#features.size;
     reports.forEach((report, i) => {
       if (report === undefined) return;
       const { spec, recordsSites } = jobs[i] as Job;
@@ -221,6 +227,7 @@ export class Exploration {
         if (isEasier || isShorter(finding, known)) this.#findings.set(name, finding);
       }
     });
+    this.#isStalled = this.#features.size < featuresBefore * (1 + stalledGrowthMax);
   }
 
   /** Whether a finding depends on random faults, and a fault at an I/O site could replace them. */
@@ -258,10 +265,6 @@ export class Exploration {
   }
 }
 
-/** Short runs choose their own duration and faults, so they are skipped if the user fixed either. */
-const includesShortRuns = ({ anyOrder, fixed }: SearchSpace): boolean =>
-  anyOrder && !fixed.has('nemesis') && !fixed.has('timeLimitMs');
-
 /** Findings with the same name count as one. */
 function findingKeyOf({ spec, violation: { checker, kind } }: Finding, { faults }: JobReport): string {
   if (['invariants', 'nodes', errorsChecker].includes(checker)) return `${checker} ${kind}`;
@@ -276,12 +279,11 @@ function addReports(before: Progress, jobs: readonly Job[], reports: readonly (J
   if (reports.every((report) => report !== undefined)) total.rounds++;
   reports.forEach((report, i) => {
     if (report === undefined) return;
-    total[isShortRun((jobs[i] as Job).spec) ? 'shortRuns' : 'longRuns'] += report.runs;
+    const { spec, runs } = jobs[i] as Job;
+    total[runs > 1 || spec.nemesis.includes('any-order') ? 'shortRuns' : 'longRuns'] += report.runs;
     for (const counter of ['simulatedMs', 'unknown', 'limits', 'validWhole'] as const)
       total[counter] += report[counter];
     for (const [f, count] of Object.entries(report.faults)) total.faults[f] = (total.faults[f] ?? 0) + count;
   });
   return total;
 }
-
-const isShortRun = ({ nemesis }: TestSpec): boolean => nemesis.includes('any-order');

@@ -42,6 +42,10 @@ export interface SearchSpace {
   readonly defaultNemeses: readonly string[];
   /** Whether the any-order simulator can be used. */
   readonly anyOrder: boolean;
+  /** Whether the search makes short runs. They choose their own duration and faults, so the user must not have fixed those. */
+  readonly hasShortRuns: boolean;
+  /** Set if the latest round reached little new coverage. */
+  readonly isStalled?: boolean;
   /** The possible durations of any-order runs, in milliseconds. */
   readonly shortRunsMs: readonly number[];
   readonly tuningParameters: readonly TuningParameter[];
@@ -90,6 +94,8 @@ export function spaceOf(
     (each) => services.includes(each.service) && isSearched(each, system, base),
   );
   const checked = withGuarantees(offered, guarantees, setting);
+  const anyOrder = tolerated.some(({ name }) => name === 'any-order');
+  const chosenByShortRuns = ['nemesis', 'timeLimitMs', ...(anyOrder ? [] : ['nemesisIntervalMs', 'rate'])];
   return {
     base,
     fixed,
@@ -100,7 +106,8 @@ export function spaceOf(
     hasPrimaries: system.kind === 'server' ? system.status !== undefined : system.kind === 'state-machine',
     nemeses: tolerated.filter(({ alone }) => !alone).map(({ name }) => name),
     defaultNemeses: tolerated.filter(({ isStandard }) => isStandard).map(({ name }) => name),
-    anyOrder: tolerated.some(({ name }) => name === 'any-order'),
+    anyOrder,
+    hasShortRuns: stateMachine !== undefined && !chosenByShortRuns.some((field) => fixed.has(field)),
     // Timed behaviour, such as lease expiry, needs longer runs. They stay cheap because most of the time passes without
     // steps.
     shortRunsMs: stateMachine?.trustsClocks ? [4000, 8000, 8000, 12_000] : [500, 1000, 1000, 2000],
@@ -127,6 +134,8 @@ function withGuarantees(
 const appliesToTarget = (nemesis: Nemesis, setting: Setting): boolean =>
   unlessRejected(() => nemesis.create(setting)) !== undefined;
 
+const longRunMsMin = 5000;
+
 /**
  * Chooses the settings of a timed run with up to a minute of load. Every run has several hundred ops and a similar
  * number of faults. The fault interval ranges from so short that faults overlap to so long that the cluster settles
@@ -137,13 +146,13 @@ export function chooseLongRun(random: Random, space: SearchSpace): TestSpec {
   const { base, fixed } = space;
   const randomIntervalMs = random.pick([100, 200, 500, 1000, 1000, 2000, 2000, 5000, 10_000]);
   const intervalMs = fixed.has('nemesisIntervalMs') ? base.nemesisIntervalMs : randomIntervalMs;
-  const longEnoughMs = Math.min(60_000, Math.max(5000, intervalMs * random.pick([10, 20])));
+  const longEnoughMs = Math.min(60_000, Math.max(longRunMsMin, intervalMs * random.pick([10, 20])));
   const timeLimitMs = fixed.has('timeLimitMs') ? base.timeLimitMs : longEnoughMs;
   const nemesisIntervalMs = Math.min(intervalMs, Math.ceil(timeLimitMs / 4));
   return chooseSpec(random, space, {
     nodes,
     concurrency: nodes * random.pick([1, 2, 2]),
-    rate: Math.round((random.pick([300, 600, 1200]) * 1000) / Math.min(60_000, Math.max(5000, timeLimitMs))),
+    rate: Math.round((random.pick([300, 600, 1200]) * 1000) / Math.min(60_000, Math.max(longRunMsMin, timeLimitMs))),
     timeLimitMs,
     opTimeoutMs: random.pick([500, 1000, 5000]),
     nemesisIntervalMs,
@@ -162,6 +171,7 @@ function withFailover(random: Random, { nemeses }: SearchSpace, chosen: readonly
  * much as a thousand steps. Several clients per node let even an isolated node make progress.
  */
 export function chooseShortRun(random: Random, space: SearchSpace): TestSpec {
+  if (!space.anyOrder) return chooseShortTimedRun(random, space);
   const nodes = chooseNodes(random, space, [3, 3, 3, 3, 3, 3, 2, 4, 5, 5]);
   const timeLimitMs = random.pick(space.shortRunsMs);
   const spec = chooseSpec(random, space, {
@@ -178,8 +188,32 @@ export function chooseShortRun(random: Random, space: SearchSpace): TestSpec {
   return hasOneKey ? withDefaultOptions(spec, { keyCount: 1 }) : spec;
 }
 
-export function chooseNodes(random: Random, { base, fixed, sizes }: SearchSpace, preferred: readonly number[]): number {
-  const supported = preferred.filter((size) => sizes?.includes(size) ?? true);
+/**
+ * Chooses a short run for a target that does not tolerate any-order. Its faults follow each other within a few round trips, so
+ * that nodes fail and return while the messages of one op are in flight.
+ */
+function chooseShortTimedRun(random: Random, space: SearchSpace): TestSpec {
+  const nodes = chooseNodes(random, space, [2, 3, 3, 3, 4]);
+  const nemesis = [...new Set([...chooseFaults(random, space), ...chooseFaults(random, space)])];
+  return chooseSpec(random, space, {
+    nodes,
+    concurrency: nodes * random.pick([2, 4, 8]),
+    rate: random.pick([100, 200, 400]),
+    timeLimitMs: random.pick([1000, 2000]),
+    opTimeoutMs: random.pick([200, 1000]),
+    nemesisIntervalMs: random.pick([5, 10, 20, 50]),
+    nemesis,
+  });
+}
+
+/** Whether a run of a search that has short runs is one of them. */
+export const isShortRun = ({ nemesis, timeLimitMs }: TestSpec): boolean =>
+  nemesis.includes('any-order') || timeLimitMs < longRunMsMin;
+
+/** A stalled search uses five nodes more often, because their majorities overlap in ways that those of three cannot. */
+export function chooseNodes(random: Random, space: SearchSpace, preferred: readonly number[]): number {
+  const { base, fixed, sizes, isStalled } = space;
+  const supported = [...preferred, ...(isStalled ? [5, 5, 5] : [])].filter((size) => sizes?.includes(size) ?? true);
   const size = random.pick(supported.length > 0 ? supported : (sizes as readonly number[]));
   return fixed.has('nodes') ? base.nodes : size;
 }

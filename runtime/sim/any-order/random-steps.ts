@@ -109,6 +109,10 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
   #electionTimers = 0;
   /** Whether any node has been a primary. In some protocols none ever is. */
   #hasPrimaries = false;
+  /** The last two nodes that were primaries, the latest first. */
+  #primaries: readonly string[] = [];
+  /** The node whose timers fire first until the group has a primary. */
+  #favourite: string | undefined;
   #step = 0;
   #replies = 0;
   /** The node to query in the next step. A schedule could not order several ops and replies within one step. */
@@ -232,6 +236,10 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     const random = this.#random;
     const isPrimary = this.#cluster.isPrimary(node);
     this.#hasPrimaries ||= isPrimary;
+    if (isPrimary && node !== this.#primaries[0]) {
+      this.#primaries = [node, ...this.#primaries.slice(0, 1)];
+      this.#favourite = undefined;
+    }
     const isNewRole = trigger === this.#cluster.node(node).role;
     const mayMisread = isNewRole
       ? isPrimary || random.chance(1, 10)
@@ -285,6 +293,10 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
         if (lastMessages === 'arrive') for (const other of others) this.#deliverLink(id, other);
         break;
       }
+      case 'former-primary':
+        this.#inject('isolate', id);
+        this.#favourite = this.#primaries.find((other) => other !== id);
+        break;
       case 'minority':
       case 'majority':
         this.#group = [id, ...others.slice(0, fault === 'majority' ? half : Math.max(0, half - 1))];
@@ -490,7 +502,10 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
       this.#wait();
       return;
     }
-    const timer = this.#timers.next(this.#group.map((id) => this.#cluster.node(id)));
+    const favourite = this.#favourite;
+    // The others must time out too, or they may stay loyal to their primary.
+    const isFavoured = favourite !== undefined && isAmong(this.#group, favourite) && this.#random.chance(2, 3);
+    const timer = this.#timers.next((isFavoured ? [favourite] : this.#group).map((id) => this.#cluster.node(id)));
     if (timer !== undefined) this.#cluster.fire(timer.node, timer.name);
   }
 
