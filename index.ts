@@ -61,6 +61,7 @@ export { type RunManyOptions, runMany } from './engine/runs/run-many.ts';
 export type { RunsResults } from './engine/runs/runs-results.ts';
 export { type ScorecardOptions, scorecard } from './engine/runs/scorecard.ts';
 export type { ShardResults } from './engine/runs/shard.ts';
+export type { NearMiss } from './explore/search/near-misses.ts';
 export type { HitRate } from './explore/shrink/shrink-by-repetition.ts';
 export { BadInput, type BadInputCode } from './harness/diagnostics/bad-input.ts';
 export type { Fault, FaultName } from './harness/fault.ts';

@@ -1,5 +1,5 @@
 /** Tests `explore`, `replay`, and `shrink` on a server that runs as a local process. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { expectExit } from './testing/enough-time.ts';
@@ -15,7 +15,7 @@ writeFileSync(
   `import { defineConfig, defineTarget, HttpClient } from 'ftest';
   const server = \`const all = []; let adds = 0;
     require('http').createServer(({ url }, response) => {
-      if (url !== '/' && ++adds !== 3) all.push(Number(url.slice(1)));
+      if (url !== '/' && (++adds !== 3 || process.env.IS_FIXED)) all.push(Number(url.slice(1)));
       response.end(JSON.stringify(url === '/' ? all : null));
     }).listen(process.env.PORT, () => console.log('ready to lose data'));\`;
   const target = (name, program) => defineTarget({
@@ -29,7 +29,8 @@ writeFileSync(
       } };
     } },
   });
-  export default defineConfig({ targets: [target('lossy', server), target('broken', 'console.log("no licence"); process.exit(3)')] });`,
+  export default defineConfig({ targets: [target('lossy', server), target('correct', server.replace('!== 3', '')),
+    target('broken', 'console.log("no licence"); process.exit(3)')] });`,
 );
 
 test('explore stores the failing run, and replay and shrink repeat it', async () => {
@@ -56,9 +57,24 @@ test('explore stores the failing run, and replay and shrink repeat it', async ()
   expect(runs).toBe(2);
   expect(hits).toBeGreaterThan(0);
 
+  mkdirSync(join(cwd, 'fixed'));
+  writeFileSync(join(cwd, 'fixed/node'), `#!/bin/sh\nIS_FIXED=1 exec '${process.execPath}' "$@"`, { mode: 0o755 });
+  expectExit(await ftest('replay', shrunk.store, '--runs', '1', '--program-dir', 'fixed'), 0);
+  for (const path of [shrunk.store, schedule]) expectExit(await ftest('replay', path, '--program-dir', 'missing'), 254);
+
   const again = await ftest('shrink', shrunk.store, '--for', '0.5', '--no-report', '--json');
   expectExit(again, 1);
   expect(JSON.parse(again.stdout).hitRate.runs).toBeLessThanOrEqual(1);
+});
+
+test('explore stores and lists a run whose verdict is unknown', async () => {
+  // A run whose trigger never fires is unknown.
+  const idle = ['--workload', 'set', '--time-limit', '0.2', '--nemesis', 'pause', '--pause', 'log:never'];
+  const { stdout, stderr } = await ftest('explore', 'correct', ...idle, '--rounds', '1', '--no-report', '--json');
+  const [{ kind, store }] = JSON.parse(stdout).nearMisses;
+  expect(kind).toBe('unknown');
+  expect(stderr).toContain(store);
+  expect(JSON.parse(readFileSync(join(cwd, store, 'results.json'), 'utf8')).valid).toBe('unknown');
 });
 
 test('explore ends with the error of a target that cannot start', async () => {

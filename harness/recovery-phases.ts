@@ -23,7 +23,13 @@ import {
 import type { Generator } from './generators/generator.ts';
 import { rewrap } from './generators/ops.ts';
 import { specOptions } from './options/spec-options.ts';
-import { type BacklogLimits, untilConverged, untilRoundsAgree, whileBacklogShrinks } from './settling.ts';
+import {
+  type BacklogLimits,
+  keepingEvents,
+  untilConverged,
+  untilRoundsAgree,
+  whileBacklogShrinks,
+} from './settling.ts';
 import { nodeIdsOf, type TestSpec } from './spec.ts';
 import { recoveryMsOf } from './systems/container-system.ts';
 import type { RegisteredSystem, TestedSystem } from './systems/target-kind.ts';
@@ -66,9 +72,10 @@ export function withRecovery(
 ): Generator {
   const ending = (limits: RecoveryLimits) => recoveryPhases(spec, system, workload, limits);
   if (!hasFixedLimits(spec, system)) {
-    return afterLoad(phases(...before, phase('recovery')), (load) =>
+    const run = afterLoad(phases(...before, phase('recovery')), (load) =>
       phases(...ending(limitsAfter(spec, system)(load))),
     );
+    return firstPauseMs(spec, system) === undefined ? run : keepingEvents(run);
   }
   // Simulated time does not depend on the size of the data.
   const [recoveryMs, timeoutMs] = [recoveryMsOf(system), spec.opTimeoutMs];
@@ -83,10 +90,12 @@ export function withRecovery(
 function recoveryPhases(
   spec: TestSpec,
   system: RegisteredSystem,
-  { probes, finalReads, backlog }: WorkloadParts,
+  { probes, finalReads, backlog, checkers }: WorkloadParts,
   { recoveryMs, scanRecoveryMs, probeTimeoutMs, scanTimeoutMs }: RecoveryLimits,
 ): readonly Generator[] {
   const pauseMs = pauseBetweenRoundsMs(spec, system);
+  const shortMs = firstPauseMs(spec, system);
+  const haste = shortMs === undefined ? undefined : { pauseMs: shortMs, checkers };
   // Three rounds must fit, because the first often precedes the end of the system's work.
   const settleWithinMs = specOptions(spec).settleTimeoutMs ?? Math.max(scanRecoveryMs, 2 * (pauseMs ?? 0));
   const withTimeout = (timeoutMs: number, generator: Generator): Generator =>
@@ -106,7 +115,7 @@ function recoveryPhases(
     const round = timeLimit(scanRecoveryMs + probeTimeoutMs, clients(withTimeout(scanTimeoutMs, finalReads)));
     if (backlog !== undefined)
       return sequence(phase('final-reads'), whileBacklogShrinks(round, backlog, backlogLimitsOf(spec, system)));
-    const rounds = betweenRoundsMs === undefined ? round : untilRoundsAgree(round, withinMs, betweenRoundsMs);
+    const rounds = betweenRoundsMs === undefined ? round : untilRoundsAgree(round, withinMs, betweenRoundsMs, haste);
     return sequence(phase('final-reads'), rounds);
   };
   const probePhase = timeLimit((hasScans ? scanRecoveryMs : recoveryMs) + probeTimeoutMs, clients(probing));
@@ -132,6 +141,15 @@ export function backlogLimitsOf(spec: TestSpec, system: TestedSystem): BacklogLi
 export function pauseBetweenRoundsMs(spec: TestSpec, system: TestedSystem): number | undefined {
   if (system.kind === 'program' || reportsConvergence(spec, system)) return undefined;
   return specOptions(spec).settleMs ?? recoveryMsOf(system) / 2;
+}
+
+/** Returns the first pause between rounds if the pauses start short. Other checks than the workload's may need the full wait. */
+function firstPauseMs(spec: TestSpec, system: TestedSystem): number | undefined {
+  const { failoverMs, settleMs, audit } = specOptions(spec);
+  const hasOtherChecks =
+    audit !== undefined || (system.kind === 'server' && (system.digests ?? system.stack) !== undefined);
+  if (failoverMs === undefined || settleMs !== undefined || hasOtherChecks) return undefined;
+  return pauseBetweenRoundsMs(spec, system) === undefined ? undefined : 2 * failoverMs;
 }
 
 /**

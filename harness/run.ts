@@ -2,7 +2,7 @@
 
 import { checkSafely, type Verdict } from '../checkers/checker.ts';
 import { noCommandCompleted } from '../checkers/properties/command-exits.ts';
-import { withDigests } from '../checkers/properties/convergence.ts';
+import { withDigests, withPositions } from '../checkers/properties/convergence.ts';
 import { type History, HistoryBuilder } from '../history/history.ts';
 import { encodeHistory } from '../history/jsonl.ts';
 import type { Op } from '../history/op.ts';
@@ -192,6 +192,7 @@ function checkRun(test: Test, history: History, execution: Execution, interrupte
   const invariants = checkInvariants(test, execution);
   if (invariants !== undefined) verdicts.invariants = invariants;
   if (execution.digests !== undefined) verdicts.convergence = withDigests(verdicts.convergence, execution.digests);
+  if (verdicts.recovery?.valid === false) verdicts.recovery = withPositions(verdicts.recovery, execution.digests ?? []);
   if (execution.assertions !== undefined) {
     const verdict = checkAssertions(execution.assertions);
     verdicts.assertions = verdict;

@@ -2,6 +2,8 @@
  * Waits for a system to converge after the heal. Earlier final reads could see state that is about to be discarded,
  * because a partitioned primary keeps serving until it learns that it was replaced.
  */
+import { type Checker, checkSafely } from '../checkers/checker.ts';
+import { History } from '../history/history.ts';
 import type { Op, Process } from '../history/op.ts';
 import { type Value, valueKey } from '../history/value.ts';
 import {
@@ -39,17 +41,48 @@ export function untilConverged(withinMs: number): Generator {
 /** The phase that is recorded if the final reads still disagree at the deadline. */
 export const notConverged = 'not-converged';
 
+/** Shortens the pauses between rounds. Two stale rounds may then agree, so the checkers decide whether that is enough. */
+export interface Haste {
+  /** The next pause. It doubles after each round. */
+  readonly pauseMs: number;
+  /** If one of them does not accept the history so far, the following pauses have their full length. */
+  readonly checkers: readonly Checker[];
+}
+
+/** Generators are immutable, so the events of a run are keyed by its cluster. */
+const pastEvents = new WeakMap<object, Op[]>();
+
+/** Keeps the events of the whole run, which rounds with `Haste` need. */
+export const keepingEvents = (generator: Generator): Generator => ({
+  quietUntil: generator.quietUntil,
+  op(context) {
+    const emission = generator.op(context);
+    return emission && rewrap(emission, keepingEvents);
+  },
+  update(context, event) {
+    if (!pastEvents.has(context.view)) pastEvents.set(context.view, []);
+    pastEvents.get(context.view)!.push(event);
+    return keepingEvents(generator.update(context, event));
+  },
+});
+
+function isValidSoFar({ view }: Context, { checkers }: Haste): boolean {
+  const history = History.from(pastEvents.get(view)!);
+  return checkers.every((checker) => checkSafely(checker, history).valid === true);
+}
+
 /**
  * Repeats the reads until all nodes agree and two consecutive rounds match. The last round is the one that is checked.
  * Rounds are `pauseMs` apart, because a partitioned primary may serve for many seconds before it learns that it was
  * replaced.
  */
-export function untilRoundsAgree(reads: Generator, withinMs: number, pauseMs = withinMs / 2): Generator {
+export function untilRoundsAgree(reads: Generator, withinMs: number, pauseMs = withinMs / 2, haste?: Haste): Generator {
   return new Rounds({
     reads,
     current: reads,
     withinNs: withinMs * 1e6,
     pauseMs,
+    haste,
     endNs: undefined,
     events: null,
     before: undefined,
@@ -94,6 +127,8 @@ interface State {
   readonly current: Generator;
   readonly withinNs: number;
   readonly pauseMs: number;
+  /** Undefined once a pause has had its full length. */
+  readonly haste: Haste | undefined;
   readonly endNs: number | undefined;
   readonly events: Events;
   /** The serialized result of the previous round. Undefined in the first round, or if the nodes disagreed. */
@@ -108,16 +143,19 @@ class Rounds implements Generator {
   }
 
   op(context: Context): Emission {
-    const { current, reads, withinNs, pauseMs, endNs = context.time + withinNs, events, before } = this.#state;
+    const { current, reads, withinNs, pauseMs, haste, endNs = context.time + withinNs, events, before } = this.#state;
     const emission = current.op(context);
     if (emission !== null) return rewrap(emission, (rest) => this.#with({ current: rest, endNs }));
     if (context.freeCount < context.threads.length) return ['pending', this];
     const serialized = serializeRound(events);
-    if (serialized !== undefined && serialized === before) return null;
-    if (context.time >= endNs) return phase(notConverged).op(context);
-    const pause = once({ type: 'sleep', process: 'nemesis', f: 'sleep', value: pauseMs });
+    const agrees = serialized !== undefined && serialized === before;
+    if (agrees && (haste === undefined || isValidSoFar(context, haste))) return null;
+    if (context.time >= endNs && haste === undefined) return phase(notConverged).op(context);
+    const isShort = haste !== undefined && !agrees && haste.pauseMs < pauseMs;
+    const pause = once({ type: 'sleep', process: 'nemesis', f: 'sleep', value: isShort ? haste.pauseMs : pauseMs });
+    const nextHaste = isShort ? { ...haste, pauseMs: 2 * haste.pauseMs } : undefined;
     const next = sequence(pause, synchronize(reads));
-    return this.#with({ current: next, endNs, events: null, before: serialized }).op(context);
+    return this.#with({ current: next, haste: nextHaste, endNs, events: null, before: serialized }).op(context);
   }
 
   update(context: Context, event: Op): Generator {

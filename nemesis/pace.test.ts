@@ -8,9 +8,16 @@ import { nemeses } from './index.ts';
 const names = ['partition', 'kill', 'pause'];
 
 /** Runs paced nemeses against a cluster that serves nothing during a fault and for `recoveryS` after it. */
-function faultsOf(seed: number, recoveryS: number, timeLimitMs = 60_000) {
+function faultsOf(seed: number, recoveryS: number, timeLimitMs = 60_000, options = {}) {
   const nemesisIntervalMs = defaultNemesisIntervalMs(timeLimitMs);
-  const spec = { ...defaultSpec('x', 'x', seed, 3), nemesis: names, timeLimitMs, nemesisIntervalMs, paced: true };
+  const spec = {
+    ...defaultSpec('x', 'x', seed, 3),
+    nemesis: names,
+    timeLimitMs,
+    nemesisIntervalMs,
+    paced: true,
+    options,
+  };
   const asked = names.map((name) => nemeses.get(name));
   const generators = asked.map((each) => nemesis(each.create({ spec, nodeIds: nodeIdsOf(spec) }).generator));
   const faults = [];
@@ -75,4 +82,11 @@ test('a nemesis gets its turn although it has no node to hit during the faults o
     },
   });
   expect(history.filter(({ f }) => f === 'pause').length).toBeGreaterThanOrEqual(4);
+});
+
+test('a short failover time gives more faults, which still wait for a slow recovery', () => {
+  const options = { failover: '0.3' };
+  expect(faultsOf(1, 0, 60_000, options).length).toBeGreaterThan(4 * faultsOf(1, 0).length);
+  const faults = faultsOf(1, 3, 60_000, options);
+  expect(faults.filter(({ servedBefore }) => servedBefore > 0).length).toBeGreaterThan(faults.length / 2);
 });

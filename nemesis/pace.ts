@@ -6,12 +6,16 @@
  * while it lasts, or right after it. No wait is unbounded, so a cluster that never recovers still gets every kind of fault.
  */
 import type { Context } from '../harness/generators/generator.ts';
+import { specOptions } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import { nsPerMs } from '../history/time-units.ts';
 import { hasMajority } from './node-selectors.ts';
 
-/** Durations, as percentages of the nemesis interval. */
+/** A known failover time replaces the nemesis interval with this multiple of itself, so that a fault outlasts it by a third. */
+const failoversPerInterval = 3;
+
+/** Durations, as percentages of the interval. */
 const faultPercentRange = [45, 60] as const;
 const calmPercentRange = [20, 40] as const;
 const recoveryWaitPercentMax = 100;
@@ -25,6 +29,7 @@ const paces = new WeakMap<object, Pace>();
 
 export class Pace {
   readonly #spec: TestSpec;
+  readonly #intervalMs: number;
   /** The nemeses that want to inject a fault and have a node to hit. */
   readonly #queue = new Set<string>();
   /** The time of each nemesis's latest turn. */
@@ -40,6 +45,11 @@ export class Pace {
 
   private constructor(spec: TestSpec) {
     this.#spec = spec;
+    const { failoverMs } = specOptions(spec);
+    this.#intervalMs =
+      failoverMs === undefined
+        ? spec.nemesisIntervalMs
+        : Math.min(failoversPerInterval * failoverMs, spec.timeLimitMs / 2);
     this.#calmNs = this.#percentToNs(calmPercentRange[0]);
   }
 
@@ -97,17 +107,19 @@ export class Pace {
 
   /** The time at which the next fault strikes even if the cluster has not recovered. */
   #deadline(): number {
+    // A restart may take much longer than a failover.
+    const patienceMs = Math.max(this.#intervalMs, this.#spec.nemesisIntervalMs);
     const deadline =
       this.#active.size === 0
-        ? this.#lastChange + this.#percentToNs(recoveryWaitPercentMax)
-        : this.#lastTurn + this.#percentToNs(turnPercentMax);
+        ? this.#lastChange + this.#percentToNs(recoveryWaitPercentMax, patienceMs)
+        : this.#lastTurn + this.#percentToNs(turnPercentMax, patienceMs);
     const withoutTurn = [...this.#queue].filter((name) => !this.#turns.has(name)).length;
     if (withoutTurn === 0) return deadline;
     const leftNs = firstTurnsShare * this.#spec.timeLimitMs * nsPerMs - this.#lastTurn;
     return Math.min(deadline, this.#lastTurn + leftNs / withoutTurn);
   }
 
-  #percentToNs(percent: number): number {
-    return Math.floor((this.#spec.nemesisIntervalMs * nsPerMs * percent) / 100);
+  #percentToNs(percent: number, ofMs = this.#intervalMs): number {
+    return Math.floor((ofMs * nsPerMs * percent) / 100);
   }
 }

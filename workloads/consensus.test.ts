@@ -26,7 +26,7 @@ describe('the workload', () => {
   const asked = invocations(load);
   const proposals = asked.filter(({ f }) => f === 'propose');
   const last = invocations(final);
-  const keys = Math.max(...asked.map(({ key }) => key as number));
+  const keys = Math.max(...proposals.map(({ key }) => key as number));
 
   test('proposes each value once, with several proposals per key from several nodes', () => {
     expect(new Set(proposals.map(({ value }) => value)).size).toBe(proposals.length);
@@ -39,14 +39,19 @@ describe('the workload', () => {
     expect(nodes.filter((count) => count === 3).length).toBeGreaterThan(keys / 2);
   });
 
+  test('learns some keys before their first proposal', () => {
+    const firstOps = new Map(asked.toReversed().map(({ key, f }) => [key, f]));
+    expect(new Set(firstOps.values())).toEqual(new Set(['propose', 'learn']));
+  });
+
   test('proposes for the current key in half of its ops, and otherwise learns or revisits earlier keys', () => {
     const { length } = asked;
     let newest = 0;
     let earlier = 0;
-    for (const { f, key } of asked) {
+    for (const { key } of proposals) {
       const isEarlier = (key as number) < newest;
       newest = Math.max(newest, key as number);
-      if (f === 'propose' && isEarlier) earlier++;
+      if (isEarlier) earlier++;
     }
     expect(proposals.length / length).toBeCloseTo(5 / 8, 1);
     expect(earlier / length).toBeCloseTo(1 / 8, 1);
@@ -74,7 +79,10 @@ describe('the workload', () => {
 
   test('accepts a correct history', () => {
     const [checker] = partsOf('consensus').checkers;
-    expect(checker!.check(History.from([...load, ...final]))).toMatchObject({ valid: true, keys });
+    expect(checker!.check(History.from([...load, ...final]))).toMatchObject({
+      valid: true,
+      keys: new Set(asked.map(({ key }) => key)).size,
+    });
   });
 
   test('gives each probe a unique key', () => {

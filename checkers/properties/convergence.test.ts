@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { History } from '../../history/history.ts';
-import { checkConvergence, withDigests } from './convergence.ts';
+import { checkConvergence, withDigests, withPositions } from './convergence.ts';
 
 const nemesis = (f, value, error?) =>
   [{}, { error }].map((end) => ({ process: 'nemesis', type: 'info', f, value, ...end }));
@@ -83,4 +83,14 @@ test('digests are compared only at the same position', () => {
   expect(compare('1a 2b 2b')).toEqual({ valid: true, comparedDigests: 2 });
   expect(compare('2a 2b 2b 1a')).toMatchObject({ ...diverged, comparedDigests: 3 });
   expect(withDigests(check(adds, sets('1 12 12')), [])).toMatchObject(diverged);
+});
+
+test('a failed recovery names the node whose position differs', () => {
+  const reasonAt = (...all) =>
+    withPositions(
+      { valid: false, reason: 'late' },
+      all.map((index, i) => ({ node: `n${i + 1}`, position: `index ${index}` })),
+    ).reason;
+  expect(reasonAt(9, 4, 9)).toContain('n2 at index 4, and n1, n3 at index 9');
+  expect(reasonAt(9, 9, 9)).toBe('late');
 });

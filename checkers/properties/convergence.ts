@@ -178,3 +178,11 @@ const nodesOf = (items: readonly { readonly node: string }[]): string[] =>
 const groupsOf = <Item>(items: readonly Item[], nameOfGroup: (item: Item) => string): Item[][] => [
   ...groupBy(items, nameOfGroup).values(),
 ];
+
+/** Adds the replicas' positions to the reason of a failed recovery if they differ, which shows the node that stayed behind. */
+export function withPositions(recovery: Verdict, digests: readonly ReplicaDigest[]): Verdict {
+  const groups = groupsOf(digests, ({ position }) => position).sort((a, b) => a.length - b.length);
+  if (groups.length < 2) return recovery;
+  const positions = groups.map((group) => `${group.map(({ node }) => node).join(', ')} at ${group[0]!.position}`);
+  return { ...recovery, reason: `${recovery.reason}; the run ended with ${positions.join(', and ')}` };
+}

@@ -66,6 +66,7 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
     transcript.write(describeCodeCoverage(results.unreachedCode));
     transcript.write(describeSites(results));
   }
+  transcript.write(describeNearMisses(results));
   transcript.write(describeErrors(results));
   if (options.json) printJson(results);
   const code = exitCodeOf(valid);
@@ -88,6 +89,12 @@ const describeCoveragePoints = (
   ]
     .map((line) => `${displayText(line)}\n`)
     .join('');
+
+function describeNearMisses({ nearMisses }: ExploreResults): string {
+  if (nearMisses === undefined) return '';
+  const rows = nearMisses.map(({ reason, store }) => `  ${displayText(reason)}\n    ${store}\n`);
+  return `These runs are not findings, but were stored because they came close:\n${rows.join('')}`;
+}
 
 /** Lists the errors that are not findings themselves. */
 function describeErrors({ errorsWithoutFaults = [], findings }: ExploreResults): string {

@@ -4,6 +4,7 @@ import type { Validity } from '../../checkers/checker.ts';
 import type { UnreachedCode } from '../../explore/search/code-coverage.ts';
 import type { Progress } from '../../explore/search/exploration.ts';
 import type { InconclusiveRun } from '../../explore/search/job.ts';
+import type { NearMiss } from '../../explore/search/near-misses.ts';
 import { runErrorChecker } from '../../explore/search/real-job.ts';
 import type { SiteCoverage } from '../../explore/search/site-faults.ts';
 import type { Violation } from '../../explore/search/violation.ts';
@@ -48,6 +49,8 @@ export interface ExploreResults {
   readonly sites?: readonly SiteCoverage[];
   /** For each checker, the first run that was unknown or showed a known limitation. */
   readonly doubts: readonly (Omit<InconclusiveRun, 'spec'> & { readonly reproduce: string })[];
+  /** In real time, up to three stored runs of each kind that came close to a violation. Absent if there is none. */
+  readonly nearMisses?: readonly NearMiss[];
   /** For each kind of error that a client threw before any fault, the first run that had it. Absent if there is none. */
   readonly errorsWithoutFaults?: readonly (ErrorWithoutFault & { readonly reproduce: string })[];
   /** The workloads of the target's services that the search left out. Absent if there is none. */

@@ -81,9 +81,13 @@ export async function explore<State, Config, B extends Body, D extends Descripti
       const message = `abandoned a run that did not end; to reproduce it: ${repeated}`;
       session.emit({ type: 'notice', message });
     }
+    const nearMisses = (await mode.storeNearMisses?.()) ?? [];
     const findings = await shrinkFindings(search, mode, options, session);
-    const results = resultsOf(search, findings, prepared, session.signal);
-    return skipped.length === 0 ? results : { ...results, skippedWorkloads: skipped };
+    return {
+      ...resultsOf(search, findings, prepared, session.signal),
+      ...(nearMisses.length > 0 && { nearMisses }),
+      ...(skipped.length > 0 && { skippedWorkloads: skipped }),
+    };
   } finally {
     await Promise.all([...new Set([mode.workers, searchers])].map((pool) => pool.close()));
   }

@@ -2,7 +2,9 @@
 import type { Finding } from '../../explore/search/job.ts';
 import { failureOf } from '../../explore/search/real-job.ts';
 import { isSameViolation, type Violation } from '../../explore/search/violation.ts';
-import { type Repeater, shrinkByRepetition } from '../../explore/shrink/shrink-by-repetition.ts';
+import { lacksTime, type Repeater, shrinkByRepetition } from '../../explore/shrink/shrink-by-repetition.ts';
+import { errorsChecker } from '../../harness/errors-without-faults.ts';
+import { timingCheckers } from '../../harness/load.ts';
 import { reproduceCommand } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { plural } from '../../history/display.ts';
@@ -17,9 +19,9 @@ import { type ShrunkFinding, storeSchedule } from './shrink-finding.ts';
 /** The default time limit for shrinking. */
 export const realShrinkMs = 300_000;
 
-/** Stores the recording of a finding as a run. */
+/** Stores the recording of a finding or a near miss as a run. */
 export function storeRecording(
-  { spec, recording }: Finding,
+  { spec, recording }: Pick<Finding, 'spec' | 'recording'>,
   options: StoreOptions,
   session: Session,
 ): Promise<TestedRun> {
@@ -42,28 +44,38 @@ export async function shrinkRealRun(
 ): Promise<ShrunkFinding> {
   const { signal, emit } = session;
   const endMs = performance.now() + forMs;
-  let isFailing = false;
-  let runMs = original.results.wallMs;
+  /** The number of consecutive runs without a verdict. */
+  let failures = 0;
+  /** The time of a run beyond its load. It is negative if several run at once. */
+  let overheadMs = Math.max(0, original.results.wallMs - original.spec.timeLimitMs);
+  const runMs = ({ timeLimitMs }: TestSpec): number => Math.max(timeLimitMs / pool.width, timeLimitMs + overheadMs);
   const repeater: Repeater = {
-    hasTimeFor: (runs) => !signal.aborted && !isFailing && performance.now() + runs * runMs < endMs,
+    hasTimeFor: (spec, runs) => !signal.aborted && failures < 2 && performance.now() + runs * runMs(spec) < endMs,
     async repeat(spec, runs) {
       const beganMs = performance.now();
       const job = { spec, runs: 1, before: 0, wanted: violation };
-      const reports = await repeatJob(pool, job, runs, signal, () => repeater.hasTimeFor(1));
+      const reports = await repeatJob(pool, job, runs, signal, () => repeater.hasTimeFor(spec, 1));
       const [failure] = reports.flatMap((report) => failureOf(report) ?? []);
       if (failure !== undefined) emit({ type: 'warning', message: `a run ended without a verdict: ${failure}` });
       const hits = reports
         .filter((report) => failureOf(report) === undefined)
         .map(({ findings }) => findings.find((each) => isSameHit(violation, each.violation)));
-      isFailing = hits.length === 0 && reports.length > 1;
+      failures = hits.length === 0 ? failures + reports.length : 0;
       if (hits.length === 0) return hits;
-      runMs = (performance.now() - beganMs) / hits.length;
+      overheadMs = (performance.now() - beganMs) / hits.length - spec.timeLimitMs;
       const message = `shrinking: ${describeSize(spec)}: reproduced in ${hits.filter(Boolean).length} of ${plural(hits.length, 'run')}`;
       if (!options.quiet) emit({ type: 'notice', message });
       return hits;
     },
   };
-  const { spec, hit, hitRate, isSmallest } = await shrinkByRepetition(scheduledTestOf(original), repeater);
+  const scheduled = scheduledTestOf(original);
+  const mayRaiseLoad = violation.isVisible && ![...timingCheckers, errorsChecker].includes(violation.checker);
+  if (!signal.aborted && lacksTime(scheduled, repeater, mayRaiseLoad)) {
+    const runS = Math.ceil(runMs(scheduled) / 1000);
+    const message = `no smaller test fits into ${forMs / 1000} s, because a run takes about ${runS} s: allow ${10 * runS} s or more for shrinking`;
+    emit({ type: 'warning', message });
+  }
+  const { spec, hit, hitRate, isSmallest } = await shrinkByRepetition(scheduled, repeater, mayRaiseLoad);
   const [scheduledSpec, schedule] = storeSchedule({ spec, violation: hit?.violation ?? violation }, options);
   const outcome =
     hit === undefined ? original : await storeRecording({ ...hit, spec: scheduledSpec }, options, session);
@@ -77,5 +89,5 @@ export async function shrinkRealRun(
 export const isSameHit = (wanted: Violation, found: Violation): boolean =>
   isSameViolation(wanted, found) && (wanted.isLimit === true || found.isLimit !== true);
 
-const describeSize = ({ schedule, timeLimitMs, concurrency }: TestSpec): string =>
-  `${plural(schedule?.faults.length ?? 0, 'schedule line')}, ${timeLimitMs / 1000} s, ${plural(concurrency, 'client')}`;
+const describeSize = ({ schedule, timeLimitMs, concurrency, rate }: TestSpec): string =>
+  `${plural(schedule?.faults.length ?? 0, 'schedule line')}, ${timeLimitMs / 1000} s, ${plural(concurrency, 'client')}, ${rate} ops/s`;

@@ -4,7 +4,7 @@
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { freemem, totalmem } from 'node:os';
+import { availableParallelism, freemem, totalmem } from 'node:os';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import type { Job, JobReport } from '../../explore/search/job.ts';
 import { failedJob, runRealJob } from '../../explore/search/real-job.ts';
@@ -25,15 +25,20 @@ const stopTimeoutMs = 60_000;
 
 export class RealRuns implements Searchers {
   readonly width: number;
+  readonly #waitsForIdle: boolean;
   readonly #localRegistry: Registry | undefined;
   readonly #running = new Set<Promise<unknown>>();
   #capacityQueue: Promise<void> = Promise.resolve();
   /** The first run is alone, because it builds the images that later runs reuse. */
   #hasEndedOnce = false;
 
-  /** With a `local` registry, which has parts that were passed by value, the runs are in this process, one at a time. */
-  constructor(width: number, local?: Registry) {
-    this.width = local === undefined ? width : 1;
+  /**
+   * @param width the number of runs at once. By default, there is up to one per core, as long as the machine is mostly idle.
+   * @param local a registry with parts that were passed by value. The runs are then in this process, one at a time.
+   */
+  constructor(width: number | undefined, local?: Registry) {
+    this.width = local === undefined ? (width ?? availableParallelism()) : 1;
+    this.#waitsForIdle = width === undefined;
     this.#localRegistry = local;
   }
 
@@ -67,14 +72,19 @@ export class RealRuns implements Searchers {
     await Promise.all(this.#running);
   }
 
+  get #hasRoom(): boolean {
+    return this.#hasEndedOnce && this.#running.size < this.width;
+  }
+
   async #awaitCapacity(): Promise<void> {
     // The previous caller starts its run first.
     await setImmediate();
     while (this.#running.size > 0) {
+      if (!this.#waitsForIdle && this.#hasRoom) return;
       const utilization = cpuMeter();
       const hasObservedFully = await Promise.race([...this.#running, sleep(observationMs, true, { ref: false })]);
       const isIdle = utilization() < cpuUtilizationMax && 1 - freemem() / totalmem() < memoryUtilizationMax;
-      if (hasObservedFully === true && isIdle && this.#hasEndedOnce && this.#running.size < this.width) return;
+      if (hasObservedFully === true && isIdle && this.#hasRoom) return;
     }
   }
 }

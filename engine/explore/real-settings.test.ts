@@ -30,6 +30,7 @@ test('varies every setting, and each run has a command that repeats it', async (
       field,
     ).toBeGreaterThan(2);
   }
+  expect(specs.filter(({ nemesis }) => nemesis.includes('operation')).length).toBeGreaterThan(10);
   const options = specs.flatMap((spec) => Object.entries(spec.options).map((pair) => pair.join('='))).join(' ');
   for (const part of ['target-option=', 'primaries', 'fsync:', 'log:']) expect(options).toContain(part);
   for (const spec of specs) {

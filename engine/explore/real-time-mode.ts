@@ -1,5 +1,6 @@
 /** `explore` in real time. */
-import { availableParallelism } from 'node:os';
+import { FailoverTimes } from '../../explore/search/failover-times.ts';
+import { type NearMiss, NearMisses } from '../../explore/search/near-misses.ts';
 import type { RealSpace } from '../../explore/search/real-settings.ts';
 import { checkFaults } from '../../harness/run.ts';
 import { SpecError } from '../../harness/spec.ts';
@@ -24,8 +25,10 @@ export async function realTimeMode(prepared: PreparedTest<'explore'>, session: S
   const queueRefusal = isQueued && (await import('../fleet/block.ts')).queueRefusalOf(spec);
   if (queueRefusal) throw SpecError.conflict(queueRefusal);
   const space = await realSpaceOf(prepared);
-  const workers = new RealRuns(options.workers ?? availableParallelism(), isLocal ? registry : undefined);
+  const workers = new RealRuns(options.workers, isLocal ? registry : undefined);
   const diskRefusal = test.system.kind === 'server' && space.runtime.refuses('lose-unfsynced', test.system);
+  const failoverTimes = new FailoverTimes(space.fixed);
+  const nearMisses = new NearMisses();
   return {
     spaceWithout(names) {
       const workloads = new Map([...space.registry.workloads].filter(([name]) => !names.includes(name)));
@@ -37,9 +40,24 @@ export async function realTimeMode(prepared: PreparedTest<'explore'>, session: S
       graceMs: isQueued ? queuedGraceMs : graceMs,
       reportsLateJobs: !isQueued,
       afterFinding: 'cancel-jobs',
+      feedback: {
+        adjust: (job) => failoverTimes.scale(job),
+        record(job, report) {
+          if (report.failoverMs !== undefined) failoverTimes.add(job.spec, report.failoverMs);
+          nearMisses.add(report);
+        },
+      },
     },
     queued: { breadth: 4, jobsPerBlock: 1 },
     workers,
+    async storeNearMisses() {
+      const stored: NearMiss[] = [];
+      for (const { kind, reason, ...run } of nearMisses.all) {
+        const { results } = await storeRecording(run, options, session);
+        stored.push({ kind, reason, store: results.store! });
+      }
+      return stored;
+    },
     async shrink(finding) {
       const run = await storeRecording(finding, options, session);
       const message = `found a violation of ${finding.violation.checker}, and stored the run in ${run.results.store}`;

@@ -1,5 +1,6 @@
 /** The parts of `explore` that differ between the simulator and real time. */
 import type { Finding } from '../../explore/search/job.ts';
+import type { NearMiss } from '../../explore/search/near-misses.ts';
 import type { RealSpace } from '../../explore/search/real-settings.ts';
 import type { SearchSpace } from '../../explore/search/settings.ts';
 import type { Searchers, SearchPolicy } from './search.ts';
@@ -15,6 +16,7 @@ export interface SearchMode {
   readonly queued: { readonly breadth: number; readonly jobsPerBlock: number };
   /** The workers on this machine. The caller must close them. */
   readonly workers: Searchers;
+  storeNearMisses?(): Promise<readonly NearMiss[]>;
   /** @param isFirst whether no other finding has been shown yet */
   shrink(finding: Finding, isFirst: boolean): Promise<ShrunkFinding>;
 }

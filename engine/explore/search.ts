@@ -21,8 +21,10 @@ export interface Searchers {
   close(): Promise<void>;
 }
 
-/** The rules for ending a search. */
+/** The rules for running and ending a search. */
 export interface SearchPolicy {
+  /** Adjusts each job to the runs before it, even within a round. Only a search in real time may do so. */
+  readonly feedback?: { adjust(job: Job): Job; record(job: Job, report: JobReport): void };
   /** The time limit for starting jobs, unless the user gave a number of rounds. */
   readonly forMs: number;
   /** How much longer the jobs in flight may run. */
@@ -142,9 +144,13 @@ export class Search {
     return reports;
   }
 
-  async #runJob(job: Job): Promise<JobReport | undefined> {
+  async #runJob(planned: Job): Promise<JobReport | undefined> {
+    const { feedback } = this.#policy;
+    const job = feedback?.adjust(planned) ?? planned;
     try {
-      return (await this.#workers.run({ job }, this.#signal)) as JobReport;
+      const report = (await this.#workers.run({ job }, this.#signal)) as JobReport;
+      feedback?.record(job, report);
+      return report;
     } catch (error) {
       if (!this.#signal.aborted) {
         this.#cancel.abort('unneeded');

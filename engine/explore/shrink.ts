@@ -66,7 +66,7 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
       results: { ...run.results!, store: run.path },
       history: await readHistory(run.historyPath),
     };
-    const pool = new RealRuns(availableParallelism(), isLocal ? registry : undefined);
+    const pool = new RealRuns(undefined, isLocal ? registry : undefined);
     const shrunk = await shrinkRealRun(
       original,
       realViolationOf(run.results!, true)!,

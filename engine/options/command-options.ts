@@ -158,7 +158,7 @@ export const commandOptions = {
     flags: '--workers <n>',
     type: types.integer('threads', 1, 256),
     group: 'Search',
-    help: 'the number of worker threads, or the most clusters that run at once (default: one per core)',
+    help: 'the number of worker threads, or of clusters that run at once (default: one per core; for clusters, only while the machine is mostly idle)',
     commands: ['explore', 'worker', 'check'],
     variants: {
       check: { group: 'Limits', help: 'the number of threads that check keys (default: one per core)' },

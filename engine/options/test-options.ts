@@ -277,8 +277,11 @@ const rows = {
     flags: '--program-dir <dir>',
     group: 'Target',
     help: "test the release that is installed in this folder: an installation's root, its bin folder, or a folder of jars",
-    commands: ['test', 'explore', 'scorecard', 'worker'],
-    variants: { worker: { help: 'the installation to use for tests that were started with --program-dir' } },
+    commands: ['test', 'explore', 'scorecard', 'worker', 'replay'],
+    variants: {
+      worker: { help: 'the installation to use for tests that were started with --program-dir' },
+      replay: { help: 'repeat the faults against the release in this folder, for example to check a fix' },
+    },
   },
   image: {
     flags: '--image <name>',
@@ -427,6 +430,13 @@ const rows = {
     help: 'the mean time between fault changes (default: 10, or a quarter of the time limit if that is less; real clusters then get time to recover between most faults)',
     commands: allTestCommands,
     isExplored: true,
+  },
+  failoverMs: {
+    flags: '--failover <s>',
+    group: 'Faults',
+    help: 'the time that a real cluster needs to fail over; paced faults and the pauses between final reads scale to it',
+    commands: ['test', 'explore'],
+    variants: { explore: { help: 'the time that a real cluster needs to fail over (default: measured)' } },
   },
   nemesisBudget: {
     flags: '--nemesis-budget <which>',

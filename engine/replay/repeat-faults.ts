@@ -1,5 +1,4 @@
 /** Repeats the faults of a test in real time, and counts the runs that show a violation. */
-import { availableParallelism } from 'node:os';
 import { failureOf } from '../../explore/search/real-job.ts';
 import type { Violation } from '../../explore/search/violation.ts';
 import { hitRateRuns } from '../../explore/shrink/shrink-by-repetition.ts';
@@ -25,7 +24,7 @@ export async function repeatFaults(
   runs = hitRateRuns,
 ): Promise<Reproduction> {
   const usesExistingCluster = capabilitiesOf(spec.runtime).hosts.includes('existing-cluster');
-  const pool = new RealRuns(usesExistingCluster ? 1 : availableParallelism(), isLocal ? registry : undefined);
+  const pool = new RealRuns(usesExistingCluster ? 1 : undefined, isLocal ? registry : undefined);
   const reports = await repeatJob(pool, { spec, runs: 1, before: 0, wanted: anyViolation }, runs, signal);
   signal.throwIfAborted();
   const withVerdict = reports.filter((report) => failureOf(report) === undefined);

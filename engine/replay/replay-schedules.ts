@@ -107,5 +107,9 @@ async function replayFile(
 }
 
 /** Prepares the test that a schedule file describes. */
-export const prepareSchedule = (file: string, config: string | undefined, parts: Parts = {}): Promise<Subject> =>
-  prepareTest('test', { schedule: file, config, loadsDefaultConfig: true }, {}, parts);
+export const prepareSchedule = (
+  file: string,
+  config: string | undefined,
+  parts: Parts = {},
+  programDir?: string,
+): Promise<Subject> => prepareTest('test', { schedule: file, config, programDir, loadsDefaultConfig: true }, {}, parts);

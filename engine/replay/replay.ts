@@ -2,13 +2,15 @@
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { realViolationOf } from '../../explore/search/real-job.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { withOptions } from '../../harness/options/spec-options.ts';
 import type { Journal, LoadedCode, Server } from '../../harness/ports.ts';
+import { resolveTest } from '../../harness/resolved-test.ts';
 import { debugging } from '../../harness/step-limit.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
@@ -61,6 +63,8 @@ export interface ReplayOptions<State, Config, B extends Body, D extends Descript
   readonly runs?: number | undefined;
   /** The client command, if the test has one. The stored command is never run. */
   readonly client?: string | undefined;
+  /** The folder of another release to test. The result then says whether the violation recurs, as for a schedule file. */
+  readonly programDir?: string | undefined;
   /** Whether to wait for a debugger, and stop at the last step before the violation. */
   readonly inspect?: boolean | undefined;
   /** The time in the trace at which `inspect` stops instead. */
@@ -79,25 +83,31 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const [session, { run: path, target, workload, nemesis, ...fields }] = splitControls(
     input as ReplayOptions<unknown, unknown, Body, Description>,
   );
-  const { config, runs, client, inspect, stopAtMs, port } = readOptions('replay', fields, ['run', 'target']);
+  const { config, runs, client, programDir, inspect, stopAtMs, port } = readOptions('replay', fields, [
+    'run',
+    'target',
+  ]);
   const parts = { target, workload, nemesis };
   const schedules = existsSync(requiredPath(path)) ? filesBelow(path, /\.ya?ml$/) : [];
   if (!inspect && (stopAtMs ?? port) !== undefined) throw BadInput.invalidValue('--stop-at and --port need --inspect');
   if (inspect && schedules.length > 0) throw notInspectable(path);
+  if (inspect && programDir !== undefined)
+    throw BadInput.conflict('--inspect repeats a run exactly: remove --program-dir');
   debugging.isOn = inspect === true;
   const withClient = (subject: Subject): Subject => ({ ...subject, spec: withGivenClient(subject.spec, client) });
   if (schedules.length > 0) {
     const files = schedules.map((file) => ({
       file,
-      prepare: () => prepareSchedule(file, config, parts).then(withClient),
+      prepare: () => prepareSchedule(file, config, parts, programDir).then(withClient),
     }));
     return replaySchedules(files, runs, session);
   }
   const { run, ...subject } = await openRun(path, config, parts, checkReplayable);
-  if (!capabilitiesOf(run.spec.runtime).deterministic) {
+  const isSimulated = capabilitiesOf(run.spec.runtime).deterministic;
+  if (!isSimulated || programDir !== undefined) {
     if (inspect) throw notInspectable(path);
     const original = run.results && realViolationOf(run.results, true);
-    const prepared = withClient(await withFaultsOf(run, subject));
+    const prepared = withRelease(withClient(isSimulated ? subject : await withFaultsOf(run, subject)), programDir);
     return replaySchedules([{ file: path, prepare: async () => prepared, original }], runs, session);
   }
   const { registry } = subject;
@@ -133,6 +143,14 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
         servers: { recorded: versionsOf(run.results.servers), replaying: versionsOf(servers) },
       }),
   };
+}
+
+/** Throws a SpecError if the target cannot be started from the folder. */
+function withRelease(subject: Subject, programDir: string | undefined): Subject {
+  if (programDir === undefined) return subject;
+  const spec = withOptions(subject.spec, { programDir: resolve(programDir) });
+  resolveTest(spec, subject.registry);
+  return { ...subject, spec };
 }
 
 const notInspectable = (path: string): BadInput =>

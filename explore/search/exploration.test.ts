@@ -49,3 +49,26 @@ test('a job ends early if most of its runs are unknown', async () => {
   };
   expect([await runsIf(true), await runsIf('unknown')]).toEqual([20, 2]);
 });
+
+test('a target that does not tolerate any-order gets short runs with the faults that it tolerates', () => {
+  const spec = defaultSpec('three-phase-commit', 'atomic-commit', 1, 3);
+  const space = spaceOf(spec, new Set(), registry.targets.get(spec.target), registry, () => false);
+  const short = new Exploration(space, 1).plan().filter(({ runs }) => runs > 1);
+  const nemeses = short.flatMap(({ spec }) => spec.nemesis);
+  expect(nemeses).toContain('kill');
+  for (const name of ['any-order', 'partition', 'pause']) expect(nemeses).not.toContain(name);
+});
+
+test('five nodes become more frequent when coverage stalls', () => {
+  const fivesWith = (featureOf) => {
+    const exploration = explorationOf();
+    const jobs = Array.from({ length: 12 }).flatMap(() => {
+      const round = exploration.plan();
+      const reportOf = (job) => ({ ...new Tally().sums(), runs: 1, coverageFeatures: [featureOf(job)], findings: [] });
+      exploration.recordRound(round, round.map(reportOf));
+      return round;
+    });
+    return jobs.filter(({ spec }) => spec.nodes === 5).length;
+  };
+  expect(fivesWith(() => 'same')).toBeGreaterThan(fivesWith(({ before }) => `new ${before}`));
+});

@@ -30,7 +30,14 @@ import {
 import { realTimeRotation, simulatedRotation, siteBudgets } from './presets.ts';
 import { chooseProgramRun } from './program-settings.ts';
 import { chooseRealRun, type RealSpace } from './real-settings.ts';
-import { chooseLongRun, chooseShortRun, crossover, isShortRun, type SearchSpace, withoutUnusedOptions } from './settings.ts';
+import {
+  chooseLongRun,
+  chooseShortRun,
+  crossover,
+  isShortRun,
+  type SearchSpace,
+  withoutUnusedOptions,
+} from './settings.ts';
 import { type SiteCoverage, SiteFaults } from './site-faults.ts';
 
 const longRunsPerRound = 12;

@@ -16,6 +16,7 @@ import { CoveredLines } from './code-coverage.ts';
 import { CoverageFeatures, Overlaps } from './coverage-features.ts';
 import { firstDifference, repeatOneIn, transcriptDifference } from './determinism.ts';
 import type { Progress } from './exploration.ts';
+import type { RecordedNearMiss } from './near-misses.ts';
 import { QuickRuns } from './quick-runs.ts';
 import type { Recording } from './real-job.ts';
 import { invariantViolationOf, isSameViolation, type Violation, violationOf } from './violation.ts';
@@ -30,6 +31,8 @@ export interface Job {
   readonly wanted?: Violation;
   /** Whether the report lists the I/O sites that the run visited. */
   readonly recordsSites?: boolean;
+  /** Set if the search has lowered the op timeout. A failure that depends on speed must recur with this one. */
+  readonly unscaledOpTimeoutMs?: number;
 }
 
 export interface Finding {
@@ -74,6 +77,10 @@ export interface JobReport extends Counts, Pick<Progress, 'faults' | 'versions'>
   /** Empty unless the nodes are Node.js programs. */
   readonly lines: LineCoverage;
   readonly sites?: readonly IoSite[];
+  /** These three are present only in real time. */
+  readonly failoverMs?: number | undefined;
+  readonly recoveryMs?: number | undefined;
+  readonly nearMiss?: RecordedNearMiss | undefined;
   /** The first finding of each checker. */
   readonly findings: readonly Finding[];
 }

@@ -4,6 +4,8 @@ import { readTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { defaultSpec } from '../../harness/spec.ts';
 import { History } from '../../history/history.ts';
 import { phraseOf } from './coverage-features.ts';
+import { FailoverTimes, failoverMsOf } from './failover-times.ts';
+import { NearMisses } from './near-misses.ts';
 import { realViolationOf, runRealJob } from './real-job.ts';
 import { withRecordedFaults } from './recorded-faults.ts';
 
@@ -97,6 +99,7 @@ describe('a job', () => {
       findings: [],
       unknown: 1,
       inconclusiveRuns: [{ checker: 'recovery' }],
+      nearMiss: { kind: 'not-repeated', recording: { results: { valid: false } } },
     });
   });
 
@@ -112,4 +115,68 @@ describe('a job', () => {
     const failed = await runRealJob({ spec, runs: 1, before: 0 }, () => Promise.reject(new Error('no space')));
     expect(failed).toMatchObject({ findings: [], unknown: 1, inconclusiveRuns: [{ reason: 'no space' }] });
   });
+});
+
+const job = { spec, runs: 1, before: 0 };
+
+function runWith(recovery) {
+  const rest = { expected: null, coveragePoints: {}, nodeChanges: [], faults: { kill: 1 }, simulatedMs: 1 };
+  return { history: historyOf(), results: { valid: recovery.valid, checkers: { recovery }, ...rest } };
+}
+
+describe('the failover time', () => {
+  const kill = { f: 'kill', nodes: ['n1'] };
+  const timesWith = (...fixed) => {
+    const times = new FailoverTimes(new Set(fixed));
+    times.add(spec, 1150);
+    return times;
+  };
+
+  test('runs from a fault to the next primary, and ignores transfers', () => {
+    const history = historyOf([1, kill], [4, { f: 'operate' }], [6, { f: 'operate' }]);
+    const changes = [0, 2.5, 4.1, 6.1].map((s, i) => ({ time: s * 1e9, node: `n${1 + (i % 3)}`, primary: true }));
+    expect(failoverMsOf(spec, history, changes)).toBe(1500);
+    const down = { time: 1.1e9, node: 'n1', primary: false };
+    expect(failoverMsOf(spec, historyOf([1, kill], [2.4, kill]), [changes[0], down, changes[1]])).toBe(1500);
+    expect(failoverMsOf(spec, history, changes.slice(0, 1))).toBeUndefined();
+  });
+
+  test('runs from a restart to the next successful op if there are no primaries', () => {
+    const faults = historyOf([1, kill], [4, { ...kill, f: 'start' }]).ops();
+    const read = ['invoke', 'ok'].map((type, i) => ({
+      index: 4 + i,
+      process: 0,
+      type,
+      f: 'read',
+      value: null,
+      time: 6e9,
+    }));
+    expect(failoverMsOf(spec, History.from([...faults, ...read]), [])).toBe(2000);
+  });
+
+  test('scales most later runs, but no setting that the user gave', () => {
+    expect(new FailoverTimes(new Set()).scale(job)).toEqual(job);
+    expect(timesWith().scale(job).spec).toEqual({ ...spec, opTimeoutMs: 1200, options: { failover: '1.2' } });
+    expect(timesWith().scale({ ...job, before: 4 }).spec).toEqual(spec);
+    expect(timesWith('opTimeoutMs').scale(job).spec.opTimeoutMs).toBe(spec.opTimeoutMs);
+    expect(timesWith('failoverMs').scale(job)).toEqual(job);
+  });
+
+  test('does not cause a finding through its lower op timeout', async () => {
+    const perform = async ({ opTimeoutMs }) => runWith({ valid: opTimeoutMs === spec.opTimeoutMs });
+    const report = await runRealJob(timesWith().scale(job), perform);
+    expect(report).toMatchObject({ findings: [], nearMiss: { kind: 'not-repeated' } });
+  });
+});
+
+test.each([
+  [[3000, 27_600, 2500, 6000, 3100], ['slow-recovery']],
+  [[20_000, 27_600, 25_000], []],
+  [[10, 10, 900], []],
+  [[100, undefined], ['unknown']],
+])('recoveries of %j ms have the near misses %j', async (times, kinds) => {
+  const nearMisses = new NearMisses();
+  for (const ms of times)
+    nearMisses.add(await runRealJob(job, async () => runWith({ valid: ms ? true : 'unknown', convergedAfterMs: ms })));
+  expect(nearMisses.all.map(({ kind }) => kind)).toEqual(kinds);
 });

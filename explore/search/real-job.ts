@@ -11,7 +11,9 @@ import type { TestSpec } from '../../harness/spec.ts';
 import { displayText } from '../../history/display.ts';
 import { encodeHistory } from '../../history/jsonl.ts';
 import { Overlaps, phraseOf, phrasePrefix } from './coverage-features.ts';
+import { failoverMsOf } from './failover-times.ts';
 import { type Finding, type Job, type JobReport, startUpChecker, Tally } from './job.ts';
+import { recoveryMsOf, suspicionOf } from './near-misses.ts';
 import { withRecordedFaults } from './recorded-faults.ts';
 import { type Violation, violationOf } from './violation.ts';
 
@@ -28,7 +30,7 @@ type Perform = (spec: TestSpec, journal: Journal) => Promise<RunOutcome>;
 /** The number of log phrases and error kinds that one run can contribute. */
 const featuresMax = 500;
 
-/** How often a failure that depends on speed is repeated if the machine was saturated. */
+/** How often a failure that depends on speed is repeated before it is dismissed. */
 const confirmationsMax = 2;
 
 /** Stands in for the checker of a run that began and then ended in an error, as when a state machine throws. */
@@ -43,32 +45,42 @@ export function realViolationOf(results: Results, includeLimitations: boolean): 
 
 /**
  * Runs a job. With `wanted`, known limitations count as violations. Without it, a violation that depends on speed counts on
- * a saturated machine only if the same faults cause a violation again. An error makes the run inconclusive, unless it
- * comes from the test's definition.
+ * a saturated machine, or with a lowered op timeout, only if the same faults cause a violation again. An error makes the run
+ * inconclusive, unless it comes from the test's definition.
  */
-export async function runRealJob({ spec, wanted }: Job, perform: Perform): Promise<JobReport> {
+export async function runRealJob({ spec, wanted, unscaledOpTimeoutMs }: Job, perform: Perform): Promise<JobReport> {
   const tally = new Tally();
-  const report = (...findings: readonly Finding[]): JobReport => ({ runs: 1, ...tally.sums(), findings });
   const run = await attempt(spec, perform, wanted !== undefined);
   if ('inconclusiveRuns' in run) return run;
   const { results, history, finding } = run;
+  const times = { failoverMs: failoverMsOf(spec, history, results.nodeChanges), recoveryMs: recoveryMsOf(results) };
+  const report = (...findings: readonly Finding[]): JobReport => ({ runs: 1, ...tally.sums(), ...times, findings });
   tally.addFullRun(spec, results, run.features);
-  if (finding === undefined) return report();
-  const { checker, reason } = finding.violation;
-  if (wanted !== undefined || !timingCheckers.has(checker) || !isSaturated(results.load)) return report(finding);
-  const sameFaults = withRecordedFaults(spec, history, results.nodeChanges);
+  if (finding === undefined) {
+    const suspicion = wanted === undefined ? suspicionOf(results) : undefined;
+    return { ...report(), nearMiss: suspicion && { ...suspicion, spec, recording: run.record() } };
+  }
+  const { checker } = finding.violation;
+  const isScaled = unscaledOpTimeoutMs !== undefined;
+  const isDoubtful = timingCheckers.has(checker) && (isScaled || isSaturated(results.load));
+  if (wanted !== undefined || !isDoubtful) return report(finding);
+  const opTimeoutMs = unscaledOpTimeoutMs ?? spec.opTimeoutMs;
+  const sameFaults = { ...withRecordedFaults(spec, history, results.nodeChanges), opTimeoutMs };
   for (let i = 0; i < confirmationsMax; i++) {
     const rerun = await attempt(sameFaults, perform, false);
     if ('inconclusiveRuns' in rerun || rerun.finding === undefined) continue;
     return report(rerun.finding.violation.checker === checker ? finding : rerun.finding);
   }
-  tally.addInconclusive(spec, checker, `${reason}; it did not recur in ${confirmationsMax} more runs`);
-  return report();
+  const reason = `${finding.violation.reason}; it did not recur in ${confirmationsMax} more runs`;
+  tally.addInconclusive(spec, checker, reason);
+  const nearMiss = { kind: 'not-repeated', reason: `${checker}: ${reason}`, spec, recording: run.record() } as const;
+  return { ...report(), nearMiss };
 }
 
 interface Attempt extends RunOutcome {
   readonly features: readonly string[];
   readonly finding?: Finding;
+  record(): Recording;
 }
 
 /** Performs one run. Returns a report if it ended without a verdict. */
@@ -93,11 +105,11 @@ async function attempt(spec: TestSpec, perform: Perform, includeLimitations: boo
   };
   try {
     const { results, history } = await perform(spec, journal);
-    const run = { results, history, features: [...overlaps.coverageFeatures, ...features] };
+    const record = (): Recording => ({ results, history: [...encodeHistory(history)].join(''), logs });
+    const run = { results, history, record, features: [...overlaps.coverageFeatures, ...features] };
     const violation = realViolationOf(results, includeLimitations);
     if (violation === undefined) return run;
-    const recording = { results, history: [...encodeHistory(history)].join(''), logs };
-    return { ...run, finding: { spec, violation, recording } };
+    return { ...run, finding: { spec, violation, recording: record() } };
   } catch (error) {
     if (!(error instanceof Error) || isDefinitionFailure(error)) throw error;
     return failedJob(spec, error.message, hasBegun ? runErrorChecker : startUpChecker);

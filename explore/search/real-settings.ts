@@ -58,7 +58,7 @@ export function chooseRealRun(random: Random, space: RealSpace, run: number, fee
     options: withChosenOptions(spec, values, test.spec).options,
   });
 
-  const sizes = run === 0 ? [] : parent === undefined ? random.shuffle(preset.sizes) : [parent.nodes];
+  const sizes = run === 0 ? [] : parent === undefined ? chooseSizes(random, test, preset) : [parent.nodes];
   if (isResizable(test)) apply(sizes.map((nodes) => ({ nodes })));
   apply(
     (parent === undefined ? chooseWorkloads(random, space, preset) : [parent.workload]).map((workload) => ({
@@ -90,6 +90,9 @@ export function chooseRealRun(random: Random, space: RealSpace, run: number, fee
     if (spec.nemesis.length >= nemesisCount) break;
     if (!spec.nemesis.includes(name)) apply([{ nemesis: [...spec.nemesis, name] }], allows);
   }
+  // A target's own operations, such as snapshots and transfers of leadership, go wrong mostly during other faults.
+  if (spec.nemesis.length > 0 && !spec.nemesis.includes('operation') && random.chance(1, 2))
+    apply([{ nemesis: [...spec.nemesis, 'operation'] }], allows);
   const aims: OptionChoices = {
     ...preset.aims,
     ...(preset.usesTriggers && chooseTriggers(random, feedback.phrases)),
@@ -110,6 +113,14 @@ function presetOf(run: number, space: RealSpace): RealTimeBudget {
   return preset !== presets.powerFailures.realTime || preset.faults?.some(isPossible)
     ? preset
     : presets.fullRestarts.realTime;
+}
+
+/** Returns sizes in order of preference. Runs with random faults may have any size that the target declares. */
+function chooseSizes(random: Random, { system }: Test, { sizes, faults }: RealTimeBudget): readonly number[] {
+  const declared = (system.kind === 'server' && system.sizes) || [];
+  return faults === undefined
+    ? random.shuffle([...sizes, ...declared])
+    : [...random.shuffle(sizes), ...random.shuffle(declared)];
 }
 
 /** The nodes of roles and the named nodes of programs are part of the target's definition. */

@@ -194,16 +194,18 @@ export function chooseShortRun(random: Random, space: SearchSpace): TestSpec {
  */
 function chooseShortTimedRun(random: Random, space: SearchSpace): TestSpec {
   const nodes = chooseNodes(random, space, [2, 3, 3, 3, 4]);
-  const nemesis = [...new Set([...chooseFaults(random, space), ...chooseFaults(random, space)])];
-  return chooseSpec(random, space, {
+  const spec = chooseSpec(random, space, {
     nodes,
     concurrency: nodes * random.pick([2, 4, 8]),
-    rate: random.pick([100, 200, 400]),
-    timeLimitMs: random.pick([1000, 2000]),
+    rate: random.pick([200, 400]),
+    timeLimitMs: random.pick([300, 600]),
     opTimeoutMs: random.pick([200, 1000]),
-    nemesisIntervalMs: random.pick([5, 10, 20, 50]),
-    nemesis,
+    nemesisIntervalMs: random.pick([2, 5, 10, 30]),
+    nemesis: chooseFaults(random, space),
   });
+  // A run has time for only a dozen faults, so half of the runs aim all of theirs alike.
+  const kill = [random.pick(['one', 'primaries', 'majority', 'all'])];
+  return random.chance(1, 2) ? spec : withoutUnusedOptions(withChosenOptions(spec, { kill }, space.base));
 }
 
 /** Whether a run of a search that has short runs is one of them. */

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { randomStream } from '../../harness/random.ts';
 import { scheduledFaults } from '../../harness/schedule/scheduled-faults.ts';
 import { defaultSpec } from '../../harness/spec.ts';
-import { candidatesOf, shrinkByRepetition } from './shrink-by-repetition.ts';
+import { candidatesOf, lacksTime, shrinkByRepetition } from './shrink-by-repetition.ts';
 
 const specWith = (faults: readonly string[]) => ({
   ...defaultSpec('x', 'set', 1, 3),
@@ -26,20 +26,25 @@ const mixed = specWith([
 ]);
 
 /** Shrinks against a system that shows the violation with the given probability. */
-async function shrunk(spec, chanceOf, { seed = 1, runsMax = 1000 } = {}) {
+async function shrunk(spec, chanceOf, { seed = 1, runsMax = 1000, mayRaiseLoad = true } = {}) {
   const random = randomStream(seed, 'hits');
   let runs = 0;
-  const result = await shrinkByRepetition(spec, {
-    hasTimeFor: (more) => runs + more <= runsMax,
-    async repeat(each, count) {
-      // Throws if an entry is malformed or lies beyond the time limit.
-      scheduledFaults(each);
-      runs += count;
-      return Array.from({ length: count }, () =>
-        random.below(100) < 100 * chanceOf(each) ? { spec: each } : undefined,
-      );
+  const result = await shrinkByRepetition(
+    spec,
+    {
+      hasTimeFor: (_, more) => runs + more <= runsMax,
+      async repeat(each, wanted) {
+        const count = Math.min(wanted, runsMax - runs);
+        // Throws if an entry is malformed or lies beyond the time limit.
+        scheduledFaults(each);
+        runs += count;
+        return Array.from({ length: count }, () =>
+          random.below(100) < 100 * chanceOf(each) ? { spec: each } : undefined,
+        );
+      },
     },
-  });
+    mayRaiseLoad,
+  );
   return { ...result, runs };
 }
 
@@ -71,7 +76,7 @@ test('keeps enough faults to reproduce in half of the runs, if each fault is one
 
 test('reserves time for the hit rate, and returns the original if the violation never recurs', async () => {
   const { spec, hit, hitRate, isSmallest, runs } = await shrunk(mixed, () => 0, { runsMax: 10 });
-  expect({ spec, hit, hitRate, isSmallest }).toEqual({ spec: mixed, hitRate: { hits: 0, runs: 5 }, isSmallest: false });
+  expect({ spec, hit, hitRate, isSmallest }).toEqual({ spec: mixed, hitRate: { hits: 0, runs: 2 }, isSmallest: false });
   expect(runs).toBeLessThanOrEqual(10);
 });
 
@@ -81,4 +86,23 @@ test('a schedule with explicit ops keeps its times and clients', () => {
     expect(each).toMatchObject({ timeLimitMs: 30_000, concurrency: 24 });
     expect(mixed.schedule.faults).toEqual(expect.arrayContaining(each.schedule.faults));
   }
+});
+
+test('removes all faults from a rare violation within ten runs, by raising the load', async () => {
+  const chanceOf = ({ rate }) => (rate >= 1000 ? 0.5 : 0.1);
+  const results = await Promise.all(
+    Array.from({ length: 20 }, (_, seed) => shrunk(mixed, chanceOf, { seed, runsMax: 10 })),
+  );
+  expect(results.filter(({ spec }) => spec.schedule.faults.length === 0).length).toBeGreaterThanOrEqual(16);
+});
+
+test('keeps the load if an overload could cause the violation', async () => {
+  const chanceOf = (each) => Number(each.rate > mixed.rate || count(each, 'pause') > 0);
+  const { spec } = await shrunk(mixed, chanceOf, { mayRaiseLoad: false });
+  expect([spec.rate, count(spec, 'pause')]).toEqual([mixed.rate, 1]);
+});
+
+test('knows beforehand whether any smaller test fits', () => {
+  const lacks = (ms) => lacksTime(mixed, { hasTimeFor: (spec, runs) => runs * spec.timeLimitMs <= ms }, true);
+  expect([lacks(10_000), lacks(15_000)]).toEqual([true, false]);
 });

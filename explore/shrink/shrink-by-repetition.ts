@@ -1,7 +1,7 @@
 /**
- * Shrinks a run in real time, where a violation recurs only with some probability. A smaller test replaces the current one
- * if it shows the violation twice in a row, or three times in four runs. The final hit rate comes from fresh runs, because
- * the runs that selected a test overestimate it.
+ * Shrinks a run in real time, where a violation recurs only with some probability. The first question is whether it
+ * needs faults at all, which one hit answers. After that, a smaller test replaces the current one if it shows the violation
+ * twice, and nearly as often. The final hit rate comes from fresh runs, because the runs that selected a test overestimate it.
  */
 
 import { deltaDebugging } from '../../checkers/delta-debugging.ts';
@@ -21,8 +21,8 @@ export interface HitRate {
 export interface Repeater {
   /** Runs a test up to `runs` times, as far as time permits. Each run gives the wanted violation or undefined. */
   repeat(spec: TestSpec, runs: number): Promise<readonly (Finding | undefined)[]>;
-  /** Whether there is time for this many more runs. */
-  hasTimeFor(runs: number): boolean;
+  /** Whether there is time for this many more runs of a test. */
+  hasTimeFor(spec: TestSpec, runs: number): boolean;
 }
 
 export interface RepetitionResult {
@@ -37,38 +37,102 @@ export interface RepetitionResult {
 /** The number of runs behind a hit rate. */
 export const hitRateRuns = 5;
 
-/** @param spec a test with a schedule and no nemeses */
-export async function shrinkByRepetition(spec: TestSpec, repeater: Repeater): Promise<RepetitionResult> {
-  const accepted: Pick<RepetitionResult, 'spec' | 'hit'>[] = [{ spec, hit: undefined }];
+/** The number of runs for which shrinking leaves time, so that it can report a hit rate. */
+const reservedRuns = 2;
+const roundsWithoutFaultsMax = 4;
+/** A lower estimate would spend the whole time on one candidate. */
+const chanceMin = 0.25;
+
+type Accepted = Pick<RepetitionResult, 'spec' | 'hit'>;
+
+/**
+ * @param spec a test with a schedule and no nemeses
+ * @param mayRaiseLoad false if an overload could cause the violation by itself
+ */
+export async function shrinkByRepetition(
+  spec: TestSpec,
+  repeater: Repeater,
+  mayRaiseLoad = true,
+): Promise<RepetitionResult> {
+  const { chance, isComplete, ...first } = await tryWithoutFaults(spec, repeater, mayRaiseLoad);
+  const accepted: Accepted[] = [first];
   const tried = new Set<string>();
-  let candidates = candidatesOf(spec);
-  const next = () => candidates.find(({ name }) => !tried.has(name));
-  for (let candidate = next(); candidate && repeater.hasTimeFor(2 + hitRateRuns); candidate = next()) {
-    const hit = await reliableHit(candidate.spec, repeater);
+  const untried = () => candidatesOf(accepted.at(-1)!.spec, mayRaiseLoad).filter(({ name }) => !tried.has(name));
+  const next = () => untried().find((each) => repeater.hasTimeFor(each.spec, 2 + reservedRuns));
+  for (let candidate = next(); candidate !== undefined; candidate = next()) {
+    const hit = await reliableHit(candidate.spec, Math.max(chanceMin, chance), repeater);
+    if (hit === 'timed-out') break;
     if (hit === undefined) tried.add(candidate.name);
-    else {
-      accepted.push({ spec: candidate.spec, hit });
-      candidates = candidatesOf(candidate.spec);
-    }
+    else accepted.push({ spec: candidate.spec, hit });
   }
-  const isSmallest = next() === undefined;
+  const isSmallest = isComplete && untried().length === 0;
   for (;;) {
     const smallest = accepted.pop()!;
     const runs = await repeater.repeat(smallest.spec, hitRateRuns);
     const hits = runs.filter((each) => each !== undefined);
     // A test that was accepted by luck gives way to the previous one.
-    if (2 * hits.length >= runs.length || accepted.length === 0 || !repeater.hasTimeFor(hitRateRuns)) {
+    const previous = accepted.at(-1);
+    if (2 * hits.length >= chance * runs.length || !previous || !repeater.hasTimeFor(previous.spec, hitRateRuns)) {
       const hitRate = { hits: hits.length, runs: runs.length };
       return { spec: smallest.spec, hit: hits.at(-1) ?? smallest.hit, hitRate, isSmallest };
     }
   }
 }
 
-async function reliableHit(spec: TestSpec, { repeat }: Repeater): Promise<Finding | undefined> {
-  const first = (await repeat(spec, 2)).filter((each) => each !== undefined);
-  if (first.length !== 1) return first[1];
-  const [third] = await repeat(spec, 1);
-  return third && (await repeat(spec, 1))[0];
+/** Whether there is a smaller test, but no time to try any. */
+export function lacksTime(spec: TestSpec, { hasTimeFor }: Repeater, mayRaiseLoad: boolean): boolean {
+  const fits = [
+    ...testsWithoutFaults(spec, mayRaiseLoad).map((each) => hasTimeFor(each, 1)),
+    ...candidatesOf(spec, mayRaiseLoad).map((each) => hasTimeFor(each.spec, 2 + reservedRuns)),
+  ];
+  return fits.length > 0 && !fits.includes(true);
+}
+
+/**
+ * Alternates tests without faults with the original until one of them hits, so that a rarer violation gets more attempts.
+ * `chance` estimates the hit rate of that test.
+ */
+async function tryWithoutFaults(
+  original: TestSpec,
+  { repeat, hasTimeFor }: Repeater,
+  mayRaiseLoad: boolean,
+): Promise<Accepted & { readonly chance: number; readonly isComplete: boolean }> {
+  const tests = [...testsWithoutFaults(original, mayRaiseLoad), original];
+  const runs = new Map<TestSpec, number>();
+  for (let round = 0; round < roundsWithoutFaultsMax; round++) {
+    for (const spec of tests) {
+      if (!hasTimeFor(spec, round === 0 && spec !== original ? 1 : 1 + reservedRuns)) continue;
+      runs.set(spec, (runs.get(spec) ?? 0) + 1);
+      const [hit] = await repeat(spec, 1);
+      if (hit !== undefined) return { spec, hit, chance: 1 / runs.get(spec)!, isComplete: true };
+    }
+  }
+  return { spec: original, hit: undefined, chance: 0, isComplete: tests.every((spec) => runs.has(spec)) };
+}
+
+/** The test at a higher load is listed twice, because it takes half as long. */
+function testsWithoutFaults(spec: TestSpec, mayRaiseLoad: boolean): readonly TestSpec[] {
+  const entries = entriesOf(spec);
+  if (!entries.some(({ f }) => beginsFault(f))) return [];
+  const plain = withFaults(spec, entries, []);
+  const dense = mayRaiseLoad && !hasFixedLoad(spec) ? condensed(plain) : undefined;
+  return dense === undefined ? [plain, plain] : [plain, dense, dense];
+}
+
+/** Requires two hits, at three quarters of `chance`. Gives up after as many misses as two hits should take runs. */
+async function reliableHit(
+  spec: TestSpec,
+  chance: number,
+  repeater: Repeater,
+): Promise<Finding | 'timed-out' | undefined> {
+  const runs = [...(await repeater.repeat(spec, 2))];
+  for (;;) {
+    const hits = runs.filter((each) => each !== undefined);
+    if (hits.length >= Math.max(2, 0.75 * chance * runs.length)) return hits.at(-1);
+    if (runs.length - hits.length >= 2 / chance) return undefined;
+    if (!repeater.hasTimeFor(spec, 1 + reservedRuns)) return 'timed-out';
+    runs.push((await repeater.repeat(spec, 1))[0]);
+  }
 }
 
 interface Candidate {
@@ -88,10 +152,9 @@ interface Entry {
 const marginNs = 2 * nsPerS;
 
 /** Returns smaller tests, those that save the most first. */
-export function candidatesOf(spec: TestSpec): readonly Candidate[] {
+export function candidatesOf(spec: TestSpec, mayRaiseLoad = true): readonly Candidate[] {
   const entries = entriesOf(spec);
   const faults = entries.filter(({ f }) => beginsFault(f));
-  const all = faults.length === 0 ? [] : [{ name: 'no faults', spec: withFaults(spec, entries, []) }];
   const [halves = [], ...finer] = withoutChunks(faults).map((lists) =>
     lists.map((kept, i) => ({
       name: `${faults.length} faults without part ${i} of ${lists.length}`,
@@ -101,24 +164,38 @@ export function candidatesOf(spec: TestSpec): readonly Candidate[] {
   const onExt4 = specOptions(spec).diskModel
     ? [{ name: 'ext4', spec: withOptions(spec, { diskModel: undefined }) }]
     : [];
-  if (spec.schedule?.ops !== undefined || spec.schedule?.addedOps !== undefined) {
-    return [onExt4, all, halves, ...finer].flat();
-  }
-  const shorter =
-    faults.length === 0
-      ? withLimit(spec, Math.max(marginNs, (spec.timeLimitMs * nsPerMs) / 2))
-      : trimmed(spec, entries);
+  if (hasExplicitOps(spec)) return [onExt4, halves, ...finer].flat();
+  const shorter = faults.length === 0 ? halved(spec) : trimmed(spec, entries);
+  const denser = faults.length === 0 && mayRaiseLoad && !hasFixedLoad(spec) && spec.rate < raisedRateMax;
+  const shorterTests = [
+    { name: 'less time', spec: shorter },
+    ...(denser ? [{ name: 'higher rate', spec: { ...condensed(spec), concurrency: spec.concurrency } }] : []),
+  ];
   // Some workloads need an even number of clients on each node.
   const concurrency = Math.max(1, Math.floor(spec.concurrency / (4 * spec.nodes))) * 2 * spec.nodes;
   return [
     ...onExt4,
-    ...all,
     ...halves,
-    ...(shorter.timeLimitMs <= 0.8 * spec.timeLimitMs ? [{ name: 'less time', spec: shorter }] : []),
+    ...(shorter.timeLimitMs <= 0.8 * spec.timeLimitMs ? shorterTests : []),
     ...(concurrency < spec.concurrency ? [{ name: 'fewer clients', spec: { ...spec, concurrency } }] : []),
     ...finer.flat(),
   ];
 }
+
+const hasExplicitOps = ({ schedule }: TestSpec): boolean => (schedule?.ops ?? schedule?.addedOps) !== undefined;
+const hasFixedLoad = (spec: TestSpec): boolean => hasExplicitOps(spec) || spec.isScenario === true;
+
+const halved = (spec: TestSpec): TestSpec => withLimit(spec, Math.max(marginNs, (spec.timeLimitMs * nsPerMs) / 2));
+
+const raisedRateMax = 3000;
+const contendingClients = 20;
+
+/** Halves the duration and raises the load. A fault often matters only because it makes ops pile up. */
+const condensed = (spec: TestSpec): TestSpec => ({
+  ...halved(spec),
+  rate: Math.max(spec.rate, Math.min(10 * spec.rate, raisedRateMax)),
+  concurrency: spec.concurrency * Math.ceil(contendingClients / spec.concurrency),
+});
 
 /** Returns the candidates of delta debugging if none succeeds, grouped by the size of a chunk. Later faults go first. */
 function withoutChunks(faults: readonly Entry[]): readonly (readonly Entry[][])[] {
@@ -139,7 +216,7 @@ const entriesOf = (spec: TestSpec): readonly Entry[] =>
 
 /** Keeps some faults and their inverses, and drops the time that the others took. */
 function withFaults(spec: TestSpec, entries: readonly Entry[], faults: readonly Entry[]): TestSpec {
-  const keepsTimes = faults.length === 0 || spec.schedule?.ops !== undefined || spec.schedule?.addedOps !== undefined;
+  const keepsTimes = faults.length === 0 || hasExplicitOps(spec);
   const kept: Entry[] = [];
   let active: readonly FaultName[] = [];
   let [savedNs, previous] = [0, 0];

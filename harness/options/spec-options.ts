@@ -51,6 +51,7 @@ export const specOptionTypes = {
   latencyMs: { ...types.numberBetween('milliseconds', 0, 60_000), name: 'milliseconds' },
   latencyDist: types.oneOf(['constant', 'uniform', 'exponential']),
   pLoss: types.numberBetween('a probability', 0, 1),
+  failoverMs: types.duration(3600),
   nemesisBudget: types.oneOf(nemesisBudgets),
   diskModel: types.oneOf(diskModels),
   partition: types.names,

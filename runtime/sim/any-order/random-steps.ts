@@ -287,16 +287,14 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     switch (fault) {
       case 'isolate': {
         if (others.length > 0) this.#group = others;
+        if (this.#primaries.length > 1 && id === this.#primaries[0] && random.chance(1, 3))
+          this.#favourite = this.#primaries[1];
         // If its last messages arrive, the replies wait for its return.
         const lastMessages = random.pick(['are lost', 'are lost', 'arrive', 'stay in flight']);
         if (lastMessages === 'are lost') this.#lose(({ src }) => src === id);
         if (lastMessages === 'arrive') for (const other of others) this.#deliverLink(id, other);
         break;
       }
-      case 'former-primary':
-        this.#inject('isolate', id);
-        this.#favourite = this.#primaries.find((other) => other !== id);
-        break;
       case 'minority':
       case 'majority':
         this.#group = [id, ...others.slice(0, fault === 'majority' ? half : Math.max(0, half - 1))];

@@ -7,10 +7,9 @@ import type { Random } from '../../../harness/random.ts';
 /**
  * The faults of a burst, each aimed at one node.
  *
- * - `isolate`: the other nodes run without it.
+ * - `isolate`: the other nodes run without it. Sometimes the previous primary's timers fire first, so that it leads again.
  * - `minority`, `majority`: it runs with the largest minority, or the smallest majority.
  * - `partial-send`: its messages in flight reach only one node, and the others then run without that node.
- * - `former-primary`: the other nodes run without it, and the timers of the previous primary fire first, so that it leads again.
  * - `crash`, `restart`, `restart-all`: it crashes and stays down, or returns at once, or all nodes do.
  * - `bump`: its wall clock jumps, or those of all nodes.
  * - `change`: the operator changes the membership.
@@ -20,7 +19,6 @@ const burstFaults = [
   'minority',
   'majority',
   'partial-send',
-  'former-primary',
   'crash',
   'restart',
   'restart-all',
