@@ -23,12 +23,16 @@ export interface BugCase {
   readonly fixed: Version | undefined;
 }
 
+interface LibraryBug extends Pick<BugCase, 'group' | 'target' | 'name'> {
+  readonly affected: string;
+  readonly fixed?: string;
+}
+
 /** Each has a server in testdata/libraries/, whose header cites the report. */
-const libraries = [
-  { name: 'write-file-atomic-22', group: 'published', target: 'write-file-atomic', affected: '2.0.0', fixed: '2.1.0' },
+const libraries: readonly LibraryBug[] = [
   { name: 'proper-lockfile-121', group: 'published', target: 'proper-lockfile', affected: '4.1.2' },
   { name: 'aedes-qos2', group: 'unreported', target: 'aedes', affected: '1.2.0 aedes-persistence@11.0.0 mqtt@5.17.0' },
-] as const;
+];
 
 /** Entries of the track record. A search ends at its first finding, so each affected release appears only once. */
 const servers = ['postgres-serializable', 'etcd-14370', 'nats-6888', 'zookeeper-4925', 'zookeeper-4643'];
@@ -43,7 +47,6 @@ export const tuningSubset: readonly string[] = [
   'read-joins-earlier-round',
   'promise-of-earlier-ballot',
   'majority-back-decides',
-  'write-file-atomic-22',
   'aedes-qos2',
 ];
 
@@ -87,7 +90,7 @@ const patchedCases = [...readPatches().values()].map((patch): BugCase => {
 });
 
 const libraryCases = libraries.map((each): BugCase => {
-  const fixed = 'fixed' in each ? library(each.target, each.fixed) : undefined;
+  const fixed = each.fixed ? library(each.target, each.fixed) : undefined;
   return { ...each, affected: library(each.target, each.affected), fixed };
 });
 

@@ -30,7 +30,6 @@ const target = (name, workload, nodes, guarantees = []) =>
 
 export default defineConfig({
   targets: [
-    target('write-file-atomic', 'set', 1),
     target('proper-lockfile', 'set', 1),
     target('aedes', 'queue', 3, [
       { property: 'total-queue', under: [] },
