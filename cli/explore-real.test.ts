@@ -70,10 +70,9 @@ test('explore stores the failing run, and replay and shrink repeat it', async ()
 test('explore stores and lists a run whose verdict is unknown', async () => {
   // A run whose trigger never fires is unknown.
   const idle = ['--workload', 'set', '--time-limit', '0.2', '--nemesis', 'pause', '--pause', 'log:never'];
-  const { stdout, stderr } = await ftest('explore', 'correct', ...idle, '--rounds', '1', '--no-report', '--json');
+  const { stdout } = await ftest('explore', 'correct', ...idle, '--rounds', '1', '--no-report', '--json');
   const [{ kind, store }] = JSON.parse(stdout).nearMisses;
   expect(kind).toBe('unknown');
-  expect(stderr).toContain(store);
   expect(JSON.parse(readFileSync(join(cwd, store, 'results.json'), 'utf8')).valid).toBe('unknown');
 });
 

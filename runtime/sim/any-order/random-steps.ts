@@ -287,8 +287,9 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     switch (fault) {
       case 'isolate': {
         if (others.length > 0) this.#group = others;
-        if (this.#primaries.length > 1 && id === this.#primaries[0] && random.chance(1, 3))
-          this.#favourite = this.#primaries[1];
+        const [latest, former] = this.#primaries;
+        const ordersTimers = this.#wait === undefined;
+        if (ordersTimers && id === latest && former !== undefined && random.chance(1, 3)) this.#favourite = former;
         // If its last messages arrive, the replies wait for its return.
         const lastMessages = random.pick(['are lost', 'are lost', 'arrive', 'stay in flight']);
         if (lastMessages === 'are lost') this.#lose(({ src }) => src === id);
