@@ -45,6 +45,8 @@ test.each([
   ['db/migrations/1.sql', {}, "schema: 'db/migrations'"],
   ['prisma/migrations/1_a/migration.sql', { packages: ['prisma'] }, "schema: 'prisma/migrations'"],
   ['drizzle/0.sql', { packages: ['drizzle-orm'], scripts: { migrate: 'drizzle-kit migrate' } }, "schema: 'drizzle'"],
+  ['flyway/sql/V1__base.sql', {}, "schema: 'flyway/sql'"],
+  ['migrations/1.js', { packages: ['sequelize-cli'] }, "['sequelize-cli', 'db:migrate']"],
   ['db/knexfile.js', {}, "['knex', 'migrate:latest', '--cwd', 'db', '--knexfile', 'knexfile.js']"],
   ['src/data-source.ts', { packages: ['typeorm'] }, "'migration:run', '--dataSource', 'src/data-source.ts']"],
   ['migrations/1.js', { packages: ['node-pg-migrate'], scripts: { migrate: 'node-pg-migrate' } }, "migrate', 'up']"],
@@ -66,4 +68,9 @@ test('sets the variables that the program reads, and copies nothing from .env', 
   );
   expect(config).toEqual(mentioning('port = 81;', "redis: { kind: 'redis' }", "simulator: 'native'"));
   expect(config).not.toContain('private');
+});
+
+test('selects PostgreSQL, even if the example file selects another database', async () => {
+  const config = await configOf({ '.env.example': 'DB_CLIENT=sqlite3\nSQL_DIALECT=mysql\nSQL_HOST=localhost\n' });
+  expect(config).toEqual(mentioning("DB_CLIENT: 'pg'", "SQL_DIALECT: 'postgres'", 'SQL_HOST: db.hostname'));
 });

@@ -13,11 +13,15 @@ const addressParts: readonly (readonly [RegExp, string])[] = [
   [/PORT$/, 'URL.port'],
   [/USER(?:_?NAME)?$/, 'URL.username'],
   [/(?:PASS(?:WORD)?|PWD)$/, 'URL.password'],
+  // An example file may select SQLite, which would leave PostgreSQL untested.
+  [/^(?!.*REDIS).*_CLIENT$/, "'pg'"],
+  [/^(?!.*REDIS).*_(?:DIALECT|TYPE)$/, "'postgres'"],
   [/^(?!.*REDIS).*(?:DATABASE|DB|DB_?NAME|DATABASE_NAME)$/, 'URL.pathname.slice(1)'],
 ];
 
 /** Values for variables without which many applications refuse to start. */
 const placeholders: readonly (readonly [RegExp, string])[] = [
+  [/^NODE_ENV$/, 'development'],
   [/LOG_LEVEL$/, 'info'],
   [/SECRET(?:_KEY)?$/, 'a-placeholder-that-is-only-for-tests'],
 ];
@@ -27,7 +31,7 @@ function addressOf(name: string, { postgres, usesRedis }: NodeProject): string |
   if (/^(?:(?:APP|API|HTTP|SERVER)_)?PORT$/.test(name)) return 'String(ownPort)';
   if (/^(?:(?:APP|API|HTTP|SERVER)_)?HOST$/.test(name)) return "'0.0.0.0'";
   const isRedis = /REDIS|VALKEY/.test(name);
-  const isPostgres = /^PG|POSTGRES|(?:^|_)(?:DB|DATABASE)(?:_|$)/.test(name) && !/MONGO|MYSQL/.test(name);
+  const isPostgres = /^PG|POSTGRES|(?:^|_)(?:DB|DATABASE|SQL)(?:_|$)/.test(name) && !/MONGO|MYSQL/.test(name);
   if (!(isRedis ? usesRedis : isPostgres && postgres)) return undefined;
   return addressParts.find(([ending]) => ending.test(name))?.[1].replace('URL', isRedis ? 'redis' : 'db');
 }

@@ -115,8 +115,10 @@ function commandOf(script: string): readonly string[] | undefined {
   if (file === undefined) return undefined;
   if (words.includes('fastify')) return ['node', 'node_modules/fastify-cli/cli.js', 'start', '-a', '0.0.0.0', file];
   // Only ts-node emits the decorator metadata that Nest and TypeORM need.
-  const needsTsNode = /^\s*"emitDecoratorMetadata":\s*true/m.test(textOf('tsconfig.json')) || last.includes('ts-node');
-  const isCompiledByRunner = file.endsWith('ts') && !words.includes('node');
+  const needsMetadata = /^\s*"emitDecoratorMetadata":\s*true/m.test(textOf('tsconfig.json'));
+  const needsTsNode = needsMetadata || last.includes('ts-node') || (dependsOn('ts-node') && !dependsOn('tsx'));
+  const hasRunner = words.includes('node') && (preloads.length > 0 || !dependsOn('ts-node', 'tsx'));
+  const isCompiledByRunner = file.endsWith('ts') && !hasRunner;
   const runner = needsTsNode ? ['--require', 'ts-node/register'] : ['--import', 'tsx'];
   return ['node', ...(isCompiledByRunner ? runner : []), ...preloads, file];
 }
@@ -144,8 +146,14 @@ function migrationsIn(files: readonly string[]): Pick<PostgresDatabase, 'schema'
   if (script !== undefined) return { migrate: ['npm', 'run', script[0]] };
 
   if (dependsOn('node-pg-migrate')) return { migrate: ['node-pg-migrate', 'up'] };
+  if (dependsOn('sequelize-cli') && find(/\bmigrations\/.*js$/)) return { migrate: ['sequelize-cli', 'db:migrate'] };
   if (dependsOn('drizzle-kit')) return { migrate: ['drizzle-kit', 'push'] };
-  const schema = folder ?? find(/\b(?:schema|structure|init|tables|database|db)\.sql$/) ?? find(/\.sql$/);
+  const numbered = find(/\/V?\d[^/]*\.sql$/);
+  const schema =
+    folder ??
+    (numbered && dirname(numbered)) ??
+    find(/\b(?:schema|structure|init|tables|database|db)\.sql$/) ??
+    find(/\.sql$/);
   return schema === undefined ? {} : { schema };
 }
 
