@@ -56,7 +56,7 @@ const badInputErrors = new Set([
 ]);
 
 /** Errors whose message is sufficient without a stack trace. */
-const explainedErrors = new Set(['StoreFailed', 'DiskFull', ...Object.keys(failureClasses)]);
+const explainedErrors = new Set(['StoreFailed', 'DiskFull', 'Interrupted', ...Object.keys(failureClasses)]);
 
 /**
  * Matches lines that GitHub would execute as workflow commands. An error can quote a node's log, which must stay text.

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { inspectMachine } from '../../engine/machine/inspect-machine.ts';
 import { nodeSupportOf } from '../../runtime/sim/node/node-support.ts';
@@ -49,3 +50,18 @@ test('doctor shows how to install a target, and its faults in each runtime', () 
 test('doctor rejects an unknown target', async () => {
   await expect(inspectMachine(undefined, 'rfat')).rejects.toThrow('did you mean raft?');
 });
+
+const inUserNamespace = (script) =>
+  spawnSync('unshare', ['--map-root-user', 'sh', '-c', script, process.execPath], { encoding: 'utf8' });
+
+test.skipIf(process.arch !== 'x64' || inUserNamespace('true').status !== 0)(
+  'doctor says whether the supervisor works, and what to change if not',
+  () => {
+    const doctor = '"$0" dist/cli/main.js doctor';
+    expect(inUserNamespace(doctor).stdout).toContain('also runs databases');
+    // The limit applies only inside the new namespace.
+    const { stdout } = inUserNamespace(`echo 0 > /proc/sys/user/max_user_namespaces && ${doctor}`);
+    expect(stdout).not.toContain('also runs databases');
+    expect(stdout).toMatch(/^ +supervisor .*apparmor_restrict_unprivileged_userns=0/ms);
+  },
+);

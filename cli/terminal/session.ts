@@ -32,6 +32,9 @@ export async function inTerminal<Result>(
   };
   try {
     return await work({ signal: controller.signal, onProgress, commandLine: commandLine(process.argv.slice(2)) });
+  } catch (error) {
+    if (!controller.signal.aborted || error !== controller.signal.reason) throw error;
+    throw Object.assign(new Error('interrupted before there was a result'), { name: 'Interrupted' });
   } finally {
     interrupt?.release();
     process.off('exit', failOnEarlyExit);

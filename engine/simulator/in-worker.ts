@@ -80,6 +80,7 @@ function lastReplyOf({ worker, progress }: Simulator, { test, journal, signal }:
         for (const entry of reply.entries) {
           if ('op' in entry) journal.record(entry.op);
           else if ('log' in entry) journal.log(...entry.log);
+          else if ('notice' in entry) journal.announce?.(entry.notice);
           else if ('announced' in entry) process.stderr.write(`${maskSecrets(entry.announced)}\n`);
           else journal.nodeChanged?.(entry.change);
         }

@@ -20,6 +20,7 @@ export type Entry =
   | { readonly op: Op }
   | { readonly log: readonly [node: string, time: number, text: string] }
   | { readonly change: NodeChange }
+  | { readonly notice: string }
   | { readonly announced: string };
 
 export interface Reply {

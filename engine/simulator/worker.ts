@@ -37,6 +37,7 @@ async function execute({ spec, messagesFromMs, explains, recordsSites }: Exclude
     record: (op) => void entries.push({ op }),
     log: (...log) => void entries.push({ log }),
     nodeChanged: (change) => void entries.push({ change }),
+    announce: (notice) => void entries.push({ notice }),
     flush() {},
     messagesFromMs,
     // The steps and the sites are sent with the execution.

@@ -21,7 +21,9 @@ export async function executePrograms(session: Session, options: ExecuteOptions 
       return await executeOnce(session, options);
     } catch (error) {
       if (!(error instanceof SnapshotMissing)) throw error;
-      await error.prepare(options);
+      await error.prepare(options, () =>
+        session.journal.announce?.('preparing the initial data, which later runs reuse\n'),
+      );
     }
   }
 }

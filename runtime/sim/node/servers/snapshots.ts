@@ -40,12 +40,14 @@ const installations = new Map<string, string>();
 
 /** Ends a run before any node starts. The caller prepares the snapshot, and runs the test again. */
 export class SnapshotMissing extends Error {
-  readonly prepare: (supervision: Supervision) => Promise<void>;
+  /** Calls `onStart` unless the snapshot is in the cache. */
+  readonly prepare: (supervision: Supervision, onStart: () => void) => Promise<void>;
 
   constructor(plan: ContainerPlan, key: string) {
     super("a plan's volumes have not been prepared");
-    this.prepare = async (supervision) => {
+    this.prepare = async (supervision, onStart) => {
       const cached = await loadInitialData<Snapshot>(key);
+      if (cached === undefined) onStart();
       const snapshot = cached ?? (await simulate(0, (world) => initialize(world, plan), supervision));
       if (cached === undefined) await saveInitialData(key, Promise.resolve(snapshot));
       if (snapshots.size >= snapshotsMax) snapshots.clear();
