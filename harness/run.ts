@@ -80,6 +80,7 @@ export async function runTest(
     nodeChanged: (change) => journal.nodeChanged?.(change),
     invariantBroken: (broken) => journal.invariantBroken?.(broken),
     messagesFromMs: journal.messagesFromMs,
+    announce: journal.announce,
     trace: journal.trace,
     programSteps: journal.programSteps,
     visited: journal.visited,

@@ -58,7 +58,7 @@ test.each([
 test('sets the variables that the program reads, and copies nothing from .env', async () => {
   const files = {
     'index.js': `const { DB_HOST, DB_NAME } = process.env; config.get('QUEUE_REDIS_URL'); process.env.TOKEN; app.listen(81);`,
-    '.env.example': 'DB_HOST=localhost\nREGION="eu west" # a comment\n',
+    '.env.example': 'DB_HOST=localhost\nREGION="eu west" # a comment\nSMTP_HOST=smtp.example.com\n',
     '.env': 'TOKEN=private\n',
     'compose.yml': 'services: { db: { image: postgres } }',
   };
@@ -67,6 +67,7 @@ test('sets the variables that the program reads, and copies nothing from .env', 
     mentioning('DB_HOST: db.hostname', 'DB_NAME: db.pathname', 'QUEUE_REDIS_URL: redis.href', "REGION: 'eu west',"),
   );
   expect(config).toEqual(mentioning('port = 81;', "redis: { kind: 'redis' }", "simulator: 'native'"));
+  expect(config).toContain("SMTP_HOST: 'mail.invalid'");
   expect(config).not.toContain('private');
 });
 

@@ -30,6 +30,8 @@ const placeholders: readonly (readonly [RegExp, string])[] = [
 function addressOf(name: string, { postgres, usesRedis }: NodeProject): string | undefined {
   if (/^(?:(?:APP|API|HTTP|SERVER)_)?PORT$/.test(name)) return 'String(ownPort)';
   if (/^(?:(?:APP|API|HTTP|SERVER)_)?HOST$/.test(name)) return "'0.0.0.0'";
+  // Mail clients often connect at start-up, and a test must not reach a real server.
+  if (/(?:SMTP|MAIL)_(?:HOST|SERVER)$/.test(name)) return "'mail.invalid'";
   const isRedis = /REDIS|VALKEY/.test(name);
   const isPostgres = /^PG|POSTGRES|(?:^|_)(?:DB|DATABASE|SQL)(?:_|$)/.test(name) && !/MONGO|MYSQL/.test(name);
   if (!(isRedis ? usesRedis : isPostgres && postgres)) return undefined;

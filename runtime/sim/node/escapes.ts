@@ -10,22 +10,28 @@ export const escapeRule = (): { isTolerated: boolean; hasEscaped: boolean } => (
 });
 
 /** Ends the run, and returns the error. `action` is a phrase such as `called child_process.spawn`. */
-export function reportEscape(incarnation: Incarnation, action: string): Error {
+export function reportEscape(incarnation: Incarnation, action: string, remedy?: string): Error {
   const { world, machine } = incarnation;
   const { own, library } = callSiteOf(incarnation);
   const site = own && library ? `${library} (from ${own})` : (own ?? library);
   const subject = incarnation === world.harness ? "the target's client code" : machine.id;
-  const alternative = incarnation === world.harness ? '' : "add simulator: 'native' to the plan, or ";
-  const error = SpecError.unsupported(
-    `${subject} ${action}${site === undefined ? '' : ` at ${site}`}, which the simulator does not support: ${alternative}use a real runtime, such as --runtime process or docker`,
-  );
+  const advice = remedy ?? (incarnation === world.harness ? undefined : "add simulator: 'native' to the plan");
+  const alternative = advice === undefined ? '' : `${advice}, or `;
+  const message = `${subject} ${action}${site === undefined ? '' : ` at ${site}`}, which the simulator does not support: ${alternative}use a real runtime, such as --runtime process or docker`;
   const rule = incarnation.stateOf(escapeRule);
   rule.hasEscaped = true;
-  if (incarnation.isAlive && !rule.isTolerated) world.fail(error);
-  return error;
+  // The program gets an error of its own, because loggers change those that they catch.
+  if (incarnation.isAlive && !rule.isTolerated) world.fail(SpecError.unsupported(message));
+  return SpecError.unsupported(message);
 }
 
 /** Ends the run, even if the program catches the error that this throws. */
 export function refuse(incarnation: Incarnation, action: string): never {
   throw reportEscape(incarnation, action);
+}
+
+/** Like `refuse`, for a host that is not a node. */
+export function refuseHost(incarnation: Incarnation, action: string): never {
+  const remedy = 'run a stand-in as a role, make the host unreachable with a name that ends in .invalid';
+  throw reportEscape(incarnation, `${action} (a host outside the cluster)`, remedy);
 }

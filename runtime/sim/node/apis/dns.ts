@@ -1,7 +1,7 @@
 /** Resolves the names of the cluster's nodes. Any other name is outside the simulation, unless it cannot exist. */
 import dns from 'node:dns';
 import { isIP } from 'node:net';
-import { refuse } from '../escapes.ts';
+import { refuse, refuseHost } from '../escapes.ts';
 import type { Incarnation } from '../incarnation.ts';
 import { isLoopback, linksOf } from '../network/links.ts';
 import { patch, type Untyped } from '../running.ts';
@@ -18,7 +18,7 @@ function addressOf(incarnation: Incarnation, name: string): string | undefined {
   if (isLoopback(name.toLowerCase())) return '127.0.0.1';
   const machine = incarnation.world.stateOf(linksOf).resolve(incarnation.machine, name);
   if (machine !== undefined || reservedDomains.test(name)) return machine?.address;
-  return refuse(incarnation, `looked up ${name} (a host outside the cluster)`);
+  return refuseHost(incarnation, `looked up ${name}`);
 }
 
 /** Returns the values for the callback, or the error. */

@@ -12,7 +12,7 @@ import type { Delay } from '../../../real/pods/peer-link.ts';
 import type { PodNetwork } from '../../../real/pods/pod.ts';
 import type { Proxies } from '../../../real/third-party/relays.ts';
 import { clientLatency, networkLatency } from '../../timed/latency.ts';
-import { refuse } from '../escapes.ts';
+import { refuseHost } from '../escapes.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import type { World } from '../world.ts';
 
@@ -97,7 +97,7 @@ export class Links implements PodNetwork, Proxies {
 
   /** Like `resolve`, but a host outside the cluster ends the run. */
   resolveOrRefuse(from: Incarnation, address: string): Machine {
-    return this.resolve(from.machine, address) ?? refuse(from, `contacted ${address} (a host outside the cluster)`);
+    return this.resolve(from.machine, address) ?? refuseHost(from, `contacted ${address}`);
   }
 
   /** The names of all machines, for /etc/hosts. */
