@@ -3,7 +3,6 @@
 import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
-
 import { diskModelOf, specOptions } from '../../harness/options/spec-options.ts';
 import type { Results } from '../../harness/results.ts';
 import { maskSecrets } from '../../harness/secrets.ts';

@@ -210,7 +210,8 @@ export function programEvents(
     const isMarked = step.isLost === true && step.kind !== 'message';
     const isHidden = repeats.has(step.whole) || !past.has(step.whole);
     return {
-      position: lastLineAt(history, timeOfStep(step)) + 2 ** -25,
+      // A step precedes a fault that it triggers in the same instant.
+      position: lastLineAt(history, timeOfStep(step) - 1) + 2 ** -25,
       atNs: timeOfStep(step),
       lines: (scale) => describePart(step, history, scale),
       weight: isHidden

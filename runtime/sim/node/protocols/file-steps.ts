@@ -86,7 +86,7 @@ export function recordFileCall<Result>(
     // `Date.now` would count as one of the program's readings of the clock.
     const changedUs = 1000 * (result as unknown as Node).attributes.changedMs - wallOffsetUs(program);
     const changedNs = recorder.timeOf(program) - (program.machine.clock.monotonicNs(program.now) - 1000 * changedUs);
-    return [call, `modified ${changedNs < 0 ? 'before the load' : `at ${displayTime(changedNs)}`}`];
+    return [call, `mtime ${changedNs < 0 ? 'before the load' : displayTime(changedNs)}`];
   });
 }
 
