@@ -137,7 +137,8 @@ function faultEvents(nemesis: readonly Op[], { nodeIds, programSteps }: TracedRu
     return {
       position: invocation.index,
       atNs: invocation.time,
-      lines: () => [describeFault(op, nodeIds)],
+      // The headline counts a kill as ended only once the node is ready.
+      lines: () => [op.f === 'start' ? `Restart of ${nodesOf(op)?.join(' ')}.` : describeFault(op, nodeIds)],
       weight: weights.always,
     };
   });
