@@ -75,7 +75,7 @@ const worstCheckersFirst = (results: Results): [string, Verdict][] =>
 function traceLine(line: string): Markup {
   const [margin] = /^ *(?:[\d.]+ s +)?/.exec(line)!;
   const text = line.slice(margin.length);
-  const [before = '', marked, after = ''] = text.split(/(^Fault: .*|✗ [a-z ]*[a-z]|→ waits for a lock)(.*)/);
+  const [before = '', marked, after = ''] = text.split(/(^Fault: .*|✗ [a-z ]*[a-z])(.*)/);
   return markup`<span><span>${margin}</span><span>${before}${marked ? markup`<b>${marked}</b>${after}` : null}\n</span></span>`;
 }
 
