@@ -36,3 +36,9 @@ test('shows the handshake of a Redis client only in the long trace', () => {
   const events = eventsOf(...['hello', 'client SETINFO a b', 'get info'].map((text, i) => request(1, text, i, i)));
   expect(events.map(({ weight }) => weight)).toEqual([weights.inFile, weights.inFile, weights.near]);
 });
+
+test("shows PostgreSQL's lost writes only in the long trace, except those of its log", () => {
+  const lost = (path) => ({ kind: 'file', from: 'db1', text: `pwrite ${path}`, sentNs: 0, isLost: true });
+  const events = eventsOf(lost('/data/base/5/1'), lost('/data/pg_wal/1'), request(1, 'COMMIT', 1, 2));
+  expect(events.map(({ weight }) => weight)).toEqual([weights.inFile, weights.always, weights.near]);
+});

@@ -205,9 +205,12 @@ export function programEvents(
     ...steps.filter(isInternal),
     ...[...bursts.values()].flatMap((lines) => lines.slice(burstMax)),
   ]);
+  // PostgreSQL rebuilds its other files from its write-ahead log, so it loses hundreds of writes without harm.
+  const isInLog = ({ kind, text }: ProgramStep): boolean => kind === 'file' && text.includes('/pg_wal/');
+  const recovering = new Set(steps.filter(isInLog).map(({ from }) => from));
   const sorted = partsOf(steps, endNs).toSorted((a, b) => timeOfStep(a) - timeOfStep(b));
   const events = sorted.map((step): TraceEvent => {
-    const isMarked = step.isLost === true && step.kind !== 'message';
+    const isMarked = step.isLost === true && step.kind !== 'message' && (!recovering.has(step.from) || isInLog(step));
     const isHidden = repeats.has(step.whole) || !past.has(step.whole);
     return {
       // A step precedes a fault that it triggers in the same instant.
