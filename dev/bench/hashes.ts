@@ -18,7 +18,7 @@ const nemesis = ['partition', 'kill', 'pause', 'clock'];
 const nativeSpec = (target: string, workload: string, nodes: number): TestSpec => ({
   ...defaultSpec(target, workload, 0, nodes),
   nemesis: [...(nodes > 1 ? ['partition'] : []), 'kill', 'lose-unfsynced'],
-  ...{ rate: 10, timeLimitMs: 5000, nemesisIntervalMs: 1000 },
+  ...{ rate: 10, timeLimitMs: 4000, nemesisIntervalMs: 1500 },
 });
 
 /** The fixed versions of examples/10-shop. The first `postgres` on the PATH is their server. */
@@ -26,6 +26,12 @@ const serviceSpec = (target: string, workload: string): TestSpec => ({
   ...defaultSpec(target, workload, 0, 2),
   ...{ config: 'examples/10-shop/ftest.config.ts', nemesis, concurrency: 4 },
   ...{ rate: 25, timeLimitMs: 1000, nemesisIntervalMs: 400 },
+});
+
+/** The fixed versions of examples/12-native-bank, under the contention that exposes their races. */
+const bankSpec = (target: string): TestSpec => ({
+  ...defaultSpec(target, 'bank', 0, 1),
+  ...{ config: 'examples/12-native-bank/ftest.config.ts', concurrency: 6, rate: 400, timeLimitMs: 150 },
 });
 
 const specs: Readonly<Record<string, TestSpec>> = {
@@ -40,12 +46,15 @@ const specs: Readonly<Record<string, TestSpec>> = {
   shop: serviceSpec('shop', 'bank'),
   tickets: serviceSpec('shop', 'unique-ids'),
   visits: serviceSpec('visits', 'counter'),
+  'go-bank': bankSpec('go-bank'),
+  'python-bank': bankSpec('python-bank'),
   etcd: nativeSpec('etcd', 'register', 3),
   redis: withOptions(nativeSpec('redis', 'set', 3), {
     targetOption: 'appendfsync=always,min-replicas-to-write=1,wait=1',
   }),
   postgres: nativeSpec('postgres', 'list-append', 1),
-  nats: nativeSpec('nats', 'set', 3),
+  // The first nats-server on the PATH must be 2.10 or later. Older ones cannot sync before they acknowledge.
+  nats: withOptions(nativeSpec('nats', 'set', 3), { targetOption: 'sync_interval=always' }),
   zookeeper: nativeSpec('zookeeper', 'set', 3),
 };
 
