@@ -57,12 +57,25 @@ static struct timespec visible_time(const struct stat *status) {
   return (struct timespec){time / SECOND, time % SECOND};
 }
 
+/* The kernel numbers pipes and sockets across the real machine. They are numbered again, in the order of first sight. */
+static ino_t visible_inode(ino_t inode) {
+  static ino_t *seen;
+  static size_t count;
+  for (size_t i = count; i > 0; i--) {
+    if (seen[i - 1] == inode) return i;
+  }
+  seen = resize(seen, (count + 1) * sizeof *seen);
+  seen[count] = inode;
+  return ++count;
+}
+
 static void fix_stat(struct thread *thread, uint64_t address) {
   struct stat status;
   long result = execute_call(thread, &thread->call);
   if (result == 0 && read_memory(thread, address, &status, sizeof status) > 0) {
     status.st_atim = status.st_ctim = status.st_mtim = visible_time(&status);
     if (status.st_dev == private_device()) status.st_dev = VISIBLE_DEVICE;
+    else if (S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode)) status.st_ino = visible_inode(status.st_ino);
     write_memory(thread, address, &status, sizeof status);
   }
   finish_call(thread, result);

@@ -6,6 +6,7 @@
  * thread is suspended depends only on the loop and the seed.
  */
 #include "supervisor.h"
+#include <stddef.h>
 #include <sys/time.h>
 #include <time.h>
 
@@ -26,7 +27,7 @@ int compute_limit_seconds;
 
 /* The states of the thread during one pass through the loop. */
 static struct loop_state {
-  uint64_t registers, stack_pointer;
+  uint64_t registers, stack_pointer, instruction;
 } loop[LOOP_LENGTH_MAX];
 
 static void ignore_tick(int signal_number) {
@@ -86,7 +87,7 @@ static bool step(struct thread *thread, int *status) {
 /* Steps until the registers repeat. Returns the number of instructions, or 0 if they do not. */
 static int record_loop(struct thread *thread, int length_max, int *status) {
   for (int length = 0; length < length_max;) {
-    loop[length++] = (struct loop_state){hash_registers(thread), stack_pointer(thread)};
+    loop[length++] = (struct loop_state){hash_registers(thread), stack_pointer(thread), instruction_pointer(thread)};
     if (!step(thread, status)) return 0;
     if (hash_registers(thread) == loop[0].registers) return length;
   }
@@ -108,7 +109,7 @@ static int choose_place(const struct thread *thread, int length) {
   uint64_t salt = random_below(UINT64_MAX), best_rank = 0, best_depth = 0;
   int best = 0;
   for (int i = 0; i < length; i++) {
-    uint64_t rank = hash_bytes(salt, &loop[i], sizeof loop[i]);
+    uint64_t rank = hash_bytes(salt, &loop[i], offsetof(struct loop_state, instruction));
     uint64_t depth = thread->consecutive_spins % 2 == 0 ? loop[i].stack_pointer : 0;
     if (depth < best_depth || (depth == best_depth && rank <= best_rank) || !is_unique_state(i, length)) continue;
     best = i;
@@ -118,14 +119,26 @@ static int choose_place(const struct thread *thread, int length) {
   return best;
 }
 
+/* The result does not depend on where in the loop the recording began. */
+static uint64_t hash_instructions(int length) {
+  uint64_t sum = 0;
+  for (int i = 0; i < length; i++) sum += hash_bytes(1, &loop[i].instruction, sizeof loop[i].instruction);
+  return sum;
+}
+
 /* Returns SPINNING, NOT_SPINNING, or a stop that the thread reached meanwhile. */
 static int find_spin(struct thread *thread, int length_max) {
   int status = NOT_SPINNING;
   load_registers(thread);
-  if (record_loop(thread, length_max, &status) == 0) return status;
-  uint64_t memory = hash_writable_memory(thread);
   int length = record_loop(thread, length_max, &status);
-  if (length == 0 || hash_writable_memory(thread) != memory) return status;
+  if (length == 0) return status;
+  // Hashing a server's memory is slow, so it is not repeated for instructions that have left it unchanged before.
+  if (hash_instructions(length) != thread->last_spin) {
+    uint64_t memory = hash_writable_memory(thread);
+    length = record_loop(thread, length_max, &status);
+    if (length == 0 || hash_writable_memory(thread) != memory) return status;
+    thread->last_spin = hash_instructions(length);
+  }
   for (int remaining = choose_place(thread, length); remaining > 0; remaining--) step(thread, &status);
   return SPINNING;
 }
@@ -168,7 +181,7 @@ static _Noreturn void report_hang(const struct thread *thread, bool is_blocked) 
 /* Runs the thread's own code. Returns the wait status of its next stop, GONE, or SPINNING. */
 int run_to_next_stop(struct thread *thread) {
   int64_t started = 0, limit = compute_limit_seconds * SECOND;
-  int64_t probe_after = thread->consecutive_spins > 0 ? FIRST_PROBE_AFTER_SPIN : FIRST_PROBE;
+  int64_t probe_after = thread->last_spin != 0 ? FIRST_PROBE_AFTER_SPIN : FIRST_PROBE;
   int length_max = LOOP_LENGTH_MIN;
   resume(thread, PTRACE_CONT);
   for (int64_t ticks = 0;;) {

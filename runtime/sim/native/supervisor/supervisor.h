@@ -65,6 +65,8 @@ struct thread {
   /* Set while the thread is known to have no pending signal, which saves asking the kernel before each wait. */
   bool has_no_signal;
   int consecutive_spins;
+  /* A hash of the instructions of the last loop in which the thread was suspended, or 0. */
+  uint64_t last_spin;
   int consecutive_yields;
   bool has_polled_as_go;
   /* Set only while the thread sleeps. */
@@ -256,6 +258,7 @@ long result_in_registers(const struct thread *thread);
 void skip_call(struct thread *thread);
 void rewind_call(struct thread *thread);
 uint64_t stack_pointer(const struct thread *thread);
+uint64_t instruction_pointer(const struct thread *thread);
 bool is_safe_to_step(const struct thread *thread);
 bool is_in_kernel(const struct thread *thread);
 uint64_t hash_registers(const struct thread *thread);

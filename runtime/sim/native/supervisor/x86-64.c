@@ -26,8 +26,8 @@ static const int allowed_calls[] = {
   SYS_inotify_init, SYS_inotify_init1, SYS_inotify_add_watch, SYS_inotify_rm_watch,
   // Files.
   SYS_pread64, SYS_preadv, SYS_access, SYS_faccessat, SYS_faccessat2, SYS_getdents, SYS_getdents64, SYS_readlink,
-  SYS_readlinkat, SYS_getcwd, SYS_chdir, SYS_fchdir, SYS_umask, SYS_chmod, SYS_fchmod, SYS_fchmodat, SYS_chown,
-  SYS_fchown, SYS_lchown, SYS_fchownat, SYS_utime, SYS_utimes, SYS_utimensat, SYS_fadvise64, SYS_readahead,
+  SYS_readlinkat, SYS_getcwd, SYS_chdir, SYS_fchdir, SYS_umask, SYS_chmod, SYS_fchmod, SYS_fchmodat,
+  SYS_utime, SYS_utimes, SYS_utimensat, SYS_fadvise64, SYS_readahead,
   SYS_sync_file_range, SYS_getxattr, SYS_lgetxattr, SYS_fgetxattr, SYS_listxattr, SYS_llistxattr, SYS_flistxattr,
   SYS_setxattr, SYS_lsetxattr, SYS_fsetxattr, SYS_removexattr, SYS_fremovexattr, SYS_futimesat,
   // Processes and threads.
@@ -53,6 +53,9 @@ static const int missing_calls[] = {
 
 /* Programs copy the data themselves if one of these does not support their descriptors. */
 static const int copying_calls[] = {SYS_sendfile, SYS_splice, SYS_copy_file_range};
+
+/* A machine has one user, so these succeed without an effect. Start-up scripts use them on their data folders. */
+static const int ignored_calls[] = {SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat};
 
 static const struct traced_call traced_calls[] = {
   [SYS_read] = {handle_read, true},
@@ -161,6 +164,7 @@ void install_filter(void) {
   end = add_rules(end, allowed_calls, COUNT(allowed_calls), SECCOMP_RET_ALLOW);
   end = add_rules(end, missing_calls, COUNT(missing_calls), SECCOMP_RET_ERRNO | ENOSYS);
   end = add_rules(end, copying_calls, COUNT(copying_calls), SECCOMP_RET_ERRNO | EINVAL);
+  end = add_rules(end, ignored_calls, COUNT(ignored_calls), SECCOMP_RET_ERRNO | 0);
   *end++ = (struct sock_filter)DECIDE(SECCOMP_RET_TRACE);
   struct sock_fprog program = {end - rules, rules};
   check(prctl(PR_SET_TSC, PR_TSC_SIGSEGV) | prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), "restrict a process");
@@ -208,6 +212,10 @@ void rewind_call(struct thread *thread) {
 
 uint64_t stack_pointer(const struct thread *thread) {
   return thread->registers.rsp;
+}
+
+uint64_t instruction_pointer(const struct thread *thread) {
+  return thread->registers.rip;
 }
 
 bool is_in_kernel(const struct thread *thread) {

@@ -1,4 +1,5 @@
 /** Fixed facts about the machine of a native program. The real ones would differ between runs. */
+import { existsSync } from 'node:fs';
 import os from 'node:os';
 import { failure, type Outcome, type SystemCall } from '../../native/system-call.ts';
 import { runAs } from '../running.ts';
@@ -50,8 +51,10 @@ const open =
     if (name === undefined) return undefined;
     if (realProcFiles.test(name)) return 'proceed';
     const generate = procFiles[name.replace(/^(?:\d+|thread-self|self)(?:\/task\/\d+)?/, 'self')];
-    if (generate === undefined) return failure('ENOENT');
-    const text = runAs(program, () => generate(program, call.process));
+    const pid = Number.parseInt(name, 10) || call.process;
+    const hasEnded = pid !== call.process && !existsSync(`${program.kernel.root.path}/proc/${pid}`);
+    if (generate === undefined || hasEnded) return failure('ENOENT');
+    const text = runAs(program, () => generate(program, pid));
     call.replaceText(pathIndex, program.kernel.root.writeScratch(text, 0o444, 'proc'));
     return call.execute();
   };

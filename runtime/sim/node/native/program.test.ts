@@ -37,11 +37,16 @@ describe.runIf(hasSupervisor)('a supervised shell', () => {
 
   test('gets the same random bytes, file times, and machine facts from one seed', async () => {
     const script = `head -c 16 /dev/urandom | od -An -tx1; cat /proc/sys/kernel/random/uuid /proc/uptime /proc/self/stat
-      echo text > file; stat -c '%y %i' file /usr; uname -nr; nproc; echo $$`;
+      echo text > file; chown 0 file && stat -Lc '%y %i %d' file /usr /dev/stdout || exit; uname -nr; nproc; echo $$`;
     const [first, second, other] = [await sh(script), await sh(script), await sh(script, 2)];
     expect(first.code).toBe(0);
     expect(second).toEqual(first);
     expect(other.output.split('\n')[0]).not.toBe(first.output.split('\n')[0]);
+  });
+
+  test('finds only living processes in /proc', async () => {
+    const { output } = await sh('sleep 1 & cut -d" " -f1 /proc/$!/stat; echo $!; wait; cat /proc/$!/stat');
+    expect(output).toMatch(/^(\d+)\n\1\n.*No such file/);
   });
 
   test('passes more through a pipe than the pipe holds', async () => {
