@@ -4,8 +4,11 @@
 #include <sys/shm.h>
 #include <time.h>
 
-/* Go's runtime takes many sleeps of a few microseconds, which would otherwise cause most of the stops. */
+/* Threads that poll with short sleeps would otherwise cause most of the stops. */
 enum { SLEEP_MIN = MILLISECOND };
+
+/* Go sleeps this long before it takes a goroutine from a blocked thread. SLEEP_MIN would hide what happens during a sync. */
+enum { GO_STEAL_SLEEP = 3 * MICROSECOND, TIMER_SLACK = 50 * MICROSECOND };
 
 /* A longer timeout counts as infinite, so that sums cannot overflow. */
 static const int64_t timeout_seconds_max = 4000000000;
@@ -82,7 +85,8 @@ void handle_time(struct thread *thread) {
 }
 
 static void sleep_for(struct thread *thread, int64_t duration, uint64_t remainder_address) {
-  if (has_timed_out(thread, duration < SLEEP_MIN ? SLEEP_MIN : duration)) {
+  int64_t least = duration == GO_STEAL_SLEEP ? TIMER_SLACK : SLEEP_MIN;
+  if (has_timed_out(thread, duration < least ? least : duration)) {
     finish_call(thread, 0);
   } else if (check_signals(thread, 0) == INTERRUPTING_SIGNAL) {
     write_duration(thread, remainder_address, thread->deadline - shared->now, 1);
