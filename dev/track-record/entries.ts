@@ -24,6 +24,8 @@ export interface Entry {
   readonly fixed?: Release;
   /** The measured result on the fixed release, or otherwise a sentence that says why there is none. */
   readonly onFixed: string;
+  /** The command that finds the bug in the simulator, and its measured result. */
+  readonly simulated?: { readonly command: string; readonly result: string };
 }
 
 const nats = (version: string): Release => go('nats-server', version, 'github.com/nats-io/nats-server/v2');
@@ -38,6 +40,15 @@ const newEtcd: Release = {
   script:
     'go mod init build && go get go.etcd.io/etcd/server/v3@v3.6.18 && CGO_ENABLED=0 go build -mod=mod -o bin/etcd go.etcd.io/etcd/server/v3',
 };
+const raftStore: Release = {
+  name: 'hashicorp-raft',
+  version: '1.7.3',
+  origin: 'its Go module',
+  script:
+    'cp "$SOURCES/hashicorp-raft/main.go" . && go mod init store && go get github.com/hashicorp/raft@v1.7.3 github.com/hashicorp/raft-boltdb/v2@v2.3.1 && CGO_ENABLED=0 go build -mod=mod -o bin/raft-store',
+};
+const snapshotLoop =
+  'hraft --runtime sim --config dev/track-record/hashicorp-raft/ftest.config.ts --schedule dev/track-record/hashicorp-raft/snapshot-loop.yaml --seed 1';
 const antietcd = npm('antietcd', '1.3.1');
 const mariadb = debian('mariadb', '10.11', [
   'mariadb-server',
@@ -74,6 +85,7 @@ export const entries: readonly Entry[] = [
     fixed: newEtcd,
     onFixed:
       "no violation in a search of 30 minutes and 70 runs. The schedule was valid in 3 of 3 runs of Debian's 3.4.23.",
+    simulated: { command: 'explore etcd --runtime sim --seed 2 --for 5m', result: 'R14370' },
   },
   {
     name: 'etcd-18089',
@@ -88,6 +100,7 @@ export const entries: readonly Entry[] = [
     onAffected: 'found in 3 of 4 runs with the seeds 1 to 4, each with 10 s of load.',
     fixed: newEtcd,
     onFixed: 'valid in 4 of 4 runs.',
+    simulated: { command: 'etcd --runtime sim --workload watch --nodes 1 --concurrency 6 --time-limit 3 --nemesis operation --operation compact --nemesis-interval 0.5 --seed 1', result: 'R18089' },
   },
   {
     name: 'etcd-15220',
@@ -103,6 +116,7 @@ export const entries: readonly Entry[] = [
     onAffected: 'found in 1 of 1 runs, with 5 s of load.',
     fixed: newEtcd,
     onFixed: 'valid in 1 of 1 runs.',
+    simulated: { command: 'etcd --runtime sim --workload watch --nodes 1 --concurrency 4 --time-limit 1 --target-option progress=requested --seed 1', result: 'R15220' },
   },
   {
     name: 'etcd-15271',
@@ -164,6 +178,19 @@ export const entries: readonly Entry[] = [
     onAffected: 'found in 1 of 1 runs, which took 44 s. Without hints, `explore` missed it in 10 minutes and 20 runs.',
     fixed: maven('zookeeper', '3.9.2'),
     onFixed: 'valid in 1 of 1 runs.',
+  },
+  {
+    name: 'hashicorp-raft-697',
+    kind: 'published',
+    title: 'hashicorp/raft: a follower installs a snapshot forever',
+    about: `A former leader keeps uncommitted entries beyond its successor's snapshot, rejects the entries that follow, and
+      is sent the same snapshot again ([issue 697](https://github.com/hashicorp/raft/issues/697)). The schedule follows that
+      description, on a small store that is built with the library.`,
+    command: snapshotLoop,
+    affected: raftStore,
+    onAffected: 'the nodes do not converge, and one keeps logging `Installed remote snapshot`.',
+    onFixed: noFix,
+    simulated: { command: snapshotLoop, result: 'R697' },
   },
   {
     name: 'postgres-hang',

@@ -3,7 +3,8 @@
  * record. It installs the releases, runs the command on the affected one until it reports a violation, and then runs it
  * once on the fixed one. Without a name, it lists the entries.
  *
- * Exits with 0 if the affected release is invalid and the fixed one is valid, and with 1 otherwise.
+ * Exits with 0 if the affected release is invalid and the fixed one is valid, and with 1 otherwise. With `--sim`, it
+ * instead finds, shrinks, and replays the bug in the simulator.
  */
 
 import { resolve } from 'node:path';
@@ -15,16 +16,27 @@ import { root } from '../bench/measured.ts';
 import { entries } from './entries.ts';
 import { install } from './releases.ts';
 
-/** Runs ftest, and returns its exit code and a line that states the outcome. */
-function attempt(command: string, programDir: string): { readonly code: number; readonly line: string } {
-  const words = [...command.split(' '), '--program-dir', programDir];
+function ftest(...words: readonly string[]): { readonly code: number; readonly durationMs: number } {
   console.error(`\nftest ${words.join(' ')}`);
   const options = { cwd: root, stdio: 'inherit', reject: false } as const;
-  const { exitCode: code = exitCodes.harnessFailed, durationMs } = execaSync(
-    process.execPath,
-    ['dist/cli/main.js', ...words],
-    options,
+  const { exitCode, durationMs } = execaSync(process.execPath, ['dist/cli/main.js', ...words], options);
+  return { code: exitCode ?? exitCodes.harnessFailed, durationMs };
+}
+
+/** Finds the bug in the simulator, and shrinks it. Returns whether the shrunk run replays exactly. */
+function simulate(command: string, programDir: string, shrinkFor: string): boolean {
+  const isSearch = command.startsWith('explore ');
+  const limit = isSearch ? ['--shrink-for', shrinkFor] : [];
+  return (
+    ftest(...command.split(' '), ...limit, '--program-dir', programDir).code === exitCodes.invalid &&
+    (isSearch || ftest('shrink', 'store/latest', '--for', shrinkFor).code === exitCodes.invalid) &&
+    ftest('replay', 'store/latest').code === exitCodes.valid
   );
+}
+
+/** Runs a command, and returns its exit code and a line that states the outcome. */
+function attempt(command: string, programDir: string): { readonly code: number; readonly line: string } {
+  const { code, durationMs } = ftest(...command.split(' '), '--program-dir', programDir);
   const outcome = ['valid', 'invalid', 'unknown'][code] ?? `failed with exit code ${code}`;
   return { code, line: `${programDir}: ${outcome} after ${Math.round(durationMs / 1000)} s` };
 }
@@ -34,6 +46,8 @@ function main(): number {
     allowPositionals: true,
     options: {
       only: { type: 'string' },
+      sim: { type: 'boolean' },
+      'shrink-for': { type: 'string', default: '60' },
       attempts: { type: 'string', default: '3' },
       // Some servers run as another user, who cannot read a home folder.
       releases: { type: 'string', default: process.env.FTEST_RELEASES ?? '/opt/ftest-releases' },
@@ -52,7 +66,12 @@ function main(): number {
   if (![undefined, 'affected', 'fixed'].includes(only))
     throw new Error(`--only expects affected or fixed, got ${only}`);
   if (!(attempts >= 1)) throw new Error(`--attempts expects a number from 1, got ${values.attempts}`);
-  const { command, affected, fixed } = entry;
+  const { command, affected, fixed, simulated } = entry;
+  if (values.sim) {
+    if (simulated === undefined) throw new Error(`the entry ${name} has no command for the simulator`);
+    const isRepeated = simulate(simulated.command, install(affected, resolve(releases)), values['shrink-for']);
+    return isRepeated ? exitCodes.valid : exitCodes.invalid;
+  }
   if (only === 'fixed' && fixed === undefined) throw new Error(`the entry ${name} has no fixed release`);
   const lines: string[] = [];
   let isAsRecorded = true;

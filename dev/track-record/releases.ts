@@ -66,7 +66,8 @@ export function install(release: Release, parent: string): string {
   if (existsSync(folder)) return folder;
   console.error(`installing ${release.name} ${release.version} from ${release.origin} into ${folder}`);
   mkdirSync(folder, { recursive: true });
-  const env = { DIR: folder, TARGETS: fileURLToPath(new URL('../../targets/real', import.meta.url)) };
+  const sources = fileURLToPath(new URL('.', import.meta.url));
+  const env = { DIR: folder, SOURCES: sources, TARGETS: join(sources, '../../targets/real') };
   const { failed } = execaSync('sh', ['-c', release.script], { cwd: folder, env, stdio: 'inherit', reject: false });
   if (!failed) return folder;
   rmSync(folder, { recursive: true, force: true });

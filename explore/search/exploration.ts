@@ -160,10 +160,13 @@ export class Exploration {
     return { spec: { ...spec, seed: random.below(2 ** 31) }, runs, before };
   }
 
-  /** Two in three runs aim at I/O sites until each has had its faults, and later one in four. */
+  /**
+   * Two in three runs aim at I/O sites until each has had its faults, and later one in four. A system with leaders always
+   * gets the smaller share, because the presets have its failovers and power failures.
+   */
   #programJob(space: SearchSpace): Job {
     const sites = this.#sites;
-    const isTurnOfSites = sites?.hasPending ? this.#planned % 3 !== 0 : this.#planned % 4 === 1;
+    const isTurnOfSites = sites?.hasPending && !space.hasPrimaries ? this.#planned % 3 !== 0 : this.#planned % 4 === 1;
     if (!sites?.isEnabled || !isTurnOfSites) return this.#presetJob(space);
     const random = this.#random;
     const withoutFaults = (): TestSpec =>

@@ -48,6 +48,9 @@ export function chooseProgramRun(random: Random, space: SearchSpace, preset: Sim
 function aimedAtSync(random: Random, { base, fixed, sizes, workloads }: SearchSpace, spec: TestSpec): TestSpec {
   const applies = base.program === undefined && workloads.includes('set') && (sizes?.includes(1) ?? true);
   if (!applies || !spec.nemesis.includes('lose-unfsynced') || random.chance(1, 3)) return spec;
-  const single = { ...spec, ...unlessFixed({ nodes: 1, workload: 'set' }, fixed), options: {} };
+  // On a server that is mostly idle, the next sync is usually that of a write.
+  const load = { timeLimitMs: 30_000, rate: 2, nemesisIntervalMs: 2500 };
+  const fields = { nodes: 1, workload: 'set', ...(!fixed.has('timeLimitMs') && !fixed.has('rate') && load) };
+  const single = { ...spec, ...unlessFixed(fields, fixed), options: {} };
   return withChosenOptions(single, { loseUnfsynced: ['fsync:1'] }, base);
 }

@@ -4,8 +4,11 @@ test:
   target: hraft
   nodes: 3
   workload: register
-  concurrency: 30
-  rate: 100
+  concurrency: 12
+  rate: 20
+  # These two keep the loop short, because each of its rounds costs real time.
+  latency: 40
+  settle-timeout: 15
   op-timeout: 10
   time-limit: 8
   target-option: trailing=1
