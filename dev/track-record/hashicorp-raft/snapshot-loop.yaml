@@ -6,9 +6,8 @@ test:
   workload: register
   concurrency: 12
   rate: 20
-  # These two keep the loop short, because each of its rounds costs real time.
-  latency: 40
-  settle-timeout: 15
+  # Each round of the loop costs real time. Healthy nodes converge well within this limit.
+  settle-timeout: 8
   op-timeout: 10
   time-limit: 8
   target-option: trailing=1

@@ -15,7 +15,8 @@ export function reportEscape(incarnation: Incarnation, action: string, remedy?: 
   const { own, library } = callSiteOf(incarnation);
   const site = own && library ? `${library} (from ${own})` : (own ?? library);
   const subject = incarnation === world.harness ? "the target's client code" : machine.id;
-  const advice = remedy ?? (incarnation === world.harness ? undefined : "add simulator: 'native' to the plan");
+  const couldBeSupervised = incarnation !== world.harness && !('kernel' in incarnation);
+  const advice = remedy ?? (couldBeSupervised ? "add simulator: 'native' to the plan" : undefined);
   const alternative = advice === undefined ? '' : `${advice}, or `;
   const message = `${subject} ${action}${site === undefined ? '' : ` at ${site}`}, which the simulator does not support: ${alternative}use a real runtime, such as --runtime process or docker`;
   const rule = incarnation.stateOf(escapeRule);
