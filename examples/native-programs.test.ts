@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
@@ -70,6 +70,22 @@ for _ in sys.stdin:
     });
   },
 );
+
+describe.each([
+  ['go-bank', 'go/bank'],
+  ['python-bank', '.venv'],
+])('the native example %s', (target, installed) => {
+  const folder = 'examples/12-native-bank';
+  const canRun = hasSupervisor && machineImage('13').installation && existsSync(join(cwd, folder, installed));
+
+  test.runIf(canRun)('loses an update only if the bug is planted, and replays it', async () => {
+    const line = `${target} --config ${folder}/ftest.config.ts --nodes 1 --concurrency 6 --rate 400 --time-limit 0.15`;
+    const planted = await simulate(`${line} --target-option bug=lost-update`);
+    expect(failed(planted)).toEqual(['bank']);
+    expect(await replays(planted)).toBe(true);
+    expect(failed(await simulate(line))).toEqual([]);
+  });
+});
 
 describe.runIf(hasPython && findProgram('etcd'))('native programs in the simulator', () => {
   test.each([
