@@ -85,7 +85,11 @@ export const entries: readonly Entry[] = [
     fixed: newEtcd,
     onFixed:
       "no violation in a search of 30 minutes and 70 runs. The schedule was valid in 3 of 3 runs of Debian's 3.4.23.",
-    simulated: { command: 'explore etcd --runtime sim --seed 2 --for 5m', result: '`explore` finds it within its first four runs with seed 2, but not with seed 1. It shrinks to one power failure and 6 ops.' },
+    simulated: {
+      command: 'explore etcd --runtime sim --seed 2 --for 5m',
+      result:
+        '`explore` finds it within its first four runs with seed 2, but not with seed 1. It shrinks to one power failure and 6 ops.',
+    },
   },
   {
     name: 'etcd-18089',
@@ -100,7 +104,11 @@ export const entries: readonly Entry[] = [
     onAffected: 'found in 3 of 4 runs with the seeds 1 to 4, each with 10 s of load.',
     fixed: newEtcd,
     onFixed: 'valid in 4 of 4 runs.',
-    simulated: { command: 'etcd --runtime sim --workload watch --nodes 1 --concurrency 6 --time-limit 3 --nemesis operation --operation compact --nemesis-interval 0.5 --seed 1', result: 'found with 3 s of load, and shrunk to one period of compactions.' },
+    simulated: {
+      command:
+        'etcd --runtime sim --workload watch --nodes 1 --concurrency 6 --time-limit 3 --nemesis operation --operation compact --nemesis-interval 0.5 --seed 1',
+      result: 'found with 3 s of load, and shrunk to one period of compactions.',
+    },
   },
   {
     name: 'etcd-15220',
@@ -116,7 +124,11 @@ export const entries: readonly Entry[] = [
     onAffected: 'found in 1 of 1 runs, with 5 s of load.',
     fixed: newEtcd,
     onFixed: 'valid in 1 of 1 runs.',
-    simulated: { command: 'etcd --runtime sim --workload watch --nodes 1 --concurrency 4 --time-limit 1 --target-option progress=requested --seed 1', result: 'found with 1 s of load and no fault.' },
+    simulated: {
+      command:
+        'etcd --runtime sim --workload watch --nodes 1 --concurrency 4 --time-limit 1 --target-option progress=requested --seed 1',
+      result: 'found with 1 s of load and no fault.',
+    },
   },
   {
     name: 'etcd-15271',

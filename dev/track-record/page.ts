@@ -36,7 +36,18 @@ function discoveryMethodOf(command: string): string {
 
 const describeRelease = ({ version, origin }: Release): string => `${version} from ${origin}`;
 
-function section({ name, kind, title, about, command, affected, onAffected, fixed, onFixed, simulated }: Entry): string {
+function section({
+  name,
+  kind,
+  title,
+  about,
+  command,
+  affected,
+  onAffected,
+  fixed,
+  onFixed,
+  simulated,
+}: Entry): string {
   const facts = [
     `Affected, ${describeRelease(affected)}: ${onAffected}`,
     fixed === undefined ? onFixed : `Fixed, ${describeRelease(fixed)}: ${onFixed}`,

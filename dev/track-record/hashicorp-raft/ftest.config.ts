@@ -1,5 +1,13 @@
 /** The store in main.go, which is built on hashicorp/raft. */
-import { type ClientSetting, defineConfig, defineTarget, type Endpoint, HttpClient, type Outcome, type SystemClient } from 'ftest';
+import {
+  type ClientSetting,
+  defineConfig,
+  defineTarget,
+  type Endpoint,
+  HttpClient,
+  type Outcome,
+  type SystemClient,
+} from 'ftest';
 
 interface Status {
   readonly role: string;
@@ -13,19 +21,22 @@ async function call(endpoint: Endpoint, path: string, signal: AbortSignal): Prom
   const http = new HttpClient(endpoint);
   return (await http.send('POST', path, {}, signal).finally(() => http.close())).json as Status;
 }
-const statuses = (all: Endpoint[], signal: AbortSignal) => Promise.all(all.map((each) => call(each, '/status', signal)));
+const statuses = (all: Endpoint[], signal: AbortSignal) =>
+  Promise.all(all.map((each) => call(each, '/status', signal)));
 
-const open = (empty: unknown) => ({ endpoint }: ClientSetting): SystemClient => {
-  const http = new HttpClient(endpoint);
-  return {
-    async invoke({ f, key, value }, signal) {
-      if (empty !== null && f === 'write') f = 'add'; // causal-reverse sends `write` to a set
-      const out = (await http.send('POST', '/op', { f, key: key ?? null, value }, signal)).json as Outcome;
-      return f === 'read' && out.type === 'ok' ? { ...out, value: out.value ?? empty } : out;
-    },
-    close: () => http.close(),
+const open =
+  (empty: unknown) =>
+  ({ endpoint }: ClientSetting): SystemClient => {
+    const http = new HttpClient(endpoint);
+    return {
+      async invoke({ f, key, value }, signal) {
+        if (empty !== null && f === 'write') f = 'add'; // causal-reverse sends `write` to a set
+        const out = (await http.send('POST', '/op', { f, key: key ?? null, value }, signal)).json as Outcome;
+        return f === 'read' && out.type === 'ok' ? { ...out, value: out.value ?? empty } : out;
+      },
+      close: () => http.close(),
+    };
   };
-};
 
 export default defineConfig({
   targets: [
@@ -43,8 +54,14 @@ export default defineConfig({
       ],
       plan: ({ address, folder, members, options }) => ({
         command: ['raft-store'],
-        environment: { ME: address, DATA: folder, PEERS: members.map((m) => m.address).join(','),
-          TIMEOUT: options.timeout!, THRESHOLD: options.threshold!, TRAILING: options.trailing! },
+        environment: {
+          ME: address,
+          DATA: folder,
+          PEERS: members.map((m) => m.address).join(','),
+          TIMEOUT: options.timeout!,
+          THRESHOLD: options.threshold!,
+          TRAILING: options.trailing!,
+        },
         volumes: [folder],
       }),
       async status(endpoint, signal) {
@@ -56,9 +73,15 @@ export default defineConfig({
         return all.every((s) => s.leader !== '' && s.leader === all[0]?.leader && s.index === all[0]?.index);
       },
       digests: async (endpoints, signal) =>
-        (await statuses(endpoints, signal)).map((s, i) => ({ node: endpoints[i]!.node, position: `index ${s.index}`, digest: s.hash })),
+        (await statuses(endpoints, signal)).map((s, i) => ({
+          node: endpoints[i]!.node,
+          position: `index ${s.index}`,
+          digest: s.hash,
+        })),
       operations: ['transfer', 'snapshot'].map((name) => ({
-        name, summary: `Requests a ${name}.`, run: (endpoint, signal) => call(endpoint, `/${name}`, signal),
+        name,
+        summary: `Requests a ${name}.`,
+        run: (endpoint, signal) => call(endpoint, `/${name}`, signal),
       })),
       clients: { register: open(null), set: open([]) },
     }),
