@@ -15,11 +15,18 @@ type Flags = Partial<typeof defaults>;
  * longer than the work itself.
  */
 export async function withOptimizer<Result>(flags: Flags, work: () => Promise<Result>): Promise<Result> {
-  if (!process.versions.v8.startsWith('11.')) return work();
-  const set = (values: Flags): void => {
-    for (const name of Object.keys(flags) as (keyof Flags)[]) setFlagsFromString(`--${name}=${values[name]}`);
-  };
-  set(flags);
+  const names = Object.keys(flags) as (keyof Flags)[];
+  setFlags(names, flags);
   // V8 rejects a code cache that was written under other flags.
-  return work().finally(() => set(defaults));
+  return work().finally(() => setFlags(names, defaults));
+}
+
+/** Ends the tuning of `withOptimizer` early, for work that turns out to run the same code for a long time. */
+export function optimizeAsUsual(): void {
+  setFlags(['interrupt-budget'], defaults);
+}
+
+function setFlags(names: readonly (keyof Flags)[], values: Flags): void {
+  if (!process.versions.v8.startsWith('11.')) return;
+  for (const name of names) setFlagsFromString(`--${name}=${values[name]}`);
 }

@@ -202,7 +202,11 @@ export const entries: readonly Entry[] = [
     affected: raftStore,
     onAffected: 'the nodes do not converge, and one keeps logging `Installed remote snapshot`.',
     onFixed: noFix,
-    simulated: { command: snapshotLoop, result: 'the shrunk run has one partition and one period of snapshots.' },
+    simulated: {
+      command: snapshotLoop,
+      result:
+        'the schedule shows it with one partition and one period of snapshots. Each run is slow, because the loop never idles.',
+    },
   },
   {
     name: 'postgres-hang',

@@ -2,6 +2,7 @@
 
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
 import { siteNameOf, VisitedSites } from '../../../../harness/io-sites.ts';
+import { optimizeAsUsual } from '../../../../harness/optimizer.ts';
 import type { Execution, Session } from '../../../../harness/ports.ts';
 import type { ProgramStep } from '../../../../harness/program-steps.ts';
 import { driveRealTime } from '../../../../harness/real-time-driver.ts';
@@ -15,6 +16,7 @@ import { SystemNodes } from '../../../real/third-party/system-nodes.ts';
 import { driverTimeOf } from '../driver-time.ts';
 import type { Incarnation } from '../incarnation.ts';
 import { trafficOf } from '../network/traffic.ts';
+import { Program } from '../programs/program.ts';
 import { StepRecorder } from '../protocols/step-recorder.ts';
 import { runAs } from '../running.ts';
 import type { World } from '../world.ts';
@@ -51,6 +53,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
         .filter((hints) => hints.length > 0);
       throw new RuntimeFailed([error.message, ...listening, ...missingServerHints(world, system)].join('\n'));
     });
+    if (![...world.incarnations].some((each) => each instanceof Program)) optimizeAsUsual();
     const audit = runAs(undefined, () => readAudit(test.spec));
     const driven = await withAudit(session, audit, hosting.namedNodes, observer, (onOp) => {
       observer.begin();
