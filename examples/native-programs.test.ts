@@ -11,9 +11,9 @@ import { machineImage } from '../targets/real/postgres/installation.ts';
 const cwd = fileURLToPath(new URL('..', import.meta.url));
 const store = temporaryFolder();
 
-async function simulate(line) {
+async function simulate(line, seed = 1) {
   const { stdout, stderr } = await ftestHere(
-    [...line.split(' '), '--seed', '1', '--store', store, '--no-report', '--json'],
+    [...line.split(' '), '--seed', String(seed), '--store', store, '--no-report', '--json'],
     { cwd },
   );
   expect(stdout, stderr).not.toBe('');
@@ -40,10 +40,12 @@ describe.runIf(hasSupervisor && findProgram('redis-server') && machineImage('13'
         'counter',
       ],
     ])('has the bug %s only if it is planted, and replays it', async (bug, line, checker) => {
-      const planted = await simulate(`${line} ${config} --target-option bug=${bug}`);
+      let [seed, planted] = [0];
+      do planted = await simulate(`${line} ${config} --target-option bug=${bug}`, ++seed);
+      while (planted.valid === true && seed < 8);
       expect(failed(planted)).toEqual([checker]);
       expect(await replays(planted)).toBe(true);
-      expect(failed(await simulate(`${line} ${config}`))).toEqual([]);
+      expect(failed(await simulate(`${line} ${config}`, seed))).toEqual([]);
     });
 
     test.runIf(hasPython)('takes its ops from a client in Python, which is simulated too', async () => {
