@@ -269,6 +269,11 @@ attempt('n2', 80); attempt('n2', 81); attempt('unknown.example', 80)`;
     expect((await sh('hostname -I')).output).toBe('10.0.0.1');
   });
 
+  test('can probe for sendmmsg and recvmmsg with an invalid descriptor', async () => {
+    const script = 'import ctypes; c = ctypes.CDLL(None); print(c.sendmmsg(-1, 0, 0, 0), c.recvmmsg(-1, 0, 0, 0, 0))';
+    expect((await python(script)).output).toBe('-1 -1');
+  });
+
   test('exchanges datagrams with other nodes', async () => {
     const open = 'import socket; udp = socket.socket(type=socket.SOCK_DGRAM)';
     const { result } = await onMachines(1, async (add) => {

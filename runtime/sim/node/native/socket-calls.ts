@@ -31,6 +31,9 @@ const on =
 
 const proceed = (): Outcome => 'proceed';
 
+/** Netty passes an invalid descriptor to find out whether a call exists. */
+const failIfProbe = (call: SystemCall): Outcome | undefined => (call.int(0) < 0 ? failure('EBADF') : undefined);
+
 /** Lets the kernel use the address of a Unix socket, unless a real process may listen there. */
 function proceedIfPrivate(call: SystemCall, { disk }: NativeProgram, address: number, length: number): Outcome {
   const path = call.read(address, Math.min(length, addressBytesMax)).toString('utf8', 2).split('\0')[0] as string;
@@ -173,12 +176,16 @@ export const socketCalls: CallHandlers = {
     (call, socket) => sendMessage(call, socket, call.args[1]),
     (call, program) => proceedIfPrivate(call, program, call.readWords(call.args[1], 1)[0] as number, addressBytesMax),
   ),
-  sendmmsg: on(MessageSocket, (call, socket) => repeat(call, (at) => sendMessage(call, socket, at))),
+  sendmmsg: on(MessageSocket, (call, socket) => repeat(call, (at) => sendMessage(call, socket, at)), failIfProbe),
   read: on(MessageSocket, (call, socket) => receive(call, socket, singleBuffer(call))),
   readv: on(MessageSocket, (call, socket) => receive(call, socket, bufferList(call, call.args[1], call.int(2)))),
   recvfrom: on(MessageSocket, (call, socket) =>
     receive(call, socket, singleBuffer(call), call.int(3), call.args.slice(4)),
   ),
   recvmsg: on(MessageSocket, (call, socket) => receiveMessage(call, socket, call.args[1], call.int(2))),
-  recvmmsg: on(MessageSocket, (call, socket) => repeat(call, (at) => receiveMessage(call, socket, at, call.int(3)))),
+  recvmmsg: on(
+    MessageSocket,
+    (call, socket) => repeat(call, (at) => receiveMessage(call, socket, at, call.int(3))),
+    failIfProbe,
+  ),
 };
