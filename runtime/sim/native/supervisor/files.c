@@ -69,7 +69,8 @@ static ino_t visible_inode(ino_t inode) {
   return ++count;
 }
 
-static void fix_stat(struct thread *thread, uint64_t address) {
+void handle_stat(struct thread *thread) {
+  uint64_t address = thread->call.arguments[thread->call.number == SYS_newfstatat ? 2 : 1];
   struct stat status;
   long result = execute_call(thread, &thread->call);
   if (result == 0 && read_memory(thread, address, &status, sizeof status) > 0) {
@@ -81,30 +82,16 @@ static void fix_stat(struct thread *thread, uint64_t address) {
   finish_call(thread, result);
 }
 
-void handle_stat(struct thread *thread) {
-  fix_stat(thread, thread->call.arguments[1]);
-}
-
-void handle_fstatat(struct thread *thread) {
-  fix_stat(thread, thread->call.arguments[2]);
-}
-
 /* The simulator decides what a program sees of /proc. */
-static void open_path(struct thread *thread, uint64_t path_address, int flags) {
+void handle_open(struct thread *thread) {
+  int path_index = thread->call.number == SYS_openat ? 1 : 0;
+  int flags = thread->call.arguments[path_index + 1];
   static const char proc[] = "/proc/";
   char start[sizeof proc - 1] = "";
-  read_memory(thread, path_address, start, sizeof start);
+  read_memory(thread, thread->call.arguments[path_index], start, sizeof start);
   if (memcmp(start, proc, sizeof start) == 0) forward_call(thread);
   else if (flags & (O_CREAT | O_TRUNC)) handle_file_change(thread);
   else proceed(thread);
-}
-
-void handle_open(struct thread *thread) {
-  open_path(thread, thread->call.arguments[0], thread->call.arguments[1]);
-}
-
-void handle_openat(struct thread *thread) {
-  open_path(thread, thread->call.arguments[1], thread->call.arguments[2]);
 }
 
 void handle_pwrite(struct thread *thread) {

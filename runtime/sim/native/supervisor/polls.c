@@ -57,18 +57,11 @@ static void wait_for_any(struct thread *thread, struct poll_form form, bool is_e
   else unwatch_all(thread);
 }
 
-static void wait_for_epoll(struct thread *thread, uint64_t mask_address) {
+void handle_epoll_wait(struct thread *thread) {
+  uint64_t mask_address = thread->call.number == SYS_epoll_pwait ? thread->call.arguments[4] : 0;
+  thread->has_polled_as_go |= is_go_poller(thread);
   watch(thread, thread->call.arguments[0], POLLIN);
   wait_for_any(thread, (struct poll_form){.timeout_index = 3, .mask_address = mask_address}, true);
-}
-
-void handle_epoll_wait(struct thread *thread) {
-  wait_for_epoll(thread, 0);
-}
-
-void handle_epoll_pwait(struct thread *thread) {
-  thread->has_polled_as_go |= is_go_poller(thread);
-  wait_for_epoll(thread, thread->call.arguments[4]);
 }
 
 static void wait_for_list(struct thread *thread, struct poll_form form) {

@@ -74,33 +74,19 @@ void notice_signals(pid_t leader) {
   }
 }
 
-static void send_signal(struct thread *thread, pid_t receiver) {
+/* Unless the first argument is a known process or thread, the supervisor looks at all. */
+void handle_kill(struct thread *thread) {
+  pid_t receiver = thread->call.number == SYS_pidfd_send_signal ? 0 : thread->call.arguments[0];
   const struct thread *found = find_thread(receiver);
   pid_t leader = found == NULL ? 0 : found->leader->id;
   finish_call(thread, execute_call(thread, &thread->call));
   notice_signals(thread->id == 0 ? 0 : leader);
 }
 
-/* For the calls whose first argument is a process or a thread. Any other value makes the supervisor look at all. */
-void handle_kill(struct thread *thread) {
-  send_signal(thread, thread->call.arguments[0]);
-}
-
-void handle_pidfd_send_signal(struct thread *thread) {
-  send_signal(thread, 0);
-}
-
-static void wait_for_signal(struct thread *thread, uint64_t mask_address) {
+void handle_pause(struct thread *thread) {
+  uint64_t mask_address = thread->call.number == SYS_rt_sigsuspend ? thread->call.arguments[0] : 0;
   if (check_signals(thread, mask_address) == INTERRUPTING_SIGNAL) proceed(thread);
   else suspend(thread, AWAITS_EVENT, NEVER);
-}
-
-void handle_pause(struct thread *thread) {
-  wait_for_signal(thread, 0);
-}
-
-void handle_sigsuspend(struct thread *thread) {
-  wait_for_signal(thread, thread->call.arguments[0]);
 }
 
 void handle_sigtimedwait(struct thread *thread) {

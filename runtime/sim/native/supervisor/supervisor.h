@@ -142,7 +142,7 @@ void unwatch_all(struct thread *thread);
 
 /* files.c */
 extern bool forwards_file_changes;
-handler handle_open, handle_openat, handle_stat, handle_fstatat, handle_file_change, handle_pwrite;
+handler handle_open, handle_stat, handle_file_change, handle_pwrite;
 handler handle_flock, handle_fcntl;
 bool is_private_file(const struct stat *status);
 void write_to_file(struct thread *thread, const struct stat *status);
@@ -165,7 +165,7 @@ void follow_file(const char *path);
 void notice_write(const struct stat *status);
 
 /* polls.c */
-handler handle_epoll_wait, handle_epoll_pwait, handle_poll, handle_ppoll, handle_select, handle_pselect;
+handler handle_epoll_wait, handle_poll, handle_ppoll, handle_select, handle_pselect;
 
 /* processes.c */
 extern struct thread *threads;
@@ -200,7 +200,7 @@ void count_idle_call(struct thread *thread);
 enum pending_signals { NO_SIGNAL, BLOCKED_SIGNAL, INTERRUPTING_SIGNAL };
 enum pending_signals check_signals(struct thread *thread, uint64_t mask_address);
 void notice_signals(pid_t leader);
-handler handle_kill, handle_pidfd_send_signal, handle_pause, handle_sigsuspend, handle_sigtimedwait;
+handler handle_kill, handle_pause, handle_sigtimedwait;
 
 /* spins.c */
 enum { SPINNING = -2 };
