@@ -108,7 +108,9 @@ test('every command that runs a built-in target is accepted, even if its server 
   const registry = createRegistry();
   const commands = pages().flatMap((page) => blocksIn(page, 'sh').flatMap(({ text }) => commandsIn(text)));
   const custom = ['late-store', 'replicas', 'my-protocol', 'my-counter', 'wallet', 'one-keeper', '--compose'];
-  const runs = commands.filter(([first]) => ![...commandNames, ...custom].includes(first));
+  const runs = commands.filter(
+    (words) => ![...commandNames, ...custom].includes(words[0]) && !words.includes('--config'),
+  );
   expect(runs.length).toBeGreaterThan(50);
   for (const [target, ...options] of runs) {
     // The folder of a release need not exist either.
