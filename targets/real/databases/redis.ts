@@ -50,9 +50,11 @@ export const redisKind: DatabaseKind<RedisDatabase> = {
       // PING fails while the server loads its data.
       socket.write('PING\r\nINFO server\r\n');
       let reply = '';
-      while (!/^-|redis_version:.*\r/.test(reply)) reply += (await once(socket, 'data', { signal }))[0];
+      while (!/^-|\nos:.*\r/.test(reply)) reply += (await once(socket, 'data', { signal }))[0];
       if (reply.startsWith('-')) throw new Error(reply.split('\r')[0]);
-      return `Redis ${/redis_version:(.*)\r/.exec(reply)?.[1]}`;
+      // Valkey also reports the fixed version of Redis that it is compatible with. Both precede the field `os`.
+      const valkey = /valkey_version:(.*)\r/.exec(reply)?.[1];
+      return valkey === undefined ? `Redis ${/redis_version:(.*)\r/.exec(reply)?.[1]}` : `Valkey ${valkey}`;
     } finally {
       socket.on('error', () => {}).destroy();
     }

@@ -72,8 +72,8 @@ static int64_t socket_timeout(const struct descriptor *descriptor, short events)
 static void wait_until_ready(struct thread *thread, const struct descriptor *descriptor, short events) {
   bool is_due = has_timed_out(thread, socket_timeout(descriptor, events));
   bool is_interrupted = check_signals(thread, 0) == INTERRUPTING_SIGNAL;
-  if (thread->bytes_written > 0 && (is_due || is_interrupted)) {
-    finish_call(thread, thread->bytes_written);
+  if (thread->bytes_transferred > 0 && (is_due || is_interrupted)) {
+    finish_call(thread, thread->bytes_transferred);
   } else if (is_due) {
     finish_call(thread, -EAGAIN);
   } else if (is_interrupted) {
@@ -84,12 +84,25 @@ static void wait_until_ready(struct thread *thread, const struct descriptor *des
   }
 }
 
-/* A socket holds only so much, so a larger MSG_WAITALL returns early, as it would after a signal. */
-static bool awaits_more_bytes(const struct descriptor *descriptor, size_t wanted) {
-  enum { BUFFERED_BYTES_MAX = 65536 };
-  int count = 0;
-  ioctl(descriptor->copy, FIONREAD, &count);
-  return (size_t)count < wanted && count < BUFFERED_BYTES_MAX && !is_ready(descriptor, POLLRDHUP);
+/* Whether the data may be split into parts, instead of being one message. */
+static bool is_byte_stream(const struct descriptor *descriptor) {
+  int type = 0;
+  getsockopt(descriptor->copy, SOL_SOCKET, SO_TYPE, &type, &(socklen_t){sizeof type});
+  return S_ISFIFO(descriptor->status.st_mode) || type == SOCK_STREAM;
+}
+
+/* MSG_WAITALL would block in the kernel, so the supervisor collects the parts. A peek or recvmsg(2) gets one part. */
+static void receive_all(struct thread *thread, const struct descriptor *descriptor, int flags, struct iovec buffer) {
+  static char part[65536];
+  struct call call = thread->call;
+  call.arguments[call.number == SYS_recvmsg ? 2 : 3] &= ~MSG_WAITALL;
+  if (buffer.iov_len == 0 || flags & MSG_PEEK) return finish_call(thread, execute_call(thread, &call));
+  size_t *done = &thread->bytes_transferred, rest = buffer.iov_len - *done;
+  long count = recv(descriptor->copy, part, rest < sizeof part ? rest : sizeof part, MSG_DONTWAIT);
+  if (count > 0 && write_memory(thread, (uint64_t)buffer.iov_base + *done, part, count) < 0) count = -1;
+  if (count > 0) *done += count;
+  if (count > 0 && *done < buffer.iov_len) wait_until_ready(thread, descriptor, POLLIN);
+  else finish_call(thread, count < 0 && *done == 0 ? -errno : (long)*done);
 }
 
 /* Reads from a signalfd, whose readiness only the thread itself can see. Returns whether that ended the call. */
@@ -112,7 +125,7 @@ static bool is_random_device(const struct stat *status) {
 static void receive(struct thread *thread, int flags, struct iovec buffer, bool is_accept) {
   struct descriptor descriptor;
   if (!inspect(thread, flags, &descriptor)) return;
-  int error = take_stream_error(descriptor.stream, descriptor.copy);
+  int error = thread->bytes_transferred == 0 ? take_stream_error(descriptor.stream, descriptor.copy) : 0;
   if (error != 0) {
     finish_call(thread, -error);
   } else if (is_random_device(&descriptor.status)) {
@@ -122,8 +135,8 @@ static void receive(struct thread *thread, int flags, struct iovec buffer, bool 
     if (!has_read) wait_until_ready(thread, &descriptor, POLLIN);
   } else if (is_forwarded_stream(descriptor.stream) || (is_accept && descriptor.stream != 0)) {
     forward_call(thread);
-  } else if (descriptor.blocks && flags & MSG_WAITALL && awaits_more_bytes(&descriptor, buffer.iov_len)) {
-    suspend(thread, STALLED, shared->now + MILLISECOND);
+  } else if (descriptor.blocks && flags & MSG_WAITALL && is_byte_stream(&descriptor)) {
+    receive_all(thread, &descriptor, flags, buffer);
   } else {
     proceed(thread);
   }
@@ -182,7 +195,7 @@ static size_t total_length(const struct buffers *buffers) {
 static long write_part(struct thread *thread, int copy, const struct buffers *buffers) {
   static char part[65536];
   const struct iovec *buffer = buffers->list;
-  size_t offset = thread->bytes_written;
+  size_t offset = thread->bytes_transferred;
   while (offset >= buffer->iov_len) offset -= buffer++->iov_len;
   size_t length = buffer->iov_len - offset < sizeof part ? buffer->iov_len - offset : sizeof part;
   if (read_memory(thread, (uint64_t)buffer->iov_base + offset, part, length) < 0) return -EFAULT;
@@ -198,19 +211,12 @@ static long write_part(struct thread *thread, int copy, const struct buffers *bu
 static void write_in_parts(struct thread *thread, const struct descriptor *descriptor, const struct buffers *buffers) {
   size_t length = total_length(buffers);
   long count = 0;
-  while (thread->bytes_written < length && (count = write_part(thread, descriptor->copy, buffers)) > 0) {
-    thread->bytes_written += count;
+  while (thread->bytes_transferred < length && (count = write_part(thread, descriptor->copy, buffers)) > 0) {
+    thread->bytes_transferred += count;
   }
   if (count == -EAGAIN) wait_until_ready(thread, descriptor, POLLOUT);
-  else if (thread->bytes_written > 0) finish_call(thread, thread->bytes_written);
+  else if (thread->bytes_transferred > 0) finish_call(thread, thread->bytes_transferred);
   else proceed(thread);
-}
-
-/* Whether a write of any size is split into parts if necessary, instead of being one message. */
-static bool is_byte_stream(const struct descriptor *descriptor) {
-  int type = 0;
-  getsockopt(descriptor->copy, SOL_SOCKET, SO_TYPE, &type, &(socklen_t){sizeof type});
-  return S_ISFIFO(descriptor->status.st_mode) || type == SOCK_STREAM;
 }
 
 /* A write with an address is forwarded, because the address could be that of a real Unix socket. */
@@ -218,7 +224,7 @@ static void transmit(struct thread *thread, int flags, const struct buffers *buf
   struct descriptor descriptor;
   if (!inspect(thread, flags, &descriptor)) return;
   if (S_ISFIFO(descriptor.status.st_mode)) notice_write(&descriptor.status);
-  int error = thread->bytes_written == 0 ? take_stream_error(descriptor.stream, descriptor.copy) : 0;
+  int error = thread->bytes_transferred == 0 ? take_stream_error(descriptor.stream, descriptor.copy) : 0;
   if (error != 0) {
     finish_call(thread, -error);
   } else if (is_private_file(&descriptor.status)) {

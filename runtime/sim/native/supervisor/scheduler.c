@@ -74,7 +74,7 @@ static void begin_call(struct thread *thread) {
   thread->call = call_in_registers(thread);
   thread->is_in_call = true;
   thread->is_retry = thread->has_executed_call = thread->has_wall_deadline = false;
-  thread->bytes_written = 0;
+  thread->bytes_transferred = 0;
   shared->now += CALL_DURATION;
   if (call_count == call_capacity) call_log = resize(call_log, (call_capacity += 4096) * sizeof *call_log);
   call_log[call_count++] = (struct logged_call){thread->call.number, thread->id};

@@ -80,7 +80,7 @@ struct thread {
   bool is_retry;
   int64_t deadline;
   bool has_wall_deadline;
-  size_t bytes_written;
+  size_t bytes_transferred;
 
   enum wait_kind { NOT_WAITING, STALLED, AWAITS_EVENT, AWAITS_FUTEX, AWAITS_CHILD, AWAITS_EXEC, AWAITS_SIBLINGS } wait;
   int64_t wakes_at;

@@ -181,6 +181,23 @@ for name in b'a', b'b', b'c': threading.Thread(target=work, args=[name]).start()
     expect(new Set(runs.map(({ result }) => result.output)).size).toBe(3);
   });
 
+  test.each(['socket.socketpair()', 'connect()'])('waits for all bytes with MSG_WAITALL on %s', async (pair) => {
+    const { output } = await python(`import socket, threading, time
+def connect():
+    server = socket.create_server(('127.0.0.1', 80))
+    return socket.create_connection(('127.0.0.1', 80)), server.accept()[0]
+a, b = ${pair}
+data = bytes(range(250)) * 8000
+def send():
+    for part in data[:10], data[10:], b'ab', b'c':
+        a.sendall(part)
+        time.sleep(1)
+    a.close()
+threading.Thread(target=send).start()
+print(b.recv(len(data), socket.MSG_WAITALL) == data, b.recvmsg(9, 0, socket.MSG_WAITALL)[0], b.recv(9, socket.MSG_WAITALL))`);
+    expect(output).toBe("True b'ab' b'c'");
+  });
+
   test('is not stopped by a thread that spins without a system call, and repeats exactly', async () => {
     const script = `import ctypes, threading, time
 libc, lock = ctypes.CDLL(None), ctypes.byref(ctypes.c_int())
