@@ -43,6 +43,16 @@ function currentFrames(): readonly NodeJS.CallSite[] {
   return Array.isArray(stack) ? stack : [];
 }
 
+/**
+ * Asks the installed formatter of stack traces for a frame's line. A test runner such as Vitest compiles a file in memory,
+ * so only its formatter has the source map. Returns undefined if the formatter leaves the line as it is.
+ */
+function formattedSourceOf(frame: NodeJS.CallSite): SourceLine | undefined {
+  const text = String(Error.prepareStackTrace?.(new Error(), [frame]));
+  const [, file, line] = /(?:\(|at (?:async )?)(?:file:\/\/)?(\/.*):(\d+):\d+\)?$/.exec(text) ?? [];
+  return file === undefined || Number(line) === frame.getLineNumber() ? undefined : { file, line: Number(line) };
+}
+
 const sourceMaps = (): Map<string, ReturnType<typeof sourceMapOf>> => new Map();
 
 export function callSiteOf(incarnation: Incarnation): CallSite {
@@ -56,6 +66,8 @@ export function callSiteOf(incarnation: Incarnation): CallSite {
   const sourceOf = (frame: NodeJS.CallSite): SourceLine => {
     const [file, line] = [fileOf(frame).replace('file://', ''), frame.getLineNumber() ?? 0];
     if (file.includes('node_modules')) return { file, line };
+    const formatted = files.size > 0 ? undefined : runAs(undefined, () => formattedSourceOf(frame));
+    if (formatted !== undefined) return formatted;
     const maps = incarnation.world.stateOf(sourceMaps);
     return runAs(undefined, () => getOrInsert(maps, file, () => sourceMapOf(file))(line, frame.getColumnNumber() ?? 1));
   };

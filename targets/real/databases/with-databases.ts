@@ -60,7 +60,9 @@ function checkDatabase(name: string, database: Database): void {
   for (const [setting, value] of Object.entries(database.settings ?? {})) {
     const reason = kindOf(database).refusalOf(setting.toLowerCase(), String(value));
     if (reason !== undefined)
-      throw SpecError.unsupported(`${subject} cannot set ${setting} to ${value}, because ${reason}`);
+      throw SpecError.unsupported(
+        `${subject} cannot set ${setting} to ${value}, because ${reason}. Remove the setting`,
+      );
   }
 }
 
