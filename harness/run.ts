@@ -31,7 +31,7 @@ import { SpecError } from './spec.ts';
 import { balancerOf } from './systems/load-balancing.ts';
 import { checkTerms, termInvariants } from './systems/raft-terms.ts';
 import { clientNodesOf } from './systems/roles.ts';
-import { hasFsyncTrigger } from './systems/server-triggers.ts';
+import { hasTriggerOn } from './systems/server-triggers.ts';
 
 /** The results of a run, together with its history. */
 export interface RunOutcome {
@@ -138,7 +138,7 @@ export async function runTest(
 /** Throws a SpecError if the runtime cannot inject one of the test's faults. */
 export function checkFaults(test: Test, runtime: Runtime): void {
   const [trigger] = test.triggers ?? [];
-  const diskRefusal = hasFsyncTrigger(test.triggers) && runtime.refuses('slow-disk', test.system);
+  const diskRefusal = hasTriggerOn('fsync', test.triggers) && runtime.refuses('slow-disk', test.system);
   if (diskRefusal) {
     throw SpecError.unsupported(`the ${runtime.name} runtime cannot inject faults during an fsync: ${diskRefusal}`);
   }

@@ -9,7 +9,7 @@ import type { Runtime } from '../../harness/ports.ts';
 import type { Random } from '../../harness/random.ts';
 import { type Registry, resolveTest, type Test } from '../../harness/resolved-test.ts';
 import { defaultNemesisIntervalMs, type TestSpec, unlessRejected } from '../../harness/spec.ts';
-import { hasFsyncTrigger } from '../../harness/systems/server-triggers.ts';
+import { hasTriggerOn } from '../../harness/systems/server-triggers.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
 import { isSearched } from '../../harness/test-parts.ts';
 import { type Guarantee, type TuningParameter, tuningParametersOf, valueSizeName } from '../../node-contract/system.ts';
@@ -226,7 +226,7 @@ function withTiming(
 function testOf(spec: TestSpec, { registry, runtime }: RealSpace): Test | undefined {
   const test = unlessRejected(() => resolveTest(spec, registry));
   if (test === undefined) return undefined;
-  const faults = [...(test.faults ?? []), ...(hasFsyncTrigger(test.triggers) ? (['slow-disk'] as const) : [])];
+  const faults = [...(test.faults ?? []), ...(hasTriggerOn('fsync', test.triggers) ? (['slow-disk'] as const) : [])];
   const isPossible = faults.every((fault) => runtime.refuses(fault, test.system) === undefined);
   return isPossible && test.nemeses?.length === spec.nemesis.length ? test : undefined;
 }

@@ -60,5 +60,5 @@ export function serverTriggersOf(system: TestedSystem, spec: TestSpec, names: re
   });
 }
 
-export const hasFsyncTrigger = (triggers: readonly Trigger[] = []): boolean =>
-  triggers.some(({ name }) => name.startsWith('fsync:'));
+export const hasTriggerOn = (on: ServerTrigger['on'], triggers: readonly Trigger[] = []): boolean =>
+  triggers.some(({ name }) => name.startsWith(`${on}:`));

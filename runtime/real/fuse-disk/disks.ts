@@ -9,7 +9,7 @@ import { type FaultName, faultsWhere } from '../../../harness/fault.ts';
 import { type DiskModel, diskModelOf } from '../../../harness/options/spec-options.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
 import { SpecError } from '../../../harness/spec.ts';
-import { hasFsyncTrigger } from '../../../harness/systems/server-triggers.ts';
+import { hasTriggerOn } from '../../../harness/systems/server-triggers.ts';
 import { withTimeout } from '../../with-timeout.ts';
 import { isOrphan, keptLabel, type Labels, runLabel } from '../os/labels.ts';
 import { type Program, startProgram } from '../os/program.ts';
@@ -51,7 +51,7 @@ export const diskFaults: ReadonlySet<FaultName> = new Set<FaultName>([
 
 /** Whether the test injects disk faults or waits for syncs. */
 export const needsDiskModel = ({ faults = [], triggers }: Test): boolean =>
-  faults.some((each) => diskFaults.has(each)) || hasFsyncTrigger(triggers);
+  faults.some((each) => diskFaults.has(each)) || hasTriggerOn('fsync', triggers);
 
 /**
  * Starts the disk server if the test injects disk faults into servers or waits for their syncs. State machines do not need it, because their
@@ -59,7 +59,7 @@ export const needsDiskModel = ({ faults = [], triggers }: Test): boolean =>
  */
 export async function disksFor(test: Test, program: string, labels: Labels): Promise<Disks | undefined> {
   const fault = test.system.kind === 'server' ? test.faults?.find((each) => diskFaults.has(each)) : undefined;
-  if (fault === undefined && !hasFsyncTrigger(test.triggers)) return undefined;
+  if (fault === undefined && !hasTriggerOn('fsync', test.triggers)) return undefined;
   if (labels[keptLabel] === undefined) return Disks.open(program, labels, diskModelOf(test.spec));
   throw SpecError.conflict(
     `--keep cannot be combined with ${fault === undefined ? 'fsync triggers' : `the fault ${fault}`}, because the disks disappear when ftest exits: omit one of them`,
