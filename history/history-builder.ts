@@ -83,8 +83,14 @@ export class HistoryBuilder {
     this.#keyIds[i] = op.key === undefined ? -1 : this.#keys.of(exactInteger(op.key));
     this.#valueCodes[i] = this.#valueCode(op.value);
     this.#length = i + 1;
-    if (op.error !== undefined) this.setError(op.error);
-    if (op.node !== undefined) this.setNode(op.node);
+    if (op.error !== undefined) {
+      this.#errorIds ??= new Int32Array(this.#capacity);
+      this.#errorIds[i] = this.#errors.of(exactInteger(op.error)) + 1;
+    }
+    if (op.node !== undefined) {
+      this.#nodeIds ??= new Int32Array(this.#capacity);
+      this.#nodeIds[i] = this.#nodeId(op.node) + 1;
+    }
   }
 
   /** Appends line `i` of a history with its file line number and extra fields. `op` overrides its other fields. */
@@ -95,33 +101,9 @@ export class HistoryBuilder {
     if (extra !== undefined) this.setExtra(extra);
   }
 
-  /**
-   * Appends an already encoded client line. `fId` indexes `fNames`, `keyId` comes from `keyIdOf` or is -1, and
-   * `valueCode` comes from `valueCodeOf`.
-   */
-  pushCodes(time: number, process: number, type: number, fId: number, keyId: number, valueCode: number): void {
-    const i = this.#length;
-    if (i === this.#capacity) this.#grow();
-    this.#times[i] = time;
-    this.#processes[i] = process;
-    this.#types[i] = type;
-    this.#fIds[i] = fId;
-    this.#keyIds[i] = keyId;
-    this.#valueCodes[i] = valueCode;
-    this.#length = i + 1;
-  }
-
   /** The operation names so far, indexed by id. */
   get fNames(): readonly string[] {
     return this.#fNames;
-  }
-
-  keyIdOf(key: number | string): number {
-    return this.#keys.of(key);
-  }
-
-  valueCodeOf(value: number | string): number {
-    return typeof value === 'number' && value < firstTableCode ? value : this.#tableCode(value);
   }
 
   /** Sets the one-based file line number of the last line pushed. */
@@ -129,26 +111,6 @@ export class HistoryBuilder {
     if (line === this.#length) return;
     this.#lines ??= new Int32Array(this.#capacity);
     this.#lines[this.#length - 1] = line;
-  }
-
-  /** Gives the last `count` lines consecutive file line numbers, starting at `first`. */
-  setLines(count: number, first: number): void {
-    const begin = this.#length - count;
-    if (first === begin + 1 && this.#lines === undefined) return;
-    this.#lines ??= new Int32Array(this.#capacity);
-    for (let i = 0; i < count; i++) this.#lines[begin + i] = first + i;
-  }
-
-  /** Sets the error of the line pushed last. */
-  setError(error: Value): void {
-    this.#errorIds ??= new Int32Array(this.#capacity);
-    this.#errorIds[this.#length - 1] = this.#errors.of(exactInteger(error)) + 1;
-  }
-
-  /** Sets the node of the line pushed last. */
-  setNode(node: string): void {
-    this.#nodeIds ??= new Int32Array(this.#capacity);
-    this.#nodeIds[this.#length - 1] = this.#nodeId(node) + 1;
   }
 
   /** Adds unknown fields to the line pushed last. */

@@ -33,7 +33,7 @@ export const depthMax = 512;
 export const digitsMax = 4096;
 
 /** The maximum number of lines. Their columns alone take 2 GB. */
-export const linesMax = 1 << 26;
+const linesMax = 1 << 26;
 
 const endOfFile = 'the end of the file';
 
@@ -246,11 +246,6 @@ export abstract class OpReader implements FormatReader {
     this.#seenFields = 0;
     this.#opOffset = this.pos;
     this.#opLine = this.line;
-  }
-
-  /** The offset that is subtracted from every timestamp. */
-  protected get epoch(): bigint {
-    return this.#draft.epoch;
   }
 
   /** The unknown fields of the current op so far. */

@@ -73,7 +73,7 @@ test('the API reference leaves out internals, and names every parameter', () => 
     .map(readPage)
     .join('\n');
   expect(reference).toContain('`completionOf: ');
-  expect(reference).not.toMatch(/nilWasZero|pushCodes|HistoryBuilder|@internal|__\d/);
+  expect(reference).not.toMatch(/nilWasZero|HistoryBuilder|@internal|__\d/);
 });
 
 test('each option is described once', () => {

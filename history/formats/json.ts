@@ -3,10 +3,9 @@ import { Atom, emptyHash, FieldAtoms, fieldOfName, nextHash } from '../atoms.ts'
 import { unreadInitial } from '../gaps.ts';
 import { ednField, looksLikeKeyword } from '../jsonl.ts';
 import { MalformedHistory } from '../malformed.ts';
-import { digitsMax, linesMax, OpReader } from '../op-reader.ts';
+import { digitsMax, OpReader } from '../op-reader.ts';
 import { exactInteger, fieldOf, isArray, Keyword, nameOf, type Value } from '../value.ts';
 import { parseEdn } from './edn.ts';
-import { PlainLines } from './plain-lines.ts';
 
 /** Decodes a JSON string as a keyword or a string. See jsonl.ts. */
 function decodeString(text: string): string | Keyword {
@@ -61,14 +60,12 @@ export class JsonReader extends OpReader {
   #isMultiline = false;
   #hasStarted = false;
   readonly #fieldAtoms = new FieldAtoms();
-  readonly #plainLines = new PlainLines(this.builder, this.atoms);
 
   protected override formatName(name: string): string {
     return `"${name}"`;
   }
 
   protected override readTop(): boolean {
-    if (this.canReadLines && this.#hasStarted && this.#array === 'none') this.#readPlainLines();
     this.#skipLines();
     if (this.pos === this.end) return false;
     this.mark();
@@ -82,28 +79,6 @@ export class JsonReader extends OpReader {
     if (this.#isWrapped) this.needMore('}');
   }
 
-  /** Whether the fast path of plain-lines.ts may be used. */
-  protected get canReadLines(): boolean {
-    return true;
-  }
-
-  /** Reads lines on the fast path until one does not qualify. */
-  #readPlainLines(): void {
-    // The fast path starts only at the beginning of a line.
-    if (this.pos > 0 && this.bytes[this.pos - 1] !== newline) {
-      if (this.bytes[this.pos] !== newline) return;
-      this.pos++;
-      this.beginLine();
-    }
-    const lines = this.#plainLines;
-    this.pos = lines.read(this.bytes, this.pos, this.end, linesMax - this.builder.length);
-    if (lines.count === 0) return;
-    this.builder.setLines(lines.count, this.line);
-    this.line += lines.count;
-    this.lineStart = this.pos;
-    this.#isAfterOp = false;
-  }
-
   #readLine(): void {
     const byte = this.bytes[this.pos];
     if (this.#isAfterOp && byte === comma) {
@@ -114,12 +89,9 @@ export class JsonReader extends OpReader {
       this.#array = 'begun';
       this.#hasStarted = true;
     } else {
-      const offset = this.pos;
       this.#op();
       this.#isAfterOp = true;
       this.#hasStarted = true;
-      if (this.canReadLines && !this.#isMultiline)
-        this.#plainLines.learn(this.bytes.subarray(offset, this.pos), this.epoch);
     }
   }
 

@@ -51,10 +51,6 @@ export class PorcupineReader extends JsonReader {
   #opOffset = 0;
   #line = 1;
 
-  protected override get canReadLines(): boolean {
-    return false;
-  }
-
   protected override get isUnrecognized(): boolean {
     return false;
   }
