@@ -121,7 +121,7 @@ function syncNode(disk: NativeDisk, node: Node | undefined, place?: string): 0 {
 function syncMapping(call: SystemCall, disk: NativeDisk): 0 {
   const [start, length] = call.args;
   const mappings = readFileSync(`${disk.kernel.root.path}/proc/${call.process}/maps`, 'latin1');
-  for (const [, ...fields] of mappings.matchAll(/^(\w+)-(\w+) .w.s (\w+) \S+ \d+ +(.*)$/gm)) {
+  for (const [, ...fields] of mappings.matchAll(/^(\w+)-(\w+) r..s (\w+) \S+ \d+ +(.*)$/gm)) {
     const [from = 0, to = 0, offset = 0] = fields.slice(0, 3).map((hex) => Number.parseInt(hex, 16));
     const [first, end] = [Math.max(start, from), Math.min(start + length, to)];
     const file = first < end ? nodeAt(disk, disk.locate(call, fields[3] as string)) : undefined;

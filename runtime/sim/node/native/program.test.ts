@@ -235,20 +235,23 @@ for interrupts in True, False:
   });
 
   test('keeps what it has synced through a mapping in a power failure', async () => {
-    const script = `import mmap, os
+    const script = `import ctypes, mmap, os
 for name in 'abc':
     fd = os.open(name, os.O_CREAT | os.O_RDWR); os.write(fd, b'old'); os.fsync(fd)
     with mmap.mmap(fd, 3) as memory:
         memory[:] = name.encode() * 3
         if name == 'a': memory.flush()
-    if name == 'b': os.fsync(fd)`;
+    if name == 'b': os.fsync(fd)
+fd = os.open('d', os.O_CREAT | os.O_RDWR); os.write(fd, b'ddd')
+libc = ctypes.CDLL(None); libc.mmap.restype = ctypes.c_void_p
+libc.msync(ctypes.c_void_p(libc.mmap(None, 3, mmap.PROT_READ, mmap.MAP_SHARED, fd, 0)), 3, 4)`;
     const { result } = await onMachines(1, async (add) => {
       const node = add();
       await node.python(script).ended;
       await node.disk.failPower();
-      return node.sh('cat a b c').ended;
+      return node.sh('cat a b c d').ended;
     });
-    expect(result.output).toBe('aaabbbold');
+    expect(result.output).toBe('aaabbboldddd');
   });
 
   const echoServer = `import socket
