@@ -42,7 +42,7 @@ describe.skipIf(!hasPostgres)('an audit', () => {
   test('shows the rows of an always rule, and the commit after which they appeared', async () => {
     const { headline } = await json('seats --workload rush --audit audit.sql --target-option bug=race --seed 1');
     expect(headline.evidence).toEqual(mentioning('no seat has two tickets', 'audit.sql:2', '{"seat":2}'));
-    expect(headline.advice).toEqual(mentioning('commit', 'tickets {"seat":2'));
+    expect(headline.advice).toEqual(mentioning('commit', 'tickets {"seat":2', '"token":***'));
   });
 
   test.each([

@@ -98,6 +98,8 @@ test('a spec is stored and printed without its secrets, and the masked one does 
 
 test.each([
   ['{"user":"ann","password":"a \\" b","n":{"apiKey":7}}', '{"user":"ann","password":***,"n":{"apiKey":***}}'],
+  ['{"body":"{\\"token\\":\\"a b\\",\\"n\\":1}"}', '{"body":"{\\"token\\":***,\\"n\\":1}"}'],
+  ["SET password  =\n  'it''s', n = 1", 'SET password  =\n  ***, n = 1'],
   ['GET /a?token=abc&seat=1', 'GET /a?token=***&seat=1'],
   ["ALTER USER ann PASSWORD 'a b'", 'ALTER USER ann PASSWORD ***'],
   [

@@ -133,7 +133,7 @@ export function maskSecrets(text: string): string {
 
 /** A name and its value in JSON, a query, a form, a header, or SQL. */
 const field =
-  /(?<![\w-])([\w-]+)(\\?"? ?[:=] ?(?:Bearer |Basic )?| (?='))('[^']*'?|"(?:\\.|[^"\\])*"?|[^\s&;,'"{}[\]$]+)/g;
+  /(?<![\w-])([\w-]+)(\\?"?\s*[:=]\s*(?:Bearer |Basic )?|\s+(?='))('(?:[^']|'')*'?|"(?:\\.|[^"\\])*"?|\\"(?:\\{3}"|(?!\\").)*(?:\\")?|[^\s&;,'"{}[\]$]+)/g;
 
 /** Like `maskSecrets`, but also masks each value that follows the name of a credential. It is meant for payloads. */
 export const maskCredentials = (text: string): string =>

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { capabilitiesOf } from '../../../harness/capabilities.ts';
 import type { Execution, Session } from '../../../harness/ports.ts';
 import { backlogLimitsOf } from '../../../harness/recovery-phases.ts';
-import { maskSecrets } from '../../../harness/secrets.ts';
+import { maskCredentials, maskSecrets } from '../../../harness/secrets.ts';
 import { SpecError } from '../../../harness/spec.ts';
 import type { AuditFile, AuditRule } from '../../../harness/systems/audit-file.ts';
 import { type PostgresClient, sqlStateOf, usingPostgres } from '../../../harness/systems/postgres-client.ts';
@@ -177,7 +177,7 @@ class Audit {
       location: { file: this.#file.path, begin_line: rule.line },
       details: count > rows.length ? { count, firstRows: rows } : { rows },
     };
-    const origin = { node: this.#database.node, ...(explanation && { explanation: maskSecrets(explanation) }) };
+    const origin = { node: this.#database.node, ...(explanation && { explanation: maskCredentials(explanation) }) };
     this.#observer.assertions.add(JSON.stringify({ antithesis_assert: record }), origin, timeNs);
   }
 }
