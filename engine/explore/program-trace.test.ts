@@ -65,6 +65,42 @@ test('the trace of a program has its file operations and logs, with their lines,
 });
 
 writeFileSync(
+  join(folder, 'shared.cjs'),
+  `const net = require('node:net');
+  net.createServer((socket) => socket.on('data', (data) => console.log('got ' + data))).listen(81);
+  let socket;
+  require('node:http').createServer(({ url }, response) => {
+    socket ??= net.connect(81, 'n1').setNoDelay();
+    socket.write(url);
+    setTimeout(() => response.end(), 50);
+  }).listen(80);`,
+);
+
+test('a server that reads the messages of several callers from one connection names no wrong caller', async () => {
+  const options = {
+    target: defineTarget({
+      name: 'shared',
+      sizes: [2],
+      clientPorts: [80],
+      plan: () => ({ command: ['node', join(folder, 'shared.cjs')] }),
+    }),
+    workload: defineScenario('fails', async ({ url }) => {
+      await fetch(url('n2', '/1'));
+      expect(await Promise.all(['/2', '/3', '/4'].map((path) => fetch(url('n2', path))))).toHaveLength(0);
+    }),
+    store: join(folder, 'store'),
+    report: false,
+  };
+  const { results } = await run({ ...options, runtime: 'sim', seed: 1 });
+  const trace = (await shrink({ ...options, run: results.store, forMs: 1 })).shrunk.trace.join('\n');
+  // The first message waits for the connection, and gets the line that opened it.
+  expect(trace).toContain('probably for request 1: /1');
+  expect(trace).toContain('for request 1 logs: got /1');
+  for (const [, request, paths] of trace.matchAll(/request (\d) logs: got (\S+)/g))
+    expect(trace).toContain(`Request ${request} → n2: GET ${paths}`);
+});
+
+writeFileSync(
   join(folder, 'locks.cjs'),
   `const { Client, Pool } = require(${JSON.stringify(createRequire(import.meta.url).resolve('pg'))});
   const [shared, pool] = [new Client(process.env.DB), new Pool({ connectionString: process.env.DB, max: 2 })];

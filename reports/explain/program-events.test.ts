@@ -42,3 +42,15 @@ test("shows PostgreSQL's lost writes only in the long trace, except those of its
   const events = eventsOf(lost('/data/base/5/1'), lost('/data/pg_wal/1'), request(1, 'COMMIT', 1, 2));
   expect(events.map(({ weight }) => weight)).toEqual([weights.inFile, weights.always, weights.near]);
 });
+
+test("marks the lost write of another program on PostgreSQL's node", () => {
+  const lost = (text) => ({ kind: 'file', from: 'db1', text, sentNs: 0, isLost: true });
+  const [, order] = eventsOf(lost('pwrite /data/pg_wal/1'), lost('write /data/orders: 7'), request(1, 'COMMIT', 1, 2));
+  expect(order.weight).toBe(weights.always);
+});
+
+test('shows a response after the steps that its server took in the same instant', () => {
+  const write = { kind: 'file', from: 'db1', text: 'write /a', sentNs: 2e6, site: 'db.js:1' };
+  const lines = eventsOf(request(1, 'PUT /a', 1, 2), write).map((event) => event.lines(1)[0]);
+  expect(lines).toEqual(['app1 → db1 #1: PUT /a', 'db1: write /a (db.js:1)', 'app1 ← db1 #1: ok']);
+});

@@ -22,6 +22,9 @@ const anchorsPerOp = 16;
 /** Redis clients send these commands on each new connection, and ignore their errors. */
 const handshake = /^(?:hello$|info$|client (?:setinfo|maint_notifications) )/i;
 
+/** PostgreSQL rebuilds these files after a crash, so it loses hundreds of writes to them without harm. */
+const rebuiltFile = /^\w+ (?:\S*\/)?(?:base\/(?:\d+\/|pgsql_tmp)|global\/(?:\d|pg_)|pg_(?!wal)[a-z_]+\/|postmaster\.)/;
+
 /** A log line's own time would seem to contradict the trace's, which starts with the load. */
 const timestamp = /^\d{4}-\d\d-\d\d[T ][\d:.,]+(?:Z| UTC)? /;
 
@@ -205,12 +208,12 @@ export function programEvents(
     ...steps.filter(isInternal),
     ...[...bursts.values()].flatMap((lines) => lines.slice(burstMax)),
   ]);
-  // PostgreSQL rebuilds its other files from its write-ahead log, so it loses hundreds of writes without harm.
-  const isInLog = ({ kind, text }: ProgramStep): boolean => kind === 'file' && text.includes('/pg_wal/');
-  const recovering = new Set(steps.filter(isInLog).map(({ from }) => from));
-  const sorted = partsOf(steps, endNs).toSorted((a, b) => timeOfStep(a) - timeOfStep(b));
+  // A response follows the steps that its server took in the same instant.
+  const rankOf = ({ half }: Part): number => Number(half === 'response');
+  const sorted = partsOf(steps, endNs).toSorted((a, b) => timeOfStep(a) - timeOfStep(b) || rankOf(a) - rankOf(b));
   const events = sorted.map((step): TraceEvent => {
-    const isMarked = step.isLost === true && step.kind !== 'message' && (!recovering.has(step.from) || isInLog(step));
+    const isMarked =
+      step.isLost === true && step.kind !== 'message' && !(step.kind === 'file' && rebuiltFile.test(step.text));
     const isHidden = repeats.has(step.whole) || !past.has(step.whole);
     return {
       // A step precedes a fault that it triggers in the same instant.

@@ -43,6 +43,13 @@ test.each([1, 7, 1000])('decodes statements of PostgreSQL from pieces of %i byte
   ]);
 });
 
+test('shows the error of a statement that fails when the sync commits it', () => {
+  const failure = message('C', 'INSERT 0 1\0') + message('E', 'SERROR\0Mduplicate key\0\0') + ready;
+  expect(exchangesOf(record([startUp, ready, execute('INSERT') + sync, failure], 1000))).toEqual([
+    'INSERT => INSERT 0 1; error: duplicate key',
+  ]);
+});
+
 test('masks the parameters, literals, and results of columns that hold credentials', () => {
   const columns = `\0\x02${['name', 'api_key'].map((name) => name + '\0'.repeat(19)).join('')}`;
   const writes = [
@@ -78,6 +85,12 @@ test('joins an HTTP head with a body that is written later', () => {
   ]);
 });
 
+test('separates pipelined HTTP requests and responses that have no body', () => {
+  const requests = 'GET /a HTTP/1.1\r\n\r\nGET /b HTTP/1.1\r\nCookie: c\r\n\r\n';
+  const responses = 'HTTP/1.1 204 No Content\r\n\r\nHTTP/1.1 404 Not Found\r\n\r\n';
+  expect(exchangesOf(record([requests, responses], 1000))).toEqual(['GET /a => 204', 'GET /b => 404']);
+});
+
 const command = (...words) => `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
 
 test.each([1, 1000])('decodes pipelined commands of Redis from pieces of %i bytes, without passwords', (pieceBytes) => {
@@ -88,6 +101,16 @@ test.each([1, 1000])('decodes pipelined commands of Redis from pieces of %i byte
     'MGET a b => x\r\ny nil',
     'INCR a => error: ERR not a number',
   ]);
+});
+
+test('shows the writes that a Redis replica receives as messages, and not as responses', () => {
+  const writes = [
+    command('PSYNC', '?', '-1'),
+    '$EOF:ab\r\n',
+    command('REPLCONF', 'ACK', '0'),
+    command('SET', 'a', '1'),
+  ];
+  expect(record(writes, 1000)).toMatchObject([{ kind: 'message' }, { kind: 'message', text: 'SET\r\na\r\n1\r\n' }]);
 });
 
 test.each([1, 1000])('decodes packets of MQTT from pieces of %i bytes, without passwords', (pieceBytes) => {
@@ -102,7 +125,7 @@ test('shows the words in the messages of an unknown protocol', () => {
 
 test('shows HTTP bodies without headers, and marks a response that never arrived', () => {
   const writes = [
-    'POST /charge HTTP/1.1\r\nCookie: a\r\n\r\n{"cents":5}',
+    'POST /charge HTTP/1.1\r\nCookie: a\r\nContent-Length: 11\r\n\r\n{"cents":5}',
     'HTTP/1.1 201 Created\r\n\r\n2\r\nok\r\n0\r\n\r\n',
   ];
   const steps = record(writes, 1000, { isLastRead: false });

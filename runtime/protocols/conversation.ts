@@ -65,6 +65,11 @@ export class Conversation {
     });
   }
 
+  /** Whether the server has read all that the client sent. */
+  get isCaughtUp(): boolean {
+    return this.#directions.fromClient.readBytes >= this.#directions.fromClient.sentBytes;
+  }
+
   sent(side: Side, bytes: Buffer, nowNs: number): void {
     const direction = this.#directions[side];
     [this.#side, this.#nowNs] = [side, nowNs];

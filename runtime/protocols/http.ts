@@ -30,8 +30,9 @@ export function httpDecoder(exchanges: Exchanges): Decoder {
       const bodyAt = bytes.indexOf('\r\n\r\n') + 4;
       if (bodyAt < 4) return 0;
       const [head, rest] = [start.slice(0, bodyAt), bytes.subarray(bodyAt)];
-      const isBodiless = kind === 'respond' && (isAfterHeadRequest || line === '304');
-      const length = isBodiless ? 0 : Number.parseInt(headerOf(head, 'content-length') ?? '', 10);
+      const isBodiless = kind === 'respond' && (isAfterHeadRequest || /^[23]04$/.test(line));
+      const defaultLength = kind === 'request' && headerOf(head, 'transfer-encoding') === undefined ? '0' : '';
+      const length = isBodiless ? 0 : Number.parseInt(headerOf(head, 'content-length') ?? defaultLength, 10);
       if (rest.length < Math.min(length, awaitedBytesMax) && headerOf(head, 'expect') === undefined) return 0;
       const body = length >= 0 ? rest.subarray(0, length) : firstChunk(rest);
       // Other headers are left out, because they often hold credentials.

@@ -109,7 +109,8 @@ export function postgresDecoder(exchanges: Exchanges): Decoder {
       const message = `error: ${fields.find((field) => field.startsWith('M'))?.slice(1)}`;
       results.push(type === 'E' ? message : rows.join(' ') || fields[0]?.replace(/^SELECT 0$/, 'no rows') || 'ok');
       rows = [];
-      if (pending[0] === 'E' && pending.shift()) finish();
+      // A sync commits the last statement, which can still fail then, as with a deferred constraint.
+      if (pending[0] === 'E' && (type === 'E' || pending[1] !== 'S') && pending.shift()) finish();
     }
     if (type !== 'Z') return;
     // The server is ready again, after a simple query or a sync.

@@ -1,6 +1,6 @@
 /** Decodes RESP2 and RESP3 (https://redis.io/docs/latest/develop/reference/protocol-spec/). */
 import { isCredentialName, secretMask } from '../../harness/secrets.ts';
-import { type Decoder, type Exchanges, valueText } from './decoder.ts';
+import { type Decoder, type Exchanges, payloadText, valueText } from './decoder.ts';
 
 const depthMax = 32;
 
@@ -32,15 +32,22 @@ function readValue(bytes: Buffer, at: number, depth = 0): readonly [text: string
 export function redisDecoder(exchanges: Exchanges): Decoder {
   /** A subscriber gets messages that answer no request, so its later requests are not shown. */
   let isSubscribed = false;
+  /** A primary sends its replica a snapshot and then its writes, which are not responses either. */
+  let isReplica = false;
   return {
     fromClient(bytes) {
       const [command, length = 0] = readValue(bytes, 0) ?? [];
       if (command === undefined) return 0;
       isSubscribed ||= /^[ps]?subscribe /i.test(command);
-      if (!isSubscribed) exchanges.request(command.replace(/^(auth|hello) .*/is, '$1'));
+      isReplica ||= /^p?sync\b/i.test(command);
+      if (!isSubscribed && !isReplica) exchanges.request(command.replace(/^(auth|hello) .*/is, '$1'));
       return length;
     },
     fromServer(bytes) {
+      if (isReplica) {
+        exchanges.send(payloadText(Buffer.from(bytes.toString('latin1').replace(/^[*$]\d+\r\n/gm, ''), 'latin1')));
+        return bytes.length;
+      }
       const [text, length = 0] = readValue(bytes, 0) ?? [];
       const isPush = bytes.toString('latin1', 0, 1) === '>' || (isSubscribed && /^[ps]?message /.test(text ?? ''));
       if (text !== undefined) exchanges[isPush ? 'send' : 'respond'](text);

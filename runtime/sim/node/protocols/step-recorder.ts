@@ -29,6 +29,8 @@ interface Connection {
   origin: Origin;
   /** The client's latest request, which the server's steps serve. */
   request?: OpenStep | undefined;
+  /** The purposes of the client's steps since the server last caught up. With several, it is unknown which one it serves. */
+  readonly purposes: Set<Purpose | undefined>;
   /** The promises that the client has settled since it last received a complete response. */
   waiters: Waiter[];
 }
@@ -123,16 +125,17 @@ export class StepRecorder {
   wasRead(from: Speaker, sizeBytes: number): void {
     const connection = this.#connections.get(from);
     if (connection === undefined || from.peer === undefined) return;
-    const { conversation, client, request, origin, waiters } = connection;
+    const { conversation, client, request, origin, purposes, waiters } = connection;
     const received = conversation.wasRead(sideOf(from, connection), sizeBytes);
     if (!this.#options.isTraced) return;
     const reader = from.peer.owner;
     const isResponse = from !== client && reader !== this.#harness && received !== undefined;
     this.#origins.reading(
       reader,
-      from === client ? (request ?? origin.purpose) : undefined,
+      from === client && purposes.size <= 1 ? (request ?? origin.purpose) : undefined,
       isResponse ? waiters : undefined,
     );
+    if (conversation.isCaughtUp) purposes.clear();
     if (!isResponse || received.length === 0) return;
     this.#receipts.push({ requests: received.filter(({ kind }) => kind !== 'message'), waiters });
     connection.waiters = [];
@@ -189,11 +192,18 @@ export class StepRecorder {
       // A library may put the requests of several callers into one write.
       const origin = connection.origin === lastOrigin ? {} : connection.origin;
       lastOrigin = connection.origin;
+      if (this.#options.isTraced) connection.purposes.add(origin.purpose);
       const step = this.add(owner, fields, origin);
       connection.request = kind === 'request' ? step : undefined;
       return step;
     };
-    const connection: Connection = { client, conversation: new Conversation(first, add), origin: {}, waiters: [] };
+    const connection: Connection = {
+      client,
+      conversation: new Conversation(first, add),
+      origin: {},
+      purposes: new Set(),
+      waiters: [],
+    };
     if (this.#options.isTraced) watchLockWaits(server.owner, connection.conversation, () => this.timeOf(server.owner));
     this.#connections.set(server, connection);
     return connection;
@@ -205,7 +215,7 @@ export class StepRecorder {
 }
 
 function attributionOf(
-  { kind }: OpenStep,
+  { kind, to }: OpenStep,
   { own, library, purpose, issue, isInherited }: Origin,
 ): Partial<ProgramStep> {
   // The line at which a library writes to a socket or a log says nothing.
@@ -213,7 +223,7 @@ function attributionOf(
   const site = lines.filter(Boolean).join(', from ') || undefined;
   // A library that sends messages on its own, such as a broker, serves many ops at once.
   const { op, call, isGuessed }: Purpose = (kind === 'message' && own === undefined ? undefined : purpose) ?? {};
-  return { site, issue, op, call, isGuessed: isGuessed || (kind === 'request' && isInherited) };
+  return { site, issue, op, call, isGuessed: isGuessed || (to !== undefined && isInherited) };
 }
 
 const sideOf = (end: Speaker, { client }: Connection): Side => (end === client ? 'fromClient' : 'fromServer');
