@@ -26,7 +26,8 @@ export function codeBlocks(page: string): readonly CodeBlock[] {
 
 /** Returns a file's content after a block, which is either the whole file or a diff with hunks separated by `@@`. */
 export function applyBlock({ language, file, text }: CodeBlock, before = ''): string {
-  if (language !== 'diff') return text;
+  // A reader copies the comment too, and traces show the line numbers of programs.
+  if (language !== 'diff') return language === 'js' ? `// ${file}\n${text}` : text;
   return text.split('@@\n').reduce((content, hunk) => {
     const [from, to] = [/^\+.*\n/gm, /^-.*\n/gm].map((other) => hunk.replace(other, '').replace(/^./gm, ''));
     if (!content.includes(from!)) throw new Error(`a diff does not apply to ${file}: ${from}`);

@@ -56,10 +56,10 @@ function writeOps(writer: SummaryWriter, spans: readonly Span[], impossibleCompl
   const header = ['process', 'node', 'from', 'to', 'op', 'outcome'];
   const [headerLine = '', ...lines] = alignColumns([header, ...rows]);
   writer.line();
-  writer.line(writer.styled('dim', `    ${headerLine}`.slice(0, columns)));
+  writer.line(writer.styled('dim', truncate(`    ${headerLine}`, columns)));
   lines.forEach((line, i) => {
     const isImpossible = spans[i]?.completion === impossibleCompletion;
-    const text = `  ${isImpossible ? '✗' : ' '} ${line}`.slice(0, columns);
+    const text = truncate(`  ${isImpossible ? '✗' : ' '} ${line}`, columns);
     writer.line(isImpossible ? writer.styled('red', text) : text);
   });
 }

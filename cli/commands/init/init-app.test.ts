@@ -8,8 +8,8 @@ import { ftestHere } from '../../testing/here.ts';
 
 const root = temporaryFolder();
 
-/** Returns the config that init writes for a project that uses pg. */
-async function configOf(files, { packages = [], scripts = {} } = {}) {
+/** Returns a file that init writes for a project that uses pg, by default the config. */
+async function configOf(files, { packages = [], scripts = {}, file = 'ftest.config.ts' } = {}) {
   const cwd = mkdtempSync(join(root, 'project-'));
   const dependencies = Object.fromEntries(['pg', ...packages].map((name) => [name, '*']));
   const all = { 'package.json': JSON.stringify({ dependencies, scripts }), 'index.js': '', ...files };
@@ -19,7 +19,7 @@ async function configOf(files, { packages = [], scripts = {} } = {}) {
   }
   const { code, stderr } = await ftestHere(['init'], { cwd });
   expect(code, stderr).toBe(0);
-  return readFileSync(join(cwd, 'ftest.config.ts'), 'utf8');
+  return readFileSync(join(cwd, file), 'utf8');
 }
 
 test.each([
@@ -74,4 +74,12 @@ test('sets the variables that the program reads, and copies nothing from .env', 
 test('selects PostgreSQL, even if the example file selects another database', async () => {
   const config = await configOf({ '.env.example': 'DB_CLIENT=sqlite3\nSQL_DIALECT=mysql\nSQL_HOST=localhost\n' });
   expect(config).toEqual(mentioning("DB_CLIENT: 'pg'", "SQL_DIALECT: 'postgres'", 'SQL_HOST: db.hostname'));
+});
+
+test.each([
+  [[], 'postgresql'],
+  [['ioredis'], 'postgresql redis-server'],
+])('the workflow runs the test, and installs only the servers for pg and %j', async (packages, servers) => {
+  const workflow = await configOf({}, { packages, file: '.github/workflows/ftest.yml' });
+  expect(workflow).toEqual(mentioning(`install -y ${servers}\n`, 'vitest run'));
 });

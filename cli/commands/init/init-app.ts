@@ -87,6 +87,12 @@ export function appConfigOf(template: string, project: NodeProject): string {
   return command === undefined ? config : withConstant(config, 'command', listOf(command));
 }
 
+/** Removes the unused servers from the packages that the workflow installs. */
+export function withNeededServers(template: string, { postgres, usesRedis }: NodeProject): string {
+  const servers = `${postgres ? ' postgresql' : ''}${usesRedis ? ' redis-server' : ''}`;
+  return template.replace(/(.*) postgresql redis-server\n/, servers && `$1${servers}\n`);
+}
+
 /** Lists what was found, so that the user can correct it. */
 export function describeApp(project: NodeProject): string {
   const { command, postgres, usesRedis, variables } = project;

@@ -8,7 +8,7 @@ import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import { type ExitCode, exitCodes } from '../../exit.ts';
 import { indented, lineWidth, table } from '../../terminal/layout.ts';
-import { appConfigOf, describeApp, nextAppSteps } from './init-app.ts';
+import { appConfigOf, describeApp, nextAppSteps, withNeededServers } from './init-app.ts';
 import { contentOf, type FileName, fileNames, targetNames, type UserSystem } from './init-files.ts';
 import { askFor, type Flags } from './init-questions.ts';
 import { findComposeFiles, initStack } from './init-stack.ts';
@@ -49,7 +49,7 @@ export async function initCommand(options: Options<'init'>): Promise<ExitCode> {
 function initApp(project: NodeProject): ExitCode {
   for (const name of fileNames) {
     const template = contentOf(name, { kind: 'app' }, hasLockFile());
-    write(name, name === 'ftest.config.ts' ? appConfigOf(template, project) : template);
+    write(name, (name === 'ftest.config.ts' ? appConfigOf : withNeededServers)(template, project));
   }
   process.stdout.write(`${[describeApp(project), written(), ...missingPackages(), nextAppSteps()].join('\n\n')}\n`);
   return exitCodes.valid;

@@ -9,6 +9,7 @@ jobs:
       # The simulator needs user namespaces.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: npm ci
+      - run: npx --no -- vitest run faults.test.ts
       - run: npx --no -- ftest explore my-app --for 300
       - uses: actions/upload-artifact@v7
         if: always()
