@@ -15,8 +15,6 @@ interface Comparison {
   readonly peer: string;
   /** The environment variables that name the peer and its data. */
   readonly requiredVariables: readonly string[];
-  /** The highest ratios of ftest to the peer that meet the aim. */
-  readonly aim: { readonly time: number; readonly memory?: number };
   readonly rounds: number;
   /** Returns ftest's command and the peer's. Inputs go into `folder`. */
   commands(folder: string): readonly [MeasuredCommand, MeasuredCommand];
@@ -32,11 +30,10 @@ function writeInput(folder: string, name: string, text: string): string {
 
 let sessionsFile = env.FTEST_BENCH_SESSIONS;
 
-const isolationComparison = (level: string, model: string, aim: Comparison['aim']): Comparison => ({
+const isolationComparison = (level: string, model: string): Comparison => ({
   job: `100,000 transactions, ${level.replace('-', ' ')}`,
   peer: 'AWDIT',
   requiredVariables: ['FTEST_BENCH_AWDIT'],
-  aim,
   rounds: 5,
   commands(folder) {
     sessionsFile ??= writeInput(folder, 'sessions.txt', plumeText(100_000));
@@ -47,11 +44,10 @@ const isolationComparison = (level: string, model: string, aim: Comparison['aim'
   },
 });
 
-const raftComparison = (extraArgs: readonly string[], time: number, rounds: number): Comparison => ({
+const raftComparison = (extraArgs: readonly string[], rounds: number): Comparison => ({
   job: ['raft', '--nemesis', 'partition', ...extraArgs].join(' '),
   peer: 'ftest at e79df0d',
   requiredVariables: ['FTEST_BENCH_BASELINE'],
-  aim: { time },
   rounds,
   commands(cwd) {
     const args = ['raft', '--nemesis', 'partition', '--seed', '1', ...extraArgs];
@@ -67,7 +63,6 @@ const comparisons: readonly Comparison[] = [
     job: "Porcupine's etcd logs",
     peer: 'Porcupine',
     requiredVariables: ['FTEST_BENCH_PORCUPINE', 'FTEST_BENCH_PORCUPINE_SOURCE'],
-    aim: { time: 0.8 },
     rounds: 7,
     commands() {
       const cwd = env.FTEST_BENCH_PORCUPINE_SOURCE;
@@ -77,16 +72,15 @@ const comparisons: readonly Comparison[] = [
       ];
     },
   },
-  isolationComparison('read-committed', 'monotonic-atomic-view', { time: 1.5, memory: 2 }),
-  isolationComparison('read-atomic', 'read-atomic', { time: 1 }),
-  isolationComparison('causal', 'causal', { time: 0.6 }),
-  raftComparison([], 0.7, 5),
-  raftComparison(['--runs', '60', '--no-report'], 0.6, 3),
+  isolationComparison('read-committed', 'monotonic-atomic-view'),
+  isolationComparison('read-atomic', 'read-atomic'),
+  isolationComparison('causal', 'causal'),
+  raftComparison([], 5),
+  raftComparison(['--runs', '60', '--no-report'], 3),
   {
     job: 'a tiny history',
     peer: 'node -e 0',
     requiredVariables: [],
-    aim: { time: 1.8 },
     rounds: 41,
     commands: (folder) => [
       { words: [...ftest, 'check', writeInput(folder, 'tiny.jsonl', jsonLines(register(3)))] },
@@ -97,20 +91,18 @@ const comparisons: readonly Comparison[] = [
 
 const usageText = ({ cpuS, peakMb }: ResourceUsage): string => `${cpuS.toFixed(3)} s, ${Math.round(peakMb)} MB`;
 
-async function compare({ job, peer, aim, rounds, commands }: Comparison, folder: string): Promise<string[]> {
+async function compare({ job, peer, rounds, commands }: Comparison, folder: string): Promise<string[]> {
   const pair = commands(folder);
   // The first run writes the code cache.
   if (pair[0].words.includes('check')) await measure(pair[0]);
   const [ftestUsage, peerUsage] = (await measureInTurn(pair, rounds)) as [ResourceUsage, ResourceUsage];
   const [time, memory] = [ftestUsage.cpuS / peerUsage.cpuS, ftestUsage.peakMb / peerUsage.peakMb];
-  const isMet = time <= aim.time && memory <= (aim.memory ?? memory);
-  const aimText = `${aim.time}${aim.memory === undefined ? '' : `, memory ${aim.memory}`}: ${isMet ? 'met' : 'missed'}`;
-  return [job, peer, usageText(ftestUsage), usageText(peerUsage), time.toFixed(2), memory.toFixed(2), aimText];
+  return [job, peer, usageText(ftestUsage), usageText(peerUsage), time.toFixed(2), memory.toFixed(2)];
 }
 
 export async function benchCommands(words: readonly string[]): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'ftest-bench-'));
-  const rows = [['job', 'peer', 'ftest takes', 'the peer takes', 'time ratio', 'memory ratio', 'aim']];
+  const rows = [['job', 'peer', 'ftest takes', 'the peer takes', 'time ratio', 'memory ratio']];
   try {
     for (const comparison of comparisons) {
       const { job, peer, requiredVariables } = comparison;

@@ -2,17 +2,41 @@
 
 import { serialHistory } from '../../checkers/testing/serial-history.ts';
 import type { History } from '../../history/history.ts';
+import { HistoryBuilder } from '../../history/history-builder.ts';
 import { encodeHistory } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
 import { isArray, type Value } from '../../history/value.ts';
 import { generateHistory } from './histories.ts';
-import { stringHistory } from './string-histories.ts';
 
 export const jsonLines = (history: History): string => [...encodeHistory(history)].join('');
 
 /** One register with ten clients, on which every written value is unique. */
 export const register = (invocations: number, crashedPerMille = 0): History =>
   generateHistory({ family: 'compare-and-set', concurrency: 10, crashedPerMille, invocations, stale: false, seed: 1 });
+
+type Step = (n: number) => readonly [f: string, input: Value, output: Value, key?: number];
+
+/** Five clients take turns, and the ops of each round overlap. `step` describes the nth op. */
+export function inTurns(ops: number, step: Step): History {
+  const builder = new HistoryBuilder();
+  for (let first = 0; first < ops; first += 5) {
+    for (const type of ['invoke', 'ok'] as const) {
+      for (let process = 0; process < 5; process++) {
+        const [f, input, output, key] = step(first + process);
+        builder.push({ time: builder.length, process, type, f, key, value: type === 'ok' ? output : input });
+      }
+    }
+  }
+  return builder.build();
+}
+
+/** Appendable strings, as in Porcupine's tests. Each key gets ten appends, and each append is followed by a get. */
+export const stringHistory = (ops: number): History =>
+  inTurns(ops, (n) => {
+    const key = Math.floor(n / 20);
+    const appended = Array.from({ length: ((n % 20) >> 1) + 1 }, (_, i) => `x ${key} ${i} y`);
+    return n % 2 === 0 ? ['append', appended.at(-1)!, appended.at(-1)!, key] : ['get', null, appended.join(''), key];
+  });
 
 const edn = (value: Value): string => (isArray(value) ? `[${value.map(edn).join(' ')}]` : `${value ?? 'nil'}`);
 

@@ -1,16 +1,12 @@
 /** `npm run bench -- NAME`: runs one benchmark, by default `commands`. */
 import { benchCommands } from './commands.ts';
-import { benchLinearizability } from './linearizability.ts';
 import { benchPrograms } from './programs.ts';
 import { benchScaling } from './scaling.ts';
-import { benchSimulator } from './sim.ts';
 
 const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   commands: benchCommands,
   scaling: benchScaling,
-  sim: benchSimulator,
   programs: benchPrograms,
-  linearizability: benchLinearizability,
 };
 
 const name = process.argv[2] ?? 'commands';

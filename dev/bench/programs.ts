@@ -1,8 +1,8 @@
 /**
- * Measures the simulator for programs. The CPU time is that of the whole process, including the checks and the garbage
+ * Measures the simulators. The CPU time is that of the whole process, including the checks and the garbage
  * collector, and of all native programs and their supervisors.
  *
- *     npm run bench -- programs [antietcd|shop|scenario|etcd|go-start|python-start|java-start] [RUNS]
+ *     npm run bench -- programs [raft|antietcd|shop|scenario|etcd|go-start|python-start|java-start] [RUNS]
  *
  * python-start needs the virtual environment of examples/12-native-bank.
  */
@@ -19,6 +19,7 @@ import { unrecorded } from '../../harness/memory-journal.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
 import { withNodeNames } from '../../harness/systems/roles.ts';
 import { childCpuSeconds, cpuSeconds } from './cpu-time.ts';
+import { raftUnderPartitions } from './raft-under-partitions.ts';
 
 const warmUpRuns = 20;
 const reportsMax = 5;
@@ -27,6 +28,7 @@ const reportsMax = 5;
 const almostEmpty = { rate: 100, timeLimitMs: 100, concurrency: 1 };
 
 const cases: Readonly<Record<string, TestSpec>> = {
+  raft: raftUnderPartitions,
   antietcd: {
     ...defaultSpec('antietcd', 'register', 0, 3),
     ...{ nemesis: ['partition', 'kill', 'pause'], rate: 10, timeLimitMs: 20_000, nemesisIntervalMs: 5000 },

@@ -18,10 +18,9 @@ import { consistencyModels } from '../../history-check/object-workloads.ts';
 import { targets } from '../../targets/reference/index.ts';
 import { workloads } from '../../workloads/index.ts';
 import { markdownTable } from '../docs/markdown.ts';
-import { generateHistory } from './histories.ts';
-import { formats, jsonLines, plumeText, register } from './history-files.ts';
+import { generateHistory, type HistoryFamily } from './histories.ts';
+import { formats, inTurns, jsonLines, plumeText, register, stringHistory } from './history-files.ts';
 import type { ScalingResult } from './scaling-case.ts';
-import { stringHistory } from './string-histories.ts';
 import { generateTransactions, type TransactionShape } from './transaction-histories.ts';
 
 interface Case {
@@ -31,7 +30,7 @@ interface Case {
   write(ops: number, folder: string): Promise<readonly [path: string, bytes: number] | undefined>;
 }
 
-export const generated = (name: string, text: (ops: number) => string, options: Case['options'] = {}): Case => ({
+const generated = (name: string, text: (ops: number) => string, options: Case['options'] = {}): Case => ({
   name,
   options,
   async write(ops, folder) {
@@ -57,22 +56,12 @@ const simulated = (workload: string): Case => ({
   },
 });
 
-/** Five clients take turns, and the ops of each round overlap. `step` returns the nth op's name, argument, and result. */
-function inTurns(ops: number, step: (n: number) => readonly [f: string, input: Value, output: Value]): string {
-  const builder = new HistoryBuilder();
-  for (let first = 0; first < ops; first += 5) {
-    for (const type of ['invoke', 'ok'] as const) {
-      for (let process = 0; process < 5; process++) {
-        const [f, input, output] = step(first + process);
-        builder.push({ time: builder.length, process, type, f, value: type === 'ok' ? output : input });
-      }
-    }
-  }
-  return jsonLines(builder.build());
-}
+const linesInTurns: (...args: Parameters<typeof inTurns>) => string = (ops, step) => jsonLines(inTurns(ops, step));
 
 const container = (workload: string, put: string, take: string): Case =>
-  generated(workload, (ops) => inTurns(ops, (n) => (n % 2 === 0 ? [put, n, n] : [take, null, n - 1])), { workload });
+  generated(workload, (ops) => linesInTurns(ops, (n) => (n % 2 === 0 ? [put, n, n] : [take, null, n - 1])), {
+    workload,
+  });
 
 const transactionCase = (shape: Pick<TransactionShape, 'workload' | 'isolation' | 'anomaly'>, model: string): Case =>
   generated(
@@ -85,8 +74,12 @@ const transactionCase = (shape: Pick<TransactionShape, 'workload' | 'isolation' 
 const manyRegisters = (ops: number): string =>
   jsonLines(serialHistory({ workload: 'register', ops, sessions: 20, keys: 10, realTime: true }));
 
-const oneRegister = (invocations: number, stale: boolean, crashedPerMille: number): string =>
-  jsonLines(generateHistory({ family: 'distinct', concurrency: 10, crashedPerMille, invocations, stale, seed: 1 }));
+const oneRegister = (
+  invocations: number,
+  stale: boolean,
+  crashedPerMille: number,
+  family: HistoryFamily = 'distinct',
+): string => jsonLines(generateHistory({ family, concurrency: 10, crashedPerMille, invocations, stale, seed: 1 }));
 
 /** Each client connects to a replica that has only the first write, reads it, writes, and leaves. */
 function staleSessions(ops: number): string {
@@ -126,12 +119,15 @@ const cases: readonly Case[] = [
     generated(`one register with timeouts, ${model}`, (ops) => jsonLines(register(ops, 10)), { model }),
   ]),
   generated('one register, linearizable, a stale read', (ops) => oneRegister(ops, true, 0)),
+  generated('one register with five values', (ops) => oneRegister(ops, false, 10, 'few-values')),
   generated('one register with many timeouts, causal', (ops) => oneRegister(ops, false, 200), { workload: 'causal' }),
   generated('one register with short, stale sessions, causal', staleSessions, { workload: 'causal' }),
   generated('kv', (ops) => jsonLines(stringHistory(ops))),
-  generated('counter', (ops) => inTurns(ops, (n) => (n % 2 === 0 ? ['add', 1, 1] : ['read', null, (n + 1) / 2]))),
-  generated('set', (ops) => inTurns(ops, (n) => (n % 2 === 0 ? ['add', n, n] : ['contains', n - 1, [n - 1, true]]))),
-  generated('watches of one key each', (ops) => inTurns(ops, watchesOfOneKey), { workload: 'watch' }),
+  generated('counter', (ops) => linesInTurns(ops, (n) => (n % 2 === 0 ? ['add', 1, 1] : ['read', null, (n + 1) / 2]))),
+  generated('set', (ops) =>
+    linesInTurns(ops, (n) => (n % 2 === 0 ? ['add', n, n] : ['contains', n - 1, [n - 1, true]])),
+  ),
+  generated('watches of one key each', (ops) => linesInTurns(ops, watchesOfOneKey), { workload: 'watch' }),
   withTimeouts('etcd-store', etcdText),
   withTimeouts('multi-register', multiRegisterText),
   container('queue', 'enqueue', 'dequeue'),
@@ -155,7 +151,7 @@ const excessMax = 1.2;
 const memoryMinMb = 10;
 
 /** Checks a case in a new process. Returns undefined if it has no history. */
-export async function measureCase(
+async function measureCase(
   { write, options }: Case,
   ops: number,
 ): Promise<(ScalingResult & { bytes: number }) | undefined> {

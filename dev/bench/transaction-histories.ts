@@ -17,9 +17,9 @@ export interface TransactionShape {
   readonly isolation: 'strict-serializable' | 'snapshot-isolation';
   /**
    * The anomaly to inject, three times in the last 10% of the history. The affected transaction reads values that are
-   * three versions old. It is read-only for `stale-reads`, and writes a key that it read for `lost-updates`.
+   * three versions old. It is read-only.
    */
-  readonly anomaly: 'none' | 'stale-reads' | 'lost-updates';
+  readonly anomaly: 'none' | 'stale-reads';
   readonly transactions: number;
   readonly concurrency: number;
   /** The number of transactions per thousand that end in `info`. Some of them have committed. */
@@ -64,7 +64,7 @@ export function generateTransactions(shape: TransactionShape): History {
   const { workload, isolation, anomaly, transactions, concurrency, crashedPerMille, seed } = shape;
   const random = randomStream(seed, `transactions ${workload} ${isolation}`);
   const builder = new HistoryBuilder();
-  const keys = new ActiveKeys(random);
+  const nextMicroOp = microOpSource(random);
   const clients: (PendingTransaction | undefined)[] = [];
   const writeF = workload === 'list-append' ? 'append' : 'w';
   const isSnapshot = isolation === 'snapshot-isolation';
@@ -75,7 +75,7 @@ export function generateTransactions(shape: TransactionShape): History {
     builder.push({ time: (builder.length + 1) * nsPerLine, process, type, f: 'txn', value });
   };
   const beginTransaction = (client: number, process: number): void => {
-    const microOps = Array.from({ length: random.between(1, microOpsMax) }, () => keys.microOp());
+    const microOps = Array.from({ length: random.between(1, microOpsMax) }, nextMicroOp);
     const request = microOps.map(
       ({ key, written }): Value => (written === undefined ? ['r', key.name, null] : [writeF, key.name, written]),
     );
@@ -113,11 +113,7 @@ export function generateTransactions(shape: TransactionShape): History {
   };
   const injectsAnomaly = (microOps: readonly MicroOp[]): boolean => {
     if (anomaliesLeft === 0 || invoked < transactions * 0.9) return false;
-    const isRead = ({ written }: MicroOp): boolean => written === undefined;
-    const isUpdate = (one: MicroOp, i: number): boolean =>
-      !isRead(one) && microOps.slice(0, i).some((earlier) => earlier.key === one.key && isRead(earlier));
-    const isCandidate = anomaly === 'stale-reads' ? microOps.every(isRead) : microOps.some(isUpdate);
-    if (!isCandidate || microOps.some(({ key }) => key.versions.length < staleVersions)) return false;
+    if (microOps.some(({ key, written }) => written !== undefined || key.versions.length < staleVersions)) return false;
     anomaliesLeft--;
     return true;
   };
@@ -151,22 +147,15 @@ export function generateTransactions(shape: TransactionShape): History {
 }
 
 /** Chooses keys for micro-ops, and replaces each key after `writesMax` writes. */
-class ActiveKeys {
-  readonly #random: Random;
-  readonly #keys: Key[];
-  #nextName = activeKeys;
-
-  constructor(random: Random) {
-    this.#random = random;
-    this.#keys = Array.from({ length: activeKeys }, (_, name) => ({ name, written: 0, versions: [] }));
-  }
-
-  microOp(): MicroOp {
-    const at = 31 - Math.clz32(1 + this.#random.below(2 ** activeKeys - 1));
-    const key = this.#keys[at]!;
-    if (this.#random.below(2) === 0) return { key, written: undefined };
+function microOpSource(random: Random): () => MicroOp {
+  const keys = Array.from({ length: activeKeys }, (_, name): Key => ({ name, written: 0, versions: [] }));
+  let nextName = activeKeys;
+  return () => {
+    const at = 31 - Math.clz32(1 + random.below(2 ** activeKeys - 1));
+    const key = keys[at]!;
+    if (random.below(2) === 0) return { key, written: undefined };
     const written = ++key.written;
-    if (written === writesMax) this.#keys[at] = { name: this.#nextName++, written: 0, versions: [] };
+    if (written === writesMax) keys[at] = { name: nextName++, written: 0, versions: [] };
     return { key, written };
-  }
+  };
 }
