@@ -1,12 +1,12 @@
 /** Maps from a key to a list of items. */
 
-interface Lists<Key, Item> {
-  get(key: Key): Item[] | undefined;
-  set(key: Key, list: Item[]): unknown;
+interface MapLike<Key, Item> {
+  get(key: Key): Item | undefined;
+  set(key: Key, item: Item): unknown;
 }
 
 /** Appends an item to the key's list, and creates the list if necessary. */
-export function addTo<Key, Item>(lists: Lists<Key, Item>, key: Key, item: Item): void {
+export function addTo<Key, Item>(lists: MapLike<Key, Item[]>, key: Key, item: Item): void {
   const list = lists.get(key);
   if (list === undefined) lists.set(key, [item]);
   else list.push(item);
@@ -20,7 +20,7 @@ export function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) =>
 }
 
 /** Returns the key's value, and first stores `create()` if there is none. */
-export function getOrInsert<Key, Item>(map: Map<Key, Item>, key: Key, create: () => NoInfer<Item>): Item {
+export function getOrInsert<Key, Item>(map: MapLike<Key, Item>, key: Key, create: () => NoInfer<Item>): Item {
   let item = map.get(key);
   if (item === undefined) {
     item = create();

@@ -1,4 +1,6 @@
 /** Records when each message of a run was sent and delivered, for the message diagram. */
+
+import { getOrInsert } from '../checkers/group-by.ts';
 import type { Op } from '../history/op.ts';
 
 /** The messages of a run in columnar form, with one row per message in the order of sending. @internal */
@@ -38,12 +40,7 @@ export class InternedNames {
   readonly #places = new Map<string, number>();
 
   index(name: string): number {
-    let index = this.#places.get(name);
-    if (index === undefined) {
-      index = this.all.push(name) - 1;
-      this.#places.set(name, index);
-    }
-    return index;
+    return getOrInsert(this.#places, name, () => this.all.push(name) - 1);
   }
 }
 

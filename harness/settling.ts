@@ -18,7 +18,7 @@ import {
   synchronize,
 } from './generators/combinators.ts';
 import type { Context, Emission, Generator } from './generators/generator.ts';
-import { rewrap } from './generators/ops.ts';
+import { ignoringEvents, rewrap } from './generators/ops.ts';
 
 /** The value of a `settle` op. The op completes when the system has converged, or fails after `withinMs`. */
 export interface Settle {
@@ -30,12 +30,7 @@ export interface Settle {
 export function untilConverged(withinMs: number): Generator {
   const value: Settle = { f: 'settle', withinMs };
   const settleOp = once({ process: 'nemesis', f: 'settle', value: { ...value } });
-  return {
-    op: (context) => (context.view.hasConverged?.() === false ? settleOp.op(context) : null),
-    update() {
-      return this;
-    },
-  };
+  return ignoringEvents((context) => (context.view.hasConverged?.() === false ? settleOp.op(context) : null));
 }
 
 /** The phase that is recorded if the final reads still disagree at the deadline. */

@@ -1,5 +1,5 @@
 /** Checks per-key linearizability of lists, for databases whose multi-key transactions are weaker. */
-import { addTo } from '../checkers/group-by.ts';
+import { addTo, getOrInsert } from '../checkers/group-by.ts';
 import type { TransactionalVerdict } from '../checkers/transactional/evidence.ts';
 import { checkListAppend } from '../checkers/transactional/list-append.ts';
 import type { History } from '../history/history.ts';
@@ -60,11 +60,11 @@ function listsOf(history: History): Iterable<List> {
       addTo(byKey, valueKey(each[1] ?? null), each);
     }
     for (const [name, microOps] of byKey) {
-      let list = lists.get(name);
-      if (list === undefined) {
-        list = { key: (microOps[0] as readonly Value[])[1] ?? null, builder: new HistoryBuilder(), lines: [] };
-        lists.set(name, list);
-      }
+      const list = getOrInsert(lists, name, () => ({
+        key: (microOps[0] as readonly Value[])[1] ?? null,
+        builder: new HistoryBuilder(),
+        lines: [],
+      }));
       const { index: _, key: __, ...op } = history.op(line);
       list.builder.push({ ...op, value: microOps });
       list.builder.setLine(history.line(line));

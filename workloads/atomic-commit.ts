@@ -3,13 +3,16 @@
  * inspect recent transactions on individual nodes. The final reads inspect the latest transactions and all whose
  * outcome was late or unknown, and retry until each node has decided.
  */
+
+import { getOrInsert } from '../checkers/group-by.ts';
 import { atomicCommitment } from '../checkers/properties/atomic-commitment.ts';
 import { each, eachThread, sequence, sleep } from '../harness/generators/combinators.ts';
 import type { Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
+import { observed } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import { observed, runMemory, stream } from './run-memory.ts';
+import { runMemory, stream } from './run-memory.ts';
 
 /** The number of recent transactions that are inspected during the load. */
 const recentMax = 10;
@@ -74,8 +77,7 @@ function track(context: Context, op: Op): void {
     return;
   }
   if (type !== 'ok' || node === undefined) return;
-  const nodeUndecided = undecided.get(node) ?? new Set();
-  undecided.set(node, nodeUndecided);
+  const nodeUndecided = getOrInsert(undecided, node, () => new Set());
   if (isUndecided(value)) nodeUndecided.add(transaction);
   else if ((value as unknown as InspectReply).decision !== null) nodeUndecided.delete(transaction);
 }
@@ -116,52 +118,37 @@ function shareOf(context: Context, thread: number, concurrency: number): readonl
   return finalTransactions(context, nodeIds[thread % nodeIds.length]!).filter((_, i) => i % clients === clientIndex);
 }
 
+interface Round {
+  /** The keys that are left. Undefined until the first inspection. */
+  readonly keys?: readonly number[];
+  readonly retryKeys: readonly number[];
+  /** The time of the last completion. */
+  readonly lastNs: number;
+}
+
 /**
  * Inspects one client's share of the transactions in order. Undecided and failed inspections are repeated in rounds
  * until they succeed or the final reads time out.
  */
-class FinalInspections implements Generator {
-  readonly #concurrency: number;
-  readonly #keys: readonly number[] | undefined;
-  /** The number of keys inspected in this round. */
-  readonly #inspectedCount: number;
-  readonly #retryKeys: readonly number[];
-  /** The time of the last completion. */
-  readonly #lastNs: number;
-
-  constructor(
-    concurrency: number,
-    keys?: readonly number[],
-    inspectedCount = 0,
-    revisit: readonly number[] = [],
-    lastNs = 0,
-  ) {
-    this.#concurrency = concurrency;
-    this.#keys = keys;
-    this.#inspectedCount = inspectedCount;
-    this.#retryKeys = revisit;
-    this.#lastNs = lastNs;
-  }
-
-  op(context: Context): Emission {
-    // Wait for the reply, because it may require another inspection.
-    if (context.freeCount === 0) return ['pending', this];
-    const keys = this.#keys ?? shareOf(context, context.threads[0] as number, this.#concurrency);
-    if (this.#inspectedCount < keys.length)
-      return this.#inspect(keys, this.#inspectedCount, this.#retryKeys, context.time);
-    return this.#retryKeys.length === 0 ? null : this.#inspect(this.#retryKeys, 0, [], this.#lastNs + retryNs);
-  }
-
-  #inspect(keys: readonly number[], clientIndex: number, revisit: readonly number[], notBeforeNs: number): Emission {
-    const rest = new FinalInspections(this.#concurrency, keys, clientIndex + 1, revisit, this.#lastNs);
-    return [{ f: 'inspect', key: keys[clientIndex]!, value: null, time: notBeforeNs }, rest];
-  }
-
-  update(_context: Context, { type, f, key, value, time }: Op): Generator {
-    if (f !== 'inspect' || type === 'invoke') return this;
-    const revisit = type === 'ok' && !isUndecided(value) ? this.#retryKeys : [...this.#retryKeys, key as number];
-    return new FinalInspections(this.#concurrency, this.#keys, this.#inspectedCount, revisit, time);
-  }
+function finalInspections(concurrency: number, round: Round): Generator {
+  const inspectFirst = ([key, ...keys]: readonly number[], retryKeys: readonly number[], time: number): Emission => [
+    { f: 'inspect', key: key!, value: null, time },
+    finalInspections(concurrency, { ...round, keys, retryKeys }),
+  ];
+  return {
+    op(context) {
+      // Wait for the reply, because it may require another inspection.
+      if (context.freeCount === 0) return ['pending', this];
+      const { keys = shareOf(context, context.threads[0] as number, concurrency), retryKeys, lastNs } = round;
+      if (keys.length > 0) return inspectFirst(keys, retryKeys, context.time);
+      return retryKeys.length === 0 ? null : inspectFirst(retryKeys, [], lastNs + retryNs);
+    },
+    update(_context, { type, f, key, value, time }) {
+      if (f !== 'inspect' || type === 'invoke') return this;
+      const retryKeys = type === 'ok' && !isUndecided(value) ? round.retryKeys : [...round.retryKeys, key as number];
+      return finalInspections(concurrency, { ...round, retryKeys, lastNs: time });
+    },
+  };
 }
 
 export const atomicCommitWorkload: Workload = {
@@ -172,11 +159,11 @@ export const atomicCommitWorkload: Workload = {
   checksAnyOps: true,
   create: ({ nodeIds, spec }) => ({
     generator: observed(
+      track,
       each((context) => {
         const startsTransaction = transactionsOf(context).count === 0 || context.stream(stream).chance(1, 3);
         return startsTransaction ? transact(context, nodeIds) : inspect(context, nodeIds);
       }),
-      track,
     ),
     probes: [
       {
@@ -184,7 +171,9 @@ export const atomicCommitWorkload: Workload = {
         generator: each((context) => ({ f: 'transact', key: ++transactionsOf(context).count, value: [] })),
       },
     ],
-    finalReads: eachThread(sequence(sleep(settlingMs), new FinalInspections(spec.concurrency))),
+    finalReads: eachThread(
+      sequence(sleep(settlingMs), finalInspections(spec.concurrency, { retryKeys: [], lastNs: 0 })),
+    ),
     // A schedule with explicit ops has no final reads that wait for decisions.
     checkers: [atomicCommitment({ mustDecide: spec.schedule?.ops === undefined, settlingMs })],
   }),

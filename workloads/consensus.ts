@@ -6,9 +6,10 @@
 import { consensus } from '../checkers/properties/consensus.ts';
 import { each, eachThread } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
+import { ignoringEvents, observed } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
-import { freshNumbers, observed, runMemory, stream } from './run-memory.ts';
+import { freshNumbers, runMemory, stream } from './run-memory.ts';
 
 /** Each key gets at least this many concurrent proposals, plus a random number below twice the cluster size. */
 const proposalsMin = 2;
@@ -106,18 +107,13 @@ function finalKeys(context: Context): readonly number[] {
 
 /** Makes one client per node learn every such key. Thread i talks to node i mod n. */
 function finalLearns(position = 0, cachedKeys?: readonly number[]): Generator {
-  return {
-    op(context) {
-      const [thread] = context.threads;
-      if (typeof thread !== 'number' || thread >= context.nodeIds.length) return null;
-      const keys = cachedKeys ?? finalKeys(context);
-      if (position >= keys.length) return null;
-      return [{ f: 'learn', key: keys[position]!, value: null }, finalLearns(position + 1, keys)];
-    },
-    update() {
-      return this;
-    },
-  };
+  return ignoringEvents((context) => {
+    const [thread] = context.threads;
+    if (typeof thread !== 'number' || thread >= context.nodeIds.length) return null;
+    const keys = cachedKeys ?? finalKeys(context);
+    if (position >= keys.length) return null;
+    return [{ f: 'learn', key: keys[position]!, value: null }, finalLearns(position + 1, keys)];
+  });
 }
 
 /** Each probe uses a fresh key, because an earlier one may have decided its key. */
@@ -131,7 +127,7 @@ export const consensusWorkload: Workload = {
   keepsToNode: true,
   checksAnyOps: true,
   create: () => ({
-    generator: observed(ops, track),
+    generator: observed(track, ops),
     probes: [
       {
         f: 'propose',

@@ -1,6 +1,7 @@
 /** Final reads by several clients. Thread i talks to node i mod n, so the first threads are on different nodes. */
 import { eachThread } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
+import { ignoringEvents } from '../harness/generators/ops.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import { isUnsupported } from '../history/refusal.ts';
 
@@ -20,18 +21,13 @@ export function finalReads({ concurrency, nodes }: TestSpec, reads: NumberedRead
 }
 
 function readsFrom(next: number | undefined, readers: number, reads: NumberedReads): Generator {
-  return {
-    op(context) {
-      const thread = context.threads[0];
-      const [first, end] = reads.range(context);
-      const number = next ?? first;
-      if (typeof thread !== 'number' || thread >= readers || number >= end) return null;
-      return [reads.read(number, context), readsFrom(number + 1, readers, reads)];
-    },
-    update() {
-      return this;
-    },
-  };
+  return ignoringEvents((context) => {
+    const thread = context.threads[0];
+    const [first, end] = reads.range(context);
+    const number = next ?? first;
+    if (typeof thread !== 'number' || thread >= readers || number >= end) return null;
+    return [reads.read(number, context), readsFrom(number + 1, readers, reads)];
+  });
 }
 
 /**
@@ -39,17 +35,12 @@ function readsFrom(next: number | undefined, readers: number, reads: NumberedRea
  * retried, since that would leave no time for the other reads.
  */
 export function retried(reads: Generator): Generator {
-  return {
-    op(context) {
-      const emission = reads.op(context);
-      if (emission === null) return null;
-      const [read, rest] = emission;
-      return read === 'pending' ? [read, retried(rest)] : [read, awaitingRead(read, 1, rest)];
-    },
-    update() {
-      return this;
-    },
-  };
+  return ignoringEvents((context) => {
+    const emission = reads.op(context);
+    if (emission === null) return null;
+    const [read, rest] = emission;
+    return read === 'pending' ? [read, retried(rest)] : [read, awaitingRead(read, 1, rest)];
+  });
 }
 
 /** @param retryAtNs the time of the retry, or undefined while the read is in flight */

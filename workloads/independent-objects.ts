@@ -4,6 +4,7 @@
  */
 import { concurrent, each, eachThread, limit, map } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
+import { ignoringEvents } from '../harness/generators/ops.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import type { WorkloadParts } from '../harness/test-parts.ts';
 import type { Value } from '../history/value.ts';
@@ -103,21 +104,16 @@ function recordingKey(key: Value, generator: Generator): Generator {
  * on.
  */
 function finalReadsFrom(position: number, readers: number, read: OpDraft): Generator {
-  return {
-    op(context) {
-      const keys = startedKeys(context);
-      const thread = context.threads[0];
-      if (typeof thread !== 'number' || thread >= readers) return null;
-      for (let i = position; i < keys.length; i++) {
-        const readerOffset = (thread + readers - (i % readers)) % readers;
-        if (readerOffset < finalReadsPerKey) return [{ ...read, key: keys[i]! }, finalReadsFrom(i + 1, readers, read)];
-      }
-      return null;
-    },
-    update() {
-      return this;
-    },
-  };
+  return ignoringEvents((context) => {
+    const keys = startedKeys(context);
+    const thread = context.threads[0];
+    if (typeof thread !== 'number' || thread >= readers) return null;
+    for (let i = position; i < keys.length; i++) {
+      const readerOffset = (thread + readers - (i % readers)) % readers;
+      if (readerOffset < finalReadsPerKey) return [{ ...read, key: keys[i]! }, finalReadsFrom(i + 1, readers, read)];
+    }
+    return null;
+  });
 }
 
 /** Aims for one thread per node, clamped to 3 to 10, and rounds up so that the groups use all threads. */

@@ -5,10 +5,11 @@
 import { exactlyOnceResult } from '../checkers/properties/exactly-once-result.ts';
 import { each, eachThread } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
+import { observed } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import { freshNumbers, observed, runMemory, stream } from './run-memory.ts';
+import { freshNumbers, runMemory, stream } from './run-memory.ts';
 
 const functions = ['word-count', 'inverted-index', 'histogram'];
 const words = ['a', 'b', 'c', 'd', 'e', 'f'];
@@ -89,7 +90,7 @@ export const jobsWorkload: Workload = {
   service: 'jobs',
   checksAnyOps: true,
   create: ({ spec }) => ({
-    generator: observed(each(nextOp), track),
+    generator: observed(track, each(nextOp)),
     probes: [
       {
         f: 'submit',

@@ -3,6 +3,8 @@
  * process polls all active logs from its own position, and a new process starts at offset 0. A full log is replaced by
  * a new one. Finally, a few clients poll every log from the start until they have all known messages or time runs out.
  */
+
+import { getOrInsert } from '../checkers/group-by.ts';
 import { kafka } from '../checkers/properties/kafka/kafka.ts';
 import { keyName } from '../checkers/properties/kafka/log-ops.ts';
 import { isOffset, nextOffset, type Offset } from '../checkers/properties/kafka/offsets.ts';
@@ -70,11 +72,7 @@ const offsetOf = (pair: Value | undefined): Offset | undefined =>
 function updatePositions(context: Context, event: Op): readonly string[] {
   if (event.f !== 'poll' || event.type !== 'ok') return [];
   const { positions } = logProgress(context);
-  let position = positions.get(event.process);
-  if (position === undefined) {
-    position = new Map();
-    positions.set(event.process, position);
-  }
+  const position = getOrInsert(positions, event.process, () => new Map());
   const advanced: string[] = [];
   for (const [key, messages] of polledBy(event)) {
     const last = isArray(messages) ? offsetOf(messages.at(-1)) : undefined;

@@ -4,7 +4,8 @@
  * of writes, which keeps each key's history short.
  */
 import { each } from '../harness/generators/combinators.ts';
-import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
+import type { Generator } from '../harness/generators/generator.ts';
+import { ignoringEvents } from '../harness/generators/ops.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
 import { SpecError, type TestSpec } from '../harness/spec.ts';
@@ -75,47 +76,25 @@ const keysUsed = runMemory(() => ({ count: 0 }));
 /** Returns an infinite generator of transactions. The values written to each key are 1, 2, 3, and so on. */
 function transactions(write: string, options: KeyPoolOptions): Generator {
   const count = options.cumulativeWeights.length;
-  return new Transactions(
-    write,
-    options,
-    Array.from({ length: count }, (_, position) => position),
-    Array<number>(count).fill(0),
-    count,
-  );
+  const keys = Array.from({ length: count }, (_, position) => position);
+  return transactionsOn(write, options, { keys, written: Array<number>(count).fill(0), nextKey: count });
 }
 
-class Transactions implements Generator {
-  readonly #write: string;
-  readonly #options: KeyPoolOptions;
-  readonly #keys: readonly number[];
-  readonly #written: readonly number[];
-  readonly #nextKey: number;
+interface Pool {
+  /** The key at each position, and the number of writes to it. */
+  readonly keys: readonly number[];
+  readonly written: readonly number[];
+  readonly nextKey: number;
+}
 
-  /**
-   * @param keys the key at each position of the pool
-   * @param written the number of writes to each of those keys
-   */
-  constructor(
-    write: string,
-    options: KeyPoolOptions,
-    keys: readonly number[],
-    written: readonly number[],
-    nextKey: number,
-  ) {
-    this.#write = write;
-    this.#options = options;
-    this.#keys = keys;
-    this.#written = written;
-    this.#nextKey = nextKey;
-  }
-
-  op(context: Context): readonly ['pending', Generator] | readonly [OpDraft, Generator] {
-    if (context.free.length === 0) return ['pending', this];
-    const { cumulativeWeights, minTxnLength, maxTxnLength, maxWritesPerKey } = this.#options;
+function transactionsOn(write: string, options: KeyPoolOptions, pool: Pool): Generator {
+  return ignoringEvents((context, self) => {
+    if (context.free.length === 0) return ['pending', self];
+    const { cumulativeWeights, minTxnLength, maxTxnLength, maxWritesPerKey } = options;
     const random = context.stream(stream);
-    const keys = this.#keys.slice();
-    const written = this.#written.slice();
-    let nextKey = this.#nextKey;
+    const keys = pool.keys.slice();
+    const written = pool.written.slice();
+    let { nextKey } = pool;
     const length = random.between(minTxnLength, maxTxnLength);
     const txn: Value[] = [];
     while (txn.length < length) {
@@ -125,7 +104,7 @@ class Transactions implements Generator {
         txn.push(['r', keys[position]!, null]);
       } else if (written[position]! < maxWritesPerKey) {
         written[position]!++;
-        txn.push([this.#write, keys[position]!, written[position]!]);
+        txn.push([write, keys[position]!, written[position]!]);
       } else {
         keys[position] = nextKey++;
         written[position] = 0;
@@ -133,12 +112,8 @@ class Transactions implements Generator {
     }
     const used = keysUsed(context);
     used.count = Math.max(used.count, nextKey);
-    return [{ f: 'txn', value: txn }, new Transactions(this.#write, this.#options, keys, written, nextKey)];
-  }
-
-  update(): Generator {
-    return this;
-  }
+    return [{ f: 'txn', value: txn }, transactionsOn(write, options, { keys, written, nextKey })];
+  });
 }
 
 function randomPosition(cumulativeWeights: readonly number[], random: Random): number {

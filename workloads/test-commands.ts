@@ -19,6 +19,7 @@ import {
   until,
 } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft, TestCommand } from '../harness/generators/generator.ts';
+import { ignoringEvents } from '../harness/generators/ops.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import {
   isDriver,
@@ -111,17 +112,13 @@ class Scheduler {
   }
 
   #load(endMs: number): Generator {
-    const load: Generator = {
-      op: (context) => {
-        const selection = this.#selected(context);
-        const startable = this.#startable(selection).filter(({ node }) => context.view.stateOf(node) === 'running');
-        if (context.freeCount === 0 || startable.length === 0) return ['pending', load];
-        const timeoutMs = endMs - context.time / 1e6 + (selection.last[0]?.kind === 'eventually' ? 0 : graceMs);
-        return [draftOf(context.stream('commands').pick(startable), Math.max(1, Math.ceil(timeoutMs))), load];
-      },
-      update: () => load,
-    };
-    return load;
+    return ignoringEvents((context, self) => {
+      const selection = this.#selected(context);
+      const startable = this.#startable(selection).filter(({ node }) => context.view.stateOf(node) === 'running');
+      if (context.freeCount === 0 || startable.length === 0) return ['pending', self];
+      const timeoutMs = endMs - context.time / 1e6 + (selection.last[0]?.kind === 'eventually' ? 0 : graceMs);
+      return [draftOf(context.stream('commands').pick(startable), Math.max(1, Math.ceil(timeoutMs))), self];
+    });
   }
 
   #startable({ drivers, anytime }: Selection): readonly TestCommand[] {

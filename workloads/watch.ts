@@ -8,6 +8,7 @@
 import { watch } from '../checkers/properties/watch/watch.ts';
 import { each, eachThread, limit, phases, sequence, untilOk } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
+import { ignoringEvents } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Change, ChangeRequest, Polled, WatchRequest } from '../node-contract/services/watch.ts';
@@ -108,37 +109,28 @@ function watchOrPoll(context: Context, process: Process): OpDraft {
 
 /** @param writers the number of threads that write. If there is no other thread, they also watch. */
 function load(writers: number, hasWatchers: boolean): Generator {
-  const generator: Generator = {
-    op(context) {
-      if (context.free.length === 0) return ['pending', generator];
-      const random = context.stream(stream);
-      const thread = random.pick(context.free);
-      const process = context.process(thread);
-      const isWrite = hasWatchers ? (thread as number) < writers : random.chance(1, 2);
-      return [{ ...(isWrite ? write(context) : watchOrPoll(context, process)), process }, generator];
-    },
-    update: () => generator,
-  };
-  return generator;
+  return ignoringEvents((context, self) => {
+    if (context.free.length === 0) return ['pending', self];
+    const random = context.stream(stream);
+    const thread = random.pick(context.free);
+    const process = context.process(thread);
+    const isWrite = hasWatchers ? (thread as number) < writers : random.chance(1, 2);
+    return [{ ...(isWrite ? write(context) : watchOrPoll(context, process)), process }, self];
+  });
 }
 
 /** Makes one thread wait until each of its open watches, from `ids[index]` on, has delivered the last write. */
 function catchUp(index: number): Generator {
-  return {
-    op(context) {
-      const id = ids[index];
-      if (id === undefined) return null;
-      if (context.free.length === 0) return ['pending', this];
-      const { latest: until } = memory(context);
-      const cursor = cursorOf(context, context.process(context.free[0]!), id);
-      const rest = catchUp(index + 1);
-      if (!cursor?.isOpen || cursor.next > until) return rest.op(context);
-      return [{ f: 'poll', value: { id, until }, timeoutMs: catchUpMs }, rest];
-    },
-    update() {
-      return this;
-    },
-  };
+  return ignoringEvents((context, self) => {
+    const id = ids[index];
+    if (id === undefined) return null;
+    if (context.free.length === 0) return ['pending', self];
+    const { latest: until } = memory(context);
+    const cursor = cursorOf(context, context.process(context.free[0]!), id);
+    const rest = catchUp(index + 1);
+    if (!cursor?.isOpen || cursor.next > until) return rest.op(context);
+    return [{ f: 'poll', value: { id, until }, timeoutMs: catchUpMs }, rest];
+  });
 }
 
 export const watchWorkload: Workload = {
@@ -162,12 +154,7 @@ export const watchWorkload: Workload = {
       watch: observe,
       probes: [{ f: 'change', generator: each(write) }],
       // A target without `settled` repeats the final reads until two rounds agree, so later rounds are empty.
-      finalReads: {
-        op: (context) => (memory(context).hasWrittenAll ? null : lastEvents.op(context)),
-        update() {
-          return this;
-        },
-      },
+      finalReads: ignoringEvents((context) => (memory(context).hasWrittenAll ? null : lastEvents.op(context))),
       checkers: [watch],
     };
   },

@@ -43,10 +43,6 @@ test('each calls its function for every op until it returns null', () => {
   expect(fs(generator)).toEqual(['tick 0', 'tick 10', 'tick 20']);
 });
 
-test('repeat emits the first op of a generator without advancing it', () => {
-  expect(fs(repeat(sequence(once(write), once(read)), 3))).toEqual(['write 1', 'write 1', 'write 1']);
-});
-
 test('repeat without a count is infinite', () => {
   expect(fs(repeat(write), { ...alone, untilMs: 1000 })).toHaveLength(100);
 });

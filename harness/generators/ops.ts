@@ -5,67 +5,35 @@ import { isUnsupported } from '../../history/refusal.ts';
 import { assignProcess, canStart } from './context.ts';
 import type { Context, Emission, Generator, OpDraft } from './generator.ts';
 
-/** Emits one op. */
-export function once(draft: OpDraft): Generator {
-  return {
-    op(context) {
-      return canStart(context, draft) ? [draft, nothing] : ['pending', this];
-    },
-    update() {
-      return this;
-    },
-  };
+/** Creates a generator that ignores events. `op` receives that generator, so that it can return it as the remainder. */
+export function ignoringEvents(op: (context: Context, self: Generator) => Emission): Generator {
+  const self: Generator = { op: (context) => op(context, self), update: () => self };
+  return self;
 }
 
+/** Emits one op. */
+export const once = (draft: OpDraft): Generator =>
+  ignoringEvents((context, self) => (canStart(context, draft) ? [draft, nothing] : ['pending', self]));
+
 /** The exhausted generator. */
-export const nothing: Generator = {
-  op() {
-    return null;
-  },
-  update() {
-    return this;
-  },
-};
+export const nothing: Generator = ignoringEvents(() => null);
 
 /**
  * Calls `createDraft` for each op until it returns null. It is called only when a thread is free, but its result may be
  * discarded, so it must have no state other than the context's streams.
  */
-export function each(createDraft: (context: Context) => OpDraft | null): Generator {
-  return {
-    op(context) {
-      if (context.freeCount === 0) return ['pending', this];
-      const draft = createDraft(context);
-      if (draft === null) return null;
-      return canStart(context, draft) ? [draft, this] : ['pending', this];
-    },
-    update() {
-      return this;
-    },
-  };
-}
+export const each = (createDraft: (context: Context) => OpDraft | null): Generator =>
+  ignoringEvents((context, self) => {
+    if (context.freeCount === 0) return ['pending', self];
+    const draft = createDraft(context);
+    if (draft === null) return null;
+    return canStart(context, draft) ? [draft, self] : ['pending', self];
+  });
 
-/** Repeats a draft, or a generator's first op, `count` times or forever. */
-export function repeat(source: OpDraft | Generator, count = Number.POSITIVE_INFINITY): Generator {
-  return repeated(isGenerator(source) ? source : once(source), count);
-}
-
-const isGenerator = (source: OpDraft | Generator): source is Generator => 'op' in source;
-
-function repeated(generator: Generator, count: number): Generator {
-  return {
-    op(context) {
-      if (count <= 0) return null;
-      const emission = generator.op(context);
-      if (emission === null) return null;
-      const [op, rest] = emission;
-      return op === 'pending' ? [op, repeated(rest, count)] : [op, repeated(generator, count - 1)];
-    },
-    update(context, event) {
-      const next = generator.update(context, event);
-      return next === generator ? this : repeated(next, count);
-    },
-  };
+/** Repeats a draft, `count` times or forever. */
+export function repeat(draft: OpDraft, count?: number): Generator {
+  const endless = ignoringEvents((context, self) => (canStart(context, draft) ? [draft, self] : ['pending', self]));
+  return count === undefined ? endless : limit(count, endless);
 }
 
 /** Runs each generator until it is exhausted. Unlike `phases`, it does not wait for in-flight ops between them. */
@@ -183,10 +151,8 @@ function untilOkWith(generator: Generator, active: readonly Process[]): Generato
 }
 
 /** Creates a generator when it is first asked for an op. */
-export function deferred(create: (context: Context) => Generator): Generator {
-  const lazy: Generator = { op: (context) => create(context).op(context), update: () => lazy };
-  return lazy;
-}
+export const deferred = (create: (context: Context) => Generator): Generator =>
+  ignoringEvents((context) => create(context).op(context));
 
 /** Ends a generator as soon as the condition holds. */
 export const until = (isDone: (context: Context) => boolean, generator: Generator): Generator => ({

@@ -116,32 +116,23 @@ class Spaced implements Generator {
 }
 
 /** Emits one op per turn (see `ClusterView.turnOf`), and none between turns. */
-export const inTurn = (generator: Generator): Generator => new InTurn(0, generator);
+export const inTurn = (generator: Generator): Generator => afterTurn(0, generator);
 
-class InTurn implements Generator {
-  readonly #lastTurn: number;
-  readonly #generator: Generator;
-
-  constructor(lastTurn: number, generator: Generator) {
-    this.#lastTurn = lastTurn;
-    this.#generator = generator;
-  }
-
-  op(context: Context): Emission {
-    const ordinal = context.view.turnOf?.()?.ordinal ?? this.#lastTurn;
-    if (ordinal === this.#lastTurn || context.freeCount === 0) return notBefore(Number.MAX_SAFE_INTEGER, this);
-    const emission = this.#generator.op(context);
+const afterTurn = (lastTurn: number, generator: Generator): Generator => ({
+  op(context) {
+    const ordinal = context.view.turnOf?.()?.ordinal ?? lastTurn;
+    if (ordinal === lastTurn || context.freeCount === 0) return notBefore(Number.MAX_SAFE_INTEGER, this);
+    const emission = generator.op(context);
     if (emission === null) return null;
     const [op, rest] = emission;
-    if (op === 'pending') return notBefore(Number.MAX_SAFE_INTEGER, new InTurn(ordinal, rest));
-    return [op, new InTurn(ordinal, rest)];
-  }
-
-  update(context: Context, event: Op): Generator {
-    const next = this.#generator.update(context, event);
-    return next === this.#generator ? this : new InTurn(this.#lastTurn, next);
-  }
-}
+    if (op === 'pending') return notBefore(Number.MAX_SAFE_INTEGER, afterTurn(ordinal, rest));
+    return [op, afterTurn(ordinal, rest)];
+  },
+  update(context, event) {
+    const next = generator.update(context, event);
+    return next === generator ? this : afterTurn(lastTurn, next);
+  },
+});
 
 /** Keeps one thread busy for `ms`. */
 export function sleep(ms: number): Generator {

@@ -4,7 +4,8 @@ import type { RequestedNemesis } from '../../checkers/properties/faults.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { beginsFault, durabilityFaults, type FaultName } from '../fault.ts';
 import { nothing } from '../generators/combinators.ts';
-import type { Context, Emission, Generator } from '../generators/generator.ts';
+import type { Generator } from '../generators/generator.ts';
+import { ignoringEvents } from '../generators/ops.ts';
 import { askAgainAt, faultDraft, inversesOf, undoAll } from '../generators/undo-all.ts';
 import { nodeIdsOf, type TestSpec } from '../spec.ts';
 import { resolveSelectors } from './fault-selectors.ts';
@@ -51,7 +52,7 @@ export function scheduledFaults(spec: TestSpec): ScheduledFaults | undefined {
   const disruptions = [...new Set(timed.map(({ fault }) => fault.f))].filter(beginsFault);
   const inverseNames = inversesOf(disruptions);
   return {
-    generator: timed.length === 0 ? nothing : new Timetable(timed, 0),
+    generator: timed.length === 0 ? nothing : timetable(timed, 0),
     heal: undoAll(inverseNames, nodeIdsOf(spec)),
     faults: [...new Set([...timed.map(({ fault }) => fault.f), ...inverseNames])],
     requestedNemeses: disruptions.map((f) => ({ name: f, faults: [f] })),
@@ -71,34 +72,21 @@ function countDamaged(timed: readonly TimedFault[], nodeIds: readonly string[]):
 }
 
 /** Emits each fault at its time. If its selector matches no node, or its trigger has not fired, it waits until the next one is due. */
-class Timetable implements Generator {
-  readonly #timed: readonly TimedFault[];
-  readonly #next: number;
-  readonly quietUntil: number;
-
-  constructor(timed: readonly TimedFault[], next: number) {
-    this.#timed = timed;
-    this.#next = next;
-    this.quietUntil = timed[next]?.at ?? 0;
-  }
-
-  op(context: Context): Emission {
-    for (let i = this.#next; i < this.#timed.length; i++) {
-      const { at, fault, trigger } = this.#timed[i] as TimedFault;
-      if (at > context.time) return [askAgainAt(at), this];
-      if (!context.free.includes('nemesis')) return ['pending', this];
+function timetable(timed: readonly TimedFault[], next: number): Generator {
+  const generator = ignoringEvents((context, self) => {
+    for (let i = next; i < timed.length; i++) {
+      const { at, fault, trigger } = timed[i] as TimedFault;
+      if (at > context.time) return [askAgainAt(at), self];
+      if (!context.free.includes('nemesis')) return ['pending', self];
       const isWaiting = trigger !== undefined && !context.view.atTrigger?.triggers.includes(trigger);
       const resolved = isWaiting ? undefined : resolveSelectors(fault, context.view);
-      if (resolved !== undefined) return [faultDraft(resolved), new Timetable(this.#timed, i + 1)];
-      const nextAt = this.#timed[i + 1]?.at ?? Number.POSITIVE_INFINITY;
+      if (resolved !== undefined) return [faultDraft(resolved), timetable(timed, i + 1)];
+      const nextAt = timed[i + 1]?.at ?? Number.POSITIVE_INFINITY;
       if (nextAt <= context.time) continue;
       if (isWaiting) context.view.awaitTrigger?.(trigger);
-      return [askAgainAt(Math.min(context.time + retryNs, nextAt)), this];
+      return [askAgainAt(Math.min(context.time + retryNs, nextAt)), self];
     }
     return null;
-  }
-
-  update(): Generator {
-    return this;
-  }
+  });
+  return Object.assign(generator, { quietUntil: timed[next]?.at ?? 0 });
 }

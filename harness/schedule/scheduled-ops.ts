@@ -1,6 +1,7 @@
 /** Runs the ops of a schedule. Each client performs its ops in order, and none before its time. */
 
-import type { Context, Emission, Generator, OpDraft } from '../generators/generator.ts';
+import type { Generator, OpDraft } from '../generators/generator.ts';
+import { ignoringEvents } from '../generators/ops.ts';
 import type { TestSpec } from '../spec.ts';
 import { readEntries } from './fault-syntax.ts';
 import { readTimedOp, type TimedOp } from './op-syntax.ts';
@@ -14,32 +15,21 @@ export const addedOps = ({ schedule, concurrency }: TestSpec): Generator | undef
   schedule?.addedOps && opsIn(schedule.addedOps, concurrency);
 
 const opsIn = (texts: readonly string[], concurrency: number): Generator =>
-  new RemainingOps(readEntries(texts, (text) => readTimedOp(text, concurrency)));
+  remainingOps(readEntries(texts, (text) => readTimedOp(text, concurrency)));
 
-class RemainingOps implements Generator {
-  readonly #ops: readonly TimedOp[];
-  readonly quietUntil: number;
-
-  constructor(ops: readonly TimedOp[]) {
-    this.#ops = ops;
-    this.quietUntil = ops[0]?.at ?? 0;
-  }
-
-  op(context: Context): Emission {
-    if (this.#ops.length === 0) return null;
+function remainingOps(ops: readonly TimedOp[]): Generator {
+  const generator = ignoringEvents((context, self) => {
+    if (ops.length === 0) return null;
     const busy = new Set<number>();
-    for (const [i, { at, thread, f, key, value }] of this.#ops.entries()) {
-      if (at > context.time) return [{ type: 'sleep', f: 'sleep', value: 0, time: at }, this];
+    for (const [i, { at, thread, f, key, value }] of ops.entries()) {
+      if (at > context.time) return [{ type: 'sleep', f: 'sleep', value: 0, time: at }, self];
       if (busy.has(thread)) continue;
       busy.add(thread);
       if (!context.isFree(thread)) continue;
       const draft: OpDraft = { f, value, process: context.process(thread), ...(key === undefined ? {} : { key }) };
-      return [draft, new RemainingOps(this.#ops.toSpliced(i, 1))];
+      return [draft, remainingOps(ops.toSpliced(i, 1))];
     }
-    return ['pending', this];
-  }
-
-  update(): Generator {
-    return this;
-  }
+    return ['pending', self];
+  });
+  return Object.assign(generator, { quietUntil: ops[0]?.at ?? 0 });
 }

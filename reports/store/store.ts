@@ -19,6 +19,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { getOrInsert } from '../../checkers/group-by.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { Journal } from '../../harness/ports.ts';
 import type { Results } from '../../harness/results.ts';
@@ -197,11 +198,7 @@ export class StoredRun implements Journal {
   }
 
   log(node: string, time: number, text: string): void {
-    let log = this.#logs.get(node);
-    if (log === undefined) {
-      log = this.#openLog(join(this.path, 'nodes', `${fileName(node)}.log`));
-      this.#logs.set(node, log);
-    }
+    const log = getOrInsert(this.#logs, node, () => this.#openLog(join(this.path, 'nodes', `${fileName(node)}.log`)));
     log.append(`${logTime(time)} ${text.replaceAll('\n', '\n    ')}\n`);
   }
 

@@ -11,6 +11,7 @@ import { plural } from '../../../history/display.ts';
 import type { History } from '../../../history/history.ts';
 import { entriesOf, type Value } from '../../../history/value.ts';
 import { formatWhen } from '../../event-times.ts';
+import { getOrInsert } from '../../group-by.ts';
 import { isFinal } from '../final-round.ts';
 import type { Findings } from '../findings.ts';
 import { lineOfHeal, lineOfPhase } from '../phases.ts';
@@ -305,12 +306,7 @@ class FinalPolls {
 }
 
 function readerOf({ readers }: Log, process: number): Reader {
-  let reader = readers.get(process);
-  if (reader === undefined) {
-    reader = { next: 0, emptyPolls: undefined };
-    readers.set(process, reader);
-  }
-  return reader;
+  return getOrInsert(readers, process, () => ({ next: 0, emptyPolls: undefined }));
 }
 
 /** The offsets of an invocation `[["poll" nil {key offset}]]`. Jepsen's polls name none. */

@@ -34,7 +34,7 @@ import type { History } from '../../../history/history.ts';
 import { formatValue, type Json, toJson } from '../../../history/value.ts';
 import type { Checker } from '../../checker.ts';
 import { formatWhen } from '../../event-times.ts';
-import { addTo } from '../../group-by.ts';
+import { addTo, getOrInsert } from '../../group-by.ts';
 import { Findings } from '../findings.ts';
 import { allKeysChecker, type ObjectVerdict, verdictFrom } from '../object-checker.ts';
 import { lineOfPhase } from '../phases.ts';
@@ -328,11 +328,11 @@ class KafkaCheck {
   #checkOrder(): void {
     const clients = new Map<number, Client>();
     this.#ops.forEach((op, number) => {
-      let client = clients.get(op.process);
-      if (client === undefined) {
-        client = { isSubscribed: false, polled: new Map(), sent: new Map() };
-        clients.set(op.process, client);
-      }
+      const client = getOrInsert(clients, op.process, () => ({
+        isSubscribed: false,
+        polled: new Map(),
+        sent: new Map(),
+      }));
       if (op.assignment !== undefined) {
         if (op.outcome !== FAIL) this.#assign(client, op, op.assignment);
         return;

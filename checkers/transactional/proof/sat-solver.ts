@@ -31,10 +31,6 @@ export class SatSolver {
   private bump = 1;
   private conflictClause = NO_CLAUSE;
 
-  get variableCount(): number {
-    return this.value.length;
-  }
-
   /** Adds a variable. Variables with a greater weight are decided first. */
   addVariable(weight: number): number {
     this.watchers.push([], []);

@@ -6,6 +6,7 @@
 import { type Body, isClientId, type Json } from '../../../node-contract/message.ts';
 import type { Boot, Durable, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
 import type { Reply, Request, StateMachine } from '../../shared/machines/machine.ts';
+import { getOrInsert } from '../../shared/maps.ts';
 import type { RaftBody } from '../raft/messages.ts';
 import { Raft } from '../raft/raft.ts';
 import type { ShardedConfig } from './config.ts';
@@ -192,12 +193,7 @@ export class MultiRaft {
   }
 
   #qualifiedName({ group, names }: Member, name: string): string {
-    let named = names.get(name);
-    if (named === undefined) {
-      named = qualify(group, name);
-      names.set(name, named);
-    }
-    return named;
+    return getOrInsert(names, name, () => qualify(group, name));
   }
 }
 

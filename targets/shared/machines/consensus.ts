@@ -3,6 +3,7 @@
  * proposals, so the first one applied for a key is the decision.
  */
 import type { Json } from '../../../node-contract/message.ts';
+import { getOrInsert } from '../maps.ts';
 import type { StateMachine } from './machine.ts';
 import { classifierOf, isScalar, type Scalar } from './requests.ts';
 
@@ -23,11 +24,7 @@ export const consensusMachine: StateMachine<Decisions> = {
   }),
   apply(decisions, command) {
     const key = command.key as Scalar;
-    let decided = decisions.get(key);
-    if (decided === undefined) {
-      decided = command.value as Json;
-      decisions.set(key, decided);
-    }
+    const decided = getOrInsert(decisions, key, () => command.value as Json);
     return { type: 'propose_ok', value: decided };
   },
   query: (decisions, { key }) => ({ type: 'learn_ok', value: decisions.get(key as Scalar) ?? null }),
