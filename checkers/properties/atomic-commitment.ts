@@ -27,6 +27,7 @@ import { fieldOf, formatValue, type Json, nameOf, toJson, type Value } from '../
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { explainedBy } from '../explained.ts';
+import { getOrInsert } from '../group-by.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { type Finding, Findings, type TraceEvent } from './findings.ts';
 import type { FindingKind } from './headlines.ts';
@@ -104,27 +105,27 @@ type Decision = 'commit' | 'abort';
 interface NodeState {
   readonly node: string;
   /** The first reply that showed each decision and vote. */
-  commit: number | undefined;
-  abort: number | undefined;
-  yes: number | undefined;
-  no: number | undefined;
+  commit?: number;
+  abort?: number;
+  yes?: number;
+  no?: number;
   /** All replies with a no vote, in invocation order. The next two lists have the same order. */
   readonly noVotes: number[];
   readonly undecided: number[];
   /** Replies with neither a vote nor a decision. */
   readonly noRecord: number[];
   /** The first and last replies with a yes vote but no decision. */
-  blockedFrom: number | undefined;
-  blockedUntil: number | undefined;
+  blockedFrom?: number;
+  blockedUntil?: number;
 }
 
 interface Transaction {
   readonly id: Value;
   /** The line of the first `transact` invocation. */
-  submitLine: number | undefined;
+  submitLine?: number;
   /** The first line on which a client received each outcome. */
-  clientCommit: number | undefined;
-  clientAbort: number | undefined;
+  clientCommit?: number;
+  clientAbort?: number;
   readonly nodes: Map<string, NodeState>;
 }
 
@@ -358,15 +359,7 @@ function transactionsOf(history: History): Transaction[] {
     }
     const id = transactionIn(history, invocation);
     const number = numbers.of(id);
-    if (number === transactions.length) {
-      transactions.push({
-        id,
-        submitLine: undefined,
-        clientCommit: undefined,
-        clientAbort: undefined,
-        nodes: new Map(),
-      });
-    }
+    if (number === transactions.length) transactions.push({ id, nodes: new Map() });
     const transaction = transactions[number]!;
     const line = history.completionOf(invocation);
     const type = line < 0 ? undefined : history.types[line];
@@ -386,8 +379,7 @@ function transactionsOf(history: History): Transaction[] {
 function inspect(history: History, { nodes }: Transaction, invocation: number, line: number): void {
   const value = history.value(line);
   const node = nodeIn(history, invocation, line);
-  const state = nodes.get(node) ?? newState(node);
-  nodes.set(node, state);
+  const state = getOrInsert(nodes, node, () => ({ node, noVotes: [], undecided: [], noRecord: [] }));
   const vote = nameOf(fieldOf(value, 'vote') ?? null);
   const decision = decisionIn(fieldOf(value, 'decision') ?? null);
   if (vote === 'yes') state.yes = earlier(state.yes, line);
@@ -405,19 +397,6 @@ function inspect(history: History, { nodes }: Transaction, invocation: number, l
 }
 
 const earlier = (first: number | undefined, line: number): number => Math.min(first ?? line, line);
-
-const newState = (node: string): NodeState => ({
-  node,
-  commit: undefined,
-  abort: undefined,
-  yes: undefined,
-  no: undefined,
-  noVotes: [],
-  undecided: [],
-  noRecord: [],
-  blockedFrom: undefined,
-  blockedUntil: undefined,
-});
 
 function decisionIn(value: Value): Decision | undefined {
   switch (nameOf(value)) {

@@ -10,6 +10,7 @@ import { displayMs } from '../../history/display.ts';
 import { failCode, type History, okCode } from '../../history/history.ts';
 import { msAsSeconds } from '../../history/time-units.ts';
 import type { Checker, Verdict } from '../checker.ts';
+import { addTo } from '../group-by.ts';
 import type { Finding } from './findings.ts';
 import { checkMajority, loadUnderFaults, type MajorityGuarantee, majorityHeadlines } from './majority-served.ts';
 import { verdictFrom } from './object-checker.ts';
@@ -66,20 +67,14 @@ export interface AvailabilityVerdict extends Verdict, OutcomeCounts {
 /** Checks availability in linear time. If no op succeeded and no limit is violated, the verdict is unknown. */
 export function checkAvailability(history: History, options: AvailabilityOptions = {}): AvailabilityVerdict {
   const { atLeast, outageMsMax = Number.POSITIVE_INFINITY, nodeIds, majority } = options;
-  const total = new Tally();
-  const tallies = new Map<number, Tally>();
+  const typesByPhase = new Map<number, (number | undefined)[]>();
   const boundaries = boundariesOf(history);
   let phase = 0;
   for (const invocation of history.clientInvocations()) {
     while (phase + 1 < boundaries.length && boundaries[phase + 1]! <= invocation) phase++;
-    const tally = tallies.get(phase) ?? new Tally();
-    tallies.set(phase, tally);
-    const completion = history.completionOf(invocation);
-    const type = completion < 0 ? undefined : history.types[completion];
-    tally.add(type);
-    total.add(type);
+    addTo(typesByPhase, phase, history.types[history.completionOf(invocation)]);
   }
-  const phases = [...tallies].map(([index, tally]): AvailabilityPhase => {
+  const phases = [...typesByPhase].map(([index, types]): AvailabilityPhase => {
     const from = boundaries[index]!;
     const to = (boundaries[index + 1] ?? history.length) - 1;
     const end = Math.min(to + 1, history.length - 1);
@@ -87,13 +82,13 @@ export function checkAvailability(history: History, options: AvailabilityOptions
       after: index === 0 ? null : phaseNameOf(history, from),
       from,
       to,
-      ...tally.share(),
+      ...countsOf(types),
       ...duration(history, from, end),
     };
   });
   const outage = longestOf(outagesOf(history));
-  const { share, ...counts } = total.share();
-  const invoked = total.count;
+  const { share, ...counts } = countsOf([...typesByPhase.values()].flat());
+  const invoked = counts.ok + counts.fail + counts.info;
   const majorityResult =
     nodeIds === undefined || majority === undefined ? undefined : checkMajority(history, nodeIds, majority);
   const outageMs = (outage?.durationNs ?? 0) / 1e6;
@@ -136,25 +131,11 @@ export const availabilityProperty: Property = {
   headlines: majorityHeadlines,
 };
 
-class Tally {
-  #ok = 0;
-  #fail = 0;
-  #info = 0;
-
-  get count(): number {
-    return this.#ok + this.#fail + this.#info;
-  }
-
-  add(type: number | undefined): void {
-    if (type === okCode) this.#ok++;
-    else if (type === failCode) this.#fail++;
-    else this.#info++;
-  }
-
-  share(): OutcomeCounts {
-    const share = this.count === 0 ? null : this.#ok / this.count;
-    return { ok: this.#ok, fail: this.#fail, info: this.#info, share };
-  }
+/** Counts the types of completions. An op that never completed has none. */
+function countsOf(types: readonly (number | undefined)[]): OutcomeCounts {
+  const countOf = (code: number): number => types.filter((type) => type === code).length;
+  const [ok, fail] = [countOf(okCode), countOf(failCode)];
+  return { ok, fail, info: types.length - ok - fail, share: types.length === 0 ? null : ok / types.length };
 }
 
 /** Returns the first line of each phase: line 0 and the completion of every nemesis op. */

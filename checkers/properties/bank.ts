@@ -18,6 +18,7 @@ import {
 } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
+import { addTo } from '../group-by.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
 import { fixedPointOf, fixedPointOne, formatFixedPoint } from './numbers.ts';
@@ -130,7 +131,7 @@ function check({ history, calls }: ObjectCalls, options: BankOptions): BankVerdi
   const tolerance = toleranceOf(reads);
 
   const findings = new Findings<typeof headlines>();
-  const errors = new Map<BankErrorKind, ErrorTally>();
+  const errors = new Map<BankErrorKind, RankedError[]>();
   let firstError: BankError | undefined;
   for (const { call, entries, total: readTotal } of reads) {
     const readError = errorIn(
@@ -149,9 +150,7 @@ function check({ history, calls }: ObjectCalls, options: BankOptions): BankVerdi
       ...(accounts === undefined ? {} : { accounts: accounts.map(toJson) }),
     };
     if (firstError === undefined || read < firstError.read) firstError = error;
-    const tally = errors.get(kind);
-    if (tally === undefined) errors.set(kind, new ErrorTally(error, severity, readTotal));
-    else tally.add(error, severity, readTotal);
+    addTo(errors, kind, { error, severity, total: readTotal });
     findings.add(kind, () => ({
       lines: [calls.invocation[call]!, read],
       sentence: `The read by process ${calls.process[call]} that completed ${formatWhen(history, read)} ${sentenceOf(readError, readTotal, `${formatFixedPoint(total)}${options.total === undefined ? ' as in other reads' : ''}`)}.`,
@@ -164,10 +163,10 @@ function check({ history, calls }: ObjectCalls, options: BankOptions): BankVerdi
       untested: reads.length === 0 ? 'no balances were read' : undefined,
     }),
     readCount: reads.length,
-    errorCount: [...errors.values()].reduce((count, tally) => count + tally.count, 0),
+    errorCount: [...errors.values()].reduce((count, { length }) => count + length, 0),
     total: fixedPointToJson(total),
     ...(firstError === undefined ? {} : { firstError }),
-    errors: Object.fromEntries([...errors].map(([kind, tally]) => [kind, tally.summary(kind === 'wrong-total')])),
+    errors: Object.fromEntries([...errors].map(([kind, all]) => [kind, summaryOf(all)])),
     findings: findings.reported,
   };
 }
@@ -232,35 +231,23 @@ function sentenceOf({ kind, accounts = [] }: ReadError, readTotal: bigint, total
   }
 }
 
-/** Summarizes the errors of one kind. */
-class ErrorTally {
-  count = 1;
-  readonly #first: BankError;
-  #last: BankError;
-  #worst: { readonly error: BankError; readonly severity: bigint };
-  #lowest: { readonly error: BankError; readonly total: bigint };
-  #highest: { readonly error: BankError; readonly total: bigint };
+/** An incorrect read, with the figures by which it is ranked. */
+interface RankedError {
+  readonly error: BankError;
+  readonly severity: bigint;
+  readonly total: bigint;
+}
 
-  constructor(error: BankError, severity: bigint, total: bigint) {
-    this.#first = error;
-    this.#last = error;
-    this.#worst = { error, severity };
-    this.#lowest = { error, total };
-    this.#highest = { error, total };
-  }
-
-  add(error: BankError, severity: bigint, total: bigint): void {
-    this.count++;
-    this.#last = error;
-    if (severity > this.#worst.severity) this.#worst = { error, severity };
-    if (total < this.#lowest.total) this.#lowest = { error, total };
-    if (total > this.#highest.total) this.#highest = { error, total };
-  }
-
-  summary(withTotals: boolean): BankErrors {
-    const bounds = withTotals ? { lowest: this.#lowest.error, highest: this.#highest.error } : {};
-    return { count: this.count, first: this.#first, last: this.#last, worst: this.#worst.error, ...bounds };
-  }
+/** Summarizes the errors of one kind. Ties go to the earliest. */
+function summaryOf(errors: readonly RankedError[]): BankErrors {
+  const highestBy = (rank: (each: RankedError) => bigint): BankError =>
+    errors.reduce((best, each) => (rank(each) > rank(best) ? each : best)).error;
+  const [first, last, worst] = [errors[0]!.error, errors.at(-1)!.error, highestBy(({ severity }) => severity)];
+  const bounds = first.kind === 'wrong-total' && {
+    lowest: highestBy(({ total }) => -total),
+    highest: highestBy(({ total }) => total),
+  };
+  return { count: errors.length, first, last, worst, ...bounds };
 }
 
 /** Returns the most frequent total. Ties go to the one that was read first. */
