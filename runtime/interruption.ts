@@ -1,4 +1,5 @@
 /** Helpers for awaiting work that may be aborted or fail. */
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /**
  * Awaits `work`, or rejects with the signal's reason if the signal is aborted first. In that case the work continues in
@@ -28,3 +29,13 @@ export async function settleAll<Result>(works: readonly Promise<Result>[]): Prom
     await Promise.allSettled(works);
   }
 }
+
+/** Calls `attempt` until it resolves, at most `triesMax` times. Rejects with the last error. */
+export const withRetries = <Result>(
+  triesMax: number,
+  pauseMs: number,
+  attempt: () => Promise<Result>,
+): Promise<Result> =>
+  triesMax <= 1
+    ? attempt()
+    : attempt().catch(() => sleep(pauseMs).then(() => withRetries(triesMax - 1, pauseMs, attempt)));

@@ -10,7 +10,7 @@ import { type AssertionLog, assertionsVariable, type Origin } from '../../../har
 import { displayList } from '../../../history/display.ts';
 import { LineSplitter } from '../../host/wire.ts';
 import { dockerRequest } from '../docker/engine.ts';
-import { archiveOf, eachFile, folderArchiveOf, joinArchives } from '../docker/tar.ts';
+import { archiveOf, eachFile, folderEntry } from '../docker/tar.ts';
 
 export const outputFolder = '/ftest-output';
 
@@ -55,8 +55,8 @@ export class SdkOutput {
   /** Creates a folder that every user can write to, and polls it until it is closed. */
   async open(name: string, origin: Origin): Promise<void> {
     const content = Buffer.from(`${marker}\n`);
-    const files = sdkFiles.map((file) => archiveOf({ header: { name: `${name}/${file}`, mode: 0o666 }, content }));
-    const archive = joinArchives(await Promise.all([folderArchiveOf(name, { uid: 0, gid: 0 }, 0o777), ...files]));
+    const files = sdkFiles.map((file) => ({ header: { name: `${name}/${file}`, mode: 0o666 }, content }));
+    const archive = await archiveOf([folderEntry(name, { uid: 0, gid: 0 }, 0o777), ...files]);
     await dockerRequest(
       'create a folder for assertions',
       this.#volumeHolder.putArchive(archive, { path: outputFolder }),

@@ -31,7 +31,7 @@ export async function damageFileOf(
   const { path } = file;
   const { header, content } = await archiveRequest(`read ${path} on ${node}`, read(container, path));
   const result = applyDamage(fault, node, path, content);
-  const archive = await archiveOf({ header, content: result.content });
+  const archive = await archiveOf([{ header, content: result.content }]);
   await archiveRequest(`write ${path} on ${node}`, container.putArchive(archive, { path: dirname(path) }));
   const found = await archiveRequest(`read ${path} on ${node}`, read(container, path));
   if (found.content.equals(result.content)) return result.done;

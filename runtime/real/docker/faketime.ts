@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type Docker from 'dockerode';
-import { faketimeLibrary, faketimePackage, findLibfaketime, findProgram } from '../../installed.ts';
+import { faketimeLibrary, findProgram } from '../../installed.ts';
 import type { Labels } from '../os/labels.ts';
 import { ReplyQueue } from '../os/reply-queue.ts';
 import {
@@ -18,6 +18,7 @@ import {
   clockFolder,
   FakeClock,
   neutralSetting,
+  requireLibfaketime,
   settingFile,
   settingText,
 } from '../third-party/fake-clock.ts';
@@ -92,9 +93,7 @@ async function readClock(container: Docker.Container): Promise<string> {
 }
 
 async function archive(): Promise<Buffer> {
-  const [library, date] = [findLibfaketime(), findProgram('date')];
-  if (library === undefined)
-    throw new DockerFailed(`clock faults on third-party systems need libfaketime: apt-get install ${faketimePackage}`);
+  const [library, date] = [requireLibfaketime(), findProgram('date')];
   if (date === undefined)
     throw new DockerFailed('clock faults on third-party systems need date: apt-get install coreutils');
   return tarOf([

@@ -105,9 +105,7 @@ async function ensureBasedImage(
   const image = `${repository}:${digestOf(dockerfile)}`;
   if (await exists(docker, image)) return image;
   const archive = await tarOf([{ path: 'Dockerfile', content: Buffer.from(dockerfile) }]);
-  const built = docker
-    .buildImage(Readable.from([archive]), { t: image, forcerm: true })
-    .then((progress) => awaitProgress(docker, progress));
+  const built = buildFrom(docker, archive, { t: image, forcerm: true });
   const building = dockerRequest(`build the image ${repository} from ${base}`, built, largeImageTimeoutMs);
   await withNotice(announce, `building the image ${repository} from ${base}, which happens only once`, building);
   return image;
@@ -125,10 +123,7 @@ export async function ensureProgramImage(docker: Docker, program: string, base: 
   ]);
   const image = `ftest/program:${digestOf(archive)}`;
   if (await exists(docker, image)) return image;
-  await dockerRequest(
-    `build the image ${image}`,
-    awaitProgress(docker, await docker.buildImage(Readable.from([archive]), { t: image })),
-  );
+  await dockerRequest(`build the image ${image}`, buildFrom(docker, archive, { t: image }));
   return image;
 }
 
@@ -191,9 +186,7 @@ export async function ensureImageWith(docker: Docker, base: string, files: reado
   ];
   const tarFiles: TarFile[] = [{ path: 'Dockerfile', content: Buffer.from(`FROM ${base}\nCOPY files /\n`) }];
   for (const { path, link } of all) tarFiles.push(await tarFileOf({ from: path, to: `/files${path}`, link }));
-  const building = docker
-    .buildImage(Readable.from([await tarOf(tarFiles)]), { t: image })
-    .then((progress) => awaitProgress(docker, progress));
+  const building = buildFrom(docker, await tarOf(tarFiles), { t: image });
   await dockerRequest(`build the image ${image}`, building, largeImageTimeoutMs);
   return image;
 }
@@ -241,6 +234,9 @@ export async function exists(docker: Docker, image: string): Promise<boolean> {
     throw error;
   }
 }
+
+const buildFrom = async (docker: Docker, archive: Buffer, options: Docker.ImageBuildOptions): Promise<void> =>
+  awaitProgress(docker, await docker.buildImage(Readable.from([archive]), options));
 
 /** Waits for Docker's progress stream to end. Rejects if the stream reports an error. */
 export function awaitProgress(docker: Docker, progress: NodeJS.ReadableStream): Promise<void> {

@@ -3,17 +3,17 @@
  */
 
 import { relative } from 'node:path/posix';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
 import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
 import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
+import { withRetries } from '../../interruption.ts';
 import type { Attached } from '../os/shell.ts';
 import type { Sandbox, SandboxState } from '../pods/sandbox.ts';
 import { filesToWrite } from '../third-party/planned-files.ts';
 import { attach } from './attached.ts';
 import { damageFileOf } from './damage.ts';
 import { dockerRequest, dockerRequestUnlessGone } from './engine.ts';
-import { fileArchiveOf, folderArchiveOf, joinArchives, ownerOf } from './tar.ts';
+import { archiveOf, fileEntry, folderEntry, ownerOf } from './tar.ts';
 
 /** The scheduling period to which a container's CPU quota applies. */
 const cpuPeriodUs = 100_000;
@@ -94,15 +94,9 @@ export abstract class ExistingContainer implements Sandbox {
   }
 
   /** Pauses with the cgroup freezer. Retries, because Docker gives up if a busy process escapes the freezer. */
-  async pause(): Promise<void> {
-    for (let tries = 1; ; tries++) {
-      try {
-        return await dockerRequestUnlessGone(`pause ${this.id}`, this.container.pause());
-      } catch (error) {
-        if (tries === freezeTriesMax) throw error;
-        await sleep(freezePauseMs);
-      }
-    }
+  pause(): Promise<void> {
+    const pause = (): Promise<void> => dockerRequestUnlessGone(`pause ${this.id}`, this.container.pause());
+    return withRetries(freezeTriesMax, freezePauseMs, pause);
   }
 
   async resume(): Promise<void> {
@@ -183,7 +177,9 @@ export class ContainerSandbox extends ExistingContainer {
     if (owner === undefined || owner.uid === 0) return;
     for (const { folder } of volumes) {
       // Extract at /, because Docker ignores an archive's entry for the destination folder itself.
-      const upload = this.container.putArchive(await folderArchiveOf(relative('/', folder), owner), { path: '/' });
+      const upload = this.container.putArchive(await archiveOf([folderEntry(relative('/', folder), owner)]), {
+        path: '/',
+      });
       await dockerRequest(`change the owner of ${folder} on ${id}`, upload);
     }
   }
@@ -206,11 +202,12 @@ export class ContainerSandbox extends ExistingContainer {
     // because the node is down until this finishes.
     for (const root of new Set(written.map(({ volume = '/' }) => volume))) {
       const within = written.filter(({ volume = '/' }) => volume === root);
-      const archives = await Promise.all(
-        within.map(({ path, text, secret }) => fileArchiveOf(relative(root, path), text, configuration.User, secret)),
+      const entries = within.map(({ path, text, secret }) =>
+        fileEntry(relative(root, path), text, configuration.User, secret),
       );
+      const archive = await archiveOf(entries);
       const paths = within.map(({ path }) => path).join(', ');
-      await dockerRequest(`write ${paths} on ${id}`, this.container.putArchive(joinArchives(archives), { path: root }));
+      await dockerRequest(`write ${paths} on ${id}`, this.container.putArchive(archive, { path: root }));
     }
   }
 }

@@ -41,7 +41,7 @@ describe('an archive', () => {
     const given = tar('--owner=1234', '--group=5678', '--mode=640', name);
     const { header, content } = await firstFileOf(Readable.from([given]));
     expect(content.subarray(0, 3).toString()).toBe(name === 'journal' ? '\x01\x01\x01' : 'abc');
-    const archive = await archiveOf({ header, content: Buffer.from('other') });
+    const archive = await archiveOf([{ header, content: Buffer.from('other') }]);
     const listing = execFileSync('tar', ['-tv', '--numeric-owner'], { input: archive, encoding: 'utf8' });
     expect(listing).toMatch(/^-rw-r----- 1234\/5678 +5 /);
     expect(execFileSync('tar', ['-xO'], { input: archive, encoding: 'utf8' })).toBe('other');

@@ -28,20 +28,17 @@ export const archivedMode = (mode: number, onWindows: number): number =>
 
 /** Archives files and their parent folders. The output is reproducible, because owners, times, and order are fixed. */
 export function tarOf(files: readonly TarFile[]): Promise<Buffer> {
-  const archive = pack();
   const mtime = new Date(0);
   const sorted = [...files].sort((a, b) => (a.path < b.path ? -1 : 1));
-  const folders = new Set(sorted.flatMap(({ path }) => foldersAbove(path)));
-  for (const name of [...folders].sort()) archive.entry({ name: `${name}/`, type: 'directory', mode: 0o755, mtime });
-  for (const { path, content, executable, link } of sorted) {
-    if (link !== undefined) {
-      archive.entry({ name: path, type: 'symlink', linkname: link, mtime });
-      continue;
-    }
-    archive.entry({ name: path, mode: executable ? 0o755 : 0o644, mtime }, content);
-  }
-  archive.finalize();
-  return buffer(archive);
+  const folders = [...new Set(sorted.flatMap(({ path }) => foldersAbove(path)))].sort();
+  return archiveOf([
+    ...folders.map((name) => ({ header: { name: `${name}/`, type: 'directory', mode: 0o755, mtime } as const })),
+    ...sorted.map(({ path: name, content, executable, link }) =>
+      link === undefined
+        ? { header: { name, mode: executable ? 0o755 : 0o644, mtime }, content }
+        : { header: { name, type: 'symlink', linkname: link, mtime } as const },
+    ),
+  ]);
 }
 
 function foldersAbove(path: string): string[] {
@@ -66,15 +63,15 @@ export async function filesOfArchive(archive: NodeJS.ReadableStream): Promise<re
   return files;
 }
 
-/** The only file in an archive. The header holds its owner, mode, and other metadata. */
-export interface ArchiveFile {
+/** A file, folder, or link in an archive. The header holds its owner, mode, and other metadata. */
+interface Entry {
   readonly header: Headers;
-  readonly content: Buffer;
+  readonly content?: Buffer;
 }
 
 /** Reads the first file in an archive. Rejects if there is none. */
-export async function firstFileOf(archive: NodeJS.ReadableStream): Promise<ArchiveFile> {
-  const files: ArchiveFile[] = [];
+export async function firstFileOf(archive: NodeJS.ReadableStream): Promise<Required<Entry>> {
+  const files: Required<Entry>[] = [];
   await eachFile(archive, (header) => {
     const pieces: Buffer[] = [];
     return { onData: (piece) => pieces.push(piece), end: () => files.push({ header, content: Buffer.concat(pieces) }) };
@@ -84,40 +81,27 @@ export async function firstFileOf(archive: NodeJS.ReadableStream): Promise<Archi
   return file;
 }
 
-/** Archives one file with its original metadata and its current content. */
-export function archiveOf({ header, content }: ArchiveFile): Promise<Buffer> {
+/** Archives only these entries, without their parent folders, so that existing folders keep their attributes. */
+export function archiveOf(entries: readonly Entry[]): Promise<Buffer> {
   const archive = pack();
-  archive.entry({ ...header, size: content.length }, content);
+  for (const { header, content } of entries) archive.entry({ ...header }, content);
   archive.finalize();
   return buffer(archive);
 }
 
 /**
- * Archives one text file without its parent folders, so that existing folders keep their attributes.
- *
  * @param user The owner, as `uid` or `uid:gid`. If it is a user name, root owns the file.
  * @param isSecret Whether only the owner may read the file. Ignored unless `user` is numeric.
  */
-export function fileArchiveOf(name: string, text: string, user = '', isSecret = false): Promise<Buffer> {
+export function fileEntry(name: string, text: string, user = '', isSecret = false): Entry {
   const owner = ownerOf(user);
   const header = { name, mode: isSecret && owner !== undefined ? 0o600 : 0o644, ...(owner ?? root), mtime: new Date() };
-  return archiveOf({ header, content: Buffer.from(text) });
+  return { header, content: Buffer.from(text) };
 }
 
-/** An archive ends with two empty blocks. */
-const endBytes = 1024;
-
-/** Concatenates archives that this module created. */
-export const joinArchives = (archives: readonly Buffer[]): Buffer =>
-  Buffer.concat([...archives.map((archive) => archive.subarray(0, -endBytes)), Buffer.alloc(endBytes)]);
-
-/** Archives a folder's entry without its contents, to set its owner. */
-export function folderArchiveOf(name: string, owner: Owner, mode = 0o755): Promise<Buffer> {
-  const archive = pack();
-  archive.entry({ name: `${name}/`, type: 'directory', mode, ...owner, mtime: new Date() });
-  archive.finalize();
-  return buffer(archive);
-}
+export const folderEntry = (name: string, owner: Owner, mode = 0o755): Entry => ({
+  header: { name: `${name}/`, type: 'directory', mode, ...owner, mtime: new Date() },
+});
 
 interface Owner {
   readonly uid: number;

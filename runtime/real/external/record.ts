@@ -4,7 +4,7 @@
  * which is removed once everything is undone.
  */
 
-import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
+import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -40,13 +40,7 @@ export function writeRecord(record: RunRecord): void {
   try {
     mkdirSync(folder(), { recursive: true });
     const temporary = `${path}.partial`;
-    const fd = openSync(temporary, 'w');
-    try {
-      writeSync(fd, `${JSON.stringify(record, null, 2)}\n`);
-      fsyncSync(fd);
-    } finally {
-      closeSync(fd);
-    }
+    writeFileSync(temporary, `${JSON.stringify(record, null, 2)}\n`, { flush: true });
     renameSync(temporary, path);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);

@@ -61,10 +61,7 @@ async function fromProc(pids: readonly number[]): Promise<readonly Connection[]>
   const found = await Promise.all(
     pids.map(async (pid) => {
       const files = await linkTargetsIn(`/proc/${pid}/fd`);
-      return files.flatMap((file) => {
-        const port = portOf.get(file);
-        return port === undefined ? [] : [{ pid, port }];
-      });
+      return files.filter((file) => portOf.has(file)).map((file) => ({ pid, port: portOf.get(file)! }));
     }),
   );
   return found.flat();

@@ -6,10 +6,11 @@
  */
 
 import { execFile } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import { startField, statOf } from '../os/labels.ts';
 
 /** Identifies the processes of one incarnation of a node's program. */
 export interface ProcessFamily {
@@ -50,34 +51,20 @@ async function listWithPs(): Promise<string> {
  * fault needs several listings.
  */
 async function listFromProc({ group: familyGroup, marker }: ProcessFamily): Promise<string> {
-  const harnessStart = Number(statOf('self')?.[startField]);
+  const harnessStart = Number(statOf('self')[startField]);
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   const lines = pids.map(async (pid) => {
     const fields = statOf(pid);
     // A process that is older than this one cannot be its descendant.
-    if (fields === undefined || Number(fields[startField]) < harnessStart) return '';
+    if (Number(fields[startField]) < harnessStart) return '';
     const [state, parent, group] = fields;
     // This read is asynchronous because it blocks while the process is busy in the kernel.
     const environment =
       Number(group) === familyGroup ? '' : await readFile(`/proc/${pid}/environ`, 'latin1').catch(() => '');
     return `${pid} ${parent} ${group} ${state} ${environment.includes(marker) ? marker : ''}`;
   });
-  return (await Promise.all(lines)).join('\n');
-}
-
-const startField = 19;
-
-/**
- * Returns the fields of proc_pid_stat(5) after the name, which may contain any character. Returns undefined if the
- * process has exited.
- */
-function statOf(pid: string): readonly string[] | undefined {
-  try {
-    const text = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    return text.slice(text.lastIndexOf(')') + 2).split(' ');
-  } catch {
-    return undefined;
-  }
+  // A process may exit while it is read.
+  return (await Promise.all(lines.map((line) => line.catch(() => '')))).join('\n');
 }
 
 /** @param output One process per line: pid, parent pid, group id, state, and command line. */

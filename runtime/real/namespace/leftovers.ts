@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { withRetries } from '../../interruption.ts';
 import { isOrphan, type Labels } from '../os/labels.ts';
 import { isRoot, runAsRoot, soleUser } from '../os/root.ts';
 
@@ -51,15 +51,8 @@ async function isOurs(folder: string): Promise<boolean> {
 
 /** Removes paths with retries, because a dying node may still be creating files. */
 async function removeAll(paths: readonly string[]): Promise<void> {
-  for (let tries = 1; paths.length > 0; tries++) {
-    try {
-      await runAsRoot('rm', '-r', '-f', '--', ...paths);
-      return;
-    } catch (error) {
-      if (tries === removeTries) throw error;
-      await sleep(removeRetryMs);
-    }
-  }
+  if (paths.length > 0)
+    await withRetries(removeTries, removeRetryMs, () => runAsRoot('rm', '-r', '-f', '--', ...paths));
 }
 
 /** Lists the runs that have a folder, with their labels. The labels are empty for a run that is just starting. */

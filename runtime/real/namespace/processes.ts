@@ -18,11 +18,11 @@ import { fillVolumes } from '../third-party/initial-data.ts';
 import { sandboxForPlan } from '../third-party/several-programs.ts';
 import type { SystemSandbox } from '../third-party/system-node.ts';
 import type { SystemMaker } from '../third-party/system-nodes.ts';
-import { ProcessClock } from './clock.ts';
+import { makeClock } from './clock.ts';
 import { checkInstallation } from './installation.ts';
 import { folderOf, linkOf, ownerFile } from './leftovers.ts';
 import { Namespaces } from './namespaces.ts';
-import { AddressRange, prefixLength } from './range.ts';
+import { findAddresses, prefixLength } from './range.ts';
 import { type ProcessOptions, ProcessSandbox } from './sandbox.ts';
 
 const ip = (...args: readonly string[]): Promise<string> => runAsRoot('ip', ...args);
@@ -51,7 +51,7 @@ export class Processes implements PodMaker, SystemMaker {
   readonly #sandboxes: ProcessSandbox[] = [];
   /** The state-machine nodes whose mounts an earlier sandbox has set up. */
   readonly #mountedNodes = new Set<string>();
-  #range: AddressRange | undefined;
+  #nextAddress: (() => string) | undefined;
   #bridge: Namespaces | undefined;
   #closed = false;
 
@@ -65,9 +65,9 @@ export class Processes implements PodMaker, SystemMaker {
     await mkdir(join(this.#folder, 'root'), { recursive: true, mode: 0o700 });
     await writeFile(join(this.#folder, ownerFile), JSON.stringify(this.#options.labels));
     await writeFile(join(this.#folder, 'hosts'), '127.0.0.1 localhost\n');
-    this.#range = await AddressRange.find(this.#run);
+    this.#nextAddress = await findAddresses(this.#run);
     const link = linkOf(this.#run);
-    const address = `${this.#range.next()}/${prefixLength}`;
+    const address = `${this.#nextAddress()}/${prefixLength}`;
     const bridge = await this.#open('bridge');
     this.#bridge = bridge;
     // The loopback interface starts out down if ftest itself runs in a new network namespace.
@@ -80,7 +80,7 @@ export class Processes implements PodMaker, SystemMaker {
   }
 
   async makePod({ id, hostNames, ports, tcpRetries }: PodSpec): Promise<Pod> {
-    const address = (this.#range as AddressRange).next();
+    const address = this.#nextAddress!();
     await appendFile(join(this.#folder, 'hosts'), `${[address, id, ...hostNames].join(' ')}\n`);
     const { shell, pid } = await this.#open(id);
     const bridge = this.#bridge as Namespaces;
@@ -124,7 +124,7 @@ export class Processes implements PodMaker, SystemMaker {
     const clock =
       plan.clock === undefined || !needsClock
         ? undefined
-        : await ProcessClock.make(join(this.#folder, id, 'clock'), id, this.#namespacesOf(id));
+        : await makeClock(join(this.#folder, id, 'clock'), id, this.#namespacesOf(id));
     const disk = await this.#options.disks?.add(id, folders.length);
     const volumes = folders.map((folder, index) => ({
       source: disk?.folders[index] ?? join(this.#folder, id, `volume${index + 1}`),

@@ -45,29 +45,20 @@ export function freeRange(taken: readonly string[], start: number): string | und
   return undefined;
 }
 
-/** Hands out a run's addresses in sequence. */
-export class AddressRange {
-  #last: number;
-
-  private constructor(first: string) {
-    this.#last = numberOf(first);
-  }
-
-  /** @param run The run's hexadecimal id. It seeds the search, so that concurrent runs get different ranges. */
-  static async find(run: string): Promise<AddressRange> {
-    const listed = await runAsRoot('ip', '-4', '-json', 'route', 'show', 'table', 'all');
-    const routes = (JSON.parse(listed) as readonly { readonly dst: string }[]).map(({ dst }) => dst);
-    const taken = [...routes, ...getServers()].filter((network) => isIPv4(network.split('/')[0] as string));
-    const first = freeRange(taken, Number.parseInt(run, 16));
-    if (first === undefined)
-      throw new RuntimeFailed('cannot find a subnet for the nodes: all private networks are in use on this machine');
-    return new AddressRange(first);
-  }
-
-  next(): string {
-    this.#last++;
-    return addressOf(this.#last);
-  }
+/**
+ * Finds a subnet for a run, and returns a function that hands out its addresses in sequence.
+ *
+ * @param run The run's hexadecimal id. It seeds the search, so that concurrent runs get different ranges.
+ */
+export async function findAddresses(run: string): Promise<() => string> {
+  const listed = await runAsRoot('ip', '-4', '-json', 'route', 'show', 'table', 'all');
+  const routes = (JSON.parse(listed) as readonly { readonly dst: string }[]).map(({ dst }) => dst);
+  const taken = [...routes, ...getServers()].filter((network) => isIPv4(network.split('/')[0] as string));
+  const first = freeRange(taken, Number.parseInt(run, 16));
+  if (first === undefined)
+    throw new RuntimeFailed('cannot find a subnet for the nodes: all private networks are in use on this machine');
+  let last = numberOf(first);
+  return () => addressOf(++last);
 }
 
 export const prefixLength = 24;

@@ -47,14 +47,20 @@ function machine(): readonly [boot: string, namespace: string] {
   return [readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(), readlinkSync('/proc/self/ns/pid')];
 }
 
+export const startField = 19;
+
+/** Returns the fields of proc_pid_stat(5) after the name, which may contain any character. Throws if there are none. */
+export function statOf(pid: number | string): readonly string[] {
+  const text = readFileSync(`/proc/${pid}/stat`, 'utf8');
+  return text.slice(text.lastIndexOf(')') + 2).split(' ');
+}
+
 /** Returns a process's start time in clock ticks since boot, or an empty string if it is gone or a zombie. */
 function startedAt(pid: number): string {
   try {
     if (process.platform !== 'linux') return process.kill(pid, 0) && unknown;
-    const text = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    // The program's name, in parentheses, may contain any character.
-    const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-    return fields[0] === 'Z' ? '' : (fields[19] as string);
+    const fields = statOf(pid);
+    return fields[0] === 'Z' ? '' : (fields[startField] as string);
   } catch (error) {
     // The process exists, but belongs to another user.
     return (error as NodeJS.ErrnoException).code === 'EPERM' ? unknown : '';

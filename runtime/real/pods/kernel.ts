@@ -50,13 +50,7 @@ export function readKernel(lines: readonly string[]): Kernel {
     const [, code, output] = lines.map((line) => line.match(`^${name} (\\d+) ?(.*)$`)).find((match) => match) ?? [];
     return code === '0' ? undefined : output || 'no answer';
   };
-  return {
-    nftables: errorOf('nftables'),
-    numgen: errorOf('numgen'),
-    tbf: errorOf('tbf'),
-    redirect: errorOf('redirect'),
-    netem: errorOf('netem'),
-  };
+  return Object.fromEntries(names.map((name) => [name, errorOf(name)])) as Record<keyof Kernel, string | undefined>;
 }
 
 /** Describes a missing feature, given its error message. Returns undefined if there is no error. */

@@ -1,5 +1,6 @@
 /** A state-machine node in a pod. Its host listens on the pod's port and accepts commands for its clock and links. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Body, Message } from '../../../node-contract/message.ts';
 import type { ClockChange } from '../../host/clock.ts';
 import type { DiskFault } from '../../host/disk-faults.ts';
@@ -84,17 +85,9 @@ export class StateMachineNode extends PodNode {
   }
 
   async #greet(incarnation: Incarnation): Promise<LineSocket | undefined> {
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise((resolve) => {
-      timer = setTimeout(resolve, initTimeoutMs);
-    });
-    const stopped = Promise.race([incarnation.ended, timeout]);
+    const stopped = Promise.race([incarnation.ended, sleep(initTimeoutMs, undefined, { ref: false })]);
     const onLine = (line: string, onAnswer: () => void): void => this.#handleLine(line, onAnswer);
-    try {
-      return await greet(this.pod.host, this.pod.ports[nodePort] as number, this.#greeting(), onLine, stopped);
-    } finally {
-      clearTimeout(timer);
-    }
+    return greet(this.pod.host, this.pod.ports[nodePort] as number, this.#greeting(), onLine, stopped);
   }
 
   /** Returns the first messages for an incarnation: its clock, disk faults, identity, and delays. */
@@ -126,7 +119,7 @@ export class StateMachineNode extends PodNode {
 
   /** Fails the run if the connection has closed and the node does not exit soon after. */
   async #handleDisconnect(incarnation: Incarnation): Promise<void> {
-    await Promise.race([incarnation.ended, new Promise((resolve) => setTimeout(resolve, 5000))]);
+    await Promise.race([incarnation.ended, sleep(5000)]);
     if (this.isCurrent(incarnation)) this.#fail(`${this.id} closed its connection to the harness`);
   }
 

@@ -37,15 +37,14 @@ export const clientFactory =
     };
   };
 
+/** Awaits a call, and overrides whether its failure is definite. */
+export const withCertainty = <Answer>(isDefinite: boolean, answer: Promise<unknown>): Promise<Answer> =>
+  (answer as Promise<Answer>).catch((error) => {
+    throw error instanceof EtcdFailure ? new EtcdFailure(error.message, isDefinite) : error;
+  });
+
 /** Awaits a call that has no side effects, and marks any failure as definite. */
-export async function asRead<Answer>(answer: Promise<unknown>): Promise<Answer> {
-  try {
-    return (await answer) as Answer;
-  } catch (error) {
-    if (error instanceof EtcdFailure) throw new EtcdFailure(error.message, true);
-    throw error;
-  }
-}
+export const asRead = <Answer>(answer: Promise<unknown>): Promise<Answer> => withCertainty(true, answer);
 
 /** Whether reads are served from the member's local state, without consulting the other members. */
 export const isSerializable = ({ options }: OpContext): boolean => options.reads === 'serializable';

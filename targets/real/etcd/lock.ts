@@ -24,7 +24,7 @@ import { withDeadline } from '../../../harness/deadline.ts';
 import { errorCodes } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { dispatch, lockClientOf } from '../ops.ts';
-import { asRead, clientFactory, type OpContext } from './client.ts';
+import { asRead, clientFactory, type OpContext, withCertainty } from './client.ts';
 import { decode, EtcdFailure, encode, type KeyValue, prefixEnd, type RangeAnswer } from './gateway.ts';
 
 const isShort = ({ options }: OpContext): boolean => options.lease === '2s';
@@ -89,12 +89,8 @@ async function keysOf(op: ServiceOp, { gateway, signal }: OpContext): Promise<re
     sort_order: 'ASCEND',
     sort_target: 'CREATE',
   };
-  try {
-    const { kvs = [] } = (await gateway.call('kv/range', argument, signal)) as RangeAnswer;
-    return kvs;
-  } catch (error) {
-    throw error instanceof EtcdFailure ? new EtcdFailure(error.message, false) : error;
-  }
+  const { kvs = [] } = await withCertainty<RangeAnswer>(false, gateway.call('kv/range', argument, signal));
+  return kvs;
 }
 
 /**
@@ -128,12 +124,9 @@ interface KeepAliveAnswer {
  * Ends an attempt by revoking its lease. An expired lease counts as success, and any other failure is indeterminate.
  */
 async function revoke(lease: string, { gateway, signal }: OpContext): Promise<void> {
-  try {
-    await gateway.call('lease/revoke', { ID: lease }, signal);
-  } catch (error) {
-    if (!(error instanceof EtcdFailure)) throw error;
-    if (!error.message.includes('lease not found')) throw new EtcdFailure(error.message, false);
-  }
+  await withCertainty(false, gateway.call('lease/revoke', { ID: lease }, signal)).catch((error) => {
+    if (!(error instanceof EtcdFailure && error.message.includes('lease not found'))) throw error;
+  });
 }
 
 export const openLock = clientFactory(dispatch({ acquire, release }));
