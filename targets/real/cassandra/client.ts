@@ -30,44 +30,36 @@ const serial = 8;
 export const isRefused = ({ name, code, consistencies }: DriverError, level: Level): boolean =>
   name === 'ResponseError' && code === unavailable && (level !== 'serial' || consistencies === serial);
 
-class CoordinatorClient implements SystemClient {
-  readonly #perform: ExecuteOp;
-  readonly #setting: ClientSetting;
-  #connection: Promise<Connection> | undefined;
-
-  constructor(perform: ExecuteOp, setting: ClientSetting) {
-    this.#perform = perform;
-    this.#setting = setting;
-  }
-
-  async invoke(op: ServiceOp, signal: AbortSignal): Promise<Outcome> {
-    const { endpoint, options } = this.#setting;
-    const level = (options.consistency ?? 'SERIAL').toLowerCase() as Level;
-    let mayHaveApplied = false;
-    try {
-      this.#connection ??= connect(endpoint, options.timestamps);
-      const connection = await this.#connection;
-      signal.throwIfAborted();
-      mayHaveApplied = op.f !== 'read';
-      return await this.#perform(op, connection, level);
-    } catch (thrown) {
-      if (thrown instanceof SpecError) throw thrown;
-      const error = thrown as Error;
-      // Use a new connection next time, because the driver's own reconnection backs off.
-      if (error.name !== 'ResponseError') this.close();
-      // The driver includes stack traces in its messages.
-      const [firstLine = ''] = error.message.split('\n');
-      return { type: mayHaveApplied && !isRefused(error, level) ? 'info' : 'fail', error: firstLine };
-    }
-  }
-
-  close(): void {
-    this.#connection?.then(({ close }) => close()).catch(() => {});
-    this.#connection = undefined;
-  }
-}
-
 export const clientFactory =
   (perform: ExecuteOp) =>
-  (setting: ClientSetting): SystemClient =>
-    new CoordinatorClient(perform, setting);
+  (setting: ClientSetting): SystemClient => {
+    let connecting: Promise<Connection> | undefined;
+
+    async function invoke(op: ServiceOp, signal: AbortSignal): Promise<Outcome> {
+      const { endpoint, options } = setting;
+      const level = (options.consistency ?? 'SERIAL').toLowerCase() as Level;
+      let mayHaveApplied = false;
+      try {
+        connecting ??= connect(endpoint, options.timestamps);
+        const connection = await connecting;
+        signal.throwIfAborted();
+        mayHaveApplied = op.f !== 'read';
+        return await perform(op, connection, level);
+      } catch (thrown) {
+        if (thrown instanceof SpecError) throw thrown;
+        const error = thrown as Error;
+        // Use a new connection next time, because the driver's own reconnection backs off.
+        if (error.name !== 'ResponseError') close();
+        // The driver includes stack traces in its messages.
+        const [firstLine = ''] = error.message.split('\n');
+        return { type: mayHaveApplied && !isRefused(error, level) ? 'info' : 'fail', error: firstLine };
+      }
+    }
+
+    function close(): void {
+      connecting?.then((connection) => connection.close()).catch(() => {});
+      connecting = undefined;
+    }
+
+    return { invoke, close };
+  };

@@ -1,7 +1,7 @@
 /** A member's status, which it reports from its local state even without a quorum. */
 
 import type { Endpoint, MemberStatus } from '../../../harness/systems/container-system.ts';
-import { HttpClient } from '../../../harness/systems/http-client.ts';
+import { getJson } from '../get-json.ts';
 import { clientPort, withGateway } from './gateway.ts';
 
 interface StatusAnswer {
@@ -28,9 +28,8 @@ interface DebugVariables {
  * a stalled leader and its successor can both report.
  */
 export async function fetchRole(endpoint: Endpoint, signal: AbortSignal): Promise<MemberStatus> {
-  const http = new HttpClient(endpoint, clientPort);
-  const { json } = await http.send('GET', '/debug/vars', undefined, signal).finally(() => http.close());
-  const { raftState, lead, term } = (json as DebugVariables)['raft.status'];
+  const variables = await getJson<DebugVariables>(endpoint, clientPort, '/debug/vars', signal);
+  const { raftState, lead, term } = variables['raft.status'];
   const primary = raftState === 'StateLeader';
   return { role: primary ? 'leader' : lead === '0' ? 'leaderless' : 'follower', term, primary };
 }

@@ -9,52 +9,43 @@ import type { Groups, Transactions } from './transactions.ts';
 
 export const scanTimer = 'look';
 
-export class AbandonedTransactions {
-  readonly #config: ShardedConfig;
-  readonly #out: Outbox;
-  readonly #groups: Groups;
-  readonly #transactions: Transactions;
+export function abandonedTransactions(config: ShardedConfig, out: Outbox, groups: Groups, transactions: Transactions) {
   /** The transactions that were open at the previous scan. Those that are still open count as abandoned. */
-  #open = new Set<string>();
-
-  constructor(config: ShardedConfig, out: Outbox, groups: Groups, transactions: Transactions) {
-    this.#config = config;
-    this.#out = out;
-    this.#groups = groups;
-    this.#transactions = transactions;
-  }
+  let open = new Set<string>();
 
   /** Scans the groups that this node leads. */
-  scan(led: readonly { readonly group: number; readonly state: GroupState }[]): void {
-    this.#out.setTimer(scanTimer, this.#config.lookEveryMs);
-    const before = this.#open;
-    this.#open = new Set();
+  function scan(led: readonly { readonly group: number; readonly state: GroupState }[]): void {
+    out.setTimer(scanTimer, config.lookEveryMs);
+    const before = open;
+    open = new Set();
     const isAbandoned = (group: number, tx: string): boolean => {
       const name = `${group} ${tx}`;
-      this.#open.add(name);
+      open.add(name);
       return before.has(name);
     };
     for (const { group, state } of led) {
       for (const { tx, coordinator } of state.prepared.values()) {
-        if (isAbandoned(group, tx)) this.#resolve(group, tx, coordinator);
+        if (isAbandoned(group, tx)) resolve(group, tx, coordinator);
       }
       for (const [tx, participants] of state.committed) {
         if (!isAbandoned(group, tx)) continue;
-        this.#out.cover('commit-repeated');
-        this.#transactions.conclude(tx, group, participants);
+        out.cover('commit-repeated');
+        transactions.conclude(tx, group, participants);
       }
     }
   }
 
-  #resolve(group: number, tx: string, coordinator: number): void {
-    this.#out.cover('in-doubt');
-    if (this.#config.bug === 'aborts-in-doubt') {
-      this.#groups.ask(group, { type: 'conclude', txs: [tx], decision: 'abort' }, () => {});
+  function resolve(group: number, tx: string, coordinator: number): void {
+    out.cover('in-doubt');
+    if (config.bug === 'aborts-in-doubt') {
+      groups.ask(group, { type: 'conclude', txs: [tx], decision: 'abort' }, () => {});
       return;
     }
-    this.#groups.ask(coordinator, { type: 'resolve', tx }, (answer) => {
+    groups.ask(coordinator, { type: 'resolve', tx }, (answer) => {
       if (answer.type !== 'decided') return;
-      this.#groups.ask(group, { type: 'conclude', txs: [tx], decision: answer.decision }, () => {});
+      groups.ask(group, { type: 'conclude', txs: [tx], decision: answer.decision }, () => {});
     });
   }
+
+  return { scan };
 }

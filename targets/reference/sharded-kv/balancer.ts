@@ -11,60 +11,56 @@ import type { Groups } from './transactions.ts';
 
 export const balanceTimer = 'balance';
 
-export class Balancer {
-  readonly #config: ShardedConfig;
-  readonly #out: Outbox;
-  readonly #groups: Groups;
-  readonly #configure: (command: ConfigurationCommand) => void;
+/** `configure` submits a command to the configuration service. */
+export function balancer(
+  config: ShardedConfig,
+  out: Outbox,
+  groups: Groups,
+  configure: (command: ConfigurationCommand) => void,
+) {
   /** The load at the last move. Nothing moves until the load changes. */
-  #loadAtLastMove = 0;
-
-  /** `configure` submits a command to the configuration service. */
-  constructor(config: ShardedConfig, out: Outbox, groups: Groups, configure: (command: ConfigurationCommand) => void) {
-    this.#config = config;
-    this.#out = out;
-    this.#groups = groups;
-    this.#configure = configure;
-  }
+  let loadAtLastMove = 0;
 
   /** Starts or resumes a move. `load` is a counter that grows while clients write. */
-  balance(isLeader: boolean, load: number): void {
-    this.#out.setTimer(balanceTimer, this.#config.moveEveryMs);
+  function balance(isLeader: boolean, load: number): void {
+    out.setTimer(balanceTimer, config.moveEveryMs);
     if (!isLeader) return;
-    const { number, moving } = this.#groups.configuration();
+    const { number, moving } = groups.configuration();
     if (moving !== null) {
-      this.#executeMove(moving, number);
-    } else if (load !== this.#loadAtLastMove) {
-      this.#loadAtLastMove = load;
-      this.#configure({ type: 'move', number });
+      executeMove(moving, number);
+    } else if (load !== loadAtLastMove) {
+      loadAtLastMove = load;
+      configure({ type: 'move', number });
       // The shard is unavailable until the move completes, so continue soon.
-      this.#retrySoon();
+      retrySoon();
     }
   }
 
-  #executeMove({ shard, from, to }: Move, number: number): void {
+  function executeMove({ shard, from, to }: Move, number: number): void {
     const move = { shard, number };
-    const end = (): void => this.#configure({ type: 'moved', number });
-    this.#groups.ask(from, { type: 'freeze', ...move }, (answer) => {
+    const end = (): void => configure({ type: 'moved', number });
+    groups.ask(from, { type: 'freeze', ...move }, (answer) => {
       if (answer.type === 'locked') {
         // Retry soon: the locks are short-lived, and the frozen shard is unavailable in the meantime.
-        this.#out.cover('shard-locked');
-        this.#retrySoon();
+        out.cover('shard-locked');
+        retrySoon();
       } else if (answer.type === 'frozen') {
         const { contents } = answer;
         if (contents === null) end();
         else {
-          this.#groups.ask(to, { type: 'install', ...move, contents }, ({ type }) => {
+          groups.ask(to, { type: 'install', ...move, contents }, ({ type }) => {
             if (type === 'error') return;
-            this.#out.cover('shard-moved');
-            this.#groups.ask(from, { type: 'delete', ...move }, end);
+            out.cover('shard-moved');
+            groups.ask(from, { type: 'delete', ...move }, end);
           });
         }
       }
     });
   }
 
-  #retrySoon(): void {
-    this.#out.setTimer(balanceTimer, this.#config.retryMaxMs);
+  function retrySoon(): void {
+    out.setTimer(balanceTimer, config.retryMaxMs);
   }
+
+  return { balance };
 }

@@ -8,49 +8,38 @@ import type { Groups } from './transactions.ts';
 
 type Fenced = GroupReply & { readonly type: 'fenced' };
 
-export class RestartRecovery {
-  readonly #node: string;
-  readonly #out: Outbox;
-  readonly #groups: Groups;
+/** Resolves the transactions of incarnations before `incarnation`. `shardGroups` must list every shard group. */
+export function recoverTransactions(
+  node: string,
+  incarnation: number,
+  shardGroups: readonly number[],
+  groups: Groups,
+  out: Outbox,
+): void {
   /** Each shard group's reply to the fence. */
-  readonly #fenceReplies = new Map<number, Fenced>();
+  const fenceReplies = new Map<number, Fenced>();
+  for (const group of shardGroups) fence(group);
 
-  constructor(node: string, out: Outbox, groups: Groups) {
-    this.#node = node;
-    this.#out = out;
-    this.#groups = groups;
-  }
-
-  /** Resolves the transactions of incarnations before `incarnation`. `groups` must list every shard group. */
-  recover(incarnation: number, groups: readonly number[]): void {
-    for (const group of groups) {
-      this.#fence(group, incarnation, (fenced) => {
-        this.#fenceReplies.set(group, fenced);
-        if (this.#fenceReplies.size === groups.length) this.#conclude();
-      });
-    }
-  }
-
-  #fence(group: number, life: number, then: (fenced: Fenced) => void): void {
-    this.#groups.ask(group, { type: 'fence', node: this.#node, life }, (answer) => {
-      if (answer.type === 'fenced') then(answer);
-      else this.#fence(group, life, then);
+  function fence(group: number): void {
+    groups.ask(group, { type: 'fence', node, life: incarnation }, (answer) => {
+      if (answer.type !== 'fenced') fence(group);
+      else if (fenceReplies.set(group, answer).size === shardGroups.length) conclude();
     });
   }
 
-  #conclude(): void {
-    const committed = new Set([...this.#fenceReplies.values()].flatMap((fenced) => fenced.committed));
+  function conclude(): void {
+    const committed = new Set([...fenceReplies.values()].flatMap((fenced) => fenced.committed));
     let remaining = 1;
     const concluded = (): void => {
-      if (--remaining === 0) this.#forget();
+      if (--remaining === 0) forget();
     };
-    for (const [group, { prepared }] of this.#fenceReplies) {
+    for (const [group, { prepared }] of fenceReplies) {
       for (const decision of ['commit', 'abort'] as const satisfies readonly Decision[]) {
         const txs = prepared.filter((tx) => committed.has(tx) === (decision === 'commit'));
         if (txs.length === 0) continue;
-        this.#out.cover('former-life-ended');
+        out.cover('former-life-ended');
         remaining++;
-        this.#groups.ask(group, { type: 'conclude', txs, decision }, ({ type }) => {
+        groups.ask(group, { type: 'conclude', txs, decision }, ({ type }) => {
           if (type !== 'error') concluded();
         });
       }
@@ -59,9 +48,9 @@ export class RestartRecovery {
   }
 
   /** Lets the coordinators drop their commit records, once all participants have applied the decisions. */
-  #forget(): void {
-    for (const [group, { committed }] of this.#fenceReplies) {
-      if (committed.length > 0) this.#groups.ask(group, { type: 'forget', txs: committed }, () => {});
+  function forget(): void {
+    for (const [group, { committed }] of fenceReplies) {
+      if (committed.length > 0) groups.ask(group, { type: 'forget', txs: committed }, () => {});
     }
   }
 }

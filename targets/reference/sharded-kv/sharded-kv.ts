@@ -16,13 +16,13 @@ import type { Request } from '../../shared/machines/machine.ts';
 import { mixDigest } from '../../shared/replicated-log/state-digest.ts';
 import type { Raft, RaftDescription } from '../raft/raft.ts';
 import { CommitTrace, type TracedNode } from '../two-phase-commit/commit-trace.ts';
-import { AbandonedTransactions, scanTimer } from './abandoned-transactions.ts';
-import { Balancer, balanceTimer } from './balancer.ts';
+import { abandonedTransactions, scanTimer } from './abandoned-transactions.ts';
+import { balancer, balanceTimer } from './balancer.ts';
 import type { ShardedConfig } from './config.ts';
 import { Configuration } from './configuration.ts';
 import type { ConfigurationCommand, Granted, GroupMessage, GroupReply, ShardedBody } from './messages.ts';
 import { MultiRaft } from './multi-raft.ts';
-import { RestartRecovery } from './restart-recovery.ts';
+import { recoverTransactions } from './restart-recovery.ts';
 import { type GroupState, ShardGroup } from './shard-group.ts';
 import { originOf } from './transaction-name.ts';
 import { type Answer, type Groups, retryTimer, Transactions } from './transactions.ts';
@@ -48,9 +48,9 @@ export class ShardedStore implements ShardedDescription {
   readonly #shardGroups: readonly ShardGroup[];
   readonly #raft: MultiRaft;
   readonly #transactions: Transactions;
-  readonly #restartRecovery: RestartRecovery;
-  readonly #abandoned: AbandonedTransactions;
-  readonly #balancer: Balancer;
+  readonly #recover: (incarnation: number, shardGroups: readonly number[]) => void;
+  readonly #abandoned: ReturnType<typeof abandonedTransactions>;
+  readonly #balancer: ReturnType<typeof balancer>;
 
   constructor(boot: Boot<ShardedConfig>) {
     const { id, config } = boot;
@@ -70,9 +70,9 @@ export class ShardedStore implements ShardedDescription {
     };
     const configure = (command: ConfigurationCommand): void => this.#raft.call(0, command, () => {});
     this.#transactions = new Transactions(id, config, this.#out, groups);
-    this.#restartRecovery = new RestartRecovery(id, this.#out, groups);
-    this.#abandoned = new AbandonedTransactions(config, this.#out, groups, this.#transactions);
-    this.#balancer = new Balancer(config, this.#out, groups, configure);
+    this.#recover = (incarnation, shardGroups) => recoverTransactions(id, incarnation, shardGroups, groups, this.#out);
+    this.#abandoned = abandonedTransactions(config, this.#out, groups, this.#transactions);
+    this.#balancer = balancer(config, this.#out, groups, configure);
   }
 
   // The description.
@@ -125,7 +125,7 @@ export class ShardedStore implements ShardedDescription {
     this.#raft.start(event);
     this.#transactions.incarnation = incarnation;
     const groups = this.#shardGroups.map((_, i) => i + 1);
-    if (incarnation > 1) this.#restartRecovery.recover(incarnation, groups);
+    if (incarnation > 1) this.#recover(incarnation, groups);
     this.#out.setTimer(scanTimer, this.#config.lookEveryMs);
     this.#out.setTimer(balanceTimer, this.#config.moveEveryMs);
   }
