@@ -246,7 +246,7 @@ function checkExits(exits: readonly NodeExit[]): Verdict {
   const [first, ...others] = exits;
   if (first === undefined) return { valid: true };
   const { node, code, time, log } = first;
-  const othersClause = others.length === 0 ? '' : `, and so did ${others.length} more`;
+  const othersClause = others.length === 0 ? '' : ` (the first of ${exits.length} exits)`;
   const reason = `${node} exited unexpectedly with code ${code} at ${(time / 1e9).toFixed(1)} s${othersClause}. ${quoteLog(log)}`;
   return { valid: false, reason, exits };
 }

@@ -118,7 +118,7 @@ function diskModelNeeded({ spec, isSmallest }: ShrunkRun): readonly string[] {
   if (model === 'ext4') return [];
   return isSmallest
     ? [`It needs --disk-model ${model}: the violation did not recur with the model of ext4.`]
-    : [`It was found with --disk-model ${model}, and may not occur on ext4.`];
+    : [`It was found with --disk-model ${model}; whether it needs that model is not known.`];
 }
 
 /** The first broken invariant is usually closer to the bug than the symptom that clients see. */

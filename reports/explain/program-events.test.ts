@@ -54,3 +54,9 @@ test('shows a response after the steps that its server took in the same instant'
   const lines = eventsOf(request(1, 'PUT /a', 1, 2), write).map((event) => event.lines(1)[0]);
   expect(lines).toEqual(['app1 → db1 #1: PUT /a', 'db1: write /a (db.js:1)', 'app1 ← db1 #1: ok']);
 });
+
+test('counts the background steps that mention an added element as evidence', () => {
+  const steps = ['rpush done 26', 'rpush done 260', 'rpush done 26'].map((text, i) => request(i, text, i, i + 1));
+  const add = { index: 0, process: 0, f: 'add', input: 26, type: 'info', startNs: 0 };
+  expect(programEvents(steps, { length: 0 }, [add], Number.POSITIVE_INFINITY).anchorsNs).toEqual([1e6, 3e6]);
+});

@@ -239,8 +239,17 @@ export function programEvents(
   const anchors = [
     ...shown.filter(({ isLost, kind }) => isLost && kind !== 'message').slice(-anchorsPerOp),
     ...evidence.flatMap((index) => shown.filter(({ op }) => op !== undefined && op === index).slice(-anchorsPerOp)),
+    ...ops.flatMap((op) => laterStepsFor(op, shown)),
   ];
   return { events, anchorsNs: anchors.map(timeOfStep) };
+}
+
+/** Returns the background steps that mention the element of an add, such as a job's, unless that number is commonplace. */
+function laterStepsFor({ f, input, startNs }: Span, steps: readonly Part[]): readonly Part[] {
+  if (f !== 'add' || !Number.isInteger(input)) return [];
+  const element = new RegExp(`(?<![\\w$.])${input}(?![\\w.])`);
+  const later = steps.filter(({ op, sentNs, text }) => op === undefined && sentNs >= startNs && element.test(text));
+  return later.length > anchorsPerOp ? [] : later;
 }
 
 /** Returns a function from a time to its distance from the nearest anchor. */

@@ -97,6 +97,8 @@ function selectEvents(all: readonly TraceEvent[], eventsMax: number, weightMin: 
     unitsByKind.set(kind, unitsOfKind);
     if (unitsOfKind.size < (keptOfKind[weight] ?? 0)) unitsOfKind.add(unitOf(event));
     if (unitsOfKind.has(unitOf(event))) return { event, weight };
+    // A program's marked step must not rank below its ordinary neighbours, or it would seem not to have happened.
+    if (event.lane !== undefined && event.span === undefined) return { event, weight: weights.near };
     return { event, weight: Math.min(weight, step?.changes.length === 0 ? weights.routine : weights.change) };
   });
   const units = new Set<object>();

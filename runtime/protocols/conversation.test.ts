@@ -75,6 +75,13 @@ test('decodes binary integers by the description of a prepared statement', () =>
   expect(exchangesOf(record(writes, 1000))).toEqual(['SELECT -$1 [7] => (-7)']);
 });
 
+test('decodes binary integers by the types that the client states', () => {
+  const parse = message('P', `\0SELECT $1\0\0\x01${int32(21)}`);
+  const bind = message('B', `\0\0\0\x01\0\x01${values('\0Z')}\0\0`);
+  const writes = [startUp, ready, parse + bind + message('E', '\0\0\0\0\0') + sync, message('C', 'SELECT 0\0') + ready];
+  expect(exchangesOf(record(writes, 1000))).toEqual(['SELECT $1 [90] => no rows']);
+});
+
 test('joins an HTTP head with a body that is written later', () => {
   const head = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n';
   const post = 'POST /a HTTP/1.1\r\nIdempotency-Key: k\r\nContent-Length: 30\r\n\r\n';

@@ -77,8 +77,12 @@ export function postgresDecoder(exchanges: Exchanges): Decoder {
 
   const request = typed((type, body) => {
     const [name = '', second = ''] = stringsOf(body);
-    if (type === 'P') statements.set(name, second);
-    else if (type === 'B') {
+    if (type === 'P') {
+      statements.set(name, second);
+      // Drivers such as psycopg state the types, instead of asking the server for them.
+      const stated = parametersOf(body.subarray(body.indexOf(0, body.indexOf(0) + 1) + 1));
+      if (stated.some((field) => field.type !== 0)) parameterFields.set(second, stated);
+    } else if (type === 'B') {
       const formatsAt = Buffer.byteLength(name + second) + 2;
       const sql = statements.get(second) ?? second;
       const parameters = valuesAt(body, formatsAt + 2 + 2 * body.readUInt16BE(formatsAt), parameterFields.get(sql));
