@@ -60,7 +60,7 @@ describe('unexpected node exits', () => {
     const traced = { ...first, log: ['Error: boom', '    at f (server.cjs:4:9)', '    at g (node:net:1)', ''] };
     expect((await verdict([traced]))?.reason).toMatch(/Error: boom$/);
     const silent = { ...first, log: [] };
-    expect((await verdict([silent, first]))?.reason).toEqual(mentioning(...values, '1 more', 'empty'));
+    expect((await verdict([silent, first]))?.reason).toEqual(mentioning(...values, '2 exits', 'empty'));
   });
 });
 
