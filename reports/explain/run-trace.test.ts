@@ -8,6 +8,7 @@ import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import { causalPastOf } from './causal-past.ts';
 import { traceOfRun } from './run-trace.ts';
+import { readSpans } from './spans.ts';
 import { describeStates } from './state-table.ts';
 import { StepLog } from './step-log.ts';
 
@@ -256,4 +257,19 @@ describe('the steps of nodes', () => {
     expect(text).toContain('many = 100 items');
     expect(text).not.toContain('\x1b');
   });
+});
+
+test('keeps the lost write of the evidence, however many others follow it', () => {
+  const ops = op(1, 'add', 0, 1).map((line, index) => ({ index, ...line }));
+  const file = (text, ms, fields) => ({ kind: 'file', from: 'n1', text, sentNs: ms * 1e6, ...fields });
+  const programSteps = [
+    file('rename /first', 1.5, { op: 0, isLost: true }),
+    ...Array.from({ length: 20 }, (_, i) => file(`write /kept-${i}`, 1.51 + i / 100)),
+    ...Array.from({ length: 5 }, (_, i) => file(`rename /later-${i}`, 1.9 + i / 100, { isLost: true })),
+  ];
+  const history = History.from(ops);
+  const past = { ...causalPastOf({ checkers: {}, brokenInvariants: [] }, history, []), ops: readSpans(history) };
+  const earlier = Array.from({ length: 20 }, (_, i) => file(`write /earlier-${i}`, 1.1 + i / 100));
+  const run = { history, log: [], past, nodeIds, programSteps: [...earlier, ...programSteps] };
+  expect(traceOfRun(run, 8).lines.join('\n')).toContain('rename /first');
 });
