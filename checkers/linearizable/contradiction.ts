@@ -9,7 +9,7 @@ import type { Model } from '../models/model.ts';
 import { ascending } from '../models/polynomial/earliest.ts';
 import type { BoundedSearch } from './evidence-budget.ts';
 import type { CallsPrefix } from './excerpt.ts';
-import { ABSENT, OPTIONAL, QueryTable, REQUIRED } from './query-table.ts';
+import { ABSENT, OPTIONAL, queryTable, REQUIRED } from './query-table.ts';
 import type { SearchResult } from './search.ts';
 
 /** The maximum number of calls in a conflict that is shown to users. */
@@ -54,7 +54,7 @@ export function conflictOf(queries: Queries, prefix: CallsPrefix, initialSize = 
     const excerpt = prefix.excerpt(size);
     if (excerpt === undefined) return undefined;
     const { calls, placeholders, mayBeInitial } = excerpt;
-    const table = new QueryTable(queries.search, queries.model, calls, placeholders, mayBeInitial);
+    const table = queryTable(queries.search, queries.model, calls, placeholders, mayBeInitial);
     if (!prefix.canSummarize(table)) return undefined;
     const defaultRoles = Uint8Array.from(calls.fate, (_, index) => (table.mutates(index) ? OPTIONAL : ABSENT));
     const contradicts = (required: readonly number[]): boolean => {
@@ -166,7 +166,7 @@ export function minimalSubset(queries: Queries, calls: Calls): number[] {
 
 function minimalSubsetExhaustive(queries: Queries, calls: Calls): number[] {
   const { length } = calls;
-  const table = new QueryTable(queries.search, queries.model, calls);
+  const table = queryTable(queries.search, queries.model, calls);
   const outcomes = Array.from({ length: 1 << length }, (_, mask) =>
     mask === 0 ? 'linearizable' : table.query(Uint8Array.from({ length }, (_, index) => (mask >>> index) & REQUIRED)),
   );

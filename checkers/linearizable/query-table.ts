@@ -15,82 +15,70 @@ export const ABSENT = 0;
 export const REQUIRED = 1;
 export const OPTIONAL = 2;
 
+export type QueryTable = ReturnType<typeof queryTable>;
+
 /**
  * Compiles the model once for all queries, with each call included twice: as observed and as crashed. This is sound
  * because other calls can only make a call's op distinguish more states. A model that infers a call's meaning from
  * other calls is recompiled for every query instead.
  */
-export class QueryTable {
-  private readonly search: BoundedSearch;
-  private readonly model: Model;
-  private readonly calls: Calls;
+export function queryTable(
+  search: BoundedSearch,
+  model: Model,
+  calls: Calls,
   /** The number of leading calls that are placeholders for the earlier history. */
-  private readonly placeholders: number;
-  private readonly mayBeInitial: boolean;
-  /** The op of each call as observed, followed by the op of each call as crashed. */
-  private readonly ops: Int32Array;
-  private readonly problem: Problem;
-  private readonly op: Int32Array;
-  private readonly optional: Uint8Array;
-  private readonly states: readonly number[] | undefined;
-
-  constructor(search: BoundedSearch, model: Model, calls: Calls, placeholders = 0, mayBeInitial = true) {
-    this.search = search;
-    this.model = model;
-    this.calls = calls;
-    this.placeholders = placeholders;
-    this.mayBeInitial = mayBeInitial;
-    const { automaton, op, events } = model.compile(withCrashedCopies(calls));
-    this.ops = op;
-    this.op = new Int32Array(calls.length);
-    this.optional = new Uint8Array(calls.length);
-    const matters = new Int32Array(automaton.ops).fill(ALWAYS);
-    this.problem = { automaton, op: this.op, matters, events };
-    this.states = reachableStates(automaton, op.subarray(0, placeholders), mayBeInitial);
-  }
+  placeholders = 0,
+  mayBeInitial = true,
+) {
+  // `ops` holds the op of each call as observed, followed by the op of each call as crashed.
+  const { automaton, op: ops, events } = model.compile(withCrashedCopies(calls));
+  const op = new Int32Array(calls.length);
+  const optional = new Uint8Array(calls.length);
+  const matters = new Int32Array(automaton.ops).fill(ALWAYS);
+  const problem: Problem = { automaton, op, matters, events };
+  const states: readonly number[] | undefined = reachableStates(automaton, ops.subarray(0, placeholders), mayBeInitial);
+  return { constrains, mutates, reachesAtMost, query };
 
   /** Whether the call constrains the order at all. */
-  constrains(index: number): boolean {
-    return this.ops[index] !== UNCONSTRAINED;
+  function constrains(index: number): boolean {
+    return ops[index] !== UNCONSTRAINED;
   }
 
-  mutates(index: number): boolean {
-    return this.constrains(index) && !this.problem.automaton.readOnly(this.ops[index]!);
+  function mutates(index: number): boolean {
+    return constrains(index) && !problem.automaton.readOnly(ops[index]!);
   }
 
   /** Whether the calls reach at most `limit` states, in any order and with any repetition. */
-  reachesAtMost(limit: number): boolean {
-    return reachableStates(this.problem.automaton, this.ops.subarray(0, this.calls.length), true, limit) !== undefined;
+  function reachesAtMost(limit: number): boolean {
+    return reachableStates(problem.automaton, ops.subarray(0, calls.length), true, limit) !== undefined;
   }
 
   /** Runs a query. `roles` holds ABSENT, REQUIRED, or OPTIONAL for each call. */
-  query(roles: Uint8Array): SearchResult['outcome'] {
-    if (this.model.infersInitial === true || this.model.infersOwners === true) return this.queryRecompiled(roles);
-    if (this.states === undefined) return 'exhausted';
-    const { op, ops, optional, states, placeholders } = this;
+  function query(roles: Uint8Array): SearchResult['outcome'] {
+    if (model.infersInitial === true || model.infersOwners === true) return queryRecompiled(roles);
+    if (states === undefined) return 'exhausted';
     const { length } = op;
     for (let index = 0; index < length; index++) {
       const role = index < placeholders ? ABSENT : roles[index]!;
       op[index] = role === ABSENT ? UNCONSTRAINED : ops[role === REQUIRED ? index : length + index]!;
       optional[index] = role === OPTIONAL ? 1 : 0;
     }
-    return this.search.query(this.problem, { states, optional });
+    return search.query(problem, { states, optional });
   }
 
-  private queryRecompiled(roles: Uint8Array): SearchResult['outcome'] {
-    const { calls, placeholders, mayBeInitial } = this;
+  function queryRecompiled(roles: Uint8Array): SearchResult['outcome'] {
     const kept: number[] = [];
     for (let index = 0; index < calls.length; index++)
       if (index < placeholders || roles[index] !== ABSENT) kept.push(index);
     const keptCalls = selectCalls(calls, kept);
     const optional = Uint8Array.from(kept, (index) => (index >= placeholders && roles[index] === OPTIONAL ? 1 : 0));
     // A model may assume that returned calls took effect, so optional calls are compiled as crashed.
-    const { automaton, op } = this.model.compile(asCrashed(keptCalls, (index) => optional[index] === 1));
+    const { automaton, op } = model.compile(asCrashed(keptCalls, (index) => optional[index] === 1));
     const states = reachableStates(automaton, op.subarray(0, placeholders), mayBeInitial);
     if (states === undefined) return 'exhausted';
     const matters = new Int32Array(automaton.ops).fill(ALWAYS);
     const queryOps = op.slice().fill(UNCONSTRAINED, 0, placeholders);
-    return this.search.query({ automaton, op: queryOps, matters, events: keptCalls.events }, { states, optional });
+    return search.query({ automaton, op: queryOps, matters, events: keptCalls.events }, { states, optional });
   }
 }
 

@@ -13,6 +13,7 @@
  * accepted, so it can account for a job with a matching input if no submission was acknowledged. The verdict is unknown
  * if no job from the load phase finished, or if every job submitted after the heal failed.
  */
+
 import { capitalize } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import { fieldOf, formatValue, isArray, nameOf, type Value, valueKey } from '../../history/value.ts';
@@ -23,6 +24,7 @@ import { Findings } from './findings.ts';
 import {
   checkObjects,
   expectCalls,
+  linesOfCalls,
   type ObjectCalls,
   type ObjectsVerdict,
   type ObjectVerdict,
@@ -104,7 +106,7 @@ const kinds = ['wrong-result', 'accepted-twice', 'changed', 'undone', 'forgotten
 function checkJob({ history, key, calls }: ObjectCalls): ExactlyOnceResultVerdict {
   expectCalls(calls, 'exactly-once-result', ['submit', 'result']);
   const findings = new Findings<typeof headlines>();
-  const explainer = new Explainer(history, key, calls);
+  const explainer = explainerFor(history, key, calls);
   const reads = readsIn(calls);
   const existsSince = checkOrder(calls, reads, findings, explainer);
 
@@ -231,91 +233,81 @@ function isTooLong(history: History, existsSince: number, running: number): bool
   return history.time(running) - beganNs >= runtimeMsMax * 1e6;
 }
 
+type Explainer = ReturnType<typeof explainerFor>;
+
 /** Builds the sentence and lines of each kind of finding. */
-class Explainer {
-  readonly #history: History;
-  readonly #key: Value;
-  readonly #calls: Calls;
+function explainerFor(history: History, key: Value, calls: Calls) {
+  return { wrongResult, acceptedTwice, changed, undone, forgotten, notSubmitted, unfinished };
 
-  constructor(history: History, key: Value, calls: Calls) {
-    this.#history = history;
-    this.#key = key;
-    this.#calls = calls;
-  }
-
-  wrongResult({ call, output }: Read, submission: number) {
+  function wrongResult({ call, output }: Read, submission: number) {
     const actual = output as readonly Value[];
-    const expected = outputOf(this.#calls, submission);
+    const expected = outputOf(calls, submission);
     const [extra, missing] = [without(actual, expected), without(expected, actual)];
     const difference =
       extra.length === 0
         ? `it is missing ${formatValue(missing)}`
         : `it has ${formatValue(extra)} ${missing.length === 0 ? 'in excess' : `instead of ${formatValue(missing)}`}`;
-    return this.#finding(
+    return finding(
       [submission, call],
-      `${this.#describeRead(call)} a result of ${this.#job()} that differs from a sequential execution: ${difference}.`,
+      `${describeRead(call)} a result of ${job()} that differs from a sequential execution: ${difference}.`,
     );
   }
 
-  acceptedTwice(earlier: number, later: number) {
-    const clause = this.#calls.f[earlier] === 'submit' ? 'one had been accepted' : 'one had been seen';
-    return this.#finding(
+  function acceptedTwice(earlier: number, later: number) {
+    const clause = calls.f[earlier] === 'submit' ? 'one had been accepted' : 'one had been seen';
+    return finding(
       [earlier, later],
-      `${capitalize(this.#job())} from process ${this.#calls.process[later]} was accepted ${this.#endTime(later)}, although ${clause} ${this.#endTime(earlier)}.`,
+      `${capitalize(job())} from process ${calls.process[later]} was accepted ${endTime(later)}, although ${clause} ${endTime(earlier)}.`,
     );
   }
 
-  changed(one: Read, other: Read) {
-    return this.#finding(
+  function changed(one: Read, other: Read) {
+    return finding(
       [one.call, other.call],
-      `${this.#describeRead(one.call)} that ${this.#job()} ${describeOutcome(one)}, but process ${this.#calls.process[other.call]} read ${this.#endTime(other.call)} that it ${describeOutcome(other)}.`,
+      `${describeRead(one.call)} that ${job()} ${describeOutcome(one)}, but process ${calls.process[other.call]} read ${endTime(other.call)} that it ${describeOutcome(other)}.`,
     );
   }
 
-  undone(earlier: number, later: number) {
-    const prior = `${this.#describeRead(earlier)} that ${this.#job()} had ended`;
-    return this.#finding([earlier, later], `${prior}, but ${this.#reportedLater(later)} that it was running.`);
+  function undone(earlier: number, later: number) {
+    const prior = `${describeRead(earlier)} that ${job()} had ended`;
+    return finding([earlier, later], `${prior}, but ${reportedLater(later)} that it was running.`);
   }
 
-  forgotten(earlier: number, later: number) {
-    const clause = this.#calls.f[earlier] === 'submit' ? 'was accepted' : 'was seen';
-    const prior = `${capitalize(this.#job())} ${clause} ${this.#endTime(earlier)}`;
-    return this.#finding([earlier, later], `${prior}, but ${this.#reportedLater(later)} that it did not exist.`);
+  function forgotten(earlier: number, later: number) {
+    const clause = calls.f[earlier] === 'submit' ? 'was accepted' : 'was seen';
+    const prior = `${capitalize(job())} ${clause} ${endTime(earlier)}`;
+    return finding([earlier, later], `${prior}, but ${reportedLater(later)} that it did not exist.`);
   }
 
-  #reportedLater(call: number): string {
-    return `a later request by process ${this.#calls.process[call]} showed ${this.#endTime(call)}`;
+  function reportedLater(call: number): string {
+    return `a later request by process ${calls.process[call]} showed ${endTime(call)}`;
   }
 
-  notSubmitted({ call }: Read) {
-    return this.#finding(
+  function notSubmitted({ call }: Read) {
+    return finding(
       [call],
-      `${this.#describeRead(call)} that ${this.#job()} existed, but it had not been submitted or its submissions had failed.`,
+      `${describeRead(call)} that ${job()} existed, but it had not been submitted or its submissions had failed.`,
     );
   }
 
-  unfinished({ call }: Read) {
-    return this.#finding(
-      [call],
-      `${this.#describeRead(call)} that ${this.#job()} was still running, long after all faults had ended.`,
-    );
+  function unfinished({ call }: Read) {
+    return finding([call], `${describeRead(call)} that ${job()} was still running, long after all faults had ended.`);
   }
 
-  #finding(calls: readonly number[], sentence: string) {
-    const { invocation, completion } = this.#calls;
-    return { lines: calls.flatMap((call) => [invocation[call]!, completion[call]!]), sentence };
+  function finding(involved: readonly number[], sentence: string) {
+    return { lines: linesOfCalls(calls, involved), sentence };
   }
 
-  #job(): string {
-    return this.#key === null ? 'the job' : `job ${formatValue(this.#key)}`;
+  function job(): string {
+    return key === null ? 'the job' : `job ${formatValue(key)}`;
   }
 
-  #endTime(call: number): string {
-    return formatWhen(this.#history, this.#calls.completion[call]!);
+  function endTime(call: number): string {
+    return formatWhen(history, calls.completion[call]!);
   }
 
-  #describeRead(call: number): string {
-    return `Process ${this.#calls.process[call]} read ${this.#endTime(call)}`;
+  function describeRead(call: number): string {
+    return `Process ${calls.process[call]} read ${endTime(call)}`;
   }
 }
 

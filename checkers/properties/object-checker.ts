@@ -213,3 +213,7 @@ export function verdictFrom(
   if (unknown !== undefined) return { valid: 'unknown', reason: unknown };
   return untested === undefined ? { valid: true } : { valid: 'unknown', reason: untested, untested: true };
 }
+
+/** Returns the invocation and completion lines of some calls. */
+export const linesOfCalls = ({ invocation, completion }: Calls, calls: readonly number[]): number[] =>
+  calls.flatMap((call) => [invocation[call]!, completion[call]!]);

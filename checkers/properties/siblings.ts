@@ -14,6 +14,7 @@
  * Final reads are in the `final-reads` phase or have `final?`, and begin after all writes to their key have ended. If
  * they are repeated, the last round counts.
  */
+
 import type { History } from '../../history/history.ts';
 import { fieldOf, formatValue, isArray, type Value, valueKey } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
@@ -23,6 +24,7 @@ import { isFinal } from './final-round.ts';
 import { Findings } from './findings.ts';
 import {
   expectCalls,
+  linesOfCalls,
   type ObjectCalls,
   type ObjectVerdict,
   objectChecker,
@@ -81,7 +83,7 @@ interface Read {
 function check({ history, calls }: ObjectCalls): SiblingsVerdict {
   expectCalls(calls, 'siblings', ['write', 'read']);
   const findings = new Findings<typeof headlines>();
-  const explainer = new Explainer(history, calls);
+  const explainer = explainerFor(history, calls);
   const written = writesIn(calls);
   const writes = [...written.values()];
   const reads = readsIn(calls, written, findings, explainer);
@@ -205,76 +207,67 @@ function replacedAmong(writes: ReadonlySet<Write>, { invocation }: Calls): reado
   return undefined;
 }
 
+type Explainer = ReturnType<typeof explainerFor>;
+
 /** Builds the sentence and lines of each kind of finding. */
-class Explainer {
-  readonly #history: History;
-  readonly #calls: Calls;
+function explainerFor(history: History, calls: Calls) {
+  return { lost, differ, replaced, doubled, unexpected };
 
-  constructor(history: History, calls: Calls) {
-    this.#history = history;
-    this.#calls = calls;
-  }
-
-  lost(write: Write, readWithout: Read) {
-    const { fate } = this.#calls;
-    const knownClause =
-      fate[write.call] === RETURNED ? `was acknowledged ${this.#endTime(write.call)}` : 'had been read';
+  function lost(write: Write, readWithout: Read) {
+    const { fate } = calls;
+    const knownClause = fate[write.call] === RETURNED ? `was acknowledged ${endTime(write.call)}` : 'had been read';
     return {
-      lines: this.#lines(write.call, readWithout.call),
-      sentence: `In the end ${this.#readOf(readWithout.call)}, but ${this.#writeOf(write)} ${knownClause}, and no later write superseded it.`,
+      lines: linesOfCalls(calls, [write.call, readWithout.call]),
+      sentence: `In the end ${readOf(readWithout.call)}, but ${writeOf(write)} ${knownClause}, and no later write superseded it.`,
     };
   }
 
-  differ({ call, value }: Write, readWith: Read, readWithout: Read) {
+  function differ({ call, value }: Write, readWith: Read, readWithout: Read) {
     return {
-      lines: this.#lines(call, readWith.call, readWithout.call),
-      sentence: `In the end ${this.#readOf(readWithout.call)}, without ${formatValue(value)}, but ${this.#readOf(readWith.call)}.`,
+      lines: linesOfCalls(calls, [call, readWith.call, readWithout.call]),
+      sentence: `In the end ${readOf(readWithout.call)}, without ${formatValue(value)}, but ${readOf(readWith.call)}.`,
     };
   }
 
-  replaced({ call }: Read, old: Write, replacement: Write) {
+  function replaced({ call }: Read, old: Write, replacement: Write) {
     return {
-      lines: this.#lines(call, old.call, replacement.call),
-      sentence: `${this.#describeFound(call, old.value)} was replaced: ${this.#writeOf(replacement)} had seen it.`,
+      lines: linesOfCalls(calls, [call, old.call, replacement.call]),
+      sentence: `${describeFound(call, old.value)} was replaced: ${writeOf(replacement)} had seen it.`,
     };
   }
 
-  doubled(call: number, write: Write) {
+  function doubled(call: number, write: Write) {
     return {
-      lines: this.#lines(call, write.call),
-      sentence: `${this.#describeFound(call, write.value)} appears twice although it was written once.`,
+      lines: linesOfCalls(calls, [call, write.call]),
+      sentence: `${describeFound(call, write.value)} appears twice although it was written once.`,
     };
   }
 
-  unexpected(call: number, value: Value) {
+  function unexpected(call: number, value: Value) {
     return {
-      lines: this.#lines(call),
-      sentence: `${this.#describeFound(call, value)} had not been written, or its write had failed.`,
+      lines: linesOfCalls(calls, [call]),
+      sentence: `${describeFound(call, value)} had not been written, or its write had failed.`,
     };
   }
 
-  #lines(...calls: readonly number[]): readonly number[] {
-    return calls.flatMap((call) => [this.#calls.invocation[call]!, this.#calls.completion[call]!]);
+  function endTime(call: number): string {
+    return formatWhen(history, calls.completion[call]!);
   }
 
-  #endTime(call: number): string {
-    return formatWhen(this.#history, this.#calls.completion[call]!);
+  function writeOf({ call, value }: Write): string {
+    return `the write of ${formatValue(value)} by process ${calls.process[call]}`;
   }
 
-  #writeOf({ call, value }: Write): string {
-    return `the write of ${formatValue(value)} by process ${this.#calls.process[call]}`;
+  function describeFound(call: number, value: Value): string {
+    return `Process ${calls.process[call]} read ${formatOutput(call)} ${endTime(call)}, in which ${formatValue(value)}`;
   }
 
-  #describeFound(call: number, value: Value): string {
-    return `Process ${this.#calls.process[call]} read ${this.#formatOutput(call)} ${this.#endTime(call)}, in which ${formatValue(value)}`;
+  function readOf(call: number): string {
+    return `process ${calls.process[call]} read ${formatOutput(call)} ${endTime(call)}`;
   }
 
-  #readOf(call: number): string {
-    return `process ${this.#calls.process[call]} read ${this.#formatOutput(call)} ${this.#endTime(call)}`;
-  }
-
-  #formatOutput(call: number): string {
-    const output = this.#calls.output[call]!;
+  function formatOutput(call: number): string {
+    const output = calls.output[call]!;
     return formatValue(fieldOf(output, 'values') ?? output);
   }
 }

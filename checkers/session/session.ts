@@ -98,7 +98,7 @@ export function checkSession(
       ...options,
       initial: resolveInitial(keyCalls, initialOf(keys[object]!), options),
     });
-    const explainer = new Explainer(history, keys[object]!, versions);
+    const explainer = explainerFor(history, keys[object]!, versions);
     const unwritten = versions.read.indexOf(UNWRITTEN);
     if (unwritten >= 0) {
       failures.push(explainer.unwritten(unwritten));
@@ -150,40 +150,32 @@ function reasonOf(
 const describeKey = (key: Value): string => (key === null ? 'the register' : `key ${formatValue(key)}`);
 
 /** Turns the findings on one register into sentences. */
-class Explainer {
-  private readonly history: History;
-  private readonly key: Value;
-  private readonly versions: Versions;
+function explainerFor(history: History, key: Value, versions: Versions) {
+  const { calls, read, writer } = versions;
+  return { unwritten, violation, ambiguous, inconclusive };
 
-  constructor(history: History, key: Value, versions: Versions) {
-    this.history = history;
-    this.key = key;
-    this.versions = versions;
-  }
-
-  unwritten(call: number): SessionFailure {
-    const { calls } = this.versions;
+  function unwritten(call: number): SessionFailure {
     const value = registerWords.expects!(calls, call)!;
-    const failedClause = failedWriteClause(this.history, this.key, value);
-    const sentence = `${this.describeCall(call)}, but nothing ever wrote ${formatValue(value)}${failedClause}.`;
-    return { ...this.failure([call], [sentence]), firstValue: value };
+    const failedClause = failedWriteClause(history, key, value);
+    const sentence = `${describeCall(call)}, but nothing ever wrote ${formatValue(value)}${failedClause}.`;
+    return { ...failure([call], [sentence]), firstValue: value };
   }
 
-  violation(finding: Finding): SessionFailure {
+  function violation(finding: Finding): SessionFailure {
     switch (finding.kind) {
       case 'first': {
         const { earlier, later } = finding;
-        const sequence = `${this.describeCall(earlier)} and then ${this.pastTense(later)}`;
-        return this.failure([earlier, later], [`${sequence}, which is the initial value.`]);
+        const sequence = `${describeCall(earlier)} and then ${pastTense(later)}`;
+        return failure([earlier, later], [`${sequence}, which is the initial value.`]);
       }
       case 'cycle': {
         const steps = finding.steps.map(({ version, earlier, later }) => {
-          const order = `${this.value(version)} comes before ${this.value(this.versions.read[later]!)}`;
-          return `${this.describeCall(earlier)} and then ${this.pastTense(later)}, so ${order}.`;
+          const order = `${value(version)} comes before ${value(versions.read[later]!)}`;
+          return `${describeCall(earlier)} and then ${pastTense(later)}, so ${order}.`;
         });
-        const values = finding.steps.map(({ version }) => this.value(version));
+        const values = finding.steps.map(({ version }) => value(version));
         const last = `No order of the versions ${formatList(values)} satisfies all of these constraints.`;
-        return this.failure(
+        return failure(
           finding.steps.flatMap(({ earlier, later }) => [earlier, later]),
           [...steps, last],
         );
@@ -191,60 +183,57 @@ class Explainer {
       case 'order': {
         const { before, after, sawAfter, sawBefore } = finding;
         const first =
-          before === after
-            ? `${this.describeCall(after)}.`
-            : `${this.describeCall(before)} and then ${this.pastTense(after)}.`;
-        const second = `${this.describeCall(sawAfter)} and then ${this.pastTense(sawBefore)}, which is the opposite order.`;
-        return this.failure([before, after, sawAfter, sawBefore], [first, second]);
+          before === after ? `${describeCall(after)}.` : `${describeCall(before)} and then ${pastTense(after)}.`;
+        const second = `${describeCall(sawAfter)} and then ${pastTense(sawBefore)}, which is the opposite order.`;
+        return failure([before, after, sawAfter, sawBefore], [first, second]);
       }
     }
   }
 
-  ambiguous(): string {
-    const { calls, ambiguous } = this.versions;
+  function ambiguous(): string {
+    const { ambiguous } = versions;
     const [first, second] = ambiguous;
     const value = formatValue(registerWords.leaves!(calls, first!)!);
     const writers =
       second === undefined
-        ? `is the initial value and was also written ${this.timeText(first!)}`
-        : `was written ${this.timeText(first!)} and ${this.timeText(second)}`;
-    return `${describeKey(this.key)} undecided: ${value} ${writers}, so a read of it is ambiguous`;
+        ? `is the initial value and was also written ${timeText(first!)}`
+        : `was written ${timeText(first!)} and ${timeText(second)}`;
+    return `${describeKey(key)} undecided: ${value} ${writers}, so a read of it is ambiguous`;
   }
 
-  inconclusive({ earlier, later, because }: Inconclusive): string {
-    const sequence = `${this.describeCall(earlier)} and then ${this.pastTense(later)}`;
+  function inconclusive({ earlier, later, because }: Inconclusive): string {
+    const sequence = `${describeCall(earlier)} and then ${pastTense(later)}`;
     return because === 'reads-go-back'
-      ? `${describeKey(this.key)} undecided: ${sequence}, but its reads are not monotonic, so they do not reveal the order of the writes`
-      : `${describeKey(this.key)} undecided: ${sequence}, which is its own earlier write; this violates either read-your-writes or monotonic-writes`;
+      ? `${describeKey(key)} undecided: ${sequence}, but its reads are not monotonic, so they do not reveal the order of the writes`
+      : `${describeKey(key)} undecided: ${sequence}, which is its own earlier write; this violates either read-your-writes or monotonic-writes`;
   }
 
-  private failure(calls: readonly number[], explanation: readonly string[]): SessionFailure {
-    const { read, writer } = this.versions;
+  function failure(calls: readonly number[], explanation: readonly string[]): SessionFailure {
     const reported = new Set(calls);
     for (const call of calls) {
       const version = read[call]!;
       if (version >= 0 && writer[version] !== NONE) reported.add(writer[version]!);
     }
-    const lines = [...reported].sort((a, b) => a - b).map((call) => this.versions.calls.invocation[call]!);
-    return { key: this.key, conflict: lines, ...explainedBy(explanation) };
+    const lines = [...reported].sort((a, b) => a - b).map((call) => versions.calls.invocation[call]!);
+    return { key, conflict: lines, ...explainedBy(explanation) };
   }
 
-  private value(version: number): string {
-    return formatValue(this.versions.value[version]!);
+  function value(version: number): string {
+    return formatValue(versions.value[version]!);
   }
 
-  private describeCall(call: number): string {
-    return `Process ${this.history.process(this.versions.calls.invocation[call]!)} ${this.pastTense(call)}`;
+  function describeCall(call: number): string {
+    return `Process ${history.process(versions.calls.invocation[call]!)} ${pastTense(call)}`;
   }
 
   /** Describes a call with its time: `read 4 at 12.4 s`. */
-  private pastTense(call: number): string {
-    return `${registerWords.past(this.versions.calls, call)} ${this.timeText(call)}`;
+  function pastTense(call: number): string {
+    return `${registerWords.past(versions.calls, call)} ${timeText(call)}`;
   }
 
-  private timeText(call: number): string {
-    const { completion, invocation, fate } = this.versions.calls;
-    return formatWhen(this.history, fate[call] === RETURNED ? completion[call]! : invocation[call]!);
+  function timeText(call: number): string {
+    const { completion, invocation, fate } = versions.calls;
+    return formatWhen(history, fate[call] === RETURNED ? completion[call]! : invocation[call]!);
   }
 }
 

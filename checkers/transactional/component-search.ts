@@ -98,53 +98,49 @@ class SimpleCycleFilter {
   }
 }
 
-/** Node ids are local to the component, but the returned steps use the ids of the whole graph. */
-export class ComponentSearch {
-  private readonly graph: Graph;
-  private readonly originalIds: Int32Array;
-  private readonly order: Order | undefined;
-  private readonly orders: Orders;
-  private remainingBudget = 0;
-  /** For each (node, state) pair: the last walk that visited it, its parent, and the edge from that parent. */
-  private visited = new Int32Array(0);
-  private parent = new Int32Array(0);
-  private parentEdge = new Int32Array(0);
-  private visit = 0;
-  private queue: number[] = [];
-  private nextQueue: number[] = [];
-  private nonadjacentComponents: Int32Array | undefined;
+/** For each (node, state) pair: the last walk that visited it, its parent, and the edge from that parent. */
+const marksFor = (pairs: number) => ({
+  visited: new Int32Array(pairs),
+  parent: new Int32Array(pairs),
+  parentEdge: new Int32Array(pairs),
+});
 
-  constructor({ graph, originalIds }: Subgraph, order: Order | undefined, orders: Orders) {
-    this.graph = graph;
-    this.originalIds = originalIds;
-    const usesOrder = orders === '-realtime' || (orders === '-process' && order?.kind === PROCESS);
-    this.order = usesOrder ? order : undefined;
-    this.orders = orders;
-  }
+export type ComponentSearch = ReturnType<typeof componentSearch>;
+
+/** Node ids are local to the component, but the returned steps use the ids of the whole graph. */
+export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Order | undefined, orders: Orders) {
+  let remainingBudget = 0;
+  let marks = marksFor(0);
+  let lastVisit = 0;
+  let nonadjacentComponents: Int32Array | undefined;
+  const { nodes, start, target, kind, transactions } = graph;
+  const usesOrder = orders === '-realtime' || (orders === '-process' && graphOrder?.kind === PROCESS);
+  const order = usesOrder ? graphOrder : undefined;
+  return { search };
 
   /**
    * Searches for a shortest cycle of the class, visiting at most `budget` edges. If the budget runs out, returns any
    * cycle of this or a more severe class. One must exist if there is a candidate edge, except for G-single-item.
    */
-  search(cycleClass: CycleClass, budget: number): Outcome {
-    const candidates = this.candidates(cycleClass);
+  function search(cycleClass: CycleClass, budget: number): Outcome {
+    const candidates = candidateEdges(cycleClass);
     if (candidates.length === 0) return { decided: true, spent: 0 };
-    this.remainingBudget = budget * shallowShare;
-    const shallow = this.searchShallow(cycleClass, candidates);
-    this.remainingBudget = Math.max(this.remainingBudget, 0) + budget * (1 - shallowShare);
-    if (shallow !== undefined) return this.outcome(shallow.steps, shallow.isShortest, budget);
-    const reaching = cycleClass === 'G-single-item' ? this.candidatesOnCycles(candidates) : candidates;
-    if (reaching?.length === 0) return this.outcome(undefined, true, budget);
-    const { steps, isShortest, isComplete } = this.searchDeep(cycleClass, reaching ?? candidates);
-    if (steps !== undefined || isComplete) return this.outcome(steps, isShortest, budget);
-    const fallback = this.anyCycle(cycleClass, candidates);
-    this.remainingBudget = 0;
-    return { ...this.outcome(fallback, false, budget), decided: cycleClass !== 'G-single-item' };
+    remainingBudget = budget * shallowShare;
+    const shallow = searchShallow(cycleClass, candidates);
+    remainingBudget = Math.max(remainingBudget, 0) + budget * (1 - shallowShare);
+    if (shallow !== undefined) return outcome(shallow.steps, shallow.isShortest, budget);
+    const reaching = cycleClass === 'G-single-item' ? candidatesOnCycles(candidates) : candidates;
+    if (reaching?.length === 0) return outcome(undefined, true, budget);
+    const { steps, isShortest, isComplete } = searchDeep(cycleClass, reaching ?? candidates);
+    if (steps !== undefined || isComplete) return outcome(steps, isShortest, budget);
+    const fallback = anyCycle(cycleClass, candidates);
+    remainingBudget = 0;
+    return { ...outcome(fallback, false, budget), decided: cycleClass !== 'G-single-item' };
   }
 
-  private outcome(steps: readonly CycleStep[] | undefined, isShortest: boolean, budget: number): Outcome {
-    const spent = budget - Math.max(this.remainingBudget, 0);
-    return { decided: true, spent, ...(steps && { cycle: this.cycleOf(steps, isShortest) }) };
+  function outcome(steps: readonly CycleStep[] | undefined, isShortest: boolean, budget: number): Outcome {
+    const spent = budget - Math.max(remainingBudget, 0);
+    return { decided: true, spent, ...(steps && { cycle: cycleOf(steps, isShortest) }) };
   }
 
   /**
@@ -152,14 +148,13 @@ export class ComponentSearch {
    * are fully explored: for G2-item, all walks in which another rw follows the edge, and otherwise all walks through
    * it.
    */
-  private candidates(cycleClass: CycleClass, done?: Uint8Array): number[] {
-    const { graph } = this;
-    const roles = rolesOf(cycleClass, this.orders);
+  function candidateEdges(cycleClass: CycleClass, done?: Uint8Array): number[] {
+    const roles = rolesOf(cycleClass, orders);
     const first = firstRoleOf(cycleClass);
     const candidates: number[] = [];
     if (!graph.kind.some((kind) => (roles[kind]! & first) !== 0)) return candidates;
     const isNonadjacent = cycleClass === 'G-single-item' || cycleClass === 'G-nonadjacent-item';
-    const component = this.componentsFor(cycleClass, roles, done);
+    const component = componentsFor(cycleClass, roles, done);
     for (let node = 0; node < graph.transactions; node++) {
       for (let edge = graph.start[node]!; edge < graph.start[node + 1]!; edge++) {
         const role = roles[graph.kind[edge]!]!;
@@ -173,21 +168,19 @@ export class ComponentSearch {
   }
 
   /** Returns the components that confine closed walks of the class, or undefined if that is the whole component. */
-  private componentsFor(cycleClass: CycleClass, roles: Uint8Array, done?: Uint8Array): Int32Array | undefined {
+  function componentsFor(cycleClass: CycleClass, roles: Uint8Array, done?: Uint8Array): Int32Array | undefined {
     if (cycleClass === 'G0' || cycleClass === 'G1c') {
       const kind =
-        done === undefined
-          ? this.graph.kind
-          : this.graph.kind.map((edgeKind, edge) => (done[edge] === 1 ? REMOVED : edgeKind));
+        done === undefined ? graph.kind : graph.kind.map((edgeKind, edge) => (done[edge] === 1 ? REMOVED : edgeKind));
       return numberComponents(
-        { ...this.graph, kind },
+        { ...graph, kind },
         kindFilter((edgeKind) => roles[edgeKind] !== 0),
       ).of;
     }
-    if (done !== undefined) return this.withoutAdjacent(cycleClass === 'G2-item' ? 'allowed' : 'gone', done);
+    if (done !== undefined) return withoutAdjacent(cycleClass === 'G2-item' ? 'allowed' : 'gone', done);
     if (cycleClass === 'G2-item') return undefined;
-    this.nonadjacentComponents ??= this.withoutAdjacent('gone', new Uint8Array(this.graph.kind.length));
-    return this.nonadjacentComponents;
+    nonadjacentComponents ??= withoutAdjacent('gone', new Uint8Array(graph.kind.length));
+    return nonadjacentComponents;
   }
 
   /**
@@ -195,9 +188,8 @@ export class ComponentSearch {
    * node count, which is entered by rw. With `gone`, the edges in `isDone` are removed. With `allowed`, they are the
    * only edges that an rw may not follow.
    */
-  private withoutAdjacent(done: 'gone' | 'allowed', isDone: Uint8Array): Int32Array {
-    const { nodes, start, target, kind } = this.graph;
-    const roles = rolesOf('G2-item', this.orders);
+  function withoutAdjacent(done: 'gone' | 'allowed', isDone: Uint8Array): Int32Array {
+    const roles = rolesOf('G2-item', orders);
     const productStart = new Int32Array(2 * nodes + 1);
     const edges = start[nodes]!;
     const productTarget = new Int32Array(2 * edges + nodes);
@@ -239,19 +231,18 @@ export class ComponentSearch {
   /**
    * Finds a shortest cycle by iterative deepening. Returns undefined if there is no short one or the budget runs out.
    */
-  private searchShallow(cycleClass: CycleClass, candidates: readonly number[]): FoundCycle | undefined {
-    const { graph, order } = this;
-    const dataRoles = rolesOf(cycleClass, this.orders).map((role, kind) => (isOrderStep(kind) ? 0 : role));
-    const closingAutomata = [false, true].map((ordered) => closingAutomaton(cycleClass, this.orders, ordered));
-    const canClose = this.orders === '' || graph.kind.some((kind) => (kind & (BY_PROCESS | BY_REALTIME)) !== 0);
+  function searchShallow(cycleClass: CycleClass, candidates: readonly number[]): FoundCycle | undefined {
+    const dataRoles = rolesOf(cycleClass, orders).map((role, kind) => (isOrderStep(kind) ? 0 : role));
+    const closingAutomata = [false, true].map((ordered) => closingAutomaton(cycleClass, orders, ordered));
+    const canClose = orders === '' || graph.kind.some((kind) => (kind & (BY_PROCESS | BY_REALTIME)) !== 0);
     const bridge = bridgingAutomaton(cycleClass);
     let shortestRejected = Number.POSITIVE_INFINITY;
     for (let depth = 1; depth <= shallowDepth; depth++) {
       if (canClose) {
         for (const edge of candidates) {
           const automaton = closingAutomata[(dataRoles[graph.kind[edge]!]! & ORDERED) !== 0 ? 1 : 0]!;
-          const filter = new SimpleCycleFilter((end) => this.closedCycle(edge, end, automaton));
-          const end = this.walk(graph.target[edge]!, this.sourceOf(edge), dataRoles, automaton, depth, filter);
+          const filter = new SimpleCycleFilter((end) => closedCycle(edge, end, automaton));
+          const end = walk(graph.target[edge]!, sourceOf(edge), dataRoles, automaton, depth, filter);
           if (end === OUT_OF_BUDGET) return undefined;
           shortestRejected = Math.min(shortestRejected, filter.shortestRejected);
           if (end >= 0) return { steps: filter.steps, isShortest: filter.steps.length <= shortestRejected };
@@ -259,8 +250,8 @@ export class ComponentSearch {
       }
       if (order === undefined) continue;
       for (let node = 0; node < graph.transactions; node++) {
-        const filter = new SimpleCycleFilter((end) => this.bridgedCycle(end, bridge));
-        const end = this.walk(node, NOT_FOUND, dataRoles, bridge, depth, filter);
+        const filter = new SimpleCycleFilter((end) => bridgedCycle(end, bridge));
+        const end = walk(node, NOT_FOUND, dataRoles, bridge, depth, filter);
         if (end === OUT_OF_BUDGET) return undefined;
         shortestRejected = Math.min(shortestRejected, filter.shortestRejected);
         if (end >= 0) return { steps: filter.steps, isShortest: filter.steps.length <= shortestRejected };
@@ -274,33 +265,32 @@ export class ComponentSearch {
    * that lie only on cycles through explored edges are pruned periodically. This pays off in components with long cycles,
    * where a few transactions lie on all of them.
    */
-  private searchDeep(
+  function searchDeep(
     cycleClass: CycleClass,
     candidates: readonly number[],
   ): Partial<FoundCycle> & { isShortest: boolean; isComplete: boolean } {
-    const { graph } = this;
-    const roles = rolesOf(cycleClass, this.orders);
-    const closingAutomata = [false, true].map((ordered) => closingAutomaton(cycleClass, this.orders, ordered));
+    const roles = rolesOf(cycleClass, orders);
+    const closingAutomata = [false, true].map((ordered) => closingAutomaton(cycleClass, orders, ordered));
     const tried = new Uint8Array(graph.kind.length);
     const done = new Uint8Array(graph.kind.length);
     const pruningCost = 2 * (graph.kind.length + graph.nodes);
-    let pruneBelow = this.remainingBudget - 2 * pruningCost;
+    let pruneBelow = remainingBudget - 2 * pruningCost;
     let remaining = candidates;
     let steps: readonly CycleStep[] | undefined;
     let shortestRejected = Number.POSITIVE_INFINITY;
     for (let i = 0; i < remaining.length; i++) {
-      if (this.remainingBudget < pruneBelow) {
-        remaining = this.candidates(cycleClass, done).filter((edge) => tried[edge] === 0);
+      if (remainingBudget < pruneBelow) {
+        remaining = candidateEdges(cycleClass, done).filter((edge) => tried[edge] === 0);
         i = 0;
-        this.remainingBudget -= pruningCost;
-        pruneBelow = this.remainingBudget - 2 * pruningCost;
+        remainingBudget -= pruningCost;
+        pruneBelow = remainingBudget - 2 * pruningCost;
         if (remaining.length === 0) break;
       }
       const edge = remaining[i]!;
       const automaton = closingAutomata[(roles[graph.kind[edge]!]! & ORDERED) !== 0 ? 1 : 0]!;
       const depthMax = steps === undefined ? graph.nodes : steps.length - 2;
-      const filter = new SimpleCycleFilter((end) => this.closedCycle(edge, end, automaton));
-      const end = this.walk(graph.target[edge]!, this.sourceOf(edge), roles, automaton, depthMax, filter);
+      const filter = new SimpleCycleFilter((end) => closedCycle(edge, end, automaton));
+      const end = walk(graph.target[edge]!, sourceOf(edge), roles, automaton, depthMax, filter);
       if (end === OUT_OF_BUDGET) return { ...(steps && { steps }), isShortest: false, isComplete: false };
       tried[edge] = 1;
       if (end >= 0) steps = filter.steps;
@@ -315,17 +305,16 @@ export class ComponentSearch {
   }
 
   /** Finds any cycle of this or a more severe class, ignoring the budget. */
-  private anyCycle(cycleClass: CycleClass, candidates: readonly number[]): CycleStep[] | undefined {
-    const { graph } = this;
-    const roles = rolesOf(cycleClass, this.orders);
+  function anyCycle(cycleClass: CycleClass, candidates: readonly number[]): CycleStep[] | undefined {
+    const roles = rolesOf(cycleClass, orders);
     const isNonadjacent = cycleClass === 'G-single-item' || cycleClass === 'G-nonadjacent-item';
     const relaxed = isNonadjacent
       ? closingAutomaton('G-nonadjacent-item', '', false, false)
       : closingAutomaton('G1c', '', false);
-    this.remainingBudget = Number.POSITIVE_INFINITY;
+    remainingBudget = Number.POSITIVE_INFINITY;
     for (const edge of candidates.slice(0, fallbackTriesMax)) {
-      const end = this.walk(graph.target[edge]!, this.sourceOf(edge), roles, relaxed, graph.nodes * relaxed.states);
-      if (end >= 0) return toSimpleCycle(this.closedCycle(edge, end, relaxed));
+      const end = walk(graph.target[edge]!, sourceOf(edge), roles, relaxed, graph.nodes * relaxed.states);
+      if (end >= 0) return toSimpleCycle(closedCycle(edge, end, relaxed));
     }
     return undefined;
   }
@@ -334,17 +323,14 @@ export class ComponentSearch {
    * Returns the candidates whose target reaches their source without rw edges, or undefined if that would exceed the
    * budget. Tests 32 candidates at a time with bit masks, in the topological order of the components.
    */
-  private candidatesOnCycles(candidates: readonly number[]): number[] | undefined {
-    const { graph } = this;
-    const roles = rolesOf('G-single-item', this.orders);
+  function candidatesOnCycles(candidates: readonly number[]): number[] | undefined {
+    const roles = rolesOf('G-single-item', orders);
     const allowed = kindFilter((kind) => (roles[kind]! & (FORWARD | FROM_JUNCTION)) !== 0);
     const { of: componentOf, count } = numberComponents(graph, allowed);
-    const undecided = candidates.filter(
-      (edge) => componentOf[graph.target[edge]!]! >= componentOf[this.sourceOf(edge)]!,
-    );
+    const undecided = candidates.filter((edge) => componentOf[graph.target[edge]!]! >= componentOf[sourceOf(edge)]!);
     const batches = Math.ceil(undecided.length / 32);
-    if (batches * (graph.kind.length + graph.nodes) > this.remainingBudget / 2) return undefined;
-    this.remainingBudget -= batches * (graph.kind.length + graph.nodes);
+    if (batches * (graph.kind.length + graph.nodes) > remainingBudget / 2) return undefined;
+    remainingBudget -= batches * (graph.kind.length + graph.nodes);
     const byComponent = Int32Array.from({ length: graph.nodes }, (_, node) => node).sort(
       (a, b) => componentOf[b]! - componentOf[a]!,
     );
@@ -364,7 +350,7 @@ export class ComponentSearch {
         }
       }
       edges.forEach((edge, bit) => {
-        if ((reached[componentOf[this.sourceOf(edge)]!]! & (1 << bit)) !== 0) result.push(edge);
+        if ((reached[componentOf[sourceOf(edge)]!]! & (1 << bit)) !== 0) result.push(edge);
       });
     }
     return result;
@@ -375,7 +361,7 @@ export class ComponentSearch {
    * accept. The walk must end at `goal` or, if `goal` is NOT_FOUND, at a transaction that precedes `from` in the order.
    * Returns the final (node, state) pair as one number, NOT_FOUND, or OUT_OF_BUDGET.
    */
-  private walk(
+  function walk(
     from: number,
     goal: number,
     roles: Uint8Array,
@@ -383,22 +369,14 @@ export class ComponentSearch {
     depthMax: number,
     filter?: SimpleCycleFilter,
   ): number {
-    const { transactions, nodes, start, target, kind } = this.graph;
     const { next, accepts, states } = automaton;
-    if (this.visited.length < nodes * states) {
-      this.visited = new Int32Array(nodes * states);
-      this.parent = new Int32Array(nodes * states);
-      this.parentEdge = new Int32Array(nodes * states);
-      this.visit = 0;
-    }
-    const { visited, parent, parentEdge } = this;
-    const visit = ++this.visit;
-    let queue = this.queue;
-    let nextQueue = this.nextQueue;
-    queue.length = 0;
-    nextQueue.length = 0;
+    if (marks.visited.length < nodes * states) marks = marksFor(nodes * states);
+    const { visited, parent, parentEdge } = marks;
+    const visit = ++lastVisit;
+    let queue: number[] = [];
+    let nextQueue: number[] = [];
     // Start past an initial junction and leave it unvisited, because another transaction may reach the goal through it.
-    for (const node of this.startNodes(from, goal)) {
+    for (const node of startNodes(from, goal)) {
       const first = node * states + automaton.initial;
       visited[first] = visit;
       parent[first] = -1;
@@ -417,8 +395,8 @@ export class ComponentSearch {
         const node = (index - state) / states;
         if (node >= transactions !== isOnward) continue;
         const end = start[node + 1]!;
-        this.remainingBudget -= end - start[node]! + 1;
-        if (this.remainingBudget < 0) return OUT_OF_BUDGET;
+        remainingBudget -= end - start[node]! + 1;
+        if (remainingBudget < 0) return OUT_OF_BUDGET;
         for (let edge = start[node]!; edge < end; edge++) {
           const role = roles[kind[edge]!]!;
           const nextState = role === 0 ? DEAD : next[state * 32 + role]!;
@@ -427,7 +405,7 @@ export class ComponentSearch {
           const reached = to * states + nextState;
           // Returning to the start does not close the cycle.
           if (visited[reached] === visit || (to === from && to < transactions)) continue;
-          const isGoal = goal >= 0 ? to === goal : to < transactions && this.comesBefore(to, from);
+          const isGoal = goal >= 0 ? to === goal : to < transactions && comesBefore(to, from);
           if (isGoal && accepts[nextState]) {
             parent[reached] = index;
             parentEdge[reached] = edge;
@@ -448,8 +426,7 @@ export class ComponentSearch {
   }
 
   /** Returns `from` if it is a transaction, or else the transactions that the junction leads to, except `excluded`. */
-  private startNodes(from: number, excluded: number): readonly number[] {
-    const { transactions, start, target } = this.graph;
+  function startNodes(from: number, excluded: number): readonly number[] {
     if (from < transactions) return [from];
     const reachable = new Set([from]);
     for (const node of reachable) {
@@ -457,51 +434,51 @@ export class ComponentSearch {
       for (let edge = start[node]!; edge < start[node + 1]!; edge++)
         if (target[edge] !== excluded) reachable.add(target[edge]!);
     }
-    this.remainingBudget -= reachable.size;
+    remainingBudget -= reachable.size;
     return [...reachable].filter((node) => node < transactions);
   }
 
-  private comesBefore(node: number, other: number): boolean {
-    return this.order !== undefined && precedes(this.order, this.originalIds[node]!, this.originalIds[other]!);
+  function comesBefore(node: number, other: number): boolean {
+    return order !== undefined && precedes(order, originalIds[node]!, originalIds[other]!);
   }
 
   /** Returns the cycle formed by the candidate edge and the walk that ended at `end`. */
-  private closedCycle(candidate: number, end: number, { states }: Automaton): CycleStep[] {
-    return this.stepsOver([candidate, ...this.edgesTo(end)], Math.floor(end / states));
+  function closedCycle(candidate: number, end: number, { states }: Automaton): CycleStep[] {
+    return stepsOver([candidate, ...edgesTo(end)], Math.floor(end / states));
   }
 
   /** Returns the cycle formed by a walk and the order step back to its start. */
-  private bridgedCycle(end: number, { states }: Automaton): CycleStep[] {
-    const edges = this.edgesTo(end);
-    const steps = this.stepsOver(edges, Math.floor(end / states));
-    const { kind } = this.order!;
+  function bridgedCycle(end: number, { states }: Automaton): CycleStep[] {
+    const edges = edgesTo(end);
+    const steps = stepsOver(edges, Math.floor(end / states));
+    const { kind } = order!;
     return [...steps, { from: steps.at(-1)!.to, to: steps[0]!.from, kind, reason: NO_REASON }];
   }
 
-  private edgesTo(end: number): number[] {
+  function edgesTo(end: number): number[] {
     const edges: number[] = [];
-    for (let index = end; this.parent[index]! >= 0; index = this.parent[index]!) edges.push(this.parentEdge[index]!);
+    const { parent, parentEdge } = marks;
+    for (let index = end; parent[index]! >= 0; index = parent[index]!) edges.push(parentEdge[index]!);
     return edges.reverse();
   }
 
   /** Converts consecutive edges into steps between transactions, collapsing junctions. */
-  private stepsOver(edges: readonly number[], last: number): CycleStep[] {
-    const { graph, originalIds } = this;
+  function stepsOver(edges: readonly number[], last: number): CycleStep[] {
     const firstEdges = edges.filter((edge) => !isOnward(graph, edge));
     return firstEdges.map((edge, i) => ({
-      from: originalIds[this.sourceOf(edge)]!,
-      to: originalIds[i + 1 < firstEdges.length ? this.sourceOf(firstEdges[i + 1]!) : last]!,
+      from: originalIds[sourceOf(edge)]!,
+      to: originalIds[i + 1 < firstEdges.length ? sourceOf(firstEdges[i + 1]!) : last]!,
       kind: graph.kind[edge]!,
       reason: graph.reason[edge]!,
     }));
   }
 
   /** Returns the edge's source node, by binary search. */
-  private sourceOf(edge: number): number {
-    return lastUpTo(this.graph.start, edge, 0, this.graph.nodes);
+  function sourceOf(edge: number): number {
+    return lastUpTo(graph.start, edge, 0, graph.nodes);
   }
 
-  private cycleOf(steps: readonly CycleStep[], shortest: boolean): Cycle {
+  function cycleOf(steps: readonly CycleStep[], shortest: boolean): Cycle {
     const kinds = steps.map(({ kind }) => kind);
     return { anomaly: `${classOf(kinds)}${ordersOf(kinds)}`, steps, shortest };
   }

@@ -163,15 +163,38 @@ export class GraphBuilder {
   }
 }
 
+/** Above this number of reader-writer pairs, the edges go through a junction. */
+export const pairsMax = 16;
+
 /**
- * Returns the only transaction that is both a reader and a writer, or -1. A junction would give it a false self-loop.
- * If there are several such transactions, they form a real cycle anyway. `readers` are micro-ops, and `transaction`
- * gives the transaction of each.
+ * Adds an edge from the transaction of each of `reads` to that of each of `writes`. Both are micro-ops. The reason of an
+ * edge into a junction is its read, and `reason` selects that of a direct edge.
  */
-export function onlyCommon(transaction: Int32Array, readers: Int32Array, writers: readonly number[]): number {
-  const writerSet = new Set(writers);
-  const common = new Set<number>();
-  for (const reader of readers) if (writerSet.has(transaction[reader]!)) common.add(transaction[reader]!);
-  const [first] = common;
-  return common.size === 1 ? first! : -1;
+export function linkReadsToWrites(
+  graph: GraphBuilder,
+  transaction: Int32Array,
+  reads: Int32Array,
+  writes: readonly number[],
+  kind: number,
+  reason: 'read' | 'write',
+): void {
+  const isFew = reads.length * writes.length <= Math.max(pairsMax, reads.length + writes.length);
+  const junction = isFew ? -1 : graph.junction();
+  const common = isFew ? -1 : onlyCommon(transaction, reads, writes);
+  for (const read of reads) {
+    const from = transaction[read]!;
+    if (!isFew && from !== common) graph.add(from, junction, kind, read);
+    else for (const write of writes) graph.add(from, transaction[write]!, kind, reason === 'read' ? read : write);
+  }
+  if (!isFew) for (const write of writes) graph.add(junction, transaction[write]!, JUNCTION_EDGE);
+}
+
+/**
+ * Returns the only transaction that both reads and writes, or -1. A junction would give it a false self-loop. If there
+ * are several such transactions, they form a real cycle anyway.
+ */
+function onlyCommon(transaction: Int32Array, reads: Int32Array, writes: readonly number[]): number {
+  const writers = new Set(writes.map((write) => transaction[write]!));
+  const common = new Set(reads.map((read) => transaction[read]!).filter((reader) => writers.has(reader)));
+  return common.size === 1 ? [...common][0]! : -1;
 }

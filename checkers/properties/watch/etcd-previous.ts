@@ -21,53 +21,55 @@ export function contradictedField(
   return isCreate === (before.value !== null) ? 'IsCreate' : undefined;
 }
 
-/** Checks a watch's first event of a key against the writes. Those of unknown outcome may have filled any other revision. */
-export class FirstEvents {
-  readonly #known: KnownChanges;
-  readonly #leased: ReadonlySet<Value>;
-  readonly #firstRevision: number;
-  readonly #acknowledged: readonly { readonly revision: number }[];
-  /** For each key, the values that writes of unknown outcome may have given it. Null is a delete. */
-  readonly #attempts = new Map<Value, Set<Value>>();
+export type FirstEvents = ReturnType<typeof firstEvents>;
 
-  constructor(known: KnownChanges, writes: readonly Write[], leased: ReadonlySet<Value>, firstRevision: number) {
-    this.#known = known;
-    this.#leased = leased;
-    this.#firstRevision = firstRevision;
-    this.#acknowledged = known.revisions.filter(({ candidates }) => candidates === undefined);
-    for (const { key, value } of writes.flatMap(({ revision, changes }) => (revision === undefined ? changes : [])))
-      this.#attempts.set(key, (this.#attempts.get(key) ?? new Set<Value>()).add(value));
-  }
+/**
+ * Checks a watch's first event of a key against the writes. Those of unknown outcome may have filled any other revision.
+ */
+export function firstEvents(
+  known: KnownChanges,
+  writes: readonly Write[],
+  leased: ReadonlySet<Value>,
+  firstRevision: number,
+) {
+  /** For each key, the values that writes of unknown outcome may have given it. Null is a delete. */
+  const attemptsByKey = new Map<Value, Set<Value>>();
+  const acknowledged: readonly { readonly revision: number }[] = known.revisions.filter(
+    ({ candidates }) => candidates === undefined,
+  );
+  for (const { key, value } of writes.flatMap(({ revision, changes }) => (revision === undefined ? changes : [])))
+    attemptsByKey.set(key, (attemptsByKey.get(key) ?? new Set<Value>()).add(value));
+  return { check };
 
   /** Returns the wrong field, and the last known change of the key if there is one. */
-  check(
+  function check(
     { key, revision }: WatchEvent,
     event: EtcdEvent,
     isCreate: boolean | undefined,
   ): readonly [Field | undefined, WatchEvent | undefined] {
-    const changes = this.#known.byTopic.get(keyTopic(key)) ?? [];
+    const changes = known.byTopic.get(keyTopic(key)) ?? [];
     const index = firstIndexFrom(changes, revision);
     const before = changes[index - 1];
     // The order of two changes within one revision is not known.
     const isAmbiguous =
       changes[index + 1]?.revision === revision || (before && changes[index - 2]?.revision === before.revision);
-    if (isAmbiguous || (before === undefined && this.#firstRevision > 1)) return [undefined, before];
+    if (isAmbiguous || (before === undefined && firstRevision > 1)) return [undefined, before];
     const last = before ?? { key, value: null, revision: 1 };
-    const attempts = this.#attempts.get(key);
+    const attempts = attemptsByKey.get(key);
     const { PrevValue } = event;
     const previous = PrevValue?.ModRevision ?? 0;
     if (PrevValue !== undefined && previous > last.revision) {
       const isPossible =
-        previous < revision && this.#hasGap(previous, previous + 1) && attempts?.has(storedValueOf(PrevValue.Value));
+        previous < revision && hasGap(previous, previous + 1) && attempts?.has(storedValueOf(PrevValue.Value));
       return [isPossible ? (isCreate ? 'IsCreate' : undefined) : 'PrevValue', before];
     }
-    const mayHaveFlipped = last.value === null ? attempts !== undefined : attempts?.has(null) || this.#leased.has(key);
-    const isExcused = PrevValue === undefined && mayHaveFlipped && this.#hasGap(last.revision + 1, revision);
+    const mayHaveFlipped = last.value === null ? attempts !== undefined : attempts?.has(null) || leased.has(key);
+    const isExcused = PrevValue === undefined && mayHaveFlipped && hasGap(last.revision + 1, revision);
     return [isExcused ? undefined : contradictedField(last, event, isCreate), before];
   }
 
   /** Whether no write was acknowledged for some revision in [from, to). */
-  #hasGap(from: number, to: number): boolean {
-    return firstIndexFrom(this.#acknowledged, to) - firstIndexFrom(this.#acknowledged, from) < to - from;
+  function hasGap(from: number, to: number): boolean {
+    return firstIndexFrom(acknowledged, to) - firstIndexFrom(acknowledged, from) < to - from;
   }
 }

@@ -17,7 +17,7 @@ import { exchangesOf } from '../../models/etcd/exchanges.ts';
 import { ModelMismatch } from '../../models/model.ts';
 import { objectsOf } from '../../models/objects.ts';
 import type { Findings } from '../findings.ts';
-import { contradictedField, FirstEvents, storedValueOf } from './etcd-previous.ts';
+import { contradictedField, type FirstEvents, firstEvents, storedValueOf } from './etcd-previous.ts';
 import type { headlines } from './headlines.ts';
 import {
   type Change,
@@ -82,7 +82,7 @@ export function checkEtcdWatches(history: History, requests: History): WatchVerd
   const { findings, known } = checkStreams(history, streams);
   // Early reports lack this field.
   const hasIsCreate = recorded.some(({ record }) => eventsOf(record).some(({ IsCreate }) => IsCreate !== undefined));
-  const first = new FirstEvents(known, writes, leased, firstRevision);
+  const first = firstEvents(known, writes, leased, firstRevision);
   for (const { record, watch } of recorded) checkPrevious(record, watch, hasIsCreate, first, findings);
   return watchVerdict(streams, findings);
 }

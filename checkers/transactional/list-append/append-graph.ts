@@ -5,15 +5,12 @@
  * An append that was never read follows its key's longest read, provided that its transaction took effect. For an
  * indeterminate transaction, only reads of its other writes show this, and those may be dirty reads.
  */
+
 import { Groups } from '../../columns.ts';
-import { addTo } from '../../group-by.ts';
-import { BY_COMMITTED_READS, GraphBuilder, JUNCTION_EDGE, onlyCommon, RW, WR, WW } from '../graph.ts';
+import { BY_COMMITTED_READS, GraphBuilder, linkReadsToWrites, RW, WR, WW } from '../graph.ts';
 import { ABORTED, APPEND, COMMITTED, READ, type Transactions } from '../transactions.ts';
 import { type AppendIndex, NO_WRITER } from './append-index.ts';
-import { UNPLACED, type VersionOrders } from './version-orders.ts';
-
-/** Above this number of reader-appender pairs, the edges go through a junction. */
-const pairsMax = 16;
+import { UNPLACED, unplacedByKey, type VersionOrders } from './version-orders.ts';
 
 /**
  * Builds the graph of data dependencies, in time linear in the micro-ops. Keys with a duplicate append get no edges.
@@ -47,7 +44,7 @@ export function dependenciesOf(
     if (mayHaveHappened(last)) builder.add(transaction[last]!, transaction[m]!, WR, m);
   }
 
-  const unplaced = unplacedByKey(transactions, position);
+  const unplaced = unplacedByKey(transactions, position, (m) => kind[m] === APPEND && mayHaveHappened(m));
   for (let k = 0; k < keys.length; k++) {
     if (appends.ambiguous.has(k)) continue;
     for (let index = start[k]!; index < start[k + 1]!; index++) {
@@ -70,33 +67,7 @@ export function dependenciesOf(
     }
     const lastState = start[k + 1]! + k;
     const lastReaders = readers.subarray(readerStart[lastState]!, readerStart[lastState + 1]!);
-    if (lastReaders.length * later.length <= Math.max(pairsMax, lastReaders.length + later.length)) {
-      for (const reader of lastReaders) {
-        for (const m of later) builder.add(transaction[reader]!, transaction[m]!, RW, m);
-      }
-    } else {
-      const commonTransaction = onlyCommon(
-        transaction,
-        lastReaders,
-        later.map((m) => transaction[m]!),
-      );
-      const junction = builder.junction();
-      for (const reader of lastReaders) {
-        if (transaction[reader] !== commonTransaction) builder.add(transaction[reader]!, junction, RW, reader);
-        else for (const m of later) builder.add(commonTransaction, transaction[m]!, RW, m);
-      }
-      for (const m of later) builder.add(junction, transaction[m]!, JUNCTION_EDGE);
-    }
+    linkReadsToWrites(builder, transaction, lastReaders, later, RW, 'write');
   }
   return builder;
-}
-
-/** Groups by key the non-aborted appends that are missing from the longest read. */
-function unplacedByKey({ microOps, fate }: Transactions, position: Int32Array): Map<number, number[]> {
-  const byKey = new Map<number, number[]>();
-  for (let m = 0; m < microOps.length; m++) {
-    if (microOps.kind[m] !== APPEND || position[m] !== UNPLACED || fate[microOps.transaction[m]!] === ABORTED) continue;
-    addTo(byKey, microOps.key[m]!, m);
-  }
-  return byKey;
 }

@@ -1,10 +1,10 @@
 /** Converts a list-append history to the input of the order search. */
+
 import { int32Column, uint8Column } from '../../columns.ts';
-import { addTo } from '../../group-by.ts';
 import { INITIAL, NO_SOURCE, type Observed, observedOf } from '../proof/observed.ts';
 import { ABORTED, APPEND, COMMITTED, READ, type Transactions } from '../transactions.ts';
 import { type AppendIndex, NO_WRITER } from './append-index.ts';
-import { UNPLACED, type VersionOrders } from './version-orders.ts';
+import { UNPLACED, unplacedByKey, type VersionOrders } from './version-orders.ts';
 
 /**
  * Attributes each read to the transaction that appended its last element. The writers of earlier elements are also
@@ -54,7 +54,7 @@ export function observedAppends(transactions: Transactions, appends: AppendIndex
   }
   const successions: number[] = [];
   const uncertain: number[] = [];
-  const later = unplacedByKey(transactions, orders, installs);
+  const later = unplacedByKey(transactions, position, (m) => installs[m] === 1);
   for (let k = 0; k < keys.length; k++) {
     if (appends.ambiguous.has(k)) continue;
     let before = NO_WRITER;
@@ -80,18 +80,4 @@ export function observedAppends(transactions: Transactions, appends: AppendIndex
     successions,
     certainSuccessions,
   });
-}
-
-/** Groups by key the installed appends that are missing from the longest read. */
-function unplacedByKey(
-  { microOps }: Transactions,
-  { position }: VersionOrders,
-  installs: Uint8Array,
-): ReadonlyMap<number, readonly number[]> {
-  const byKey = new Map<number, number[]>();
-  for (let m = 0; m < microOps.length; m++) {
-    if (installs[m] === 0 || position[m] !== UNPLACED) continue;
-    addTo(byKey, microOps.key[m]!, m);
-  }
-  return byKey;
 }

@@ -2,8 +2,10 @@
  * Infers each key's version order from reads. Every earlier version is a prefix of a read, so a key's longest read
  * contains them all (Alvaro and Kingsbury 2020, section 4.2.1). Only reads by committed transactions count.
  */
+
 import { type Value, valueKey, valuesEqual } from '../../../history/value.ts';
 import { int32Column, uint8Column } from '../../columns.ts';
+import { addTo } from '../../group-by.ts';
 import { ABORTED, listRead, READ, type Transactions } from '../transactions.ts';
 import { type AppendIndex, NO_WRITER } from './append-index.ts';
 import { ellePrefers } from './same-length.ts';
@@ -127,4 +129,12 @@ function isPrefix(list: readonly Value[], other: readonly Value[]): boolean {
     if (element !== other[i] && !valuesEqual(element, other[i]!)) return false;
   }
   return true;
+}
+
+/** Groups by key the appends that satisfy `counts` and are missing from the longest read. */
+export function unplacedByKey({ microOps }: Transactions, position: Int32Array, counts: (microOp: number) => boolean) {
+  const byKey = new Map<number, number[]>();
+  for (let m = 0; m < microOps.length; m++)
+    if (position[m] === UNPLACED && counts(m)) addTo(byKey, microOps.key[m]!, m);
+  return byKey;
 }

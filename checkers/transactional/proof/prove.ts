@@ -4,12 +4,19 @@ import { defaultBudget } from '../cycles.ts';
 import type { Evidence } from '../evidence.ts';
 import type { ReadShape, Transactions } from '../transactions.ts';
 import { type RequiredOrder, requiredOrder } from '../verdict.ts';
-import { ContradictionExplainer } from './contradiction-explainer.ts';
+import { contradictionExplainer } from './contradiction-explainer.ts';
 import { coreOf, hasLegalOrder } from './core.ts';
 import { guarantees } from './guarantees.ts';
 import type { Observed } from './observed.ts';
 import { orderByReplay } from './replay.ts';
-import { type Contradiction, type Justification, OrderSearch, type Outcome, type Requirements } from './search.ts';
+import {
+  type Contradiction,
+  type Justification,
+  type OrderSearch,
+  type Outcome,
+  orderSearch,
+  type Requirements,
+} from './search.ts';
 import { decideByVisibility } from './visibility.ts';
 
 export interface Proof {
@@ -69,7 +76,7 @@ export function prove(
   let likelyOrder: Int32Array | undefined;
   const searchModel = (model: string, share: number): Decision => {
     const allowance = remainingBudget * share;
-    const search = new OrderSearch(observed, requirementsOf(model), allowance, likelyOrder);
+    const search = orderSearch(observed, requirementsOf(model), allowance, likelyOrder);
     const outcome = search.decide();
     likelyOrder = search.roots;
     remainingBudget -= allowance - search.remainingBudget;
@@ -185,7 +192,7 @@ function disproofOf(
   // If a weaker model is also violated, prefer its simpler explanation, provided that it refutes this model too.
   if (simplest !== model && !(requirements.guarantee.kind === 'visibility' && requirements.guarantee.isIncremental)) {
     const weaker = requirementsOf(simplest);
-    const weakerSearch = new OrderSearch(part.observed, weaker, evidenceBudget);
+    const weakerSearch = orderSearch(part.observed, weaker, evidenceBudget);
     const outcome = weakerSearch.decide();
     if (outcome.found === 'contradiction') {
       const inner = coreOf(part.observed, weaker, outcome.contradiction, weakerSearch.conclusions);
@@ -196,10 +203,10 @@ function disproofOf(
       }
     }
   }
-  const search = new OrderSearch(part.observed, explainedRequirements, evidenceBudget);
+  const search = orderSearch(part.observed, explainedRequirements, evidenceBudget);
   const outcome = search.search();
   if (outcome.found === 'order') throw new Error('a subset that was refuted has a legal order');
-  const explainer = new ContradictionExplainer(
+  const explainer = contradictionExplainer(
     transactions,
     shape,
     part,

@@ -162,21 +162,58 @@ export function causallyVisible(
   order: Int32Array,
   onVisible: OnVisible,
 ): void {
-  const { length, keys } = observed;
+  const { length, keys, readStart, readKey, readOf, writes, writer } = observed;
   // Ranks start at 1, so that 0 in a clock means that no transaction of the chain is in the past.
   const rank = int32Column(length);
   order.forEach((t, position) => {
     rank[t] = position + 1;
   });
   const byKey = writesByKey(observed, new Groups(count, length, (t) => chainOf[t]!).members);
-  const clocks = new Clocks(observed, before, chainOf, order, rank, Math.min(count, blockMax));
+  const width = Math.min(count, blockMax);
+  /**
+   * For each transaction, the rank of the last transaction in its causal past on each chain of the current block. There
+   * is one row per rank. Row 0 stays empty: it is the past of the initial state.
+   */
+  const rows = int32Column((order.length + 1) * width);
   const runs = runsOf(observed, byKey, rank, chainOf);
-  for (let base = 0; base < count; base += clocks.width) {
-    for (let position = 0; position < order.length; position++) clocks.visit(position, base, runs, onVisible);
+  for (let base = 0; base < count; base += width) {
+    for (let position = 0; position < order.length; position++) visit(position, base);
     for (let key = 0; key < keys; key++) {
-      while (runs.first[key]! < runs.end[key]! && runs.chain[runs.first[key]!]! < base + clocks.width)
-        runs.first[key]!++;
+      while (runs.first[key]! < runs.end[key]! && runs.chain[runs.first[key]!]! < base + width) runs.first[key]!++;
     }
+  }
+
+  /** Computes the clock of the transaction at `position` in the order, and reports the writers that its reads must see. */
+  function visit(position: number, base: number): void {
+    const { first, end, chain, start, reached, ranks } = runs;
+    const t = order[position]!;
+    const row = (position + 1) * width;
+    const previous = before[t] === NONE ? 0 : rank[before[t]!]! * width;
+    for (let c = 0; c < width; c++) rows[row + c] = rows[previous + c]!;
+    for (let r = readStart[t]!; r < readStart[t + 1]!; r++) {
+      const source = sourceRow(r);
+      for (let c = 0; c < width; c++) rows[row + c] = Math.max(rows[row + c]!, rows[source + c]!);
+    }
+    for (let r = readStart[t]!; r < readStart[t + 1]!; r++) {
+      const source = sourceRow(r);
+      const key = readKey[r]!;
+      for (let run = first[key]!; run < end[key]! && chain[run]! < base + width; run++) {
+        const c = chain[run]! - base;
+        let high = reached[run]!;
+        while (high < start[run + 1]! && ranks[high]! <= position) high++;
+        reached[run] = high;
+        // Usually even the chain's latest write so far precedes the version that was read.
+        if (high === start[run] || ranks[high - 1]! <= rows[source + c]!) continue;
+        const last = lastUpTo(ranks, rows[row + c]!, start[run]!, high);
+        if (last >= start[run]! && ranks[last]! > rows[source + c]!) onVisible(r, order[ranks[last]! - 1]!);
+      }
+    }
+    const ownChain = chainOf[t]! - base;
+    if (ownChain >= 0 && ownChain < width) rows[row + ownChain] = position + 1;
+  }
+
+  function sourceRow(read: number): number {
+    return readOf[read]! < writes ? rank[writer[readOf[read]!]!]! * width : 0;
   }
 }
 
@@ -207,69 +244,4 @@ function runsOf({ keys, writes, writer }: Observed, byKey: WritesByKey, rank: In
     end[key] = runs;
   }
   return { first, end, chain, start, reached: start.slice(0, runs), ranks };
-}
-
-/** For each transaction, the rank of the last transaction in its causal past on each chain of the current block. */
-class Clocks {
-  readonly width: number;
-  private readonly observed: Observed;
-  private readonly before: Int32Array;
-  private readonly chainOf: Int32Array;
-  private readonly order: Int32Array;
-  private readonly rank: Int32Array;
-  /** One row per rank. Row 0 stays empty: it is the past of the initial state. */
-  private readonly rows: Int32Array;
-
-  constructor(
-    observed: Observed,
-    before: Int32Array,
-    chainOf: Int32Array,
-    order: Int32Array,
-    rank: Int32Array,
-    width: number,
-  ) {
-    this.width = width;
-    this.observed = observed;
-    this.before = before;
-    this.chainOf = chainOf;
-    this.order = order;
-    this.rank = rank;
-    this.rows = int32Column((order.length + 1) * width);
-  }
-
-  /** Computes the clock of the transaction at `position` in the order, and reports the writers that its reads must see. */
-  visit(position: number, base: number, runs: Runs, onVisible: OnVisible): void {
-    const { width, before, order, rows } = this;
-    const { readStart, readKey } = this.observed;
-    const { first, end, chain, start, reached, ranks } = runs;
-    const t = order[position]!;
-    const row = (position + 1) * width;
-    const previous = before[t] === NONE ? 0 : this.rank[before[t]!]! * width;
-    for (let c = 0; c < width; c++) rows[row + c] = rows[previous + c]!;
-    for (let r = readStart[t]!; r < readStart[t + 1]!; r++) {
-      const source = this.sourceRow(r);
-      for (let c = 0; c < width; c++) rows[row + c] = Math.max(rows[row + c]!, rows[source + c]!);
-    }
-    for (let r = readStart[t]!; r < readStart[t + 1]!; r++) {
-      const source = this.sourceRow(r);
-      const key = readKey[r]!;
-      for (let run = first[key]!; run < end[key]! && chain[run]! < base + width; run++) {
-        const c = chain[run]! - base;
-        let high = reached[run]!;
-        while (high < start[run + 1]! && ranks[high]! <= position) high++;
-        reached[run] = high;
-        // Usually even the chain's latest write so far precedes the version that was read.
-        if (high === start[run] || ranks[high - 1]! <= rows[source + c]!) continue;
-        const last = lastUpTo(ranks, rows[row + c]!, start[run]!, high);
-        if (last >= start[run]! && ranks[last]! > rows[source + c]!) onVisible(r, order[ranks[last]! - 1]!);
-      }
-    }
-    const ownChain = this.chainOf[t]! - base;
-    if (ownChain >= 0 && ownChain < width) rows[row + ownChain] = position + 1;
-  }
-
-  private sourceRow(read: number): number {
-    const { readOf, writes, writer } = this.observed;
-    return readOf[read]! < writes ? this.rank[writer[readOf[read]!]!]! * this.width : 0;
-  }
 }

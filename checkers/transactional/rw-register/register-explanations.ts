@@ -17,53 +17,43 @@ export interface OrderReason {
   readonly witnesses: readonly number[];
 }
 
-export class RegisterExplainer {
-  private readonly transactions: Transactions;
-  private readonly versions: RegisterVersions;
-  private readonly sources: Sources;
-  private microOpsByKey: Groups | undefined;
+export type RegisterExplainer = ReturnType<typeof registerExplainer>;
 
-  constructor(transactions: Transactions, versions: RegisterVersions, sources: Sources) {
-    this.transactions = transactions;
-    this.versions = versions;
-    this.sources = sources;
-  }
-
-  readonly explainStep: ExplainStep = ({ from, to, kind, reason }, earlier, later): StepReason => {
-    const { transactions, versions } = this;
-    const { microOps, keys } = transactions;
+export function registerExplainer(transactions: Transactions, versions: RegisterVersions, sources: Sources) {
+  const { microOps, keys, history, invocation, process, fate, completion } = transactions;
+  let microOpsByKey: Groups | undefined;
+  const explainStep: ExplainStep = ({ from, to, kind, reason }, earlier, later): StepReason => {
     const key = keys[microOps.key[reason]!]!;
     const before = versions.versionOf[reason]!;
-    const name = this.keyName(before);
+    const name = keyName(before);
     if ((kind & WR) !== 0) {
-      return { because: `${later} read ${this.value(before)}, which ${earlier} wrote to ${name}`, key, witnesses: [] };
+      return { because: `${later} read ${value(before)}, which ${earlier} wrote to ${name}`, key, witnesses: [] };
     }
-    const after = this.lastWritten(to, microOps.key[reason]!);
-    const action =
-      microOps.kind[reason] === READ ? `read ${this.value(before)} from` : `wrote ${this.value(before)} to`;
-    const nameOf: NameOf = (t) => (t === from ? earlier : t === to ? later : this.opName(t));
+    const after = lastWritten(to, microOps.key[reason]!);
+    const action = microOps.kind[reason] === READ ? `read ${value(before)} from` : `wrote ${value(before)} to`;
+    const nameOf: NameOf = (t) => (t === from ? earlier : t === to ? later : opName(t));
     // A writer-to-writer edge comes from a process that read the later version. If the process had written it, process
     // order would already provide the edge.
     const mustRead = (kind & BY_PROCESS) !== 0 && microOps.kind[reason] !== READ;
-    const { cause, witnesses } = this.order(before, after, kind, nameOf, mustRead);
+    const { cause, witnesses } = order(before, after, kind, nameOf, mustRead);
     const writer = versions.installer[before]!;
     return {
-      because: `${earlier} ${action} ${name}, and ${later} wrote ${this.value(after)}, a later version: ${cause}`,
+      because: `${earlier} ${action} ${name}, and ${later} wrote ${value(after)}, a later version: ${cause}`,
       key,
       witnesses: writer === NO_WRITER ? witnesses : [...witnesses, microOps.transaction[writer]!],
     };
   };
+  return { explainStep, value, keyName, opName, order };
 
-  value(version: number): string {
-    return formatValue(this.transactions.values[this.versions.value[version]!]!, 40);
+  function value(version: number): string {
+    return formatValue(transactions.values[versions.value[version]!]!, 40);
   }
 
-  keyName(version: number): string {
-    return `key ${formatValue(this.transactions.keys[this.versions.key[version]!]!, 40)}`;
+  function keyName(version: number): string {
+    return `key ${formatValue(transactions.keys[versions.key[version]!]!, 40)}`;
   }
 
-  opName(transaction: number): string {
-    const { history, invocation } = this.transactions;
+  function opName(transaction: number): string {
     return `the op on line ${history.line(invocation[transaction]!)}`;
   }
 
@@ -71,28 +61,27 @@ export class RegisterExplainer {
    * Explains why one version precedes another, using the assumption in `kind`. For an unconditional edge, uses any
    * order that the user asserts.
    */
-  order(before: number, after: number, kind: number, nameOf: NameOf, mustRead = false): OrderReason {
-    const key = this.versions.key[before]!;
-    const initial = this.versions.initial[key]!;
-    if (before === initial) return { cause: `${this.value(before)} is the initial value`, witnesses: [] };
-    const { transactions, versions, sources } = this;
-    this.microOpsByKey ??= groupsBy(transactions.microOps.key, transactions.keys.length);
-    const accesses = keyAccessesOf(transactions, versions, this.microOpsByKey.of(key));
+  function order(before: number, after: number, kind: number, nameOf: NameOf, mustRead = false): OrderReason {
+    const key = versions.key[before]!;
+    const initial = versions.initial[key]!;
+    if (before === initial) return { cause: `${value(before)} is the initial value`, witnesses: [] };
+    microOpsByKey ??= groupsBy(transactions.microOps.key, transactions.keys.length);
+    const accesses = keyAccessesOf(transactions, versions, microOpsByKey.of(key));
     const isByOrder = (kind & (BY_PROCESS | BY_REALTIME)) !== 0;
     const isByReads = !isByOrder && (kind & RW) !== 0 && (kind & BY_COMMITTED_READS) !== 0;
     const isAsserted = !isByOrder && !isByReads;
     const mayUse = (isAssumed: boolean, source: Source): boolean => isAssumed || (isAsserted && source === 'asserted');
     const found =
-      (mayUse(isByReads, sources.writesFollowReads) ? this.byReads(accesses, before, after, nameOf) : undefined) ??
+      (mayUse(isByReads, sources.writesFollowReads) ? byReads(accesses, before, after, nameOf) : undefined) ??
       (mayUse((kind & BY_PROCESS) !== 0, sources.process)
-        ? this.byProcess(accesses, before, after, initial, mustRead, nameOf)
+        ? byProcess(accesses, before, after, initial, mustRead, nameOf)
         : undefined) ??
-      this.byRealTime(accesses, before, after, isAsserted ? initial : undefined, nameOf);
+      byRealTime(accesses, before, after, isAsserted ? initial : undefined, nameOf);
     if (found === undefined) throw new Error(`nothing shows that version ${before} precedes version ${after}`);
     return found;
   }
 
-  private byReads(
+  function byReads(
     accesses: readonly KeyAccess[],
     before: number,
     after: number,
@@ -100,11 +89,11 @@ export class RegisterExplainer {
   ): OrderReason | undefined {
     const readThenWrite = accesses.find(({ read, written }) => read === before && written === after);
     if (readThenWrite === undefined) return undefined;
-    const cause = `${nameOf(readThenWrite.transaction)} read ${this.value(before)} before it wrote ${this.value(after)}`;
+    const cause = `${nameOf(readThenWrite.transaction)} read ${value(before)} before it wrote ${value(after)}`;
     return { cause, witnesses: [readThenWrite.transaction] };
   }
 
-  private byProcess(
+  function byProcess(
     accesses: readonly KeyAccess[],
     before: number,
     after: number,
@@ -112,15 +101,14 @@ export class RegisterExplainer {
     mustRead: boolean,
     nameOf: NameOf,
   ): OrderReason | undefined {
-    const { process, fate } = this.transactions;
     const last = new Map<number, KeyAccess>();
     for (const access of accesses) {
-      if (fate[access.transaction] !== COMMITTED && !this.sources.byReads) continue;
+      if (fate[access.transaction] !== COMMITTED && !sources.byReads) continue;
       const processId = process[access.transaction]!;
       const previous = last.get(processId);
       const isFirst = mustRead ? access.read === after : firstOf(access, initial) === after;
       if (previous !== undefined && lastOf(previous) === before && isFirst) {
-        const [action, laterAction] = [this.describeAccess(previous, before), this.describeAccess(access, after)];
+        const [action, laterAction] = [describeAccess(previous, before), describeAccess(access, after)];
         return {
           cause: `process ${processId} ${action} in ${nameOf(previous.transaction)} and then ${laterAction} in ${nameOf(access.transaction)}`,
           witnesses: [previous.transaction, access.transaction],
@@ -132,14 +120,13 @@ export class RegisterExplainer {
   }
 
   /** If `initial` is given, considers only each transaction's first and last version of the key. */
-  private byRealTime(
+  function byRealTime(
     accesses: readonly KeyAccess[],
     before: number,
     after: number,
     initial: number | undefined,
     nameOf: NameOf,
   ): OrderReason | undefined {
-    const { history, completion, invocation, fate } = this.transactions;
     let first: KeyAccess | undefined;
     let last: KeyAccess | undefined;
     for (const access of accesses) {
@@ -162,20 +149,19 @@ export class RegisterExplainer {
     if (returned > invoked) return undefined;
     return {
       cause:
-        `${nameOf(first.transaction)}, which ${this.describeAccess(first, before)}, completed (line ${history.line(returned)}) ` +
-        `before ${nameOf(last.transaction)}, which ${this.describeAccess(last, after)}, was invoked (line ${history.line(invoked)})`,
+        `${nameOf(first.transaction)}, which ${describeAccess(first, before)}, completed (line ${history.line(returned)}) ` +
+        `before ${nameOf(last.transaction)}, which ${describeAccess(last, after)}, was invoked (line ${history.line(invoked)})`,
       witnesses: [first.transaction, last.transaction],
     };
   }
 
-  private describeAccess({ written }: KeyAccess, version: number): string {
-    return `${written === version ? 'wrote' : 'read'} ${this.value(version)}`;
+  function describeAccess({ written }: KeyAccess, version: number): string {
+    return `${written === version ? 'wrote' : 'read'} ${value(version)}`;
   }
 
-  private lastWritten(transaction: number, key: number): number {
-    const { microOps } = this.transactions;
+  function lastWritten(transaction: number, key: number): number {
     for (let m = microOps.start[transaction + 1]! - 1; m >= microOps.start[transaction]!; m--) {
-      if (microOps.kind[m] === WRITE && microOps.key[m] === key) return this.versions.versionOf[m]!;
+      if (microOps.kind[m] === WRITE && microOps.key[m] === key) return versions.versionOf[m]!;
     }
     throw new Error(`transaction ${transaction} wrote nothing to key ${key}`);
   }

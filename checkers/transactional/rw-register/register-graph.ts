@@ -18,6 +18,7 @@
  *
  * If the user asserts an order, its edges are unconditional.
  */
+
 import { groupsBy, int32Column, uint8Column } from '../../columns.ts';
 import { addTo } from '../../group-by.ts';
 import { numberComponents } from '../../strong-components.ts';
@@ -28,9 +29,9 @@ import {
   BY_REALTIME,
   type Graph,
   GraphBuilder,
-  JUNCTION_EDGE,
+  linkReadsToWrites,
   type Order,
-  onlyCommon,
+  pairsMax,
   RW,
   WR,
   WW,
@@ -62,23 +63,6 @@ export interface RegisterGraphs {
   readonly versions: Graph | undefined;
 }
 
-/** Above this number of reader-writer pairs, the edges go through a junction. */
-const pairsMax = 16;
-
-/** Builds both graphs. Linear in the micro-ops, apart from sorting versions by time. */
-export function registerGraphs(
-  transactions: Transactions,
-  versions: RegisterVersions,
-  sources: Sources,
-  order: Order | undefined,
-): RegisterGraphs {
-  const builder = new RegisterGraphBuilder(transactions, versions, sources);
-  const ordered = builder.versionOrders();
-  builder.addReadEdges();
-  builder.addVersionEdges();
-  return { transactions: builder.graph.build(order), versions: ordered };
-}
-
 /**
  * Returns the write that installed each version, or NO_WRITER if its writer is ambiguous or may not have taken effect.
  * With `byReads`, an indeterminate transaction installs all of its writes if any was read. That read may have been
@@ -107,57 +91,54 @@ function certainInstallers(
   return installerOf;
 }
 
-class RegisterGraphBuilder {
-  readonly graph: GraphBuilder;
+/** Builds both graphs. Linear in the micro-ops, apart from sorting versions by time. */
+export function registerGraphs(
+  transactions: Transactions,
+  versions: RegisterVersions,
+  sources: Sources,
+  order: Order | undefined,
+): RegisterGraphs {
+  const { microOps, invocation, keys, fate, completion } = transactions;
+  const { transaction } = transactions.microOps;
+  const { length, versionOf } = versions;
   /** Set during the first pass, which collects only the asserted version order. */
-  private versionGraph: GraphBuilder | undefined;
+  let versionGraph: GraphBuilder | undefined;
   /** Each version's strongly connected component. Undefined unless the asserted version order has a cycle. */
-  private component: Int32Array | undefined;
-  private readonly transactions: Transactions;
-  private readonly versions: RegisterVersions;
-  private readonly sources: Sources;
-  private readonly lifetimes: Lifetimes;
+  let component: Int32Array | undefined;
+  let stamps = 0;
+  const graph = new GraphBuilder(transactions.length);
   /** The write that installed each version, or NO_WRITER. */
-  private readonly installerOf: Int32Array;
-  private readonly stampOf: Int32Array;
-  private stamps = 0;
-
-  constructor(transactions: Transactions, versions: RegisterVersions, sources: Sources) {
-    this.transactions = transactions;
-    this.versions = versions;
-    this.sources = sources;
-    this.graph = new GraphBuilder(transactions.length);
-    const { length } = versions;
-    this.installerOf = certainInstallers(transactions, versions, sources.byReads);
-    this.stampOf = int32Column(length);
-    const timedCount = sources.realTime === undefined ? 0 : length;
-    this.lifetimes = {
-      firstReturn: int32Column(timedCount).fill(NEVER),
-      lastInvoked: int32Column(timedCount).fill(-1),
-      written: int32Column(timedCount),
-    };
-    if (timedCount === 0) return;
-    const { microOps, invocation } = transactions;
-    for (let v = 0; v < length; v++) {
-      const installer = versions.installer[v]!;
-      if (installer !== NO_WRITER) this.lifetimes.written[v] = invocation[microOps.transaction[installer]!]!;
-    }
+  const installerOf = certainInstallers(transactions, versions, sources.byReads);
+  const stampOf = int32Column(length);
+  const timedCount = sources.realTime === undefined ? 0 : length;
+  const lifetimes: Lifetimes = {
+    firstReturn: int32Column(timedCount).fill(NEVER),
+    lastInvoked: int32Column(timedCount).fill(-1),
+    written: int32Column(timedCount),
+  };
+  for (let v = 0; v < timedCount; v++) {
+    const installer = versions.installer[v]!;
+    if (installer !== NO_WRITER) lifetimes.written[v] = invocation[microOps.transaction[installer]!]!;
   }
+  const ordered = versionOrders();
+  addReadEdges();
+  addVersionEdges();
+  return { transactions: graph.build(order), versions: ordered };
 
   /**
    * Builds the version graph from the asserted orders. Orderings between versions in the same cycle are not turned into
    * edges between transactions.
    */
-  versionOrders(): Graph | undefined {
-    const { writesFollowReads, process, realTime } = this.sources;
+  function versionOrders(): Graph | undefined {
+    const { writesFollowReads, process, realTime } = sources;
     if (![writesFollowReads, process, realTime].includes('asserted')) return undefined;
-    this.versionGraph = new GraphBuilder(this.versions.length);
-    this.addVersionEdges();
-    const graph = this.versionGraph.build();
-    this.versionGraph = undefined;
+    versionGraph = new GraphBuilder(versions.length);
+    addVersionEdges();
+    const graph = versionGraph.build();
+    versionGraph = undefined;
     const cyclic = nodesOnOrAfterCycles(graph);
     if (cyclic.length > 0) {
-      this.component = numberComponents(
+      component = numberComponents(
         graph,
         kindFilter(() => true),
       ).of;
@@ -166,10 +147,7 @@ class RegisterGraphBuilder {
   }
 
   /** Adds the wr edges. */
-  addReadEdges(): void {
-    const { transactions, versions, graph, installerOf } = this;
-    const { versionOf } = versions;
-    const { transaction } = transactions.microOps;
+  function addReadEdges(): void {
     for (const m of versions.readers) {
       const writer = installerOf[versionOf[m]!]!;
       if (writer !== NO_WRITER) graph.add(transaction[writer]!, transaction[m]!, WR, m);
@@ -177,23 +155,20 @@ class RegisterGraphBuilder {
   }
 
   /** Adds the edges that follow from each key's version order. */
-  addVersionEdges(): void {
-    const { transactions, versions, sources } = this;
-    const { microOps, keys } = transactions;
+  function addVersionEdges(): void {
     const microOpsByKey = groupsBy(microOps.key, keys.length);
     const versionsByKey = groupsBy(versions.key, keys.length);
     for (let k = 0; k < keys.length; k++) {
       const keyVersions = versionsByKey.of(k);
       const accesses = keyAccessesOf(transactions, versions, microOpsByKey.of(k));
-      this.initial(versions.initial[k]!, keyVersions);
-      if (sources.writesFollowReads !== undefined) this.writesFollowReads(accesses);
-      if (sources.process !== undefined) this.processOrder(accesses, versions.initial[k]!);
-      if (sources.realTime !== undefined) this.realTime(accesses, keyVersions, versions.initial[k]!);
+      initial(versions.initial[k]!, keyVersions);
+      if (sources.writesFollowReads !== undefined) writesFollowReads(accesses);
+      if (sources.process !== undefined) processOrder(accesses, versions.initial[k]!);
+      if (sources.realTime !== undefined) realTime(accesses, keyVersions, versions.initial[k]!);
     }
   }
 
-  private initial(initial: number, keyVersions: Int32Array): void {
-    const { versions, installerOf, versionGraph } = this;
+  function initial(initial: number, keyVersions: Int32Array): void {
     if (initial === NO_VERSION || versions.ambiguous.has(initial)) return;
     const later: number[] = [];
     for (const v of keyVersions) {
@@ -201,26 +176,25 @@ class RegisterGraphBuilder {
       if (installerOf[v] !== NO_WRITER) later.push(v);
       versionGraph?.add(initial, v, WW);
     }
-    if (versionGraph === undefined) this.link(initial, later, RW);
+    if (versionGraph === undefined) link(initial, later, RW);
   }
 
-  private writesFollowReads(accesses: readonly KeyAccess[]): void {
-    const isAsserted = this.sources.writesFollowReads === 'asserted';
+  function writesFollowReads(accesses: readonly KeyAccess[]): void {
+    const isAsserted = sources.writesFollowReads === 'asserted';
     const pairs: Pairs = new Map();
     for (const { read, written } of accesses) {
-      if (read === NO_VERSION || written === NO_VERSION || read === written || this.isInitial(read)) continue;
+      if (read === NO_VERSION || written === NO_VERSION || read === written || isInitial(read)) continue;
       addTo(pairs, read, written);
-      if (isAsserted) this.versionGraph?.add(read, written, WW);
+      if (isAsserted) versionGraph?.add(read, written, WW);
     }
-    if (this.versionGraph !== undefined) return;
-    this.eachPair(pairs, (version, next) => {
-      if (isAsserted) this.linkAsserted(version, next);
-      else this.link(version, next, RW | BY_COMMITTED_READS);
+    if (versionGraph !== undefined) return;
+    eachPair(pairs, (version, next) => {
+      if (isAsserted) linkAsserted(version, next);
+      else link(version, next, RW | BY_COMMITTED_READS);
     });
   }
 
-  private processOrder(accesses: readonly KeyAccess[], initial: number): void {
-    const { transactions, sources } = this;
+  function processOrder(accesses: readonly KeyAccess[], initial: number): void {
     const isAsserted = sources.process === 'asserted';
     const last = new Map<number, number>();
     const readPairs: Pairs = new Map();
@@ -235,25 +209,23 @@ class RegisterGraphBuilder {
       if (version !== NO_VERSION && next !== NO_VERSION && version !== next && version !== initial) {
         addTo(allPairs, version, next);
         if (next === access.read) addTo(readPairs, version, next);
-        if (isAsserted) this.versionGraph?.add(version, next, WW);
+        if (isAsserted) versionGraph?.add(version, next, WW);
       }
       if (isCommitted) {
         const lastVersion = lastOf(access);
         if (lastVersion !== NO_VERSION) last.set(process, lastVersion);
       }
     }
-    if (this.versionGraph !== undefined) return;
-    this.eachPair(allPairs, (version, next) => {
-      if (isAsserted) this.linkAsserted(version, next);
-      else this.link(version, next, RW | BY_PROCESS);
+    if (versionGraph !== undefined) return;
+    eachPair(allPairs, (version, next) => {
+      if (isAsserted) linkAsserted(version, next);
+      else link(version, next, RW | BY_PROCESS);
     });
-    if (!isAsserted) this.eachPair(readPairs, (version, next) => this.linkWrites(version, next, RW | BY_PROCESS));
+    if (!isAsserted) eachPair(readPairs, (version, next) => linkWrites(version, next, RW | BY_PROCESS));
   }
 
-  private realTime(accesses: readonly KeyAccess[], keyVersions: Int32Array, initial: number): void {
-    const { transactions, versions, lifetimes, installerOf } = this;
-    const { fate, invocation, completion } = transactions;
-    const isAsserted = this.sources.realTime === 'asserted';
+  function realTime(accesses: readonly KeyAccess[], keyVersions: Int32Array, initial: number): void {
+    const isAsserted = sources.realTime === 'asserted';
     const { firstReturn, lastInvoked } = lifetimes;
     const recordCompletion = (v: number, t: number): void => {
       if (v !== NO_VERSION && completion[t]! < firstReturn[v]!) firstReturn[v] = completion[t]!;
@@ -274,40 +246,35 @@ class RegisterGraphBuilder {
       }
     }
     const unambiguous = Array.from(keyVersions).filter((v) => !versions.ambiguous.has(v));
-    const { versionGraph } = this;
     if (versionGraph !== undefined) {
       if (!isAsserted) return;
       const isKnown = (): boolean => true;
       forEachSuccessors(unambiguous, isKnown, lifetimes, false, (version, next) => {
-        for (const later of next) versionGraph.add(version, later, WW);
+        for (const later of next) versionGraph!.add(version, later, WW);
       });
       return;
     }
     const nonInitial = unambiguous.filter((v) => v !== initial);
     const hasInstaller = (v: number): boolean => installerOf[v] !== NO_WRITER;
     forEachSuccessors(nonInitial, hasInstaller, lifetimes, !isAsserted, (version, next) => {
-      if (isAsserted) this.linkAsserted(version, next);
-      else this.linkConcurrent(version, next);
+      if (isAsserted) linkAsserted(version, next);
+      else linkConcurrent(version, next);
     });
   }
 
-  private isInitial(version: number): boolean {
-    return this.versions.initial[this.versions.key[version]!] === version;
+  function isInitial(version: number): boolean {
+    return versions.initial[versions.key[version]!] === version;
   }
 
   /** Adds ww and rw edges, except between versions in the same cycle. */
-  private linkAsserted(version: number, later: readonly number[]): void {
-    const { component } = this;
-    const outsideCycle = component === undefined ? later : later.filter((v) => component[v] !== component[version]);
-    this.linkWrites(version, outsideCycle, WW);
-    this.link(version, outsideCycle, RW);
+  function linkAsserted(version: number, later: readonly number[]): void {
+    const outsideCycle = component === undefined ? later : later.filter((v) => component![v] !== component![version]);
+    linkWrites(version, outsideCycle, WW);
+    link(version, outsideCycle, RW);
   }
 
   /** Adds an edge from the version's writer to the writer of each later version. */
-  private linkWrites(version: number, later: readonly number[], kind: number): void {
-    const { transactions, graph, installerOf } = this;
-    const { fate, microOps } = transactions;
-    const { transaction } = microOps;
+  function linkWrites(version: number, later: readonly number[], kind: number): void {
     const writer = installerOf[version]!;
     if (writer === NO_WRITER) return;
     for (const v of later) {
@@ -319,41 +286,20 @@ class RegisterGraphBuilder {
   }
 
   /** Adds an edge from each of the version's readers to the writer of each later version. */
-  private link(version: number, later: readonly number[], kind: number): void {
-    const { transactions, versions, graph, installerOf } = this;
-    const { transaction } = transactions.microOps;
+  function link(version: number, later: readonly number[], kind: number): void {
     const { readers } = versions;
     const start = versions.readerStart[version]!;
     const end = versions.readerStart[version + 1]!;
     if (start === end) return;
-    const writers: number[] = [];
-    for (const v of later) if (installerOf[v] !== NO_WRITER) writers.push(transaction[installerOf[v]!]!);
-    const count = end - start;
-    if (count * writers.length <= Math.max(pairsMax, count + writers.length)) {
-      for (let i = start; i < end; i++) {
-        const reader = readers[i]!;
-        for (const writer of writers) graph.add(transaction[reader]!, writer, kind, reader);
-      }
-      return;
-    }
-    const commonTransaction = onlyCommon(transaction, readers.subarray(start, end), writers);
-    const junction = graph.junction();
-    for (let i = start; i < end; i++) {
-      const reader = readers[i]!;
-      if (transaction[reader] !== commonTransaction) graph.add(transaction[reader]!, junction, kind, reader);
-      else for (const writer of writers) graph.add(commonTransaction, writer, kind, reader);
-    }
-    for (const writer of writers) graph.add(junction, writer, JUNCTION_EDGE);
+    const writes = later.map((v) => installerOf[v]!).filter((write) => write !== NO_WRITER);
+    linkReadsToWrites(graph, transaction, readers.subarray(start, end), writes, kind, 'read');
   }
 
   /**
    * Adds an edge from each transaction that touched the version to the writer of each later version. Skips pairs that
    * real-time order already connects.
    */
-  private linkConcurrent(version: number, later: readonly number[]): void {
-    const { transactions, versions, graph, installerOf } = this;
-    const { completion, invocation, fate, microOps } = transactions;
-    const { transaction } = microOps;
+  function linkConcurrent(version: number, later: readonly number[]): void {
     const kind = RW | BY_REALTIME;
     const { readers } = versions;
     const start = versions.readerStart[version]!;
@@ -371,7 +317,7 @@ class RegisterGraphBuilder {
     }
     if (concurrentCount === 0) return;
     if (concurrentCount > Math.max(pairsMax, end - start + later.length)) {
-      this.link(version, later, kind);
+      link(version, later, kind);
       return;
     }
     for (const v of later) {
@@ -383,14 +329,14 @@ class RegisterGraphBuilder {
   }
 
   /** Calls `visit` with each version and its deduplicated successors. */
-  private eachPair(pairs: Pairs, visit: (version: number, later: readonly number[]) => void): void {
+  function eachPair(pairs: Pairs, visit: (version: number, later: readonly number[]) => void): void {
     for (const [version, later] of pairs) {
-      const stamp = ++this.stamps;
+      const stamp = ++stamps;
       visit(
         version,
         later.filter((v) => {
-          const isNew = this.stampOf[v] !== stamp;
-          this.stampOf[v] = stamp;
+          const isNew = stampOf[v] !== stamp;
+          stampOf[v] = stamp;
           return isNew;
         }),
       );

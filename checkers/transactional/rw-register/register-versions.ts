@@ -2,7 +2,9 @@
  * Indexes register versions: the (key, value) pairs that were written, or read by a committed transaction. The columns
  * record each version's writer and readers, in about 20 bytes per version and 17 per micro-op.
  */
+
 import { int32Column, lazyGroups, uint8Column } from '../../columns.ts';
+import { KeyTables } from '../key-tables.ts';
 import { ABORTED, NIL, READ, type Transactions, UNKNOWN, WRITE } from '../transactions.ts';
 
 export const NO_WRITER = -1;
@@ -41,21 +43,38 @@ export interface RegisterVersions {
 
 /** Builds the index, in linear time. */
 export function versionsOf(transactions: Transactions): RegisterVersions {
-  const { length, kind } = transactions.microOps;
-  const index = new VersionIndex(transactions);
-  for (let t = 0; t < transactions.length; t++) index.add(t);
-  const { versionOf, initial, installer, otherWriter, ambiguous, previous, isLast, length: versions } = index;
-  const reads = lazyGroups(versions, length, (m) =>
+  const { microOps, keys, values, fate } = transactions;
+  const { start, kind, key, value, transaction } = transactions.microOps;
+  let count = 0;
+  const ambiguous = new Map<number, readonly [number, number]>();
+  let table: KeyTables | undefined;
+  // The columns of versions have room for one version per micro-op.
+  const versionKey = int32Column(microOps.length);
+  const versionValue = int32Column(microOps.length);
+  const installer = int32Column(microOps.length);
+  const otherWriter = int32Column(microOps.length);
+  const versionOf = int32Column(microOps.length);
+  const previous = int32Column(microOps.length);
+  const isLast = uint8Column(microOps.length);
+  const initial = int32Column(keys.length).fill(NO_VERSION);
+  /** Each key's latest micro-op and latest write. */
+  const latest = int32Column(keys.length).fill(-1);
+  const latestWrite = int32Column(keys.length).fill(-1);
+  /** The first version with each value, which suffices if values are unique across keys. `table` has the others. */
+  const byValue = int32Column(values.length).fill(NO_VERSION);
+
+  for (let t = 0; t < transactions.length; t++) add(t);
+  const reads = lazyGroups(count, microOps.length, (m) =>
     kind[m] === READ && previous[m]! < 0 ? versionOf[m]! : NO_VERSION,
   );
   return {
-    length: versions,
-    key: index.key.subarray(0, versions),
-    value: index.value.subarray(0, versions),
+    length: count,
+    key: versionKey.subarray(0, count),
+    value: versionValue.subarray(0, count),
     versionOf,
     initial,
-    installer: installer.subarray(0, versions),
-    otherWriter: otherWriter.subarray(0, versions),
+    installer: installer.subarray(0, count),
+    otherWriter: otherWriter.subarray(0, count),
     ambiguous,
     get readerStart() {
       return reads().start;
@@ -66,53 +85,14 @@ export function versionsOf(transactions: Transactions): RegisterVersions {
     previous,
     isLast,
   };
-}
-
-/** The columns of `RegisterVersions` while they are filled. Those of versions have room for one per micro-op. */
-class VersionIndex {
-  length = 0;
-  readonly key: Int32Array;
-  readonly value: Int32Array;
-  readonly installer: Int32Array;
-  readonly otherWriter: Int32Array;
-  readonly versionOf: Int32Array;
-  readonly previous: Int32Array;
-  readonly isLast: Uint8Array;
-  readonly initial: Int32Array;
-  readonly ambiguous = new Map<number, readonly [number, number]>();
-  private readonly transactions: Transactions;
-  /** Each key's latest micro-op and latest write. */
-  private readonly latest: Int32Array;
-  private readonly latestWrite: Int32Array;
-  /** The first version with each value, which suffices if values are unique across keys. `table` has the others. */
-  private readonly byValue: Int32Array;
-  private table: HashTables | undefined;
-
-  constructor(transactions: Transactions) {
-    const { microOps, keys, values } = transactions;
-    this.transactions = transactions;
-    this.key = int32Column(microOps.length);
-    this.value = int32Column(microOps.length);
-    this.installer = int32Column(microOps.length);
-    this.otherWriter = int32Column(microOps.length);
-    this.versionOf = int32Column(microOps.length);
-    this.previous = int32Column(microOps.length);
-    this.isLast = uint8Column(microOps.length);
-    this.initial = int32Column(keys.length).fill(NO_VERSION);
-    this.latest = int32Column(keys.length).fill(-1);
-    this.latestWrite = int32Column(keys.length).fill(-1);
-    this.byValue = int32Column(values.length).fill(NO_VERSION);
-  }
 
   /** Adds the next transaction. */
-  add(t: number): void {
-    const { versionOf, previous, isLast, latest, latestWrite } = this;
-    const { start, kind, key, value } = this.transactions.microOps;
+  function add(t: number): void {
     const first = start[t]!;
     const end = start[t + 1]!;
     for (let m = first; m < end; m++) {
       const k = key[m]!;
-      versionOf[m] = value[m] === UNKNOWN ? NO_VERSION : this.intern(k, value[m]!);
+      versionOf[m] = value[m] === UNKNOWN ? NO_VERSION : intern(k, value[m]!);
       previous[m] = latest[k]! >= first ? latest[k]! : -1;
       latest[k] = m;
       if (kind[m] !== WRITE) continue;
@@ -120,14 +100,11 @@ class VersionIndex {
       latestWrite[k] = m;
       isLast[m] = 1;
     }
-    for (let m = first; m < end; m++) if (kind[m] === WRITE) this.addWrite(m);
+    for (let m = first; m < end; m++) if (kind[m] === WRITE) addWrite(m);
   }
 
-  private addWrite(m: number): void {
-    const { installer, otherWriter, ambiguous } = this;
-    const { fate, microOps } = this.transactions;
-    const { transaction, value } = microOps;
-    const v = this.versionOf[m]!;
+  function addWrite(m: number): void {
+    const v = versionOf[m]!;
     const other = otherWriter[v]!;
     if (fate[transaction[m]!] === ABORTED) {
       if (other === NO_WRITER) otherWriter[v] = m;
@@ -142,50 +119,24 @@ class VersionIndex {
     ) {
       if (!ambiguous.has(v)) ambiguous.set(v, [earlierWrite, m]);
     }
-    if (this.isLast[m] === 1) installer[v] = m;
+    if (isLast[m] === 1) installer[v] = m;
     else if (other === NO_WRITER || fate[transaction[other]!] === ABORTED) otherWriter[v] = m;
   }
 
-  private intern(key: number, value: number): number {
-    let slots = value === NIL ? this.initial : this.byValue;
+  function intern(key: number, value: number): number {
+    let slots = value === NIL ? initial : byValue;
     let slot = value === NIL ? key : value;
-    if (slots[slot] !== NO_VERSION && this.key[slots[slot]!] !== key) {
-      this.table ??= new HashTables(this.transactions);
-      slots = this.table.slots;
-      slot = this.table.slotOf(key, value, this.value);
+    if (slots[slot] !== NO_VERSION && versionKey[slots[slot]!] !== key) {
+      table ??= new KeyTables(transactions, versionValue, () => true);
+      slots = table.slots;
+      slot = table.slotOf(key, value);
     }
     if (slots[slot] !== NO_VERSION) return slots[slot]!;
-    const version = this.length++;
-    this.key[version] = key;
-    this.value[version] = value;
-    this.installer[version] = this.otherWriter[version] = NO_WRITER;
+    const version = count++;
+    versionKey[version] = key;
+    versionValue[version] = value;
+    installer[version] = otherWriter[version] = NO_WRITER;
     slots[slot] = version;
     return version;
-  }
-}
-
-/** One open-addressing table of versions per key, stored contiguously because consecutive lookups usually share a key. */
-class HashTables {
-  readonly slots: Int32Array;
-  private readonly start: Int32Array;
-
-  constructor({ microOps, keys }: Transactions) {
-    const counts = new Int32Array(keys.length);
-    for (let m = 0; m < microOps.length; m++) counts[microOps.key[m]!]!++;
-    this.start = new Int32Array(keys.length + 1);
-    for (let k = 0; k < keys.length; k++) {
-      this.start[k + 1] = this.start[k]! + (counts[k] === 0 ? 0 : 4 << (31 - Math.clz32(counts[k]!)));
-    }
-    this.slots = int32Column(this.start[keys.length]!).fill(NO_VERSION);
-  }
-
-  /** Returns the slot that holds the version, or the empty one in which it belongs. */
-  slotOf(key: number, value: number, valueOfVersion: Int32Array): number {
-    const start = this.start[key]!;
-    const mask = this.start[key + 1]! - start - 1;
-    for (let probe = Math.imul(value, 0x9e3779b1) >>> 7; ; probe++) {
-      const slot = start + (probe & mask);
-      if (this.slots[slot] === NO_VERSION || valueOfVersion[this.slots[slot]!] === value) return slot;
-    }
   }
 }
