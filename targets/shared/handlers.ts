@@ -1,6 +1,12 @@
 /** Typed dispatch of the messages that the nodes of a reference target send each other. */
 import type { Body } from '../../node-contract/message.ts';
 
+/** Turns a table of the fields of each type of message into a table of the messages, which are read-only. */
+export type MessageTable<Fields> = { readonly [Type in keyof Fields]: Readonly<{ type: Type } & Fields[Type]> };
+
+/** The fields of a message that has only a type. */
+export type NoFields = Record<never, never>;
+
 type Handler<B> = (src: string, body: B) => void;
 
 /** One handler for each type of message in the union `M`. */

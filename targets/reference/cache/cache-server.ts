@@ -7,7 +7,7 @@
  */
 import type { Outbox } from '../../../node-contract/outbox.ts';
 import type { CacheConfig } from './config.ts';
-import type { CacheBody, Fill, Get, Invalidate, Key, Renewed, Row } from './messages.ts';
+import type { CacheBody, Key, Messages, Row } from './messages.ts';
 
 export interface Entry {
   readonly row: Row;
@@ -40,7 +40,7 @@ export class CacheServer {
   /** The latest lease, fill, and invalidation, exposed for the invariants. */
   granted: Lease | undefined;
   filled: (Entry & { readonly key: Key; readonly lease: number | null }) | undefined;
-  invalidated: Invalidate | undefined;
+  invalidated: Messages['invalidate'] | undefined;
 
   constructor(config: CacheConfig, out: Outbox<CacheBody>, storeId: string) {
     this.#config = config;
@@ -53,7 +53,7 @@ export class CacheServer {
     this.#lastLease = incarnation * leasesPerIncarnation;
   }
 
-  onGet(src: string, { key, origin }: Get): void {
+  onGet(src: string, { key, origin }: Messages['get']): void {
     const entry = this.#entries.get(key);
     const { ttlMs, expired } = this.#config;
     if (entry !== undefined && (this.nowMs - entry.sinceMs < ttlMs || expired === 'kept')) {
@@ -73,7 +73,7 @@ export class CacheServer {
   }
 
   /** Restarts the TTL from when the renewal was requested, because the reply may have been delayed. */
-  onRenewed({ key, askedMs }: Renewed): void {
+  onRenewed({ key, askedMs }: Messages['renewed']): void {
     const entry = this.#entries.get(key);
     if (entry !== undefined && entry.sinceMs < askedMs) this.#entries.set(key, { ...entry, sinceMs: askedMs });
   }
@@ -92,7 +92,7 @@ export class CacheServer {
     return lease.number;
   }
 
-  onFill({ key, lease: number, row }: Fill): void {
+  onFill({ key, lease: number, row }: Messages['fill']): void {
     const { bug } = this.#config;
     const lease = this.#leases.get(key);
     const isValid = lease !== undefined && lease.number === number;
@@ -107,7 +107,7 @@ export class CacheServer {
     if (this.#entries.size > this.#config.entriesMax) this.#entries.delete(this.#entries.keys().next().value as Key);
   }
 
-  onInvalidate(src: string, message: Invalidate): void {
+  onInvalidate(src: string, message: Messages['invalidate']): void {
     const { key, version } = message;
     this.#entries.delete(key);
     if (this.#config.bug !== 'lease-survives') this.#leases.delete(key);

@@ -15,7 +15,7 @@ import { type Origin, OutstandingRequests } from '../../shared/outstanding-reque
 import { digestOf } from '../../shared/replicated-log/state-digest.ts';
 import { CacheServer } from './cache-server.ts';
 import type { CacheConfig } from './config.ts';
-import type { CacheBody, CacheMessage, Found, Key, Miss, Row } from './messages.ts';
+import type { CacheBody, CacheMessage, Key, Messages, Row } from './messages.ts';
 import { Store, storeLog } from './store.ts';
 
 export interface CacheDescription extends Description {
@@ -155,11 +155,11 @@ export class Cache implements CacheDescription {
     }
   }
 
-  #onMiss({ key, origin, lease }: Miss): void {
+  #onMiss({ key, origin, lease }: Messages['miss']): void {
     this.#out.send(this.#storeId, { type: 'query', key, origin, lease });
   }
 
-  #onFound({ key, origin, lease, row }: Found): void {
+  #onFound({ key, origin, lease, row }: Messages['found']): void {
     const shouldFill = lease !== null || this.#config.bug === 'fills-without-lease';
     if (shouldFill) this.#out.send(this.#serverOf(key), { type: 'fill', key, lease, row });
     this.#answerRead(origin, row);

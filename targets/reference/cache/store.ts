@@ -5,7 +5,7 @@
 import type { Json } from '../../../node-contract/message.ts';
 import type { Outbox } from '../../../node-contract/outbox.ts';
 import type { CacheConfig } from './config.ts';
-import type { CacheBody, Invalidated, Key, LoggedWrite, Query, Renew, Row, Write } from './messages.ts';
+import type { CacheBody, Key, LoggedWrite, Messages, Row } from './messages.ts';
 
 export const storeLog = 'writes';
 
@@ -46,11 +46,11 @@ export class Store {
     return row;
   }
 
-  onQuery(src: string, { key, origin, lease }: Query): void {
+  onQuery(src: string, { key, origin, lease }: Messages['query']): void {
     this.#out.send(src, { type: 'found', key, origin, lease, row: this.#rows.get(key) ?? unwrittenRow });
   }
 
-  onWrite(src: string, { key, value, origin }: Write): void {
+  onWrite(src: string, { key, value, origin }: Messages['store']): void {
     const { client, id } = origin;
     const { bug } = this.#config;
     if (id > (this.#lastWriteIds.get(client) ?? 0)) {
@@ -69,11 +69,11 @@ export class Store {
     this.#out.send(this.#serverOf(key), { type: 'invalidate', key, version });
   }
 
-  onInvalidated({ key, version }: Invalidated): void {
+  onInvalidated({ key, version }: Messages['invalidated']): void {
     if ((this.#pendingInvalidations.get(key) ?? 0) <= version) this.#pendingInvalidations.delete(key);
   }
 
-  onRenew(src: string, { key, askedMs }: Renew): void {
+  onRenew(src: string, { key, askedMs }: Messages['renew']): void {
     if (!this.#pendingInvalidations.has(key)) this.#out.send(src, { type: 'renewed', key, askedMs });
   }
 

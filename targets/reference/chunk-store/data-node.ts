@@ -10,21 +10,7 @@ import type { Json } from '../../../node-contract/message.ts';
 import type { Durable } from '../../../node-contract/node.ts';
 import type { Outbox } from '../../../node-contract/outbox.ts';
 import type { ChunkStoreConfig } from './config.ts';
-import type {
-  Ack,
-  Append,
-  ChunkStoreBody,
-  Closed,
-  Content,
-  Copy,
-  FileRecord,
-  Origin,
-  Packet,
-  Pipeline,
-  Read,
-  Replicate,
-  Seal,
-} from './messages.ts';
+import type { ChunkStoreBody, FileRecord, Messages, Origin, Pipeline } from './messages.ts';
 
 interface Replica {
   readonly block: number;
@@ -126,7 +112,7 @@ export class DataNode {
 
   // The primary.
 
-  onAppend(src: string, { block, pipeline, record }: Append): void {
+  onAppend(src: string, { block, pipeline, record }: Messages['append-record']): void {
     const { client, id } = record;
     const origin: Origin = { client, id };
     if (!this.#replicas.has(block)) {
@@ -174,7 +160,7 @@ export class DataNode {
 
   // The pipeline.
 
-  onPacket({ block, pipeline, offset, records }: Packet): void {
+  onPacket({ block, pipeline, offset, records }: Messages['packet']): void {
     const replica = this.#replicas.get(block) ?? (offset === 0 ? this.#create(block, pipeline) : undefined);
     if (replica?.pipeline === undefined || offset > replica.records.length) return;
     this.#receive(replica, offset, records);
@@ -182,7 +168,7 @@ export class DataNode {
     this.#forward(replica, offset);
   }
 
-  onAck(ack: Ack): void {
+  onAck(ack: Messages['ack']): void {
     const { block, length } = ack;
     const replica = this.#replicas.get(block);
     if (replica?.pipeline === undefined) return;
@@ -202,7 +188,7 @@ export class DataNode {
   }
 
   /** Makes the replica read-only, and refuses its pending appends. */
-  onClosed({ block }: Pick<Closed, 'block'>): void {
+  onClosed({ block }: Pick<Messages['closed'], 'block'>): void {
     const replica = this.#replicas.get(block);
     if (replica !== undefined) replica.pipeline = undefined;
     for (const { node, origin } of this.#leases.get(block)?.pending ?? []) {
@@ -211,7 +197,7 @@ export class DataNode {
     this.#leases.delete(block);
   }
 
-  onSeal(src: string, { block }: Seal): void {
+  onSeal(src: string, { block }: Messages['seal']): void {
     const replica = this.#replicas.get(block) ?? this.#create(block, undefined);
     if (this.#config.bug !== 'writes-after-seal') this.onClosed({ block });
     const { records, isWhole } = replica;
@@ -221,8 +207,8 @@ export class DataNode {
 
   // Readers.
 
-  onRead(src: string, { blocks: wanted, reading }: Read): void {
-    const blocks: Content['blocks'][number][] = [];
+  onRead(src: string, { blocks: wanted, reading }: Messages['read-blocks']): void {
+    const blocks: Messages['content']['blocks'][number][] = [];
     for (const [block, length] of wanted) {
       const records = this.#readableRecords(block, length);
       if (records !== undefined) blocks.push([block, records]);
@@ -251,12 +237,12 @@ export class DataNode {
     this.#out.send(this.#nameNode, { type: 'report', replicas });
   }
 
-  onReplicate({ block, length, to }: Replicate): void {
+  onReplicate({ block, length, to }: Messages['replicate']): void {
     const records = this.#replicas.get(block)?.records ?? [];
     if (records.length >= length) this.#out.send(to, { type: 'copy', block, records: records.slice(0, length) });
   }
 
-  onCopy({ block, records }: Copy): void {
+  onCopy({ block, records }: Messages['copy']): void {
     this.onClosed({ block });
     const replica = this.#replicas.get(block) ?? this.#create(block, undefined);
     this.#receive(replica, 0, records);

@@ -11,19 +11,7 @@ import type { Outbox } from '../../../node-contract/outbox.ts';
 import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
 import { classifierOf, isScalar } from '../../shared/machines/requests.ts';
 import type { ChunkStoreConfig } from './config.ts';
-import type {
-  Appended,
-  ChunkStoreBody,
-  Content,
-  FileRecord,
-  Key,
-  Located,
-  LocatedBlock,
-  Opened,
-  Read,
-  Reading,
-  Refused,
-} from './messages.ts';
+import type { ChunkStoreBody, FileRecord, Key, LocatedBlock, Messages, Reading } from './messages.ts';
 
 const classify = classifierOf({
   append: {
@@ -65,7 +53,7 @@ export class FileClient {
   /** Keyed by client. Each client has at most one outstanding request. */
   readonly #outstanding = new Map<string, Outstanding>();
   /** Each file's last block, as last reported by the name node. */
-  readonly #opened = new Map<Key, Opened>();
+  readonly #opened = new Map<Key, Messages['opened']>();
 
   constructor(config: ChunkStoreConfig, out: Outbox<ChunkStoreBody>, nameNode: string) {
     this.#config = config;
@@ -120,7 +108,7 @@ export class FileClient {
 
   // Appends.
 
-  onOpened(opened: Opened): void {
+  onOpened(opened: Messages['opened']): void {
     const { key, block } = opened;
     if (block < (this.#opened.get(key)?.block ?? 0)) return;
     this.#opened.set(key, opened);
@@ -129,7 +117,7 @@ export class FileClient {
     }
   }
 
-  #append(outstanding: Outstanding, { block, pipeline }: Opened): void {
+  #append(outstanding: Outstanding, { block, pipeline }: Messages['opened']): void {
     const { client, id, value = null } = outstanding;
     outstanding.isOpening = false;
     const mayBeElsewhere = outstanding.block !== undefined && outstanding.block !== block;
@@ -142,13 +130,13 @@ export class FileClient {
     this.#out.send(pipeline[0] as string, { type: 'append-record', block, pipeline, record });
   }
 
-  onAppended({ origin }: Appended): void {
+  onAppended({ origin }: Messages['appended']): void {
     const outstanding = this.#outstandingFor(origin);
     if (outstanding !== undefined) this.#answer(outstanding, { type: 'append_ok' });
   }
 
   /** Retries an append that was refused because the block is closed or its primary restarted. */
-  onRefused({ block, origin }: Refused): void {
+  onRefused({ block, origin }: Messages['refused']): void {
     const outstanding = this.#outstandingFor(origin);
     if (outstanding === undefined) return;
     if (this.#opened.get(outstanding.key)?.block === block) this.#opened.delete(outstanding.key);
@@ -170,12 +158,12 @@ export class FileClient {
     return outstanding?.search.round === reading.round ? outstanding : undefined;
   }
 
-  onLocated({ reading, blocks }: Located): void {
+  onLocated({ reading, blocks }: Messages['located']): void {
     const outstanding = this.#outstandingForRead(reading);
     // A second reply in the same round may list other blocks, which would not match the contents collected so far.
     if (outstanding === undefined || outstanding.search.blocks.length > 0) return;
     outstanding.search.blocks = blocks;
-    const blocksByNode = new Map<string, Read['blocks'][number][]>();
+    const blocksByNode = new Map<string, Messages['read-blocks']['blocks'][number][]>();
     for (const { block, length, nodes } of blocks) {
       // Rotate through the replicas, because one may be unreachable.
       const node = nodes[(reading.id + reading.round) % nodes.length];
@@ -188,7 +176,7 @@ export class FileClient {
     if (blocks.length === 0) this.#finishRead(outstanding);
   }
 
-  onContent({ reading, blocks: contents }: Content): void {
+  onContent({ reading, blocks: contents }: Messages['content']): void {
     const outstanding = this.#outstandingForRead(reading);
     if (outstanding === undefined) return;
     const { blocks, found } = outstanding.search;

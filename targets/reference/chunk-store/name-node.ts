@@ -11,19 +11,7 @@ import type { Durable } from '../../../node-contract/node.ts';
 import type { Outbox } from '../../../node-contract/outbox.ts';
 import { getOrInsert } from '../../shared/maps.ts';
 import type { ChunkStoreConfig } from './config.ts';
-import type {
-  ChunkStoreBody,
-  Copied,
-  Full,
-  Heartbeat,
-  Locate,
-  LocatedBlock,
-  Open,
-  Pipeline,
-  Report,
-  Sealed,
-  Stalled,
-} from './messages.ts';
+import type { ChunkStoreBody, LocatedBlock, Messages, Pipeline } from './messages.ts';
 import { type Block, Namespace } from './namespace.ts';
 
 /** The write lease on an open block. */
@@ -31,7 +19,7 @@ interface Lease {
   /** The tick of the last renewal. */
   renewedTick: number;
   /** While the block is being sealed: the tick at which sealing began, and the replies so far. */
-  sealing: { readonly since: number; readonly answers: Map<string, Sealed> } | undefined;
+  sealing: { readonly since: number; readonly answers: Map<string, Messages['sealed']> } | undefined;
 }
 
 export class NameNode {
@@ -82,7 +70,7 @@ export class NameNode {
 
   // Clients.
 
-  onOpen(src: string, { key, refused }: Open): void {
+  onOpen(src: string, { key, refused }: Messages['open']): void {
     if (refused !== null) this.#startSealing(refused);
     let last = this.#namespace.blocksOf(key).at(-1);
     if (last === undefined || last.length !== null) {
@@ -101,7 +89,7 @@ export class NameNode {
     return this.#liveNodes(rotated).slice(0, this.#config.replication);
   }
 
-  onLocate(src: string, { key, block: only, reading }: Locate): void {
+  onLocate(src: string, { key, block: only, reading }: Messages['locate']): void {
     const blocks = this.#namespace.blocksOf(key).flatMap(({ block, length, pipeline }): readonly LocatedBlock[] => {
       // Skip blocks that were closed empty.
       if (length === 0 || (only !== undefined && block !== only)) return [];
@@ -120,7 +108,7 @@ export class NameNode {
 
   // Leases.
 
-  onHeartbeat(src: string, { leases }: Heartbeat): void {
+  onHeartbeat(src: string, { leases }: Messages['heartbeat']): void {
     this.#lastHeartbeat.set(src, this.#tick);
     for (const block of leases) {
       const lease = this.#leases.get(block);
@@ -129,7 +117,7 @@ export class NameNode {
     }
   }
 
-  onFull(src: string, { block }: Full): void {
+  onFull(src: string, { block }: Messages['full']): void {
     if (this.#leases.has(block)) {
       const { pipeline } = this.#namespace.block(block) as Block;
       this.#close(block, this.#config.blockSize, pipeline);
@@ -137,7 +125,7 @@ export class NameNode {
     this.#out.send(src, { type: 'closed', block });
   }
 
-  onStalled(src: string, { block }: Stalled): void {
+  onStalled(src: string, { block }: Messages['stalled']): void {
     if (this.#leases.has(block)) this.#startSealing(block);
     else this.#out.send(src, { type: 'closed', block });
   }
@@ -155,7 +143,7 @@ export class NameNode {
     }
   }
 
-  onSealed(src: string, answer: Sealed): void {
+  onSealed(src: string, answer: Messages['sealed']): void {
     const { block } = answer;
     const lease = this.#leases.get(block);
     if (lease?.sealing === undefined) return;
@@ -166,7 +154,7 @@ export class NameNode {
   #closeSealed(block: number, { since, answers }: NonNullable<Lease['sealing']>): void {
     const { pipeline } = this.#namespace.block(block) as Block;
     const isComplete = answers.size === pipeline.length;
-    const lengths = (replies: readonly Sealed[]): readonly number[] => replies.map(({ length }) => length);
+    const lengths = (replies: readonly Messages['sealed'][]): readonly number[] => replies.map(({ length }) => length);
     const all = [...answers.values()];
     const whole = all.filter(({ isWhole }) => isWhole);
     // If every replica may have been truncated, wait for all of them and use the longest.
@@ -191,11 +179,11 @@ export class NameNode {
     getOrInsert(this.#replicas, node, () => new Map()).set(block, length);
   }
 
-  onReport(src: string, { replicas }: Report): void {
+  onReport(src: string, { replicas }: Messages['report']): void {
     this.#replicas.set(src, new Map(replicas));
   }
 
-  onCopied(src: string, { block, length }: Copied): void {
+  onCopied(src: string, { block, length }: Messages['copied']): void {
     this.#recordReplica(src, block, length);
   }
 

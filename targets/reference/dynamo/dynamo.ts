@@ -19,20 +19,7 @@ import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/ma
 import type { Scalar } from '../../shared/machines/requests.ts';
 import type { DynamoConfig } from './config.ts';
 import { childrenOf, isLeaf } from './merkle-tree.ts';
-import type {
-  CompareHashes,
-  DynamoBody,
-  DynamoMessage,
-  ExchangeObjects,
-  Fetch,
-  Forward,
-  HandedOff,
-  HandOff,
-  ObjectRecord,
-  Repair,
-  RingChange,
-  Store,
-} from './messages.ts';
+import type { DynamoBody, DynamoMessage, Messages, ObjectRecord, RingChange } from './messages.ts';
 import { digestOfVersions, ObjectStore, type StoredObject } from './object-store.ts';
 import { type Changes, mergeChanges, noHints, Placement } from './placement.ts';
 import { classify, readReply, type WriteRequest } from './requests.ts';
@@ -318,7 +305,7 @@ export class Dynamo implements DynamoDescription {
   /**
    * Ignores duplicates. A duplicate would become a new write, concurrent with the writes that superseded the original.
    */
-  #onForward(src: string, { life, number, client, request }: Forward): void {
+  #onForward(src: string, { life, number, client, request }: Messages['forward']): void {
     const name = `${src} ${number}`;
     if (life !== this.#incarnation || this.#acceptedForwards.has(name)) return;
     this.#acceptedForwards.add(name);
@@ -380,13 +367,13 @@ export class Dynamo implements DynamoDescription {
     this.#send(node, isWrite ? { type: 'store', number, key, versions, hint } : { type: 'fetch', number, key });
   }
 
-  #onStore(src: string, { number, key, versions, hint }: Store): void {
+  #onStore(src: string, { number, key, versions, hint }: Messages['store']): void {
     if (hint !== null) this.#out.cover('stood-in');
     this.#merge(key, versions, hint);
     this.#send(src, { type: 'stored', number });
   }
 
-  #onFetch(src: string, { number, key }: Fetch): void {
+  #onFetch(src: string, { number, key }: Messages['fetch']): void {
     this.#send(src, { type: 'fetched', number, versions: this.#store.versionsOf(key) });
   }
 
@@ -436,7 +423,7 @@ export class Dynamo implements DynamoDescription {
     }
   }
 
-  #onRepair({ key, versions }: Repair): void {
+  #onRepair({ key, versions }: Messages['repair']): void {
     const known = this.objects.get(key);
     if (this.#config.bug === 'replaces-on-repair' && known !== undefined) this.#write(key, { ...known, versions });
     else this.#merge(key, versions);
@@ -516,7 +503,7 @@ export class Dynamo implements DynamoDescription {
    * Accepts only keys that this node owns. Otherwise two nodes with different views of the ring could hand a key to
    * each other and both delete it.
    */
-  #onHandOff(src: string, { key, versions, epoch }: HandOff): void {
+  #onHandOff(src: string, { key, versions, epoch }: Messages['hand-off']): void {
     if (!this.#placement.isReplica(this.#id, this.#store.rangeOf(key))) return;
     this.#merge(key, versions);
     this.#send(src, { type: 'handed-off', key, digest: digestOfVersions(versions), epoch });
@@ -526,7 +513,7 @@ export class Dynamo implements DynamoDescription {
    * "Once the transfer succeeds, D may delete the object from its local store", but only if neither the object nor the
    * ring has changed since. After a ring change, the receiver may have handed the key back and deleted its copy.
    */
-  #onHandedOff(src: string, { key, digest, epoch }: HandedOff): void {
+  #onHandedOff(src: string, { key, digest, epoch }: Messages['handed-off']): void {
     const object = this.objects.get(key);
     if (object === undefined || !object.hints.includes(src) || epoch !== this.#placement.epoch) return;
     if (object.digest !== digest && this.#config.bug !== 'deletes-what-came-since') return;
@@ -591,15 +578,15 @@ export class Dynamo implements DynamoDescription {
   // Replica synchronization (§4.7).
 
   /** Builds a message with the root hashes of the key ranges that this node shares with `node`. */
-  #rootsFor(node: string): CompareHashes {
-    const hashes: CompareHashes['hashes'][number][] = [];
+  #rootsFor(node: string): Messages['compare'] {
+    const hashes: Messages['compare']['hashes'][number][] = [];
     for (const [range, owners] of this.#placement.replicas.entries()) {
       if (owners.includes(this.#id) && owners.includes(node)) hashes.push([range, 0, this.#store.hashAt(range, 0)]);
     }
     return this.#compareMessage(hashes);
   }
 
-  #compareMessage(hashes: CompareHashes['hashes']): CompareHashes {
+  #compareMessage(hashes: Messages['compare']['hashes']): Messages['compare'] {
     return { type: 'compare', life: this.#incarnation, changes: this.#placement.changes, hashes };
   }
 
@@ -607,7 +594,7 @@ export class Dynamo implements DynamoDescription {
    * Descends into subtrees whose hashes differ, and exchanges the objects of differing leaves. Nodes with different
    * views of the ring reconcile those first, because their key ranges do not match.
    */
-  #onCompare(src: string, { life, changes, hashes }: CompareHashes): void {
+  #onCompare(src: string, { life, changes, hashes }: Messages['compare']): void {
     const hasRestarted = (this.#peerIncarnations.get(src) ?? 0) < life;
     if (hasRestarted) this.#peerIncarnations.set(src, life);
     this.#mergeRingChanges(changes);
@@ -627,13 +614,13 @@ export class Dynamo implements DynamoDescription {
     this.#send(src, { type: 'exchange', epoch: this.#placement.epoch, leaves, objects: this.#objectsInLeaves(leaves) });
   }
 
-  #objectsInLeaves(leaves: ExchangeObjects['leaves']): ExchangeObjects['objects'] {
+  #objectsInLeaves(leaves: Messages['exchange']['leaves']): Messages['exchange']['objects'] {
     return leaves.flatMap(([range, at]) =>
       this.#store.inLeaf(range, at).map(({ key, versions }) => [key, versions] as const),
     );
   }
 
-  #onExchange(src: string, { epoch, leaves, objects }: ExchangeObjects): void {
+  #onExchange(src: string, { epoch, leaves, objects }: Messages['exchange']): void {
     for (const [key, versions] of objects) this.#merge(key, versions);
     // The ring has changed, so these leaves cover other keys.
     if (epoch !== this.#placement.epoch) return;

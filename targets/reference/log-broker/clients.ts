@@ -8,7 +8,7 @@ import { logMachine } from '../../shared/machines/log.ts';
 import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
 import { getOrInsert } from '../../shared/maps.ts';
 import type { BrokerContext } from './broker-context.ts';
-import type { Consume, ConsumeReply, Polled, Produce, ProduceReply } from './messages.ts';
+import type { Messages, Polled } from './messages.ts';
 
 interface Producer {
   readonly name: string;
@@ -20,7 +20,7 @@ interface Producer {
 interface Outstanding {
   readonly id: number;
   /** The unanswered request to each partition. */
-  readonly requests: Map<number, Produce | Consume>;
+  readonly requests: Map<number, Messages['produce'] | Messages['consume']>;
   readonly isSend: boolean;
   msgs: Polled;
   /** In ticks. */
@@ -76,8 +76,8 @@ export class BrokerClients {
   }
 
   #consume(client: string, id: number, request: Request): Outstanding['requests'] {
-    const requests = new Map<number, Consume>();
-    for (const [key, offset] of Object.entries(request.offsets as Consume['offsets'])) {
+    const requests = new Map<number, Messages['consume']>();
+    for (const [key, offset] of Object.entries(request.offsets as Messages['consume']['offsets'])) {
       const partition = partitionOf(key, this.#context.config.partitions);
       const offsets = { ...requests.get(partition)?.offsets, [key]: offset };
       requests.set(partition, { type: 'consume', client, id, partition, offsets });
@@ -99,15 +99,15 @@ export class BrokerClients {
     for (const outstanding of this.#outstanding.values()) this.#submit(outstanding);
   }
 
-  onProduceReply({ client, id, offset }: ProduceReply): void {
+  onProduceReply({ client, id, offset }: Messages['produce-reply']): void {
     const outstanding = this.#outstanding.get(client);
     if (outstanding?.id !== id) return;
-    for (const { partition, record } of outstanding.requests.values() as Iterable<Produce>)
+    for (const { partition, record } of outstanding.requests.values() as Iterable<Messages['produce']>)
       this.#producers.get(client)?.sequences.set(partition, record.sequence + 1);
     this.#answer(client, outstanding, { type: 'send_ok', offset });
   }
 
-  onConsumeReply({ client, id, partition, msgs }: ConsumeReply): void {
+  onConsumeReply({ client, id, partition, msgs }: Messages['consume-reply']): void {
     const outstanding = this.#outstanding.get(client);
     if (outstanding?.id !== id || !outstanding.requests.delete(partition)) return;
     outstanding.msgs = { ...outstanding.msgs, ...msgs };

@@ -1,6 +1,6 @@
 /** The follower role of a broker. It replicates its partitions with one fetch in flight per leader. */
 import type { BrokerContext } from './broker-context.ts';
-import type { EpochEnd, Fetched, FetchReply } from './messages.ts';
+import type { EpochEnd, Fetched, Messages } from './messages.ts';
 import type { Replica } from './replica.ts';
 
 /** An upper bound on the fetches of one incarnation. */
@@ -33,7 +33,7 @@ export class Follower {
     out.send(leader, { type: 'fetch', id, brokerEpoch, positions: followed.map(({ position }) => position) });
   }
 
-  onFetchReply(leader: string, { id, partitions }: FetchReply): void {
+  onFetchReply(leader: string, { id, partitions }: Messages['fetch-reply']): void {
     if (this.#inFlight.get(leader)?.id !== id) return;
     for (const fetched of partitions) this.#applyFetched(this.#replicas[fetched.partition] as Replica, fetched);
     // The next fetch is sent once the records are durable, so it doubles as their acknowledgement.

@@ -8,7 +8,7 @@ import type { BrokerContext } from './broker-context.ts';
 import { partitionOf } from './clients.ts';
 import type { Assignment, Command } from './coordinator.ts';
 import { fetchesPerIncarnation } from './follower.ts';
-import type { Process, ProcessReply, Produce, ProduceReply, Record } from './messages.ts';
+import type { Messages, Record } from './messages.ts';
 
 type Stage = 'begin' | 'poll' | 'send' | 'end';
 
@@ -31,7 +31,7 @@ interface Transaction {
   readonly polled: { [key: string]: (readonly [offset: number, msg: Json])[] };
   readonly sent: number[];
   /** The unanswered requests to leaders, keyed by id. */
-  readonly requests: Map<number, Produce | Process>;
+  readonly requests: Map<number, Messages['produce'] | Messages['process']>;
 }
 
 export class GroupMember {
@@ -99,12 +99,12 @@ export class GroupMember {
     return this.#context.epoch * fetchesPerIncarnation + ++this.#count;
   }
 
-  #sendRequest(request: Produce | Process): void {
+  #sendRequest(request: Messages['produce'] | Messages['process']): void {
     this.#current?.requests.set(request.id, request);
     this.#submit(request);
   }
 
-  #submit(request: Produce | Process): void {
+  #submit(request: Messages['produce'] | Messages['process']): void {
     const { leader } = this.#context.metadata.partition(request.partition);
     if (leader !== null) this.#context.out.send(leader, request);
   }
@@ -114,7 +114,7 @@ export class GroupMember {
     for (const request of this.#current?.requests.values() ?? []) this.#submit(request);
   }
 
-  onProduceReply({ id, offset, result }: ProduceReply): void {
+  onProduceReply({ id, offset, result }: Messages['produce-reply']): void {
     const current = this.#current;
     if (!current?.requests.delete(id)) return;
     if (current.stage === 'begin') this.#poll(current, result as Assignment);
@@ -134,7 +134,7 @@ export class GroupMember {
     if (current.requests.size === 0) this.#send(current);
   }
 
-  onProcessReply({ id, partition, records, next }: ProcessReply): void {
+  onProcessReply({ id, partition, records, next }: Messages['process-reply']): void {
     const current = this.#current;
     if (!current?.requests.delete(id)) return;
     current.offsets[partition] = next;

@@ -24,7 +24,7 @@ import { Controller } from './controller.ts';
 import type { Coordinator } from './coordinator.ts';
 import { Follower } from './follower.ts';
 import { GroupMember } from './group-member.ts';
-import type { BrokerBody, BrokerMessage, Fetch, Fetched, Flushed, Produce, ProduceReply } from './messages.ts';
+import type { BrokerBody, BrokerMessage, Fetched, Messages } from './messages.ts';
 import { type AlterPartition, type ChangeBroker, Metadata, metadataMachine, type PartitionState } from './metadata.ts';
 import { PartitionLeader } from './partition-leader.ts';
 import { Replica } from './replica.ts';
@@ -42,7 +42,7 @@ export interface BrokerDescription extends Description {
 
 /** A follower's latest fetch. It stays open until the leader replies. */
 interface Session {
-  readonly fetch: Fetch;
+  readonly fetch: Messages['fetch'];
   isOpen: boolean;
 }
 
@@ -240,14 +240,14 @@ export class LogBroker implements BrokerDescription {
   }
 
   /** Routes a reply to a client or to the group member. The coordinator needs no replies, because it reads its log. */
-  #onProduceReply(reply: ProduceReply): void {
+  #onProduceReply(reply: Messages['produce-reply']): void {
     if (isClientId(reply.client)) this.#clients.onProduceReply(reply);
     else if (reply.client === '') this.#member.onProduceReply(reply);
   }
 
   // The leader role.
 
-  #onProduce(src: string, request: Produce): void {
+  #onProduce(src: string, request: Messages['produce']): void {
     const leader = this.#leaders.get(request.partition);
     if (leader === undefined) return;
     leader.onProduce(src, request);
@@ -258,11 +258,11 @@ export class LogBroker implements BrokerDescription {
     for (const follower of this.#sessions.keys()) this.#answerFetch(follower, false);
   }
 
-  #onFlushed({ partition, leaderEpoch, offset }: Flushed): void {
+  #onFlushed({ partition, leaderEpoch, offset }: Messages['flushed']): void {
     if (this.replicas[partition]?.leaderEpoch === leaderEpoch) this.#leaders.get(partition)?.onFlushed(offset);
   }
 
-  #onFetch(src: string, fetch: Fetch): void {
+  #onFetch(src: string, fetch: Messages['fetch']): void {
     // Ignore a reordered fetch, because its positions are stale.
     if (fetch.id <= (this.#sessions.get(src)?.fetch.id ?? 0)) return;
     this.#sessions.set(src, { fetch, isOpen: true });

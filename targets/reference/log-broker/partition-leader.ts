@@ -5,7 +5,7 @@
 
 import type { BrokerContext } from './broker-context.ts';
 import { Coordinator } from './coordinator.ts';
-import type { Consume, Fetched, FetchPosition, Mark, Polled, Process, Produce, Record } from './messages.ts';
+import type { Fetched, FetchPosition, Messages, Polled, Record } from './messages.ts';
 import type { AlterPartition, PartitionState } from './metadata.ts';
 import { PartitionTransactions } from './partition-transactions.ts';
 import type { Replica } from './replica.ts';
@@ -25,7 +25,7 @@ interface Follower {
 interface Waiting {
   readonly offset: number;
   readonly broker: string;
-  readonly request: Produce;
+  readonly request: Messages['produce'];
 }
 
 /** The maximum number of records in a reply, per key for a consumer and per partition for a group member. */
@@ -83,7 +83,7 @@ export class PartitionLeader {
   // Producers and consumers.
 
   /** Appends a record. Rejected requests get no reply, so the producer retries, possibly at another broker. */
-  onProduce(broker: string, request: Produce): void {
+  onProduce(broker: string, request: Messages['produce']): void {
     const { producer, sequence, transaction } = request.record;
     const last = this.#producers.get(producer);
     // As in Kafka, transactions require idempotence.
@@ -137,7 +137,7 @@ export class PartitionLeader {
   }
 
   /** Appends a marker once, and confirms it only when it is committed. The coordinator retries until then. */
-  onMark(coordinator: string, { partition, transaction, commits }: Mark): void {
+  onMark(coordinator: string, { partition, transaction, commits }: Messages['mark']): void {
     const end = this.#transactions.endOf(transaction);
     if (end === undefined) {
       const sequence = (this.#producers.get(transaction)?.sequence ?? -1) + 1;
@@ -165,7 +165,7 @@ export class PartitionLeader {
     return this.#transactions.isVisible(record);
   }
 
-  onConsume(broker: string, { client, id, partition, offsets }: Consume): void {
+  onConsume(broker: string, { client, id, partition, offsets }: Messages['consume']): void {
     const end = this.#readableEnd;
     const msgs: { [key: string]: Polled[string] } = {};
     for (const key in offsets) {
@@ -179,7 +179,7 @@ export class PartitionLeader {
     this.#context.out.send(broker, { type: 'consume-reply', client, id, partition, msgs });
   }
 
-  onProcess(broker: string, { id, partition, offset }: Process): void {
+  onProcess(broker: string, { id, partition, offset }: Messages['process']): void {
     const end = this.#readableEnd;
     const records: (readonly [number, string, Record['value']])[] = [];
     let next = offset;

@@ -3,11 +3,11 @@
  * 2004).
  */
 import { describe, expect, test } from 'vitest';
-import type { Assign, Completed } from './messages.ts';
+import type { Messages } from './messages.ts';
 import { Cluster } from './testing/cluster.ts';
 
 const assigned = (cluster: Cluster) =>
-  cluster.inFlight('assign').map(({ dest, body }) => ({ worker: dest, ...(body as Assign) }));
+  cluster.inFlight('assign').map(({ dest, body }) => ({ worker: dest, ...(body as Messages['assign']) }));
 
 /** Runs a job until its reduce tasks are assigned. Returns the worker that holds the map output. */
 function mapped(cluster: Cluster): string {
@@ -45,7 +45,7 @@ describe('worker failure (§3.3)', () => {
     const cluster = new Cluster({
       onEffect(_, effect) {
         if (effect.type !== 'send' || effect.body.type !== 'assign') return;
-        const { stage, task } = effect.body as Assign;
+        const { stage, task } = effect.body as Messages['assign'];
         begun.add(`task ${task} of stage ${stage}`);
       },
     });
@@ -61,7 +61,7 @@ describe('worker failure (§3.3)', () => {
       cluster.start(worker);
     }
     cluster.elapse(10);
-    const { task } = first!.body as Completed;
+    const { task } = first!.body as Messages['completed'];
     expect([...begun].sort()).toEqual(['task 0 of stage 0', `task ${1 - task} of stage 1`]);
     expect(cluster.result()).toBe('a=2 b=1');
   });
@@ -122,7 +122,7 @@ test('"within a given partition, the intermediate key/value pairs are processed 
   cluster.work();
   cluster.settle();
   cluster.work();
-  const [{ body }] = cluster.inFlight('completed') as [{ body: Completed }];
+  const [{ body }] = cluster.inFlight('completed') as [{ body: Messages['completed'] }];
   expect(body.output?.map(([word]) => word)).toEqual(['a', 'b', 'c', 'd']);
 });
 

@@ -13,17 +13,7 @@ import type { Scalar } from '../../shared/machines/requests.ts';
 import type { Origin } from '../../shared/outstanding-requests.ts';
 import type { MapReduceConfig } from './config.ts';
 import { functionByName, type Pair, type Split } from './functions.ts';
-import type {
-  Ask,
-  Assign,
-  Committed,
-  Completed,
-  Location,
-  LogEntry,
-  MapReduceBody,
-  Submitted,
-  Unfetched,
-} from './messages.ts';
+import type { Committed, Location, LogEntry, MapReduceBody, Messages, Submitted } from './messages.ts';
 
 export const logName = 'jobs';
 
@@ -33,7 +23,7 @@ export const attemptsPerIncarnation = 1e9;
 /** An attempt in progress. */
 interface Attempt {
   readonly worker: string;
-  readonly assign: Assign;
+  readonly assign: Messages['assign'];
   ticks: number;
 }
 
@@ -152,7 +142,7 @@ export class Master {
 
   // Clients.
 
-  onAsk(src: string, { origin, request }: Ask): void {
+  onAsk(src: string, { origin, request }: Messages['ask']): void {
     const reply = request.type === 'submit' ? this.#submit(origin, request) : this.#resultOf(request.key as Scalar);
     this.#out.send(src, { type: 'answer', origin, reply });
   }
@@ -212,7 +202,7 @@ export class Master {
     const { attempts } = stages[stage]!.tasks[number]!;
     const worker = this.#pickWorker(attempts);
     if (worker === undefined) return false;
-    const assign: Assign = {
+    const assign: Messages['assign'] = {
       type: 'assign',
       attempt: ++this.#lastAttempt,
       job: submitted.job,
@@ -238,7 +228,7 @@ export class Master {
     return undefined;
   }
 
-  onCompleted(src: string, completed: Completed): void {
+  onCompleted(src: string, completed: Messages['completed']): void {
     const { attempt, job: name, stage: index, task: number, output } = completed;
     if (output !== null) {
       this.#onOutput(name, number, attempt, output);
@@ -280,7 +270,7 @@ export class Master {
 
   // Failures.
 
-  onUnfetched({ attempt, job: name, stage, task, source }: Unfetched): void {
+  onUnfetched({ attempt, job: name, stage, task, source }: Messages['unfetched']): void {
     const job = this.#running.get(name);
     if (job === undefined || this.#config.bug === 'keeps-lost-output') return;
     for (const each of job.stages[stage - 1]?.tasks ?? []) {

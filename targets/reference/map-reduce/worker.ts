@@ -8,11 +8,11 @@ import type { Outbox } from '../../../node-contract/outbox.ts';
 import { getOrInsert } from '../../shared/maps.ts';
 import type { MapReduceConfig } from './config.ts';
 import { functionByName, type Pair, partitionOf, reducePairs } from './functions.ts';
-import type { Assign, Ended, Fetch, Gone, Location, MapReduceBody, Part } from './messages.ts';
+import type { Location, MapReduceBody, Messages } from './messages.ts';
 
 /** An attempt in progress. */
 interface Attempt {
-  readonly task: Assign;
+  readonly task: Messages['assign'];
   readonly master: string;
   /** The fetched parts of each source attempt's output. Missing parts are undefined. */
   readonly inputs: Map<number, (readonly Pair[] | undefined)[]>;
@@ -22,7 +22,7 @@ interface Attempt {
 }
 
 interface Output {
-  readonly task: Assign;
+  readonly task: Messages['assign'];
   readonly partitions: readonly (readonly Pair[])[];
 }
 
@@ -39,7 +39,7 @@ export class Worker {
     this.#out = out;
   }
 
-  onAssign(src: string, task: Assign): void {
+  onAssign(src: string, task: Messages['assign']): void {
     const { attempt: number } = task;
     const output = this.#outputs.get(number);
     if (output !== undefined) {
@@ -74,7 +74,7 @@ export class Worker {
     return this.#config.bug === 'ends-at-last-part' ? parts.at(-1) !== undefined : !parts.includes(undefined);
   }
 
-  onFetch(src: string, { attempt, partition, reader }: Fetch): void {
+  onFetch(src: string, { attempt, partition, reader }: Messages['fetch']): void {
     const output = this.#outputs.get(attempt);
     if (output === undefined && this.#config.bug !== 'lost-is-empty') {
       this.#out.send(src, { type: 'gone', attempt, reader });
@@ -89,7 +89,7 @@ export class Worker {
     }
   }
 
-  onPart({ attempt: source, reader, part, parts, pairs }: Part): void {
+  onPart({ attempt: source, reader, part, parts, pairs }: Messages['part']): void {
     const attempt = this.#attempts.get(reader);
     if (attempt === undefined || attempt.isReady) return;
     const input = getOrInsert(attempt.inputs, source, () => Array.from({ length: parts }, () => undefined));
@@ -97,7 +97,7 @@ export class Worker {
     if (attempt.task.sources.every((each) => this.#isFetched(attempt, each))) this.#begin(attempt);
   }
 
-  onGone({ attempt: source, reader }: Gone): void {
+  onGone({ attempt: source, reader }: Messages['gone']): void {
     const attempt = this.#attempts.get(reader);
     const lost = attempt?.task.sources.find((each) => each.attempt === source);
     if (attempt !== undefined && lost !== undefined && !attempt.isReady) this.#reportLostInput(attempt, lost);
@@ -132,7 +132,7 @@ export class Worker {
   }
 
   /** Discards the attempts and output of a job that has ended. */
-  onEnded({ job }: Ended): void {
+  onEnded({ job }: Messages['ended']): void {
     for (const tasks of [this.#attempts, this.#outputs]) {
       for (const [number, { task }] of tasks) if (task.job === job) tasks.delete(number);
     }

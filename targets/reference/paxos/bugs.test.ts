@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { testBugScenarios } from '../../shared/machines/testing/bug-scenarios.ts';
 import type { Command } from '../../shared/replicated-log/sessions.ts';
 import { bugs } from './bugs.ts';
-import type { Accept, PaxosBody, PValue } from './messages.ts';
+import type { Messages, PaxosBody, PValue } from './messages.ts';
 import { Cluster } from './testing/cluster.ts';
 
 const command = (id: number): Command => ({
@@ -24,7 +24,7 @@ function receive(cluster: Cluster, src: string, dest: string, body: PaxosBody): 
 function accept(cluster: Cluster, src: string, dest: string, pvalues: readonly PValue[], chosen = 0): void {
   const { ballot, slot: first } = pvalues[0] as PValue;
   const last = first + pvalues.length - 1;
-  const message: Accept = { type: 'accept', ballot, first, pvalues, chosen, last, round: 1 };
+  const message: Messages['accept'] = { type: 'accept', ballot, first, pvalues, chosen, last, round: 1 };
   receive(cluster, src, dest, message);
   while (cluster.sync(dest));
 }

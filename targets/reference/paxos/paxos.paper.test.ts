@@ -7,7 +7,7 @@ import type { Message } from '../../../node-contract/message.ts';
 import { registerMachine } from '../../shared/machines/register.ts';
 import { type Command, Sessions } from '../../shared/replicated-log/sessions.ts';
 import { ballotAbove } from './ballot.ts';
-import type { Accept, Accepted, PaxosBody, Preempted, Prepare, PromiseReply, PValue } from './messages.ts';
+import type { Messages, PaxosBody, PValue } from './messages.ts';
 import { Cluster } from './testing/cluster.ts';
 
 const write = (key: string, value: number) => ({ type: 'write', key, value }) as const;
@@ -23,7 +23,7 @@ const command = (id: number): Command => ({
 
 const proposal = (ballot: number, slot: number, id: number): PValue => ({ ballot, slot, command: command(id) });
 
-const accept = (ballot: number, first: number, pvalues: readonly PValue[], chosen = 0): Accept => ({
+const accept = (ballot: number, first: number, pvalues: readonly PValue[], chosen = 0): Messages['accept'] => ({
   type: 'accept',
   ballot,
   first,
@@ -84,7 +84,7 @@ describe('Paxos Made Simple, §2.2: phase 1', () => {
     cluster.sync('n2');
     const ballot = cluster.ballot(1, 'n2');
     expect(cluster.state('n2')).toMatchObject({ role: 'proposer', promised: ballot });
-    expect(sent<Prepare>(cluster, 'prepare').map(({ dest, body }) => [dest, body.ballot])).toEqual(
+    expect(sent<Messages['prepare']>(cluster, 'prepare').map(({ dest, body }) => [dest, body.ballot])).toEqual(
       ['n1', 'n3', 'n4', 'n5'].map((id) => [id, ballot]),
     );
   });
@@ -95,14 +95,14 @@ describe('Paxos Made Simple, §2.2: phase 1', () => {
     receive(cluster, 'n2', 'n1', accept(lower, 1, [proposal(lower, 1, 7)]));
     cluster.sync('n1');
     cluster.fire('n1', 'leader');
-    const reply = replyTo<PromiseReply>(cluster, 'n3', 'n1', { type: 'prepare', ballot: higher, from: 1 });
+    const reply = replyTo<Messages['promise']>(cluster, 'n3', 'n1', { type: 'prepare', ballot: higher, from: 1 });
     expect(reply).toEqual({
       type: 'promise',
       ballot: higher,
       accepted: [proposal(lower, 1, 7)],
       snapshot: null,
     });
-    const refused = replyTo<Preempted>(cluster, 'n2', 'n1', accept(lower, 2, [proposal(lower, 2, 8)]));
+    const refused = replyTo<Messages['preempted']>(cluster, 'n2', 'n1', accept(lower, 2, [proposal(lower, 2, 8)]));
     expect(refused).toEqual({ type: 'preempted', ballot: higher });
     expect(accepted(cluster, 'n1')).toEqual([[1, 7, lower]]);
   });
@@ -113,17 +113,17 @@ describe('Paxos Made Simple, §2.2: phase 1', () => {
     const pvalues = [1, 2, 3].map((slot) => proposal(ballot, slot, slot));
     receive(cluster, 'n2', 'n1', accept(ballot, 1, pvalues));
     cluster.fire('n1', 'leader');
-    const prepare: Prepare = { type: 'prepare', ballot: cluster.ballot(1, 'n3'), from: 3 };
-    expect(replyTo<PromiseReply>(cluster, 'n3', 'n1', prepare).accepted).toEqual([pvalues[2]]);
+    const prepare: Messages['prepare'] = { type: 'prepare', ballot: cluster.ballot(1, 'n3'), from: 3 };
+    expect(replyTo<Messages['promise']>(cluster, 'n3', 'n1', prepare).accepted).toEqual([pvalues[2]]);
   });
 
   test('a duplicate prepare is answered again, and a lower one is preempted', () => {
     const cluster = leaderlessCluster();
     const ballot = cluster.ballot(2, 'n2');
-    const prepare: Prepare = { type: 'prepare', ballot, from: 1 };
+    const prepare: Messages['prepare'] = { type: 'prepare', ballot, from: 1 };
     expect(replyTo(cluster, 'n2', 'n1', prepare)).toMatchObject({ type: 'promise', ballot });
     expect(replyTo(cluster, 'n2', 'n1', prepare)).toMatchObject({ type: 'promise', ballot });
-    const late: Prepare = { type: 'prepare', ballot: cluster.ballot(1, 'n3'), from: 1 };
+    const late: Messages['prepare'] = { type: 'prepare', ballot: cluster.ballot(1, 'n3'), from: 1 };
     expect(replyTo(cluster, 'n3', 'n1', late)).toEqual({ type: 'preempted', ballot });
   });
 });
@@ -172,11 +172,11 @@ describe('Paxos Made Simple, §2.2: phase 2', () => {
   test('"If an acceptor receives an accept request for a proposal numbered n, it accepts the proposal unless it has already responded to a prepare request having a number greater than n."', () => {
     const cluster = leaderlessCluster();
     const [low, high] = [cluster.ballot(1, 'n2'), cluster.ballot(1, 'n3')];
-    const reply = replyTo<Accepted>(cluster, 'n2', 'n1', accept(low, 1, [proposal(low, 1, 1)]));
+    const reply = replyTo<Messages['accepted']>(cluster, 'n2', 'n1', accept(low, 1, [proposal(low, 1, 1)]));
     expect(reply).toMatchObject({ type: 'accepted', ballot: low, first: 1, last: 1 });
     // Accepting a ballot also promises it, so P1a applies to accept requests too.
-    replyTo<Accepted>(cluster, 'n3', 'n1', accept(high, 1, [proposal(high, 1, 2)]));
-    const refused = replyTo<Preempted>(cluster, 'n2', 'n1', accept(low, 2, [proposal(low, 2, 3)]));
+    replyTo<Messages['accepted']>(cluster, 'n3', 'n1', accept(high, 1, [proposal(high, 1, 2)]));
+    const refused = replyTo<Messages['preempted']>(cluster, 'n2', 'n1', accept(low, 2, [proposal(low, 2, 3)]));
     expect(refused).toEqual({ type: 'preempted', ballot: high });
     expect(accepted(cluster, 'n1')).toEqual([[1, 2, high]]);
   });
@@ -241,7 +241,7 @@ describe('Paxos Made Simple, §2.3: learning', () => {
     const cluster = leaderlessCluster();
     const [low, high] = [cluster.ballot(1, 'n2'), cluster.ballot(1, 'n3')];
     receive(cluster, 'n2', 'n1', accept(low, 1, [proposal(low, 1, 1)]));
-    const reply = replyTo<Accepted>(cluster, 'n3', 'n1', { ...accept(high, 2, [], 1), last: 1 });
+    const reply = replyTo<Messages['accepted']>(cluster, 'n3', 'n1', { ...accept(high, 2, [], 1), last: 1 });
     expect(cluster.state('n1').chosen).toBe(0);
     expect(reply).toMatchObject({ through: 0, lacks: true });
     receive(cluster, 'n3', 'n1', accept(high, 1, [proposal(high, 1, 2)], 1));
@@ -254,13 +254,13 @@ describe('Paxos Made Simple, §2.4: progress', () => {
   test('"To guarantee progress, a distinguished proposer must be selected as the only one to try issuing proposals."', () => {
     const cluster = new Cluster();
     cluster.elect('n1');
-    const prepare: Prepare = { type: 'prepare', ballot: cluster.ballot(9, 'n3'), from: 1 };
+    const prepare: Messages['prepare'] = { type: 'prepare', ballot: cluster.ballot(9, 'n3'), from: 1 };
     receive(cluster, 'n3', 'n2', prepare);
     receive(cluster, 'n3', 'n1', prepare);
     expect(sent(cluster, 'promise')).toEqual([]);
     expect(cluster.coveragePoints.get('prepare-ignored')).toBe(2);
     // The current leader may always raise its ballot. After that, the node no longer has a leader to protect.
-    const own: Prepare = { type: 'prepare', ballot: cluster.ballot(2, 'n1'), from: 1 };
+    const own: Messages['prepare'] = { type: 'prepare', ballot: cluster.ballot(2, 'n1'), from: 1 };
     expect(replyTo(cluster, 'n1', 'n2', own).type).toBe('promise');
     expect(replyTo(cluster, 'n3', 'n2', prepare).type).toBe('promise');
   });
@@ -271,7 +271,7 @@ describe('Paxos Made Simple, §2.4: progress', () => {
     cluster.sync('n1');
     cluster.network.length = 0;
     cluster.fire('n1', 'leader');
-    expect(sent<Prepare>(cluster, 'prepare').map(({ body }) => body.ballot)).toEqual([
+    expect(sent<Messages['prepare']>(cluster, 'prepare').map(({ body }) => body.ballot)).toEqual([
       cluster.ballot(1, 'n1'),
       cluster.ballot(1, 'n1'),
     ]);
@@ -401,7 +401,7 @@ describe('Paxos Made Simple, §2.5: the implementation', () => {
     expect(sent(cluster, 'prepare', 'n1')).not.toEqual([]);
     expect(cluster.network).toEqual([]);
     cluster.sync('n1');
-    const [first] = sent<Prepare>(cluster, 'prepare', 'n1');
+    const [first] = sent<Messages['prepare']>(cluster, 'prepare', 'n1');
     cluster.crash('n1');
     cluster.start('n1');
     cluster.timeout('n1');
@@ -451,7 +451,7 @@ describe('Paxos Made Simple, §3: a state machine', () => {
     cluster.request('c1', 'n1', write('x', 141));
     cluster.settle(['n2', 'n3']);
     const second = cluster.request('c2', 'n1', write('x', 142));
-    const lost = sent<Accept>(cluster, 'accept', 'n1');
+    const lost = sent<Messages['accept']>(cluster, 'accept', 'n1');
     expect(lost.map(({ body }) => body.pvalues.map(({ slot }) => slot))).toEqual([[2], [2]]);
     cluster.sync('n1');
     const position = cluster.network.findIndex(({ dest }) => dest === 'n2');

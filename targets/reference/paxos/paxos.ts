@@ -24,18 +24,7 @@ import type { Command } from '../../shared/replicated-log/sessions.ts';
 import { Acceptances } from './acceptances.ts';
 import { ballotAbove, formatBallot } from './ballot.ts';
 import type { PaxosConfig } from './config.ts';
-import type {
-  Accept,
-  Accepted,
-  Catchup,
-  PaxosBody,
-  PaxosMessage,
-  Preempted,
-  Prepare,
-  PromiseReply,
-  PValue,
-  Snapshot,
-} from './messages.ts';
+import type { Messages, PaxosBody, PaxosMessage, PValue, Snapshot } from './messages.ts';
 
 /** A proposer is in phase 1. A leader has completed phase 1 and runs phase 2 for each new slot. */
 export type Role = 'follower' | 'proposer' | 'leader';
@@ -125,7 +114,7 @@ export class Paxos implements PaxosDescription {
   #queue: Command[] = [];
   #isAwaitingSync = false;
   /** The latest Accept built in this step, reused for followers at the same position. */
-  #lastAccept: Accept | null = null;
+  #lastAccept: Messages['accept'] | null = null;
 
   constructor({ id, nodeIds, config }: Boot<PaxosConfig>, out = new Outbox<PaxosBody>()) {
     const size = nodeIds.length;
@@ -312,7 +301,7 @@ export class Paxos implements PaxosDescription {
   }
 
   /** PMMC §3: backs off for a random time, so that two proposers do not preempt each other forever. */
-  #onPreempted({ ballot }: Preempted): void {
+  #onPreempted({ ballot }: Messages['preempted']): void {
     this.#highestSeen = Math.max(this.#highestSeen, ballot);
     if (this.role === 'follower' || ballot <= this.#ballot) return;
     this.#out.cover('preempted');
@@ -346,13 +335,13 @@ export class Paxos implements PaxosDescription {
   }
 
   #sendPrepare(): void {
-    const prepare: Prepare = { type: 'prepare', ballot: this.#ballot, from: this.chosen + 1 };
+    const prepare: Messages['prepare'] = { type: 'prepare', ballot: this.#ballot, from: this.chosen + 1 };
     for (const id of this.#nodeIds) if (id !== this.#id) this.#out.send(id, prepare);
     this.#leaderTimeout.restart();
   }
 
   /** Phase 1b. A ballot equal to the current promise is a retry by the same proposer, and is answered again. */
-  #onPrepare(src: string, { ballot, from }: Prepare): void {
+  #onPrepare(src: string, { ballot, from }: Messages['prepare']): void {
     const hasActiveLeader = this.role === 'leader' || (this.#leaderTimeout.hasActiveLeader && src !== this.leader);
     if (this.#config.leaderStickiness && ballot > this.promised && hasActiveLeader) {
       this.#out.cover('prepare-ignored');
@@ -372,7 +361,7 @@ export class Paxos implements PaxosDescription {
     this.#out.send(src, { type: 'promise', ballot, accepted: this.#accepted.from(from), snapshot });
   }
 
-  #onPromise(from: number, { ballot, accepted, snapshot }: PromiseReply): void {
+  #onPromise(from: number, { ballot, accepted, snapshot }: Messages['promise']): void {
     if (this.role !== 'proposer' || ballot !== this.#ballot) return;
     this.promises[from] = 1;
     if (snapshot !== null && snapshot.slot > this.chosen) this.#installSnapshot(snapshot);
@@ -525,7 +514,7 @@ export class Paxos implements PaxosDescription {
     });
   }
 
-  #onAccepted(from: number, { ballot, first, last, through, lacks, round }: Accepted): void {
+  #onAccepted(from: number, { ballot, first, last, through, lacks, round }: Messages['accepted']): void {
     if (this.role !== 'leader' || ballot !== this.#ballot) return;
     for (let slot = this.chosen + 1; slot <= through; slot++) this.#countAcceptance(slot, from);
     for (let slot = Math.max(first, through + 1); slot <= last; slot++) this.#countAcceptance(slot, from);
@@ -574,7 +563,7 @@ export class Paxos implements PaxosDescription {
 
   // Phase 2: acceptor.
 
-  #onAccept(src: string, message: Accept): void {
+  #onAccept(src: string, message: Messages['accept']): void {
     const { ballot, first, pvalues, round } = message;
     if (ballot < this.promised && this.#config.bug !== 'accepts-below-promise') {
       this.#out.send(src, { type: 'preempted', ballot: this.promised });
@@ -651,7 +640,7 @@ export class Paxos implements PaxosDescription {
     this.#out.writeLazily({ type: 'compact', log: journalName, before });
   }
 
-  #onCatchup(src: string, { ballot, snapshot, round }: Catchup): void {
+  #onCatchup(src: string, { ballot, snapshot, round }: Messages['catch-up']): void {
     if (ballot < this.promised) {
       this.#out.send(src, { type: 'preempted', ballot: this.promised });
       return;

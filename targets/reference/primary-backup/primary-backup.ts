@@ -24,17 +24,7 @@ import { Leadership } from '../../shared/replicated-log/leadership.ts';
 import { clientsTimer, LogClients } from '../../shared/replicated-log/log-clients.ts';
 import type { LogDescription } from '../../shared/replicated-log/log-invariants.ts';
 import type { PrimaryBackupConfig } from './config.ts';
-import type {
-  LogDurable,
-  PrepareView,
-  PrimaryBackupBody,
-  PrimaryBackupMessage,
-  Snapshot,
-  TransferState,
-  Update,
-  UpdateReply,
-  View,
-} from './messages.ts';
+import type { Messages, PrimaryBackupBody, PrimaryBackupMessage, Snapshot, View } from './messages.ts';
 import { type Replica, ViewService } from './view-service.ts';
 
 export type Role = 'primary' | 'backup' | 'candidate';
@@ -222,7 +212,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
   }
 
   /** Only an eligible candidate resets our timeout. Otherwise ineligible candidates could starve an eligible one. */
-  #onPrepareView(src: string, request: PrepareView): void {
+  #onPrepareView(src: string, request: Messages['prepare-view']): void {
     const isPromised = this.#views.onPrepare(src, request);
     if (isPromised && src !== this.#primary && this.#mayTakeOver(src, this.view)) this.#primaryTimeout.restart();
   }
@@ -239,7 +229,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
   }
 
   /** Refuses candidates while the primary is active. If any node may take over, also refuses those with older logs. */
-  allowsProposer(node: string, { lastIndex, lastTerm }: PrepareView): boolean {
+  allowsProposer(node: string, { lastIndex, lastTerm }: Messages['prepare-view']): boolean {
     if (this.role === 'primary' || (this.#primaryTimeout.hasActiveLeader && node !== this.#primary)) return false;
     if (this.isSynchronous || node === this.#primary) return true;
     const { lastIndex: ownIndex, lastTerm: ownTerm } = this.#log;
@@ -386,7 +376,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
   #append(entry: LogEntry): void {
     const entries = [entry];
     this.#log.append(entries);
-    const durable: LogDurable = { type: 'log-durable', term: this.term, index: this.#log.lastIndex };
+    const durable: Messages['log-durable'] = { type: 'log-durable', term: this.term, index: this.#log.lastIndex };
     // Send before writing, so that replication runs in parallel with the primary's own sync.
     this.#sendToOthers();
     if (this.#config.bug === 'ack-before-sync') this.#out.send(this.#id, durable);
@@ -394,7 +384,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     if (this.#config.bug !== 'ack-before-sync') this.#out.send(this.#id, durable);
   }
 
-  #onLogDurable({ term, index }: LogDurable): void {
+  #onLogDurable({ term, index }: Messages['log-durable']): void {
     if (this.role !== 'primary' || term !== this.term) return;
     this.#matchIndex[this.#self] = index;
     this.#advanceCommitIndex();
@@ -435,7 +425,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     });
   }
 
-  #onUpdateReply(from: number, reply: UpdateReply): void {
+  #onUpdateReply(from: number, reply: Messages['update-reply']): void {
     if (this.role !== 'primary' || reply.term !== this.term) return;
     this.#responded[from] = 1;
     this.#silent[from] = 0;
@@ -456,7 +446,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     if (hasCaughtUp || this.#isViewUncertain) this.#proposeView();
   }
 
-  #backUp(from: number, { prevIndex, index, conflictTerm }: UpdateReply): void {
+  #backUp(from: number, { prevIndex, index, conflictTerm }: Messages['update-reply']): void {
     // Ignore a stale rejection: the replica has since advanced, or we have already backed up further.
     if (prevIndex < (this.#matchIndex[from] as number) || prevIndex >= (this.#nextIndex[from] as number)) return;
     this.#out.cover('backed-up');
@@ -516,7 +506,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     return true;
   }
 
-  #onUpdate(src: string, message: Update): void {
+  #onUpdate(src: string, message: Messages['update']): void {
     const { term, prevIndex, prevTerm, entries, commitIndex, round } = message;
     if (!this.#onPrimaryContact(src, term)) return;
     const lastNew = prevIndex + entries.length;
@@ -526,7 +516,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
       this.#out.send(src, { ...reply, success: false, index: this.#lastPossibleMatch(prevIndex), conflictTerm });
       return;
     }
-    const success: UpdateReply = { ...reply, success: true, index: lastNew };
+    const success: Messages['update-reply'] = { ...reply, success: true, index: lastNew };
     if (this.#config.bug === 'ack-before-sync') this.#out.send(src, success);
     if (!this.#appendNewEntries(prevIndex, entries)) {
       this.#out.send(src, { ...reply, success: false, index: -1 });
@@ -638,7 +628,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     this.#out.writeLazily({ type: 'compact', log: logName, before: this.#log.firstIndex });
   }
 
-  #onTransferState(src: string, { term, snapshot, round }: TransferState): void {
+  #onTransferState(src: string, { term, snapshot, round }: Messages['transfer-state']): void {
     if (!this.#onPrimaryContact(src, term)) return;
     const { index } = snapshot;
     // A member of the view must keep the entries after the snapshot, because it may become the next primary.

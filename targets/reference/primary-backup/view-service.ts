@@ -9,23 +9,14 @@
 import type { Json } from '../../../node-contract/message.ts';
 import type { Outbox } from '../../../node-contract/outbox.ts';
 import { countOf, majorityOf } from '../../shared/quorum.ts';
-import type {
-  AcceptView,
-  PrepareView,
-  PrimaryBackupBody,
-  PromiseView,
-  Registration,
-  View,
-  ViewAccepted,
-  ViewRefused,
-} from './messages.ts';
+import type { Messages, PrimaryBackupBody, Registration, View } from './messages.ts';
 
 const registrationKey = 'view-service';
 
 /** The view service's callbacks into its node. */
 export interface Replica {
   /** Whether this node allows `node` to propose the next view. */
-  allowsProposer(node: string, request: PrepareView): boolean;
+  allowsProposer(node: string, request: Messages['prepare-view']): boolean;
   /** Returns the view to propose after `last`, or undefined if this node has none or may not be the primary. */
   nextView(number: number, last: View): View | undefined;
   /** Called when a view that this node proposed is decided. */
@@ -51,7 +42,7 @@ export class ViewService {
   #highest = 0;
   #phase: 0 | 1 | 2 = 0;
   /** The current phase's request, kept for retransmission. */
-  #request: PrepareView | AcceptView | undefined;
+  #request: Messages['prepare-view'] | Messages['accept-view'] | undefined;
   readonly #responded: Uint8Array;
   /** The latest view reported in phase 1. */
   #last: View;
@@ -122,17 +113,17 @@ export class ViewService {
     this.#out.send(this.#id, { type: 'promise-view', number, view });
   }
 
-  onPromise(src: string, { number, view }: PromiseView): void {
+  onPromise(src: string, { number, view }: Messages['promise-view']): void {
     if (this.#phase !== 1 || number !== this.#promised) return;
     if (view.number > this.#last.number) this.#last = view;
     this.#recordResponse(src);
   }
 
-  onAccepted(src: string, { number }: ViewAccepted): void {
+  onAccepted(src: string, { number }: Messages['view-accepted']): void {
     if (this.#phase === 2 && number === this.view.number) this.#recordResponse(src);
   }
 
-  onRefused({ promised }: ViewRefused): void {
+  onRefused({ promised }: Messages['view-refused']): void {
     this.#highest = Math.max(this.#highest, promised);
     if (promised >= this.#promised) this.abandon();
   }
@@ -160,7 +151,7 @@ export class ViewService {
     this.#out.send(this.#id, { type: 'view-accepted', number: view.number });
   }
 
-  #broadcast(request: PrepareView | AcceptView): void {
+  #broadcast(request: Messages['prepare-view'] | Messages['accept-view']): void {
     this.#request = request;
     this.#responded.fill(0);
     this.resend();
@@ -183,7 +174,7 @@ export class ViewService {
   }
 
   /** Handles phase 1 and returns whether the promise was granted. */
-  onPrepare(src: string, request: PrepareView): boolean {
+  onPrepare(src: string, request: Messages['prepare-view']): boolean {
     const { number } = request;
     if (!this.#replica.allowsProposer(src, request)) return false;
     if (number < this.#promised || (number === this.#promised && src !== this.#promisedTo)) {
@@ -196,7 +187,7 @@ export class ViewService {
     return true;
   }
 
-  onAccept(src: string, { view }: AcceptView): void {
+  onAccept(src: string, { view }: Messages['accept-view']): void {
     if (view.number < this.#promised) {
       this.#refuse(src);
       return;

@@ -1,6 +1,6 @@
 /** Tests the rules of Paxos, quoted by section from Lamport's "Paxos Made Simple" (2001). */
 import { describe, expect, test } from 'vitest';
-import type { Accept, Decided, Prepare, PromiseReply, Proposal } from './messages.ts';
+import type { Messages, Proposal } from './messages.ts';
 import { Cluster } from './testing/cluster.ts';
 
 const proposal = (ballot: number, value: number): Proposal => ({ ballot, value });
@@ -90,15 +90,15 @@ describe('§2.2, phase 1', () => {
     cluster.propose('n1', 7);
     expect(cluster.network).toEqual([]);
     cluster.sync('n1');
-    const request: Prepare = { type: 'prepare', instance: 'x', ballot: 3 };
+    const request: Messages['prepare'] = { type: 'prepare', instance: 'x', ballot: 3 };
     expect(cluster.network.filter(({ dest }) => dest !== 'n1').map(({ body }) => body)).toEqual([request, request]);
   });
 
   test('a promise includes the highest-numbered accepted proposal, if any', () => {
     const cluster = acceptor();
-    const response = (ballot: number): PromiseReply | undefined => {
+    const response = (ballot: number): Messages['promise'] | undefined => {
       prepare(cluster, 'n2', ballot);
-      return cluster.lastFrom<PromiseReply>('n1', 'n2');
+      return cluster.lastFrom<Messages['promise']>('n1', 'n2');
     };
     expect(response(4)).toEqual({ type: 'promise', instance: 'x', ballot: 4, accepted: null });
     accept(cluster, 'n2', 4, 8);
@@ -274,7 +274,7 @@ describe('§2.3', () => {
     cluster.propose('n1', 7);
     cluster.settle();
     expect(cluster.nodeIds.map((id) => cluster.instance(id).decided)).toEqual([1, 2, 3].map(() => proposal(3, 7)));
-    const told: Decided = { type: 'decided', instance: 'x', ballot: 8, value: 9 };
+    const told: Messages['decided'] = { type: 'decided', instance: 'x', ballot: 8, value: 9 };
     const msgId = cluster.learn('n2', 'y');
     cluster.inject('n3', 'n2', { ...told, instance: 'y' });
     expect(cluster.replyValue('n2', msgId)).toBe(9);
@@ -377,7 +377,7 @@ describe('lost and duplicated messages', () => {
     cluster.inject('n4', 'n1', { type: 'accepted', ballot });
     cluster.network.length = 0;
     cluster.timeout('n1');
-    expect(cluster.network.map(({ dest, body }) => [dest, body.type, (body as Accept).ballot])).toEqual([
+    expect(cluster.network.map(({ dest, body }) => [dest, body.type, (body as Messages['accept']).ballot])).toEqual([
       ['n2', 'accept', ballot],
       ['n3', 'accept', ballot],
       ['n5', 'accept', ballot],

@@ -20,18 +20,7 @@ import { countOf, majorityOf } from '../../shared/quorum.ts';
 import { ballotAbove, formatBallot } from '../paxos/ballot.ts';
 import type { SingleDecreeConfig } from './config.ts';
 import { Instance, type InstanceDescription } from './instance.ts';
-import type {
-  Accept,
-  Accepted,
-  AcceptorRecord,
-  Decided,
-  Preempted,
-  Prepare,
-  PromiseReply,
-  Proposal,
-  SingleDecreeBody,
-  SingleDecreeMessage,
-} from './messages.ts';
+import type { AcceptorRecord, Messages, Proposal, SingleDecreeBody, SingleDecreeMessage } from './messages.ts';
 
 /** A node's observable state. */
 export interface SingleDecreeDescription extends Description {
@@ -207,7 +196,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   }
 
   /** Phase 1b. A ballot equal to the current promise is a retry or a duplicate, and is answered again. */
-  #onPrepare(src: string, instance: Instance, { ballot }: Prepare): void {
+  #onPrepare(src: string, instance: Instance, { ballot }: Messages['prepare']): void {
     if (ballot < instance.promised) {
       this.#refuse(src, instance);
       return;
@@ -228,7 +217,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
     this.#send(src, { type: 'preempted', instance: key, ballot: promised });
   }
 
-  #onPromise(from: number, instance: Instance, { ballot, accepted }: PromiseReply): void {
+  #onPromise(from: number, instance: Instance, { ballot, accepted }: Messages['promise']): void {
     if (instance.phase !== 'prepare' || ballot !== instance.ballot) return;
     instance.promises[from] = 1;
     if (accepted !== null) this.#recordReported(instance, accepted);
@@ -294,7 +283,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   }
 
   /** Phase 2b. P1a: accepts unless it has responded to a prepare request with a greater number. */
-  #onAccept(src: string, instance: Instance, { ballot, value }: Accept): void {
+  #onAccept(src: string, instance: Instance, { ballot, value }: Messages['accept']): void {
     const isBelow = ballot < instance.promised;
     if (isBelow && this.#config.bug !== 'accepts-below-promise') {
       this.#refuse(src, instance);
@@ -314,7 +303,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   // Learning (§2.3).
 
   /** A learner must find out that a proposal has been accepted by a majority of acceptors. */
-  #onAccepted(from: number, instance: Instance, { ballot }: Accepted): void {
+  #onAccepted(from: number, instance: Instance, { ballot }: Messages['accepted']): void {
     if (instance.phase !== 'accept' || ballot !== instance.ballot) return;
     instance.acceptors[from] = 1;
     const needed = this.#config.bug === 'learns-from-one' ? 1 : this.#quorum;
@@ -325,7 +314,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
     this.#decide(instance, proposal as Proposal);
   }
 
-  #onDecided(instance: Instance, { ballot, value }: Decided): void {
+  #onDecided(instance: Instance, { ballot, value }: Messages['decided']): void {
     if (instance.decided === null) this.#decide(instance, { ballot, value });
   }
 
@@ -344,7 +333,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
 
   // Dueling proposers (§2.4).
 
-  #onPreempted(instance: Instance, { ballot }: Preempted): void {
+  #onPreempted(instance: Instance, { ballot }: Messages['preempted']): void {
     instance.highestSeen = Math.max(instance.highestSeen, ballot);
     this.#backOffIfPreempted(instance, ballot);
   }

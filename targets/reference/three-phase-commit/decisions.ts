@@ -9,7 +9,7 @@
 import type { Outbox } from '../../../node-contract/outbox.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
 import type { ThreePhaseConfig } from './config.ts';
-import type { DecisionRecord, MayForget, SequenceNumbers, ThreePhaseBody } from './messages.ts';
+import type { DecisionRecord, Messages, SequenceNumbers, ThreePhaseBody } from './messages.ts';
 
 /** The oldest decisions, which this site has asked permission to forget. */
 interface Batch {
@@ -109,7 +109,7 @@ export class Decisions {
     return { name: `${this.#incarnation}.${++this.#batches}`, txs, upTo: [...highest], agreed: new Set() };
   }
 
-  onMayForget(src: string, { batch, upTo }: MayForget): void {
+  onMayForget(src: string, { batch, upTo }: Messages['may-forget']): void {
     if (!this.#isOpenUpTo(upTo)) this.#out.send(src, { type: 'forgettable', batch });
   }
 

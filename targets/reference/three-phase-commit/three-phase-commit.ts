@@ -28,11 +28,11 @@ import type {
   Checkpoint,
   DecisionRecord,
   LogRecord,
+  Messages,
   StateRecord,
   ThreePhaseBody,
   ThreePhaseMessage,
   Undecided,
-  VoteRequest,
 } from './messages.ts';
 
 /** A site's state in a transaction (see Skeen's diagram of the nonblocking protocol). */
@@ -245,7 +245,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
 
   // Participant.
 
-  #onVoteRequest(src: string, { tx, name, against }: VoteRequest): void {
+  #onVoteRequest(src: string, { tx, name, against }: Messages['vote-request']): void {
     if (this.#open.has(tx)) return;
     if (this.#decisions.get(tx) !== undefined || this.#decisions.isForgotten(tx)) {
       this.#out.send(src, { type: 'vote', tx, vote: 'no' });

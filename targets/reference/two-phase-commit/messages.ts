@@ -1,5 +1,7 @@
 /** Messages and durable records. They are type aliases because an interface is not assignable to `Json`. */
+
 import type { Body, Json } from '../../../node-contract/message.ts';
+import type { MessageTable } from '../../shared/handlers.ts';
 import type { Reply } from '../../shared/machines/machine.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
 import type { Step } from './steps.ts';
@@ -11,47 +13,47 @@ export type Decision = 'commit' | 'abort';
  */
 export type Age = { readonly clock: number; readonly id: string };
 
-/** Asks a participant to acquire locks, execute the steps, and return their results. */
-export type Execute = {
-  readonly type: 'execute';
-  readonly tx: string;
-  readonly age: Age;
-  /** The name by which clients can inspect the transaction. */
-  readonly name: Scalar | null;
-  readonly steps: readonly Step[];
-  /** Whether this read-only part is the whole transaction, so that its locks can be released immediately. */
-  readonly isWhole: boolean;
-};
+export type Messages = MessageTable<{
+  /** Asks a participant to acquire locks, execute the steps, and return their results. */
+  execute: {
+    tx: string;
+    age: Age;
+    /** The name by which clients can inspect the transaction. */
+    name: Scalar | null;
+    steps: readonly Step[];
+    /** Whether this read-only part is the whole transaction, so that its locks can be released immediately. */
+    isWhole: boolean;
+  };
 
-export type Executed = {
-  readonly type: 'executed';
-  readonly tx: string;
-  /** Identifies this execution by incarnation and counter, because a duplicate message can execute the steps again. */
-  readonly execution: string;
-  readonly results: readonly Json[];
-};
+  executed: {
+    tx: string;
+    /** Identifies this execution by incarnation and counter, because a duplicate message can execute the steps again. */
+    execution: string;
+    results: readonly Json[];
+  };
 
-/** Reports that a step failed. `reply` is the error for the client. */
-export type Refused = { readonly type: 'refused'; readonly tx: string; readonly reply: Reply };
+  /** Reports that a step failed. `reply` is the error for the client. */
+  refused: { tx: string; reply: Reply };
 
-/** Reports that an older transaction took the locks. */
-export type Wounded = { readonly type: 'wounded'; readonly tx: string };
+  /** Reports that an older transaction took the locks. */
+  wounded: { tx: string };
 
-/** Requests a vote on one specific execution of the steps. */
-export type Prepare = { readonly type: 'prepare'; readonly tx: string; readonly execution: string };
+  /** Requests a vote on one specific execution of the steps. */
+  prepare: { tx: string; execution: string };
 
-/** `read-only` is a yes from a participant that has no writes and does not need the decision. */
-export type Vote = { readonly type: 'vote'; readonly tx: string; readonly vote: 'yes' | 'no' | 'read-only' };
+  /** `read-only` is a yes from a participant that has no writes and does not need the decision. */
+  vote: { tx: string; vote: 'yes' | 'no' | 'read-only' };
 
-export type Decide = { readonly type: 'decide'; readonly tx: string; readonly decision: Decision };
+  decide: { tx: string; decision: Decision };
 
-/** Confirms that the commit is durable on a participant. Once all have confirmed, the coordinator may forget it. */
-export type Acknowledge = { readonly type: 'acknowledge'; readonly tx: string };
+  /** Confirms that the commit is durable on a participant. Once all have confirmed, the coordinator may forget it. */
+  acknowledge: { tx: string };
 
-/** Asks the coordinator for the decision. */
-export type Inquire = { readonly type: 'inquire'; readonly tx: string };
+  /** Asks the coordinator for the decision. */
+  inquire: { tx: string };
+}>;
 
-export type CommitMessage = Execute | Executed | Refused | Wounded | Prepare | Vote | Decide | Acknowledge | Inquire;
+export type CommitMessage = Messages[keyof Messages];
 
 /** A protocol message, or a client request or reply. */
 export type CommitBody = CommitMessage | (Body & { readonly type: string });

@@ -29,9 +29,8 @@ import type {
   CommitMessage,
   Committing,
   Decision,
-  Execute,
-  Executed,
   LogRecord,
+  Messages,
   Prepared,
   Verdict,
 } from './messages.ts';
@@ -353,7 +352,7 @@ export class TwoPhaseCommit implements CommitDescription {
     return offer.ownerOf?.(key) ?? this.#nodeIds[shardOf(key, this.#nodeIds.length)]!;
   }
 
-  #onExecuted(src: string, { tx, execution, results }: Executed): void {
+  #onExecuted(src: string, { tx, execution, results }: Messages['executed']): void {
     const coordinated = this.#coordinated.get(tx);
     if (coordinated?.phase !== 'executing') return;
     const part = partOf(coordinated, src);
@@ -494,7 +493,7 @@ export class TwoPhaseCommit implements CommitDescription {
 
   // Participant.
 
-  #onExecute(src: string, { tx, age, name, steps, isWhole }: Execute): void {
+  #onExecute(src: string, { tx, age, name, steps, isWhole }: Messages['execute']): void {
     // Ignore duplicates. One that arrives after the transaction was dropped or lost in a crash cannot be recognized,
     // and starts a new execution.
     if (this.#cohorts.has(tx) || this.#verdicts.has(tx) || this.#earlyAborts.has(tx)) return;

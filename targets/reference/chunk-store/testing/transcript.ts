@@ -1,6 +1,6 @@
 /** Formats the store's state and messages for transcripts. */
 import { rewrite as rewriteIn } from '../../../shared/machines/testing/transcript.ts';
-import type { Content, Edit, FileRecord, LocatedBlock, Origin, Read, Reading } from '../messages.ts';
+import type { Edit, FileRecord, LocatedBlock, Messages, Origin, Reading } from '../messages.ts';
 import { Cluster } from './cluster.ts';
 
 /** Runs a transcript's commands and returns it with fresh output. Comments and blank lines are preserved. */
@@ -22,7 +22,7 @@ export const rewrite = (transcript: string): string =>
 
 const record = ({ value }: FileRecord): string => JSON.stringify(value);
 
-type AnyBlock = LocatedBlock | Read['blocks'][number] | Content['blocks'][number];
+type AnyBlock = LocatedBlock | Messages['read-blocks']['blocks'][number] | Messages['content']['blocks'][number];
 
 function blockOf(any: AnyBlock): string {
   if ('nodes' in any) return `${any.block}:${any.length ?? 'open'}@${any.nodes}`;

@@ -1,7 +1,7 @@
 /** Formats the key `x` for transcripts. A version appears as `value@server:number`, followed by its context. */
 import { rewrite as rewriteIn } from '../../../shared/machines/testing/transcript.ts';
 import type { Dynamo } from '../dynamo.ts';
-import type { CompareHashes, ExchangeObjects, ObjectRecord } from '../messages.ts';
+import type { Messages, ObjectRecord } from '../messages.ts';
 import type { Version } from '../versions.ts';
 import { Cluster } from './cluster.ts';
 
@@ -14,8 +14,8 @@ export const rewrite = (transcript: string): string =>
     shown(name, value) {
       if (name === 'versions') return shown(value as readonly Version[]);
       if (name === '"x"') return value === null ? 'nothing' : record(value as ObjectRecord);
-      if (name === 'hashes') return hashes(value as CompareHashes['hashes']);
-      if (name === 'objects') return objects(value as ExchangeObjects['objects']);
+      if (name === 'hashes') return hashes(value as Messages['compare']['hashes']);
+      if (name === 'objects') return objects(value as Messages['exchange']['objects']);
       // Strip the incarnation from request numbers.
       return name === 'number' ? `${(value as number) % 2 ** 32}` : undefined;
     },
@@ -27,12 +27,12 @@ function state({ objects }: Dynamo): string {
 }
 
 /** Formats the number of hashes, and lists the non-empty subtrees. */
-function hashes(all: CompareHashes['hashes']): string {
+function hashes(all: Messages['compare']['hashes']): string {
   const some = all.filter(([, , hash]) => hash !== 0).map(([range, at]) => `${range}/${at}`);
   return `${all.length}${some.length === 0 ? ', all of nothing' : `, of something at ${some.join(' ')}`}`;
 }
 
-const objects = (all: ExchangeObjects['objects']): string =>
+const objects = (all: Messages['exchange']['objects']): string =>
   all.map(([key, versions]) => `${JSON.stringify(key)}: ${shown(versions)}`).join(', ') || 'nothing';
 
 const record = ({ versions, hints }: ObjectRecord): string =>

@@ -5,7 +5,7 @@ import { type Options, SteppedCluster } from '../../../../runtime/sim/any-order/
 import { type Call, runSchedule } from '../../../shared/machines/testing/schedule.ts';
 import type { SingleDecreeConfig } from '../config.ts';
 import type { Instance } from '../instance.ts';
-import type { Accept, Proposal, SingleDecreeBody } from '../messages.ts';
+import type { Messages, Proposal, SingleDecreeBody } from '../messages.ts';
 import type { SingleDecreeDescription, SingleDecreePaxos } from '../single-decree-paxos.ts';
 import { singleDecreePaxos } from '../system.ts';
 import { findViolations, randomProposal } from './proposals.ts';
@@ -94,7 +94,7 @@ export class Cluster extends SteppedCluster<
   proposals(src: string, dest: string): readonly Proposal[] {
     return this.network
       .filter((message) => message.src === src && message.dest === dest && message.body.type === 'accept')
-      .map(({ body }) => ({ ballot: (body as Accept).ballot, value: (body as Accept).value }));
+      .map(({ body }) => ({ ballot: (body as Messages['accept']).ballot, value: (body as Messages['accept']).value }));
   }
 
   /** Delivers the oldest message from `src` to `dest`. */
