@@ -12,7 +12,7 @@ import {
   objectsToCheck,
   type Piece,
   piecesOf,
-  VerdictBuilder,
+  verdictBuilder,
 } from '../checkers/linearizable/linearizable.ts';
 import { Search } from '../checkers/linearizable/search.ts';
 import { noCalls } from '../checkers/models/calls.ts';
@@ -62,14 +62,14 @@ export async function checkLinearizableInParallel(
 ): Promise<LinearizableVerdict> {
   const { model, workers } = options;
   if (workers < 2 || createModel(model.name, model.options ?? {}) === undefined) {
-    const progress = new Progress(0, options);
+    const progress = trackProgress(0, options);
     return checkLinearizable(history, { ...options, onProgress: (done, total) => progress.report(done, total) });
   }
   const objects = objectsToCheck(history, options);
   const modelOf = modelByKey(model, objects.keys);
   const search = new Search();
-  const progress = new Progress(objects.events, options);
-  const findings = new VerdictBuilder(history, options);
+  const progress = trackProgress(objects.events, options);
+  const findings = verdictBuilder(history, options);
   const queue: QueuedPiece[] = [];
   let pieceIndex = 0;
   let explored = 0;
@@ -159,35 +159,30 @@ async function checkOnWorkers(
   }
 }
 
+type Progress = ReturnType<typeof trackProgress>;
+
 /** Tracks the number of events checked. Throws GivenUp if memory runs low. */
-class Progress {
-  private readonly total: number;
-  private readonly options: LinearizableOptions;
-  private done = 0;
-  private objects = 0;
-
-  constructor(total: number, options: LinearizableOptions) {
-    this.total = total;
-    this.options = options;
-  }
-
-  readonly shouldContinue = (eventsChecked: number): boolean => {
-    this.report(this.done + eventsChecked, this.total);
-    return !this.isOverdue();
+function trackProgress(total: number, options: LinearizableOptions) {
+  let done = 0;
+  let objects = 0;
+  const shouldContinue = (eventsChecked: number): boolean => {
+    report(done + eventsChecked, total);
+    return !isOverdue();
   };
+  return { shouldContinue, report, isOverdue, finishObject };
 
-  report(done: number, total: number): void {
+  function report(done: number, total: number): void {
     assertHeapBelow(heapShareMax, 'the history and its check use more than 90%', 'used');
-    this.options.onProgress?.(done, total);
+    options.onProgress?.(done, total);
   }
 
-  isOverdue(): boolean {
-    return this.options.isOverdue?.() === true;
+  function isOverdue(): boolean {
+    return options.isOverdue?.() === true;
   }
 
-  finishObject(events: number): void {
-    this.done += events;
-    if (++this.objects % objectsPerMemoryCheck === 0) this.report(this.done, this.total);
-    else this.options.onProgress?.(this.done, this.total);
+  function finishObject(events: number): void {
+    done += events;
+    if (++objects % objectsPerMemoryCheck === 0) report(done, total);
+    else options.onProgress?.(done, total);
   }
 }

@@ -85,7 +85,7 @@ export function checkLinearizable(history: History, options: LinearizableOptions
     onProgress?.(eventsChecked + eventsDone, objects.events);
     return isOverdue?.() !== true;
   };
-  const builder = new VerdictBuilder(history, options);
+  const builder = verdictBuilder(history, options);
   const modelOf = modelByKey(options.model, objects.keys);
   for (let object = 0; object < objects.keys.length; object++) {
     if (objects.hasNoCalls(object)) continue;
@@ -142,39 +142,32 @@ interface Finding {
  * Accumulates results into a verdict. To bound memory, it retains calls only for the first few failing objects, and for
  * linearizable ones only if linearizations were requested.
  */
-export class VerdictBuilder {
-  private readonly history: History;
-  private readonly options: LinearizableOptions;
+export function verdictBuilder(history: History, options: LinearizableOptions) {
   /** The earliest failures, sorted by the line at which each became certain. */
-  private failing: (Finding & { readonly failedLine: number })[] = [];
-  private failedCount = 0;
-  private readonly undecided: { readonly index: number; readonly key: Value; readonly reason: string }[] = [];
-  private readonly linearizable: Finding[] = [];
-
-  constructor(history: History, options: LinearizableOptions) {
-    this.history = history;
-    this.options = options;
-  }
+  const failing: (Finding & { readonly failedLine: number })[] = [];
+  let failedCount = 0;
+  const undecidedPieces: { readonly index: number; readonly key: Value; readonly reason: string }[] = [];
+  const linearizable: Finding[] = [];
+  return { add, verdict };
 
   /** Records a result. Results may arrive in any order. */
-  add(index: number, piece: Piece, result: ObjectResult): void {
+  function add(index: number, piece: Piece, result: ObjectResult): void {
     if (result.outcome === 'undecided') {
-      this.undecided.push({ index, key: piece.key, reason: whyUndecided(this.history, piece, result) });
+      undecidedPieces.push({ index, key: piece.key, reason: whyUndecided(history, piece, result) });
     } else if (result.outcome === 'linearizable') {
-      if (this.options.linearization === true) this.linearizable.push({ index, piece, result });
+      if (options.linearization === true) linearizable.push({ index, piece, result });
     } else {
-      this.failedCount++;
+      failedCount++;
       const failedLine = failedAt(piece.calls, result);
-      if (this.failing.length === failuresMax && failedLine > this.failing.at(-1)!.failedLine) return;
-      this.failing.push({ index, piece, result, failedLine });
-      this.failing.sort((a, b) => a.failedLine - b.failedLine || a.index - b.index);
-      this.failing.length = Math.min(this.failing.length, failuresMax);
+      if (failing.length === failuresMax && failedLine > failing.at(-1)!.failedLine) return;
+      failing.push({ index, piece, result, failedLine });
+      failing.sort((a, b) => a.failedLine - b.failedLine || a.index - b.index);
+      failing.length = Math.min(failing.length, failuresMax);
     }
   }
 
-  verdict({ keys, ops }: Objects, search: Search): LinearizableVerdict {
-    const { history, options, failedCount } = this;
-    const failures = this.failing.map(({ piece, result: { call, core } }, index) => {
+  function verdict({ keys, ops }: Objects, search: Search): LinearizableVerdict {
+    const failures = failing.map(({ piece, result: { call, core } }, index) => {
       const failing = { ...piece, history, call, core };
       if (options.evidence === false) return unexplained(failing);
       const explained = (): KeyFailure =>
@@ -186,10 +179,9 @@ export class VerdictBuilder {
       // The verdict's reason quotes the first failure, so that one is computed eagerly.
       return index === 0 ? explained() : lazyFailure(explained);
     });
-    const undecided = this.undecided.sort(byIndex).map(({ key, reason }) => ({ key, reason }));
+    const undecided = undecidedPieces.sort(byIndex).map(({ key, reason }) => ({ key, reason }));
     const valid: Validity = failedCount > 0 ? false : undecided.length > 0 ? 'unknown' : true;
-    const orders =
-      options.linearization === true ? linearizationsOf(search, this.linearizable.sort(byIndex)) : undefined;
+    const orders = options.linearization === true ? linearizationsOf(search, linearizable.sort(byIndex)) : undefined;
     const orderFields = orders === undefined ? {} : { linearizations: orders };
     const remainder = failedCount > failures.length ? { failureCount: failedCount } : {};
     const verdict = { keys: keys.length, ops, failures, ...remainder, undecided, ...orderFields };

@@ -1,5 +1,5 @@
 /** Adapts a state machine with arbitrary states to an Automaton by interning the states and memoizing the steps. */
-import { addTo } from '../group-by.ts';
+import { addTo, getOrInsert } from '../group-by.ts';
 import { type Automaton, ILLEGAL } from './automaton.ts';
 import { ABSENT, PairTable } from './pair-table.ts';
 
@@ -37,13 +37,7 @@ export class KeyedStates<State> implements StateNumbers<State> {
   }
 
   of(state: State): number {
-    const key = this.keyOf(state);
-    let number = this.numbers.get(key);
-    if (number === undefined) {
-      number = this.states.push(state) - 1;
-      this.numbers.set(key, number);
-    }
-    return number;
+    return getOrInsert(this.numbers, this.keyOf(state), () => this.states.push(state) - 1);
   }
 
   state(number: number): State {

@@ -8,78 +8,84 @@ import { type Calls, CRASHED, REFUSED, RETURNED } from './calls.ts';
 /** The fate of a call that is omitted, usually because it failed. */
 const NO_CALL = -1;
 
+export type Objects = ReturnType<typeof objectsOf>;
+
 /**
  * The objects of a history, in order of first appearance. An object's calls are built on demand, so memory stays
  * proportional to the number of lines even with millions of objects.
+ *
+ * Splits a history by key in linear time. Linearizability is local (Herlihy and Wing 1990, section 3.1), so a history
+ * is linearizable if each object's history is. Ops without a key form one object with the key null.
+ *
+ * Failed calls did not take effect and are omitted. With `observeFailedCas`, a cas that failed with
+ * `precondition-failed` is kept as an observation. `isAccepted`, indexed by key id plus 1, flags keys whose calls can be
+ * skipped.
  */
-export class Objects {
-  readonly keys: readonly Value[];
-  /** The total number of client invocations, including failed ones. */
-  readonly ops: number;
-  private readonly history: History;
+export function objectsOf(history: History, observeFailedCas = false, isAccepted?: Uint8Array) {
+  const { length, keyIds, pairs } = history;
+  const invocations = history.clientInvocations();
   /** Each call's outcome, indexed by invocation line. */
-  private readonly outcomes: Int8Array;
+  const outcomeOf = new Int8Array(length).fill(NO_CALL);
+  const objectOfKey = new Int32Array(history.keys.length + 1).fill(-1);
+  const keys: Value[] = [];
+  const counts = new Int32Array(history.keys.length + 2);
+  for (const line of invocations) {
+    const key = keyIds[line]! + 1;
+    if (objectOfKey[key] === -1) objectOfKey[key] = keys.push(key === 0 ? null : history.keys[key - 1]!) - 1;
+    if (isAccepted?.[key] === 1) continue;
+    const outcome = outcomeOfCall(history, line, pairs[line]!, observeFailedCas);
+    outcomeOf[line] = outcome;
+    if (outcome !== NO_CALL) counts[objectOfKey[key]! + 1]! += outcome === CRASHED ? 1 : 2;
+  }
+  for (let object = 0; object < keys.length; object++) counts[object + 1]! += counts[object]!;
+  const offsets = counts.slice(0, keys.length + 1);
   /**
    * The invocation and return lines, grouped by object and ascending in each group. `offsets` holds the group offsets.
    */
-  private readonly lines: Int32Array;
-  private readonly offsets: Int32Array;
-
-  constructor(history: History, observeFailedCas: boolean, isAccepted: Uint8Array | undefined) {
-    const { length, keyIds, pairs } = history;
-    const invocations = history.clientInvocations();
-    const outcomeOf = new Int8Array(length).fill(NO_CALL);
-    const objectOfKey = new Int32Array(history.keys.length + 1).fill(-1);
-    const keys: Value[] = [];
-    const counts = new Int32Array(history.keys.length + 2);
-    for (const line of invocations) {
-      const key = keyIds[line]! + 1;
-      if (objectOfKey[key] === -1) objectOfKey[key] = keys.push(key === 0 ? null : history.keys[key - 1]!) - 1;
-      if (isAccepted?.[key] === 1) continue;
-      const outcome = outcomeOfCall(history, line, pairs[line]!, observeFailedCas);
-      outcomeOf[line] = outcome;
-      if (outcome !== NO_CALL) counts[objectOfKey[key]! + 1]! += outcome === CRASHED ? 1 : 2;
-    }
-    for (let object = 0; object < keys.length; object++) counts[object + 1]! += counts[object]!;
-    const offsets = counts.slice(0, keys.length + 1);
-    const lines = new Int32Array(offsets[keys.length]!);
-    for (let line = 0; line < length; line++) {
-      const isInvocation = history.types[line] === invokeCode;
-      const invocation = isInvocation ? line : pairs[line]!;
-      if (invocation < 0) continue;
-      const outcome = outcomeOf[invocation]!;
-      if (outcome === NO_CALL || (!isInvocation && outcome === CRASHED)) continue;
-      lines[counts[objectOfKey[keyIds[invocation]! + 1]!]!++] = line;
-    }
-    this.history = history;
-    this.keys = keys;
-    this.ops = invocations.length;
-    this.outcomes = outcomeOf;
-    this.lines = lines;
-    this.offsets = offsets;
+  const lines = new Int32Array(offsets[keys.length]!);
+  for (let line = 0; line < length; line++) {
+    const isInvocation = history.types[line] === invokeCode;
+    const invocation = isInvocation ? line : pairs[line]!;
+    if (invocation < 0) continue;
+    const outcome = outcomeOf[invocation]!;
+    if (outcome === NO_CALL || (!isInvocation && outcome === CRASHED)) continue;
+    lines[counts[objectOfKey[keyIds[invocation]! + 1]!]!++] = line;
   }
+  /** The total number of client invocations, including failed ones. */
+  const ops = invocations.length;
+  return {
+    keys,
+    ops,
+    get events() {
+      return events();
+    },
+    get calls() {
+      return calls();
+    },
+    hasNoCalls,
+    callsOn,
+  };
 
   /** The total number of invocations and returns. */
-  get events(): number {
-    return this.lines.length;
+  function events(): number {
+    return lines.length;
   }
 
   /** Builds the calls of every object at once. */
-  get calls(): readonly Calls[] {
-    return this.keys.map((_, object) => this.callsOn(object));
+  function calls(): readonly Calls[] {
+    return keys.map((_, object) => callsOn(object));
   }
 
   /** Whether the object has no calls to check. */
-  hasNoCalls(object: number): boolean {
-    return this.offsets[object] === this.offsets[object + 1];
+  function hasNoCalls(object: number): boolean {
+    return offsets[object] === offsets[object + 1];
   }
 
-  callsOn(object: number): Calls {
-    const { history, outcomes } = this;
+  function callsOn(object: number): Calls {
     const { pairs, types, processes } = history;
-    const lines = this.lines.subarray(this.offsets[object]!, this.offsets[object + 1]!);
+    const grouped = lines.subarray(offsets[object]!, offsets[object + 1]!);
     let length = 0;
-    for (let i = 0; i < lines.length; i++) if (types[lines[i]!] === invokeCode) length++;
+    for (let i = 0; i < grouped.length; i++) if (types[grouped[i]!] === invokeCode) length++;
     const invocation = new Int32Array(length);
     const completion = new Int32Array(length);
     const fate = new Uint8Array(length);
@@ -87,12 +93,12 @@ export class Objects {
     const f = new Array<string>(length);
     const input = new Array<Value>(length);
     const output = new Array<Value>(length);
-    const events = new Int32Array(lines.length);
+    const events = new Int32Array(grouped.length);
     // The pending calls. There are few, and the one that returns is usually near the end, so a backward scan is cheap.
     const pending: number[] = [];
     let call = 0;
-    for (let i = 0; i < lines.length; i++) {
-      const line = lines[i]!;
+    for (let i = 0; i < grouped.length; i++) {
+      const line = grouped[i]!;
       if (types[line] !== invokeCode) {
         let index = pending.length - 1;
         while (completion[pending[index]!] !== line) index--;
@@ -101,7 +107,7 @@ export class Objects {
         pending.length--;
         continue;
       }
-      const outcome = outcomes[line]!;
+      const outcome = outcomeOf[line]!;
       invocation[call] = line;
       completion[call] = pairs[line]!;
       fate[call] = outcome;
@@ -116,17 +122,6 @@ export class Objects {
     return { length, invocation, completion, fate, process, f, input, output, events };
   }
 }
-
-/**
- * Splits a history by key in linear time. Linearizability is local (Herlihy and Wing 1990, section 3.1), so a history
- * is linearizable if each object's history is. Ops without a key form one object with the key null.
- *
- * Failed calls did not take effect and are omitted. With `observeFailedCas`, a cas that failed with
- * `precondition-failed` is kept as an observation. `isAccepted`, indexed by key id plus 1, flags keys whose calls can be
- * skipped.
- */
-export const objectsOf = (history: History, observeFailedCas = false, isAccepted?: Uint8Array): Objects =>
-  new Objects(history, observeFailedCas, isAccepted);
 
 function outcomeOfCall(history: History, line: number, completion: number, observeFailedCas: boolean): number {
   const type = completion < 0 ? undefined : history.types[completion];

@@ -3,10 +3,12 @@
  * all acknowledged adds and any subset of the indeterminate ones. Earlier reads may return anything. Each key is a
  * separate counter.
  */
+
 import { failCode, type History, okCode } from '../../history/history.ts';
 import { exactInteger, formatValue, type Json, toJson } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
+import { getOrInsert } from '../group-by.ts';
 import { checkFinalRound, describeFailedReaders, isOk } from './final-round.ts';
 import { Findings } from './findings.ts';
 import { integerOf } from './numbers.ts';
@@ -60,11 +62,8 @@ export const pnCounterProperty: Property = {
 
 function checkRound(history: History, round: readonly number[]): EventualCounterVerdict {
   const counters = new Map<number, Counter>();
-  const counterOf = (line: number): Counter => {
-    const key = history.keyIds[line]!;
-    if (!counters.has(key)) counters.set(key, { adds: [], lastAddEnd: -1 });
-    return counters.get(key)!;
-  };
+  const counterOf = (line: number): Counter =>
+    getOrInsert(counters, history.keyIds[line]!, () => ({ adds: [], lastAddEnd: -1 }));
   for (const line of history.clientInvocations()) {
     const f = history.f(line);
     if (f === 'read') continue;

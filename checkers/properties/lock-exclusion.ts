@@ -21,6 +21,7 @@ import { isUnsupported } from '../../history/refusal.ts';
 import { fieldOf, formatValue, nameOf, type Value, valueKey } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
+import { getOrInsert } from '../group-by.ts';
 import { Findings } from './findings.ts';
 import { nameOfLock } from './lock-ownership.ts';
 import { allKeysChecker, type ObjectVerdict, UncheckableOp, unknownCall, verdictFrom } from './object-checker.ts';
@@ -103,8 +104,7 @@ function forEachOkOp(
     const f = history.f(line);
     if (!supportedFs.includes(f)) throw unknownCall(f, line, 'exclusion', supportedFs);
     const key = valueKey(history.key(line) ?? null);
-    const lock = locks.get(key) ?? new Lock();
-    locks.set(key, lock);
+    const lock = getOrInsert(locks, key, () => new Lock());
     const completion = history.completionOf(line);
     if (completion >= 0 && history.types[completion] === okCode) invoked(lock, line, f);
     else if (history.types[line] === okCode) returned(lock, line, f);

@@ -10,11 +10,13 @@
  * fencing token must exceed the tokens of all acquires that completed before its invocation (Kleppmann, How to do
  * distributed locking, 2016). The exception is a reentrant lock, whose possible holder may get its own token again.
  */
+
 import { capitalize } from '../../history/display.ts';
 import { failCode, type History, infoCode, invokeCode, okCode } from '../../history/history.ts';
 import { fieldOf, formatValue, type Json, nameOf, toJson, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
+import { getOrInsert } from '../group-by.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
 import { integerOf } from './numbers.ts';
@@ -105,12 +107,6 @@ function check(
 ): LockOwnershipVerdict {
   const clients = clientsOf(history);
   const locks = new Map<number, Lock>();
-  const lockOf = (line: number): Lock => {
-    const id = history.keyIds[line]!;
-    const existing = locks.get(id) ?? new Lock();
-    locks.set(id, existing);
-    return existing;
-  };
   /** The locks that each process holds. Only used if processes are clients. */
   const heldBy = new Map<number, Set<Lock>>();
   const releaseOnCrash = (line: number, client: number): void => {
@@ -131,7 +127,7 @@ function check(
     if (!isAcquire && !releases.has(history.f(line))) {
       throw unknownCall(history.f(line), line, 'lock-ownership', ['acquire', 'release']);
     }
-    const lock = lockOf(line);
+    const lock = getOrInsert(locks, history.keyIds[line]!, () => new Lock());
     const invocation = type === invokeCode ? line : history.invocationOf(line);
     const client = invocation < 0 ? UNKNOWN : clients.clientOf(invocation);
     if (type === invokeCode) {

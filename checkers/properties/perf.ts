@@ -1,6 +1,8 @@
 /** Measures outcomes, throughput, and latency, overall and per time window (Jepsen, checker/perf.clj). */
+
 import { failCode, type History, okCode } from '../../history/history.ts';
 import type { Checker, Verdict } from '../checker.ts';
+import { getOrInsert } from '../group-by.ts';
 import { verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
 import { type Quantiles, quantilesOf } from './quantiles.ts';
@@ -59,8 +61,7 @@ export function checkPerf(history: History, options: PerfOptions = {}): PerfVerd
     sampleOf(total, f).add(type, latencyNs);
     if (!Number.isFinite(invokedNs)) continue;
     const index = Math.floor((invokedNs - startNs) / windowNs);
-    const window = windows.get(index) ?? new Map<string, Sample>();
-    windows.set(index, window);
+    const window = getOrInsert(windows, index, () => new Map());
     sampleOf(window, f).add(type, latencyNs);
   }
   const measures = (samples: ReadonlyMap<string, Sample>, lengthNs: number): Record<string, Measure> =>
@@ -120,11 +121,7 @@ class Sample {
   }
 }
 
-function sampleOf(samples: Map<string, Sample>, f: string): Sample {
-  const sample = samples.get(f) ?? new Sample();
-  samples.set(f, sample);
-  return sample;
-}
+const sampleOf = (samples: Map<string, Sample>, f: string): Sample => getOrInsert(samples, f, () => new Sample());
 
 /** Returns the minimum and maximum time. Timestamps in third-party histories may go backwards. */
 function spanOf({ times }: History): { readonly startNs: number; readonly endNs: number } {

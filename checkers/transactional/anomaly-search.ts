@@ -2,6 +2,7 @@
 
 import { formatValue, toJson } from '../../history/value.ts';
 import { explainedBy } from '../explained.ts';
+import { getOrInsert } from '../group-by.ts';
 import { linesOf } from './cycle-evidence.ts';
 import type { Evidence } from './evidence.ts';
 import type { Transactions } from './transactions.ts';
@@ -19,9 +20,8 @@ export function anomalySearch(transactions: Transactions) {
 
   /** Adds an example. `describe` takes ids, because a closure over a loop variable allocates for every micro-op. */
   function report<Ids extends number[]>(anomaly: string, describe: (...ids: Ids) => Evidence, ...ids: Ids): void {
-    const existing = examples.get(anomaly);
-    if (existing === undefined) examples.set(anomaly, [describe(...ids)]);
-    else if (existing.length < examplesMax) existing.push(describe(...ids));
+    const kept = getOrInsert(examples, anomaly, () => []);
+    if (kept.length < examplesMax) kept.push(describe(...ids));
   }
 
   function fateOf(microOp: number): number {

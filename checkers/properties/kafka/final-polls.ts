@@ -153,19 +153,14 @@ export function checkFinalPolls(
   }
 
   function logOf(key: string): Log {
-    let log = logs.get(key);
-    if (log === undefined) {
-      log = {
-        required: [],
-        first: undefined,
-        last: undefined,
-        isRequested: false,
-        readers: new Map(),
-        lateStart: undefined,
-      };
-      logs.set(key, log);
-    }
-    return log;
+    return getOrInsert(logs, key, () => ({
+      required: [],
+      first: undefined,
+      last: undefined,
+      isRequested: false,
+      readers: new Map(),
+      lateStart: undefined,
+    }));
   }
 
   function trackReaders(): void {

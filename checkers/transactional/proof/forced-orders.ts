@@ -6,14 +6,14 @@
  * - A write that precedes a read of its key precedes the version that was read.
  * - A write that precedes another write of its key was overwritten by it, so its readers precede that write too.
  *
- * Each round takes O((edges + reads + writes) × chains); see `Reachability`.
+ * Each round takes O((edges + reads + writes) × chains); see `reachabilityIn`.
  */
 import { lastUpTo } from '../../binary-search.ts';
 import { int32Column } from '../../columns.ts';
 import type { PointGuarantee } from './guarantees.ts';
 import type { Observed } from './observed.ts';
 import { INFERRED, INNER, joinTimeSteps, type Link, NEXT, OVERWROTE, PrecedenceGraph, READ_OF } from './precedence.ts';
-import { Reachability } from './reachability.ts';
+import { reachabilityIn } from './reachability.ts';
 import type { Contradiction, Justification } from './search.ts';
 import type { TimeEdges } from './time-edges.ts';
 import { NONE } from './version-orders.ts';
@@ -48,7 +48,7 @@ export function forcedOrders(
   }
   graph.build();
   const isWriter = (t: number): boolean => writeStart[t] !== writeStart[t + 1];
-  const reachability = new Reachability(graph, (node) => node < length + conflictOffset && isWriter(node % length));
+  const reachability = reachabilityIn(graph, (node) => node < length + conflictOffset && isWriter(node % length));
   for (let i = 0; i < successions.length; i += 2) addOrder(successions[i]!, successions[i + 1]!);
   return { graph, derive, estimatedOrder };
 

@@ -3,7 +3,9 @@
  * registers. Only a transaction's last write to a key counts. Version ids equal write ids, and a key's initial version
  * has the id `writes + key`.
  */
+
 import { groupsBy, int32Column, lazyGroups, uint8Column } from '../../columns.ts';
+import { getOrInsert } from '../../group-by.ts';
 import { COMMITTED, type Transactions } from '../transactions.ts';
 
 export interface Observed {
@@ -184,11 +186,7 @@ export function partOf(observed: Observed, transactions: readonly number[]): Sub
   const { writeStart, writeKey, writeOp, readStart, readKey, readOp, readOf, writes, writer } = observed;
   const numbers = new Map(transactions.map((t, number) => [t, number]));
   const keys = new Map<number, number>();
-  const keyOf = (key: number): number => {
-    const id = keys.get(key) ?? keys.size;
-    keys.set(key, id);
-    return id;
-  };
+  const keyOf = (key: number): number => getOrInsert(keys, key, () => keys.size);
   const [writeColumns, readColumns] = [newColumns(), newColumns()];
   const writeNumbers = new Map<number, number>();
   transactions.forEach((t, number) => {

@@ -2,6 +2,7 @@
 
 import { toJson } from '../../../history/value.ts';
 import { explainedBy } from '../../explained.ts';
+import { getOrInsert } from '../../group-by.ts';
 import type { Cycle } from '../component-search.ts';
 import { linesOf } from '../cycle-evidence.ts';
 import { findCycles } from '../cycles.ts';
@@ -36,11 +37,7 @@ function cyclicEvidence(
 ): Evidence {
   const { microOps, invocation, keys } = transactions;
   const nameByTransaction = new Map<number, string>();
-  const nameOf = (t: number): string => {
-    const name = nameByTransaction.get(t) ?? `T${nameByTransaction.size + 1}`;
-    nameByTransaction.set(t, name);
-    return name;
-  };
+  const nameOf = (t: number): string => getOrInsert(nameByTransaction, t, () => `T${nameByTransaction.size + 1}`);
   const explanation = steps.slice(0, stepsShown).map(({ from, to }, i) => {
     const { cause, witnesses } = explainer.order(from, to, WW, nameOf);
     for (const t of witnesses) nameOf(t);

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
+import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { ContainerPlan, Endpoint, ImageSource, Placement } from '../../../harness/systems/container-system.ts';
 import { foldersIn, missingFileError } from '../../../harness/systems/program-dir.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
@@ -69,8 +70,7 @@ interface Status {
 const gateways = new WeakMap<Endpoint, Gateway>();
 
 function callGateway<Answer>(endpoint: Endpoint, method: string, signal: AbortSignal, argument = {}): Promise<Answer> {
-  const gateway = gateways.get(endpoint) ?? new Gateway(endpoint);
-  gateways.set(endpoint, gateway);
+  const gateway = getOrInsert(gateways, endpoint, () => new Gateway(endpoint));
   return gateway.call(method, argument, signal) as Promise<Answer>;
 }
 

@@ -2,6 +2,7 @@
  * Assigns logs to clients in place of consumer group rebalancing. It models the worst case: a client that loses a log
  * is not notified, and continues until the brokers fence it.
  */
+import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { ClientSetting } from '../../../harness/systems/container-system.ts';
 
 /** The time after which another client may take over a log. */
@@ -37,7 +38,5 @@ const assignmentsByCluster = new WeakMap<ClientSetting['endpoints'], Assignments
 
 /** Returns the assignments that all clients of one cluster share. */
 export function assignmentsOf({ endpoints }: ClientSetting): Assignments {
-  const assignments = assignmentsByCluster.get(endpoints) ?? new Assignments();
-  assignmentsByCluster.set(endpoints, assignments);
-  return assignments;
+  return getOrInsert(assignmentsByCluster, endpoints, () => new Assignments());
 }

@@ -8,7 +8,7 @@ import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import type { Json } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
-import { type Assignments, assignmentsOf } from './assignments.ts';
+import { assignmentsOf } from './assignments.ts';
 import { topicOf } from './client.ts';
 import { committedOffset } from './group.ts';
 import { isFenced, sendOffset, TransactionalProducer } from './producer.ts';
@@ -28,53 +28,50 @@ interface Tenure {
   offset?: number;
 }
 
-class StreamClient implements SystemClient {
-  readonly #setting: ClientSetting;
-  readonly #log: SystemClient;
-  readonly #isAborted: typeof isFenced;
-  #tenure: Tenure | undefined;
-  readonly #assignments: Assignments;
+/**
+ * Opens a stream client.
+ *
+ * @param log executes polls, and sends outside transactions.
+ * @param isAborted whether an error from a commit is definite.
+ */
+export function openStream(setting: ClientSetting, log: SystemClient, isAborted = isFenced): SystemClient {
+  let tenure: Tenure | undefined;
+  const assignments = assignmentsOf(setting);
+  return { invoke, close };
 
-  constructor(setting: ClientSetting, log: SystemClient, isAborted: typeof isFenced) {
-    this.#isAborted = isAborted;
-    this.#setting = setting;
-    this.#log = log;
-    this.#assignments = assignmentsOf(setting);
-  }
-
-  async invoke(op: ServiceOp, signal: AbortSignal): Promise<Outcome> {
+  async function invoke(op: ServiceOp, signal: AbortSignal): Promise<Outcome> {
     if (op.f === 'subscribe') return { type: 'ok' };
     const sends = (op.value as readonly Send[]).filter(([f]) => f === 'send');
-    for (const [, key] of sends) this.#assignments.register(key);
-    return op.f === 'txn' ? this.#transact(sends, signal) : this.#log.invoke(op, signal);
+    for (const [, key] of sends) assignments.register(key);
+    return op.f === 'txn' ? transact(sends, signal) : log.invoke(op, signal);
   }
 
-  close(): void {
-    this.#log.close();
-    this.#endTenure();
+  function close(): void {
+    log.close();
+    endTenure();
   }
 
-  async #transact(sends: readonly Send[], signal: AbortSignal): Promise<Outcome> {
-    const tenure = this.#beginTenure();
+  async function transact(sends: readonly Send[], signal: AbortSignal): Promise<Outcome> {
+    const tenure = beginTenure();
     let isCommitting = false;
     try {
-      const { transaction, value } = await withPrepareTimeout(this.#prepare(tenure, sends, signal));
+      const { transaction, value } = await withPrepareTimeout(prepare(tenure, sends, signal));
       isCommitting = true;
       await transaction.commit();
       return { type: 'ok', value };
     } catch (error) {
       if (error instanceof SpecError) throw error;
       // An open transaction is aborted when another client claims the id, or when it times out.
-      this.#endTenure();
-      const type = isCommitting && !this.#isAborted(error) ? 'info' : 'fail';
+      endTenure();
+      const type = isCommitting && !isAborted(error) ? 'info' : 'fail';
       return { type, error: isFenced(error) ? 'fenced' : (error as Error).message };
     }
   }
 
   /** Runs a transaction up to, but not including, its commit. */
-  async #prepare(tenure: Tenure, sends: readonly Send[], signal: AbortSignal) {
+  async function prepare(tenure: Tenure, sends: readonly Send[], signal: AbortSignal) {
     const transaction = await tenure.producer.begin();
-    const value: Json[] = [['poll', await this.#consume(tenure, transaction, signal)]];
+    const value: Json[] = [['poll', await consume(tenure, transaction, signal)]];
     for (const [, key, message] of sends) {
       const [sent] = await transaction.send({ topic: topicOf(key), messages: [{ value: JSON.stringify(message) }] });
       if (sent === undefined) throw new Error(`${topicOf(key)} has no leader`);
@@ -83,12 +80,12 @@ class StreamClient implements SystemClient {
     return { transaction, value };
   }
 
-  async #consume(tenure: Tenure, transaction: Transaction, signal: AbortSignal): Promise<Polled> {
+  async function consume(tenure: Tenure, transaction: Transaction, signal: AbortSignal): Promise<Polled> {
     const { key } = tenure;
     if (key === undefined) return {};
     // Read the offset only once, after fencing. Later commits become visible some time after they are acknowledged.
-    tenure.offset ??= await committedOffset(this.#setting, topicOf(key));
-    const { value } = await this.#log.invoke({ f: 'poll', value: [['poll', null, { [key]: tenure.offset }]] }, signal);
+    tenure.offset ??= await committedOffset(setting, topicOf(key));
+    const { value } = await log.invoke({ f: 'poll', value: [['poll', null, { [key]: tenure.offset }]] }, signal);
     const [[, polled]] = value as readonly [readonly ['poll', Polled]];
     const last = polled[key]?.at(-1);
     if (last === undefined) return {};
@@ -97,20 +94,20 @@ class StreamClient implements SystemClient {
     return polled;
   }
 
-  #beginTenure(): Tenure {
-    if (this.#tenure?.key !== undefined) return this.#tenure;
-    const key = this.#assignments.claim(this.#setting.process, performance.now());
-    if (key === undefined && this.#tenure !== undefined) return this.#tenure;
-    this.#tenure?.producer.close();
-    const id = key === undefined ? `process-${this.#setting.process}` : topicOf(key);
-    this.#tenure = { key, producer: new TransactionalProducer(this.#setting, id) };
-    return this.#tenure;
+  function beginTenure(): Tenure {
+    if (tenure?.key !== undefined) return tenure;
+    const key = assignments.claim(setting.process, performance.now());
+    if (key === undefined && tenure !== undefined) return tenure;
+    tenure?.producer.close();
+    const id = key === undefined ? `process-${setting.process}` : topicOf(key);
+    tenure = { key, producer: new TransactionalProducer(setting, id) };
+    return tenure;
   }
 
-  #endTenure(): void {
-    this.#assignments.release(this.#setting.process);
-    this.#tenure?.producer.close();
-    this.#tenure = undefined;
+  function endTenure(): void {
+    assignments.release(setting.process);
+    tenure?.producer.close();
+    tenure = undefined;
   }
 }
 
@@ -119,12 +116,3 @@ const withPrepareTimeout = <Result>(work: Promise<Result>): Promise<Result> =>
     const timer = setTimeout(() => reject(new Error('the transaction timed out before its commit')), preparedWithinMs);
     work.then(resolve, reject).finally(() => clearTimeout(timer));
   });
-
-/**
- * Opens a stream client.
- *
- * @param log executes polls, and sends outside transactions.
- * @param isAborted whether an error from a commit is definite.
- */
-export const openStream = (setting: ClientSetting, log: SystemClient, isAborted = isFenced): SystemClient =>
-  new StreamClient(setting, log, isAborted);

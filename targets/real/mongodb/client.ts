@@ -56,27 +56,21 @@ const isRolledBack = (error: MongoError): boolean =>
 /** The code for a conflict with another transaction. The connection remains usable. */
 const writeConflict = 112;
 
-class ReplicaSetClient implements SystemClient {
-  readonly #mapping: ServiceMapping;
-  readonly #setting: ClientSetting;
+function replicaSetClient(mapping: ServiceMapping, setting: ClientSetting): SystemClient {
   /** The connections to the client's own node (true) and to the primary (false). */
-  readonly #connections = new Map<boolean, MongoClient>();
-  #closed = false;
+  const connections = new Map<boolean, MongoClient>();
+  let closed = false;
+  return { invoke, close };
 
-  constructor(mapping: ServiceMapping, setting: ClientSetting) {
-    this.#mapping = mapping;
-    this.#setting = setting;
-  }
-
-  async invoke(op: ServiceOp): Promise<Outcome> {
-    const { collection, isTransaction, execute } = this.#mapping;
-    const { options } = this.#setting;
+  async function invoke(op: ServiceOp): Promise<Outcome> {
+    const { collection, isTransaction, execute } = mapping;
+    const { options } = setting;
     const isLocal = options.readPreference === 'nearest' && !isTransaction && op.f === 'read';
     const concerns = concernsOf(options, isTransaction);
     let mayHaveApplied = false;
     let session: ClientSession | undefined;
     try {
-      const mongo = this.#connections.get(isLocal) ?? (await this.#connect(isLocal));
+      const mongo = connections.get(isLocal) ?? (await reconnect(isLocal));
       session = mongo.startSession({ causalConsistency: false });
       if (isTransaction) session.startTransaction({ ...concerns, readPreference: 'primary' });
       mayHaveApplied = !isTransaction;
@@ -90,7 +84,7 @@ class ReplicaSetClient implements SystemClient {
     } catch (error) {
       if (error instanceof SpecError) throw error;
       const { code, message } = error as MongoError;
-      if (code !== writeConflict) this.#disconnect(isLocal);
+      if (code !== writeConflict) disconnect(isLocal);
       const provesNoEffect = isTransaction ? isRolledBack : isRefused;
       const isDefinite = !mayHaveApplied || isReadOnly(op) || provesNoEffect(error as MongoError);
       return { type: isDefinite ? 'fail' : 'info', error: message };
@@ -100,28 +94,28 @@ class ReplicaSetClient implements SystemClient {
     }
   }
 
-  close(): void {
-    this.#closed = true;
-    for (const isLocal of this.#connections.keys()) this.#disconnect(isLocal);
+  function close(): void {
+    closed = true;
+    for (const isLocal of connections.keys()) disconnect(isLocal);
   }
 
-  async #connect(isLocal: boolean): Promise<MongoClient> {
-    const mongo = await (isLocal ? connect(this.#setting.endpoint) : connectPrimary(this.#setting));
-    if (this.#closed) {
+  async function reconnect(isLocal: boolean): Promise<MongoClient> {
+    const mongo = await (isLocal ? connect(setting.endpoint) : connectPrimary(setting));
+    if (closed) {
       closeInBackground(mongo);
       throw new Error('the client is closed');
     }
-    this.#connections.set(isLocal, mongo);
+    connections.set(isLocal, mongo);
     return mongo;
   }
 
-  #disconnect(isLocal: boolean): void {
-    closeInBackground(this.#connections.get(isLocal));
-    this.#connections.delete(isLocal);
+  function disconnect(isLocal: boolean): void {
+    closeInBackground(connections.get(isLocal));
+    connections.delete(isLocal);
   }
 }
 
 export const clientFactory =
   (mapping: ServiceMapping) =>
   (setting: ClientSetting): SystemClient =>
-    new ReplicaSetClient(mapping, setting);
+    replicaSetClient(mapping, setting);

@@ -6,10 +6,12 @@
  * primary deduplicates records. Once the block is closed, the library reads it and appends again only if the record is
  * missing. GFS skips that check, so it can duplicate records.
  */
+
 import type { Body, Json } from '../../../node-contract/message.ts';
 import type { Outbox } from '../../../node-contract/outbox.ts';
 import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
 import { classifierOf, isScalar } from '../../shared/machines/requests.ts';
+import { getOrInsert } from '../../shared/maps.ts';
 import type { ChunkStoreConfig } from './config.ts';
 import type { ChunkStoreBody, FileRecord, Key, LocatedBlock, Messages, Reading } from './messages.ts';
 
@@ -46,27 +48,21 @@ interface Outstanding {
   };
 }
 
-export class FileClient {
-  readonly #config: ChunkStoreConfig;
-  readonly #out: Outbox<ChunkStoreBody>;
-  readonly #nameNode: string;
+export type FileClient = ReturnType<typeof createFileClient>;
+
+export function createFileClient(config: ChunkStoreConfig, out: Outbox<ChunkStoreBody>, nameNode: string) {
   /** Keyed by client. Each client has at most one outstanding request. */
-  readonly #outstanding = new Map<string, Outstanding>();
+  const byClient = new Map<string, Outstanding>();
   /** Each file's last block, as last reported by the name node. */
-  readonly #opened = new Map<Key, Messages['opened']>();
+  const lastBlocks = new Map<Key, Messages['opened']>();
+  return { onRequest, onOpened, onAppended, onRefused, onLocated, onContent, onTick };
 
-  constructor(config: ChunkStoreConfig, out: Outbox<ChunkStoreBody>, nameNode: string) {
-    this.#config = config;
-    this.#out = out;
-    this.#nameNode = nameNode;
-  }
-
-  onRequest(client: string, request: Request): void {
+  function onRequest(client: string, request: Request): void {
     const { msg_id: id, key, value } = request;
     if (typeof id !== 'number') return;
     const kind = classify(request as Body);
     if (typeof kind === 'object') {
-      this.#out.send(client, inReplyTo(id, kind));
+      out.send(client, inReplyTo(id, kind));
       return;
     }
     const outstanding: Outstanding = {
@@ -75,91 +71,91 @@ export class FileClient {
       key: key as Key,
       value: kind === 'command' ? value : undefined,
       age: 0,
-      retryAge: this.#config.retryTicks,
+      retryAge: config.retryTicks,
       isOpening: false,
       block: undefined,
       search: { round: 0, blocks: [], found: new Map() },
     };
-    this.#outstanding.set(client, outstanding);
-    this.#attempt(outstanding);
+    byClient.set(client, outstanding);
+    attempt(outstanding);
   }
 
-  #attempt(outstanding: Outstanding, refused: number | null = null): void {
+  function attempt(outstanding: Outstanding, refused: number | null = null): void {
     const { key, value } = outstanding;
-    const opened = this.#opened.get(key);
-    if (value === undefined) this.#read(outstanding);
-    else if (opened !== undefined) this.#append(outstanding, opened);
+    const opened = lastBlocks.get(key);
+    if (value === undefined) read(outstanding);
+    else if (opened !== undefined) append(outstanding, opened);
     else {
       outstanding.isOpening = true;
-      this.#out.send(this.#nameNode, { type: 'open', key, refused });
+      out.send(nameNode, { type: 'open', key, refused });
     }
   }
 
-  #answer({ client, id }: Outstanding, reply: Reply): void {
-    this.#outstanding.delete(client);
-    this.#out.send(client, inReplyTo(id, reply));
+  function answer({ client, id }: Outstanding, reply: Reply): void {
+    byClient.delete(client);
+    out.send(client, inReplyTo(id, reply));
   }
 
   /** Returns undefined if the request was answered, was superseded, or belongs to an earlier incarnation. */
-  #outstandingFor({ client, id }: { readonly client: string; readonly id: number }): Outstanding | undefined {
-    const outstanding = this.#outstanding.get(client);
+  function outstandingFor({ client, id }: { readonly client: string; readonly id: number }): Outstanding | undefined {
+    const outstanding = byClient.get(client);
     return outstanding?.id === id ? outstanding : undefined;
   }
 
   // Appends.
 
-  onOpened(opened: Messages['opened']): void {
+  function onOpened(opened: Messages['opened']): void {
     const { key, block } = opened;
-    if (block < (this.#opened.get(key)?.block ?? 0)) return;
-    this.#opened.set(key, opened);
-    for (const outstanding of this.#outstanding.values()) {
-      if (outstanding.key === key && outstanding.isOpening) this.#append(outstanding, opened);
+    if (block < (lastBlocks.get(key)?.block ?? 0)) return;
+    lastBlocks.set(key, opened);
+    for (const outstanding of byClient.values()) {
+      if (outstanding.key === key && outstanding.isOpening) append(outstanding, opened);
     }
   }
 
-  #append(outstanding: Outstanding, { block, pipeline }: Messages['opened']): void {
+  function append(outstanding: Outstanding, { block, pipeline }: Messages['opened']): void {
     const { client, id, value = null } = outstanding;
     outstanding.isOpening = false;
     const mayBeElsewhere = outstanding.block !== undefined && outstanding.block !== block;
-    if (mayBeElsewhere && this.#config.bug !== 'appends-blindly') {
-      this.#read(outstanding);
+    if (mayBeElsewhere && config.bug !== 'appends-blindly') {
+      read(outstanding);
       return;
     }
     outstanding.block = block;
     const record: FileRecord = { client, id, value };
-    this.#out.send(pipeline[0] as string, { type: 'append-record', block, pipeline, record });
+    out.send(pipeline[0] as string, { type: 'append-record', block, pipeline, record });
   }
 
-  onAppended({ origin }: Messages['appended']): void {
-    const outstanding = this.#outstandingFor(origin);
-    if (outstanding !== undefined) this.#answer(outstanding, { type: 'append_ok' });
+  function onAppended({ origin }: Messages['appended']): void {
+    const outstanding = outstandingFor(origin);
+    if (outstanding !== undefined) answer(outstanding, { type: 'append_ok' });
   }
 
   /** Retries an append that was refused because the block is closed or its primary restarted. */
-  onRefused({ block, origin }: Messages['refused']): void {
-    const outstanding = this.#outstandingFor(origin);
+  function onRefused({ block, origin }: Messages['refused']): void {
+    const outstanding = outstandingFor(origin);
     if (outstanding === undefined) return;
-    if (this.#opened.get(outstanding.key)?.block === block) this.#opened.delete(outstanding.key);
-    this.#attempt(outstanding, block);
+    if (lastBlocks.get(outstanding.key)?.block === block) lastBlocks.delete(outstanding.key);
+    attempt(outstanding, block);
   }
 
   // Reads, including the check for an unacknowledged append.
 
-  #read(outstanding: Outstanding): void {
+  function read(outstanding: Outstanding): void {
     const { client, id, key, block, search } = outstanding;
     const round = search.round + 1;
     outstanding.search = { round, blocks: [], found: new Map() };
     const locate = { type: 'locate', key, reading: { client, id, round } } as const;
-    this.#out.send(this.#nameNode, block === undefined ? locate : { ...locate, block });
+    out.send(nameNode, block === undefined ? locate : { ...locate, block });
   }
 
-  #outstandingForRead(reading: Reading): Outstanding | undefined {
-    const outstanding = this.#outstandingFor(reading);
+  function outstandingForRead(reading: Reading): Outstanding | undefined {
+    const outstanding = outstandingFor(reading);
     return outstanding?.search.round === reading.round ? outstanding : undefined;
   }
 
-  onLocated({ reading, blocks }: Messages['located']): void {
-    const outstanding = this.#outstandingForRead(reading);
+  function onLocated({ reading, blocks }: Messages['located']): void {
+    const outstanding = outstandingForRead(reading);
     // A second reply in the same round may list other blocks, which would not match the contents collected so far.
     if (outstanding === undefined || outstanding.search.blocks.length > 0) return;
     outstanding.search.blocks = blocks;
@@ -168,52 +164,50 @@ export class FileClient {
       // Rotate through the replicas, because one may be unreachable.
       const node = nodes[(reading.id + reading.round) % nodes.length];
       if (node === undefined) continue;
-      if (!blocksByNode.has(node)) blocksByNode.set(node, []);
-      blocksByNode.get(node)?.push([block, length]);
+      getOrInsert(blocksByNode, node, () => []).push([block, length]);
     }
-    for (const [node, nodeBlocks] of blocksByNode)
-      this.#out.send(node, { type: 'read-blocks', blocks: nodeBlocks, reading });
-    if (blocks.length === 0) this.#finishRead(outstanding);
+    for (const [node, nodeBlocks] of blocksByNode) out.send(node, { type: 'read-blocks', blocks: nodeBlocks, reading });
+    if (blocks.length === 0) finishRead(outstanding);
   }
 
-  onContent({ reading, blocks: contents }: Messages['content']): void {
-    const outstanding = this.#outstandingForRead(reading);
+  function onContent({ reading, blocks: contents }: Messages['content']): void {
+    const outstanding = outstandingForRead(reading);
     if (outstanding === undefined) return;
     const { blocks, found } = outstanding.search;
     for (const [block, records] of contents) found.set(block, records);
-    if (found.size === blocks.length) this.#finishRead(outstanding);
+    if (found.size === blocks.length) finishRead(outstanding);
   }
 
-  #finishRead(outstanding: Outstanding): void {
+  function finishRead(outstanding: Outstanding): void {
     const { client, id, value, block, search } = outstanding;
     const records = search.blocks.flatMap((each) => search.found.get(each.block) ?? []);
     // Start a new round, so that duplicate replies are ignored.
     outstanding.search = { round: search.round + 1, blocks: [], found: new Map() };
     if (value === undefined) {
-      this.#answer(outstanding, { type: 'read_ok', values: records.map((record) => record.value) });
+      answer(outstanding, { type: 'read_ok', values: records.map((record) => record.value) });
     } else if (records.some((record) => record.id === id && record.client === client)) {
-      this.#out.cover('append-found');
-      this.#answer(outstanding, { type: 'append_ok' });
+      out.cover('append-found');
+      answer(outstanding, { type: 'append_ok' });
     } else if (!search.blocks.some((each) => each.block === block && each.length === null)) {
       // The block is closed, so it will never contain the record.
       outstanding.block = undefined;
-      this.#attempt(outstanding);
+      attempt(outstanding);
     }
   }
 
-  onTick(): void {
-    const { unavailableTicks, forgottenTicks } = this.#config;
-    for (const outstanding of this.#outstanding.values()) {
+  function onTick(): void {
+    const { unavailableTicks, forgottenTicks } = config;
+    for (const outstanding of byClient.values()) {
       const { client, key, value, block } = outstanding;
       const age = ++outstanding.age;
       if (age >= unavailableTicks && (value === undefined || block === undefined)) {
-        this.#out.cover('unavailable');
-        this.#answer(outstanding, errorReply('temporarilyUnavailable', 'the name node or a block is out of reach'));
-      } else if (age >= forgottenTicks) this.#outstanding.delete(client);
+        out.cover('unavailable');
+        answer(outstanding, errorReply('temporarilyUnavailable', 'the name node or a block is out of reach'));
+      } else if (age >= forgottenTicks) byClient.delete(client);
       else if (age >= outstanding.retryAge) {
         outstanding.retryAge *= 2;
-        this.#opened.delete(key);
-        this.#attempt(outstanding);
+        lastBlocks.delete(key);
+        attempt(outstanding);
       }
     }
   }

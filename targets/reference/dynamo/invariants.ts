@@ -2,6 +2,7 @@
 
 import type { Invariant, InvariantMonitor } from '../../../node-contract/system.ts';
 import type { Scalar } from '../../shared/machines/requests.ts';
+import { getOrInsert } from '../../shared/maps.ts';
 import { monitorNode } from '../../shared/monitor.ts';
 import type { DynamoDescription } from './dynamo.ts';
 import type { StoredObject } from './object-store.ts';
@@ -38,8 +39,7 @@ class Writes {
 
   /** Records an object's versions. Returns the first version seen for each dot, indexed by server and counter. */
   record({ key, versions }: StoredObject, node: string): ReadonlyMap<string, readonly (Version | undefined)[]> {
-    const known = this.#byKey.get(key) ?? new Map<string, (Version | undefined)[]>();
-    if (known.size === 0) this.#byKey.set(key, known);
+    const known = getOrInsert(this.#byKey, key, () => new Map());
     for (const version of versions) {
       const [server, event] = version.dot;
       const events = known.get(server) ?? [];
@@ -51,90 +51,82 @@ class Writes {
   }
 }
 
-function uniqueDots(nodeIds: readonly string[]): Monitor {
-  const writes = new Writes();
-  return monitorChangedObject((touched, { keepsSiblings }, _, changed) => {
-    if (!keepsSiblings) return undefined;
-    const known = writes.record(touched, nodeIds[changed]!);
-    for (const version of touched.versions) {
-      const other = known.get(version.dot[0])?.[version.dot[1]];
-      if (other === undefined || other === version || JSON.stringify(other) === JSON.stringify(version)) continue;
-      return `${formatDot(version.dot)} has two values, ${JSON.stringify(other.value)} and ${JSON.stringify(version.value)}`;
-    }
-    return undefined;
-  });
-}
-
-function noHoles(nodeIds: readonly string[]): Monitor {
-  const writes = new Writes();
-  return monitorChangedObject((touched, { keepsSiblings }, _, changed) => {
-    if (!keepsSiblings) return undefined;
-    const { versions } = touched;
-    const known = writes.record(touched, nodeIds[changed]!);
-    for (const { dot, seen } of versions) {
-      const events = known.get(dot[0]) ?? [];
-      for (let event = (seen[dot[0]] ?? 0) + 1; event < dot[1]; event++) {
-        const earlier = events[event];
-        if (earlier === undefined || coversVersion(versions, earlier)) continue;
-        return `${nodeIds[changed]} is missing ${formatDot(earlier.dot)}, although it has a later write of that server and none that supersedes it`;
-      }
-    }
-    return undefined;
-  });
-}
-
-function handedOffIsStored(nodeIds: readonly string[]): Monitor {
-  return monitorChangedObject(({ key, versions, isOwn, hints }, { keepsSiblings }, descriptions, changed) => {
-    // A node that is down may have the write, but its state is not visible.
-    if (isOwn || hints.length > 0 || !keepsSiblings || descriptions.includes(undefined)) return undefined;
-    const isStored = (version: Version): boolean =>
-      descriptions.some((node, i) => i !== changed && coversVersion(node?.objects.get(key)?.versions, version));
-    const lost = versions.find((version) => !isStored(version));
-    return lost && `${nodeIds[changed]} deleted ${formatDot(lost.dot)}, which no other node has`;
-  });
-}
-
-function equalTrees(nodeIds: readonly string[]): Monitor {
-  return monitorChangedObject(({ key, range, isOwn, digest }, node, descriptions, changed) => {
-    if (!isOwn) return undefined;
-    const root = node.rootOf(range);
-    for (const [i, other] of descriptions.entries()) {
-      if (other === undefined || i === changed || other.rootOf(range) !== root) continue;
-      if (other.objects.get(key)?.digest !== digest && other.members.join() === node.members.join()) {
-        return `${nodeIds[changed]} and ${nodeIds[i]} have equal Merkle trees but different versions`;
-      }
-    }
-    return undefined;
-  });
-}
-
 export const invariants: readonly Invariant<DynamoDescription>[] = [
   {
     name: 'one-write-a-dot',
     violationTitle: 'Two writes with the same dot',
     summary: 'No two writes to a key have the same dot.',
     source: 'Preguiça et al. 2010; riak_kv, issue 679',
-    monitor: uniqueDots,
+    monitor(nodeIds) {
+      const writes = new Writes();
+      return monitorChangedObject((touched, { keepsSiblings }, _, changed) => {
+        if (!keepsSiblings) return undefined;
+        const known = writes.record(touched, nodeIds[changed]!);
+        for (const version of touched.versions) {
+          const other = known.get(version.dot[0])?.[version.dot[1]];
+          if (other === undefined || other === version || JSON.stringify(other) === JSON.stringify(version)) continue;
+          return `${formatDot(version.dot)} has two values, ${JSON.stringify(other.value)} and ${JSON.stringify(version.value)}`;
+        }
+        return undefined;
+      });
+    },
   },
   {
     name: 'no-holes',
     violationTitle: 'Gap in the causal history',
     summary: "A node that has a server's write also has its earlier writes, or writes that supersede them.",
     source: 'Preguiça et al. 2010',
-    monitor: noHoles,
+    monitor(nodeIds) {
+      const writes = new Writes();
+      return monitorChangedObject((touched, { keepsSiblings }, _, changed) => {
+        if (!keepsSiblings) return undefined;
+        const { versions } = touched;
+        const known = writes.record(touched, nodeIds[changed]!);
+        for (const { dot, seen } of versions) {
+          const events = known.get(dot[0]) ?? [];
+          for (let event = (seen[dot[0]] ?? 0) + 1; event < dot[1]; event++) {
+            const earlier = events[event];
+            if (earlier === undefined || coversVersion(versions, earlier)) continue;
+            return `${nodeIds[changed]} is missing ${formatDot(earlier.dot)}, although it has a later write of that server and none that supersedes it`;
+          }
+        }
+        return undefined;
+      });
+    },
   },
   {
     name: 'handed-off-is-stored',
     violationTitle: 'Write lost in handoff',
     summary: 'A node deletes a key that it does not own only if another node has its writes.',
     source: 'DeCandia et al. 2007, §4.6 and §4.9',
-    monitor: handedOffIsStored,
+    monitor(nodeIds) {
+      return monitorChangedObject(({ key, versions, isOwn, hints }, { keepsSiblings }, descriptions, changed) => {
+        // A node that is down may have the write, but its state is not visible.
+        if (isOwn || hints.length > 0 || !keepsSiblings || descriptions.includes(undefined)) return undefined;
+        const isStored = (version: Version): boolean =>
+          descriptions.some((node, i) => i !== changed && coversVersion(node?.objects.get(key)?.versions, version));
+        const lost = versions.find((version) => !isStored(version));
+        return lost && `${nodeIds[changed]} deleted ${formatDot(lost.dot)}, which no other node has`;
+      });
+    },
   },
   {
     name: 'equal-trees',
     violationTitle: 'Equal Merkle trees for different data',
     summary: 'Nodes with equal Merkle trees for a key range have the same versions of its keys.',
     source: 'DeCandia et al. 2007, §4.7',
-    monitor: equalTrees,
+    monitor(nodeIds) {
+      return monitorChangedObject(({ key, range, isOwn, digest }, node, descriptions, changed) => {
+        if (!isOwn) return undefined;
+        const root = node.rootOf(range);
+        for (const [i, other] of descriptions.entries()) {
+          if (other === undefined || i === changed || other.rootOf(range) !== root) continue;
+          if (other.objects.get(key)?.digest !== digest && other.members.join() === node.members.join()) {
+            return `${nodeIds[changed]} and ${nodeIds[i]} have equal Merkle trees but different versions`;
+          }
+        }
+        return undefined;
+      });
+    },
   },
 ];

@@ -18,12 +18,12 @@ import { correct as correctRaft } from '../raft/config.ts';
 import type { RaftBody } from '../raft/messages.ts';
 import { Raft } from '../raft/raft.ts';
 import type { BrokerContext } from './broker-context.ts';
-import { BrokerClients } from './clients.ts';
+import { type BrokerClients, createBrokerClients } from './clients.ts';
 import type { BrokerConfig } from './config.ts';
-import { Controller } from './controller.ts';
+import { type Controller, createController } from './controller.ts';
 import type { Coordinator } from './coordinator.ts';
-import { Follower } from './follower.ts';
-import { GroupMember } from './group-member.ts';
+import { createFollower, type Follower } from './follower.ts';
+import { createGroupMember, type GroupMember } from './group-member.ts';
 import type { BrokerBody, BrokerMessage, Fetched, Messages } from './messages.ts';
 import { type AlterPartition, type ChangeBroker, Metadata, metadataMachine, type PartitionState } from './metadata.ts';
 import { PartitionLeader } from './partition-leader.ts';
@@ -72,13 +72,13 @@ export class LogBroker implements BrokerDescription {
     this.#nodeIds = nodeIds;
     this.#context = context;
     this.#raft = new Raft({ id, nodeIds, config: correctRaft(metadataMachine(metadata) as StateMachine) });
-    this.#controller = new Controller(context, nodeIds);
+    this.#controller = createController(context, nodeIds);
     this.replicas = metadata.partitions.map(({ replicas }, partition) =>
       replicas.includes(id) ? new Replica(partition, context) : undefined,
     );
-    this.#follower = new Follower(context, this.replicas);
-    this.#clients = new BrokerClients(context);
-    this.#member = new GroupMember(context);
+    this.#follower = createFollower(context, this.replicas);
+    this.#clients = createBrokerClients(context);
+    this.#member = createGroupMember(context);
   }
 
   // The description.

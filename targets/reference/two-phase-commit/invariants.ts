@@ -17,48 +17,6 @@ const pastTense: Readonly<Record<Decision, string>> = { commit: 'committed', abo
 const finalDecision = ({ kind, decision }: CommitEvent): Decision | null =>
   kind === 'decided' && decision === 'commit' ? null : decision;
 
-function atomicity(nodeIds: readonly string[]): InvariantMonitor<TracedNode> {
-  const decisions = new Map<string, { readonly decision: Decision; readonly node: string }>();
-  return monitorEvents(nodeIds, (event, changed) => {
-    const { tx } = event;
-    const node = nodeIds[changed]!;
-    const decision = finalDecision(event);
-    if (decision === null) return undefined;
-    const first = decisions.get(tx);
-    if (first === undefined) decisions.set(tx, { decision, node });
-    else if (first.decision !== decision && first.node !== node) {
-      return `${first.node} ${pastTense[first.decision]} ${tx}, but ${node} ${pastTense[decision]} it`;
-    }
-    return undefined;
-  });
-}
-
-function stability(nodeIds: readonly string[]): InvariantMonitor<TracedNode> {
-  const decisions = nodeIds.map(() => new Map<string, Decision>());
-  return monitorEvents(nodeIds, (event, changed) => {
-    const { tx } = event;
-    const decision = finalDecision(event);
-    if (decision === null) return undefined;
-    const nodeDecisions = decisions[changed]!;
-    const first = nodeDecisions.get(tx);
-    if (first === undefined) nodeDecisions.set(tx, decision);
-    else if (first !== decision)
-      return `${nodeIds[changed]} ${pastTense[first]} ${tx} and later ${pastTense[decision]} it`;
-    return undefined;
-  });
-}
-
-function unanimity(nodeIds: readonly string[]): InvariantMonitor<TracedNode> {
-  const yesVotes = new Map(nodeIds.map((id) => [id, new Set<string>()]));
-  return monitorEvents(nodeIds, ({ tx, kind, decision, participants }, changed) => {
-    const node = nodeIds[changed]!;
-    if (kind === 'voted-yes') yesVotes.get(node)!.add(tx);
-    if (kind !== 'decided' || decision !== 'commit') return undefined;
-    const nonVoter = participants.find((participant) => !yesVotes.get(participant)!.has(tx));
-    return nonVoter === undefined ? undefined : `${node} decided to commit ${tx}, but ${nonVoter} had not voted yes`;
-  });
-}
-
 /** Builds a monitor that requires a log record for every event that `describe` describes. */
 const requireLogged =
   (describe: (event: CommitEvent) => string | undefined) =>
@@ -78,21 +36,59 @@ export const agreement: readonly Invariant<TracedNode>[] = [
     violationTitle: 'Transaction partially committed',
     summary: 'No two nodes decide differently.',
     source: `${source}, AC1`,
-    monitor: atomicity,
+    monitor(nodeIds) {
+      const decisions = new Map<string, { readonly decision: Decision; readonly node: string }>();
+      return monitorEvents(nodeIds, (event, changed) => {
+        const { tx } = event;
+        const node = nodeIds[changed]!;
+        const decision = finalDecision(event);
+        if (decision === null) return undefined;
+        const first = decisions.get(tx);
+        if (first === undefined) decisions.set(tx, { decision, node });
+        else if (first.decision !== decision && first.node !== node) {
+          return `${first.node} ${pastTense[first.decision]} ${tx}, but ${node} ${pastTense[decision]} it`;
+        }
+        return undefined;
+      });
+    },
   },
   {
     name: 'stability',
     violationTitle: 'Transaction decision reversed',
     summary: 'A node never reverses its decision.',
     source: `${source}, AC2`,
-    monitor: stability,
+    monitor(nodeIds) {
+      const decisions = nodeIds.map(() => new Map<string, Decision>());
+      return monitorEvents(nodeIds, (event, changed) => {
+        const { tx } = event;
+        const decision = finalDecision(event);
+        if (decision === null) return undefined;
+        const nodeDecisions = decisions[changed]!;
+        const first = nodeDecisions.get(tx);
+        if (first === undefined) nodeDecisions.set(tx, decision);
+        else if (first !== decision)
+          return `${nodeIds[changed]} ${pastTense[first]} ${tx} and later ${pastTense[decision]} it`;
+        return undefined;
+      });
+    },
   },
   {
     name: 'unanimity',
     violationTitle: 'Commit without all votes',
     summary: 'A transaction commits only if every participant with writes has voted yes.',
     source: `${source}, AC3`,
-    monitor: unanimity,
+    monitor(nodeIds) {
+      const yesVotes = new Map(nodeIds.map((id) => [id, new Set<string>()]));
+      return monitorEvents(nodeIds, ({ tx, kind, decision, participants }, changed) => {
+        const node = nodeIds[changed]!;
+        if (kind === 'voted-yes') yesVotes.get(node)!.add(tx);
+        if (kind !== 'decided' || decision !== 'commit') return undefined;
+        const nonVoter = participants.find((participant) => !yesVotes.get(participant)!.has(tx));
+        return nonVoter === undefined
+          ? undefined
+          : `${node} decided to commit ${tx}, but ${nonVoter} had not voted yes`;
+      });
+    },
   },
 ];
 
