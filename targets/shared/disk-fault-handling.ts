@@ -7,8 +7,9 @@
  * Checksums reveal lost or corrupted synced data. If the protocol can do without the damaged node, a stand-in replaces
  * it. Otherwise the node stays down.
  */
+
 import type { Body } from '../../node-contract/message.ts';
-import type { Description, Effect, NodeMachine } from '../../node-contract/node.ts';
+import type { Boot, Description, Effect, Event, NodeMachine } from '../../node-contract/node.ts';
 import type { Bug, NodeSystem } from '../../node-contract/system.ts';
 import { standIn } from './stand-in.ts';
 
@@ -55,3 +56,15 @@ export function withDiskFaultHandling<
   };
   return extended;
 }
+
+/** Defines a system by the class of its nodes, which handle events and are their own descriptions. */
+export const systemOf = <Node extends Description, Config extends DiskAwareConfig, B extends Body>(
+  NodeClass: new (boot: Boot<Config>) => Node & { step(event: Event<B>): readonly Effect<B>[] },
+  definition: NoInfer<Omit<NodeSystem<Node, Config, B, Node>, 'create' | 'step' | 'describe'>>,
+): NodeSystem<Node, Config, B, Node> =>
+  withDiskFaultHandling<InstanceType<typeof NodeClass>, Config, B, Node>({
+    ...definition,
+    create: (boot) => new NodeClass(boot),
+    step: (node, event) => node.step(event),
+    describe: (node) => node,
+  });

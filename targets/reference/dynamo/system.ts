@@ -1,10 +1,10 @@
-import type { Guarantee, NodeSystem } from '../../../node-contract/system.ts';
-import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
+import type { Guarantee } from '../../../node-contract/system.ts';
+import { systemOf } from '../../shared/disk-fault-handling.ts';
 import { bugs } from './bugs.ts';
-import { correct, type DynamoConfig } from './config.ts';
-import { Dynamo, type DynamoDescription } from './dynamo.ts';
+import { correct } from './config.ts';
+import { Dynamo } from './dynamo.ts';
 import { invariants } from './invariants.ts';
-import type { DynamoBody, RingChange } from './messages.ts';
+import type { RingChange } from './messages.ts';
 
 const except = 'faults that lose or change what was synced to disk';
 
@@ -26,7 +26,7 @@ const lastWriteWins: Guarantee = {
   except: 'only the concurrent write with the latest timestamp is kept',
 };
 
-export const dynamo: NodeSystem<Dynamo, DynamoConfig, DynamoBody, DynamoDescription> = withDiskFaultHandling({
+export const dynamo = systemOf(Dynamo, {
   name: 'dynamo',
   summary: 'Dynamo: a leaderless store with sloppy quorums, hinted handoff, and dotted version vectors.',
   sources: [
@@ -40,9 +40,6 @@ export const dynamo: NodeSystem<Dynamo, DynamoConfig, DynamoBody, DynamoDescript
     if (service === 'register') return { ...correct, service: 'register' };
     throw new RangeError(`dynamo does not support the service ${service}; use siblings or register`);
   },
-  create: (boot) => new Dynamo(boot),
-  step: (node, event) => node.step(event),
-  describe: (node) => node,
   bugs,
   convergesWithinMs: 4000,
   membership: {

@@ -1,13 +1,11 @@
-import type { NodeSystem } from '../../../node-contract/system.ts';
-import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
+import { systemOf } from '../../shared/disk-fault-handling.ts';
 import { bugs } from './bugs.ts';
-import { type BrokerConfig, correct, neverFlushed } from './config.ts';
+import { correct, neverFlushed } from './config.ts';
 import { guaranteesWith } from './guarantees.ts';
 import { invariants } from './invariants.ts';
-import { type BrokerDescription, LogBroker } from './log-broker.ts';
-import type { BrokerBody } from './messages.ts';
+import { LogBroker } from './log-broker.ts';
 
-export const logBroker: NodeSystem<LogBroker, BrokerConfig, BrokerBody, BrokerDescription> = withDiskFaultHandling({
+export const logBroker = systemOf(LogBroker, {
   name: 'log-broker',
   summary: 'Kafka: replicated partitions with idempotent producers, transactions, and Raft controllers.',
   sources: [
@@ -20,9 +18,6 @@ export const logBroker: NodeSystem<LogBroker, BrokerConfig, BrokerBody, BrokerDe
   services: ['log', 'stream'],
   defaultWorkload: 'kafka',
   configure: correct,
-  create: (boot) => new LogBroker(boot),
-  step: (node, event) => node.step(event),
-  describe: (node) => node,
   bugs,
   options: [
     {

@@ -1,15 +1,13 @@
-import type { NodeSystem } from '../../../node-contract/system.ts';
-import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
+import { systemOf } from '../../shared/disk-fault-handling.ts';
 import { replicatedGuarantees } from '../../shared/machines/guarantees.ts';
 import { machineFor, machines } from '../../shared/machines/index.ts';
 import { logParameters, snapshotTrigger } from '../../shared/replicated-log/tuning-parameters.ts';
 import { bugs } from './bugs.ts';
-import { correct, type PaxosConfig } from './config.ts';
+import { correct } from './config.ts';
 import { invariants } from './invariants.ts';
-import type { PaxosBody } from './messages.ts';
-import { Paxos, type PaxosDescription } from './paxos.ts';
+import { Paxos } from './paxos.ts';
 
-export const paxos: NodeSystem<Paxos, PaxosConfig, PaxosBody, PaxosDescription> = withDiskFaultHandling({
+export const paxos = systemOf(Paxos, {
   name: 'paxos',
   summary: 'Multi-Paxos: a replicated log with snapshots, client sessions, and linearizable reads.',
   sources: [
@@ -20,9 +18,6 @@ export const paxos: NodeSystem<Paxos, PaxosConfig, PaxosBody, PaxosDescription> 
   services: [...machines.keys()],
   defaultWorkload: 'register',
   configure: (service) => correct(machineFor('paxos', service)),
-  create: (boot) => new Paxos(boot),
-  step: (node, event) => node.step(event),
-  describe: (node) => node,
   bugs,
   toleratesDiskDamage: true,
   tuningParameters: [

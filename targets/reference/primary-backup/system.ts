@@ -1,20 +1,13 @@
-import type { NodeSystem } from '../../../node-contract/system.ts';
-import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
+import { systemOf } from '../../shared/disk-fault-handling.ts';
 import { machineFor, machines } from '../../shared/machines/index.ts';
 import { logParameters, snapshotTrigger } from '../../shared/replicated-log/tuning-parameters.ts';
 import { bugs } from './bugs.ts';
-import { correct, type PrimaryBackupConfig } from './config.ts';
+import { correct } from './config.ts';
 import { guaranteesWith } from './guarantees.ts';
 import { invariants } from './invariants.ts';
-import type { PrimaryBackupBody } from './messages.ts';
-import { PrimaryBackup, type PrimaryBackupDescription } from './primary-backup.ts';
+import { PrimaryBackup } from './primary-backup.ts';
 
-export const primaryBackup: NodeSystem<
-  PrimaryBackup,
-  PrimaryBackupConfig,
-  PrimaryBackupBody,
-  PrimaryBackupDescription
-> = withDiskFaultHandling({
+export const primaryBackup = systemOf(PrimaryBackup, {
   name: 'primary-backup',
   summary: 'Primary-backup replication with a view service: synchronous, semi-synchronous, or async.',
   sources: [
@@ -25,9 +18,6 @@ export const primaryBackup: NodeSystem<
   services: [...machines.keys()],
   defaultWorkload: 'register',
   configure: (service) => correct(machineFor('primary-backup', service)),
-  create: (boot) => new PrimaryBackup(boot),
-  step: (node, event) => node.step(event),
-  describe: (node) => node,
   bugs,
   options: [
     {

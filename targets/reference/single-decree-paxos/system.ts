@@ -1,28 +1,18 @@
-import type { NodeSystem } from '../../../node-contract/system.ts';
-import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
+import { systemOf } from '../../shared/disk-fault-handling.ts';
 import { untoleratedDamage as except } from '../../shared/machines/guarantees.ts';
 import { forService } from '../../shared/machines/index.ts';
 import { bugs } from './bugs.ts';
-import { correct, type SingleDecreeConfig } from './config.ts';
+import { correct } from './config.ts';
 import { invariants } from './invariants.ts';
-import type { SingleDecreeBody } from './messages.ts';
-import { type SingleDecreeDescription, SingleDecreePaxos } from './single-decree-paxos.ts';
+import { SingleDecreePaxos } from './single-decree-paxos.ts';
 
-export const singleDecreePaxos: NodeSystem<
-  SingleDecreePaxos,
-  SingleDecreeConfig,
-  SingleDecreeBody,
-  SingleDecreeDescription
-> = withDiskFaultHandling({
+export const singleDecreePaxos = systemOf(SingleDecreePaxos, {
   name: 'single-decree-paxos',
   summary: 'Single-decree Paxos: one leaderless decision per key.',
   sources: ['Leslie Lamport: Paxos Made Simple (ACM SIGACT News, 2001), section 2'],
   services: ['consensus'],
   defaultWorkload: 'consensus',
   configure: (service) => forService('single-decree-paxos', service, new Map([['consensus', correct]])),
-  create: (boot) => new SingleDecreePaxos(boot),
-  step: (node, event) => node.step(event),
-  describe: (node) => node,
   bugs,
   toleratesDiskDamage: true,
   invariants,

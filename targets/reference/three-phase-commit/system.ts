@@ -1,13 +1,12 @@
 import { type FaultName, faultsWhere } from '../../../node-contract/fault.ts';
-import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
+import { systemOf } from '../../shared/disk-fault-handling.ts';
 import { forService } from '../../shared/machines/index.ts';
 import { commitTriggers } from '../two-phase-commit/commit-trace.ts';
 import { agreement } from '../two-phase-commit/invariants.ts';
 import { checkpointParameter } from '../two-phase-commit/record-log.ts';
 import { bugs } from './bugs.ts';
-import { correct, type ThreePhaseConfig } from './config.ts';
-import type { ThreePhaseBody } from './messages.ts';
-import { ThreePhaseCommit, type ThreePhaseDescription } from './three-phase-commit.ts';
+import { correct } from './config.ts';
+import { ThreePhaseCommit } from './three-phase-commit.ts';
 
 /** The faults that do not delay anything beyond the protocol's timeouts. */
 const toleratedFaults: readonly FaultName[] = [
@@ -19,12 +18,7 @@ const toleratedFaults: readonly FaultName[] = [
 
 const except = 'delays that exceed its timeouts, and faults that lose or change what was synced to disk';
 
-export const threePhaseCommit = withDiskFaultHandling<
-  ThreePhaseCommit,
-  ThreePhaseConfig,
-  ThreePhaseBody,
-  ThreePhaseDescription
->({
+export const threePhaseCommit = systemOf(ThreePhaseCommit, {
   name: 'three-phase-commit',
   summary: 'Three-phase commit: nonblocking under crashes, but unsafe under partitions by design.',
   sources: [
@@ -34,9 +28,6 @@ export const threePhaseCommit = withDiskFaultHandling<
   services: ['atomic-commit'],
   defaultWorkload: 'atomic-commit',
   configure: (service) => forService('three-phase-commit', service, new Map([['atomic-commit', correct]])),
-  create: (boot) => new ThreePhaseCommit(boot),
-  step: (node, event) => node.step(event),
-  describe: (node) => node,
   bugs,
   tuningParameters: [checkpointParameter],
   invariants: agreement,
