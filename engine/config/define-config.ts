@@ -1,7 +1,7 @@
 /** Defines and validates the contents of ftest.config.ts. */
 
 import type { Model } from '../../checkers/models/model.ts';
-import { namePattern } from '../../harness/diagnostics/definition-checks.ts';
+import { asJson, isRecord, namePattern } from '../../harness/diagnostics/definition-checks.ts';
 import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { targetWithBothNames } from '../../harness/former-names.ts';
 import { SpecError } from '../../harness/spec.ts';
@@ -152,9 +152,6 @@ function checkNames(names: readonly string[]): void {
   }
 }
 
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 /** Describes a value briefly for an error message. */
 function describeValue(value: unknown): string {
   if (Array.isArray(value)) return 'an array';
@@ -163,5 +160,5 @@ function describeValue(value: unknown): string {
     const keys = Object.keys(value);
     return keys.length === 0 ? 'an empty object' : `an object with ${keys.slice(0, 5).join(', ')}`;
   }
-  return JSON.stringify(value) ?? String(value);
+  return asJson(value);
 }

@@ -18,6 +18,9 @@ export const errorsOf =
 
 export const asJson = (value: unknown): string => JSON.stringify(value) ?? String(value);
 
+export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
 export const namePattern = /^[a-z][a-z0-9-]*$/;
 
 /** Throws a `SpecError` for a name that would be ambiguous on the command line. */

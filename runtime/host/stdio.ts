@@ -1,10 +1,9 @@
 /** Hosts a NodeSystem as a Maelstrom program on this process's stdin and stdout. */
 
 import type { Body, Message } from '../../node-contract/message.ts';
-import type { NodeSystem } from '../../node-contract/system.ts';
 import { NodeClock } from './clock.ts';
 import { DiskFaults } from './disk-faults.ts';
-import { type HostCallbacks, NodeHost } from './host.ts';
+import { type HostCallbacks, type HostOptions, NodeHost } from './host.ts';
 import {
   type ClockBody,
   type DescribeBody,
@@ -23,12 +22,7 @@ import {
 export const serviceVariable = 'FTEST_SERVICE';
 
 /** A node's startup parameters. Its id and its peers arrive with `init`. */
-export interface NodeProgram {
-  readonly system: NodeSystem;
-  readonly config: unknown;
-  /** The node's data directory. */
-  readonly directory: string;
-}
+export type NodeProgram = Pick<HostOptions, 'system' | 'config' | 'directory'>;
 
 /** Runs a node in this process. Exits with 0 when stdin closes, or with 1 and a reason on stderr if the node fails. */
 export function hostNode(program: NodeProgram): void {

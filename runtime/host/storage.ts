@@ -35,14 +35,17 @@ type JournalRecord = Write | IncarnationRecord;
 const encode = (record: JournalRecord): Buffer => encodeRecord(record as unknown as Json);
 
 export class Storage {
+  /** 1 after the first start, and one more after each restart. */
+  incarnation = 0;
+  /** The length of the torn record that was discarded on opening, or 0. */
+  tornBytes = 0;
+  /** A description of the damage, or undefined if the journal is intact. */
+  damage: string | undefined;
   readonly #directory: string;
   readonly #image = new DurableImage();
-  #incarnation = 0;
   #file: FileHandle | undefined;
   #bytes = 0;
   #bytesAfterRewrite = 0;
-  #tornBytes = 0;
-  #damage: string | undefined;
   readonly #faults: DiskFaults;
 
   private constructor(directory: string, faults: DiskFaults) {
@@ -60,25 +63,10 @@ export class Storage {
     return storage;
   }
 
-  /** 1 after the first start, and one more after each restart. */
-  get incarnation(): number {
-    return this.#incarnation;
-  }
-
-  /** The length of the torn record that was discarded on opening, or 0. */
-  get tornBytes(): number {
-    return this.#tornBytes;
-  }
-
-  /** A description of the damage, or undefined if the journal is intact. */
-  get damage(): string | undefined {
-    return this.#damage;
-  }
-
   /** Truncates the journal at the damage and makes it writable again. */
   async endAtDamage(): Promise<void> {
-    if (this.#damage === undefined) return;
-    this.#damage = undefined;
+    if (this.damage === undefined) return;
+    this.damage = undefined;
     await this.#opened().truncate(this.#bytes);
     await this.#begin();
   }
@@ -90,7 +78,7 @@ export class Storage {
 
   /** Makes writes durable, in order. Calls must not overlap. */
   async commit(writes: readonly Write[]): Promise<void> {
-    if (writes.length === 0 || this.#damage !== undefined) return;
+    if (writes.length === 0 || this.damage !== undefined) return;
     for (const write of writes) this.#image.apply(write);
     if (this.#bytes > rewriteBytesMin && this.#bytes > 2 * this.#bytesAfterRewrite) await this.#rewrite();
     else await this.#append(writes);
@@ -112,24 +100,23 @@ export class Storage {
     const bytes = await file.readFile();
     const { records, end, rest } = decodeRecords(bytes);
     for (const record of records as unknown as readonly JournalRecord[]) {
-      if (record.type === 'life') this.#incarnation = record.incarnation;
+      if (record.type === 'life') this.incarnation = record.incarnation;
       else this.#image.apply(record);
     }
     this.#bytes = end;
+    this.incarnation++;
     if (rest === 'damaged') {
-      this.#incarnation++;
-      this.#damage = `the journal ${this.#path} is damaged at byte ${end} of ${bytes.length}`;
+      this.damage = `the journal ${this.#path} is damaged at byte ${end} of ${bytes.length}`;
       return;
     }
-    this.#tornBytes = bytes.length - end;
-    if (this.#tornBytes > 0) await file.truncate(end);
-    this.#incarnation++;
+    this.tornBytes = bytes.length - end;
+    if (this.tornBytes > 0) await file.truncate(end);
     await this.#begin();
   }
 
   /** Records the new incarnation. The file must end at `#bytes`. */
   async #begin(): Promise<void> {
-    await this.#append([{ type: 'life', incarnation: this.#incarnation }]);
+    await this.#append([{ type: 'life', incarnation: this.incarnation }]);
     await this.#syncDirectory();
   }
 
@@ -139,7 +126,7 @@ export class Storage {
   }
 
   async #rewrite(): Promise<void> {
-    const records: JournalRecord[] = [{ type: 'life', incarnation: this.#incarnation }, ...this.#image.writes()];
+    const records: JournalRecord[] = [{ type: 'life', incarnation: this.incarnation }, ...this.#image.writes()];
     const newPath = `${this.#path}.new`;
     const file = await open(newPath, durableOpenFlags | constants.O_TRUNC);
     const bytes = await this.#faults.append(newPath, file, 0, Buffer.concat(records.map(encode)));

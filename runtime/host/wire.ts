@@ -1,6 +1,7 @@
 /** Maelstrom's line-based message format, and the extra messages between state-machine nodes and the harness. */
 import { StringDecoder } from 'node:string_decoder';
 import type { Body, Message } from '../../node-contract/message.ts';
+import type { Description } from '../../node-contract/node.ts';
 import type { Strobe } from '../strobe.ts';
 import type { NodeClock } from './clock.ts';
 import type { DiskFault } from './disk-faults.ts';
@@ -46,12 +47,13 @@ export interface DiskBody extends Body {
 }
 
 /** Sent by a hosted node whenever one of these fields changes. */
-export interface DescribeBody extends Body {
+export interface DescribeBody extends Body, NodeStatus {
   readonly type: 'describe';
-  readonly role: string;
-  readonly term: number;
-  readonly primary: boolean;
-  /** The node's view of the membership. Omitted if membership is fixed. */
+}
+
+/** A node's self-reported status. */
+export interface NodeStatus extends Pick<Description, 'role' | 'term' | 'primary'> {
+  /** The node's view of the membership. Absent if membership is fixed. */
   readonly members?: readonly string[] | undefined;
 }
 

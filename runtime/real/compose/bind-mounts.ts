@@ -1,19 +1,8 @@
 /** Copies the bind mounts that a stack could write to, so that a run never changes the user's files. */
-import {
-  accessSync,
-  constants,
-  createReadStream,
-  existsSync,
-  lstatSync,
-  readdirSync,
-  readlinkSync,
-  realpathSync,
-  type Stats,
-} from 'node:fs';
+import { accessSync, constants, existsSync, lstatSync, readdirSync, realpathSync, type Stats } from 'node:fs';
 import { isAbsolute, join, posix, relative, sep } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { type Pack, pack } from 'tar-stream';
-import { archivedMode, archivedPath } from '../docker/tar.ts';
+import { addToArchive, archivedMode } from '../docker/tar.ts';
 import { type Mount, type Project, unescaped } from './project.ts';
 
 const copiedBytesMax = 1e9;
@@ -108,21 +97,12 @@ export function archiveOfRoots(roots: readonly string[]): NodeJS.ReadableStream 
 async function fill(archive: Pack, roots: readonly string[]): Promise<void> {
   for (const [index, root] of roots.entries()) {
     for (const { path, name, stats } of entriesBelow(root, String(index))) {
-      const header = {
+      await addToArchive(archive, path, stats, {
         name,
         mode: archivedMode(stats.mode, 0o777),
         uid: stats.uid,
         gid: stats.gid,
-        mtime: stats.mtime,
-      };
-      if (stats.isDirectory()) archive.entry({ ...header, type: 'directory' });
-      else if (stats.isSymbolicLink())
-        archive.entry({ ...header, type: 'symlink', linkname: archivedPath(readlinkSync(path)) });
-      else if (stats.isFile() && stats.size === 0) archive.entry(header, '');
-      else if (stats.isFile()) {
-        // A running copy of the stack may append to the file while it is being read.
-        await pipeline(createReadStream(path, { end: stats.size - 1 }), archive.entry({ ...header, size: stats.size }));
-      }
+      });
     }
   }
   archive.finalize();

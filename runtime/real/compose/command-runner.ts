@@ -11,7 +11,7 @@ import { linesOf } from '../docker/attached.ts';
 import { dockerRequest } from '../docker/engine.ts';
 import { podProgramFolder } from '../docker/images.ts';
 import { runOnce } from '../docker/run-once.ts';
-import { headersOf } from '../docker/tar.ts';
+import { eachFile } from '../docker/tar.ts';
 import type { PodNode } from '../pods/node.ts';
 import type { FoundCommand } from './final-checks.ts';
 import type { RunningStack } from './running-stack.ts';
@@ -90,7 +90,7 @@ export class CommandRunner {
       `read the test commands of ${node}`,
       reading.catch((error) => (error.statusCode === 404 ? undefined : Promise.reject(error))),
     );
-    return (archive === undefined ? [] : await headersOf(archive)).flatMap(({ name: path, type, mode = 0 }) => {
+    return (archive === undefined ? [] : await eachFile(archive)).flatMap(({ name: path, type, mode = 0 }) => {
       const [, name, template = '', file = ''] = /^(?:\.\/)?(([^/]+)\/([^/]+))$/.exec(path) ?? [];
       const kind = commandKinds.find((each) => file.startsWith(`${each}_`));
       if (name === undefined || kind === undefined || type === 'directory' || template.startsWith('helper_')) return [];

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../../../cli/testing/ftest.ts';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
-import { headersOf } from '../docker/tar.ts';
+import { eachFile } from '../docker/tar.ts';
 import { archiveOfRoots, obstaclesToCopying, rootsToCopy } from './bind-mounts.ts';
 import { hazardsOf } from './hazards.ts';
 import { restartsAfter } from './project.ts';
@@ -188,7 +188,7 @@ describe('bind mounts', () => {
   });
 
   test('the copy keeps modes and does not follow links', async () => {
-    expect(await headersOf(archiveOfRoots([data]))).toMatchObject([
+    expect(await eachFile(archiveOfRoots([data]))).toMatchObject([
       { name: '0', type: 'directory' },
       { name: '0/link', type: 'symlink', linkname: conf },
       { name: '0/logs', type: 'directory' },

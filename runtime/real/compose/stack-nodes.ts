@@ -20,6 +20,7 @@ import type { Op } from '../../../history/op.ts';
 import { settleAll, unlessAborted } from '../../interruption.ts';
 import { followOutput } from '../docker/attached.ts';
 import { Containers, type ContainersOptions } from '../docker/containers.ts';
+import type { Prepared } from '../docker/runtime.ts';
 import { ExistingContainer } from '../docker/sandbox.ts';
 import type { Attached } from '../os/shell.ts';
 import type { ClusterParts } from '../pods/hosting.ts';
@@ -35,6 +36,7 @@ import { postgresUrlOf, restartsAfter } from './project.ts';
 import { hasPod, podSettingsOf } from './run-project.ts';
 import { RunningStack } from './running-stack.ts';
 import {
+  containerIn,
   hostNamesOf,
   peerPortsOf,
   type StackContainer,
@@ -91,7 +93,7 @@ export async function prepareStack(
   options: ContainersOptions,
   observer: Observer,
   signal: AbortSignal,
-): Promise<{ readonly containers: Containers; readonly hosting: StackNodes }> {
+): Promise<Prepared> {
   const declared = test.system as TestedSystem & StackSystem;
   const exposed = await prepareImages(declared.resolved, options, signal);
   const resolved = withImagePorts(declared.resolved, exposed);
@@ -100,7 +102,7 @@ export async function prepareStack(
   const missing = describeMissingVariables(system, test.spec);
   if (missing !== undefined) stack.remarks.push(`${missing.replace(/^t/, 'T')}.`);
   const peerPorts = [...new Set([...system.peerPorts, ...[...exposed.values()].flat()])];
-  const podSettings = (id: string) => podSettingsOf(resolved.containers.find((each) => each.id === id)!.service);
+  const podSettings = (id: string) => podSettingsOf(containerIn(resolved, id).service);
   const containers = new Containers({ ...options, podSettings });
   return { containers, hosting: new StackNodes({ ...system, peerPorts }, test, stack, containers, exposed, signal) };
 }
@@ -132,7 +134,7 @@ class StackNodes extends SystemNodes {
   ) {
     const sandboxes = new Map(stack.stack.containers.map((each) => [each.id, new ServiceSandbox(each, stack)]));
     const sandboxOf = async (id: string): Promise<SystemSandbox> => {
-      const { ports } = stack.stack.containers.find((each) => each.id === id)!;
+      const { ports } = containerIn(stack.stack, id);
       return {
         sandbox: sandboxes.get(id)!,
         hasNoClients: ports.length === 0,
@@ -160,7 +162,7 @@ class StackNodes extends SystemNodes {
   /** Returns the ports of a node's service, the main one first. */
   furtherPortsOf(id: string): readonly number[] {
     if (this.#exposed === undefined) return [];
-    const { name, ports } = this.#containerOf(id);
+    const { name, ports } = containerIn(this.#stack.stack, id);
     return [...ports, ...peerPortsOf(this.#stack.stack.project, [name]), ...(this.#exposed.get(name) ?? [])];
   }
 
@@ -170,7 +172,7 @@ class StackNodes extends SystemNodes {
       const addressOf = (port: number): string => `${endpoint.host}:${endpoint.ports[port]}`;
       const { postgres } = databasePorts;
       const url = ports.includes(postgres)
-        ? postgresUrlOf(this.#containerOf(id).service, addressOf(postgres))
+        ? postgresUrlOf(containerIn(this.#stack.stack, id).service, addressOf(postgres))
         : undefined;
       return ports[0] === undefined ? [] : { ...endpoint, address: addressOf(ports[0]), url };
     });
@@ -195,7 +197,7 @@ class StackNodes extends SystemNodes {
     this.#nodes = (await super.create(parts)) as readonly SystemNode[];
     await this.#stack.up((id) => this.#containers.podOf(id), signal);
     for (const node of this.#nodes) {
-      const isAwaited = this.#containerOf(node.id).isCalled || this.#stack.withHealthCheck.has(node.id);
+      const isAwaited = containerIn(this.#stack.stack, node.id).isCalled || this.#stack.withHealthCheck.has(node.id);
       if (!isAwaited) this.#sandboxes.get(node.id)!.beforeFirstKill = () => this.#earlyKills.beforeKill(node);
     }
     for (const { id } of auxiliary)
@@ -208,7 +210,7 @@ class StackNodes extends SystemNodes {
     const { signal } = this.#closing;
     const deadlineMs = performance.now() + upTimeoutMs;
     for (;;) {
-      const down = this.#nodes.find(({ id, up }) => !up && this.#containerOf(id).ports.length > 0);
+      const down = this.#nodes.find(({ id, up }) => !up && containerIn(this.#stack.stack, id).ports.length > 0);
       if (down === undefined) break;
       if (performance.now() > deadlineMs) {
         const blocked = await this.#stack.fence.describeBlocked([down.id]);
@@ -232,8 +234,8 @@ class StackNodes extends SystemNodes {
    * restarted before, because they may have been down or unreachable then. Any other service has finished if it exits
    * with 0 and no client calls it.
    */
-  toleratesExit(node: PodNode, code: number): boolean {
-    const { service, ports } = this.#containerOf(node.id);
+  handlesExit(node: PodNode, code: number): boolean {
+    const { service, ports } = containerIn(this.#stack.stack, node.id);
     const time = this.#stack.options.observer.now();
     const mayLackDependencies = this.#sandboxes.get(node.id)!.starts > 1 && service.depends_on !== undefined;
     if (restartsAfter(service, code) || (mayLackDependencies && code !== 0)) {
@@ -306,9 +308,5 @@ class StackNodes extends SystemNodes {
   override close(): void {
     this.#closing.abort();
     super.close();
-  }
-
-  #containerOf(id: string): StackContainer {
-    return this.#stack.stack.containers.find((each) => each.id === id)!;
   }
 }

@@ -189,9 +189,13 @@ export function peerPortsOf({ services }: Project, names = Object.keys(services)
   return [...new Set([...names.flatMap((name) => declaredPorts(services[name]!)), ...mentioned])].filter(isPort);
 }
 
+export const containerIn = ({ containers }: Stack, id: string): StackContainer =>
+  containers.find((each) => each.id === id)!;
+
 /** Returns every name under which Compose would let other containers reach this one. */
-export function hostNamesOf({ project, containers }: Stack, id: string): readonly string[] {
-  const { name, service } = containers.find((each) => each.id === id)!;
+export function hostNamesOf(stack: Stack, id: string): readonly string[] {
+  const { project } = stack;
+  const { name, service } = containerIn(stack, id);
   const linked = Object.values(project.services)
     .flatMap(({ links = [] }) => links.map((link) => link.split(':')))
     .flatMap(([to, alias]) => (to === name ? alias : undefined));

@@ -9,6 +9,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
+import { asJson, isRecord } from '../../../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../../harness/spec.ts';
 import type { ContainerPlan, ContainerSystem, ImageSource } from '../../../harness/systems/container-system.ts';
@@ -84,18 +85,20 @@ export function composePlans(file: string, options: ComposeOptions = {}): Compos
     throw SpecError.fileAccess(`cannot read the compose file ${file}: ${(error as Error).message}`);
   }
   if (text === undefined) throw SpecError.invalidValue(`${file} is not UTF-8: save it as UTF-8`);
+  return withPrefix(file, () => readComposition(text, dirname(resolve(file)), options));
+}
+
+/** Calls `read`, and names `subject` in any SpecError that it throws. */
+function withPrefix<Result>(subject: string, read: () => Result): Result {
   try {
-    return new Reader(dirname(resolve(file)), options).read(text);
+    return read();
   } catch (error) {
-    if (error instanceof SpecError) throw new SpecError(`${file}: ${error.message}`, { code: error.code });
-    throw error;
+    throw error instanceof SpecError ? new SpecError(`${subject}: ${error.message}`, { code: error.code }) : error;
   }
 }
 
 type Mapping = Readonly<Record<string, unknown>>;
 
-const isMapping = (value: unknown): value is Mapping =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 const isScalar = (value: unknown): value is string | number | boolean =>
   ['string', 'number', 'boolean'].includes(typeof value);
 
@@ -104,8 +107,6 @@ function numberOrText(value: unknown): unknown {
   if (typeof value !== 'bigint') return value;
   return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
 }
-
-const display = (value: unknown): string => JSON.stringify(value) ?? String(value);
 
 /** Top-level keys that are ignored. Any other key except `services`, `volumes`, `networks`, and `x-…` is rejected. */
 const ignoredFileKeys: ReadonlySet<string> = new Set(['name', 'version']);
@@ -159,39 +160,20 @@ const rejectedServiceKeys: ReadonlyMap<string, string> = new Map(
   }),
 );
 
-class Reader {
-  readonly #folder: string;
-  readonly #options: ComposeOptions;
-  readonly #variables: Variables;
-  readonly #notes = new Set<string>();
+function readComposition(text: string, folder: string, options: ComposeOptions): Composition {
+  const { services: requested } = options;
+  const notes = new Set<string>();
   /** The service that uses each named volume. */
-  readonly #volumeOwners = new Map<string, string>();
-  #volumes: Mapping = {};
+  const volumeOwners = new Map<string, string>();
+  const variables: Variables = options.variables ?? process.env;
+  const { services, volumes: declaredVolumes } = readFile();
+  const nodes = namesAmong(services).map((service, index) =>
+    withPrefix(`service ${service}`, () => nodeOf(`n${index + 1}`, service, services[service] as Mapping)),
+  );
+  checkHostNames(nodes);
+  return { nodes, notes: [...notes] };
 
-  constructor(folder: string, options: ComposeOptions) {
-    this.#folder = folder;
-    this.#options = options;
-    this.#variables = options.variables ?? process.env;
-  }
-
-  read(text: string): Composition {
-    const { services, volumes } = this.#fileIn(text);
-    this.#volumes = volumes;
-    const names = this.#namesAmong(services);
-    const nodes = names.map((service, index) => {
-      try {
-        return this.#node(`n${index + 1}`, service, services[service] as Mapping);
-      } catch (error) {
-        if (error instanceof SpecError)
-          throw new SpecError(`service ${service}: ${error.message}`, { code: error.code });
-        throw error;
-      }
-    });
-    checkHostNames(nodes);
-    return { nodes, notes: [...this.#notes] };
-  }
-
-  #fileIn(text: string): { readonly services: Mapping; readonly volumes: Mapping } {
+  function readFile(): { readonly services: Mapping; readonly volumes: Mapping } {
     const document = parseDocument(text, { merge: true, intAsBigInt: true });
     const [problem] = [...document.errors, ...document.warnings];
     if (problem !== undefined) throw SpecError.invalidValue(`invalid YAML: ${problem.message.split('\n')[0]}`);
@@ -201,35 +183,34 @@ class Reader {
     } catch (error) {
       throw SpecError.invalidValue(`invalid YAML: ${(error as Error).message}`);
     }
-    if (!isMapping(raw)) throw SpecError.invalidValue('expected a mapping with a services key');
-    const { services, volumes = {}, networks: _, ...others } = this.#interpolated(raw) as Mapping;
+    if (!isRecord(raw)) throw SpecError.invalidValue('expected a mapping with a services key');
+    const { services, volumes = {}, networks: _, ...others } = interpolated(raw) as Mapping;
     const unknown = Object.keys(others).find((key) => !ignoredFileKeys.has(key) && !key.startsWith('x-'));
     if (unknown !== undefined) throw SpecError.unsupported(`${unknown} is not supported`);
-    if (!isMapping(services) || Object.keys(services).length === 0)
+    if (!isRecord(services) || Object.keys(services).length === 0)
       throw SpecError.missingValue('no services are defined');
     for (const [name, service] of Object.entries(services)) {
-      if (!isMapping(service))
-        throw SpecError.invalidValue(`service ${name}: expected a mapping, got ${display(service)}`);
+      if (!isRecord(service))
+        throw SpecError.invalidValue(`service ${name}: expected a mapping, got ${asJson(service)}`);
     }
-    if (volumes !== null && !isMapping(volumes)) throw SpecError.invalidValue('expected volumes to be a mapping');
+    if (volumes !== null && !isRecord(volumes)) throw SpecError.invalidValue('expected volumes to be a mapping');
     return { services, volumes: volumes ?? {} };
   }
 
   /** Interpolates variables into values, but not into keys. */
-  #interpolated(value: unknown): unknown {
+  function interpolated(value: unknown): unknown {
     if (typeof value === 'string') {
-      return interpolate(value, this.#variables, (name) => {
-        this.#notes.add(`the variable ${name} is not set and defaults to an empty string.`);
+      return interpolate(value, variables, (name) => {
+        notes.add(`the variable ${name} is not set and defaults to an empty string.`);
       });
     }
-    if (Array.isArray(value)) return value.map((item) => this.#interpolated(item));
-    if (!isMapping(value)) return value;
-    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, this.#interpolated(item)]));
+    if (Array.isArray(value)) return value.map((item) => interpolated(item));
+    if (!isRecord(value)) return value;
+    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, interpolated(item)]));
   }
 
-  #namesAmong(services: Mapping): readonly string[] {
+  function namesAmong(services: Mapping): readonly string[] {
     const hasNoProfile = (name: string): boolean => listOf((services[name] as Mapping).profiles).length === 0;
-    const { services: requested } = this.#options;
     if (requested === undefined) {
       const names = Object.keys(services).filter(hasNoProfile);
       if (names.length === 0)
@@ -244,7 +225,7 @@ class Reader {
     return requested;
   }
 
-  #node(id: string, service: string, fields: Mapping): ComposedNode {
+  function nodeOf(id: string, service: string, fields: Mapping): ComposedNode {
     const {
       build,
       command,
@@ -264,48 +245,43 @@ class Reader {
       working_dir: workingFolder,
       ...others
     } = fields;
-    for (const [key, value] of Object.entries({ ...others, networks })) this.#checkOther(service, key, value);
-    this.#checkReplicas(service, scale, deploy);
+    for (const [key, value] of Object.entries({ ...others, networks })) checkOther(service, key, value);
+    checkReplicas(service, scale, deploy);
     for (const option of listOf(securityOpt)) {
       if (!/^no-new-privileges(?:[:=]true)?$/.test(String(option))) {
         throw SpecError.unsupported(
-          `security_opt ${display(option)} is not allowed: nodes keep Docker's default restrictions`,
+          `security_opt ${asJson(option)} is not allowed: nodes keep Docker's default restrictions`,
         );
       }
     }
     if (hostname !== undefined && hostname !== id) {
-      throw SpecError.unsupported(`hostname ${display(hostname)} is not allowed: this node's host name is ${id}`);
+      throw SpecError.unsupported(`hostname ${asJson(hostname)} is not allowed: this node's host name is ${id}`);
     }
-    const aliases = isMapping(networks)
+    const aliases = isRecord(networks)
       ? Object.values(networks)
-          .filter(isMapping)
+          .filter(isRecord)
           .flatMap(({ aliases }) => listOf(aliases))
       : [];
     const named = containerName === undefined ? [] : [containerName];
     const plan: ContainerPlan = {
-      image: this.#image(image, build),
+      image: imageOf(image, build),
       ...optionalField('entrypoint', commandIn('entrypoint', entrypoint)),
       ...optionalField('command', commandIn('command', command)),
       ...optionalField('user', textIn('user', user)),
       ...optionalField('workingFolder', textIn('working_dir', workingFolder)),
-      environment: this.#environment(environment),
-      volumes: listOf(volumes).map((volume) => this.#volume(service, volume)),
+      environment: environmentOf(environment),
+      volumes: listOf(volumes).map((volume) => mountPointOf(service, volume)),
     };
     return {
       id,
       service,
       plan,
-      ports: [
-        ...new Set([
-          ...listOf(ports).flatMap((port) => this.#ports(port)),
-          ...listOf(expose).flatMap((port) => this.#ports(port)),
-        ]),
-      ],
+      ports: [...new Set([...listOf(ports), ...listOf(expose)].flatMap((port) => portsOf(port)))],
       hostNames: [...new Set([service, ...named, ...aliases].map(String))],
     };
   }
 
-  #checkOther(service: string, key: string, value: unknown): void {
+  function checkOther(service: string, key: string, value: unknown): void {
     if (value === undefined || value === null || key.startsWith('x-')) return;
     const isDisabled = value === false || (Array.isArray(value) && value.length === 0);
     const reason = rejectedServiceKeys.get(key);
@@ -315,12 +291,12 @@ class Reader {
     } else if (ignored === undefined) {
       throw SpecError.unsupported(`${key} is not supported`);
     } else if (ignored !== null && !isDisabled) {
-      this.#notes.add(`service ${service}: ${key} is ignored because ${ignored}.`);
+      notes.add(`service ${service}: ${key} is ignored because ${ignored}.`);
     }
   }
 
-  #checkReplicas(service: string, scale: unknown, deploy: unknown): void {
-    const { replicas, mode, ...others } = isMapping(deploy) ? deploy : {};
+  function checkReplicas(service: string, scale: unknown, deploy: unknown): void {
+    const { replicas, mode, ...others } = isRecord(deploy) ? deploy : {};
     const copies = scale ?? replicas ?? 1;
     if (Number(copies) !== 1 || mode === 'global') {
       throw SpecError.unsupported(
@@ -328,31 +304,30 @@ class Reader {
       );
     }
     for (const key of Object.keys(others))
-      this.#notes.add(`service ${service}: deploy.${key} is ignored because ftest sets no resource limits.`);
+      notes.add(`service ${service}: deploy.${key} is ignored because ftest sets no resource limits.`);
   }
 
-  #image(image: unknown, build: unknown): ImageSource {
+  function imageOf(image: unknown, build: unknown): ImageSource {
     if (build === undefined || build === null) {
       const name = textIn('image', image);
       if (name === undefined || name === '') throw SpecError.missingValue('either image or build is required');
       return { image: name };
     }
-    const { context = '.', dockerfile = 'Dockerfile', ...others } = isMapping(build) ? build : { context: build };
+    const { context = '.', dockerfile = 'Dockerfile', ...others } = isRecord(build) ? build : { context: build };
     const [unsupported] = Object.keys(others).filter((key) => !['labels', 'tags', 'pull', 'no_cache'].includes(key));
     if (unsupported !== undefined)
       throw SpecError.unsupported(`build.${unsupported} is not supported: move it into the Dockerfile`);
     if (typeof context !== 'string' || typeof dockerfile !== 'string') {
-      throw SpecError.invalidValue(`expected build to name a context and a dockerfile, got ${display(build)}`);
+      throw SpecError.invalidValue(`expected build to name a context and a dockerfile, got ${asJson(build)}`);
     }
     if (/^[a-z+]+:\/\/|^git@/.test(context))
       throw SpecError.unsupported(`cannot build from ${context}: the context must be a folder`);
-    const folder = resolve(this.#folder, context);
-    return { dockerfile: resolve(folder, dockerfile), context: folder };
+    return { dockerfile: resolve(folder, context, dockerfile), context: resolve(folder, context) };
   }
 
-  #environment(environment: unknown): Readonly<Record<string, string>> {
+  function environmentOf(environment: unknown): Readonly<Record<string, string>> {
     if (environment === undefined || environment === null) return {};
-    const entries = isMapping(environment)
+    const entries = isRecord(environment)
       ? Object.entries(environment)
       : listOf(environment).map((entry): readonly [string, unknown] => {
           const [, name = '', value] = /^([^=]*)(?:=(.*))?$/s.exec(String(entry)) ?? [];
@@ -361,17 +336,17 @@ class Reader {
     const found: [string, string][] = [];
     for (const [name, value] of entries) {
       // A variable without a value is inherited, if it is set.
-      const passed = value === undefined || value === null ? this.#variables[name] : value;
+      const passed = value === undefined || value === null ? variables[name] : value;
       if (passed === undefined) continue;
       if (name === '' || !isScalar(passed))
-        throw SpecError.invalidValue(`expected environment to be names and values, got ${display(environment)}`);
+        throw SpecError.invalidValue(`expected environment to be names and values, got ${asJson(environment)}`);
       found.push([name, String(passed)]);
     }
     return Object.fromEntries(found);
   }
 
   /** Validates a volume and returns its mount point in the container. */
-  #volume(service: string, volume: unknown): string {
+  function mountPointOf(service: string, volume: unknown): string {
     const {
       type,
       source,
@@ -380,55 +355,53 @@ class Reader {
       volume: { nocopy = false, labels: _, ...volumeOptions } = {},
       consistency: __,
       ...others
-    } = (isMapping(volume) ? volume : parseVolume(String(volume))) as VolumeFields;
+    } = (isRecord(volume) ? volume : parseVolume(String(volume))) as VolumeFields;
     if (type !== 'volume') {
       throw SpecError.unsupported(
-        `the volume ${display(volume)} is a ${type}: use a Docker volume, because nodes share no files with this machine`,
+        `the volume ${asJson(volume)} is a ${type}: use a Docker volume, because nodes share no files with this machine`,
       );
     }
     if (typeof target !== 'string' || !target.startsWith('/'))
-      throw SpecError.invalidValue(`the volume ${display(volume)} needs an absolute path in the container`);
+      throw SpecError.invalidValue(`the volume ${asJson(volume)} needs an absolute path in the container`);
     const [unsupported] = [...Object.keys(volumeOptions).map((key) => `volume.${key}`), ...Object.keys(others)];
     if (unsupported !== undefined)
       throw SpecError.unsupported(
-        `${unsupported} of the volume ${display(volume)} is not supported: a volume is mounted in full on one node`,
+        `${unsupported} of the volume ${asJson(volume)} is not supported: a volume is mounted in full on one node`,
       );
     if (readOnly !== false)
-      this.#notes.add(`service ${service}: read_only on ${target} is ignored because volumes are always writable.`);
+      notes.add(`service ${service}: read_only on ${target} is ignored because volumes are always writable.`);
     if (nocopy !== false)
-      this.#notes.add(
-        `service ${service}: nocopy on ${target} is ignored because volumes start with the image's files.`,
-      );
+      notes.add(`service ${service}: nocopy on ${target} is ignored because volumes start with the image's files.`);
     if (source === undefined) return withoutSlash(target);
     const name = String(source);
-    if (!Object.hasOwn(this.#volumes, name)) {
-      throw SpecError.unknownName(unknownName('volume', name, Object.keys(this.#volumes)));
+    if (!Object.hasOwn(declaredVolumes, name)) {
+      throw SpecError.unknownName(unknownName('volume', name, Object.keys(declaredVolumes)));
     }
-    const definition = this.#volumes[name];
-    if (isMapping(definition)) {
+    const definition = declaredVolumes[name];
+    if (isRecord(definition)) {
       const { name: _, labels: __, ...settings } = definition;
       const special = Object.keys(settings).find((key) => settings[key] !== (key === 'driver' ? 'local' : false));
       if (special !== undefined)
         throw SpecError.unsupported(`the volume ${name} sets ${special}: only plain Docker volumes are supported`);
     }
-    const owner = this.#volumeOwners.get(name) ?? service;
+    const owner = volumeOwners.get(name) ?? service;
     if (owner !== service)
       throw SpecError.conflict(`the volume ${name} is also used by ${owner}: nodes cannot share data`);
-    this.#volumeOwners.set(name, service);
+    volumeOwners.set(name, service);
     return withoutSlash(target);
   }
 
   /** Returns the container's TCP ports for one entry of `ports` or `expose`. */
-  #ports(port: unknown): readonly number[] {
-    const { target, protocol } = isMapping(port) ? { protocol: 'tcp', ...port } : parsePort(String(port));
+  function portsOf(port: unknown): readonly number[] {
+    const { target, protocol } = isRecord(port) ? { protocol: 'tcp', ...port } : parsePort(String(port));
     if (protocol === 'udp') {
-      this.#notes.add(`the port ${display(port)} is ignored because clients use TCP.`);
+      notes.add(`the port ${asJson(port)} is ignored because clients use TCP.`);
       return [];
     }
     const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(String(target)) ?? [];
     const [from, to] = [Number(first), Number(last)];
     if (protocol !== 'tcp' || !(from >= 1 && to >= from && to <= 65_535))
-      throw SpecError.invalidValue(`${display(port)} is not a valid port`);
+      throw SpecError.invalidValue(`${asJson(port)} is not a valid port`);
     return Array.from({ length: to - from + 1 }, (_, i) => from + i);
   }
 }
@@ -459,14 +432,14 @@ function listOf(value: unknown): readonly unknown[] {
 function textIn(key: string, value: unknown): string | undefined {
   if (value === undefined || value === null) return undefined;
   if (isScalar(value)) return String(value);
-  throw SpecError.invalidValue(`expected ${key} to be a string, got ${display(value)}`);
+  throw SpecError.invalidValue(`expected ${key} to be a string, got ${asJson(value)}`);
 }
 
 function commandIn(key: string, value: unknown): readonly string[] | undefined {
   if (value === undefined || value === null) return undefined;
   if (typeof value === 'string') return splitWords(value);
   if (Array.isArray(value) && value.every(isScalar)) return value.map(String);
-  throw SpecError.invalidValue(`expected ${key} to be a string or a list of strings, got ${display(value)}`);
+  throw SpecError.invalidValue(`expected ${key} to be a string or a list of strings, got ${asJson(value)}`);
 }
 
 const withoutSlash = (folder: string): string => (folder === '/' ? folder : folder.replace(/\/+$/, ''));

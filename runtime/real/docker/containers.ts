@@ -1,6 +1,8 @@
 /** Creates the Docker resources of one run: a network, a pod for each node, and the containers that join the pods. */
 import { buffer } from 'node:stream/consumers';
 import type Docker from 'dockerode';
+import { getOrInsert } from '../../../checkers/group-by.ts';
+import type { Announce } from '../../../harness/ports.ts';
 import type { ContainerPlan, ImageSource } from '../../../harness/systems/container-system.ts';
 import { unlessAborted } from '../../interruption.ts';
 import type { Disks } from '../fuse-disk/disks.ts';
@@ -19,7 +21,7 @@ import type { SystemMaker } from '../third-party/system-nodes.ts';
 import { attach, createHelper, hostDefaults, stdinOf } from './attached.ts';
 import { DockerFailed, dockerRequest } from './engine.ts';
 import { environmentWithClock, type MountedClock, mountClock, programOf } from './faketime.ts';
-import { type Announce, ensureImageOf, type PreparedImage } from './image-sources.ts';
+import { ensureImageOf, type PreparedImage } from './image-sources.ts';
 import { ensureNodeImage, ensureProgramImage, nodeBinary, programInImage } from './images.ts';
 import { followLogs } from './log-reader.ts';
 import { type ContainerPod, startPod } from './pod.ts';
@@ -103,19 +105,13 @@ export class Containers implements PodMaker, SystemMaker {
       plan.clock === undefined || !needsClock
         ? undefined
         : await mountClock({ docker, image: podImage, name: this.#name(`${id}-clock`), labels });
+    const sandboxFor = (name: string, configuration: Docker.ContainerCreateOptions, { files }: ContainerPlan) =>
+      new ContainerSandbox({ id, docker, pod: this.podOf(id), name, configuration, volumes, files });
     const make = (planned: ContainerPlan, image: PreparedImage) =>
       sandboxForPlan(planned, (each, process) => {
         const name = this.#name(process === undefined ? id : `${id}-process-${process}`);
         const configuration = configurationOf(each, image, labels, clock);
-        return new ContainerSandbox({
-          id,
-          docker,
-          pod: this.podOf(id),
-          name,
-          configuration,
-          volumes,
-          files: each.files,
-        });
+        return sandboxFor(name, configuration, each);
       });
     let current = make(plan, latestImage);
     const logs = { image: podImage, name: this.#name(`${id}-logs`), labels, volumes, files };
@@ -129,15 +125,10 @@ export class Containers implements PodMaker, SystemMaker {
       initialize: async (endpoint) => {
         if (plan.initialize === undefined) return;
         const { container } = current.first;
-        const shared = { id, docker, pod: this.podOf(id), name: this.#name(`${id}-initialize`), volumes };
+        const name = this.#name(`${id}-initialize`);
         const filled = fillVolumes(plan, endpoint, {
           installation: (await dockerRequest(`inspect ${id}`, container.inspect())).Image,
-          sandboxFor: (each) =>
-            new ContainerSandbox({
-              ...shared,
-              configuration: configurationOf(each, latestImage, labels, undefined),
-              files: each.files,
-            }),
+          sandboxFor: (each) => sandboxFor(name, configurationOf(each, latestImage, labels, undefined), each),
           pack: async (folder) => buffer(await container.getArchive({ path: `${folder}/.` })),
           unpack: async (path, archive) =>
             void (await dockerRequest(`fill ${path} on ${id}`, container.putArchive(archive, { path }))),
@@ -178,9 +169,7 @@ export class Containers implements PodMaker, SystemMaker {
     if (source === undefined)
       throw new DockerFailed('the plan does not name an image, which the docker runtime needs: add --image');
     const key = JSON.stringify(source);
-    const image = this.#images.get(key) ?? ensureImageOf(docker, source, announce);
-    this.#images.set(key, image);
-    return image;
+    return getOrInsert(this.#images, key, () => ensureImageOf(docker, source, announce));
   }
 
   /** Returns the id of the container that owns a node's network. */

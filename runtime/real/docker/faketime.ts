@@ -81,10 +81,8 @@ export function programOf(container: Docker.Container, name: string): ClockedPro
 }
 
 async function readClock(container: Docker.Container): Promise<string> {
-  const exec = await dockerRequest(
-    'read a clock',
-    container.exec({ Cmd: [`${clockFolder}/date`, '+%s.%N'], AttachStdout: true, AttachStderr: true }),
-  );
+  const command = { Cmd: [`${clockFolder}/date`, '+%s.%N'], AttachStdout: true, AttachStderr: true };
+  const exec = await dockerRequest('read a clock', container.exec(command));
   const stream = await dockerRequest('read a clock', exec.start({}));
   const output = new PassThrough();
   container.modem.demuxStream(stream, output, output);

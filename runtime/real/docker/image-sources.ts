@@ -1,5 +1,3 @@
-/** Resolves an image source to a local image, which is pulled or built if necessary. */
-import { createHash } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import type Docker from 'dockerode';
@@ -11,10 +9,18 @@ import {
   type MachineProgram,
 } from '../../../harness/systems/container-system.ts';
 import { findProgram, pathOf, whyTooOld } from '../../installed.ts';
-import { BuildContext } from './build-context.ts';
+import { type BuildContext, readBuildContext } from './build-context.ts';
 import { openBuildSession } from './build-session.ts';
 import { DockerFailed, dockerRequest, reasonOf } from './engine.ts';
-import { awaitProgress, ensureImageWith, ensureMachineImage, exists, type ImageFile, withNotice } from './images.ts';
+import {
+  awaitProgress,
+  digestOf,
+  ensureImageWith,
+  ensureMachineImage,
+  exists,
+  type ImageFile,
+  withNotice,
+} from './images.ts';
 import { registryCredentials, registryOf } from './logins.ts';
 import { machineFiles } from './machine-files.ts';
 import { runOnce } from './run-once.ts';
@@ -35,8 +41,6 @@ export interface PreparedImage {
   /** The default working folder, used if the plan has none. */
   readonly workingFolder?: string;
 }
-
-export type { Announce };
 
 /** Makes an image available locally. Throws a DockerFailed that says what to do if that is impossible. */
 export async function ensureImageOf(docker: Docker, source: ImageSource, announce: Announce): Promise<PreparedImage> {
@@ -173,11 +177,8 @@ async function buildDockerfile(
   const path = archivedPath(relative(folder, file));
   if (path.startsWith('..'))
     throw new DockerFailed(`the Dockerfile ${dockerfile} must be inside its context ${folder}`);
-  const context = await BuildContext.read(folder, path);
-  const digest = createHash('sha256')
-    .update(`${path}\0${await context.digest()}`)
-    .digest('hex');
-  const image = `ftest/built:${digest.slice(0, 16)}`;
+  const context = await readBuildContext(folder, path);
+  const image = `ftest/built:${digestOf(`${path}\0${context.digest}`)}`;
   if (await hasImage(docker, image)) return image;
   const options = { t: image, dockerfile: path, forcerm: true };
   const building = dockerRequest(`build an image from ${dockerfile}`, build(docker, context, options), buildTimeoutMs);

@@ -223,7 +223,8 @@ async function runLdd(program: string): Promise<string> {
   }
 }
 
-const digestOf = (content: string | Buffer): string => createHash('sha256').update(content).digest('hex').slice(0, 16);
+export const digestOf = (content: string | Buffer): string =>
+  createHash('sha256').update(content).digest('hex').slice(0, 16);
 
 export async function exists(docker: Docker, image: string): Promise<boolean> {
   try {

@@ -46,35 +46,28 @@ export async function remove(docker: Docker, condition: Condition): Promise<Remo
   // The containers of Compose's pre_start hooks have only its own labels, but they keep their run's volumes in use.
   const projects = new Set(select(volumes).map(({ Labels }) => `ftest-${Labels[runLabel]}`));
   const hooks = composeContainers.filter(({ Labels }) => !(runLabel in Labels) && projects.has(Labels[projectLabel]!));
-  const toRemove = {
-    containers: [...select(containers), ...hooks],
-    volumes: select(volumes),
-    networks: select(networks),
-  };
   const failures: unknown[] = [];
-  const removeEach = async <Item>(items: readonly Item[], removeOne: (item: Item) => Promise<void>): Promise<void> => {
-    await settleAll(items.map(removeOne)).catch((error) => failures.push(error));
+  /** Resolves with the number of items. */
+  const removeEach = async <Item>(
+    noun: string,
+    items: readonly Item[],
+    removeOne: (item: Item) => Promise<unknown>,
+  ) => {
+    const removals = items.map((item) => dockerRequestUnlessGone(`remove ${noun}`, removeOne(item)));
+    await settleAll(removals).catch((error) => failures.push(error));
+    return items.length;
   };
-  await removeEach(toRemove.containers, ({ Id }) =>
-    dockerRequestUnlessGone('remove a container', docker.getContainer(Id).remove({ force: true, v: true })),
-  );
-  await removeEach(toRemove.volumes, ({ Name }) =>
-    dockerRequestUnlessGone('remove a volume', docker.getVolume(Name).remove()),
-  );
-  await removeEach(toRemove.networks, ({ Id }) =>
-    dockerRequestUnlessGone('remove a network', docker.getNetwork(Id).remove()),
-  );
-  // Only the images of stacks belong to a run. Two services may share one, so it is removed by force.
-  await removeEach(select(images), ({ Id }) =>
-    dockerRequestUnlessGone('remove an image', docker.getImage(Id).remove({ force: true })),
-  );
+  const removed = {
+    containers: await removeEach('a container', [...select(containers), ...hooks], ({ Id }) =>
+      docker.getContainer(Id).remove({ force: true, v: true }),
+    ),
+    volumes: await removeEach('a volume', select(volumes), ({ Name }) => docker.getVolume(Name).remove()),
+    networks: await removeEach('a network', select(networks), ({ Id }) => docker.getNetwork(Id).remove()),
+    // Only the images of stacks belong to a run. Two services may share one, so it is removed by force.
+    images: await removeEach('an image', select(images), ({ Id }) => docker.getImage(Id).remove({ force: true })),
+  };
   if (failures.length > 0) throw failures[0];
-  return {
-    containers: toRemove.containers.length,
-    volumes: toRemove.volumes.length,
-    networks: toRemove.networks.length,
-    images: select(images).length,
-  };
+  return removed;
 }
 
 /** Removes the images that ftest built, except those in use. */

@@ -4,7 +4,7 @@
  */
 import type Docker from 'dockerode';
 import type { Labels } from '../os/labels.ts';
-import { Shell } from '../os/shell.ts';
+import { openShell } from '../os/shell.ts';
 import type { Pod, PodSpec } from '../pods/pod.ts';
 import { attach, createHelper, hostDefaults } from './attached.ts';
 import { DockerFailed, dockerRequest } from './engine.ts';
@@ -30,7 +30,7 @@ export interface ContainerPod extends Pod {
 export async function startPod(docker: Docker, spec: PodSpec, options: PodOptions): Promise<ContainerPod> {
   const { name, network } = options;
   const container = await createHelper(docker, name, options.labels, configuration(spec, options));
-  const shell = await Shell.open((line) => attach(docker, container, line));
+  const shell = await openShell((line) => attach(docker, container, line));
   await dockerRequest(`start the container ${name}`, container.start());
   const { NetworkSettings } = await dockerRequest(`inspect the container ${name}`, container.inspect());
   const address = NetworkSettings.Networks[network]?.IPAddress;
@@ -38,15 +38,7 @@ export async function startPod(docker: Docker, spec: PodSpec, options: PodOption
   if (!address || !ports.every(([, published]) => published > 0)) {
     throw new DockerFailed(`Docker did not assign an address and ports to the container ${name}`);
   }
-  return {
-    container: container.id,
-    address,
-    host: '127.0.0.1',
-    ports: Object.fromEntries(ports),
-    ended: shell.ended,
-    run: (script) => shell.run(script),
-    feed: (program, input) => shell.feed(program, input),
-  };
+  return { ...shell, container: container.id, address, host: '127.0.0.1', ports: Object.fromEntries(ports) };
 }
 
 const configuration = (

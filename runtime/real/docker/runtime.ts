@@ -27,7 +27,6 @@ import { Observer } from '../real-time/observer.ts';
 import { SystemNodes } from '../third-party/system-nodes.ts';
 import { Containers, type ContainersOptions } from './containers.ts';
 import { connectEngine, DockerFailed, type Engine, isResponsive, reasonOf } from './engine.ts';
-import type { Announce } from './image-sources.ts';
 import { ensureNodeImage, ensurePodImage, ensureProgramImage, nodeBinary, programInImage } from './images.ts';
 import { belongsToRun, orphaned, remove } from './leftovers.ts';
 import { probeKernel } from './probe-kernel.ts';
@@ -42,8 +41,6 @@ export interface DockerOptions extends PodRuntimeOptions {
   ) => Promise<Prepared>;
   /** If set, the containers keep running after the run, and this receives instructions for inspecting them. */
   readonly kept?: ((text: string) => void) | undefined;
-  /** Receives progress on slow steps, such as pulling an image, and warnings about failed cleanup. */
-  readonly announce?: Announce;
 }
 
 /** Opens the Docker runtime. Throws a DockerFailed if Docker does not respond. */
@@ -92,7 +89,7 @@ async function execute(session: Session, engine: Engine, options: DockerOptions)
   }
 }
 
-interface Prepared {
+export interface Prepared {
   readonly containers: Containers;
   readonly hosting: Hosting;
 }

@@ -1,10 +1,11 @@
 /** Reads and writes tar archives, which Docker uses for images and for the files of containers. */
 
+import { createReadStream, readlinkSync, type Stats } from 'node:fs';
 import { sep } from 'node:path';
 import { dirname } from 'node:path/posix';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { extract, type Headers, pack } from 'tar-stream';
+import { extract, type Headers, type Pack, pack } from 'tar-stream';
 import { dataEnd, type StoredFile } from '../../file-damage.ts';
 
 export interface TarFile {
@@ -121,27 +122,31 @@ interface Reader {
   end(): void;
 }
 
-/** Lists all entries of an archive, including folders and links. */
-export async function headersOf(archive: NodeJS.ReadableStream): Promise<readonly Headers[]> {
+/** Streams the content of each regular file to a reader. Returns all entries, including folders and links. */
+export async function eachFile(
+  archive: NodeJS.ReadableStream,
+  read?: (header: Headers) => Reader,
+): Promise<readonly Headers[]> {
   const headers: Headers[] = [];
   const entries = extract().on('entry', (header, content, next) => {
     headers.push(header);
+    const reader = header.type === 'file' ? read?.(header) : undefined;
+    if (reader !== undefined) content.on('data', reader.onData).on('end', reader.end);
     content.on('end', next).resume();
   });
   await pipeline(archive, entries);
   return headers;
 }
 
-/** Streams the content of each regular file to a reader. */
-export async function eachFile(archive: NodeJS.ReadableStream, read: (header: Headers) => Reader): Promise<void> {
-  const entries = extract();
-  entries.on('entry', (header, content, next) => {
-    if (header.type === 'file') {
-      const reader = read(header);
-      content.on('data', (piece: Buffer) => reader.onData(piece));
-      content.on('end', () => reader.end());
-    }
-    content.on('end', next).resume();
-  });
-  await pipeline(archive, entries);
+/** Streams a file, folder, or link of this machine into an archive. Sockets and pipes are skipped. */
+export async function addToArchive(archive: Pack, path: string, stats: Stats, fields: Headers): Promise<void> {
+  const header = { ...fields, mtime: stats.mtime };
+  if (stats.isDirectory()) archive.entry({ ...header, type: 'directory' });
+  else if (stats.isSymbolicLink())
+    archive.entry({ ...header, type: 'symlink', linkname: archivedPath(readlinkSync(path)) });
+  else if (stats.isFile() && stats.size === 0) archive.entry(header, '');
+  else if (stats.isFile()) {
+    // Another process may append to the file while it is being read.
+    await pipeline(createReadStream(path, { end: stats.size - 1 }), archive.entry({ ...header, size: stats.size }));
+  }
 }

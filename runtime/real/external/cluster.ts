@@ -117,12 +117,11 @@ export class ExistingCluster implements ClusterView {
           reason = "the target's ready check returned false";
           return withTimeout(answerTimeoutMs, (each) => ready(endpoint, each));
         };
-        while (
-          !(await isReady().catch((error) => {
-            reason = describeError(error);
-            return false;
-          }))
-        ) {
+        const noteFailure = (error: unknown): false => {
+          reason = describeError(error);
+          return false;
+        };
+        while (!(await isReady().catch(noteFailure))) {
           signal?.throwIfAborted();
           if (performance.now() >= deadlineMs) {
             throw new RuntimeFailed(

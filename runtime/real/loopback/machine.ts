@@ -37,6 +37,10 @@ const followCommand = ['sh', '-c', 'exec tail -q -n +1 -F -- "$@" 2> /dev/null',
 const checksMax = 5;
 const retryMs = 50;
 
+function noPod(): never {
+  throw new Error('nodes on the loopback network have no pod to run commands in');
+}
+
 export interface LoopbackMachineOptions {
   readonly system: ContainerSystem;
   readonly nodeIds: readonly string[];
@@ -63,14 +67,14 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     const free = await freePorts(nodeIds.length * ports.length);
     const portsOfNode = (node: number): Ports =>
       Object.fromEntries(ports.map((port, index) => [port, free[node * ports.length + index] as number]));
-    this.network = await LoopbackNetwork.open({
+    this.network = await new LoopbackNetwork({
       listening: new Map(nodeIds.map((id, index) => [id, portsOfNode(index)])),
       processesOf: (id) => this.#processesOf(id),
       fail,
-    });
+    }).open();
   }
 
-  makePod({ id }: PodSpec): Promise<Pod> {
+  async makePod({ id }: PodSpec): Promise<Pod> {
     const network = this.network as LoopbackNetwork;
     const listeningPorts = network.portsFor(id, id);
     // The system may advertise any of the node's proxy ports. Clients map each one to the node's real port.
@@ -79,17 +83,14 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
         ([port, proxyPort]) => [proxyPort, listeningPorts[Number(port)] as number] as const,
       ),
     );
-    const noPod = (): never => {
-      throw new Error('nodes on the loopback network have no pod to run commands in');
-    };
-    return Promise.resolve({
+    return {
       address,
       host: address,
       ports: { ...Object.fromEntries(proxyMappings), ...listeningPorts },
       ended: new Promise<void>(() => {}),
       run: noPod,
       feed: noPod,
-    });
+    };
   }
 
   placeOf(id: string, members: readonly Member[]): Pick<Placement, 'ports' | 'folder' | 'members'> {
@@ -111,14 +112,8 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     const checkNoneEscaped = (): Promise<void> => this.#checkNoneEscaped(id);
     const sandboxes: LoopbackSandbox[] = [];
     this.#sandboxes.set(id, sandboxes);
-    const sandboxFor = ({ image, entrypoint = [], command = [], ...each }: ContainerPlan): LoopbackSandbox => {
-      const created = new LoopbackSandbox({
-        id,
-        command: [...entrypoint, ...command],
-        plan: each,
-        reaper,
-        checkNoneEscaped,
-      });
+    const sandboxFor = ({ image, entrypoint = [], command = [], ...plan }: ContainerPlan): LoopbackSandbox => {
+      const created = new LoopbackSandbox({ id, command: [...entrypoint, ...command], plan, reaper, checkNoneEscaped });
       sandboxes.push(created);
       return created;
     };
@@ -176,9 +171,7 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     return this.network;
   }
 
-  proxyIn(): never {
-    throw new Error('nodes on the loopback network have no pod to run a proxy in');
-  }
+  readonly proxyIn = noPod;
 
   /** Kills all processes and waits for them to exit. */
   async close(): Promise<void> {

@@ -24,14 +24,14 @@ async function twoNodes({ processes = {}, fail = () => {} } = {}) {
     });
   }).listen(two, '127.0.0.1');
   await once(server, 'listening');
-  const network = await LoopbackNetwork.open({
+  const network = await new LoopbackNetwork({
     listening: new Map([
       ['n1', { 80: one }],
       ['n2', { 80: two }],
     ]),
     processesOf: async (id) => processes[id] ?? [],
     fail,
-  });
+  }).open();
   ending.push(
     () => network.close(),
     () => server.close(),

@@ -8,14 +8,15 @@
  */
 
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { ConnectionFault, ConnectionHits, Link } from '../../../harness/fault.ts';
 import type { Ports } from '../../../harness/systems/container-system.ts';
+import type { Proxies } from '../pods/hosting.ts';
 import type { Delay } from '../pods/peer-link.ts';
 import type { PodNetwork } from '../pods/pod.ts';
-import { type Proxies, Relays } from '../third-party/relays.ts';
+import { Relays } from '../third-party/relays.ts';
 import { RequestLog } from '../third-party/request-log.ts';
 import { type Connection, connectionsOf } from './connections.ts';
 import { ProxiedConnection } from './proxied-connection.ts';
@@ -58,7 +59,6 @@ const linkKey = ({ from, to }: Link): string => `${from} ${to}`;
 
 export class LoopbackNetwork implements PodNetwork, Proxies {
   readonly #options: LoopbackOptions;
-  readonly #servers: Server[] = [];
   readonly #connections = new Map<ProxiedConnection, Link>();
   #links: readonly ProxiedLink[] = [];
   #blocked: ReadonlySet<string> = new Set();
@@ -69,27 +69,19 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
   #hasLinkFault = false;
   #bypassTimer: NodeJS.Timeout | undefined;
 
-  private constructor(options: LoopbackOptions) {
+  constructor(options: LoopbackOptions) {
     this.#options = options;
   }
 
-  static async open(options: LoopbackOptions): Promise<LoopbackNetwork> {
-    const network = new LoopbackNetwork(options);
-    await network.#open();
-    return network;
-  }
-
-  async #open(): Promise<void> {
-    const echoPort = await this.#listen((socket) => {
-      socket.on('error', () => {});
-      socket.pipe(socket);
-    });
+  /** Opens the proxy ports. Must be called once, before any other method. */
+  async open(): Promise<this> {
+    const echoPort = await this.#relays.startEchoServer('127.0.0.1');
     const { listening } = this.#options;
     const links = [...listening.keys()].flatMap((from) =>
       [...listening.keys()].filter((to) => to !== from).map((to): Link => ({ from, to })),
     );
     const openProxyPort = (link: Link, port: number): Promise<number> =>
-      this.#listen((caller) => this.#forward(caller, link, port, port === echoPort));
+      this.#relays.listen('127.0.0.1', (caller) => this.#forward(caller, link, port, port === echoPort));
     this.#links = await Promise.all(
       links.map(async (link): Promise<ProxiedLink> => {
         const ports = Object.entries(listening.get(link.to) as Ports).map(
@@ -102,6 +94,7 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
         };
       }),
     );
+    return this;
   }
 
   /** Returns the ports through which `from` reaches `to`, which may be the same node. */
@@ -152,9 +145,8 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
   }
 
   /** The data that waits for a retransmission is delivered by `restore`. */
-  restorePackets(): Promise<void> {
+  async restorePackets(): Promise<void> {
     this.#loss.clear();
-    return Promise.resolve();
   }
 
   /** Probes every link. Throws a RuntimeFailed if one is not open or blocked as expected. */
@@ -196,7 +188,7 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
 
   close(): void {
     clearInterval(this.#bypassTimer);
-    for (const server of this.#servers) server.close();
+    this.#relays.close();
     for (const connection of this.#connections.keys()) connection.close();
   }
 
@@ -260,15 +252,6 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
       ([to, ports]) => to !== node && Object.values(ports).includes(port),
     );
     return direct || this.#links.some(({ from, ports }) => from !== node && Object.values(ports).includes(port));
-  }
-
-  /** Listens on a free port and resolves with its number. */
-  async #listen(onConnection: (socket: Socket) => void): Promise<number> {
-    const server = createServer({ noDelay: true, allowHalfOpen: true }, onConnection);
-    this.#servers.push(server);
-    server.listen({ host: '127.0.0.1', port: 0 });
-    await once(server, 'listening');
-    return (server.address() as AddressInfo).port;
   }
 }
 

@@ -18,41 +18,42 @@ import type { SystemClock } from '../third-party/system-node.ts';
 import type { Namespaces } from './namespaces.ts';
 import type { ProcessSandbox } from './sandbox.ts';
 
-export interface ProcessClock {
+export interface ProcessClock extends SystemClock {
   /** The mount through which the node reads its clock setting. */
   readonly mount: Volume;
   /** Adds the variables that make a node's programs use the fake clock. */
   environment(environment?: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
-  /** Returns the clock of the program that runs in the sandbox that `currentSandbox` returns. */
-  of(currentSandbox: () => ProcessSandbox): SystemClock;
 }
 
 /** Creates a clock whose settings file is in `folder`. Throws a RuntimeFailed if libfaketime is not installed. */
-export async function makeClock(folder: string, id: string, namespaces: Namespaces): Promise<ProcessClock> {
+export async function makeClock(
+  folder: string,
+  id: string,
+  namespaces: Namespaces,
+  currentSandbox: () => ProcessSandbox,
+): Promise<ProcessClock> {
   const library = requireLibfaketime();
   const file = join(folder, settingFile);
   await mkdir(folder, { recursive: true });
   await writeFile(file, settingText(neutralSetting));
   const variables = Object.entries(clockEnvironment(library, {})).map(([name, value]) => `${name}=${value}`);
+
+  // The setting is overwritten in place with one write, so that it is never missing or partial.
+  const clock = new FakeClock((setting) => writeFile(file, settingText(setting), { flag: 'r+' }));
+  const program = {
+    name: id,
+    isRunning: async () => (await currentSandbox().state()).running,
+    hasLibrary: async () => (await currentSandbox().hasLoaded(faketimeLibrary)) !== false,
+    date: () => runAsRoot(...namespaces.enter(['env', ...variables, 'date', '+%s.%N'])),
+  };
+  const started = (): Promise<void> => clock.started(Date.now());
+
   return {
     mount: { source: folder, folder: clockFolder },
     environment: (environment = {}) => clockEnvironment(library, environment),
-    of(currentSandbox) {
-      // The setting is overwritten in place with one write, so that it is never missing or partial.
-      const clock = new FakeClock((setting) => writeFile(file, settingText(setting), { flag: 'r+' }));
-      const program = {
-        name: id,
-        isRunning: async () => (await currentSandbox().state()).running,
-        hasLibrary: async () => (await currentSandbox().hasLoaded(faketimeLibrary)) !== false,
-        date: () => runAsRoot(...namespaces.enter(['env', ...variables, 'date', '+%s.%N'])),
-      };
-      const started = (): Promise<void> => clock.started(Date.now());
-      return {
-        change: (change) => clock.change(change),
-        starting: started,
-        started,
-        verify: () => clock.verify(program),
-      };
-    },
+    change: (change) => clock.change(change),
+    starting: started,
+    started,
+    verify: () => clock.verify(program),
   };
 }

@@ -6,64 +6,51 @@
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { type Program, startProgram } from '../os/program.ts';
 import type { Command } from '../os/root.ts';
-import { Shell } from '../os/shell.ts';
+import { openShell, type Shell } from '../os/shell.ts';
 
 const ownerCommand: Command = [
   ...['setpriv', '--pdeathsig', 'KILL', '--'],
   ...['unshare', '--pid', '--fork', '--kill-child', '--mount-proc', '--net', '--uts', '--', 'bash'],
 ];
 
-export class Namespaces {
+export interface Namespaces {
   readonly shell: Shell;
   /** The pid by which `ip` can refer to the network namespace. */
   readonly pid: number;
-  readonly #owner: Program;
-
-  private constructor(shell: Shell, pid: number, owner: Program) {
-    this.shell = shell;
-    this.pid = pid;
-    this.#owner = owner;
-  }
-
-  static async open(): Promise<Namespaces> {
-    const output: string[] = [];
-    let owner: Program | undefined;
-    const shell = await Shell.open((line) => {
-      owner = startProgram(ownerCommand, (text) => {
-        output.push(text);
-        line(text);
-      });
-      return Promise.resolve(owner);
-    });
-    const { pid, end } = owner as Program;
-    try {
-      // The namespaces exist once the shell responds.
-      await shell.run('ip link set lo up');
-    } catch (error) {
-      end();
-      throw new RuntimeFailed(`cannot create namespaces: ${output[0] ?? (error as Error).message}`);
-    }
-    return new Namespaces(shell, pid as number, owner as Program);
-  }
-
   /** Wraps a command so that it runs in all of these namespaces. */
-  enter(command: Command): Command {
-    return ['nsenter', ...this.#options, `--mount=/proc/${this.pid}/ns/mnt`, '--', ...command];
-  }
-
+  enter(command: Command): Command;
   /** Like `enter`, but keeps this machine's mounts. */
-  enterNetwork(command: Command): Command {
-    return ['nsenter', ...this.#options, '--', ...command];
-  }
-
+  enterNetwork(command: Command): Command;
   /** Kills all processes in the namespaces and waits for them to exit. */
-  async close(): Promise<void> {
-    this.#owner.end();
-    await this.#owner.ended;
-  }
+  close(): Promise<void>;
+}
 
-  get #options(): Command {
-    const of = (name: string): string => `/proc/${this.pid}/ns/${name}`;
-    return [`--pid=${of('pid_for_children')}`, `--net=${of('net')}`, `--uts=${of('uts')}`];
-  }
+export async function openNamespaces(): Promise<Namespaces> {
+  let firstLine: string | undefined;
+  let owner: Program | undefined;
+  const shell = await openShell(async (onLine) => {
+    owner = startProgram(ownerCommand, (line) => {
+      firstLine ??= line;
+      onLine(line);
+    });
+    return owner;
+  });
+  const { pid, end, ended } = owner as Program;
+  // The namespaces exist once the shell responds.
+  await shell.run('ip link set lo up').catch((error: Error) => {
+    end();
+    throw new RuntimeFailed(`cannot create namespaces: ${firstLine ?? error.message}`);
+  });
+  const folder = `/proc/${pid}/ns`;
+  const nsenter = ['nsenter', `--pid=${folder}/pid_for_children`, `--net=${folder}/net`, `--uts=${folder}/uts`];
+  return {
+    shell,
+    pid: pid as number,
+    enter: (command) => [...nsenter, `--mount=${folder}/mnt`, '--', ...command],
+    enterNetwork: (command) => [...nsenter, '--', ...command],
+    close() {
+      end();
+      return ended;
+    },
+  };
 }

@@ -15,13 +15,13 @@ import type { Sandbox } from '../pods/sandbox.ts';
 import { dataFolder } from '../pods/state-machine-node.ts';
 import { proxyGroupId } from '../third-party/delay-proxies.ts';
 import { fillVolumes } from '../third-party/initial-data.ts';
-import { sandboxForPlan } from '../third-party/several-programs.ts';
+import { type PlanSandbox, sandboxForPlan } from '../third-party/several-programs.ts';
 import type { SystemSandbox } from '../third-party/system-node.ts';
 import type { SystemMaker } from '../third-party/system-nodes.ts';
 import { makeClock } from './clock.ts';
 import { checkInstallation } from './installation.ts';
 import { folderOf, linkOf, ownerFile } from './leftovers.ts';
-import { Namespaces } from './namespaces.ts';
+import { type Namespaces, openNamespaces } from './namespaces.ts';
 import { findAddresses, prefixLength } from './range.ts';
 import { type ProcessOptions, ProcessSandbox } from './sandbox.ts';
 
@@ -100,14 +100,7 @@ export class Processes implements PodMaker, SystemMaker {
         ' && ',
       ),
     );
-    return {
-      address,
-      host: address,
-      ports: Object.fromEntries(ports.map((port) => [port, port])),
-      ended: shell.ended,
-      run: (script) => shell.run(script),
-      feed: (program, input) => shell.feed(program, input),
-    };
+    return { ...shell, address, host: address, ports: Object.fromEntries(ports.map((port) => [port, port])) };
   }
 
   /** Returns the sandbox for a state-machine node. */
@@ -124,14 +117,14 @@ export class Processes implements PodMaker, SystemMaker {
     const clock =
       plan.clock === undefined || !needsClock
         ? undefined
-        : await makeClock(join(this.#folder, id, 'clock'), id, this.#namespacesOf(id));
+        : await makeClock(join(this.#folder, id, 'clock'), id, this.#namespacesOf(id), () => current.first);
     const disk = await this.#options.disks?.add(id, folders.length);
     const volumes = folders.map((folder, index) => ({
       source: disk?.folders[index] ?? join(this.#folder, id, `volume${index + 1}`),
       folder,
     }));
     const mounts = clock === undefined ? [] : [clock.mount];
-    const make = (planned: ContainerPlan, isUpgrade: boolean) =>
+    const make = (planned: ContainerPlan, isUpgrade: boolean): PlanSandbox<ProcessSandbox> =>
       sandboxForPlan(planned, (each, _, isFirst) =>
         this.#sandbox({
           id,
@@ -146,10 +139,9 @@ export class Processes implements PodMaker, SystemMaker {
         }),
       );
     let [current, latest] = [make(plan, false), plan];
-    const followLogs = (line: (line: string) => void): Promise<void> => {
+    const followLogs = async (line: (line: string) => void): Promise<void> => {
       const followed = logFiles.map((file) => sourceOf(file, volumes));
       if (followed.length > 0) startProgram(this.#namespacesOf(id).enterNetwork([...followCommand, ...followed]), line);
-      return Promise.resolve();
     };
     return {
       sandbox: current.sandbox,
@@ -171,7 +163,7 @@ export class Processes implements PodMaker, SystemMaker {
       },
       source: () => serverOf(latest),
       disk,
-      clock: clock?.of(() => current.first),
+      clock,
       followLogs,
     };
   }
@@ -191,7 +183,7 @@ export class Processes implements PodMaker, SystemMaker {
   }
 
   async #open(name: string): Promise<Namespaces> {
-    const namespaces = await Namespaces.open();
+    const namespaces = await openNamespaces();
     this.#namespaces.set(name, namespaces);
     if (!this.#closed) return namespaces;
     await namespaces.close();

@@ -22,19 +22,18 @@ import { refusalOf } from '../pods/refusals.ts';
 import { type PodRuntimeOptions, runOn } from '../pods/run.ts';
 import { dataFolder, nodePort } from '../pods/state-machine-node.ts';
 import { StateMachineNodes } from '../pods/state-machine-nodes.ts';
-import { nodeArguments, writeNodeArguments } from '../real-time/command-line.ts';
+import { nodeArguments, nodeCommand } from '../real-time/command-line.ts';
 import { triggerRefusal } from '../real-time/node-faults.ts';
 import { Observer } from '../real-time/observer.ts';
 import { SystemNodes } from '../third-party/system-nodes.ts';
 import { removeOrphans, removeRun } from './leftovers.ts';
-import { Namespaces } from './namespaces.ts';
+import { openNamespaces } from './namespaces.ts';
 import { missingNamespacePrerequisite, namespaceAlternatives } from './prerequisites.ts';
 import { Processes } from './processes.ts';
 
 export interface NamespaceOptions extends PodRuntimeOptions {
   /** Returns extra arguments for `program`. */
   readonly argumentsOf?: (test: Test) => readonly string[];
-  readonly announce?: (text: string) => void;
 }
 
 /** Opens the namespace runtime. Throws a RuntimeFailed if this process cannot create namespaces. */
@@ -58,7 +57,7 @@ const refusalWithoutRoot = (fault: FaultName, system: TestedSystem | undefined):
 export async function probeKernel(): Promise<Kernel> {
   const missing = missingNamespacePrerequisite();
   if (missing !== undefined) throw new RuntimeFailed(`--runtime namespace needs ${missing}; ${namespaceAlternatives}`);
-  const namespaces = await Namespaces.open();
+  const namespaces = await openNamespaces();
   try {
     return readKernel((await namespaces.shell.run(kernelScript)).split('\n'));
   } finally {
@@ -108,9 +107,7 @@ function hostingFor(
   if (test.system.kind === 'server') return new SystemNodes(test.system, test, processes);
   if (!existsSync(program)) throw new Error(`the nodes' program ${program} is missing: run npm run build`);
   const commandOf = (each: Test): Command => [
-    process.execPath,
-    program,
-    ...writeNodeArguments(nodeArguments(each, dataFolder, nodePort)),
+    ...nodeCommand(program, nodeArguments(each, dataFolder, nodePort)),
     ...argumentsOf(each),
   ];
   return new StateMachineNodes(test, (id, each) => processes.hostedSandboxFor(id, commandOf(each)), observer);

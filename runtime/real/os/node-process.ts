@@ -1,6 +1,6 @@
 /** One incarnation of a node as an OS process, with its own process group and piped standard streams. */
 
-import { execa } from 'execa';
+import { execa, type Result } from 'execa';
 import { LineWriter, readLines } from '../../host/wire.ts';
 
 /** A program and its arguments. */
@@ -94,13 +94,11 @@ export class NodeProcess {
   }
 }
 
-interface Ending {
-  readonly exitCode?: number | undefined;
-  readonly signal?: string | undefined;
-  readonly originalMessage?: string | undefined;
-}
-
-function describeExit({ exitCode, signal, originalMessage }: Ending): string {
+function describeExit({
+  exitCode,
+  signal,
+  originalMessage,
+}: Pick<Result, 'exitCode' | 'signal' | 'originalMessage'>): string {
   if (exitCode !== undefined) return `exited with code ${exitCode}`;
   if (signal !== undefined) return `was terminated by ${signal}`;
   return `could not be started (${originalMessage})`;

@@ -17,6 +17,10 @@ export class ReplyQueue<Reply = void> {
     this.#name = name;
   }
 
+  get isWaiting(): boolean {
+    return this.#resolvers.length > 0;
+  }
+
   /** Passes a reply to the oldest pending request. */
   deliver(reply: Reply): void {
     this.#resolvers.shift()?.(reply);

@@ -31,8 +31,6 @@ function clusterOf(nodes: readonly Partial<PodNode>[]): PodCluster {
     upgrade: async () => {},
     setUp: async () => {},
     request: () => new Promise(() => {}),
-    delay: async () => {},
-    restoreLinks: async () => ({}),
     crashed() {},
     close() {},
   };

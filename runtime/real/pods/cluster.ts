@@ -24,19 +24,21 @@ import { RealCluster } from '../real-time/real-cluster.ts';
 import { nodeIn } from '../real-time/real-nodes.ts';
 import { settle } from '../real-time/settle.ts';
 import { Triggers } from '../real-time/triggers.ts';
-import type { Hosting } from './hosting.ts';
+import type { Hosting, Proxies } from './hosting.ts';
 import { Network } from './network.ts';
 import type { ClusterCallbacks, PodNode } from './node.ts';
 import type { Pod, PodMaker, PodNetwork, PodSpec } from './pod.ts';
 
 export class PodCluster extends RealCluster<PodNode> implements ClusterView, ClusterCallbacks {
   readonly triggers: Triggers;
+  /** Whether startup has completed. */
+  hasStarted = false;
+  /** Resolves when startup has stopped creating resources, which may be after `start` rejects or the cluster stops. */
+  startEnded = Promise.resolve();
   readonly #maker: PodMaker;
   readonly #hosting: Hosting;
   readonly #observer: Observer;
   #network: PodNetwork = new Network(new Map());
-  #hasStarted = false;
-  #startEnded = Promise.resolve();
   #stopped = false;
 
   constructor(test: Test, maker: PodMaker, hosting: Hosting, observer: Observer) {
@@ -47,25 +49,13 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     this.#observer = observer;
   }
 
-  /** Whether startup has completed. */
-  get hasStarted(): boolean {
-    return this.#hasStarted;
-  }
-
-  /**
-   * Resolves when startup has stopped creating resources, which may be after `start` rejects or the cluster is stopped.
-   */
-  get startEnded(): Promise<void> {
-    return this.#startEnded;
-  }
-
   /**
    * Starts all nodes concurrently. Resolves when they are ready, all links are verified, and the system is set up.
    * Called once.
    */
   start(): Promise<void> {
     const starting = this.#start();
-    this.#startEnded = starting.catch(() => {});
+    this.startEnded = starting.catch(() => {});
     return Promise.race([starting, this.failure]);
   }
 
@@ -138,8 +128,8 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
 
   crashed(node: PodNode, code: number): void {
     // A node is allowed to exit if its files are damaged.
-    if (this.#stopped || this.isDamaged(node) || this.#hosting.toleratesExit?.(node, code)) return;
-    if (this.#hasStarted) this.#hosting.crashed(node, code);
+    if (this.#stopped || this.isDamaged(node) || this.#hosting.handlesExit?.(node, code)) return;
+    if (this.hasStarted) this.#hosting.crashed?.(node, code);
     else this.fail(new RuntimeFailed(`${node.id} exited with code ${code} before it was ready. ${node.logTailText}`));
   }
 
@@ -179,9 +169,9 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     // Report a failure immediately, because the other nodes may take a minute to become ready.
     await settleAll(steps.map((step) => step.catch((error) => this.#failStart(error))));
     this.#throwIfStopped();
-    await this.#hosting.setUp();
+    await this.#hosting.setUp?.();
     this.#throwIfStopped();
-    this.#hasStarted = true;
+    this.hasStarted = true;
   }
 
   #failStart(error: Error): never {
@@ -197,7 +187,7 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
   #podSpecOf(id: string): Omit<PodSpec, 'id'> {
     const { network } = this.#hosting;
     const ports = [...new Set([...network.ports, ...(this.#hosting.furtherPortsOf?.(id) ?? [])])];
-    return { hostNames: this.#hosting.hostNames(id), ...network, ports };
+    return { hostNames: this.#hosting.hostNames?.(id) ?? [], ...network, ports };
   }
 
   async #makePod(id: string, spec = this.#podSpecOf(id)): Promise<Pod> {
@@ -207,6 +197,11 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
   }
 
   // Faults.
+
+  get #proxies(): Proxies {
+    if (this.#hosting.proxies === undefined) throw new Error('these nodes have no proxies');
+    return this.#hosting.proxies;
+  }
 
   async #inject(fault: Fault): Promise<Fault> {
     switch (fault.f) {
@@ -221,16 +216,15 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
         await this.#network.limit(fault.links, fault.bitsPerSecond);
         return fault;
       case 'delay':
-        await this.#hosting.delay(fault.links, { timeMs: fault.timeMs, jitterMs: fault.jitterMs });
+        await this.#proxies.delay(fault.links, { timeMs: fault.timeMs, jitterMs: fault.jitterMs });
         return fault;
       case 'lose-response':
       case 'reset-connection':
-        if (this.#hosting.disrupt === undefined) throw new Error(`cannot inject ${fault.f} into these nodes`);
-        await this.#hosting.disrupt(fault);
+        await this.#proxies.disrupt(fault);
         return fault;
       case 'restore-packets': {
         await this.#network.restorePackets();
-        const hits = await this.#hosting.restoreLinks();
+        const hits = (await this.#hosting.proxies?.restore()) ?? {};
         return Object.keys(hits).length === 0 ? fault : { ...fault, hits };
       }
       case 'add':

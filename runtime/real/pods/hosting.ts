@@ -25,7 +25,7 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
   /** The ports that clients use and the TCP settings that the nodes need. */
   readonly network: Pick<PodSpec, 'ports' | 'tcpRetries'>;
   /** Returns a node's host names other than its id. */
-  hostNames(id: string): readonly string[];
+  hostNames?(id: string): readonly string[];
   /** Returns the ports to publish for a node besides those of `network`. */
   furtherPortsOf?(id: string): readonly number[];
   /** The nodes of a third-party system that this machine can connect to. */
@@ -37,7 +37,7 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
   /** Switches a node to the version in `test`. If the node was running, resolves when it is ready again. */
   upgrade(node: PodNode, test: Test): Promise<void>;
   /** Called once, when all nodes are ready for the first time. */
-  setUp(): Promise<void>;
+  setUp?(): Promise<void>;
   /** A load balancer in front of the nodes, which ops can address like a node. */
   readonly balancer?: PodNode | undefined;
   /** Whether ops for a node that is down are still sent, because the client can fail over to another node. */
@@ -52,20 +52,16 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
   request(op: Op, node: PodNode): Promise<Completion>;
   /** Called before each fault is injected or undone. */
   faultBegins?(): void;
-  /** Delays the traffic on these links. Other links keep their delays. */
-  delay(links: readonly Link[], delay: Delay): Promise<void>;
-  /** Injects a fault into the TCP connections between nodes. Absent if the nodes have no proxies. */
-  disrupt?(fault: ConnectionFault): Promise<void>;
-  /** Undoes `delay` and `disrupt`. */
-  restoreLinks(): Promise<ConnectionHits>;
+  /** Injects delays and connection faults. Absent if the test has none. */
+  readonly proxies?: Proxies | undefined;
   /** Asks the system whether it has converged. Absent if the system cannot report that. */
   readonly settled?: (() => Promise<boolean>) | undefined;
-  /** Handles an exit that is normal for this node, and returns whether it was one. Called during startup too. */
-  toleratesExit?(node: PodNode, code: number): boolean;
+  /** Handles an exit that needs special treatment, and returns whether it was one. Called during startup too. */
+  handlesExit?(node: PodNode, code: number): boolean;
   /** Returns further observations, once the run has ended. */
   observed?(): Promise<Partial<Execution>>;
-  /** Handles a node that exits during the run without being killed. */
-  crashed(node: PodNode, code: number): void;
+  /** Handles any other node that exits during the run without being killed. */
+  crashed?(node: PodNode, code: number): void;
   /** The crashes that did not end the run. */
   readonly exits?: readonly NodeExit[];
   /** The software that the nodes of a third-party system have run so far. */
@@ -74,4 +70,16 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
   readonly thrownErrors?: readonly string[];
   /** Abandons all pending ops, either because of `error` or because the run has ended. */
   close(error: Error | undefined): void;
+}
+
+/** Injects faults into the connections between third-party nodes. */
+export interface Proxies {
+  /** Sets the delay of these links. Other links keep theirs. */
+  delay(links: readonly Link[], delay: Delay): Promise<void>;
+  /** Applies a fault to the connections that each link's `from` opens to its `to`. */
+  disrupt(fault: ConnectionFault): Promise<void>;
+  /** Undoes `delay` and `disrupt`. */
+  restore(): Promise<ConnectionHits>;
+  /** Describes the requests on the connections that are opened from now on. Absent in the simulator, which has traces. */
+  logRequests?(write: (line: string) => void): Promise<void>;
 }

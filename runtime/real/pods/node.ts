@@ -7,13 +7,10 @@ import type { ClockChange } from '../../host/clock.ts';
 import { withTimeout } from '../../with-timeout.ts';
 import { RealNode } from '../real-time/real-nodes.ts';
 import type { Pod } from './pod.ts';
-import { expectState, type Sandbox } from './sandbox.ts';
+import { expectState, killedCode, type Sandbox } from './sandbox.ts';
 
 /** The number of log lines kept for error messages. */
 const lastLinesMax = 20;
-
-/** The exit code after SIGKILL. */
-const killedCode = 137;
 
 /** How long to wait for the remaining output of a killed node. */
 const drainTimeoutMs = 30_000;
@@ -122,7 +119,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
     await this.#sandbox.kill();
     const code = await this.#sandbox.wait();
     await withTimeout(drainTimeoutMs, () => Promise.all([incarnation.ended, this.drainOutput()]));
-    await expectState(this.#sandbox, this.id, (state) => !state.running, 'killed');
+    await expectState(this.#sandbox, this.id, 'killed');
     if (!this.wasKilled(code)) {
       this.#handleCrash(code);
       return false;
@@ -149,7 +146,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
     this.paused = true;
     this.changed();
     await this.#sandbox.pause();
-    const { running } = await expectState(this.#sandbox, this.id, (state) => state.paused || !state.running, 'paused');
+    const { running } = await expectState(this.#sandbox, this.id, 'paused');
     if (!running) this.paused = false;
     return this.paused;
   }
@@ -158,7 +155,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
   async resume(): Promise<boolean> {
     if (this.incarnation === undefined || !this.paused) return false;
     await this.#sandbox.resume();
-    await expectState(this.#sandbox, this.id, (state) => !state.paused, 'resumed');
+    await expectState(this.#sandbox, this.id, 'resumed');
     this.paused = false;
     this.changed();
     return true;
@@ -179,7 +176,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
     const incarnation = this.incarnation;
     if (incarnation === undefined || this.#sandbox.processes === undefined) return;
     await this.#sandbox.processes.startAll();
-    await this.awaitRecovery(incarnation);
+    await this.awaitRecovery?.(incarnation);
   }
 
   async resumeProcesses(): Promise<void> {
@@ -225,27 +222,19 @@ export abstract class PodNode extends RealNode<Incarnation> {
   }
 
   /** Called before the program starts. */
-  protected starting(): Promise<void> {
-    return Promise.resolve();
-  }
+  protected async starting(): Promise<void> {}
 
   /** Called after the program has started. */
-  protected started(): Promise<void> {
-    return Promise.resolve();
-  }
+  protected async started(): Promise<void> {}
 
   /** Resolves with true once this incarnation is ready, or with false if it never will be. */
   protected abstract awaitReady(incarnation: Incarnation): Promise<boolean>;
 
   /** Resolves when the node is ready again after one of its processes restarted, or after a timeout. */
-  protected awaitRecovery(_incarnation: Incarnation): Promise<unknown> {
-    return Promise.resolve();
-  }
+  protected awaitRecovery?(incarnation: Incarnation): Promise<unknown>;
 
   /** Resolves when a killed node's output on channels other than its log has been read. */
-  protected drainOutput(): Promise<unknown> {
-    return Promise.resolve();
-  }
+  protected async drainOutput(): Promise<void> {}
 
   /** Called after an incarnation has ended and can produce no more output. */
   protected died(): void {}

@@ -23,7 +23,7 @@ export interface PodSpec {
   readonly tcpRetries?: string;
 }
 
-export interface Pod extends Pick<Shell, 'run' | 'feed' | 'ended'> {
+export interface Pod extends Shell {
   /** The IPv4 address on the pods' network. */
   readonly address: string;
   /** The address at which the harness reaches the pod. */

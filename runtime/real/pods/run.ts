@@ -1,5 +1,5 @@
 /** Runs a test on a cluster of pods. */
-import type { Execution, Session } from '../../../harness/ports.ts';
+import type { Announce, Execution, Session } from '../../../harness/ports.ts';
 import { driveRealTime } from '../../../harness/real-time-driver.ts';
 import { readAudit } from '../../../harness/systems/audit-file.ts';
 import { unlessAborted } from '../../interruption.ts';
@@ -19,6 +19,8 @@ export interface PodRuntimeOptions {
   readonly diskProgram?: string;
   /** Called if this process exits during a run. It should start another process that removes the run's resources. */
   readonly abandon?: (run: string) => void;
+  /** Receives progress on slow steps, such as pulling an image, and warnings about failed cleanup. */
+  readonly announce?: Announce;
 }
 
 /**

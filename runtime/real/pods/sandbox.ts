@@ -6,6 +6,9 @@ import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
 import type { Attach } from '../os/shell.ts';
 
+/** The exit code after SIGKILL. */
+export const killedCode = 137;
+
 export interface SandboxState {
   readonly running: boolean;
   readonly paused: boolean;
@@ -54,10 +57,10 @@ export interface Sandbox {
 export async function expectState(
   sandbox: Sandbox,
   name: string,
-  matches: (state: SandboxState) => boolean,
-  action: string,
+  action: 'killed' | 'paused' | 'resumed',
 ): Promise<SandboxState> {
   const state = await sandbox.state();
-  if (!matches(state)) throw new RuntimeFailed(`${name} was ${action}, but its state is ${state.summary}`);
+  const expected = { killed: !state.running, paused: state.paused || !state.running, resumed: !state.paused };
+  if (!expected[action]) throw new RuntimeFailed(`${name} was ${action}, but its state is ${state.summary}`);
   return state;
 }

@@ -1,12 +1,12 @@
 /** A state-machine node in a pod. Its host listens on the pod's port and accepts commands for its clock and links. */
 
+import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Body, Message } from '../../../node-contract/message.ts';
 import type { ClockChange } from '../../host/clock.ts';
 import type { DiskFault } from '../../host/disk-faults.ts';
 import { HostFaults } from '../../host/host-faults.ts';
-import { harnessId, initClientId, parseMessage } from '../../host/wire.ts';
-import { greet, type LineSocket } from './line-socket.ts';
+import { harnessId, initClientId, LineWriter, parseMessage, readLines } from '../../host/wire.ts';
 import { type ClusterCallbacks, type Incarnation, type NodeOptions, PodNode } from './node.ts';
 import type { Delay } from './peer-link.ts';
 import type { AddressedInitBody, DelaysBody } from './tcp.ts';
@@ -14,6 +14,13 @@ import type { AddressedInitBody, DelaysBody } from './tcp.ts';
 const initTimeoutMs = 30_000;
 
 const initMsgId = 1;
+const retryMs = 20;
+
+/** The harness's connection to a node, through a port of the node's pod. */
+interface LineSocket {
+  readonly writer: LineWriter;
+  readonly closed: Promise<void>;
+}
 
 /** The node's data folder. */
 export const dataFolder = '/data';
@@ -58,7 +65,7 @@ export class StateMachineNode extends PodNode {
 
   /** Sends an encoded message to the node. */
   deliver(line: string): void {
-    this.#socket?.write(line);
+    this.#socket?.writer.write(line);
   }
 
   /** The node is ready once it has answered `init`. */
@@ -84,10 +91,31 @@ export class StateMachineNode extends PodNode {
     this.#options.died(this);
   }
 
+  /**
+   * Connects and sends the greeting repeatedly until it is answered. A successful connect is not enough, because Docker
+   * accepts and then closes connections while the program is not listening. Resolves with the answered connection, or
+   * with undefined once the incarnation has ended or the time is up.
+   */
   async #greet(incarnation: Incarnation): Promise<LineSocket | undefined> {
-    const stopped = Promise.race([incarnation.ended, sleep(initTimeoutMs, undefined, { ref: false })]);
-    const onLine = (line: string, onAnswer: () => void): void => this.#handleLine(line, onAnswer);
-    return greet(this.pod.host, this.pod.ports[nodePort] as number, this.#greeting(), onLine, stopped);
+    const { host, ports } = this.pod;
+    const greeting = this.#greeting();
+    let isStopped = false;
+    const stopped = Promise.race([incarnation.ended, sleep(initTimeoutMs, undefined, { ref: false })]).then(() => {
+      isStopped = true;
+    });
+    while (!isStopped) {
+      const socket = connect({ host, port: ports[nodePort] as number, noDelay: true }).on('error', () => {});
+      const writer = new LineWriter(socket);
+      const closed = new Promise<void>((resolve) => socket.on('close', () => resolve()));
+      const answered = new Promise<true>((resolve) =>
+        readLines(socket, (line) => this.#handleLine(line, () => resolve(true))),
+      );
+      writer.write(greeting);
+      if (await Promise.race([answered, closed, stopped])) return { writer, closed };
+      socket.destroy();
+      await sleep(retryMs);
+    }
+    return undefined;
   }
 
   /** Returns the first messages for an incarnation: its clock, disk faults, identity, and delays. */

@@ -1,5 +1,4 @@
-/** Hosts state-machine nodes, which use Maelstrom's protocol over TCP with clients, peers, and the harness. */
-import type { ConnectionHits, Link } from '../../../harness/fault.ts';
+import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { Completion } from '../../../harness/ports.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
 import type { Op } from '../../../history/op.ts';
@@ -9,8 +8,8 @@ import type { MembershipFault } from '../../operator.ts';
 import { Clients } from '../real-time/clients.ts';
 import type { Observer } from '../real-time/observer.ts';
 import { nodeIn } from '../real-time/real-nodes.ts';
-import { RealOperator } from '../real-time/real-operator.ts';
-import type { ClusterParts, Hosting } from './hosting.ts';
+import { createRealOperator, type RealOperator } from '../real-time/real-operator.ts';
+import type { ClusterParts, Hosting, Proxies } from './hosting.ts';
 import type { ClusterCallbacks, PodNode } from './node.ts';
 import type { Delay } from './peer-link.ts';
 import { stateMachineTcpRetries } from './pod.ts';
@@ -25,7 +24,7 @@ export class StateMachineNodes implements Hosting {
   readonly #clients: Clients;
   readonly #test: Test;
   readonly #sandboxOf: SandboxFactory;
-  readonly #operator: RealOperator<StateMachineNode>;
+  readonly #operator: RealOperator;
   readonly #observer: Observer;
   readonly #delays = new Map<string, Map<string, Delay>>();
   #nodes: ReadonlyMap<string, StateMachineNode> = new Map();
@@ -33,7 +32,7 @@ export class StateMachineNodes implements Hosting {
 
   constructor(test: Test, sandboxOf: SandboxFactory, observer: Observer) {
     this.#test = test;
-    this.#operator = new RealOperator(
+    this.#operator = createRealOperator(
       test,
       () => this.#nodes.values(),
       (node, message) => node.deliver(JSON.stringify(message)),
@@ -43,21 +42,9 @@ export class StateMachineNodes implements Hosting {
     this.#observer = observer;
   }
 
-  hostNames(): readonly string[] {
-    return [];
-  }
-
   async create({ pods, callbacks }: ClusterParts): Promise<readonly PodNode[]> {
     this.#callbacks = callbacks;
     const addresses = Object.fromEntries([...pods].map(([id, { address }]) => [id, `${address}:${nodePort}`]));
-    // An exit is reported the same way during startup as later, so the cluster does not handle it.
-    const nodeCallbacks: ClusterCallbacks = {
-      isDamaged: (node) => callbacks.isDamaged(node),
-      log: (node, line) => callbacks.log(node, line),
-      changed: (node) => callbacks.changed(node),
-      fail: (error) => callbacks.fail(error),
-      crashed: (node, code) => this.crashed(node, code),
-    };
     const shared = {
       addresses,
       onMessage: this.#handleMessage.bind(this),
@@ -66,7 +53,7 @@ export class StateMachineNodes implements Hosting {
     const nodes = await Promise.all(
       [...pods].map(
         async ([id, pod]) =>
-          new StateMachineNode({ id, pod, sandbox: await this.#sandboxOf(id, this.#test), ...shared }, nodeCallbacks),
+          new StateMachineNode({ id, pod, sandbox: await this.#sandboxOf(id, this.#test), ...shared }, callbacks),
       ),
     );
     this.#nodes = new Map(nodes.map((node) => [node.id, node]));
@@ -81,33 +68,28 @@ export class StateMachineNodes implements Hosting {
     await node.upgrade(await this.#sandboxOf(node.id, test));
   }
 
-  setUp(): Promise<void> {
-    return Promise.resolve();
-  }
-
   request(op: Op, node: PodNode): Promise<Completion> {
     return this.#clients.request(op, node.id, (message) => (node as StateMachineNode).deliver(JSON.stringify(message)));
   }
 
-  delay(links: readonly Link[], delay: Delay): Promise<void> {
-    for (const { from, to } of links) {
-      const delays = this.#delays.get(from) ?? new Map<string, Delay>();
-      this.#delays.set(from, delays.set(to, delay));
-    }
-    for (const [id, delays] of this.#delays) nodeIn(this.#nodes, id).setDelays(Object.fromEntries(delays));
-    return Promise.resolve();
-  }
-
-  restoreLinks(): Promise<ConnectionHits> {
-    for (const id of this.#delays.keys()) nodeIn(this.#nodes, id).setDelays({});
-    this.#delays.clear();
-    return Promise.resolve({});
-  }
+  /** The hosts of state machines delay their own messages, so they need no real proxies. */
+  readonly proxies: Proxies = {
+    delay: async (links, delay) => {
+      for (const { from, to } of links) getOrInsert(this.#delays, from, () => new Map()).set(to, delay);
+      for (const [id, delays] of this.#delays) nodeIn(this.#nodes, id).setDelays(Object.fromEntries(delays));
+    },
+    disrupt: ({ f }) => Promise.reject(new Error(`cannot inject ${f} into these nodes`)),
+    restore: async () => {
+      for (const id of this.#delays.keys()) nodeIn(this.#nodes, id).setDelays({});
+      this.#delays.clear();
+      return {};
+    },
+  };
 
   /** Fails the run, because these nodes must run until they are killed unless their files are damaged. */
-  crashed(node: PodNode, code: number): void {
-    if (this.#callbacks?.isDamaged(node)) return;
+  handlesExit(node: PodNode, code: number): true {
     this.#callbacks?.fail(new Error(`${node.id} exited with code ${code} unexpectedly. ${node.logTailText}`));
+    return true;
   }
 
   close(error: Error | undefined): void {

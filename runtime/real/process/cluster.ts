@@ -14,7 +14,7 @@ import { assertionsToStderr, isAssertionLine } from '../../../harness/assertions
 import type { Fault } from '../../../harness/fault.ts';
 import { isFaultOp } from '../../../harness/fault.ts';
 import { allClients, MessageLog } from '../../../harness/message-log.ts';
-import { type SpecOptions, specOptions } from '../../../harness/options/spec-options.ts';
+import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Completion, Execution } from '../../../harness/ports.ts';
 import { type Random, randomStream } from '../../../harness/random.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
@@ -28,24 +28,17 @@ import { isMembershipFault } from '../../operator.ts';
 import { headerBytes, Network } from '../../sim/timed/network.ts';
 import type { Command } from '../os/node-process.ts';
 import { Clients } from '../real-time/clients.ts';
-import { machineNs } from '../real-time/observer.ts';
+import { machineNs, type Observer } from '../real-time/observer.ts';
 import { RealCluster } from '../real-time/real-cluster.ts';
 import { nodeIn } from '../real-time/real-nodes.ts';
-import { RealOperator } from '../real-time/real-operator.ts';
+import { createRealOperator, type RealOperator } from '../real-time/real-operator.ts';
 import { envelopeSchemaError, replySchemaError } from './maelstrom-schemas.ts';
 import { type ClusterCallbacks, PipeNode } from './node.ts';
-import type { Platform } from './platform.ts';
+import type { MachineNode, NodeMachine, Platform } from './platform.ts';
 import { type ProgramNetwork, programNetwork } from './program.ts';
 import { plainLine, typeOf } from './program-messages.ts';
 import { ProtocolViolations } from './protocol-violations.ts';
 import { TrafficCount } from './traffic.ts';
-
-/** The callbacks through which a cluster reports to its run. */
-export interface ClusterEvents {
-  log(node: string, line: string): void;
-  changed(node: PipeNode): void;
-  mark(name: string): void;
-}
 
 /** Returns the command that starts a node. `directory` may not exist yet. */
 export type NodeCommand = (test: Test, directory: string) => Command;
@@ -68,32 +61,17 @@ interface Envelope {
   readonly isReply: boolean;
 }
 
-/** The live log outputs. Each is undefined unless it was requested. */
-interface LiveLogs {
-  readonly sent?: ((line: string) => void) | undefined;
-  readonly received?: ((line: string) => void) | undefined;
-  readonly stderr?: ((node: string, line: string) => void) | undefined;
-}
-
-function logOf({ logNetSend, logNetRecv, logStderr }: SpecOptions, announce: ClusterOptions['announce']): LiveLogs {
-  if (announce === undefined) return {};
-  return {
-    ...(logNetSend ? { sent: (line) => announce(`send ${line}`) } : {}),
-    ...(logNetRecv ? { received: (line) => announce(`recv ${line}`) } : {}),
-    ...(logStderr ? { stderr: (node, line) => announce(`${node}: ${line}`) } : {}),
-  };
-}
-
 export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbacks {
-  readonly #events: ClusterEvents;
+  readonly #observer: Observer;
   readonly #platform: Platform;
-  readonly #operator: RealOperator<PipeNode>;
+  readonly #operator: RealOperator;
   readonly #commandOf: (test: Test, id: string) => Command;
   readonly #clients: Clients;
   readonly #network: Network<Envelope>;
   readonly #services = providedServices();
   readonly #random: Random;
-  readonly #log: LiveLogs;
+  /** The live logs. Each is undefined unless it was requested. */
+  readonly #log: Readonly<Record<'sent' | 'received' | 'stderr', ClusterOptions['announce']>>;
   readonly #programNetwork: ProgramNetwork;
   readonly #traffic = new TrafficCount();
   readonly #messages: MessageLog;
@@ -107,12 +85,12 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
     test: Test,
     { command, initTimeoutMs, announce, messagesFromMs = 0 }: ClusterOptions,
     platform: Platform,
-    events: ClusterEvents,
+    observer: Observer,
   ) {
     super(test);
-    this.#events = events;
+    this.#observer = observer;
     this.#platform = platform;
-    this.#operator = new RealOperator(
+    this.#operator = createRealOperator(
       test,
       () => this.nodes.values(),
       (node, message) => node.receive(JSON.stringify(message)),
@@ -124,19 +102,16 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
     this.#violations = isProgram ? new ProtocolViolations((id) => this.nodes.get(id)?.lastLines ?? []) : undefined;
     this.#workload = test.spec.workload;
     this.#clients = new Clients(test.service, (answer) => this.#violations?.unexpectedReply(answer));
-    this.#log = logOf(specOptions(test.spec), announce);
+    const { logNetSend, logNetRecv, logStderr } = specOptions(test.spec);
+    const logIf = (isOn = false): ClusterOptions['announce'] => (isOn ? announce : undefined);
+    this.#log = { sent: logIf(logNetSend), received: logIf(logNetRecv), stderr: logIf(logStderr) };
     this.nodes = new Map(
       test.nodeIds.map((id) => {
         const greeting = test.greeting?.(id);
         const env = { [serviceVariable]: test.service.name, ...(isProgram && assertionsToStderr) };
         const start = { command: this.#commandOf(test, id), isProgram, greeting, initTimeoutMs };
-        return [
-          id,
-          new PipeNode(
-            { id, nodeIds: test.nodeIds, machineOf: (node) => platform.machineOf(node, env), ...start },
-            this,
-          ),
-        ];
+        const machineOf = (node: MachineNode): NodeMachine => platform.machineOf(node, env);
+        return [id, new PipeNode({ id, nodeIds: test.nodeIds, machineOf, ...start }, this)];
       }),
     );
     const nowUs = (): number => Math.max(0, Math.round((machineNs() - this.#begunNs) / 1000));
@@ -205,7 +180,7 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
     if (!node.up) return { process, type: 'fail', value, error: 'connection-refused' };
     return this.#clients.request(op, node.id, (message) => {
       const line = stringifyExact(message);
-      this.#log.sent?.(line);
+      this.#log.sent?.(`send ${line}`);
       this.#deliver(node, {
         line,
         row: this.#messages.sent(allClients, node.id, message.body.type, op),
@@ -225,7 +200,7 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
     }
     this.#violations?.malformed(node.id, envelopeSchemaError(message));
     const line = this.#violations === undefined ? rawLine : plainLine(message, rawLine);
-    this.#log.sent?.(line);
+    this.#log.sent?.(`send ${line}`);
     if (receiver !== undefined) this.#route(node, receiver, message, line);
     else if (isClientId(dest)) {
       const op = this.#clients.opAnsweredBy(message);
@@ -262,7 +237,7 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
       if (answer === undefined) return;
       const reply = stringifyExact({ src: dest, dest: node.id, body: answer });
       this.#traffic.add(answer.type, reply.length);
-      this.#log.sent?.(reply);
+      this.#log.sent?.(`send ${reply}`);
       const replyRow = this.#messages.sent(dest, node.id, answer.type);
       if (this.#programNetwork.loses()) return;
       this.#transmit(dest, node.id, () => this.#deliver(node, { line: reply, row: replyRow, isReply: true }));
@@ -278,12 +253,12 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
   }
 
   log(node: PipeNode, line: string): void {
-    if (!isAssertionLine(line)) this.#log.stderr?.(node.id, line);
-    this.#events.log(node.id, line);
+    if (!isAssertionLine(line)) this.#log.stderr?.(`${node.id}: ${line}`);
+    this.#observer.log(node.id, line);
   }
 
   changed(node: PipeNode): void {
-    this.#events.changed(node);
+    this.#observer.changed(node);
   }
 
   died(node: PipeNode): void {
@@ -316,23 +291,23 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
 
   #arrive(from: number, to: number, envelope: Envelope): void {
     if (!this.#network.admits(from, to)) {
-      this.#events.mark('messages-cut');
+      this.#observer.mark('messages-cut');
       return;
     }
-    this.#events.mark('messages');
+    this.#observer.mark('messages');
     this.#deliver(nodeIn(this.nodes, this.nodeIds[to] as string), envelope);
   }
 
   #deliver(receiver: PipeNode, { line, row, isReply }: Envelope): void {
     if (!receiver.isStarted) return;
     this.#messages.arrived(row);
-    this.#log.received?.(line);
+    this.#log.received?.(`recv ${line}`);
     receiver.receive(line, isReply);
   }
 
   #handleReport(node: PipeNode, body: DescribeBody | MarkBody): void {
     if (body.type === 'mark') {
-      this.#events.mark(body.name);
+      this.#observer.mark(body.name);
       return;
     }
     if (body.type !== 'describe') return;
@@ -344,7 +319,7 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
       members,
     };
     // The message predates the pause, so the change is recorded when the node resumes.
-    if (!node.paused) this.#events.changed(node);
+    if (!node.paused) this.#observer.changed(node);
   }
 
   // Faults.

@@ -3,12 +3,7 @@ import { performance } from 'node:perf_hooks';
 import { AssertionLog, assertionPrefix, coverageOf } from '../../../harness/assertions.ts';
 import type { Execution, Journal, NodeChange } from '../../../harness/ports.ts';
 import { requestLog } from '../../../harness/program-steps.ts';
-
-interface Observed {
-  readonly id: string;
-  readonly role: string;
-  readonly description: { readonly role: string; readonly term: number; readonly primary: boolean } | undefined;
-}
+import type { RealNode } from './real-nodes.ts';
 
 export const machineNs = (): number => Math.round(performance.now() * 1_000_000);
 
@@ -42,7 +37,7 @@ export class Observer {
     this.#coveragePoints.set(name, (this.#coveragePoints.get(name) ?? 0) + 1);
   }
 
-  changed({ id: node, role, description }: Observed): void {
+  changed({ id: node, role, description }: Pick<RealNode<unknown>, 'id' | 'role' | 'description'>): void {
     const last = this.#lastChange.get(node);
     const term = description?.term ?? last?.term ?? 0;
     const primary = description?.primary === true && role === description.role;

@@ -1,12 +1,6 @@
 /** The state of the nodes in a real-time cluster, as the nemesis and the reports see it. */
 import type { NodeState } from '../../../harness/generators/generator.ts';
-import type { Description } from '../../../node-contract/node.ts';
-
-/** A node's self-reported status. */
-export interface NodeStatus extends Pick<Description, 'role' | 'term' | 'primary'> {
-  /** The node's view of the membership. Absent if membership is fixed. */
-  readonly members?: readonly string[] | undefined;
-}
+import type { NodeStatus } from '../../host/wire.ts';
 
 /** The state of a node that ftest starts, across its incarnations. */
 export abstract class RealNode<Incarnation> {

@@ -8,9 +8,9 @@
 import type { ConnectionFault, ConnectionHits, Link } from '../../../../harness/fault.ts';
 import { type Random, randomStream } from '../../../../harness/random.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
+import type { Proxies } from '../../../real/pods/hosting.ts';
 import type { Delay } from '../../../real/pods/peer-link.ts';
 import type { PodNetwork } from '../../../real/pods/pod.ts';
-import type { Proxies } from '../../../real/third-party/relays.ts';
 import { clientLatency, networkLatency } from '../../timed/latency.ts';
 import { refuseHost } from '../escapes.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
