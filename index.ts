@@ -40,7 +40,9 @@ export {
   defineStateMachine,
   type StateMachineDefinition,
 } from './engine/config/define-target.ts';
-export type { ContainerSystem, ExternalCluster, NodeSystem } from './engine/config/exported-targets.ts';
+export type { NodeSystem } from './engine/config/exported-targets.ts';
+export type { ContainerSystem } from './harness/systems/container-system.ts';
+export type { ExternalCluster } from './harness/systems/external-cluster.ts';
 export { extendTarget, type TargetExtension } from './engine/config/extend-target.ts';
 export {
   type ExploreOptions,
@@ -58,7 +60,7 @@ export type { TestedRun } from './engine/runs/perform.ts';
 export { type ReportOptions, type ReportResults, report } from './engine/runs/report.ts';
 export { type ProgramRunSpec, type RunOptions, type RunSpec, run } from './engine/runs/run.ts';
 export { type RunManyOptions, runMany } from './engine/runs/run-many.ts';
-export type { RunsResults } from './engine/runs/runs-results.ts';
+export type { RunsResults } from './harness/results.ts';
 export { type ScorecardOptions, scorecard } from './engine/runs/scorecard.ts';
 export type { ShardResults } from './engine/runs/shard.ts';
 export type { NearMiss } from './explore/search/near-misses.ts';

@@ -18,7 +18,7 @@ import type { Scenario } from './harness/systems/scenario.ts';
 import { History } from './history/history.ts';
 import type { Body } from './node-contract/message.ts';
 import type { Description } from './node-contract/node.ts';
-import { evidenceOf } from './reports/explain/evidence-text.ts';
+import { evidenceOf } from './reports/explain/verdict.ts';
 import { renderSummary } from './reports/terminal/terminal.ts';
 import { defineScenario } from './workloads/scenario.ts';
 

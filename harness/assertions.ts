@@ -6,6 +6,7 @@
 import type { Verdict } from '../checkers/checker.ts';
 import { displayTime } from '../history/display.ts';
 import { maskSecrets } from './secrets.ts';
+import { orUndefined } from './or-undefined.ts';
 
 /** The process that reported an assertion. */
 export interface Origin {
@@ -106,12 +107,7 @@ function parse(line: string): SdkLine {
   // Python writes NaN and Infinity, which JSON lacks. Dropping such a line could hide a violation.
   const quoted = (): string =>
     line.replace(/"(?:[^"\\]|\\.)*"|(NaN|-?Infinity)/g, (all, word) => (word ? `"${word}"` : all));
-  for (const text of [() => line, quoted]) {
-    try {
-      return JSON.parse(text()) ?? {};
-    } catch {}
-  }
-  return {};
+  return orUndefined(() => JSON.parse(line)) ?? orUndefined(() => JSON.parse(quoted())) ?? {};
 }
 
 function kindOf({ assert_type: type, must_hit: mustHit = true }: SdkRecord): AssertionKind | undefined {

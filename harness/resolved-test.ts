@@ -8,7 +8,7 @@ import type { Guarantee, Moment, NodeSystem, Trigger } from '../node-contract/sy
 import { capabilitiesOf } from './capabilities.ts';
 import { unknownName } from './diagnostics/did-you-mean.ts';
 import type { FaultName } from './fault.ts';
-import { faultObstacles, hasNodesFor } from './fault-obstacles.ts';
+import { faultObstacles, hasNodesFor } from './run-checkers.ts';
 import { nemesisPartsWithBothNames, triggerWithBothNames, withBothNames } from './former-names.ts';
 import type { Generator } from './generators/generator.ts';
 import { observed } from './generators/ops.ts';

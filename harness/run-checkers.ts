@@ -15,6 +15,7 @@ import { programRecoveryMs } from './systems/program-system.ts';
 import { peerGroupsOf } from './systems/roles.ts';
 import type { TestedSystem } from './systems/target-kind.ts';
 import type { Nemesis, NemesisParts, Probe } from './test-parts.ts';
+import { nodeIdsOf, type RuntimeName } from './spec.ts';
 
 /**
  * Returns the recovery checker. A Maelstrom program must serve only one client again, and only if there were faults.
@@ -83,3 +84,31 @@ export const asWarning = ({ name, check }: Checker): Checker => ({
     return valid === true ? { ...fields, valid } : { ...fields, valid: true, warning: capitalize(reason) };
   },
 });
+
+/** The time to inject and verify one fault on an idle machine. */
+const faultMs: Readonly<Record<RuntimeName, number>> = {
+  sim: 0,
+  process: 20,
+  docker: 250,
+  namespace: 100,
+  external: 250,
+};
+
+/** Predicts, before a run starts, why requested faults may not be injected. Returns one clause for each obstacle. */
+export function faultObstacles(spec: TestSpec, nemeses: readonly Nemesis[]): readonly string[] {
+  const { runtime, timeLimitMs } = spec;
+  const withTooFewNodes = nemeses.filter((nemesis) => !hasNodesFor(nemesis, spec));
+  const sizeObstacles = withTooFewNodes.map(
+    ({ name, nodesMin }) => `${name} needs at least ${nodesMin} nodes, but the cluster has ${nodeIdsOf(spec).length}`,
+  );
+  // The nemeses inject their first faults one after another, within the first half of the run.
+  const neededMs = 2 * nemeses.length * faultMs[runtime];
+  if (timeLimitMs >= neededMs) return sizeObstacles;
+  const names = nemeses.map(({ name }) => name).join(', ');
+  return [
+    ...sizeObstacles,
+    `injecting one fault per nemesis (${names}) takes about ${neededMs / 1000} s in the ${runtime} runtime, but the time limit is ${timeLimitMs / 1000} s`,
+  ];
+}
+
+export const hasNodesFor = ({ nodesMin = 1 }: Nemesis, spec: TestSpec): boolean => nodeIdsOf(spec).length >= nodesMin;

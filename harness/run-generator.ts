@@ -1,23 +1,14 @@
-import {
-  anyInOrder,
-  clients,
-  inTurn,
-  nemesis,
-  phase,
-  phases,
-  sequence,
-  sleep,
-  stagger,
-  timeLimit,
-} from './generators/combinators.ts';
+import { anyInOrder, clients, inTurn, nemesis, phase, phases, sequence, sleep, stagger, timeLimit } from './generators/combinators.ts';
 import type { Generator } from './generators/generator.ts';
-import { programRun } from './program-run.ts';
 import { withRecovery } from './recovery-phases.ts';
 import { addedOps } from './schedule/scheduled-ops.ts';
 import { isAskStep } from './schedule/step-syntax.ts';
 import { hasFaults, type TestSpec } from './spec.ts';
 import type { TestedSystem } from './systems/target-kind.ts';
 import type { NemesisParts, WorkloadParts } from './test-parts.ts';
+import { delay, nothing, untilOk } from './generators/combinators.ts';
+import { specOptions } from './options/spec-options.ts';
+import { programRecoveryMs } from './systems/program-system.ts';
 
 export function wholeRun(
   spec: TestSpec,
@@ -29,8 +20,8 @@ export function wholeRun(
   const load = clients(loadOf(spec, workload));
   const faults = faultSources.map(({ generator }) => nemesis(generator));
   if (workload.wholeRun !== undefined) return workload.wholeRun(faults, heal);
-  if (system.kind === 'program') return programRun({ spec, load, faults, heal, workload, hasFaults: hasFaults(spec) });
-  const loadWithFaults = timeLimit(spec.timeLimitMs, anyInOrder(load, ...faults));
+  const loadWithFaults =  timeLimit(spec.timeLimitMs, anyInOrder(load, ...faults));
+if (system.kind === 'program') return programRun(spec, loadWithFaults, heal, workload);
   return withRecovery([phase('faults'), loadWithFaults, heal], spec, system, workload);
 }
 
@@ -55,3 +46,31 @@ export const scheduledRun = (ops: Generator, faultSources: readonly NemesisParts
 /** Undoes the faults of each nemesis, in order. */
 export const healPhase = (faultSources: readonly NemesisParts[]): Generator =>
   nemesis(sequence(phase('heal'), ...faultSources.map(({ heal }) => heal)));
+
+const probeIntervalMs = 200;
+
+/**
+ * The phases of a run of a Maelstrom program. As in Maelstrom, load and faults are followed by the heal and, if the
+ * workload has final reads, by a quiet settling period before them. Unlike in Maelstrom, at least one client must also
+ * be served after the faults.
+ */
+function programRun(spec: TestSpec, loadWithFaults: Generator, heal: Generator, workload: WorkloadParts): Generator {
+  const { probes, untilShown, finalReads } = workload;
+  const recoveryProbes = sequence(...probes.map(({ generator }) => untilOk(delay(probeIntervalMs, generator))));
+  const { settleMs = programRecoveryMs } = specOptions(spec);
+  const settling = untilShown === undefined ? nemesis(sleep(settleMs)) : timeLimit(settleMs, clients(untilShown));
+  // A longer run leaves more data to read.
+  const finalReadsMs = programRecoveryMs + spec.timeLimitMs;
+  return phases(
+    phase('faults'),
+    loadWithFaults,
+    heal,
+    hasFaults(spec) ? sequence(phase('recovery'), timeLimit(programRecoveryMs, clients(recoveryProbes))) : nothing,
+    ...(finalReads === undefined
+      ? []
+      : [
+          sequence(phase('settling'), settling),
+          sequence(phase('final-reads'), timeLimit(finalReadsMs, clients(finalReads))),
+        ]),
+  );
+}

@@ -4,6 +4,8 @@
  * The known values belong to the thread rather than to a run, because errors and commands are printed outside any run.
  */
 
+import { orUndefined } from './or-undefined.ts';
+
 /** The replacement for a secret. */
 export const secretMask = '***';
 
@@ -75,13 +77,7 @@ export function registerSecret(secret: string): void {
 /** Returns the registered values, for another thread to register. */
 export const registeredSecrets = (): readonly string[] => [...values];
 
-function convertOrKeep(convert: (text: string) => string, text: string): string {
-  try {
-    return convert(text);
-  } catch {
-    return text;
-  }
-}
+const convertOrKeep = (convert: (text: string) => string, text: string): string => orUndefined(() => convert(text)) ?? text;
 
 /** Returns the passwords of URLs in a command or a connection string, and the values that follow a credential's name. */
 function secretsIn(text: string): readonly string[] {

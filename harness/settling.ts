@@ -17,7 +17,7 @@ import {
   sleep,
   synchronize,
 } from './generators/combinators.ts';
-import type { Context, Emission, Generator } from './generators/generator.ts';
+import type { Context, Generator } from './generators/generator.ts';
 import { ignoringEvents, rewrap } from './generators/ops.ts';
 
 /** The value of a `settle` op. The op completes when the system has converged, or fails after `withinMs`. */
@@ -72,8 +72,7 @@ function isValidSoFar({ view }: Context, { checkers }: Haste): boolean {
  * replaced.
  */
 export function untilRoundsAgree(reads: Generator, withinMs: number, pauseMs = withinMs / 2, haste?: Haste): Generator {
-  return new Rounds({
-    reads,
+  return rounds({ reads,
     current: reads,
     withinNs: withinMs * 1e6,
     pauseMs,
@@ -130,17 +129,10 @@ interface State {
   readonly before: string | undefined;
 }
 
-class Rounds implements Generator {
-  readonly #state: State;
-
-  constructor(state: State) {
-    this.#state = state;
-  }
-
-  op(context: Context): Emission {
-    const { current, reads, withinNs, pauseMs, haste, endNs = context.time + withinNs, events, before } = this.#state;
-    const emission = current.op(context);
-    if (emission !== null) return rewrap(emission, (rest) => this.#with({ current: rest, endNs }));
+const rounds = (state: State): Generator => ({
+op(context) {
+    const { current, reads, withinNs, pauseMs, haste, endNs = context.time + withinNs, events, before } = state; const emission = current.op(context);
+    if (emission !== null) return rewrap(emission, (rest) => rounds({ ...state, current: rest, endNs }));
     if (context.freeCount < context.threads.length) return ['pending', this];
     const serialized = serializeRound(events);
     const agrees = serialized !== undefined && serialized === before;
@@ -150,19 +142,13 @@ class Rounds implements Generator {
     const pause = once({ type: 'sleep', process: 'nemesis', f: 'sleep', value: isShort ? haste.pauseMs : pauseMs });
     const nextHaste = isShort ? { ...haste, pauseMs: 2 * haste.pauseMs } : undefined;
     const next = sequence(pause, synchronize(reads));
-    return this.#with({ current: next, haste: nextHaste, endNs, events: null, before: serialized }).op(context);
-  }
-
-  update(context: Context, event: Op): Generator {
-    const current = this.#state.current.update(context, event);
-    if (event.process === 'nemesis') return this.#with({ current });
-    return this.#with({ current, events: { event, earlier: this.#state.events } });
-  }
-
-  #with(changes: Partial<State>): Rounds {
-    return new Rounds({ ...this.#state, ...changes });
-  }
-}
+    return rounds({ ...state, current: next, haste: nextHaste, endNs, events: null, before: serialized }).op(context);
+},
+update(context, event) {
+const events = event.process === 'nemesis' ? state.events : { event, earlier: state.events };
+return rounds({ ...state, current: state.current.update(context, event), events });
+},
+});
 
 /** Serializes a round of final reads. Returns undefined if two identical reads disagree. */
 function serializeRound(events: Events): string | undefined {

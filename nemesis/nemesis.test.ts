@@ -5,7 +5,7 @@ import { faultsHappened } from '../checkers/properties/faults.ts';
 import { numRuns as usualRuns } from '../dev/testing/cases.ts';
 import { errorWith } from '../dev/testing/error-with.ts';
 import { type Fault, type FaultName, inverses } from '../harness/fault.ts';
-import { hasNodesFor } from '../harness/fault-obstacles.ts';
+import { hasNodesFor } from '../harness/run-checkers.ts';
 import {
   any,
   anyInOrder,

@@ -17,8 +17,7 @@ import { reportToGithub } from '../terminal/github.ts';
 import { LiveDisplay } from '../terminal/live-display.ts';
 import { printJson, printProgress } from '../terminal/output.ts';
 import { obtainPrivileges } from '../terminal/privileges.ts';
-import { problemsOfRun } from '../terminal/problems.ts';
-import { RunsReport } from '../terminal/report-runs.ts';
+import { problemsOfRun, RunsReport } from '../terminal/report-runs.ts';
 import { inTerminal } from '../terminal/session.ts';
 import { isInteractive, plainTerminal, terminal } from '../terminal/terminal.ts';
 
@@ -89,8 +88,7 @@ async function runOnce(input: ProgramRunSpec, options: RunOptions): Promise<Exit
   const display = new LiveDisplay<ProgressSnapshot>();
   const interactive = isInteractive();
   let started: { readonly spec: TestSpec; readonly atMs: number };
-  const show = (): Promise<void> =>
-    display.start(() => startProgress({ stream: process.stderr, spec: started.spec, interactive }));
+  const show = (): Promise<void> => display.start(() => startProgress(process.stderr, started.spec, interactive));
   const onEvent = async (event: ProgressEvent): Promise<void> => {
     if (event.type === 'start') {
       announce(event, options);

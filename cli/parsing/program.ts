@@ -8,7 +8,7 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { wrap } from '../../history/display.ts';
 import { indented, lineWidth, table } from '../terminal/layout.ts';
 import { type CommandDefinition, commandTable } from './command-table.ts';
-import { refuseOptionsAsValues } from './refusal.ts';
+import { refuseOptionAsValue } from './refusal.ts';
 
 /** Receives the command that was called, its arguments, and the options that were given, by their library fields. */
 export type Dispatch = (name: CommandName, args: readonly string[], options: GivenOptions<never>) => Promise<void>;
@@ -87,12 +87,11 @@ function createCommand(name: CommandName, dispatch: Dispatch): CommandUnknownOpt
   const fields = rows.map((row) => {
     const help = helpOf(row, name);
     const option = new Option(row.flags, help).hideHelp(help === undefined);
-    if (option.required) option.argParser((text, previous) => row.type.parse(text, `--${row.name}`, previous));
+    if (option.required) option.argParser((text, previous) => row.type.parse(refuseOptionAsValue(option, text), `--${row.name}`, previous));
     if (examples !== undefined) option.helpGroup(`${row.group}:`);
     command.addOption(option);
     return [row.field, option.attributeName()] as const;
   });
-  refuseOptionsAsValues(command);
   return command.action(() => {
     const givenFields = fields.filter(([, attribute]) => command.getOptionValueSource(attribute) === 'cli');
     const options = Object.fromEntries(

@@ -4,7 +4,7 @@ import type { CommandUnknownOpts as Command, CommanderError, Option } from '@com
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { nearMatches, orList } from '../../harness/diagnostics/did-you-mean.ts';
-import { synonymsOf } from '../../harness/diagnostics/synonyms.ts';
+import { synonymsOf } from '../../harness/diagnostics/did-you-mean.ts';
 import { withArticle } from '../../history/display.ts';
 
 /**
@@ -75,13 +75,7 @@ const missingValue = ({ flags, long }: Option): string =>
   `${long} needs ${valueDescriptions[/<(.*)>/.exec(flags)?.[1] ?? ''] ?? 'a value'}`;
 
 /** Prevents an option from consuming the next option as its value, as in `--html --quiet`. */
-export function refuseOptionsAsValues(command: Command): void {
-  for (const option of command.options.filter(({ required }) => required)) {
-    const read = option.parseArg;
-    option.argParser((text: string, previous: unknown) => {
-      if (/^--?[a-z]/i.test(text))
-        throw BadInput.missingValue(`${missingValue(option)}, but is followed by the option ${text}`);
-      return read === undefined ? text : read(text, previous);
-    });
-  }
+export function refuseOptionAsValue(option: Option, text: string): string {
+if (!/^--?[a-z]/i.test(text)) return text;
+throw BadInput.missingValue(`${missingValue(option)}, but is followed by the option ${text}`);
 }

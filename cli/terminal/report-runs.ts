@@ -1,15 +1,18 @@
 /** Reports the results of many runs: on stdout, to GitHub, and in the exit code. */
+
+import type { Validity } from '../../checkers/checker.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';
 import type { ProgressEvent, StartEvent } from '../../engine/progress.ts';
-import type { RunsResults } from '../../engine/runs/runs-results.ts';
-import { renderSeeds } from '../../reports/terminal/seeds-summary.ts';
+import type { ListedRun, Results, RunsResults } from '../../harness/results.ts';
+import { describeVerdict, verdictSign, verdictWord } from '../../reports/explain/verdict.ts';
+import { describeMissing, renderSeeds } from '../../reports/terminal/seeds-summary.ts';
 import type { Terminal } from '../../reports/terminal/summary-writer.ts';
 import { renderSummary, type Summary } from '../../reports/terminal/terminal.ts';
 import type { ExitCode } from '../exit.ts';
+import type { Problem } from './annotations.ts';
 import { exitCodeWanted, expectedOfAll } from './expect.ts';
 import { reportToGithub } from './github.ts';
 import { printJson } from './output.ts';
-import { problemsOfRuns } from './problems.ts';
 import { plainTerminal, terminal } from './terminal.ts';
 
 export class RunsReport {
@@ -41,4 +44,33 @@ export class RunsReport {
     }));
     return code;
   }
+}
+
+type Of = Pick<Results, 'target' | 'workload'>;
+
+const problemOf = ({ target, workload }: Of, valid: Validity, { seed, reason }: Omit<ListedRun, 'reproduce'>) => ({
+  title: `${target}, ${workload}, seed ${seed}`,
+  message: `${verdictWord(valid)} ${verdictSign(valid)} ${reason}.`,
+});
+
+/** Returns the problem of one run, or none if it is valid. */
+export function problemsOfRun(results: Results): readonly Problem[] {
+  const { valid, seed } = results;
+  return valid === true ? [] : [problemOf(results, valid, { seed, reason: describeVerdict(results) })];
+}
+
+/** Returns the problems of many runs, worst first. */
+function problemsOfRuns(test: Of, results: RunsResults): readonly Problem[] {
+  const { valid, failedRuns, unknownRuns, untested, interrupted, missingShards = [] } = results;
+  const runs = [
+    ...failedRuns.map((run) => problemOf(test, false, run)),
+    ...unknownRuns.map((run) => problemOf(test, 'unknown', run)),
+  ];
+  if (runs.length > 0 || valid === true) return runs;
+  const why = [
+    ...(interrupted ? ['The runs were interrupted.'] : []),
+    ...(missingShards.length > 0 ? [describeMissing(missingShards)] : []),
+    ...untested,
+  ].join(' ');
+  return [{ title: `${test.target}, ${test.workload}`, message: `${verdictWord(valid)} ${verdictSign(valid)} ${why}` }];
 }

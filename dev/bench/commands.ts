@@ -1,14 +1,16 @@
 /**
  * `npm run bench -- commands [WORD…]`: compares whole ftest commands with their peers, in CPU time and peak memory.
+ * It needs Bash and GNU time.
  * Words select the rows whose job or peer contains one of them. docs/contributing/benchmarks.md lists the environment variables.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { execa } from 'execa';
 import { markdownTable } from '../docs/markdown.ts';
 import type { ResourceUsage } from './cpu-time.ts';
+import { median } from './cpu-time.ts';
 import { jsonLines, plumeText, register } from './history-files.ts';
-import { type MeasuredCommand, measure, measureInTurn } from './whole-process.ts';
 
 interface Comparison {
   readonly job: string;
@@ -115,4 +117,43 @@ export async function benchCommands(words: readonly string[]): Promise<void> {
     rmSync(folder, { recursive: true });
   }
   console.log(markdownTable(rows));
+}
+
+interface MeasuredCommand {
+  readonly words: readonly string[];
+  readonly cwd?: string | undefined;
+  /** The expected exit code. Default: 0. */
+  readonly exitCode?: number;
+}
+
+/** Bash reports CPU time to the millisecond, and GNU time the peak memory. Both include threads and child processes. */
+const timed = 'TIMEFORMAT="%3U %3S"; time command time --quiet --format "\n%M" "$@" >/dev/null';
+
+/** Node 20 parses extra certificates at every start, which takes three times as long as the start itself. */
+const cleanEnv = { NODE_EXTRA_CA_CERTS: undefined, NODE_OPTIONS: undefined, LC_NUMERIC: 'C' };
+
+/** Runs the command once. Throws if it ends with another exit code, because it has then done other work. */
+async function measure({ words, cwd, exitCode = 0 }: MeasuredCommand): Promise<ResourceUsage> {
+  const result = await execa('bash', ['-c', timed, 'bash', ...words], {
+    env: cleanEnv,
+    reject: false,
+    ...(cwd && { cwd }),
+  });
+  if (result.exitCode !== exitCode) {
+    throw new Error(`${words.join(' ')} exited with ${result.exitCode} instead of ${exitCode}: ${result.stderr}`);
+  }
+  const [kilobytes, userS, systemS] = result.stderr.split(/\s+/).slice(-3).map(Number);
+  return { cpuS: userS! + systemS!, peakMb: kilobytes! / 1024 };
+}
+
+/** Runs the commands in turn, so that a change in the machine's speed affects all of them. Returns each one's medians. */
+async function measureInTurn(commands: readonly MeasuredCommand[], rounds: number): Promise<ResourceUsage[]> {
+  const samples = commands.map((): ResourceUsage[] => []);
+  for (let round = 0; round < rounds; round++) {
+    for (const [i, command] of commands.entries()) samples[i]!.push(await measure(command));
+  }
+  return samples.map((all) => ({
+    cpuS: median(all.map(({ cpuS }) => cpuS)),
+    peakMb: median(all.map(({ peakMb }) => peakMb)),
+  }));
 }

@@ -1,4 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { orUndefined } from '../../harness/or-undefined.ts';
 
 /** Returns the CPU time of all threads of this process. It depends less on machine load than wall time does. */
 export function cpuSeconds(): number {
@@ -11,12 +12,9 @@ function cpuSecondsBelow(ancestor: number, includesAncestor: boolean): number {
   const ticksPerSecond = 100;
   const pids = (existsSync('/proc/self') ? readdirSync('/proc') : []).map(Number).filter(Number.isInteger);
   const stats = pids.flatMap((pid) => {
-    try {
-      const fields = readFileSync(`/proc/${pid}/stat`, 'latin1').replace(/.*\) /s, '').split(' ').map(Number);
-      return [{ pid, parent: fields[1], ticks: fields.slice(11, 15).reduce((sum, ticks) => sum + ticks) }];
-    } catch {
-      return [];
-    }
+    const stat = orUndefined(() => readFileSync(`/proc/${pid}/stat`, 'latin1'));
+const fields = stat?.replace(/.*\) /s, '').split(' ').map(Number);
+return fields ? { pid, parent: fields[1], ticks: fields.slice(11, 15).reduce((sum, ticks) => sum + ticks) } : [];
   });
   const tree = stats.filter(({ pid, parent }) => (includesAncestor ? pid : parent) === ancestor);
   for (const { pid } of tree) tree.push(...stats.filter(({ parent }) => parent === pid));

@@ -12,7 +12,7 @@ import { isNodeFailure } from '../../harness/diagnostics/failures.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import { displayMs, displayTime } from '../../history/display.ts';
 import { causalPastOf } from '../../reports/explain/causal-past.ts';
-import { eventsBetween } from '../../reports/explain/events-between.ts';
+import { eventsBetween } from '../../reports/explain/recent-events.ts';
 import { traceOfRun } from '../../reports/explain/run-trace.ts';
 import { StepLog } from '../../reports/explain/step-log.ts';
 import { violationsOf } from '../../reports/explain/verdict.ts';

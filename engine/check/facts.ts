@@ -1,13 +1,17 @@
 /** Facts that a caller states about a history, such as its initial value. */
+
+import { isUnknown } from '../../checkers/models/initial-values.ts';
 import type { ModelOptions } from '../../checkers/models/model.ts';
 import { fixedPointOf } from '../../checkers/properties/numbers.ts';
 import type { PropertyOptions } from '../../checkers/properties/property.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { isArray, type Value } from '../../history/value.ts';
+import { parseEdn } from '../../history/formats/edn.ts';
+import { parseJson } from '../../history/formats/json.ts';
+import { MalformedHistory } from '../../history/malformed.ts';
+import { isArray, Literal, type Value } from '../../history/value.ts';
 import type { SuppliedFacts } from '../../history-check/history-checker.ts';
 import type { Spelling } from '../../history-check/options.ts';
 import type { GivenOptions } from '../options/table.ts';
-import { readValue } from './read-value.ts';
 
 type AllFacts = ModelOptions & SuppliedFacts['transactions'] & PropertyOptions;
 
@@ -53,4 +57,27 @@ function readTotal(text: string): Value {
 function accountsIn(text: string): readonly Value[] {
   const accounts = readValue('--accounts', /^\s*[[(]/.test(text) ? text : `[${text}]`);
   return isArray(accounts) ? accounts : [accounts];
+}
+
+/**
+ * Parses a value as JSON (in which `":a"` is a keyword, as in histories), or otherwise as EDN. Bare words other than
+ * `unknown` are rejected, because the user probably meant a string.
+ */
+export function readValue(option: string, text: string): Value {
+  const value = parsed(parseJson, text) ?? parsed(parseEdn, text);
+  const isWord = value?.[0] instanceof Literal && !isUnknown(value[0]) && /^[^\d\\+-]/.test(value[0].text);
+  if (value !== undefined && !isWord) return value[0];
+  throw BadInput.invalidValue(
+    `${option} expects a JSON or EDN value, such as 0, nil, "a", {"x": 0}, or unknown, got ${JSON.stringify(text)}`,
+  );
+}
+
+/** Returns the value in a tuple, to distinguish a parsed null from a failure. */
+function parsed(parse: (text: string) => Value, text: string): readonly [Value] | undefined {
+  try {
+    return [parse(text)];
+  } catch (error) {
+    if (error instanceof MalformedHistory) return undefined;
+    throw error;
+  }
 }

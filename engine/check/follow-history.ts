@@ -15,7 +15,7 @@ import { entriesOf } from '../../history/value.ts';
 import { limitedByGaps } from '../../history-check/gaps.ts';
 import { GrowingHistory } from '../../history-check/growing-history.ts';
 import { findHistory } from '../../reports/store/recorded-run.ts';
-import { readValue } from './read-value.ts';
+import { readValue } from './facts.ts';
 
 const pollEveryMs = 200;
 const reportEveryMs = 5000;

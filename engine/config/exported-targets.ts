@@ -1,9 +1,7 @@
 /**
- * The types of targets as the package exports them. Programs may rely on reading `promises` and `marks` from a target, so
+ * The type of state machines as the package exports it. Programs may rely on reading `promises` and `marks` from a target, so
  * these fields are required here. A definition does not need them, because `defineTarget` and the others fill them in.
  */
-import type * as servers from '../../harness/systems/container-system.ts';
-import type * as clusters from '../../harness/systems/external-cluster.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type * as stateMachines from '../../node-contract/system.ts';
@@ -20,12 +18,3 @@ export interface NodeSystem<
   readonly marks: Readonly<Record<string, string>>;
 }
 
-export interface ContainerSystem extends servers.ContainerSystem {
-  /** @deprecated Use `guarantees`. */
-  readonly promises: readonly stateMachines.Guarantee[];
-}
-
-export interface ExternalCluster extends clusters.ExternalCluster {
-  /** @deprecated Use `guarantees`. */
-  readonly promises: readonly stateMachines.Guarantee[];
-}

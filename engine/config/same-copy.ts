@@ -3,18 +3,13 @@
  * compiles, but it leaves ES modules to Node, which would load a second copy with classes of its own.
  */
 import module, { createRequire } from 'node:module';
+import { orUndefined } from '../../harness/or-undefined.ts';
 
 type Resolve = (specifier: string, context: object, next: (specifier: string, context: object) => unknown) => unknown;
 
 let isRedirected = false;
 
-function installationOf(importer: string): string | undefined {
-  try {
-    return createRequire(importer).resolve('ftest/package.json');
-  } catch {
-    return undefined;
-  }
-}
+const installationOf = (importer: string): string | undefined => orUndefined(() => createRequire(importer).resolve('ftest/package.json'));
 
 /** Has no effect unless `file` would import another installation. Otherwise it applies to this thread from now on. */
 export function preferRunningCopy(file: string): void {

@@ -35,7 +35,7 @@ export async function work(
   const registry = createRegistry({ custom: config ?? {} });
   const width = options.workers ?? availableParallelism();
   const { bull, redis, place } = await connectRedis(url);
-  const runner = new BlockRunner(
+  const runner = createBlockRunner(
     registry,
     { config: config?.path, programDir: options.programDir },
     width,
@@ -78,46 +78,25 @@ export async function work(
 }
 
 /** Runs blocks on worker threads, so that the main thread stays free to renew their locks. */
-class BlockRunner {
-  readonly #registry: Registry;
-  readonly #paths: WorkerPaths;
-  readonly #width: number;
-  readonly #runtime: string | undefined;
-  readonly #real: RealRuns;
-  #runs: RunPool | undefined;
-  #jobs: Workers | undefined;
+function createBlockRunner(registry: Registry, paths: WorkerPaths, width: number, runtime: string | undefined) {
+  let runs: RunPool | undefined;
+  let jobs: Workers | undefined;
+  const real = new RealRuns(width);
 
-  constructor(registry: Registry, paths: WorkerPaths, width: number, runtime: string | undefined) {
-    this.#runtime = runtime;
-    this.#real = new RealRuns(width);
-    this.#registry = registry;
-    this.#paths = paths;
-    this.#width = width;
-  }
-
-  /** Runs a block and returns its packed results. Throws if the block must be rejected. */
-  async run(block: Block): Promise<string> {
-    const refusal = refusalOf(block, this.#registry, this.#paths, this.#runtime);
-    if (refusal !== undefined) throw new Error(refusal);
-    const replies: WorkerReply<unknown>[] = [];
-    for (const request of block.requests) replies.push(await this.#answer(request, block));
-    return pack(replies);
-  }
-
-  async #answer(request: Tasks[TaskName]['request'], block: Block): Promise<WorkerReply<unknown>> {
+  async function answer(request: Tasks[TaskName]['request'], block: Block): Promise<WorkerReply<unknown>> {
     const timeout = AbortSignal.timeout(requestMsMax);
     try {
       if ('spec' in request) {
-        const job = { ...request, spec: withPaths(request.spec, block, this.#paths) };
+        const job = { ...request, spec: withPaths(request.spec, block, paths) };
         // Every phase of a run in real time has its own time limit.
         if (!capabilitiesOf(job.spec.runtime).deterministic) {
-          return { answer: await this.#real.ready().then(() => this.#real.run({ job })) };
+          return { answer: await real.ready().then(() => real.run({ job })) };
         }
-        this.#jobs ??= startWorkers(this.#width);
-        return { answer: await this.#jobs.run({ job }, timeout) };
+        jobs ??= startWorkers(width);
+        return { answer: await jobs.run({ job }, timeout) };
       }
-      this.#runs ??= startRunPool(this.#width);
-      return { answer: await this.#runs.run(withPaths(request, block, this.#paths), timeout) };
+      runs ??= startRunPool(width);
+      return { answer: await runs.run(withPaths(request, block, paths), timeout) };
     } catch (error) {
       const { name, message } = error as Error;
       if (!timeout.aborted) return { error: { name, message } };
@@ -125,7 +104,18 @@ class BlockRunner {
     }
   }
 
-  async close(): Promise<void> {
-    await Promise.all([this.#runs?.close(), this.#jobs?.close(), this.#real.close()]);
-  }
+  return {
+    /** Runs a block and returns its packed results. Throws if the block must be rejected. */
+    async run(block: Block): Promise<string> {
+      const refusal = refusalOf(block, registry, paths, runtime);
+      if (refusal !== undefined) throw new Error(refusal);
+      const replies: WorkerReply<unknown>[] = [];
+      for (const request of block.requests) replies.push(await answer(request, block));
+      return pack(replies);
+    },
+
+    async close(): Promise<void> {
+      await Promise.all([runs?.close(), jobs?.close(), real.close()]);
+    },
+  };
 }

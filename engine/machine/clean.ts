@@ -1,14 +1,18 @@
 /** Removes the containers, volumes, networks, images, and nodes' files that runs have left behind. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
+import { indexTargets } from '../../harness/systems/target-kind.ts';
 import { findProgram } from '../../runtime/installed.ts';
 import { connectEngine, DockerForbidden } from '../../runtime/real/docker/engine.ts';
 import { belongsToRun, everything, type Removed, remove, removeImages } from '../../runtime/real/docker/leftovers.ts';
+import { describeLeftovers, undoRun } from '../../runtime/real/external/leftovers.ts';
+import { listRecords, pathOf, type RunRecord } from '../../runtime/real/external/record.ts';
 import { removeDisks } from '../../runtime/real/fuse-disk/leftovers.ts';
 import { removeOrphans, removeRun } from '../../runtime/real/namespace/leftovers.ts';
 import { isOrphan, runLabel } from '../../runtime/real/os/labels.ts';
 import { removeInitialData } from '../../runtime/real/third-party/initial-data.ts';
-import { cleanClusters } from './clean-clusters.ts';
+import { findConfig } from '../config/config.ts';
 
 export interface RemovedCounts extends Removed {
   /** The number of runs whose faults and data were removed from existing clusters. */
@@ -66,10 +70,48 @@ async function removeContainersOf(docker: Docker, run: string): Promise<Removed>
   const removedFirst = await remove(docker, belongsToRun(run));
   await sleep(dockerLagMs);
   const removedLater = await remove(docker, belongsToRun(run));
-  return {
-    containers: removedFirst.containers + removedLater.containers,
-    volumes: removedFirst.volumes + removedLater.volumes,
-    networks: removedFirst.networks + removedLater.networks,
-    images: removedFirst.images + removedLater.images,
-  };
+  const sum = (kind: keyof Removed): number => removedFirst[kind] + removedLater[kind];
+  return { containers: sum('containers'), volumes: sum('volumes'), networks: sum('networks'), images: sum('images') };
+}
+
+interface CleanedClusters {
+  /** The number of runs that were cleaned up completely. */
+  readonly clusters: number;
+  /** Describes the leftovers that could not be undone. */
+  readonly leftoversError?: RuntimeFailed;
+}
+
+/** Cleans up after `run`, even if it is still in progress, or otherwise after all killed runs. */
+async function cleanClusters(run: string | undefined): Promise<CleanedClusters> {
+  const records = (await listRecords()).filter((record) =>
+    run === undefined ? isOrphan(record.labels) : record.run === run,
+  );
+  const problems: string[] = [];
+  for (const record of records) {
+    await undo(record).catch((error: Error) => {
+      problems.push(
+        `${record.target} (${record.nodes.map(({ address }) => address).join(', ')}) may still have ${describeLeftovers(record)}: ${error.message}; after cleaning up by hand, remove ${pathOf(record.run)}`,
+      );
+    });
+  }
+  const clusters = records.length - problems.length;
+  return problems.length === 0 ? { clusters } : { clusters, leftoversError: new RuntimeFailed(problems.join('\n')) };
+}
+
+/** Runs in the run's original folder, because the user's functions may use relative paths. */
+async function undo(record: RunRecord): Promise<void> {
+  if (record.config === null)
+    throw new Error('the target was not defined in a config file: run the program that defined it again');
+  const originalFolder = process.cwd();
+  process.chdir(record.folder);
+  try {
+    const config = await findConfig(record.config);
+    const cluster = indexTargets(config?.targets ?? []).get(record.target);
+    if (cluster?.kind !== 'existing-cluster') {
+      throw new Error(`${record.config} no longer defines the cluster ${record.target}`);
+    }
+    await undoRun(record, cluster);
+  } finally {
+    process.chdir(originalFolder);
+  }
 }

@@ -17,7 +17,7 @@ import { faketimePackage, findLibfaketime, findProgram } from '../../runtime/ins
 import { findCompose } from '../../runtime/real/compose/command.ts';
 import { connectEngine, DockerForbidden } from '../../runtime/real/docker/engine.ts';
 import { ensurePodImage, podBaseImage, podPrograms } from '../../runtime/real/docker/images.ts';
-import { probeKernel } from '../../runtime/real/docker/probe-kernel.ts';
+import { probeKernel } from '../../runtime/real/docker/pod.ts';
 import { missingDiskPrerequisite } from '../../runtime/real/fuse-disk/prerequisites.ts';
 import { missingNamespacePrerequisite, namespaceAlternatives } from '../../runtime/real/namespace/prerequisites.ts';
 import { probeKernel as probeLocalKernel } from '../../runtime/real/namespace/runtime.ts';
@@ -90,7 +90,11 @@ export async function inspectMachine(config: string | undefined, targetName?: st
     namespaces.finding,
     ...programs,
     ...(kernel === undefined ? [] : kernelPrerequisites(kernel)),
-    findFaketime(),
+    {
+      name: 'libfaketime',
+      found: findLibfaketime() ?? null,
+      otherwise: `needed for clock faults in third-party systems: apt-get install ${faketimePackage}`,
+    },
     findDisks(),
     { name: 'kernel', found: release(), otherwise: '' },
   ];
@@ -183,11 +187,6 @@ function findSupervisor(): Prerequisite {
   }
 }
 
-function findFaketime(): Prerequisite {
-  const otherwise = `needed for clock faults in third-party systems: apt-get install ${faketimePackage}`;
-  return { name: 'libfaketime', found: findLibfaketime() ?? null, otherwise };
-}
-
 function findDisks(): Prerequisite {
   const name = 'disks';
   const missing = missingDiskPrerequisite();
@@ -230,18 +229,15 @@ async function findNamespaces(): Promise<{ readonly finding: Prerequisite; reado
   }
 }
 
-const versionFlags: Readonly<Record<string, string>> = {
-  bash: '--version',
-  tail: '--version',
-  ldd: '--version',
-};
+const gnuTools: readonly string[] = ['bash', 'tail', 'ldd'];
 
 async function findPodProgram([name, debianPackage]: readonly [string, string]): Promise<Prerequisite> {
   const otherwise = `without it, Docker must download ${podBaseImage} once: apt-get install ${debianPackage}`;
   const path = findProgram(name);
   if (path === undefined) return { name, found: null, otherwise };
   // Only the GNU tools have a version flag.
-  const { stdout } = await promisify(execFile)(path, [versionFlags[name] ?? '-V']).catch(() => ({ stdout: path }));
+  const flag = gnuTools.includes(name) ? '--version' : '-V';
+  const { stdout } = await promisify(execFile)(path, [flag]).catch(() => ({ stdout: path }));
   return { name, found: (stdout.split('\n')[0] as string).trim(), otherwise };
 }
 

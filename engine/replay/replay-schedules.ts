@@ -13,8 +13,7 @@ import type { Session } from '../progress.ts';
 import { type RunPool, startRunPool } from '../runs/run-pool.ts';
 import type { Parts, Subject } from '../spec/parts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
-import { repeatFaults } from './repeat-faults.ts';
-import { reproduceViolation } from './reproduce-violation.ts';
+import { repeatFaults, reproduceViolation } from './reproduce-violation.ts';
 
 /** The result of replaying one schedule file. */
 interface ReplayedFinding {

@@ -193,8 +193,7 @@ class Comparison implements Journal {
     const index = this.#lines++;
     if (this.#first !== null) return;
     const replayed = encodeOp(op);
-    const stored = this.#stored[index] ?? null;
-    if (stored !== replayed) this.#first = { index, stored, replayed };
+    if (this.#stored[index] !== replayed) this.#first = { index, stored: this.#stored[index] ?? null, replayed };
   }
 
   log(): void {}

@@ -1,7 +1,7 @@
 /** `merge`: combines the results of shards, as if one machine had done all runs. */
 import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import type { Results } from '../../harness/results.ts';
+import type { Results, RunsResults } from '../../harness/results.ts';
 import { SpecError } from '../../harness/spec.ts';
 import { History } from '../../history/history.ts';
 import { readHistory } from '../../history/read.ts';
@@ -10,9 +10,9 @@ import type { Summary } from '../../reports/terminal/terminal.ts';
 import { readOptions } from '../options/read-options.ts';
 import type { LibraryOptions } from '../options/table.ts';
 import { type Controls, splitControls } from '../progress.ts';
-import { type RunsResults, RunsSum, writeRunsJunit } from './runs-results.ts';
+import { RunsSum, writeRunsJunit } from './runs-results.ts';
 import type { ShardResults } from './shard.ts';
-import { readShards, type ShardFile } from './shard-files.ts';
+import { readShards, type ShardFile } from './shard.ts';
 import { checkWritable } from './writable.ts';
 
 /** The options of `ftest merge`. */
@@ -76,10 +76,8 @@ async function failureOf({ path, firstFailure, shard }: ShardFile): Promise<Summ
   const { store } = results;
   const candidateFolders = store === null ? [] : [join(dirname(dirname(path)), relative(shard.store, store)), store];
   const folder = candidateFolders.find((each) => existsSync(join(each, 'test.json')));
-  if (folder === undefined) return { results, spec: { ...shard.spec, seed: results.seed }, history: emptyHistory };
+  if (folder === undefined) return { results, spec: { ...shard.spec, seed: results.seed }, history: History.from([]) };
   const { spec, historyPath } = readRun(folder);
   const report = results.report === null ? null : join(folder, 'index.html');
   return { results: { ...results, store: folder, report }, spec, history: await readHistory(historyPath) };
 }
-
-const emptyHistory = History.from([]);

@@ -44,10 +44,10 @@ export async function perform(
 ): Promise<TestedRun> {
   const isStateMachine = registry.targets.get(spec.target)?.kind === 'state-machine';
   const isWatched = spec.config !== undefined && isStateMachine && capabilitiesOf(spec.runtime).inProcess;
-  const run = await performWith(isWatched ? watchedRuntime : (runtime) => runtime, spec, registry, journal, signal);
+  const run = await performUnwatched(spec, registry, journal, signal, isWatched ? watchedRuntime : undefined);
   const { valid, code } = run.results;
   if (code === undefined || (valid !== false && spec.seed % repeatOneIn !== 0) || signal?.aborted) return run;
-  const rerun = await performWith((runtime) => runtime, spec, registry, unrecorded, signal);
+  const rerun = await performUnwatched(spec, registry, unrecorded, signal);
   const difference =
     transcriptDifference(run.transcript, rerun.transcript) ??
     firstDifference([...run.history.ops()], [...rerun.history.ops()], spec);
@@ -62,15 +62,7 @@ const watchedRuntime = (runtime: Runtime): Runtime => ({
 });
 
 /** Like `perform`, but without the watchdog, for callers that enforce their own time limit. */
-export const performUnwatched: typeof perform = (...run) => performWith((runtime) => runtime, ...run);
-
-async function performWith(
-  wrap: (runtime: Runtime) => Runtime,
-  spec: TestSpec,
-  registry: Registry,
-  journal: Journal,
-  signal?: AbortSignal,
-): Promise<TestedRun> {
+export async function performUnwatched(spec: TestSpec, registry: Registry, journal: Journal, signal?: AbortSignal, wrap = (runtime: Runtime) => runtime): Promise<TestedRun> {
   const runtime = await registry.runtimes.get(spec.runtime)?.(journal.announce);
   if (runtime === undefined) throw new Error(`the registry has no runtime ${spec.runtime}`);
   const test = resolveTest(spec, registry);

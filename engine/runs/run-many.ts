@@ -3,7 +3,7 @@
 import { availableParallelism } from 'node:os';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
-import { type Results, reproduceCommand } from '../../harness/results.ts';
+import { type Results, type RunsResults, reproduceCommand } from '../../harness/results.ts';
 import { SpecError, type TestSpec } from '../../harness/spec.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
@@ -14,11 +14,10 @@ import { prepareTest } from '../spec/prepare-test.ts';
 import type { TestedRun } from './perform.ts';
 import { emitWarnings, type ManyRunsField, type ProgramRunSpec, type RunOptions } from './run.ts';
 import { type RunPool, startRunPool } from './run-pool.ts';
-import { type RunsResults, RunsSum, reportedToJunit, writeRunsJunit } from './runs-results.ts';
-import { inSeedOrder, type SeedRunner, type SeedTally, searchSeeds } from './seed-search.ts';
+import { RunsSum, reportedToJunit, writeRunsJunit } from './runs-results.ts';
+import { inSeedOrder, type SeedRunner, type SeedTally, searchSeeds, TimeBox } from './seed-search.ts';
 import { readShard, type ShardResults, storeShard } from './shard.ts';
 import { performInMemory, rerunStored } from './stored-run.ts';
-import { TimeBox } from './time-box.ts';
 import { checkStore, checkWritable } from './writable.ts';
 
 /** The options of `ftest TARGET --runs N` or `--for TIME`. */

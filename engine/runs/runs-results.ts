@@ -1,61 +1,16 @@
 /** Aggregates the results of many runs. */
 
 import { writeFileSync } from 'node:fs';
-import { type Validity, worst } from '../../checkers/checker.ts';
+import { worst } from '../../checkers/checker.ts';
 import { warningsOfErrors } from '../../harness/errors-without-faults.ts';
-import type { Results } from '../../harness/results.ts';
+import type { FailedRun, ListedRun, Results, RunsResults, SeedRange } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { describeUnreached } from '../../harness/tested.ts';
 import { renderJunit, renderJunitError } from '../../reports/ci/junit.ts';
 import { describeVerdict } from '../../reports/explain/verdict.ts';
 
-/** A run that was not valid. */
-export interface ListedRun {
-  readonly seed: number;
-  readonly reason: string;
-  /** The command that reproduces the run. */
-  readonly reproduce: string;
-}
-
-/** A run that was invalid. */
-export interface FailedRun extends ListedRun {
-  /** Whether the violation is due to a known limitation or an enabled bug. */
-  readonly expected: Results['expected'];
-}
-
 /** Runs beyond this number are counted but not listed. */
 const listedMax = 100;
-
-/** An inclusive range of seeds. */
-export interface SeedRange {
-  readonly first: number;
-  readonly last: number;
-}
-
-/** The result of `runMany` and `merge`. */
-export interface RunsResults {
-  /** The worst verdict of all runs. */
-  readonly valid: Validity;
-  /** The number of runs. */
-  readonly runs: number;
-  /** The seeds that were run, in ascending order. There are gaps if shards ran out of time. */
-  readonly seeds: readonly SeedRange[];
-  /** The number of invalid runs. */
-  readonly failed: number;
-  /** The number of unknown runs. */
-  readonly unknown: number;
-  /** Up to 100 invalid runs. Unexpected violations come first, and then the lowest seeds. */
-  readonly failedRuns: readonly FailedRun[];
-  /** The first 100 unknown runs. */
-  readonly unknownRuns: readonly ListedRun[];
-  /** One sentence for each gap in the combined coverage. With `--strict`, any gap makes the verdict unknown. */
-  readonly untested: readonly string[];
-  /** The results of the invalid run with the lowest seed, which is stored. */
-  readonly firstFailure: Results | null;
-  readonly interrupted: boolean;
-  /** The shards that have no results, such as `3/4`. They make the verdict unknown. */
-  readonly missingShards?: readonly string[];
-}
 
 /** The facts that the individual results do not contain. */
 interface RunsContext extends Pick<RunsResults, 'firstFailure' | 'interrupted' | 'missingShards'> {

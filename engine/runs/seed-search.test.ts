@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Validity } from '../../checkers/checker.ts';
-import { inSeedOrder, type SeedRunner, searchSeeds } from './seed-search.ts';
+import { inSeedOrder, type SeedRunner, searchSeeds, TimeBox } from './seed-search.ts';
 
 const never = new AbortController().signal;
 
@@ -118,4 +118,26 @@ describe('a search over seeds', () => {
     await expect(searchSeeds(search)).rejects.toThrow('seed 0');
     expect(begun.length).toBeLessThan(4);
   });
+});
+
+test('does not start a run if the previous duration predicts that it would overrun', async () => {
+  let now = 1000;
+  const box = new TimeBox(100, () => now);
+  const ends: number[] = [];
+  while (box.hasTime()) {
+    await box.run(async () => {
+      now += 30;
+    });
+    ends.push(now);
+  }
+  expect(ends).toEqual([1030, 1060, 1090]);
+});
+
+test('always allows one run', async () => {
+  let now = 0;
+  const box = new TimeBox(1, () => now);
+  now = 5;
+  expect(box.hasTime()).toBe(true);
+  await box.run(async () => {});
+  expect(box.hasTime()).toBe(false);
 });

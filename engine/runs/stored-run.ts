@@ -112,7 +112,7 @@ export async function store(run: StoredRun, outcome: TestedRun, options: StoreOp
   if (options.report) {
     const [{ renderHtml, timeOfInterest }, { messagesAround }, { readNodeLogs }] = await Promise.all([
       import('../../reports/html/html.ts'),
-      import('../../reports/html/messages.ts'),
+      import('../../reports/html/html.ts'),
       import('../../reports/html/node-logs.ts'),
     ]);
     const input = { results, spec: maskedSpec(spec), history };

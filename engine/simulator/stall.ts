@@ -1,5 +1,6 @@
 /** Detects a worker that does not return to its event loop. It measures CPU time, so a busy machine is not a stall. */
 import { readFileSync, readlinkSync } from 'node:fs';
+import { orUndefined } from '../../harness/or-undefined.ts';
 
 export const checkEveryMs = 500;
 
@@ -10,13 +11,7 @@ const tickMs = 10;
 const realTimeShareMin = 1 / 20;
 
 /** Returns the kernel's id of the calling thread, or 0 if there is no /proc. */
-export function currentThreadId(): number {
-  try {
-    return Number(readlinkSync('/proc/thread-self').split('/').at(-1));
-  } catch {
-    return 0;
-  }
-}
+export const currentThreadId = (): number => orUndefined(() => Number(readlinkSync('/proc/thread-self').split('/').at(-1))) ?? 0;
 
 /** Returns the CPU time of a thread. Without /proc, it returns that of the whole process, which is an upper bound. */
 export function cpuMsOf(threadId: number): number {

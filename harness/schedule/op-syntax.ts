@@ -5,6 +5,7 @@
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import { ScheduleSyntaxError, secondsOf } from './fault-syntax.ts';
+import { orUndefined } from '../or-undefined.ts';
 
 export interface TimedOp {
   /** Nanoseconds since the run began. */
@@ -44,13 +45,7 @@ export function readTimedOp(text: string, concurrency: number): TimedOp {
   );
 }
 
-function parseJson(text: string): Value | undefined {
-  try {
-    return JSON.parse(text) as Value;
-  } catch {
-    return undefined;
-  }
-}
+const parseJson = (text: string): Value | undefined => orUndefined(() => JSON.parse(text));
 
 export function writeTimedOp({ at, thread, f, key, value }: TimedOp): string {
   const valueText = value === null ? '' : ` ${JSON.stringify(value)}`;

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import manifest from '../../package.json' with { type: 'json' };
 import { SpecError } from '../spec.ts';
 import { isOlder } from './version-numbers.ts';
+import { orUndefined } from '../or-undefined.ts';
 
 type Peer = keyof typeof manifest.peerDependencies;
 
@@ -28,15 +29,9 @@ export function checkPeerVersion(name: Peer, from: string = import.meta.url): vo
 
 function manifestOf(name: Peer, from: string): string | undefined {
   const { resolve } = createRequire(from);
-  try {
-    return resolve(`${name}/package.json`);
-  } catch {
-    // Not every package exports its package.json.
-    return resolve
-      .paths(name)
-      ?.map((folder) => join(folder, name, 'package.json'))
-      .find((path) => existsSync(path));
-  }
+  // Not every package exports its package.json.
+const candidates = resolve.paths(name)?.map((folder) => join(folder, name, 'package.json'));
+return orUndefined(() => resolve(`${name}/package.json`)) ?? candidates?.find((path) => existsSync(path));
 }
 
 /** The simulator replaces `load`, because importing a module is real I/O. */

@@ -52,153 +52,136 @@ function slideTo(left: number, { text, from, to }: SlidingText): number | undefi
   return hasRoom ? x : undefined;
 }
 
-class DrawingView {
-  readonly #drawing: Drawing;
-  readonly #frame: HTMLElement;
-  readonly #status: HTMLElement;
-  readonly #orderLabel = element('span', { class: 'chosen' });
-  readonly #path = svg('g', { class: 'order' });
-  readonly #groups: SVGElement[];
+function mountDrawing(host: HTMLElement, drawing: Drawing): void {
+  const orderLabel = element('span', { class: 'chosen' });
+  const path = svg('g', { class: 'order' });
   /** Labels that must not overlap the lane names while scrolling, with their allowed ranges. */
-  readonly #slidingTexts: SlidingText[] = [];
+  const slidingTexts: SlidingText[] = [];
   /** The labels of fault bands. Bands may overlap, so their labels are placed side by side. */
-  readonly #bandLabels: (SlidingText & { readonly width: number })[] = [];
-  readonly #top: number;
-  readonly #namesWidth: number;
+  const bandLabels: (SlidingText & { readonly width: number })[] = [];
   /** Maps an op's index to its step in the current order. */
-  #stepOf = new Map<number, number>();
-  #order = 0;
-  #focused = -1;
+  let stepOf = new Map<number, number>();
+  let orderIndex = 0;
+  let focused = -1;
+  const frame = host.querySelector<HTMLElement>('.frame') as HTMLElement;
+  const status = host.querySelector<HTMLElement>('.said') as HTMLElement;
+  const top = drawing.faults.length > 0 ? faultsHeight : 0;
+  const bottom = top + drawing.lanes.length * laneHeight + 6;
+  const impossibleOp = drawing.ops.findIndex(({ impossible }) => impossible);
+  const namesWidth = 24 + letterWidth * Math.max(...drawing.lanes.map((name) => name.length));
+  const groups = drawing.ops.map((op, opIndex) => drawOp(op, opIndex));
+  frame.replaceChildren(drawNames(), drawAll());
+  host.querySelector('.tools')?.replaceChildren(...createTools());
+  frame.addEventListener('keydown', (event) => {
+    if (event.ctrlKey || event.metaKey || event.altKey) return;
+    if (onKey(event.key)) event.preventDefault();
+  });
+  frame.addEventListener('scroll', () => slide(), { passive: true });
+  showOrder(0);
+  showViolation();
 
-  constructor(host: HTMLElement, drawing: Drawing) {
-    this.#drawing = drawing;
-    this.#frame = host.querySelector<HTMLElement>('.frame') as HTMLElement;
-    this.#status = host.querySelector<HTMLElement>('.said') as HTMLElement;
-    this.#top = drawing.faults.length > 0 ? faultsHeight : 0;
-    this.#namesWidth = 24 + letterWidth * Math.max(...drawing.lanes.map((name) => name.length));
-    this.#groups = drawing.ops.map((op, opIndex) => this.#drawOp(op, opIndex));
-    this.#frame.replaceChildren(this.#drawNames(), this.#drawAll());
-    host.querySelector('.tools')?.replaceChildren(...this.#tools());
-    this.#frame.addEventListener('keydown', (event) => {
-      if (event.ctrlKey || event.metaKey || event.altKey) return;
-      if (this.#onKey(event.key)) event.preventDefault();
-    });
-    this.#frame.addEventListener('scroll', () => this.#slide(), { passive: true });
-    this.#showOrder(0);
-    this.#showViolation();
+  function currentOrder(): DrawnOrder | undefined {
+    return drawing.orders[orderIndex];
   }
 
-  get #bottom(): number {
-    return this.#top + this.#drawing.lanes.length * laneHeight + 6;
-  }
-
-  get #currentOrder(): DrawnOrder | undefined {
-    return this.#drawing.orders[this.#order];
-  }
-
-  get #impossibleOp(): number {
-    return this.#drawing.ops.findIndex(({ impossible }) => impossible);
-  }
-
-  #tools(): Element[] {
-    const { orders } = this.#drawing;
+  function createTools(): Element[] {
+    const { orders } = drawing;
     const tools: Element[] = [];
-    if (this.#impossibleOp >= 0) tools.push(button('Go to violation', () => this.#showViolation()));
+    if (impossibleOp >= 0) tools.push(button('Go to violation', () => showViolation()));
     if (orders.some(({ steps }) => steps.length > 0)) {
       tools.push(
-        button('Previous step', () => this.#step(-1)),
-        button('Next step', () => this.#step(1)),
+        button('Previous step', () => step(-1)),
+        button('Next step', () => step(1)),
       );
     }
     if (orders.length > 1) {
       tools.push(
-        button('Previous order', () => this.#showOrder((this.#order + orders.length - 1) % orders.length)),
-        button('Next order', () => this.#showOrder((this.#order + 1) % orders.length)),
+        button('Previous order', () => showOrder((orderIndex + orders.length - 1) % orders.length)),
+        button('Next order', () => showOrder((orderIndex + 1) % orders.length)),
       );
     }
-    return [...tools, this.#orderLabel];
+    return [...tools, orderLabel];
   }
 
-  #yOf(op: DrawnOp): number {
-    return this.#top + op.lane * laneHeight + 8;
+  function yOf(op: DrawnOp): number {
+    return top + op.lane * laneHeight + 8;
   }
 
-  #drawNames(): SVGElement {
-    const height = this.#bottom + axisHeight;
+  function drawNames(): SVGElement {
+    const height = bottom + axisHeight;
     return svg(
       'svg',
-      { class: 'figure names', width: this.#namesWidth, height, 'aria-hidden': 'true' },
-      ...this.#drawing.lanes.map((name, lane) =>
-        svg('text', { class: 'lane', x: 12, y: this.#top + lane * laneHeight + 24 }, name),
+      { class: 'figure names', width: namesWidth, height, 'aria-hidden': 'true' },
+      ...drawing.lanes.map((name, lane) =>
+        svg('text', { class: 'lane', x: 12, y: top + lane * laneHeight + 24 }, name),
       ),
     );
   }
 
-  #drawAll(): SVGElement {
-    const { width, times, faults, window, gaps, lanes } = this.#drawing;
-    const bottom = this.#bottom;
-    const right = width + (this.#impossibleOp >= 0 ? reasonWidth : 24);
+  function drawAll(): SVGElement {
+    const { width, times, faults, window, gaps, lanes } = drawing;
+    const right = width + (impossibleOp >= 0 ? reasonWidth : 24);
     return svg(
       'svg',
       { class: 'figure', width: right, height: bottom + axisHeight, 'aria-hidden': 'true' },
       ...faults.flatMap(({ color, label, from, to }) => [
         svg('rect', { class: `band fault-${color}`, x: from, y: 0, width: Math.max(2, to - from), height: bottom }),
-        ...this.#labelOf(label, from, to),
+        ...labelOf(label, from, to),
       ]),
       ...times.flatMap(({ x, text }) => [
-        svg('line', { class: 'tick', x1: x, x2: x, y1: this.#top, y2: bottom }),
-        this.#addSlidingText(svg('text', { class: 'time', x, y: bottom + 15 }, text), x, x),
+        svg('line', { class: 'tick', x1: x, x2: x, y1: top, y2: bottom }),
+        addSlidingText(svg('text', { class: 'time', x, y: bottom + 15 }, text), x, x),
       ]),
       ...lanes.map((_, lane) => {
-        const y = this.#top + (lane + 1) * laneHeight + 2;
+        const y = top + (lane + 1) * laneHeight + 2;
         return svg('line', { class: 'rule', x1: 0, x2: right, y1: y, y2: y });
       }),
-      ...gaps.map((x) => svg('line', { class: 'gap', x1: x - 8, x2: x - 8, y1: this.#top, y2: bottom })),
+      ...gaps.map((x) => svg('line', { class: 'gap', x1: x - 8, x2: x - 8, y1: top, y2: bottom })),
       ...(window === null
         ? []
         : [
             svg('rect', {
               class: 'window',
               x: window.from - 4,
-              y: this.#top + 1,
+              y: top + 1,
               width: window.to - window.from + 8,
-              height: bottom - this.#top - 2,
+              height: bottom - top - 2,
               rx: 5,
             }),
           ]),
-      ...this.#groups,
-      this.#path,
+      ...groups,
+      path,
     );
   }
 
   /** Creates a band's label, which stays visible as long as the band is. */
-  #labelOf(label: string, from: number, to: number): SVGElement[] {
+  function labelOf(label: string, from: number, to: number): SVGElement[] {
     const width = label.length * letterWidth + 12;
     if (from + width >= to) return [];
     const text = svg('text', { class: 'fault', x: from + 6, y: 15 }, label);
-    this.#bandLabels.push({ text, from: from + 6, to: to - width, width });
+    bandLabels.push({ text, from: from + 6, to: to - width, width });
     return [text];
   }
 
-  #addSlidingText(text: SVGElement, from: number, to: number): SVGElement {
-    this.#slidingTexts.push({ text, from, to });
+  function addSlidingText(text: SVGElement, from: number, to: number): SVGElement {
+    slidingTexts.push({ text, from, to });
     return text;
   }
 
   /** Repositions the labels after scrolling and hides those that no longer fit. */
-  #slide(): void {
-    const left = this.#frame.scrollLeft + margin;
-    for (const text of this.#slidingTexts) slideTo(left, text);
+  function slide(): void {
+    const left = frame.scrollLeft + margin;
+    for (const text of slidingTexts) slideTo(left, text);
     let nextLabelX = left;
-    for (const name of this.#bandLabels) {
+    for (const name of bandLabels) {
       const x = slideTo(nextLabelX, name);
       if (x !== undefined) nextLabelX = x + name.width;
     }
   }
 
-  #drawOp(op: DrawnOp, opIndex: number): SVGElement {
+  function drawOp(op: DrawnOp, opIndex: number): SVGElement {
     const { x, width, next, type, label, impossible, isConflicting, line } = op;
-    const y = this.#yOf(op);
+    const y = yOf(op);
     const middle = y + barHeight / 2;
     const classNames = ['op', type, ...(impossible ? ['impossible'] : []), ...(isConflicting ? ['told'] : [])];
     const group = svg(
@@ -212,18 +195,18 @@ class DrawingView {
       ...(impossible ? [svg('text', { class: 'cross', x: x + width + 5, y: y + 17 }, '✗ impossible')] : []),
     );
     group.addEventListener('pointermove', (event) =>
-      showTip(this.#describe(opIndex), (event as PointerEvent).clientX, (event as PointerEvent).clientY),
+      showTip(describe(opIndex), (event as PointerEvent).clientX, (event as PointerEvent).clientY),
     );
     group.addEventListener('pointerleave', hideTip);
     return group;
   }
 
   /** Returns an op's tooltip, including its position in the current order. */
-  #describe(opIndex: number): string {
-    const { details, impossible } = this.#drawing.ops[opIndex] as DrawnOp;
-    const order = this.#currentOrder;
+  function describe(opIndex: number): string {
+    const { details, impossible } = drawing.ops[opIndex] as DrawnOp;
+    const order = currentOrder();
     if (order === undefined || order.steps.length === 0) return details;
-    const step = this.#stepOf.get(opIndex);
+    const step = stepOf.get(opIndex);
     if (step === undefined) {
       if (impossible && order.end) return `${details}\nIn this order: ${order.end}.`;
       return `${details}\nNot part of this order${order.skipped > 0 ? ', or earlier than the steps shown' : ''}.`;
@@ -239,17 +222,17 @@ class DrawingView {
     return `${details}\nStep ${order.skipped + step + 1} of this order${states}.`;
   }
 
-  #showOrder(number: number): void {
-    this.#order = number;
-    const order = this.#currentOrder;
+  function showOrder(number: number): void {
+    orderIndex = number;
+    const order = currentOrder();
     if (order === undefined) return;
-    this.#stepOf = new Map(order.steps.map(([op], step) => [op, step]));
-    const { ops, orders } = this.#drawing;
-    const points = order.steps.map(([op, x]) => ({ x, y: this.#yOf(ops[op] as DrawnOp) + barHeight + 3 }));
+    stepOf = new Map(order.steps.map(([op], step) => [op, step]));
+    const { ops, orders } = drawing;
+    const points = order.steps.map(([op, x]) => ({ x, y: yOf(ops[op] as DrawnOp) + barHeight + 3 }));
     const last = points.at(-1);
-    const deadEnd = order.end === null ? undefined : ops[this.#impossibleOp];
+    const deadEnd = order.end === null ? undefined : ops[impossibleOp];
     const total = order.skipped + order.steps.length;
-    this.#path.replaceChildren(
+    path.replaceChildren(
       svg('polyline', { class: 'path', points: points.map(({ x, y }) => `${x},${y}`).join(' ') }),
       ...(last === undefined || deadEnd === undefined
         ? []
@@ -259,7 +242,7 @@ class DrawingView {
               x1: last.x,
               y1: last.y,
               x2: Math.min(deadEnd.x + deadEnd.width - 8, Math.max(deadEnd.x + 8, last.x)),
-              y2: this.#yOf(deadEnd) + (last.y > this.#yOf(deadEnd) + barHeight ? barHeight : 0),
+              y2: yOf(deadEnd) + (last.y > yOf(deadEnd) + barHeight ? barHeight : 0),
             }),
           ]),
       ...points.map(({ x, y }, step) =>
@@ -268,55 +251,53 @@ class DrawingView {
     );
     const orderText = orders.length > 1 ? `Order ${number + 1} of ${orders.length}: ` : '';
     const size = total === 1 ? '1 op' : `${total} ops`;
-    this.#orderLabel.textContent =
-      total === 0 ? '' : `${orderText}${size}${order.end === null ? '' : ', then a dead end'}`;
-    this.#status.textContent = order.end === null || order.end === '' ? '' : `Dead end: ${order.end}.`;
+    orderLabel.textContent = total === 0 ? '' : `${orderText}${size}${order.end === null ? '' : ', then a dead end'}`;
+    status.textContent = order.end === null || order.end === '' ? '' : `Dead end: ${order.end}.`;
   }
 
-  #showViolation(): void {
-    if (this.#impossibleOp >= 0) this.#focus(this.#impossibleOp, false);
+  function showViolation(): void {
+    if (impossibleOp >= 0) focus(impossibleOp, false);
   }
 
-  #step(by: number): void {
-    const steps = this.#currentOrder?.steps ?? [];
-    const current = this.#stepOf.get(this.#focused);
+  function step(by: number): void {
+    const steps = currentOrder()?.steps ?? [];
+    const current = stepOf.get(focused);
     const from = current ?? (by > 0 ? -1 : steps.length);
     const op = steps[Math.min(steps.length - 1, Math.max(0, from + by))]?.[0];
-    if (op !== undefined) this.#focus(op, true);
+    if (op !== undefined) focus(op, true);
   }
 
-  #onKey(key: string): boolean {
-    const { ops } = this.#drawing;
-    const current = ops[this.#focused];
+  function onKey(key: string): boolean {
+    const { ops } = drawing;
+    const current = ops[focused];
     const inLane = (lane: number): number[] => ops.flatMap((op, opIndex) => (op.lane === lane ? [opIndex] : []));
     if (key === 'ArrowLeft' || key === 'ArrowRight') {
       const lane = inLane(current?.lane ?? 0);
-      const at = lane.indexOf(this.#focused) + (key === 'ArrowRight' ? 1 : -1);
-      this.#focus(lane[Math.min(lane.length - 1, Math.max(0, at))] ?? -1, true);
+      const at = lane.indexOf(focused) + (key === 'ArrowRight' ? 1 : -1);
+      focus(lane[Math.min(lane.length - 1, Math.max(0, at))] ?? -1, true);
       return true;
     }
     if (key !== 'ArrowUp' && key !== 'ArrowDown') return false;
-    const lanes = this.#drawing.lanes.length;
+    const lanes = drawing.lanes.length;
     const lane = inLane(((current?.lane ?? 0) + (key === 'ArrowDown' ? 1 : lanes - 1)) % lanes);
     const distance = (opIndex: number): number => Math.abs((ops[opIndex] as DrawnOp).x - (current?.x ?? 0));
-    this.#focus(lane.sort((a, b) => distance(a) - distance(b))[0] ?? -1, true);
+    focus(lane.sort((a, b) => distance(a) - distance(b))[0] ?? -1, true);
     return true;
   }
 
   /** Scrolls an op into view. If `aloud`, also writes its description to the live region. */
-  #focus(opIndex: number, announce: boolean): void {
-    const op = this.#drawing.ops[opIndex];
+  function focus(opIndex: number, announce: boolean): void {
+    const op = drawing.ops[opIndex];
     if (op === undefined) return;
-    this.#groups[this.#focused]?.classList.remove('focused');
-    this.#groups[opIndex]?.classList.add('focused');
-    this.#focused = opIndex;
-    const frame = this.#frame;
-    const visibleWidth = frame.clientWidth - this.#namesWidth;
+    groups[focused]?.classList.remove('focused');
+    groups[opIndex]?.classList.add('focused');
+    focused = opIndex;
+    const visibleWidth = frame.clientWidth - namesWidth;
     const end = op.x + op.width;
     if (end < frame.scrollLeft + 40 || end > frame.scrollLeft + visibleWidth - 40 || !announce) {
       frame.scrollLeft = Math.max(0, end - visibleWidth * 0.6);
     }
-    if (announce) this.#status.textContent = this.#describe(opIndex).replaceAll('\n', ' · ');
+    if (announce) status.textContent = describe(opIndex).replaceAll('\n', ' · ');
   }
 }
 
@@ -329,7 +310,7 @@ export function mountDrawings(drawings: readonly Drawing[]): void {
         const drawing = byHost.get(target);
         if (!isIntersecting || drawing === undefined) continue;
         observer.unobserve(target);
-        new DrawingView(target as HTMLElement, drawing);
+        mountDrawing(target as HTMLElement, drawing);
       }
     },
     { rootMargin: '600px' },
@@ -337,11 +318,8 @@ export function mountDrawings(drawings: readonly Drawing[]): void {
   drawings.forEach((drawing, number) => {
     const host = document.getElementById(drawing.id);
     if (host === null) return;
-    if (number === 0) {
-      new DrawingView(host, drawing);
-      return;
-    }
     byHost.set(host, drawing);
-    observer.observe(host);
+    if (number === 0) mountDrawing(host, drawing);
+    else observer.observe(host);
   });
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MessageLog } from '../../harness/message-log.ts';
-import { messagesAround } from '../html/messages.ts';
+import { messagesAround } from '../html/html.ts';
 import { HappensBefore } from './happens-before.ts';
 
 const nodes = ['n1', 'n2', 'n3'];

@@ -124,87 +124,69 @@ function tickMs(spanMs: number, tickCount: number): number {
 
 type Behind = Pick<PageHead, 'faults' | 'problems'>;
 
-export class Lanes {
-  readonly #host: HTMLElement;
-  readonly #canvas = element('canvas', { 'aria-hidden': 'true' });
-  readonly #range: Range;
-  readonly #lanes: readonly Lane[];
-  readonly #drag: 'zoom' | 'move';
-  readonly #behind: Behind;
-  #isStarted = false;
-  #isRedrawPending = false;
-  #selection: { fromPx: number; toPx: number } | undefined;
+/**
+ * @param behind The faults and the evidence, which are marked behind all lanes.
+ * @param drag Whether dragging zooms into the selected range or pans.
+ */
+export function mountLanes(
+  host: HTMLElement,
+  range: Range,
+  lanes: readonly Lane[],
+  behind: Behind,
+  drag: 'zoom' | 'move',
+) {
+  const canvas = element('canvas', { 'aria-hidden': 'true' });
+  let isStarted = false;
+  let isRedrawPending = false;
+  let dragged: { fromPx: number; toPx: number } | undefined;
+  host.append(canvas);
+  range.onChange(() => redraw());
+  onThemeChange(() => redraw());
+  listen();
 
-  /**
-   * @param behind The faults and the evidence, which are marked behind all lanes.
-   * @param drag Whether dragging zooms into the selected range or pans.
-   */
-  constructor(host: HTMLElement, range: Range, lanes: readonly Lane[], behind: Behind, drag: 'zoom' | 'move') {
-    this.#behind = behind;
-    this.#host = host;
-    this.#range = range;
-    this.#lanes = lanes;
-    this.#drag = drag;
-    host.append(this.#canvas);
-    range.onChange(() => this.redraw());
-    onThemeChange(() => this.redraw());
-    this.#listen();
-  }
-
-  /** Starts to draw. The first drawing is immediate, because printing does not wait for a frame. */
-  start(): void {
-    this.#isStarted = true;
-    this.#draw();
-    new ResizeObserver(() => this.redraw()).observe(this.#host);
-  }
-
-  get heightPx(): number {
-    return this.#lanes.reduce((sum, { heightPx, spaceAbovePx }) => sum + heightPx + spaceAbovePx, 0) + axisPx;
-  }
-
-  redraw(): void {
-    if (this.#isRedrawPending || !this.#isStarted) return;
-    this.#isRedrawPending = true;
+  function redraw(): void {
+    if (isRedrawPending || !isStarted) return;
+    isRedrawPending = true;
     requestAnimationFrame(() => {
-      this.#isRedrawPending = false;
-      this.#draw();
+      isRedrawPending = false;
+      draw();
     });
   }
 
-  #timeAt(px: number): number {
-    const width = this.#host.clientWidth - gutterPx - marginPx;
-    return this.#range.min + ((px - gutterPx) / width) * this.#range.span;
+  function timeAt(px: number): number {
+    const width = host.clientWidth - gutterPx - marginPx;
+    return range.min + ((px - gutterPx) / width) * range.span;
   }
 
-  #draw(): void {
-    const width = this.#host.clientWidth;
-    const height = this.heightPx;
+  function draw(): void {
+    const width = host.clientWidth;
+    const height = lanes.reduce((sum, { heightPx, spaceAbovePx }) => sum + heightPx + spaceAbovePx, 0) + axisPx;
     const scale = devicePixelRatio;
-    this.#canvas.width = Math.round(width * scale);
-    this.#canvas.height = Math.round(height * scale);
-    this.#canvas.style.width = `${width}px`;
-    this.#canvas.style.height = `${height}px`;
-    const context = this.#canvas.getContext('2d');
+    canvas.width = Math.round(width * scale);
+    canvas.height = Math.round(height * scale);
+    canvas.style.width = `${width}px`;
+    canvas.style.height = `${height}px`;
+    const context = canvas.getContext('2d');
     if (context === null) return;
     context.scale(scale, scale);
     context.font = font;
     context.textBaseline = 'middle';
     const rightPx = width - marginPx;
-    const perMs = (rightPx - gutterPx) / this.#range.span;
-    const x = (ms: number): number => gutterPx + (ms - this.#range.min) * perMs;
-    const pen: Pen = { context, range: this.#range, rightPx, x };
-    this.#shadeFaults(pen, height - axisPx);
-    this.#drawAxis(pen, height);
-    this.#markEvidence(pen, height - axisPx);
-    this.#eachLane((lane, y) => {
+    const perMs = (rightPx - gutterPx) / range.span;
+    const x = (ms: number): number => gutterPx + (ms - range.min) * perMs;
+    const pen: Pen = { context, range: range, rightPx, x };
+    shadeFaults(pen, height - axisPx);
+    drawAxis(pen, height);
+    markEvidence(pen, height - axisPx);
+    eachLane((lane, y) => {
       context.fillStyle = palette.muted;
       context.textAlign = 'right';
       context.fillText(truncateLabel(context, lane.label), gutterPx - 8, y + lane.heightPx / 2 + 0.5);
       context.textAlign = 'left';
       lane.draw(pen, y);
     });
-    if (this.#selection !== undefined) {
-      const { fromPx, toPx } = this.#selection;
+    if (dragged !== undefined) {
+      const { fromPx, toPx } = dragged;
       context.globalAlpha = 0.15;
       context.fillStyle = palette.text;
       context.fillRect(Math.min(fromPx, toPx), 0, Math.abs(toPx - fromPx), height - axisPx);
@@ -212,9 +194,9 @@ export class Lanes {
     }
   }
 
-  #shadeFaults({ context, rightPx, x }: Pen, height: number): void {
+  function shadeFaults({ context, rightPx, x }: Pen, height: number): void {
     context.globalAlpha = 0.22;
-    for (const { color, startMs, endMs } of this.#behind.faults) {
+    for (const { color, startMs, endMs } of behind.faults) {
       const left = Math.max(gutterPx, x(startMs));
       const right = Math.min(rightPx, x(endMs));
       context.fillStyle = palette[`fault-${color}`];
@@ -224,8 +206,8 @@ export class Lanes {
   }
 
   /** Draws a line at the time of the headline's violation, and underlines the time that its evidence covers. */
-  #markEvidence({ context, rightPx, x }: Pen, height: number): void {
-    const [problem] = this.#behind.problems;
+  function markEvidence({ context, rightPx, x }: Pen, height: number): void {
+    const [problem] = behind.problems;
     if (problem === undefined) return;
     const [left, right, at] = [
       Math.max(gutterPx, x(problem.startMs)),
@@ -237,7 +219,7 @@ export class Lanes {
     if (gutterPx <= at && at <= rightPx) context.fillRect(at, 0, 1, height);
   }
 
-  #drawAxis({ context, range, rightPx, x }: Pen, height: number): void {
+  function drawAxis({ context, range, rightPx, x }: Pen, height: number): void {
     const step = tickMs(range.span, Math.max(2, (rightPx - gutterPx) / 110));
     context.textAlign = 'center';
     for (let at = Math.ceil(range.min / step) * step; at <= range.max; at += step) {
@@ -250,42 +232,41 @@ export class Lanes {
     context.textAlign = 'left';
   }
 
-  #eachLane(visit: (lane: Lane, y: number) => void): void {
+  function eachLane(visit: (lane: Lane, y: number) => void): void {
     let y = 0;
-    for (const lane of this.#lanes) {
+    for (const lane of lanes) {
       y += lane.spaceAbovePx;
       visit(lane, y);
       y += lane.heightPx;
     }
   }
 
-  get #toleranceMs(): number {
-    return (2 / Math.max(1, this.#host.clientWidth - gutterPx - marginPx)) * this.#range.span;
+  function toleranceMs(): number {
+    return (2 / Math.max(1, host.clientWidth - gutterPx - marginPx)) * range.span;
   }
 
   /** Calls a method of the lane at a point, if there is one. */
-  #atPoint(method: 'details' | 'click', px: number, py: number): string | null {
+  function atPoint(method: 'details' | 'click', px: number, py: number): string | null {
     let details: string | null = null;
-    this.#eachLane((lane, y) => {
+    eachLane((lane, y) => {
       if (px < gutterPx || py < y || py >= y + lane.heightPx) return;
-      details = lane[method]?.(this.#timeAt(px), this.#toleranceMs, py - y) ?? null;
+      details = lane[method]?.(timeAt(px), toleranceMs(), py - y) ?? null;
     });
     return details;
   }
 
-  #listen(): void {
-    const canvas = this.#canvas;
+  function listen(): void {
     let lastPx: number | undefined;
     let hasMoved = false;
     canvas.addEventListener('pointerdown', ({ offsetX, pointerId }) => {
       hasMoved = false;
       canvas.setPointerCapture(pointerId);
       lastPx = offsetX;
-      if (this.#drag === 'zoom') this.#selection = { fromPx: offsetX, toPx: offsetX };
+      if (drag === 'zoom') dragged = { fromPx: offsetX, toPx: offsetX };
     });
     canvas.addEventListener('pointermove', ({ offsetX, offsetY, clientX, clientY }) => {
       if (lastPx === undefined) {
-        const details = this.#atPoint('details', offsetX, offsetY);
+        const details = atPoint('details', offsetX, offsetY);
         if (details === null) hideTip();
         else showTip(details, clientX, clientY);
         return;
@@ -293,35 +274,45 @@ export class Lanes {
       hideTip();
       hasMoved ||= Math.abs(offsetX - lastPx) > 2;
       if (!hasMoved) return;
-      if (this.#selection !== undefined) {
-        this.#selection.toPx = offsetX;
-        this.redraw();
+      if (dragged !== undefined) {
+        dragged.toPx = offsetX;
+        redraw();
       } else {
-        this.#range.pan((lastPx - offsetX) / (this.#host.clientWidth - gutterPx - marginPx));
+        range.pan((lastPx - offsetX) / (host.clientWidth - gutterPx - marginPx));
         lastPx = offsetX;
       }
     });
     canvas.addEventListener('pointerup', ({ offsetX, offsetY }) => {
       lastPx = undefined;
-      if (!hasMoved) this.#atPoint('click', offsetX, offsetY);
-      const selection = this.#selection;
-      this.#selection = undefined;
+      if (!hasMoved) atPoint('click', offsetX, offsetY);
+      const selection = dragged;
+      dragged = undefined;
       if (selection === undefined) return;
       const [from, to] = [selection.fromPx, selection.toPx].sort((a, b) => a - b) as [number, number];
-      if (to - from > 4) this.#range.set(this.#timeAt(from), this.#timeAt(to));
-      else this.redraw();
+      if (to - from > 4) range.set(timeAt(from), timeAt(to));
+      else redraw();
     });
     canvas.addEventListener('pointerleave', hideTip);
-    canvas.addEventListener('dblclick', () => this.#range.reset());
+    canvas.addEventListener('dblclick', () => range.reset());
     canvas.addEventListener(
       'wheel',
       (event) => {
-        if (event.ctrlKey) this.#range.zoom(1.002 ** event.deltaY, this.#timeAt(event.offsetX));
-        else if (Math.abs(event.deltaX) > Math.abs(event.deltaY)) this.#range.pan(event.deltaX / 800);
+        if (event.ctrlKey) range.zoom(1.002 ** event.deltaY, timeAt(event.offsetX));
+        else if (Math.abs(event.deltaX) > Math.abs(event.deltaY)) range.pan(event.deltaX / 800);
         else return;
         event.preventDefault();
       },
       { passive: false },
     );
   }
+
+  return {
+    /** Starts to draw. The first drawing is immediate, because printing does not wait for a frame. */
+    start(): void {
+      isStarted = true;
+      draw();
+      new ResizeObserver(() => redraw()).observe(host);
+    },
+    redraw,
+  };
 }

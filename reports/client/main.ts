@@ -5,8 +5,7 @@ import { mountCharts } from './charts.ts';
 import { nemesisLanes, nodeLanes } from './cluster-lanes.ts';
 import { mountDrawings } from './drawing.ts';
 import { element } from './elements.ts';
-import { enableCopy, enableFigureInteraction } from './figures.ts';
-import { Lanes } from './lanes.ts';
+import { mountLanes } from './lanes.ts';
 import { mountNodeLogs } from './node-logs.ts';
 import { mountOpSearch } from './op-search.ts';
 import { Range } from './range.ts';
@@ -41,7 +40,7 @@ function mountOverview(run: Run): void {
   const lanes = [...nemesisLanes(run.head), ...nodeLanes(run.head)];
   if (lanes.length > 0) {
     host.append(element('h3', {}, 'Faults and nodes'));
-    new Lanes(host, range, lanes, run.head, 'zoom').start();
+    mountLanes(host, range, lanes, run.head, 'zoom').start();
   }
   showRangeText('overview-time', range);
   loadVisibleOps(run, range);
@@ -102,3 +101,42 @@ start().catch((error: unknown) => {
   if (status !== null) status.textContent = `The charts could not be drawn: ${String(error)}`;
   throw error;
 });
+
+function enableFigureInteraction(): void {
+  for (const scroller of document.querySelectorAll('.picture .scroll')) {
+    const violatingOp = [...scroller.querySelectorAll('.wrong')].at(-1);
+    if (violatingOp !== undefined)
+      scroller.scrollLeft = violatingOp.getBoundingClientRect().right - scroller.getBoundingClientRect().right + 24;
+  }
+  for (const configuration of document.querySelectorAll<HTMLElement>('[data-pending]')) {
+    const pending = new Set((configuration.dataset.pending ?? '').split(' '));
+    const highlight = (isOn: boolean): void => {
+      for (const op of configuration.closest('article')?.querySelectorAll<SVGElement>('.figure .op') ?? []) {
+        op.classList.toggle('pending', isOn && pending.has(op.dataset.op ?? ''));
+      }
+    };
+    for (const event of ['pointerenter', 'focus']) configuration.addEventListener(event, () => highlight(true));
+    for (const event of ['pointerleave', 'blur']) configuration.addEventListener(event, () => highlight(false));
+  }
+}
+
+/**
+ * Wires up the Copy button. A page opened from a file may be denied clipboard access, so the command is also selected.
+ */
+function enableCopy(): void {
+  const button = document.querySelector<HTMLButtonElement>('#copy');
+  const command = document.querySelector<HTMLElement>('#reproduce');
+  if (button === null || command === null) return;
+  button.addEventListener('click', () => {
+    getSelection()?.selectAllChildren(command);
+    const flashLabel = (text: string): void => {
+      button.textContent = text;
+      setTimeout(() => {
+        button.textContent = 'Copy';
+      }, 1600);
+    };
+    const copySelection = (): void => flashLabel(document.execCommand('copy') ? 'Copied' : 'Selected');
+    if (navigator.clipboard === undefined) copySelection();
+    else navigator.clipboard.writeText(command.textContent ?? '').then(() => flashLabel('Copied'), copySelection);
+  });
+}

@@ -1,25 +1,19 @@
 /** The visible time range in milliseconds, shared by everything on one axis. */
 export class Range {
   readonly fullMs: number;
-  #min = 0;
-  #max: number;
+  /** Change the limits only with `set`, which notifies the listeners. */
+min = 0;
+max: number;
   readonly #listeners: (() => void)[] = [];
 
   constructor(fullMs: number) {
     this.fullMs = fullMs;
-    this.#max = fullMs;
+    this.max = fullMs;
   }
 
-  get min(): number {
-    return this.#min;
-  }
-
-  get max(): number {
-    return this.#max;
-  }
 
   get span(): number {
-    return this.#max - this.#min;
+    return this.max - this.min;
   }
 
   onChange(listener: () => void): void {
@@ -30,9 +24,9 @@ export class Range {
   set(min: number, max: number): void {
     const span = Math.min(this.fullMs, Math.max(0.01, max - min));
     const from = Math.min(Math.max(0, min), this.fullMs - span);
-    if (from === this.#min && from + span === this.#max) return;
-    this.#min = from;
-    this.#max = from + span;
+    if (from === this.min && from + span === this.max) return;
+    this.min = from;
+    this.max = from + span;
     for (const listener of this.#listeners) listener();
   }
 
@@ -41,16 +35,16 @@ export class Range {
   }
 
   /** Zooms around the fixed point `aroundMs`. A factor below 1 zooms in. */
-  zoom(factor: number, aroundMs = (this.#min + this.#max) / 2): void {
+  zoom(factor: number, aroundMs = (this.min + this.max) / 2): void {
     const span = Math.min(this.fullMs, this.span * factor);
-    const share = (aroundMs - this.#min) / this.span;
+    const share = (aroundMs - this.min) / this.span;
     this.set(aroundMs - span * share, aroundMs + span * (1 - share));
   }
 
   /** Pans by a fraction of the visible span. */
   pan(share: number): void {
     const by = this.span * share;
-    this.set(this.#min + by, this.#max + by);
+    this.set(this.min + by, this.max + by);
   }
 
   /** Handles +, −, ←, →, and 0. Returns whether the key was one of them. */

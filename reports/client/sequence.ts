@@ -20,108 +20,95 @@ const overscanRows = 4;
 /** An arrow is drawn only if its message was sent at most this many rows above the visible ones. */
 const arrowRowsMax = 600;
 
-class Sequence {
-  readonly #host: HTMLElement;
-  readonly #status: HTMLElement;
-  readonly #run: Run;
-  readonly #messages: RecordedMessages;
-  readonly #selection: CausalSelection;
-  /** The invocation indexes of the evidence. */
-  readonly #evidence: ReadonlySet<number>;
-  readonly #head = svg('svg', { class: 'figure heads', height: headPx, 'aria-hidden': 'true' });
-  readonly #body = svg('svg', { class: 'figure', 'aria-hidden': 'true' });
-  readonly nodeChoice = element('select', { class: 'field' });
+function createSequence(host: HTMLElement, status: HTMLElement, run: Run, messages: RecordedMessages) {
+  const head = svg('svg', { class: 'figure heads', height: headPx, 'aria-hidden': 'true' });
+  const body = svg('svg', { class: 'figure', 'aria-hidden': 'true' });
+  const nodeChoice = element('select', { class: 'field' });
   /** The rows of the log that pass the filter, and the places that they connect. */
-  #rows: number[] = [];
-  #places: number[] = [];
+  let rows: number[] = [];
+  let shownPlaces: number[] = [];
   /** The place whose messages are shown, or -1 for all. */
-  #filter = -1;
-  #selected = -1;
-
-  constructor(host: HTMLElement, status: HTMLElement, run: Run, messages: RecordedMessages) {
-    this.#host = host;
-    this.#status = status;
-    this.#run = run;
-    this.#messages = messages;
-    this.#selection = new CausalSelection(run.head);
-    this.#evidence = new Set(run.head.problems[0]?.ops);
-    this.nodeChoice.append(new Option('all', ''), ...messages.places.map((place) => new Option(place)));
-    this.nodeChoice.addEventListener('change', () => this.go(this.#selected, this.nodeChoice.value));
-    host.append(this.#head, this.#body);
-    host.addEventListener('scroll', () => this.#draw(), { passive: true });
-    new ResizeObserver(() => this.#draw()).observe(host);
-    this.#body.addEventListener('click', ({ clientY }) => {
-      const row = this.#rows[Math.floor((clientY - this.#body.getBoundingClientRect().top) / rowPx)];
-      if (row !== undefined) this.go(row);
-    });
-    host.addEventListener('keydown', (event) => {
-      const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
-      if (event.key === 'Escape') this.go(-1);
-      if (step === undefined) return;
-      event.preventDefault();
-      const place = this.#selected < 0 ? Math.ceil(host.scrollTop / rowPx) : this.#rows.indexOf(this.#selected) + step;
-      this.go(this.#rows[place] ?? this.#selected, undefined, 'replace');
-    });
-  }
+  let filteredPlace = -1;
+  let selected = -1;
+  const selection = new CausalSelection(run.head);
+  /** The invocation indexes of the evidence. */
+  const evidence = new Set(run.head.problems[0]?.ops);
+  nodeChoice.append(new Option('all', ''), ...messages.places.map((place) => new Option(place)));
+  nodeChoice.addEventListener('change', () => go(selected, nodeChoice.value));
+  host.append(head, body);
+  host.addEventListener('scroll', () => draw(), { passive: true });
+  new ResizeObserver(() => draw()).observe(host);
+  body.addEventListener('click', ({ clientY }) => {
+    const row = rows[Math.floor((clientY - body.getBoundingClientRect().top) / rowPx)];
+    if (row !== undefined) go(row);
+  });
+  host.addEventListener('keydown', (event) => {
+    const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+    if (event.key === 'Escape') go(-1);
+    if (step === undefined) return;
+    event.preventDefault();
+    const place = selected < 0 ? Math.ceil(host.scrollTop / rowPx) : rows.indexOf(selected) + step;
+    go(rows[place] ?? selected, undefined, 'replace');
+  });
 
   /** Shows a message, and writes it to the address. */
-  go(row: number, node = this.nodeChoice.value, step: 'push' | 'replace' = 'push'): void {
-    this.show(row, node);
-    writeRoute(id, { message: this.#selected, node: this.nodeChoice.value }, step);
+  function go(row: number, node = nodeChoice.value, step: 'push' | 'replace' = 'push'): void {
+    show(row, node);
+    writeRoute(id, { message: selected, node: nodeChoice.value }, step);
   }
 
   /** Selects the message in `row`, or none if it is -1, among the messages that `node` sent or received. */
-  show(row: number, node: string): void {
-    const { places, from, to } = this.#messages;
+  function show(row: number, node: string): void {
+    const { places, from, to } = messages;
     const filter = places.indexOf(node);
-    const isRefiltered = this.#rows.length === 0 || this.#filter !== filter;
-    this.#filter = filter;
-    this.nodeChoice.value = filter < 0 ? '' : node;
-    this.#rows = [...from.keys()].filter((at) => filter < 0 || from[at] === filter || to[at] === filter);
-    const used = new Set(this.#rows.flatMap((at) => [from[at], to[at]]));
-    this.#places = [...places.keys()].filter((place) => used.has(place));
-    this.#selected = from[row] === undefined ? -1 : row;
-    if (this.#selected < 0) this.#selection.clear();
-    else this.#selection.selectMessage(row);
-    const details = this.#selected < 0 ? '' : messageDetails(this.#messages, row).replaceAll('\n', ' · ');
-    this.#status.textContent = details && `${details}. ${this.#selection.summary()}.`;
-    this.#body.setAttribute('height', String(this.#rows.length * rowPx + rowPx));
-    const { scrollTop, clientHeight } = this.#host;
-    const y = this.#rows.findLastIndex((at) => at <= row) * rowPx;
+    const isRefiltered = rows.length === 0 || filteredPlace !== filter;
+    filteredPlace = filter;
+    nodeChoice.value = filter < 0 ? '' : node;
+    rows = [...from.keys()].filter((at) => filter < 0 || from[at] === filter || to[at] === filter);
+    const used = new Set(rows.flatMap((at) => [from[at], to[at]]));
+    shownPlaces = [...places.keys()].filter((place) => used.has(place));
+    selected = from[row] === undefined ? -1 : row;
+    if (selected < 0) selection.clear();
+    else selection.selectMessage(row);
+    const details = selected < 0 ? '' : messageDetails(messages, row).replaceAll('\n', ' · ');
+    status.textContent = details && `${details}. ${selection.summary()}.`;
+    body.setAttribute('height', String(rows.length * rowPx + rowPx));
+    const { scrollTop, clientHeight } = host;
+    const y = rows.findLastIndex((at) => at <= row) * rowPx;
     const isVisible = y >= scrollTop && y + rowPx + headPx <= scrollTop + clientHeight;
     // The causes of a message precede it, so it goes near the bottom.
-    if (this.#selected >= 0 && (isRefiltered || !isVisible)) this.#host.scrollTop = y - 0.75 * clientHeight;
-    this.#draw();
+    if (selected >= 0 && (isRefiltered || !isVisible)) host.scrollTop = y - 0.75 * clientHeight;
+    draw();
   }
 
-  #label(row: number): string {
-    const { types, type, op, to } = this.#messages;
-    const opRow = this.#run.rowOf(op[row] as number);
+  function labelOf(row: number): string {
+    const { types, type, op, to } = messages;
+    const opRow = run.rowOf(op[row] as number);
     if (opRow < 0) return types[type[row] as number] ?? '';
-    const label = opLabel(this.#run, opRow);
-    const outcome = this.#run.head.opTypes[this.#run.columns.type[opRow] as number];
+    const label = opLabel(run, opRow);
+    const outcome = run.head.opTypes[run.columns.type[opRow] as number];
     // Place 0 represents the clients. An op may have several replies, and only the last has its outcome.
     if (to[row] !== 0) return label.split(' → ')[0] as string;
     return op.lastIndexOf(op[row] as number) === row ? `${outcome}: ${label}` : (types[type[row] as number] ?? '');
   }
 
-  #draw(): void {
-    const { scrollTop, clientHeight, clientWidth } = this.#host;
-    const { places, from, to, sentUs, tookUs, op } = this.#messages;
+  function draw(): void {
+    const { scrollTop, clientHeight, clientWidth } = host;
+    const { places, from, to, sentUs, tookUs, op } = messages;
     const isNarrow = clientWidth < 640;
     const [timePx, labelPx] = isNarrow ? [8, 130] : [104, 236];
     const gutterPx = timePx + labelPx;
-    const availablePx = (clientWidth - gutterPx - 8) / Math.max(1, this.#places.length);
+    const availablePx = (clientWidth - gutterPx - 8) / Math.max(1, shownPlaces.length);
     const column = Math.min(columnPx.most, Math.max(columnPx.least, availablePx));
-    const width = Math.max(clientWidth, gutterPx + column * this.#places.length);
-    const x = (place: number | undefined): number => gutterPx + (this.#places.indexOf(place as number) + 0.5) * column;
+    const width = Math.max(clientWidth, gutterPx + column * shownPlaces.length);
+    const x = (place: number | undefined): number => gutterPx + (shownPlaces.indexOf(place as number) + 0.5) * column;
     const first = Math.max(0, Math.floor(scrollTop / rowPx) - overscanRows);
-    const end = Math.min(this.#rows.length, Math.ceil((scrollTop + clientHeight) / rowPx) + overscanRows);
+    const end = Math.min(rows.length, Math.ceil((scrollTop + clientHeight) / rowPx) + overscanRows);
     const shapes: SVGElement[] = [];
     for (let place = Math.max(0, first - arrowRowsMax); place < end; place++) {
-      const row = this.#rows[place] as number;
+      const row = rows[place] as number;
       const isLost = tookUs[row] === -1;
-      const arrival = isLost ? place : arrivalOf(this.#messages, this.#rows, place);
+      const arrival = isLost ? place : arrivalOf(messages, rows, place);
       if (arrival < first) continue;
       const y = (place + 0.5) * rowPx;
       const [x1, receiverX] = [x(from[row]), x(to[row])];
@@ -131,16 +118,16 @@ class Sequence {
       const angle = (Math.atan2(y2 - y, x2 - x1) * 180) / Math.PI;
       const classNames = [
         'sent',
-        row === this.#selected ? 'selected' : (this.#selection.ofMessage(row) ?? ''),
+        row === selected ? 'selected' : (selection.ofMessage(row) ?? ''),
         isLost ? 'lost' : '',
-        this.#evidence.has(op[row] as number) ? 'evidence' : '',
+        evidence.has(op[row] as number) ? 'evidence' : '',
       ];
-      const text = place < first ? '' : this.#label(row);
+      const text = place < first ? '' : labelOf(row);
       shapes.push(
         svg(
           'g',
           { class: classNames.join(' ') },
-          svg('title', {}, `${text}\n${messageDetails(this.#messages, row)}`),
+          svg('title', {}, `${text}\n${messageDetails(messages, row)}`),
           svg('rect', { x: 0, y: place * rowPx, width, height: rowPx }),
           isNarrow
             ? ''
@@ -155,20 +142,22 @@ class Sequence {
         ),
       );
     }
-    for (const part of [this.#head, this.#body]) part.setAttribute('width', String(width));
-    this.#head.replaceChildren(
-      ...this.#places.map((place) => {
+    for (const part of [head, body]) part.setAttribute('width', String(width));
+    head.replaceChildren(
+      ...shownPlaces.map((place) => {
         const name = places[place] as string;
         // The first column may extend into the gutter.
         return svg('text', { x: x(place), y: 20 }, truncateToWidth(name, place === 0 ? 2 * column : column));
       }),
     );
     const [y1, y2] = [first * rowPx, (end + 1) * rowPx];
-    const lifelines = this.#places.map((place) =>
+    const lifelines = shownPlaces.map((place) =>
       svg('line', { class: 'lifeline', x1: x(place), x2: x(place), y1, y2 }),
     );
-    this.#body.replaceChildren(...lifelines, ...shapes);
+    body.replaceChildren(...lifelines, ...shapes);
   }
+
+  return { nodeChoice, go, show };
 }
 
 function truncateToWidth(text: string, px: number): string {
@@ -186,7 +175,7 @@ export function mountSequence(run: Run): void {
   );
   const { messages, problems } = run.head;
   if (!host || !tools || !status || messages === undefined) return;
-  const sequence = new Sequence(host, status, run, messages);
+  const sequence = createSequence(host, status, run, messages);
   const [problem] = problems;
   const opening = problem === undefined ? -1 : messageOfProblem(messages, problem);
   const requests = (problem?.ops ?? []).slice(-buttonsMax).flatMap((line) => {

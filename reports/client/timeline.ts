@@ -3,7 +3,7 @@
 import type { FoundOps } from '../html/page-data.ts';
 import { nemesisLanes, nodeLanes } from './cluster-lanes.ts';
 import { button } from './elements.ts';
-import { Lanes } from './lanes.ts';
+import { mountLanes } from './lanes.ts';
 import { messageDetails, messageLane } from './message-lane.ts';
 import { type HighlightState, opLanes } from './op-lanes.ts';
 import { Range } from './range.ts';
@@ -35,7 +35,7 @@ interface Track {
 export class Timeline {
   readonly #run: Run;
   readonly range: Range;
-  readonly #lanes: Lanes;
+  readonly #lanes: ReturnType<typeof mountLanes>;
   readonly #status: HTMLElement;
   readonly #emphasis: HighlightState = { lines: new Set(), impossibleOp: -1, key: undefined, focused: -1 };
   readonly #selection: CausalSelection;
@@ -71,7 +71,7 @@ export class Timeline {
     const clients = opLanes(run, { emphasis: this.#emphasis, selection: this.#selection }, (line) => this.#focus(line));
     const isCrowded = run.head.nodes.length > nodesAboveMax;
     const lanes = [...nemesisLanes(run.head), ...(isCrowded ? [...clients, ...cluster] : [...cluster, ...clients])];
-    this.#lanes = new Lanes(host, this.range, lanes, run.head, 'move');
+    this.#lanes = mountLanes(host, this.range, lanes, run.head, 'move');
     this.range.onChange(() => this.#writeRoute('replace'));
     run.onOpsChange(() => this.#lanes.redraw());
     host.addEventListener('keydown', (event) => {

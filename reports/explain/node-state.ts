@@ -2,6 +2,7 @@
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { truncate } from '../../history/display.ts';
 import type { Description } from '../../node-contract/node.ts';
+import { orUndefined } from '../../harness/or-undefined.ts';
 
 /** Values by path, such as `commitIndex` or `groups[1].role`. */
 export type NodeState = ReadonlyMap<string, string>;
@@ -105,7 +106,8 @@ export class StateReader {
     } else {
       const fields = object as Record<string, unknown>;
       for (const name of [...Object.keys(object), ...this.#gettersOf(Object.getPrototypeOf(object))]) {
-        yield [name, tryOrUndefined(() => fields[name])];
+        // A getter may throw in a state in which the invariants never call it.
+yield [name, orUndefined(() => fields[name])];
       }
       if (typeof fields.appliedState === 'function') yield [appliedName, this.#appliedOf(object as Description)];
     }
@@ -115,7 +117,7 @@ export class StateReader {
     const { progress } = description;
     const cached = this.#applied.get(description);
     if (cached !== undefined && cached.progress === progress) return cached.state;
-    const state = tryOrUndefined(() => description.appliedState?.());
+    const state = orUndefined(() => description.appliedState?.());
     this.#applied.set(description, { progress, state });
     return state;
   }
@@ -129,14 +131,6 @@ export class StateReader {
   }
 }
 
-/** A getter may throw in a state in which the invariants never call it. */
-function tryOrUndefined<Result>(read: () => Result): Result | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
-}
 
 /** Returns the text of a value, or undefined if its parts should get paths of their own. */
 function summaryOf(value: unknown, isDeepest: boolean): string | undefined {
@@ -145,7 +139,7 @@ function summaryOf(value: unknown, isDeepest: boolean): string | undefined {
   const isCollection = Symbol.iterator in (value as object);
   if (isCollection && !(typeof length === 'number' && length <= itemsMax)) return `${length ?? 'many'} items`;
   const isFlat = isCollection && !(value instanceof Map) && [...(value as Iterable<unknown>)].every(isScalar);
-  return isFlat || isDeepest ? (tryOrUndefined(() => compactText(value, valueMax)) ?? '?') : undefined;
+  return isFlat || isDeepest ? (orUndefined(() => compactText(value, valueMax)) ?? '?') : undefined;
 }
 
 /** Returns the paths whose values differ, the shallowest first. */

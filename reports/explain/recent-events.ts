@@ -1,9 +1,12 @@
-/** Describes the restarts, leader changes, and healed faults that immediately preceded a violation. */
+/** Describes the faults, restarts, and leader changes during a violation and immediately before it. */
+
+import type { KeyFailure } from '../../checkers/linearizable/evidence.ts';
 import { inverses } from '../../harness/fault.ts';
 import type { NodeChange } from '../../harness/ports.ts';
-import { displayMs, displayText, displayTime } from '../../history/display.ts';
+import { displayList, displayMs, displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import type { FaultWindow } from './fault-windows.ts';
-import { anyPrimary, instantNs, titlesOf } from './roles.ts';
+import { anyPrimary, certainUntilNs, describePromotion, instantNs, promotionsIn, titlesOf } from './roles.ts';
+import type { Lines } from './spans.ts';
 
 /** Events more than this long before the first op of a violation are unlikely to be related. */
 const recentNs = 2e9;
@@ -121,4 +124,73 @@ function lastHealedFault(
     last.f === 'partition' ? clauseOf('the partition', 'healed') : clauseOf(`the fault "${last.label}"`, 'ended');
   // Sort it before the nodes' reactions in the same instant.
   return [{ timeNs: last.endNs, lagNs: -instantNs, clause }];
+}
+
+/** Only this many of the latest events are listed. */
+const eventsMax = 10;
+
+/**
+ * Returns a timestamped phrase for each event between the missed write (or otherwise the first conflicting op) and the
+ * impossible op. Returns an empty list if the history has no times.
+ */
+export function eventsBetween(
+  { clash, conflict, minimal, completion }: KeyFailure,
+  windows: readonly FaultWindow[],
+  changes: readonly NodeChange[],
+  lines: Lines,
+): readonly string[] {
+  const first = clash?.by ?? (conflict ?? minimal)[0];
+  if (first === undefined || completion < 0 || completion >= lines.length) return [];
+  const [fromNs, toNs] = [lines.op(first).time, lines.op(completion).time];
+  const isBetween = (timeNs: number): boolean => fromNs <= timeNs && timeNs <= toNs;
+  const continues = ({ f, endNs }: FaultWindow): boolean =>
+    f === 'upgrade' && windows.some((other) => other.f === f && other.startNs === endNs);
+  const faults = windows.flatMap((window) => [
+    { timeNs: window.startNs, text: window.detail === '' ? window.label : `${window.label}: ${window.detail}` },
+    ...(window.healed && !continues(window) ? [{ timeNs: window.endNs, text: `${window.label} ends` }] : []),
+  ]);
+  const [titleOf, untilNs] = [titlesOf(changes), certainUntilNs(lines, completion)];
+  const promotions = promotionsIn(changes)
+    .filter(({ time }) => fromNs < time && time <= untilNs)
+    .map((change) => ({ timeNs: change.time, text: describePromotion(change, titleOf(change)) }))
+    // In some systems every request makes a node a primary, which must not displace the faults.
+    .slice(-Math.max(eventsMax / 2, eventsMax - faults.filter(({ timeNs }) => isBetween(timeNs)).length));
+  // Within one instant, sort a node's reaction after the fault that caused it.
+  return [
+    ...faults.map((each) => ({ ...each, lagNs: 0 })),
+    ...promotions.map((each) => ({ ...each, lagNs: instantNs })),
+  ]
+    .filter(({ timeNs }) => isBetween(timeNs))
+    .sort((a, b) => a.timeNs + a.lagNs - (b.timeNs + b.lagNs))
+    .slice(-eventsMax)
+    .map(({ timeNs, text }) => displayText(`${displayTime(timeNs)}: ${text}`));
+}
+
+const detailMax = 80;
+/** More faults are only counted. */
+const listedMax = 3;
+
+/** Returns the faults that were active at some point from history index `from` to `to`. */
+export const faultsWithin = (windows: readonly FaultWindow[], from: number, to: number): readonly FaultWindow[] =>
+  windows.filter((window) => window.from <= to && (!window.healed || window.to > from));
+
+/**
+ * Returns a sentence such as `Faults in that time: partition (n1 | n2 n3) from 4.1 s; kill n2 from 5.0 s.` One run
+ * cannot show that a fault caused a violation, so the sentence claims no cause and never singles out one of several faults.
+ */
+export function describeContext(faults: readonly FaultWindow[], period = 'in that time'): string {
+  if (faults.length === 0) return `No fault was active ${period}.`;
+  if (faults.length <= listedMax) return `Faults ${period}: ${faults.map(describeFault).join('; ')}.`;
+  const counts = [...new Set(faults.map(({ f }) => f))].map(
+    (kind) => `${faults.filter(({ f }) => f === kind).length} × ${displayText(kind)}`,
+  );
+  return `${plural(faults.length, 'fault')} ${period}: ${displayList(counts)}.`;
+}
+
+export function describeFault({ f, label, detail, startNs }: FaultWindow): string {
+  // A partition that does not split the nodes into groups is described by its shape if its links are too many to list.
+  const hasDetail = detail !== '' && (f !== 'partition' || label === f || detail.includes('|') || detail.length <= 40);
+  const name = displayText(f === 'partition' && hasDetail && !label.includes(' at ') ? f : label);
+  const startText = Number.isFinite(startNs) ? ` from ${displayTime(startNs)}` : '';
+  return `${name}${hasDetail ? ` (${truncate(displayText(detail), detailMax)})` : ''}${startText}`;
 }

@@ -23,10 +23,7 @@ const binWidthsMs = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_00
 const binWidthMs = (durationMs: number): number =>
   binWidthsMs.find((width) => durationMs / width <= binsMax) ?? Math.ceil(durationMs / binsMax);
 
-class Tally {
-  readonly counts = { invoke: 0, ok: 0, fail: 0, info: 0, refused: 0 };
-  readonly okNs: number[] = [];
-}
+const newTally = () => ({ counts: { invoke: 0, ok: 0, fail: 0, info: 0, refused: 0 }, okNs: [] as number[] });
 
 export function measure(lines: Lines): Measurements {
   let durationNs = 0;
@@ -37,12 +34,12 @@ export function measure(lines: Lines): Measurements {
   const bins = Math.max(1, Math.ceil(durationNs / 1e6 / binMs));
   const counts = { binMs, ok: zeros(bins), fail: zeros(bins), info: zeros(bins), refused: zeros(bins) };
   const okNs = Array.from({ length: bins }, (): number[] => []);
-  const tallies = new Map<string, Tally>();
+  const tallies = new Map<string, ReturnType<typeof newTally>>();
   const startTimes = new Map<number, number>();
   for (let index = 0; index < lines.length; index++) {
     const op = lines.op(index);
     if (op.process === 'nemesis') continue;
-    const tally = getOrInsert(tallies, op.f, () => new Tally());
+    const tally = getOrInsert(tallies, op.f, newTally);
     if (op.type === 'invoke') {
       tally.counts.invoke++;
       startTimes.set(op.process, op.time);

@@ -1,18 +1,20 @@
 /** Describes a run's results. The terminal, HTML, and JUnit reports share this wording. */
 
 import type { Validity, Verdict } from '../../checkers/checker.ts';
+import { explanationOf } from '../../checkers/explained.ts';
 import type { KeyFailure, LinearizableVerdict } from '../../checkers/linearizable/evidence.ts';
 import type { AvailabilityVerdict } from '../../checkers/properties/availability.ts';
+import type { Finding } from '../../checkers/properties/findings.ts';
 import type { Outage } from '../../checkers/properties/outages.ts';
 import type { SetFullVerdict } from '../../checkers/properties/set-full.ts';
+import type { TotalQueueVerdict } from '../../checkers/properties/total-queue.ts';
 import type { Evidence, TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
 import { faultDescriptors } from '../../harness/fault.ts';
 import type { Results } from '../../harness/results.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
 import { displayCount, displayList, displayMs, displayText, displayValue, plural } from '../../history/display.ts';
-import { worstFirst } from './anomaly-definitions.ts';
+import { describeAnomaly, worstFirst } from './anomaly-definitions.ts';
 import { labelOf, scalarText } from './field-text.ts';
-import { describeToleratedLosses } from './tolerated-losses.ts';
 
 export const verdictWord = (valid: Validity): 'valid' | 'INVALID' | 'unknown' =>
   valid === true ? 'valid' : valid === false ? 'INVALID' : 'unknown';
@@ -310,3 +312,41 @@ export function describeServers({ target, servers = [] }: Results): string {
   const namesItself = /^(?:PostgreSQL|Redis) /.test(servers[0]?.version ?? '');
   return parts.length === 0 ? '' : displayText(`${namesItself ? '' : `${target} `}${parts.join('; ')}`);
 }
+
+/**
+ * Describes the missing queue elements that the checker tolerated because a crashed dequeue may have taken them.
+ * Returns '' if there are none, or if the verdict is not a valid queue verdict.
+ */
+export function describeToleratedLosses(verdict: object): string {
+  const { valid, missingCount = 0, crashedCount } = verdict as Partial<TotalQueueVerdict>;
+  if (valid === false || valid === 'unknown' || missingCount === 0 || crashedCount === undefined) return '';
+  return `${plural(missingCount, 'acknowledged element')} never dequeued, possibly taken by ${plural(crashedCount, 'dequeue')} with an unknown outcome`;
+}
+
+const findingsMax = 6;
+
+/** Returns the verdict's reason, followed by an explanation of its worst finding. */
+export function evidenceOf(verdict: Verdict): string {
+  const reason = verdict.reason === undefined ? [] : [verdict.reason];
+  return [...reason, ...explanationLines(verdict)].map(displayText).join('\n');
+}
+
+function explanationLines(verdict: Verdict): readonly string[] {
+  const worst = worstAnomaly(verdict);
+  if (worst !== undefined) {
+    const { anomaly, evidence } = worst;
+    const meaning = describeAnomaly(anomaly);
+    return [meaning === undefined ? anomaly : `${anomaly}: ${meaning}`, ...numbered(explanationOf(evidence))];
+  }
+  const { failures = [], findings } = verdict as Partial<LinearizableVerdict> & Verdict;
+  const [failure] = failures;
+  if (failure !== undefined) return [`${whyNotLinearizable(failure)}:`, ...numbered(explanationOf(failure))];
+  if (!Array.isArray(findings)) return [];
+  return numbered((findings as readonly Finding[]).slice(0, findingsMax).map(({ sentence }) => sentence));
+}
+
+const numbered = (sentences: readonly string[]): string[] => sentences.map((one, i) => `  ${i + 1}. ${one}`);
+
+/** Returns the title of a counterexample's explanation. */
+export const whyNotLinearizable = ({ key }: KeyFailure): string =>
+  `Why ${key === null ? 'the history' : `key ${displayValue(key, 40)}`} is not linearizable`;

@@ -8,6 +8,7 @@ import type { Verdict } from '../../checkers/checker.ts';
 import { groupBy } from '../../checkers/group-by.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
 import type { Quantiles } from '../../checkers/properties/quantiles.ts';
+import { orUndefined } from '../../harness/or-undefined.ts';
 import { capitalize, displayCount, displayMs, displayText, truncate } from '../../history/display.ts';
 import { fromJson, type Json } from '../../history/value.ts';
 import {
@@ -22,10 +23,9 @@ import {
 import { hasTrace, traceOfFinding } from '../explain/finding-trace.ts';
 import { type Lines, spansOf } from '../explain/spans.ts';
 import { displayJson } from '../explain/transaction-text.ts';
-import { renderPhases } from './availability-phases.ts';
 import { annotate } from './evidence-notes.ts';
 import { type Backdrop, renderOps } from './evidence-picture.ts';
-import { renderWindows } from './latency-charts.ts';
+import { renderPhases, renderWindows } from './latency-charts.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 import { classOf, explanationItems, omissionHint, table, truncationHint, wordOf } from './page.ts';
 import { facts as factList, panes, withCount } from './shell.ts';
@@ -264,10 +264,5 @@ function renderKeys(id: string, results: readonly unknown[], backdrop: Backdrop)
 
 const isListOfScalars = (field: unknown): field is readonly Scalar[] => Array.isArray(field) && field.every(isScalar);
 
-function plainText(field: unknown): string {
-  try {
-    return displayJson(fromJson(field) as Json, 2 * elementLengthMax);
-  } catch {
-    return '…';
-  }
-}
+const plainText = (field: unknown): string =>
+  orUndefined(() => displayJson(fromJson(field) as Json, 2 * elementLengthMax)) ?? '…';

@@ -18,7 +18,6 @@ import { statistics } from './coverage-view.ts';
 import { hasDetails, hasFindings, renderDetails } from './details.ts';
 import { DrawingBudget, type Drawn, drawnMax, subjectOf, subjectOfOrder } from './drawing.ts';
 import type { Backdrop } from './evidence-picture.ts';
-import { importedTimelineOf } from './history-timeline.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 import {
   builtAssets,
@@ -33,7 +32,7 @@ import {
 import type { ExplainedResults } from './problems.ts';
 import { facts, type Pane, panes, renderShell, signed, verdictLabel } from './shell.ts';
 import { actions, figures, renderEvidence, renderHeadline } from './summary.ts';
-import { embeddedOps, encodeTimeline, timelineView } from './timeline-view.ts';
+import { embeddedOps, encodeTimeline, importedTimelineOf, timelineView } from './timeline-view.ts';
 import { ByteBudget, renderTransactional } from './transactional.ts';
 
 /** A history and the result of checking it. */

@@ -5,6 +5,7 @@ import { displayText, displayTime, plural, truncate } from '../../history/displa
 import { markup, type Part } from './markup.ts';
 import { section, table } from './page.ts';
 import { timelineLink } from './timeline-view.ts';
+import { orUndefined } from '../../harness/or-undefined.ts';
 
 export interface LogLine {
   readonly timeNs: number;
@@ -36,7 +37,8 @@ export function readNodeLogs(folder: string): NodeLogs {
   return {
     near(atNs, words = '') {
       const searchWords = words.toLowerCase().split(/\s+/).filter(Boolean);
-      const found = logsIn(path).map((file) => excerptOf(file, atNs, searchWords));
+      const names = (orUndefined(() => readdirSync(path)) ?? []).filter((name) => name.endsWith('.log'));
+const found = names.map((name) => excerptOf(join(path, name), atNs, searchWords));
       return nearest(
         found.flatMap(({ lines }) => lines).sort((a, b) => a.timeNs - b.timeNs),
         atNs,
@@ -54,15 +56,6 @@ export function aroundPeriod(logs: NodeLogs, fromNs: number, toNs: number): LogE
   return { lines: [...early.lines, ...logs.near(toNs).lines.filter(({ timeNs }) => timeNs > lastNs)], isAll: false };
 }
 
-function logsIn(path: string): string[] {
-  try {
-    return readdirSync(path)
-      .filter((name) => name.endsWith('.log'))
-      .map((name) => join(path, name));
-  } catch {
-    return [];
-  }
-}
 
 function excerptOf(path: string, atNs: number, words: readonly string[]): LogExcerpt {
   const file = openSync(path, 'r');

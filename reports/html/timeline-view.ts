@@ -3,16 +3,17 @@
 import { firstWhere } from '../../checkers/binary-search.ts';
 import type { RecordedMessages } from '../../harness/message-log.ts';
 import { displayCount, displayMs, displayTime } from '../../history/display.ts';
+import type { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import { type FaultWindow, type Phase, readFaults } from '../explain/fault-windows.ts';
+import { nodesIn } from '../explain/finding-trace.ts';
 import { type Lines, readSpans, type Span } from '../explain/spans.ts';
 import { type Measurements, measure } from '../explain/throughput.ts';
 import type { Backdrop } from './evidence-picture.ts';
 import { faultColor } from './fault-color.ts';
 import { type Markup, markup } from './markup.ts';
-import { packOps } from './packed-ops.ts';
 import { section, table, truncationHint } from './page.ts';
-import { columnNames, encodePage, neverUs, opTypes, type PageHead, type PageProblem } from './page-data.ts';
+import { columnNames, encodePage, neverUs, opTypes, type PageHead, type PageProblem, packOps } from './page-data.ts';
 import { type ExplainedResults, problemsIn } from './problems.ts';
 import { type Pane, panes, withCount } from './shell.ts';
 
@@ -178,3 +179,46 @@ export const timelineView = (timeline: Timeline, isSampled: boolean): Pane => ({
     },
   ]),
 });
+
+/** The limits that keep the page small and the timeline legible. */
+const linesMax = 60_000;
+const clientsMax = 200;
+
+/**
+ * Returns undefined if the history is too long, or its times or processes do not fit on a timeline.
+ *
+ * Prepares the timeline of an imported history, which comes without a test that says how many clients it had.
+ */
+export function importedTimelineOf(history: History, results: ExplainedResults): Timeline | undefined {
+  if (history.length > linesMax || !hasRelativeTimes(history)) return undefined;
+  const spans = readSpans(history);
+  const concurrency = clientsOf(spans);
+  if (concurrency === undefined) return undefined;
+  return timelineOf(history, results, { nodes: nodesIn(history), concurrency, opsTotal: spans.length });
+}
+
+/** Whether every entry has a time that counts from the start of the run, in the order of the lines. */
+function hasRelativeTimes(history: History): boolean {
+  let last = 0;
+  for (let line = 0; line < history.length; line++) {
+    // Recorders that run on several threads swap neighboring lines.
+    if (!(history.time(line) >= last - 1e9)) return false;
+    last = Math.max(last, history.time(line));
+  }
+  return last > 0 && history.time(0) < 0.9 * last;
+}
+
+/** Returns the least number of clients with which no two ops overlap, if process `p` belongs to client `p % clients`. */
+function clientsOf(spans: readonly Span[]): number | undefined {
+  if (spans.length === 0 || spans.some(({ process }) => !Number.isInteger(process) || process < 0)) return undefined;
+  for (let clients = 1; clients <= clientsMax; clients++) {
+    const busyUntil = new Int32Array(clients);
+    const fits = spans.every(({ process, index, completion = index }) => {
+      const isFree = busyUntil[process % clients]! <= index;
+      busyUntil[process % clients] = completion;
+      return isFree;
+    });
+    if (fits) return clients;
+  }
+  return undefined;
+}

@@ -1,8 +1,8 @@
 /** Tracks the progress of a run in another process by tailing its history file. */
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { orUndefined } from '../../harness/or-undefined.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import type { Op } from '../../history/op.ts';
 import { type ProgressSnapshot, ProgressTracker } from '../terminal/progress.ts';
 
 const chunkBytes = 1024 * 1024;
@@ -47,15 +47,9 @@ export class FollowedRun {
       const bytes = Buffer.concat([this.#partialLine, chunk.subarray(0, bytesRead)]);
       const end = bytes.lastIndexOf(0x0a) + 1;
       this.#partialLine = bytes.subarray(end);
-      for (const line of bytes.toString('utf8', 0, end).split('\n')) if (line !== '') this.#onLine(line);
-    }
-  }
-
-  #onLine(line: string): void {
-    try {
-      this.#tracker.onOp(JSON.parse(line) as Op);
-    } catch {
       // A malformed line carries no progress information.
+      for (const line of bytes.toString('utf8', 0, end).split('\n'))
+        orUndefined(() => this.#tracker.onOp(JSON.parse(line)));
     }
   }
 }

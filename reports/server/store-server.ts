@@ -17,8 +17,8 @@ import { asServed, builtAssets, renderServedPage } from '../html/page.ts';
 import { readRun } from '../store/recorded-run.ts';
 import { type StoredRunSummary, StoredRuns } from '../store/stored-runs.ts';
 import { FollowedRun } from './followed-run.ts';
+import { RunQueries } from './history-parts.ts';
 import { renderPlayground, whyNotPlayable } from './playground-page.ts';
-import { RunQueries } from './run-queries.ts';
 import { comparePage, filesPage, messagePage, progressPage, runsPage, runUrl, testPage } from './runs-pages.ts';
 
 const htmlType = 'text/html; charset=utf-8';
@@ -204,8 +204,8 @@ class StorePages {
   async #resolveWithin(folder: string, ...parts: readonly string[]): Promise<string | undefined> {
     if (parts.some((part) => part === '' || part === '.' || part === '..' || /[/\\\0]/.test(part))) return undefined;
     const path = await realpath(join(folder, ...parts)).catch(() => undefined);
-    const [root, store] = [await realpath(folder), await realpath(this.#store)];
-    return path?.startsWith(root + sep) && path.startsWith(store + sep) ? path : undefined;
+    const roots = [await realpath(folder), await realpath(this.#store)];
+    return roots.every((root) => path?.startsWith(root + sep)) ? path : undefined;
   }
 }
 

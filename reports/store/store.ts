@@ -76,8 +76,8 @@ class LineFile {
   readonly #hash = createHash('sha256');
   #pending = '';
   #pendingLines = 0;
-  #bytes = 0;
-  #lines = 0;
+  bytes = 0;
+lines = 0;
   #failed = false;
   #sha256: string | undefined;
 
@@ -87,13 +87,6 @@ class LineFile {
     this.#fd = openSync(path, 'wx');
   }
 
-  get bytes(): number {
-    return this.#bytes;
-  }
-
-  get lines(): number {
-    return this.#lines;
-  }
 
   /** Buffers `line`, which must end with a newline. A write failure is thrown once, and later lines are discarded. */
   append(line: string): void {
@@ -116,14 +109,14 @@ class LineFile {
       this.#failed = true;
       const completeLines = bytes.subarray(0, bytes.subarray(0, offset).lastIndexOf(0x0a) + 1);
       this.#hash.update(completeLines);
-      this.#bytes += completeLines.length;
-      this.#lines += completeLines.reduce((sum, byte) => (byte === 0x0a ? sum + 1 : sum), 0);
-      ftruncateSync(this.#fd, this.#bytes);
+      this.bytes += completeLines.length;
+      this.lines += completeLines.reduce((sum, byte) => (byte === 0x0a ? sum + 1 : sum), 0);
+      ftruncateSync(this.#fd, this.bytes);
       throw storeErrorOf(this.path, error);
     }
     this.#hash.update(bytes);
-    this.#bytes += bytes.length;
-    this.#lines += lines;
+    this.bytes += bytes.length;
+    this.lines += lines;
   }
 
   /** Flushes and returns the hex SHA-256 of the contents so far. */

@@ -8,6 +8,7 @@ import { resultsWithBothNames } from '../../harness/results.ts';
 import { describeNemeses } from '../../harness/spec.ts';
 import { describeVerdict } from '../explain/verdict.ts';
 import { findHistory, type RunOrigin } from './recorded-run.ts';
+import { orUndefined } from '../../harness/or-undefined.ts';
 
 /** A run's verdict. Without one, it is `running` while its history is still growing and `ended` afterward. */
 export type RunState = `${Validity}` | 'running' | 'ended';
@@ -73,20 +74,13 @@ export class StoredRuns {
 
 /** Lists subfolders, excluding symlinks such as `latest`. */
 async function foldersIn(path: string): Promise<string[]> {
-  try {
-    const entries = await readdir(path, { withFileTypes: true });
-    return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
-  } catch {
-    return [];
-  }
+  const entries = await readdir(path, { withFileTypes: true }).catch(() => []);
+return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
 }
 
 async function readJson<Shape>(path: string): Promise<Shape | undefined> {
-  try {
-    return JSON.parse(await readFile(path, 'utf8')) as Shape;
-  } catch {
-    return undefined;
-  }
+  const text = await readFile(path, 'utf8').catch(() => '');
+return orUndefined(() => JSON.parse(text));
 }
 
 async function summaryOf(store: string, name: string): Promise<StoredRunSummary | undefined> {

@@ -137,12 +137,6 @@ export interface Display<Snapshot = ProgressSnapshot> {
   stop(): void;
 }
 
-export interface ProgressOptions {
-  readonly stream: NodeJS.WriteStream;
-  readonly spec: TestSpec;
-  /** Whether to draw a live view with ink. Pass false if the stream is not a terminal or CI is set. */
-  readonly interactive: boolean;
-}
 
 const firstLineAfterMs = 2000;
 const lineEveryMs = 5000;
@@ -185,7 +179,8 @@ export function plainProgress(write: (text: string) => void, spec: TestSpec, now
   };
 }
 
-export async function startProgress({ stream, spec, interactive }: ProgressOptions): Promise<Display> {
+/** @param interactive Whether to draw a live view with ink. Pass false if the stream is not a terminal or CI is set. */
+export async function startProgress(stream: NodeJS.WriteStream, spec: TestSpec, interactive: boolean): Promise<Display> {
   if (!interactive) return plainProgress((text) => stream.write(text), spec);
   const { startLive } = await withoutColor(() => import('./live.tsx'));
   return startLive(stream, spec);

@@ -2,36 +2,15 @@
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { displayCount, displayList, plural } from '../../history/display.ts';
 import { type Style, SummaryWriter, type Terminal } from './summary-writer.ts';
+import { type ListedRun, type RunsResults } from '../../harness/results.ts';
 
-interface ListedRun {
-  readonly seed: number;
-  readonly reason: string;
-  readonly reproduce: string;
-}
-
-export interface SeedsSummary {
-  /** The ranges of seeds that count toward the result: all of them, or those up to the first violation. */
-  readonly seeds: readonly { readonly first: number; readonly last: number }[];
-  readonly runs: number;
+export interface SeedsSummary extends RunsResults {
   /** The number of runs requested. Absent if there is only a time limit. */
   readonly requestedRuns?: number | undefined;
   /** Whether the runs continue after a violation. */
   readonly keepGoing: boolean;
-  readonly failed: number;
-  readonly unknown: number;
-  /** A sample of the invalid runs, worst first. */
-  readonly failedRuns: readonly ListedRun[];
-  /** A sample of the inconclusive runs, lowest seed first. */
-  readonly unknownRuns: readonly ListedRun[];
-  /** The first invalid run, which gets its own detailed summary. */
-  readonly firstFailure: { readonly seed: number } | null;
-  /** Sentences that describe the gaps in the runs' combined coverage. */
-  readonly untested: readonly string[];
   /** Whether coverage gaps make the verdict unknown. */
   readonly isStrict: boolean;
-  readonly interrupted: boolean;
-  /** The shards without results, such as `3/4`. */
-  readonly missingShards?: readonly string[];
 }
 
 /** The maximum number of runs listed per verdict. `--json` has more. */
@@ -39,18 +18,8 @@ const shownMax = 10;
 
 /** Renders the summary, with a trailing newline. */
 export function renderSeeds(summary: SeedsSummary, terminal: Terminal): string {
-  const {
-    seeds,
-    requestedRuns = Number.POSITIVE_INFINITY,
-    keepGoing,
-    runs,
-    failed,
-    unknown,
-    untested,
-    isStrict,
-    interrupted,
-  } = summary;
-  const { failedRuns, unknownRuns, firstFailure, missingShards = [] } = summary;
+  const { seeds, runs, failed, unknown, failedRuns, unknownRuns, firstFailure, untested, interrupted } = summary;
+const { requestedRuns = Number.POSITIVE_INFINITY, keepGoing, isStrict, missingShards = [] } = summary;
   const writer = new SummaryWriter(terminal);
   const valid = runs - failed - unknown;
   const words = [`${plural(runs, 'run')}${describeSeeds(seeds)}`, `${valid} valid`, `${failed} invalid`];

@@ -9,12 +9,11 @@ import type { Results } from '../../harness/results.ts';
 import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
 import { displayMs, displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import { describeAnomaly } from '../explain/anomaly-definitions.ts';
-import { eventsBetween } from '../explain/events-between.ts';
-import { whyNotLinearizable } from '../explain/evidence-text.ts';
 import { readFaults } from '../explain/fault-windows.ts';
 import { alignColumns, listAtMost } from '../explain/field-text.ts';
 import { nodesIn, traceOfFinding } from '../explain/finding-trace.ts';
 import { sentencesOf } from '../explain/headline.ts';
+import { eventsBetween } from '../explain/recent-events.ts';
 import { describeOutcome, describeSpan, describeWhen, type Lines, type Span, spansOf } from '../explain/spans.ts';
 import { describeValidRun } from '../explain/valid-run.ts';
 import {
@@ -33,6 +32,7 @@ import {
   verdictSign,
   verdictWord,
   violationsOf,
+  whyNotLinearizable,
   worstAnomaly,
 } from '../explain/verdict.ts';
 import { type Style, SummaryWriter, styleOf, type Terminal } from './summary-writer.ts';

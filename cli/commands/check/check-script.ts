@@ -8,11 +8,13 @@ import { type Source, sourcesOf } from '../../../engine/check/sources.ts';
 import { withOptimizer } from '../../../harness/optimizer.ts';
 import { checkableWorkloads } from '../../../history-check/workloads.ts';
 import { checkCommand as checkHere } from './check.ts';
+import { orUndefined } from '../../../harness/or-undefined.ts';
 
 export const checkCommand: typeof checkHere = async (files, options) => {
   const { follow, html, config, workload } = options;
   const isCustom = config !== undefined || (workload !== undefined && !checkableWorkloads.has(workload));
-  const sources = follow || html !== undefined || isCustom ? undefined : sourcesOrNone(files);
+  // The command reports an error in the paths, after those in its options.
+const sources = follow || html !== undefined || isCustom ? undefined : (orUndefined(() => files.flatMap(sourcesOf)) ?? []);
   if (sources === undefined || sources.some(({ run }) => run !== undefined)) {
     return (await import('./check.ts')).checkCommand(files, options);
   }
@@ -27,11 +29,3 @@ const smallFileBytes = 1 << 18;
 const isSmallFile = ({ input }: Source): boolean =>
   typeof input !== 'string' || (statSync(input, { throwIfNoEntry: false })?.size ?? 0) < smallFileBytes;
 
-function sourcesOrNone(paths: readonly string[]): readonly Source[] {
-  try {
-    return paths.flatMap(sourcesOf);
-  } catch {
-    // The command reports the error, after those in its options.
-    return [];
-  }
-}

@@ -10,8 +10,7 @@ import { type History, okCode } from '../../../history/history.ts';
 import { mapOf, type Value } from '../../../history/value.ts';
 import type { HistoryChecker } from '../../../history-check/history-checker.ts';
 import { describeOpenPairs } from '../../../history-check/proof.ts';
-import { describeToleratedLosses } from '../../../reports/explain/tolerated-losses.ts';
-import { verdictWord } from '../../../reports/explain/verdict.ts';
+import { describeToleratedLosses, verdictWord } from '../../../reports/explain/verdict.ts';
 import { measurementLines } from './check-measures.ts';
 
 /** The words that name a property and its violation. */

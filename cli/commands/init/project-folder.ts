@@ -3,6 +3,7 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { dirname } from 'node:path';
 import { makeFolder } from '../../../engine/runs/writable.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
+import { orUndefined } from '../../../harness/or-undefined.ts';
 
 /** Throws a BadInput if any of the files exists. */
 export function refuseToReplace(names: readonly string[]): void {
@@ -54,13 +55,7 @@ interface Manifest {
 }
 
 /** Returns the contents of package.json, or nothing if it is missing or invalid. */
-export function readManifest(): Manifest {
-  try {
-    return JSON.parse(readFileSync('package.json', 'utf8')) ?? {};
-  } catch {
-    return {};
-  }
-}
+export const readManifest = (): Manifest => orUndefined(() => JSON.parse(readFileSync('package.json', 'utf8'))) ?? {};
 
 export function projectDependencies(): readonly string[] {
   const { dependencies, devDependencies } = readManifest();

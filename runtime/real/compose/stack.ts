@@ -10,8 +10,7 @@ import { obstaclesToCopying, rootsToCopy } from './bind-mounts.ts';
 import { type Compose, configOf, findCompose, readProject } from './command.ts';
 import { hazardsOf } from './hazards.ts';
 import { declaredPorts, type Project, type Service, serviceIn } from './project.ts';
-import { registerSecretsOf } from './stack-secrets.ts';
-import { readVariables } from './variables.ts';
+import { readVariables, registerSecretsOf } from './variables.ts';
 
 /** One replica of a service. */
 export interface StackContainer {

@@ -1,10 +1,11 @@
-/** Finds the Docker daemon as the `docker` command does, from the environment and the current context. */
+/** Reads the configuration of the `docker` command, and finds the daemon as it does, from the environment and context. */
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { configurationFor, folderOf, readJson } from './client-configuration.ts';
+import { orUndefined } from '../../../harness/or-undefined.ts';
 
 /** The address of a Docker daemon. */
 export interface Address {
@@ -63,3 +64,20 @@ function readTls(folder: string, rejectUnauthorized: boolean): Tls {
     .map(([name, path]) => [name, readFileSync(path)] as const);
   return { ...Object.fromEntries(present), rejectUnauthorized };
 }
+
+/** The fields of config.json that ftest uses. */
+interface Configuration {
+  readonly currentContext?: string;
+  readonly auths?: Readonly<Record<string, { readonly auth?: string; readonly identitytoken?: string }>>;
+  readonly credsStore?: string;
+  readonly credHelpers?: Readonly<Record<string, string>>;
+}
+
+const folderOf = ({ DOCKER_CONFIG }: NodeJS.ProcessEnv): string => DOCKER_CONFIG || join(homedir(), '.docker');
+
+export const configurationFor = (environment: NodeJS.ProcessEnv): Configuration =>
+  readJson(join(folderOf(environment), 'config.json')) ?? {};
+
+/** Reads a JSON file. Returns undefined if it is missing or malformed. */
+const readJson = <Content>(file: string): Content | undefined =>
+  orUndefined(() => JSON.parse(readFileSync(file, 'utf8')));

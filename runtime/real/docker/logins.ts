@@ -1,6 +1,6 @@
 /** Reads the registry credentials that `docker login` stored, either with a credential helper or in config.json. */
 import { execa } from 'execa';
-import { configurationFor } from './client-configuration.ts';
+import { configurationFor } from './context.ts';
 
 /** Credentials in the form that Docker's API accepts. */
 export type Login =

@@ -5,10 +5,13 @@
 import type Docker from 'dockerode';
 import type { Labels } from '../os/labels.ts';
 import { openShell } from '../os/shell.ts';
+import { type Kernel, kernelScript, readKernel } from '../pods/kernel.ts';
 import type { Pod, PodSpec } from '../pods/pod.ts';
 import { attach, createHelper, hostDefaults } from './attached.ts';
+import type { Engine } from './engine.ts';
 import { DockerFailed, dockerRequest } from './engine.ts';
 import { bashIn } from './images.ts';
+import { runOnce } from './run-once.ts';
 
 export interface PodOptions {
   readonly image: string;
@@ -63,3 +66,12 @@ const configuration = (
     NetworkingConfig: { EndpointsConfig: { [network]: { Aliases: [id, ...hostNames] } } },
   };
 };
+
+/** @param image The pod image. */
+export async function probeKernel({ docker }: Engine, image: string): Promise<Kernel> {
+  const { lines } = await runOnce(docker, {
+    ...bashIn(image, '-c', kernelScript),
+    HostConfig: { CapAdd: ['NET_ADMIN'] },
+  });
+  return readKernel(lines);
+}

@@ -29,7 +29,7 @@ import { Containers, type ContainersOptions } from './containers.ts';
 import { connectEngine, DockerFailed, type Engine, isResponsive, reasonOf } from './engine.ts';
 import { ensureNodeImage, ensurePodImage, ensureProgramImage, nodeBinary, programInImage } from './images.ts';
 import { belongsToRun, orphaned, remove } from './leftovers.ts';
-import { probeKernel } from './probe-kernel.ts';
+import { probeKernel } from './pod.ts';
 
 export interface DockerOptions extends PodRuntimeOptions {
   /** Prepares the nodes of a Compose stack. Required to test one. */

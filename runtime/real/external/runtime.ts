@@ -15,7 +15,7 @@ import { EventLoopWatch } from '../real-time/event-loop-stalls.ts';
 import { triggerRefusal } from '../real-time/node-faults.ts';
 import { machineNs, Observer } from '../real-time/observer.ts';
 import { ServerVersion, serversOf } from '../third-party/server-versions.ts';
-import { setUp } from '../third-party/set-up.ts';
+import { setUp } from '../third-party/system-answers.ts';
 import { ExistingCluster } from './cluster.ts';
 import { ControlledFaults } from './faults.ts';
 import { undoEarlierRuns, undoRun } from './leftovers.ts';

@@ -5,10 +5,15 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { type FaultName, faultsWhere } from '../../../harness/fault.ts';
 import type { Execution, Session } from '../../../harness/ports.ts';
 import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
+import type { OfKind } from '../../../harness/systems/target-kind.ts';
+import { type Refusals, refusing, undeclaredRefusal } from '../../refusals.ts';
+import { diskFaults } from '../fuse-disk/disks.ts';
 import { Reaper } from '../os/reaper.ts';
 import { PodCluster } from '../pods/cluster.ts';
+import { impossibleFaults } from '../pods/impossible-faults.ts';
 import { runOn } from '../pods/run.ts';
 import { Observer } from '../real-time/observer.ts';
 import { SystemNodes } from '../third-party/system-nodes.ts';
@@ -35,4 +40,23 @@ export async function executeOnLoopback(session: Session, system: ContainerSyste
     await rm(folder, { recursive: true, force: true });
     reaper.dismiss();
   }
+}
+
+const advice = 'use --runtime namespace or docker';
+const sharedNetwork = `plain processes share this machine's network: ${advice}`;
+const sharedClock = `plain processes share this machine's clock: ${advice}`;
+
+const refusals: Refusals = {
+  ...impossibleFaults,
+  rate: sharedNetwork,
+  ...refusing(
+    faultsWhere(({ family }) => family === 'clock'),
+    sharedClock,
+  ),
+};
+
+/** Returns the reason why a fault cannot be injected, or undefined if it can. */
+export function loopbackRefusalOf(fault: FaultName, system: OfKind<'server'>): string | undefined {
+  if (diskFaults.has(fault)) return `plain processes share this machine's disk: ${advice}`;
+  return refusals[fault] ?? undeclaredRefusal(fault, system);
 }

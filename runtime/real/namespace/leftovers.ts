@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { withRetries } from '../../interruption.ts';
 import { isOrphan, type Labels } from '../os/labels.ts';
 import { isRoot, runAsRoot, soleUser } from '../os/root.ts';
+import { orUndefined } from '../../../harness/or-undefined.ts';
 
 const folderPrefix = 'ftest-nodes-';
 
@@ -70,9 +71,6 @@ export async function removeOrphans(): Promise<number> {
 }
 
 async function labelsOf(run: string): Promise<Labels> {
-  try {
-    return JSON.parse(await readFile(join(folderOf(run), ownerFile), 'utf8')) as Labels;
-  } catch {
-    return {};
-  }
+  const text = await readFile(join(folderOf(run), ownerFile), 'utf8').catch(() => '');
+return orUndefined(() => JSON.parse(text)) ?? {};
 }

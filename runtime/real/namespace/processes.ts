@@ -2,7 +2,7 @@ import { appendFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
-import { findProgram, fingerprintOf, serverOf } from '../../installed.ts';
+import { faketimeLibrary, findProgram, fingerprintOf, serverOf } from '../../installed.ts';
 import { settleAll } from '../../interruption.ts';
 import type { Disks } from '../fuse-disk/disks.ts';
 import type { Volume } from '../os/damage.ts';
@@ -14,11 +14,19 @@ import type { Pod, PodMaker, PodSpec } from '../pods/pod.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
 import { dataFolder } from '../pods/state-machine-node.ts';
 import { proxyGroupId } from '../third-party/delay-proxies.ts';
+import {
+  clockEnvironment,
+  clockFolder,
+  FakeClock,
+  neutralSetting,
+  requireLibfaketime,
+  settingFile,
+  settingText,
+} from '../third-party/fake-clock.ts';
 import { fillVolumes } from '../third-party/initial-data.ts';
 import { type PlanSandbox, sandboxForPlan } from '../third-party/several-programs.ts';
-import type { SystemSandbox } from '../third-party/system-node.ts';
+import type { SystemClock, SystemSandbox } from '../third-party/system-node.ts';
 import type { SystemMaker } from '../third-party/system-nodes.ts';
-import { makeClock } from './clock.ts';
 import { checkInstallation } from './installation.ts';
 import { folderOf, linkOf, ownerFile } from './leftovers.ts';
 import { type Namespaces, openNamespaces } from './namespaces.ts';
@@ -209,4 +217,44 @@ export class Processes implements PodMaker, SystemMaker {
 function sourceOf(file: string, volumes: readonly Volume[]): string {
   const { source, folder } = volumes.find((volume) => file.startsWith(`${volume.folder}/`)) as Volume;
   return join(source, file.slice(folder.length));
+}
+
+interface ProcessClock extends SystemClock {
+  /** The mount through which the node reads its clock setting. */
+  readonly mount: Volume;
+  /** Adds the variables that make a node's programs use the fake clock. */
+  environment(environment?: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
+}
+
+/** Creates a fake clock (see fake-clock.ts) whose settings are in `folder`. Throws a RuntimeFailed if libfaketime is not installed. */
+async function makeClock(
+  folder: string,
+  id: string,
+  namespaces: Namespaces,
+  currentSandbox: () => ProcessSandbox,
+): Promise<ProcessClock> {
+  const library = requireLibfaketime();
+  const file = join(folder, settingFile);
+  await mkdir(folder, { recursive: true });
+  await writeFile(file, settingText(neutralSetting));
+  const variables = Object.entries(clockEnvironment(library, {})).map(([name, value]) => `${name}=${value}`);
+
+  // The setting is overwritten in place with one write, so that it is never missing or partial.
+  const clock = new FakeClock((setting) => writeFile(file, settingText(setting), { flag: 'r+' }));
+  const program = {
+    name: id,
+    isRunning: async () => (await currentSandbox().state()).running,
+    hasLibrary: async () => (await currentSandbox().hasLoaded(faketimeLibrary)) !== false,
+    date: () => runAsRoot(...namespaces.enter(['env', ...variables, 'date', '+%s.%N'])),
+  };
+  const started = (): Promise<void> => clock.started(Date.now());
+
+  return {
+    mount: { source: folder, folder: clockFolder },
+    environment: (environment = {}) => clockEnvironment(library, environment),
+    change: (change) => clock.change(change),
+    starting: started,
+    started,
+    verify: () => clock.verify(program),
+  };
 }

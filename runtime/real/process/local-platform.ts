@@ -2,15 +2,17 @@
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { faultsWhere } from '../../../harness/fault.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import { HostFaults } from '../../host/host-faults.ts';
+import { type Refusals, realTimeRefusals, refusing, stateMachineRefusals } from '../../refusals.ts';
+import { diskFaults } from '../fuse-disk/disks.ts';
 import { damageFileIn } from '../os/damage.ts';
 import { NodeProcess, type NodeProcessEvents, type SpawnOptions } from '../os/node-process.ts';
 import type { Reaper } from '../os/reaper.ts';
 import { Throttle } from '../os/throttle.ts';
 import { machineNs } from '../real-time/observer.ts';
 import type { MachineNode, NodeMachine, Platform } from './platform.ts';
-import { refusals } from './refusals.ts';
 
 type Watcher = Pick<Reaper, 'watch' | 'forget'>;
 
@@ -57,3 +59,23 @@ function localMachine(node: MachineNode, folder: string, reaper: Watcher, option
     },
   };
 }
+
+/** The faults that cannot be injected into processes, each with the reason. */
+export const refusals: Refusals = { ...realTimeRefusals, ...stateMachineRefusals };
+
+const programClockReason =
+  "a program reads this machine's clock; clock faults need a state machine, or --runtime sim for JavaScript and Go";
+const programDiskReason =
+  "a program writes directly to this machine's disk; disk faults need a state machine, or --runtime sim for JavaScript and Go";
+
+/** The additional faults that cannot be injected into a user's program. */
+export const programRefusals: Refusals = {
+  ...refusing(
+    faultsWhere(({ family }) => family === 'clock'),
+    programClockReason,
+  ),
+  ...refusing(
+    [...diskFaults].filter((f) => f !== 'restore-disks' && !(f in refusals)),
+    programDiskReason,
+  ),
+};

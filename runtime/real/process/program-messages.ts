@@ -4,19 +4,16 @@
  *
  * @see https://github.com/jepsen-io/maelstrom/blob/main/src/maelstrom/process.clj
  */
-import { isPlainMap, type Value } from '../../../history/value.ts';
+
+import { orUndefined } from '../../../harness/or-undefined.ts';
+import { isPlainMap } from '../../../history/value.ts';
 import { stringifyExact } from '../../../node-contract/exact-json.ts';
 import type { Message } from '../../../node-contract/message.ts';
 import { parseExact } from '../../host/parse-exact.ts';
 
 /** Parses a line. Returns undefined if it is not a message. The body may lack a `type`, so use `typeOf`. */
 export function parseProgramMessage(line: string): Message | undefined {
-  let message: Value;
-  try {
-    message = parseExact(line);
-  } catch {
-    return undefined;
-  }
+  const message = orUndefined(() => parseExact(line)) ?? null;
   if (!isPlainMap(message) || typeof message.src !== 'string' || typeof message.dest !== 'string') return undefined;
   const { body = null } = message;
   if (body === null) return { ...message, body: {} } as unknown as Message;

@@ -9,14 +9,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Execution, Runtime, Session } from '../../../harness/ports.ts';
 import { undeclaredRefusal } from '../../refusals.ts';
-import { loopbackRefusalOf } from '../loopback/refusals.ts';
-import { executeOnLoopback } from '../loopback/run.ts';
+import { executeOnLoopback, loopbackRefusalOf } from '../loopback/run.ts';
 import { Reaper } from '../os/reaper.ts';
 import { nodeArguments, nodeCommand } from '../real-time/command-line.ts';
 import { triggerRefusal } from '../real-time/node-faults.ts';
 import type { ClusterOptions, NodeCommand } from './cluster.ts';
-import { localPlatform } from './local-platform.ts';
-import { programRefusals, refusals } from './refusals.ts';
+import { localPlatform, programRefusals, refusals } from './local-platform.ts';
 import { runCluster } from './run.ts';
 
 /** @param command Returns the command that starts a node. */

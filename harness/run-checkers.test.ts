@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { mentioning } from '../dev/testing/error-with.ts';
-import { faultObstacles } from './fault-obstacles.ts';
+import { faultObstacles } from './run-checkers.ts';
 import { defaultSpec, type TestSpec } from './spec.ts';
 import type { Nemesis } from './test-parts.ts';
 
