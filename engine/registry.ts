@@ -32,16 +32,13 @@ const configArguments = ({ config }: TestSpec): readonly string[] =>
 
 const announceOnStderr: Announce = (text) => void process.stderr.write(maskSecrets(text));
 
-/** Aliases of target names. */
 const targetAliases: ReadonlyMap<string, string> = new Map([
   ['2pc', 'two-phase-commit'],
   ['3pc', 'three-phase-commit'],
 ]);
 
-/** Resolves a target alias to its registered name. */
 export const fullTargetName = (name: string): string => targetAliases.get(name) ?? name;
 
-/** The built-in targets. */
 export const builtInTargets: ReadonlyMap<string, RegisteredSystem> = indexTargets([
   ...targets.values(),
   ...realSystems.values(),

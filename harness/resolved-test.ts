@@ -8,7 +8,6 @@ import type { Guarantee, Moment, NodeSystem, Trigger } from '../node-contract/sy
 import { capabilitiesOf } from './capabilities.ts';
 import { unknownName } from './diagnostics/did-you-mean.ts';
 import type { FaultName } from './fault.ts';
-import { faultObstacles, hasNodesFor } from './run-checkers.ts';
 import { nemesisPartsWithBothNames, triggerWithBothNames, withBothNames } from './former-names.ts';
 import type { Generator } from './generators/generator.ts';
 import { observed } from './generators/ops.ts';
@@ -17,13 +16,15 @@ import {
   asWarning,
   availabilityOf,
   faultCheckers,
+  faultObstacles,
+  hasNodesFor,
   recoveryOf,
   requestedNemesis,
   thresholdsOf,
 } from './run-checkers.ts';
 import { healPhase, scheduledRun, wholeRun } from './run-generator.ts';
+import { scheduledOps } from './schedule/op-syntax.ts';
 import { scheduledFaults } from './schedule/scheduled-faults.ts';
-import { scheduledOps } from './schedule/scheduled-ops.ts';
 import { registerEnvironment } from './secrets.ts';
 import { nodeIdsOf, type RuntimeName, SpecError, type TestSpec } from './spec.ts';
 import { checkUnmasked, registerSecretsOf } from './spec-secrets.ts';

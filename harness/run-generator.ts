@@ -1,14 +1,27 @@
-import { anyInOrder, clients, inTurn, nemesis, phase, phases, sequence, sleep, stagger, timeLimit } from './generators/combinators.ts';
+import {
+  anyInOrder,
+  clients,
+  delay,
+  inTurn,
+  nemesis,
+  nothing,
+  phase,
+  phases,
+  sequence,
+  sleep,
+  stagger,
+  timeLimit,
+  untilOk,
+} from './generators/combinators.ts';
 import type { Generator } from './generators/generator.ts';
+import { specOptions } from './options/spec-options.ts';
 import { withRecovery } from './recovery-phases.ts';
-import { addedOps } from './schedule/scheduled-ops.ts';
+import { addedOps } from './schedule/op-syntax.ts';
 import { isAskStep } from './schedule/step-syntax.ts';
 import { hasFaults, type TestSpec } from './spec.ts';
+import { programRecoveryMs } from './systems/program-system.ts';
 import type { TestedSystem } from './systems/target-kind.ts';
 import type { NemesisParts, WorkloadParts } from './test-parts.ts';
-import { delay, nothing, untilOk } from './generators/combinators.ts';
-import { specOptions } from './options/spec-options.ts';
-import { programRecoveryMs } from './systems/program-system.ts';
 
 export function wholeRun(
   spec: TestSpec,
@@ -20,8 +33,8 @@ export function wholeRun(
   const load = clients(loadOf(spec, workload));
   const faults = faultSources.map(({ generator }) => nemesis(generator));
   if (workload.wholeRun !== undefined) return workload.wholeRun(faults, heal);
-  const loadWithFaults =  timeLimit(spec.timeLimitMs, anyInOrder(load, ...faults));
-if (system.kind === 'program') return programRun(spec, loadWithFaults, heal, workload);
+  const loadWithFaults = timeLimit(spec.timeLimitMs, anyInOrder(load, ...faults));
+  if (system.kind === 'program') return programRun(spec, loadWithFaults, heal, workload);
   return withRecovery([phase('faults'), loadWithFaults, heal], spec, system, workload);
 }
 

@@ -154,7 +154,6 @@ export function checkFaults(test: Test, runtime: Runtime): void {
   }
 }
 
-/** Creates the interpreter for a test. */
 export function interpret(test: Test, view: ClusterView, journal: Journal): Interpreter {
   const { concurrency, opTimeoutMs, seed } = test.spec;
   const nodeIds = clientNodesOf(test);

@@ -10,7 +10,6 @@ import type { OfKind, TestedSystem } from './systems/target-kind.ts';
 import { runtimesFor } from './systems/validate-target.ts';
 import type { Nemesis, Workload } from './test-parts.ts';
 
-/** The parts that a spec names. */
 interface Parts {
   readonly system: TestedSystem;
   readonly workload: Workload;

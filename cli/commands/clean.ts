@@ -1,5 +1,3 @@
-/** `ftest clean`. */
-
 import { clean, type RemovedCounts } from '../../engine/machine/clean.ts';
 import type { Options } from '../../engine/options/table.ts';
 import { displayList, plural } from '../../history/display.ts';

@@ -1,5 +1,3 @@
-/** `ftest explore` */
-
 import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';
 import { explore } from '../../engine/explore/explore.ts';

@@ -1,4 +1,3 @@
-/** `ftest merge` */
 import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts';
 import { merge } from '../../engine/runs/merge.ts';
 import type { ExitCode } from '../exit.ts';

@@ -1,4 +1,3 @@
-/** `ftest replay` */
 import type { Validity } from '../../checkers/checker.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';
 import { type ReplayResults, replay } from '../../engine/replay/replay.ts';

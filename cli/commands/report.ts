@@ -1,4 +1,3 @@
-/** `ftest report` */
 import type { GivenOptions } from '../../engine/options/table.ts';
 import { report } from '../../engine/runs/report.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';

@@ -1,4 +1,3 @@
-/** `ftest scorecard` */
 import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts';
 import { scorecard } from '../../engine/runs/scorecard.ts';
 import { renderScorecard, type Scorecard } from '../../reports/html/scorecard.ts';

@@ -1,4 +1,3 @@
-/** `ftest shrink` */
 import { describeFinding } from '../../engine/explore/finding-text.ts';
 import { shrink } from '../../engine/explore/shrink.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';

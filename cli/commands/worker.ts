@@ -1,4 +1,3 @@
-/** `ftest worker`. */
 import { work } from '../../engine/fleet/worker.ts';
 import type { Options } from '../../engine/options/table.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';

@@ -64,7 +64,6 @@ export interface RefusedHistory {
   readonly column?: number;
 }
 
-/** The outcome of checking one history. */
 export interface CheckOutcome {
   readonly verdict: Verdict;
   readonly checker?: HistoryChecker;

@@ -10,6 +10,7 @@ import {
 } from '../../checkers/linearizable/incremental-registers.ts';
 import { isUnknown } from '../../checkers/models/initial-values.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { orUndefined } from '../../harness/or-undefined.ts';
 import { plural } from '../../history/display.ts';
 import { entriesOf } from '../../history/value.ts';
 import { limitedByGaps } from '../../history-check/gaps.ts';
@@ -96,19 +97,15 @@ class LineSplitter {
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
 
   push(bytes: Uint8Array): readonly string[] {
-    const parts = (this.#partialLine + this.#text(bytes)).split('\n');
-    this.#partialLine = parts.pop()!;
-    return parts;
-  }
-
-  #text(bytes: Uint8Array): string {
-    try {
-      return this.#decoder.decode(bytes, { stream: true });
-    } catch {
+    const text = orUndefined(() => this.#decoder.decode(bytes, { stream: true }));
+    if (text === undefined) {
       throw BadInput.invalidHistory(
         '--follow reads uncompressed UTF-8, but the input has other bytes: check it without --follow',
       );
     }
+    const parts = (this.#partialLine + text).split('\n');
+    this.#partialLine = parts.pop()!;
+    return parts;
   }
 
   /** Returns the last line if it has no line break. */

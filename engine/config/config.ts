@@ -1,8 +1,10 @@
 /** Finds, loads, and validates ftest.config.ts. */
 import { existsSync, statSync } from 'node:fs';
+import module, { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { locationOf, reasonOf } from '../../harness/diagnostics/error-location.ts';
+import { orUndefined } from '../../harness/or-undefined.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { debugging } from '../../harness/step-limit.ts';
@@ -10,7 +12,6 @@ import { exampleHint } from '../example-hint.ts';
 import { createRegistry } from '../registry.ts';
 import { withStack } from '../spec/stack-target.ts';
 import { type Config, defineConfig } from './define-config.ts';
-import { preferRunningCopy } from './same-copy.ts';
 
 /** The default file names, in order of preference. */
 export const defaultConfigNames = ['ftest.config.ts', 'ftest.config.mts', 'ftest.config.js', 'ftest.config.mjs'];
@@ -100,4 +101,32 @@ function whenIdle(): { readonly ended: Promise<never>; forget(): void } {
   });
   process.once('beforeExit', listener);
   return { ended, forget: () => process.off('beforeExit', listener) };
+}
+
+type Resolve = (specifier: string, context: object, next: (specifier: string, context: object) => unknown) => unknown;
+
+let isRedirected = false;
+
+const installationOf = (importer: string): string | undefined =>
+  orUndefined(() => createRequire(importer).resolve('ftest/package.json'));
+
+/**
+ * Has no effect unless `file` would import another installation. Otherwise it applies to this thread from now on.
+ *
+ *
+ * Makes a config file's imports of 'ftest' resolve to the running installation. jiti does that for the files that it
+ * compiles, but it leaves ES modules to Node, which would load a second copy with classes of its own.
+ */
+function preferRunningCopy(file: string): void {
+  const [importedCopy, runningCopy] = [installationOf(file), installationOf(import.meta.url)];
+  if (isRedirected || importedCopy === undefined || runningCopy === undefined || importedCopy === runningCopy) return;
+  isRedirected = true;
+  const parentURL = import.meta.url;
+  const resolve: Resolve = (name, context, next) => next(name, name === 'ftest' ? { ...context, parentURL } : context);
+  const { registerHooks } = module as { registerHooks?(hooks: { resolve: Resolve }): void };
+  if (registerHooks !== undefined) return void registerHooks({ resolve });
+  // Before Node 22.15, a hook must be a module of its own.
+  const source = `export const resolve = (name, context, next) =>
+    next(name, name === 'ftest' ? { ...context, parentURL: ${JSON.stringify(parentURL)} } : context);`;
+  module.register(`data:text/javascript,${encodeURIComponent(source)}`);
 }

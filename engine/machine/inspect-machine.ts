@@ -56,7 +56,6 @@ export interface Machine {
   readonly target?: TargetSupport;
 }
 
-/** The support for one target on this machine. */
 export interface TargetSupport {
   readonly name: string;
   /** The runtimes that can host the target in principle. */

@@ -45,7 +45,6 @@ export interface ReplayedSchedules {
   readonly notTried?: number;
 }
 
-/** A schedule to replay. */
 export interface Replayable {
   readonly file: string;
   prepare(): Promise<Subject>;

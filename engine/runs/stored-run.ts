@@ -110,11 +110,8 @@ export async function store(run: StoredRun, outcome: TestedRun, options: StoreOp
     run.writeFile('schedule.yaml', scheduleOf(scheduled));
   }
   if (options.report) {
-    const [{ renderHtml, timeOfInterest }, { messagesAround }, { readNodeLogs }] = await Promise.all([
-      import('../../reports/html/html.ts'),
-      import('../../reports/html/html.ts'),
-      import('../../reports/html/node-logs.ts'),
-    ]);
+    const { renderHtml, timeOfInterest, messagesAround } = await import('../../reports/html/html.ts');
+    const { readNodeLogs } = await import('../../reports/html/node-logs.ts');
     const input = { results, spec: maskedSpec(spec), history };
     const messages =
       outcome.messages === undefined ? undefined : messagesAround(outcome.messages, timeOfInterest(input));

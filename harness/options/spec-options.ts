@@ -86,7 +86,6 @@ export type OptionField = keyof Types;
 /** Values of options in the form that the library takes. Undefined and false mean that an option is not set. */
 export type OptionValues = { readonly [Field in OptionField]?: ReturnType<Types[Field]['parse']> | undefined };
 
-/** The options of a spec, decoded. */
 export type SpecOptions = { readonly [Field in OptionField]?: types.Decoded<Types[Field]> };
 
 type FieldOfType<Value> = {

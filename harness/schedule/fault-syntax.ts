@@ -24,7 +24,6 @@ export interface TimedFault {
   readonly trigger?: string;
 }
 
-/** A syntax error in a schedule entry. */
 export class ScheduleSyntaxError extends Error {
   override readonly name = 'ScheduleSyntaxError';
   /** The zero-based position of the error in the entry. */
@@ -73,6 +72,9 @@ interface Word {
   readonly text: string;
   readonly offset: number;
 }
+
+const unexpected = ({ text, offset }: Word, expected: string): ScheduleSyntaxError =>
+  new ScheduleSyntaxError(offset, `expected ${expected}, got "${text}"`);
 
 /** Words that are ignored, like commas, so that entries can read naturally. */
 const fillers = new Set(['the', 'and']);
@@ -138,6 +140,10 @@ class WordReader {
     return word;
   }
 
+  expect(text: string, expected: string): void {
+    if (!this.skip(text)) throw unexpected(this.take(expected), expected);
+  }
+
   skip(text: string): boolean {
     const found = this.peek() === text;
     if (found) this.#next++;
@@ -146,8 +152,7 @@ class WordReader {
 
   end(): void {
     const word = this.#words[this.#next];
-    if (word !== undefined)
-      throw new ScheduleSyntaxError(word.offset, `expected the end of the line, got "${word.text}"`);
+    if (word !== undefined) throw unexpected(word, 'the end of the line');
   }
 }
 
@@ -204,11 +209,8 @@ function readPart(part: FieldSyntax, words: WordReader, names: NodeNames): unkno
       return readAmounts(words, part.unit, names);
     case 'amount': {
       const { word, unit, fallback } = part;
-      if (word !== undefined && !words.skip(word)) {
-        if (fallback !== undefined) return fallback;
-        const { text, offset } = words.take(`"${word}" and a number`);
-        throw new ScheduleSyntaxError(offset, `expected "${word}" and a number, got "${text}"`);
-      }
+      if (fallback !== undefined && word !== undefined && words.peek() !== word) return fallback;
+      if (word !== undefined) words.expect(word, `"${word}" and a number`);
       return readAmount(words, unit, exampleOf(unit));
     }
   }
@@ -229,19 +231,13 @@ const exampleOf = (unit: Unit): string => `a number, such as ${examples[unit]}`;
 function readAmount(words: WordReader, unit: Unit, expected: string): number {
   const number = words.take(expected);
   const value = /^[+-]?(?:\d+\.?\d*|\.\d+)$/.test(number.text) ? Number(number.text) : Number.NaN;
-  if (!Number.isFinite(value))
-    throw new ScheduleSyntaxError(number.offset, `expected ${expected}, got "${number.text}"`);
+  if (!Number.isFinite(value)) throw unexpected(number, expected);
   if (unit === '') return value;
   const factors = unitsOf(unit);
-  const unitWord = words.take(`${orList(Object.keys(factors))} after ${number.text}`);
-  const factor = Object.hasOwn(factors, unitWord.text) ? factors[unitWord.text] : undefined;
-  if (factor === undefined) {
-    throw new ScheduleSyntaxError(
-      unitWord.offset,
-      `expected ${orList(Object.keys(factors))} after ${number.text}, got "${unitWord.text}"`,
-    );
-  }
-  return value * factor;
+  const expectedUnit = `${orList(Object.keys(factors))} after ${number.text}`;
+  const unitWord = words.take(expectedUnit);
+  if (!Object.hasOwn(factors, unitWord.text)) throw unexpected(unitWord, expectedUnit);
+  return value * factors[unitWord.text]!;
 }
 
 function readNode(word: Word, names: NodeNames): string {
@@ -250,7 +246,6 @@ function readNode(word: Word, names: NodeNames): string {
   throw new ScheduleSyntaxError(word.offset, `expected one node, got "${word.text}": choose ${orList(nodes)}`);
 }
 
-/** Parses one or more nodes. */
 function readNodes(words: WordReader, names: NodeNames): readonly string[] {
   const found = [...names.read(words.take('a node, such as n1 or leader'))];
   while (names.has(words.peek())) found.push(...names.read(words.take('')));
@@ -260,13 +255,11 @@ function readNodes(words: WordReader, names: NodeNames): readonly string[] {
 /** Parses a clause such as `to version=3.6 image=db:3.6`. */
 function readVersion(words: WordReader): string {
   const expected = '"to" and the new version, such as bug=none or version=3.6';
-  const { text, offset } = words.take(expected);
-  if (text !== 'to') throw new ScheduleSyntaxError(offset, `expected ${expected}, got "${text}"`);
+  words.expect('to', expected);
   const choices: string[] = [];
   do {
     const choice = words.take(expected);
-    if (!/^[^=]+=./.test(choice.text))
-      throw new ScheduleSyntaxError(choice.offset, `expected ${expected}, got "${choice.text}"`);
+    if (!/^[^=]+=./.test(choice.text)) throw unexpected(choice, expected);
     choices.push(choice.text);
   } while (words.peek() !== undefined);
   return choices.join(',');
@@ -304,9 +297,8 @@ function readLinks(words: WordReader, names: NodeNames): readonly Link[] {
   do {
     const { text, offset } = words.take(expected);
     const [first, separator, second] = splitLink(text, names);
-    if (![first, second].every((end) => names.has(end) || /^[^>:]+$/.test(end))) {
-      throw new ScheduleSyntaxError(offset, `expected ${expected}, got "${text}"`);
-    }
+    const isWellFormed = [first, second].every((end) => names.has(end) || /^[^>:]+$/.test(end));
+    if (!isWellFormed) throw unexpected({ text, offset }, expected);
     const [firstSide, others] = [names.read({ text: first, offset }), names.read({ text: second, offset })];
     for (const from of firstSide) {
       for (const to of others.filter((other) => other !== from || isSelector(other))) {
@@ -329,10 +321,7 @@ function readIsolated(words: WordReader, names: NodeNames): readonly Link[] {
   const isolated = readNodes(words, names);
   if (isolated.length === 1) return bothWays(isolated, ['all']);
   if (isolated.some(isSelector)) {
-    throw new ScheduleSyntaxError(
-      offset,
-      `expected node names or exactly one of ${orList(nodeSelectors)}, got "${isolated.join(' ')}"`,
-    );
+    throw unexpected({ text: isolated.join(' '), offset }, `node names or exactly one of ${orList(nodeSelectors)}`);
   }
   return bothWays(
     isolated,
@@ -345,10 +334,7 @@ function readCut(words: WordReader, names: NodeNames): readonly Link[] {
   const first = words.peek() ?? '';
   if (!names.has(first)) return readLinks(words, names);
   const firstSide = readNodes(words, names);
-  const from = words.take('"from" and the nodes on the other side');
-  if (from.text !== 'from') {
-    throw new ScheduleSyntaxError(from.offset, `expected "from" and the nodes on the other side, got "${from.text}"`);
-  }
+  words.expect('from', '"from" and the nodes on the other side');
   return bothWays(firstSide, readNodes(words, names));
 }
 

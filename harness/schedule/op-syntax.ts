@@ -1,11 +1,14 @@
 /**
- * Parses and formats the client ops of a schedule, such as `at 1.2 s client 3 write 7 of 0`. The value and the key are
+ * Parses, formats, and runs the client ops of a schedule, such as `at 1.2 s client 3 write 7 of 0`. The value and the key are
  * JSON, and a null value is omitted.
  */
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import { ScheduleSyntaxError, secondsOf } from './fault-syntax.ts';
+import type { Generator, OpDraft } from '../generators/generator.ts';
+import { ignoringEvents } from '../generators/ops.ts';
 import { orUndefined } from '../or-undefined.ts';
+import type { TestSpec } from '../spec.ts';
+import { readEntries, ScheduleSyntaxError, secondsOf } from './fault-syntax.ts';
 
 export interface TimedOp {
   /** Nanoseconds since the run began. */
@@ -56,4 +59,33 @@ export function writeTimedOp({ at, thread, f, key, value }: TimedOp): string {
 export function timedOpOf({ time, process, f, key, value }: Op, concurrency: number): TimedOp {
   const op = { at: time, thread: (process as number) % concurrency, f, value };
   return key === undefined ? op : { ...op, key };
+}
+
+/** Returns the schedule's explicit ops, or undefined if it has none. Throws a `SpecError` for an invalid entry. */
+export const scheduledOps = ({ schedule, concurrency }: TestSpec): Generator | undefined =>
+  schedule?.ops && opsIn(schedule.ops, concurrency);
+
+/** Like `scheduledOps`, for the ops that are added to the workload's. */
+export const addedOps = ({ schedule, concurrency }: TestSpec): Generator | undefined =>
+  schedule?.addedOps && opsIn(schedule.addedOps, concurrency);
+
+const opsIn = (texts: readonly string[], concurrency: number): Generator =>
+  remainingOps(readEntries(texts, (text) => readTimedOp(text, concurrency)));
+
+/** Each client performs its ops in order, and none before its time. */
+function remainingOps(ops: readonly TimedOp[]): Generator {
+  const generator = ignoringEvents((context, self) => {
+    if (ops.length === 0) return null;
+    const busy = new Set<number>();
+    for (const [i, { at, thread, f, key, value }] of ops.entries()) {
+      if (at > context.time) return [{ type: 'sleep', f: 'sleep', value: 0, time: at }, self];
+      if (busy.has(thread)) continue;
+      busy.add(thread);
+      if (!context.isFree(thread)) continue;
+      const draft: OpDraft = { f, value, process: context.process(thread), ...(key === undefined ? {} : { key }) };
+      return [draft, remainingOps(ops.toSpliced(i, 1))];
+    }
+    return ['pending', self];
+  });
+  return Object.assign(generator, { quietUntil: ops[0]?.at ?? 0 });
 }

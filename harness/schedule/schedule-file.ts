@@ -18,7 +18,6 @@ import { Document, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import type { ScheduleSpec } from '../spec.ts';
 
-/** The version of the file format. */
 const formatVersion = 1;
 
 /** A one-based position in a file. */
@@ -148,7 +147,6 @@ export interface ScheduleToWrite extends Partial<Pick<ScheduleSpec, 'faults' | '
   readonly comment?: string;
 }
 
-/** Serializes a schedule as YAML. */
 export function writeSchedule(schedule: ScheduleToWrite): string {
   const { test, args = [], faults = [], ops, addedOps, steps, comment } = schedule;
   const document = new Document({

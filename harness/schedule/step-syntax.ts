@@ -73,7 +73,6 @@ const argumentSyntax: Readonly<Record<Step['does'], { readonly pattern: RegExp; 
 const verbs = Object.keys(argumentSyntax) as readonly Step['does'][];
 const messageVerbs: readonly Step['does'][] = ['deliver', 'copy', 'lose', 'delay'];
 
-/** Whether the entry is an `ask` step. */
 export const isAskStep = (text: string): boolean => /^(?:at )?[\d.]+ ?s ask /.test(text);
 
 /** Parses one step. Throws `ScheduleSyntaxError` on a syntax error. */

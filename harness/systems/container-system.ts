@@ -81,7 +81,6 @@ export type MachineProgram = { readonly name: string } & (
   | { readonly toHaveIt: string }
 );
 
-/** Returns the instructions for installing a program. */
 export const installInstructions = (program: MachineProgram): string =>
   'toHaveIt' in program ? program.toHaveIt : `apt-get install ${program.debianPackage}`;
 

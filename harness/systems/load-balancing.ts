@@ -30,14 +30,17 @@ type Order = (op: RoutedOp, thread: number) => readonly string[];
 
 export class Balancer {
   readonly #order: Order;
-  readonly #latencies = new Latencies();
+  /** Exponentially weighted means by thread and node, because different clients may be close to different nodes. */
+  readonly #latencies = new Map<string, number>();
   readonly #skippedUntil = new Map<string, number>();
 
   constructor(policy: Exclude<BalancePolicy, 'own'>, nodeIds: readonly string[]) {
+    const latency = (thread: number, node: string): number => this.#latencies.get(`${thread} ${node}`) ?? 0;
     this.#order = {
       one: () => nodeIds,
       'round-robin': roundRobin(nodeIds),
-      nearest: (_: RoutedOp, thread: number) => this.#latencies.nearest(nodeIds, thread),
+      // Nodes that the client has not tried yet come first.
+      nearest: (_: RoutedOp, thread: number) => nodeIds.toSorted((a, b) => latency(thread, a) - latency(thread, b)),
       'consistent-hashing': consistentHashing(nodeIds),
       haproxy: () => [haproxyId],
     }[policy];
@@ -51,7 +54,11 @@ export class Balancer {
   /** Records the outcome of an op. It must be called for every completion. */
   recordCompletion({ node = '', time: invokedAt }: Op, { type, error, time: now }: Op, thread: number): void {
     if (type !== 'ok' && isOutage(error)) this.#skippedUntil.set(node, now + skipNs);
-    else this.#latencies.record(node, thread, now - invokedAt);
+    else {
+      const [name, ns] = [`${thread} ${node}`, now - invokedAt];
+      const mean = this.#latencies.get(name) ?? ns;
+      this.#latencies.set(name, mean + Math.trunc((ns - mean) / smoothingDivisor));
+    }
   }
 }
 
@@ -61,24 +68,6 @@ function roundRobin(nodeIds: readonly string[]): Order {
     const first = turn++ % nodeIds.length;
     return [...nodeIds.slice(first), ...nodeIds.slice(0, first)];
   };
-}
-
-/** Tracks latencies per client, because different clients may be close to different nodes. */
-class Latencies {
-  /** Exponentially weighted means, by thread and node. */
-  readonly #means = new Map<string, number>();
-
-  record(node: string, thread: number, ns: number): void {
-    const name = `${thread} ${node}`;
-    const mean = this.#means.get(name) ?? ns;
-    this.#means.set(name, mean + Math.trunc((ns - mean) / smoothingDivisor));
-  }
-
-  /** Sorts nodes by latency. Nodes that the client has not tried yet come first. */
-  nearest(nodeIds: readonly string[], thread: number): readonly string[] {
-    const mean = (node: string): number => this.#means.get(`${thread} ${node}`) ?? 0;
-    return [...nodeIds].sort((a, b) => mean(a) - mean(b));
-  }
 }
 
 /**

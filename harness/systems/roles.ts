@@ -64,7 +64,6 @@ interface ClusterLayout {
   readonly roles?: readonly RoleNodes[] | undefined;
 }
 
-/** Returns the nodes that clients connect to. */
 export const clientNodesOf = ({ nodeIds, roles = [] }: ClusterLayout): readonly string[] =>
   roles.length === 0 ? nodeIds : roles.filter(({ hasClients }) => hasClients).flatMap(({ nodes }) => nodes);
 

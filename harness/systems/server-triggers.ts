@@ -18,7 +18,6 @@ export type ServerTrigger =
   /** A node is inside its nth sync since the nemesis began to wait. */
   | { readonly on: 'fsync'; readonly nth: number };
 
-/** The options that accept triggers. */
 const triggerOptions = ['kill', 'pause', 'loseUnfsynced', 'partition', 'clock'] as const;
 
 const serverTriggerPrefix = /^(log|status|fsync|io):/;

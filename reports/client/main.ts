@@ -7,12 +7,11 @@ import { mountDrawings } from './drawing.ts';
 import { element } from './elements.ts';
 import { mountLanes } from './lanes.ts';
 import { mountNodeLogs } from './node-logs.ts';
-import { mountOpSearch } from './op-search.ts';
 import { Range } from './range.ts';
 import { numberIn, onRoute, startRouter, whenShown, writeRoute } from './router.ts';
 import { inflate, Run, secondsText } from './run.ts';
 import { mountSequence } from './sequence.ts';
-import { loadVisibleOps } from './server-queries.ts';
+import { loadVisibleOps, mountOpSearch } from './server-queries.ts';
 import { mountTimeline } from './timeline.ts';
 
 function legend(run: Run): HTMLElement {

@@ -233,13 +233,11 @@ export function progressPage(run: StoredRunSummary, spec: TestSpec, snapshot: Pr
   }</header>${facts(rows.map(([name, text]) => [name, displayText(text)]))}${section('rate', 'Throughput', renderTrend('Ok ops per second', rates, displayCount))}`;
 }
 
-/** Renders the list of a run's files. */
 export const filesPage = (run: StoredRunSummary, files: readonly string[]): Markup =>
   markup`${backLink}<header><h1>Files</h1><p class="why">${displayText(run.name)}</p></header><ul>${files.map(
     (file) => markup`<li><a href="/runs/${pathTo(run.name)}/${pathTo(file)}">${displayText(file)}</a></li>`,
   )}</ul>`;
 
-/** Renders an error page. */
 export const messagePage = (text: string): Markup =>
   markup`${backLink}<h1>Cannot show this page</h1><p>${displayText(text)}</p>`;
 

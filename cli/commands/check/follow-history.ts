@@ -1,5 +1,3 @@
-/** `ftest check --follow`. */
-
 import { explanationOf } from '../../../checkers/explained.ts';
 import type { IncrementalFailure } from '../../../checkers/linearizable/incremental-registers.ts';
 import { type FollowedHistory, followHistory } from '../../../engine/check/follow-history.ts';

@@ -115,7 +115,6 @@ function missingPackages(): readonly string[] {
   ];
 }
 
-/** Suggests the next command. */
 function nextStep(system: UserSystem): string {
   const nemeses = system.kind === 'state-machine' ? 'partition,kill' : 'partition,packet,kill';
   const run = asTyped(`ftest ${targetNames[system.kind]} --nemesis ${nemeses}`);

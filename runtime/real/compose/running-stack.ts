@@ -13,10 +13,11 @@ import { podProgramFolder } from '../docker/images.ts';
 import { projectLabel } from '../docker/leftovers.ts';
 import { runOnce } from '../docker/run-once.ts';
 import type { Labels } from '../os/labels.ts';
+import type { Pod } from '../pods/pod.ts';
+import { fenceRuleset, fenceScript, hasFenceBlocked } from '../pods/rules.ts';
 import type { Observer } from '../real-time/observer.ts';
 import { archiveOfRoots } from './bind-mounts.ts';
 import { runCompose } from './command.ts';
-import { Fence } from './fence.ts';
 import { restartsAfter } from './project.ts';
 import { containerName, nameInRun, runProjectOf } from './run-project.ts';
 import { outputFolder, SdkOutput } from './sdk-output.ts';
@@ -266,4 +267,28 @@ function failureIn({
     return `is unhealthy: its check printed "${Health.Log.at(-1)?.Output.trim()}"`;
   if (error) return `could not be started: ${error}`;
   return ExitCode === 0 ? undefined : `exited with code ${ExitCode}`;
+}
+
+/** Keeps a stack's containers from reaching outside addresses, and reports those that tried. */
+class Fence {
+  #pods: ReadonlyMap<string, Pod> = new Map();
+
+  /** @param pods all pods of the stack, by the id of their container */
+  async applyTo(pods: ReadonlyMap<string, Pod>): Promise<void> {
+    const ruleset = fenceRuleset([...pods.values()].map(({ address }) => address));
+    await settleAll([...pods.values()].map((pod) => pod.feed('nft -f -', ruleset)));
+    this.#pods = pods;
+  }
+
+  /** Returns a sentence about those of these containers whose packets were blocked, or none if there are none. */
+  async describeBlocked(ids: readonly string[]): Promise<readonly string[]> {
+    const blocked: string[] = [];
+    for (const [id, pod] of this.#pods) {
+      if (ids.includes(id) && hasFenceBlocked(await pod.run(fenceScript).catch(() => ''))) blocked.push(id);
+    }
+    if (blocked.length === 0) return [];
+    return [
+      `ftest blocked connections or name lookups from ${blocked.join(', ')} to the outside of the stack. If they are needed, add --allow-network.`,
+    ];
+  }
 }

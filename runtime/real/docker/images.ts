@@ -33,7 +33,6 @@ export const podPrograms: Readonly<Record<string, string>> = {
 /** Enough for 1 GiB of files on a busy machine. */
 const largeImageTimeoutMs = 600_000;
 
-/** The folder that holds the programs in the pod image. */
 export const podProgramFolder = '/bin';
 
 /** Returns the options that run bash in the pod image. */

@@ -75,7 +75,6 @@ type ControlCommand = 'kill' | 'pause' | 'resume' | `slow${string}` | `maps ${st
 
 export class ProcessIncarnation {
   paused = false;
-  /** Whether the program has exited. */
   hasExited = false;
   readonly #program: Program;
   readonly #replies = new ReplyQueue<string>('a node');

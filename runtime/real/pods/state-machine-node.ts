@@ -22,7 +22,6 @@ interface LineSocket {
   readonly closed: Promise<void>;
 }
 
-/** The node's data folder. */
 export const dataFolder = '/data';
 
 /** The port on which each node listens inside its pod. */

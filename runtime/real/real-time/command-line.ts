@@ -21,7 +21,6 @@ export interface NodeArguments {
   readonly port?: number | undefined;
 }
 
-/** Returns the arguments for a node in `test`. */
 export const nodeArguments = ({ system, service, spec }: Test, directory: string, port?: number): NodeArguments => ({
   target: system.name,
   service: service.name,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { checkAvailability } from '../../../checkers/properties/availability.ts';
 import { checkPerf } from '../../../checkers/properties/perf.ts';
 import { parseHistory } from '../../../history/read.ts';
-import { measurementLines } from './check-measures.ts';
+import { measurementLines } from './check-text.ts';
 
 const lines = [
   '{"process":0,"type":"invoke","f":"read","value":null,"time":0}',
