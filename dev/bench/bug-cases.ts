@@ -23,15 +23,27 @@ export interface BugCase {
   readonly fixed: Version | undefined;
 }
 
-interface LibraryBug extends Pick<BugCase, 'group' | 'target' | 'name'> {
-  readonly affected: string;
-  readonly fixed?: string;
-}
+/** Moves drizzle's BEGIN into the `try` that follows it, whose `finally` releases the connection. */
+const drizzlePatch = `sed -i '/tx.execute(sql.begin/{h;d};/^    try {$/{G;x;s/.*//;x}' node_modules/drizzle-orm/node-postgres/session.js`;
 
-/** Each has a server in testdata/libraries/, whose header cites the report. */
-const libraries: readonly LibraryBug[] = [
-  { name: 'proper-lockfile-121', group: 'published', target: 'proper-lockfile', affected: '4.1.2' },
-  { name: 'aedes-qos2', group: 'unreported', target: 'aedes', affected: '1.2.0 aedes-persistence@11.0.0 mqtt@5.17.0' },
+/**
+ * Each target has a server in testdata/libraries/, whose header cites the report. A release is the library, followed by
+ * any other packages that its server needs. The fixed release is another version, or a command that patches the library.
+ */
+const libraries: readonly (readonly [target: string, report: string, release: string, fixed?: string])[] = [
+  ['aedes', 'qos2', 'aedes@1.2.0 aedes-persistence@11.0.0 mqtt@5.17.0'],
+  ['bullmq', '2466', 'bullmq@5.7.13 ioredis@5.4.1', '5.7.14'],
+  ['bullmq', '4585', 'bullmq@6.1.2 ioredis@5.11.1', '6.9.0'],
+  ['drizzle-orm', '6114', 'drizzle-orm@0.45.2 pg@8.23.1', drizzlePatch],
+  ['graphile-worker', '496', 'graphile-worker@0.16.6 pg@8.23.1', '0.17.3'],
+  ['node-json-db', '484', 'node-json-db@2.1.1', '2.1.3'],
+  ['node-persist', '31', 'node-persist@3.1.3', '4.0.4'],
+  ['pg-boss', '535', 'pg-boss@10.1.5 pg@8.23.1', '10.4.2'],
+  ['postgres-js', '1192', 'postgres@3.4.9', '4.3.0'],
+  ['postgres-js-transactions', '1208', 'postgres@3.4.9', '4.3.0'],
+  ['proper-lockfile', '121', 'proper-lockfile@4.1.2'],
+  ['typeorm', '5999', 'typeorm@0.2.25 pg@8.23.1', '0.2.45'],
+  ['write-file-atomic', '22', 'write-file-atomic@2.1.0', '2.3.0'],
 ];
 
 /** Entries of the track record. A search ends at its first finding, so each affected release appears only once. */
@@ -57,11 +69,14 @@ const reference = (options: SearchRequest['options']): Version => ({
   prepare: () => ({ options }),
 });
 
-/** @param versions the library's version, followed by any other packages that its server needs */
-function library(target: string, versions: string): Version {
-  const release = { ...npm(target, versions), version: versions.split(' ')[0]! };
+function library(target: string, packages: string, fix?: string): Version {
+  const [, name = '', affected, others] = /^(.+?)@(\S+)(.*)$/.exec(packages)!;
+  const isPatch = fix?.includes(' ');
+  const version = isPatch ? `${affected}-patched` : (fix ?? affected!);
+  const { script, origin } = npm(name, `${isPatch ? affected : version}${others}`);
+  const release = { name, version, origin, script: isPatch ? `${script} && ${fix}` : script };
   return {
-    name: folderNameOf(release),
+    name: `${target} ${version}`,
     prepare(folder) {
       cpSync(installed(release), folder, { recursive: true });
       cpSync(join(root, 'dev/bench/testdata/libraries'), folder, { recursive: true });
@@ -89,9 +104,9 @@ const patchedCases = [...readPatches().values()].map((patch): BugCase => {
   return { group: 'patched', target, name, affected, fixed: reference({ target }) };
 });
 
-const libraryCases = libraries.map((each): BugCase => {
-  const fixed = each.fixed ? library(each.target, each.fixed) : undefined;
-  return { ...each, affected: library(each.target, each.affected), fixed };
+const libraryCases = libraries.map(([target, report, release, fix]): BugCase => {
+  const versions = { affected: library(target, release), fixed: fix ? library(target, release, fix) : undefined };
+  return { group: target === 'aedes' ? 'unreported' : 'published', target, name: `${target}-${report}`, ...versions };
 });
 
 const serverCases = servers.map((name): BugCase => {

@@ -17,7 +17,7 @@ export interface SearchResult {
   /** The CPU time of all threads and servers, up to the first finding or the end of the search. */
   readonly cpuS: number;
   readonly runs: number;
-  /** The checker and the command of the finding. */
+  /** The checker, the command, and the reason of the finding. */
   readonly finding: string | undefined;
   /** Why the result does not count. */
   readonly problem: string | undefined;
@@ -53,7 +53,7 @@ async function search({ options, seed, cpuSMax, shrinkS }: SearchRequest, store:
     return { ...totals, finding: undefined, problem };
   }
   const { violation, reproduce, shrunk, schedule } = findings[0];
-  const finding = `${violation.checker} in ${reproduce.replace(` --store ${store}`, '')}`;
+  const finding = `${violation.checker} in ${reproduce.replace(` --store ${store}`, '')}\n    ${violation.reason}`;
   if (shrinkS === 0 || shrunk === null) return { ...totals, finding, problem: undefined };
   const replayed = await replay({ run: schedule, config: options.config });
   return {

@@ -12,28 +12,49 @@ function client({ endpoint }) {
   };
 }
 
-const target = (name, workload, nodes, guarantees = []) =>
+const target = (name, workload, fields) =>
   defineTarget({
     name,
     defaultWorkload: workload,
     workloads: [workload],
-    sizes: [nodes],
     clientPorts: [80],
-    guarantees,
-    plan: ({ id, ports, folder, members }) => ({
+    plan: ({ id, ports, folder, members, urls }) => ({
       command: ['node', `${name}.mjs`],
-      environment: { ID: id, PORT: String(ports[80]), DATA: folder, HOSTS: members.map((m) => m.address).join() },
+      environment: {
+        ID: id,
+        PORT: String(ports[80]),
+        DATA: folder,
+        HOSTS: members.map((m) => m.address).join(),
+        ...(urls?.db && { DATABASE_URL: urls.db }),
+        ...(urls?.redis && { REDIS_URL: urls.redis }),
+      },
       volumes: [folder],
     }),
-    clients: { [workload]: client },
+    clients: { [workload === 'tasks' ? 'set' : workload]: client },
+    ...fields,
   });
+
+const postgres = { db: { kind: 'postgres', schema: 'schema.sql' } };
+const redis = { redis: { kind: 'redis' } };
+/** Limits the faults to those that a library claims to tolerate. */
+const only = (property, under) => [{ property, under }];
 
 export default defineConfig({
   targets: [
-    target('proper-lockfile', 'set', 1),
-    target('aedes', 'queue', 3, [
-      { property: 'total-queue', under: [] },
-      { property: 'linearizable', under: 'never' },
-    ]),
+    target('proper-lockfile', 'set', { sizes: [1] }),
+    target('aedes', 'queue', { sizes: [3], guarantees: [...only('total-queue', []), ...only('linearizable', 'never')] }),
+    // These do not sync their folders, so they promise nothing after a power failure.
+    target('write-file-atomic', 'set', { sizes: [1], guarantees: only('set', ['kill', 'pause']) }),
+    target('node-json-db', 'set', { sizes: [1], guarantees: only('set', ['kill', 'pause']) }),
+    // It overwrites files in place.
+    target('node-persist', 'set', { sizes: [1], guarantees: only('set', []) }),
+    // The jobs of a dead worker stay locked for four hours.
+    target('graphile-worker', 'tasks', { databases: postgres, guarantees: only('tasks', []) }),
+    target('pg-boss', 'tasks', { databases: postgres }),
+    target('bullmq', 'tasks', { databases: redis }),
+    target('drizzle-orm', 'bank', { databases: postgres }),
+    target('postgres-js', 'set', { databases: postgres }),
+    target('postgres-js-transactions', 'bank', { databases: postgres }),
+    target('typeorm', 'bank', { databases: postgres }),
   ],
 });
