@@ -3,10 +3,11 @@ import { cpSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { targets } from '../../targets/reference/index.ts';
 import { entries } from '../track-record/entries.ts';
-import { folderNameOf, install, npm, type Release } from '../track-record/releases.ts';
+import { type LibraryBug, librariesFolder, libraryBugs, releaseOf } from '../track-record/libraries.ts';
+import { folderNameOf, install, type Release } from '../track-record/releases.ts';
 import type { SearchRequest } from './bug-search.ts';
 import { root } from './measured.ts';
-import { buildPatched, readPatches } from './patches.ts';
+import { applyPatch, buildPatched, readPatches } from './patches.ts';
 
 /** A system to search, with or without a bug. */
 export interface Version {
@@ -22,29 +23,6 @@ export interface BugCase {
   readonly affected: Version;
   readonly fixed: Version | undefined;
 }
-
-/** Moves drizzle's BEGIN into the `try` that follows it, whose `finally` releases the connection. */
-const drizzlePatch = `sed -i '/tx.execute(sql.begin/{h;d};/^    try {$/{G;x;s/.*//;x}' node_modules/drizzle-orm/node-postgres/session.js`;
-
-/**
- * Each target has a server in testdata/libraries/, whose header cites the report. A release is the library, followed by
- * any other packages that its server needs. The fixed release is another version, or a command that patches the library.
- */
-const libraries: readonly (readonly [target: string, report: string, release: string, fixed?: string])[] = [
-  ['aedes', 'qos2', 'aedes@1.2.0 aedes-persistence@11.0.0 mqtt@5.17.0'],
-  ['bullmq', '2466', 'bullmq@5.7.13 ioredis@5.4.1', '5.7.14'],
-  ['bullmq', '4585', 'bullmq@6.1.2 ioredis@5.11.1', '6.9.0'],
-  ['drizzle-orm', '6114', 'drizzle-orm@0.45.2 pg@8.23.1', drizzlePatch],
-  ['graphile-worker', '496', 'graphile-worker@0.16.6 pg@8.23.1', '0.17.3'],
-  ['node-json-db', '484', 'node-json-db@2.1.1', '2.1.3'],
-  ['node-persist', '31', 'node-persist@3.1.3', '4.0.4'],
-  ['pg-boss', '535', 'pg-boss@10.1.5 pg@8.23.1', '10.4.2'],
-  ['postgres-js', '1192', 'postgres@3.4.9', '4.3.0'],
-  ['postgres-js-transactions', '1208', 'postgres@3.4.9', '4.3.0'],
-  ['proper-lockfile', '121', 'proper-lockfile@4.1.2'],
-  ['typeorm', '5999', 'typeorm@0.2.25 pg@8.23.1', '0.2.45'],
-  ['write-file-atomic', '22', 'write-file-atomic@2.1.0', '2.3.0'],
-];
 
 /** Entries of the track record. A search ends at its first finding, so each affected release appears only once. */
 const servers = ['postgres-serializable', 'etcd-14370', 'nats-6888', 'zookeeper-4925', 'zookeeper-4643'];
@@ -69,17 +47,14 @@ const reference = (options: SearchRequest['options']): Version => ({
   prepare: () => ({ options }),
 });
 
-function library(target: string, packages: string, fix?: string): Version {
-  const [, name = '', affected, others] = /^(.+?)@(\S+)(.*)$/.exec(packages)!;
-  const isPatch = fix?.includes(' ');
-  const version = isPatch ? `${affected}-patched` : (fix ?? affected!);
-  const { script, origin } = npm(name, `${isPatch ? affected : version}${others}`);
-  const release = { name, version, origin, script: isPatch ? `${script} && ${fix}` : script };
+function library(bug: LibraryBug, target: string, fix?: string): Version {
+  const release = releaseOf(bug, fix === 'patch' ? undefined : fix);
   return {
-    name: `${target} ${version}`,
+    name: `${target} ${release.version}${fix === 'patch' ? ' patched' : ''}`,
     prepare(folder) {
       cpSync(installed(release), folder, { recursive: true });
-      cpSync(join(root, 'dev/bench/testdata/libraries'), folder, { recursive: true });
+      cpSync(librariesFolder, folder, { recursive: true });
+      if (fix === 'patch') applyPatch({ name: bug.name, target, path: `fixes/${bug.name}.patch` }, folder);
       symlinkSync(root, join(folder, 'node_modules/ftest'));
       return { options: { target, runtime: 'sim', config: 'ftest.config.mjs' } };
     },
@@ -104,9 +79,11 @@ const patchedCases = [...readPatches().values()].map((patch): BugCase => {
   return { group: 'patched', target, name, affected, fixed: reference({ target }) };
 });
 
-const libraryCases = libraries.map(([target, report, release, fix]): BugCase => {
-  const versions = { affected: library(target, release), fixed: fix ? library(target, release, fix) : undefined };
-  return { group: target === 'aedes' ? 'unreported' : 'published', target, name: `${target}-${report}`, ...versions };
+const libraryCases = libraryBugs.map((bug): BugCase => {
+  const { name, report, fixed } = bug;
+  const target = name.replace(/-\w+$/, '');
+  const versions = { affected: library(bug, target), fixed: fixed ? library(bug, target, fixed) : undefined };
+  return { group: report ? 'published' : 'unreported', target, name, ...versions };
 });
 
 const serverCases = servers.map((name): BugCase => {

@@ -2,6 +2,7 @@
  * The track record: attempts to find bugs in real releases. docs/track-record.md is generated from this table, and
  * `npm run track-record` repeats its entries.
  */
+import { libraryBugs, releaseOf } from './libraries.ts';
 import { conda, debian, go, maven, npm, type Release, withJava8 } from './releases.ts';
 
 export interface Entry {
@@ -13,7 +14,7 @@ export interface Entry {
   readonly title: string;
   /** A paragraph of Markdown with the source, and the evidence that the finding is the same bug. */
   readonly about: string;
-  /** The arguments of `ftest`, without `--program-dir`. */
+  /** The arguments of `ftest`, without `--program-dir`, or the path of a script that shows the bug without ftest. */
   readonly command: string;
   /** How it was found, if the command does not show that. */
   readonly foundBy?: string;
@@ -27,6 +28,8 @@ export interface Entry {
   /** The command that finds the bug in the simulator, and its measured result. */
   readonly simulated?: { readonly command: string; readonly result: string };
 }
+
+export const isScript = (command: string): boolean => command.endsWith('.mjs');
 
 const nats = (version: string): Release => go('nats-server', version, 'github.com/nats-io/nats-server/v2');
 const redis = (version: string): Release => conda('redis', version, 'redis-server');
@@ -50,6 +53,7 @@ const raftStore: Release = {
 const snapshotLoop =
   'hraft --runtime sim --config dev/track-record/hashicorp-raft/ftest.config.ts --schedule dev/track-record/hashicorp-raft/snapshot-loop.yaml --seed 1';
 const antietcd = npm('antietcd', '1.3.1');
+const libraryRelease = (name: string): Release => releaseOf(libraryBugs.find((bug) => bug.name === name)!);
 const mariadb = debian('mariadb', '10.11', [
   'mariadb-server',
   ...['mariadb-server-core', 'mariadb-client', 'mariadb-client-core', 'mariadb-backup', 'galera-4', 'socat'],
@@ -268,6 +272,29 @@ export const entries: readonly Entry[] = [
       'antietcd --runtime namespace --workload lock --nemesis kill --kill all --nemesis-interval 5 --concurrency 30 --rate 10 --time-limit 30 --seed 1',
     affected: antietcd,
     onAffected: 'found in 1 of 1 runs, which took 41 s.',
+    onFixed: noFix,
+  },
+  {
+    name: 'aedes-qos2',
+    kind: 'unreported',
+    title: 'aedes: QoS 2 messages are lost',
+    about: `If the broker reads several PUBREC packets of a persistent session at once, it sends one PUBREL twice and omits
+      another, so MQTT.js never delivers that message. \`outgoingUpdate\` in aedes-persistence 11.0.0 takes any two PUBREL
+      packets for the same one. \`explore\` found this in the simulator, and the script confirms it without ftest.`,
+    command: 'dev/track-record/testdata/aedes-qos2.mjs',
+    affected: libraryRelease('aedes-qos2'),
+    onAffected: 'the subscriber received 181 of 200 messages in 3 of 3 runs.',
+    onFixed: noFix,
+  },
+  {
+    name: 'node-persist-queue',
+    kind: 'unreported',
+    title: 'node-persist: an acknowledged value is never written',
+    about: `If \`setItem\` is called while an earlier value of its key is being written, the write queue resolves both calls
+      and discards the later value. \`explore\` found this in the simulator, and the script confirms it without ftest.`,
+    command: 'dev/track-record/testdata/node-persist-queue.mjs',
+    affected: libraryRelease('node-persist-queue'),
+    onAffected: 'the earlier value was stored in 3 of 3 runs.',
     onFixed: noFix,
   },
   {

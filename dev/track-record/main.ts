@@ -13,14 +13,18 @@ import { execaSync } from 'execa';
 import { exitCodes } from '../../cli/exit.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { root } from '../bench/measured.ts';
-import { entries } from './entries.ts';
+import { entries, isScript } from './entries.ts';
 import { install } from './releases.ts';
+
+function node(args: readonly string[], from: { readonly cwd: string; readonly inputFile?: string }) {
+  const options = { ...from, stdout: 'inherit', stderr: 'inherit', reject: false } as const;
+  const { exitCode, durationMs } = execaSync(process.execPath, args, options);
+  return { code: exitCode ?? exitCodes.harnessFailed, durationMs };
+}
 
 function ftest(...words: readonly string[]): { readonly code: number; readonly durationMs: number } {
   console.error(`\nftest ${words.join(' ')}`);
-  const options = { cwd: root, stdio: 'inherit', reject: false } as const;
-  const { exitCode, durationMs } = execaSync(process.execPath, ['dist/cli/main.js', ...words], options);
-  return { code: exitCode ?? exitCodes.harnessFailed, durationMs };
+  return node(['dist/cli/main.js', ...words], { cwd: root });
 }
 
 /** Finds the bug in the simulator, and shrinks it. Returns whether the shrunk run replays exactly. */
@@ -36,7 +40,9 @@ function simulate(command: string, programDir: string, shrinkFor: string): boole
 
 /** Runs a command, and returns its exit code and a line that states the outcome. */
 function attempt(command: string, programDir: string): { readonly code: number; readonly line: string } {
-  const { code, durationMs } = ftest(...command.split(' '), '--program-dir', programDir);
+  const { code, durationMs } = isScript(command)
+    ? node(['--input-type=module'], { cwd: programDir, inputFile: resolve(root, command) })
+    : ftest(...command.split(' '), '--program-dir', programDir);
   const outcome = ['valid', 'invalid', 'unknown'][code] ?? `failed with exit code ${code}`;
   return { code, line: `${programDir}: ${outcome} after ${Math.round(durationMs / 1000)} s` };
 }

@@ -1,7 +1,8 @@
 /** Generates the parts of docs/track-record.md from the entries. */
 import { wrap } from '../../history/display.ts';
 import { anchorOf, code, markdownTable } from '../docs/markdown.ts';
-import { type Entry, entries } from './entries.ts';
+import { type Entry, entries, isScript } from './entries.ts';
+import { libraryBugs, releaseOf } from './libraries.ts';
 import { folderNameOf, type Release } from './releases.ts';
 
 const lineWidth = 120;
@@ -11,6 +12,7 @@ export function trackRecordPart(name: string): string | undefined {
   const [, kind] = /^track-record-(\w+)$/.exec(name) ?? [];
   if (kind === undefined) return undefined;
   if (kind === 'overview') return overview(entries.filter((entry) => entry.kind === 'published'));
+  if (kind === 'libraries') return libraryTable();
   return entries
     .filter((entry) => entry.kind === kind)
     .map(section)
@@ -25,6 +27,14 @@ const overview = (found: readonly Entry[]): string =>
       code(name),
       foundBy,
     ]),
+  ]);
+
+const libraryTable = (): string =>
+  markdownTable([
+    ['bug', 'affected', 'fixed', 'symptom and attribution'],
+    ...libraryBugs
+      .filter(({ report }) => report)
+      .map((bug) => [`[${bug.name}](${bug.report})`, releaseOf(bug).version, bug.fixed!, bug.symptom!]),
   ]);
 
 function discoveryMethodOf(command: string): string {
@@ -54,11 +64,14 @@ function section({
     ...(simulated ? [`With \`--sim\`: ${simulated.result}`] : []),
   ];
   const exitComment = kind === 'missed' ? '' : '  # exits with 1';
+  const direct = isScript(command)
+    ? `(cd ${folderNameOf(affected)} && node --input-type=module) < ${command}`
+    : `npx ftest ${command} --program-dir ${folderNameOf(affected)}`;
   return [
     `### ${title}`,
     wrapped(about),
     facts.map((fact) => wrapped(`- ${fact}`, '  ')).join('\n'),
-    `\`\`\`sh\nnpm run track-record -- ${name}\nnpx ftest ${command} --program-dir ${folderNameOf(affected)}${exitComment}\n\`\`\``,
+    `\`\`\`sh\nnpm run track-record -- ${name}\n${direct}${exitComment}\n\`\`\``,
   ].join('\n\n');
 }
 

@@ -1,9 +1,9 @@
-// A worker takes no more jobs after Redis has been unreachable (taskforcesh/bullmq, issues 2466 and 4585).
 import { Queue, Worker } from 'bullmq';
 import Redis from 'ioredis';
 import { serve } from './serve.mjs';
 
-const connection = new Redis(process.env.REDIS_URL, { maxRetriesPerRequest: null }).on('error', console.error);
+const connection = new Redis(process.env.REDIS_URL, { maxRetriesPerRequest: null, keepAlive: 5000 });
+connection.on('error', console.error);
 const queue = new Queue('tasks', { connection }).on('error', console.error);
 const finish = ({ data }) => connection.sadd('done', data.id);
 // A job whose worker died is retried within seconds, and any number of times.

@@ -38,23 +38,20 @@ const postgres = { db: { kind: 'postgres', schema: 'schema.sql' } };
 const redis = { redis: { kind: 'redis' } };
 /** Limits the faults to those that a library claims to tolerate. */
 const only = (property, under) => [{ property, under }];
+const fileStore = (name, faults) => target(name, 'set', { sizes: [1], guarantees: only('set', faults) });
 
 export default defineConfig({
   targets: [
-    target('proper-lockfile', 'set', { sizes: [1] }),
     target('aedes', 'queue', { sizes: [3], guarantees: [...only('total-queue', []), ...only('linearizable', 'never')] }),
-    // These do not sync their folders, so they promise nothing after a power failure.
-    target('write-file-atomic', 'set', { sizes: [1], guarantees: only('set', ['kill', 'pause']) }),
-    target('node-json-db', 'set', { sizes: [1], guarantees: only('set', ['kill', 'pause']) }),
-    // It overwrites files in place.
-    target('node-persist', 'set', { sizes: [1], guarantees: only('set', []) }),
-    // The jobs of a dead worker stay locked for four hours.
-    target('graphile-worker', 'tasks', { databases: postgres, guarantees: only('tasks', []) }),
-    target('pg-boss', 'tasks', { databases: postgres }),
+    // A lock expires by design if its holder is paused or the clock jumps.
+    ...['lockfile', 'proper-lockfile'].map((name) => fileStore(name, ['kill', 'lose-unfsynced'])),
+    // These do not sync every write, so they guarantee nothing after a power failure.
+    ...['langchain', 'nedb', 'steno', 'write-file-atomic'].map((name) => fileStore(name, ['kill', 'pause'])),
+    // These overwrite files in place, so they do not tolerate kills either.
+    ...['node-json-db', 'node-persist'].map((name) => fileStore(name, [])),
+    target('pg-pool', 'set', { databases: postgres }),
     target('bullmq', 'tasks', { databases: redis }),
     target('drizzle-orm', 'bank', { databases: postgres }),
-    target('postgres-js', 'set', { databases: postgres }),
-    target('postgres-js-transactions', 'bank', { databases: postgres }),
     target('typeorm', 'bank', { databases: postgres }),
   ],
 });

@@ -1,4 +1,3 @@
-// Concurrent pushes lose data, because each of them loads the file again (Belphemur/node-json-db, issue 484).
 import { Config, JsonDB } from 'node-json-db';
 import { serve } from './serve.mjs';
 

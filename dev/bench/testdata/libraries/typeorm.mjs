@@ -1,8 +1,9 @@
-// The process crashes if a connection fails while a query runner holds it (typeorm/typeorm, issue 5999).
 import typeorm from 'typeorm';
 import { bank } from './bank.mjs';
+import { keepAlive } from './keep-alive.mjs';
 import { retry } from './retry.mjs';
 import { serve } from './serve.mjs';
 
-const db = await retry(() => new typeorm.Connection({ type: 'postgres', url: process.env.DATABASE_URL }).connect());
+const options = { type: 'postgres', url: process.env.DATABASE_URL, extra: keepAlive };
+const db = await retry(() => new typeorm.Connection(options).connect());
 serve(bank((work) => db.transaction((manager) => work((text) => manager.query(text)))));
