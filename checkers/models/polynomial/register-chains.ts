@@ -24,46 +24,60 @@ import { NEVER } from './spans.ts';
  *
  * All operations take linear time and reuse the same typed arrays.
  */
-export function registerChains(calls: RegisterCalls) {
-  const { length, kind, source, events, invoked, returned } = calls;
-  /** Only returns before this position count. */
-  let limit = NEVER;
-  const size = calls.length + 1;
+export class RegisterChains {
   /** The source number of the initial value. */
-  const initial = calls.length;
-  const needed = new Uint8Array(size);
-  const neededBy = new Int32Array(size);
+  private readonly initial: number;
+  private readonly calls: RegisterCalls;
+  /** Only returns before this position count. */
+  private limit = NEVER;
+  private readonly needed: Uint8Array;
+  private readonly neededBy: Int32Array;
   /** The cas that expects each source's value, or -1. */
-  const next = new Int32Array(size);
+  private readonly next: Int32Array;
   /** The root of each source's chain, or -1 if it is not in a chain. */
-  const roots = new Int32Array(size);
+  private readonly root: Int32Array;
   /** The number of sources that precede each source in its chain. */
-  const depths = new Int32Array(size);
+  private readonly depth: Int32Array;
   /** The latest invocation and earliest return among each source's reads, or -1 and NEVER if it has none. */
-  const readInvoked = new Int32Array(size);
-  const readReturned = new Int32Array(size);
+  private readonly readInvoked: Int32Array;
+  private readonly readReturned: Int32Array;
   /** The s and f of each chain, indexed by root. */
-  const lastInvoked = new Int32Array(size);
-  const firstReturned = new Int32Array(size);
-  return { contradictionBefore, linearization };
+  private readonly lastInvoked: Int32Array;
+  private readonly firstReturned: Int32Array;
+
+  constructor(calls: RegisterCalls) {
+    const size = calls.length + 1;
+    this.calls = calls;
+    this.initial = calls.length;
+    this.needed = new Uint8Array(size);
+    this.neededBy = new Int32Array(size);
+    this.next = new Int32Array(size);
+    this.root = new Int32Array(size);
+    this.depth = new Int32Array(size);
+    this.readInvoked = new Int32Array(size);
+    this.readReturned = new Int32Array(size);
+    this.lastInvoked = new Int32Array(size);
+    this.firstReturned = new Int32Array(size);
+  }
 
   /**
-   * Returns calls that are contradictory given only the returns before `position`, or undefined. A contradiction persists
-   * at every later position.
+   * Returns calls that are contradictory given only the returns before `limit`, or undefined. A contradiction persists
+   * at every later limit.
    */
-  function contradictionBefore(position: number): readonly number[] | undefined {
-    limit = position;
-    markNeeded(calls, position, needed, neededBy);
-    return linkCalls() ?? followChains() ?? conflictOfChains();
+  contradictionBefore(limit: number): readonly number[] | undefined {
+    this.limit = limit;
+    markNeeded(this.calls, limit, this.needed, this.neededBy);
+    return this.linkCalls() ?? this.followChains() ?? this.conflictOfChains();
   }
 
   /** Returns a linearization of the needed calls. Valid only after `contradictionBefore(NEVER)` has found nothing. */
-  function linearization(): Int32Array {
+  linearization(): Int32Array {
+    const { length, kind, source } = this.calls;
     const firstRead = new Int32Array(length + 1).fill(-1);
     const nextRead = new Int32Array(length);
     let count = 0;
     for (let call = length - 1; call >= 0; call--) {
-      if (needed[call] === 0) continue;
+      if (this.needed[call] === 0) continue;
       count++;
       if (kind[call] !== READ) continue;
       const from = source[call]!;
@@ -72,9 +86,9 @@ export function registerChains(calls: RegisterCalls) {
     }
     const order = new Int32Array(count);
     let position = 0;
-    for (const root of rootsInOrder()) {
-      for (let node = root; node >= 0; node = next[node]!) {
-        if (node !== initial) order[position++] = node;
+    for (const root of this.rootsInOrder()) {
+      for (let node = root; node >= 0; node = this.next[node]!) {
+        if (node !== this.initial) order[position++] = node;
         for (let read = firstRead[node]!; read >= 0; read = nextRead[read]!) order[position++] = read;
       }
     }
@@ -85,71 +99,75 @@ export function registerChains(calls: RegisterCalls) {
    * Yields the roots in order of min(s, f). If A must precede B but not the reverse, then f(A) < s(B) and s(A) < f(B),
    * so A has the smaller minimum.
    */
-  function* rootsInOrder(): Generator<number> {
-    yield initial;
+  private *rootsInOrder(): Generator<number> {
+    yield this.initial;
+    const { events } = this.calls;
     for (let position = 0; position < events.length; position++) {
-      const root = rootOf(events[position]! >>> 1);
-      if (root < 0 || root === initial) continue;
-      if (position === Math.min(lastInvoked[root]!, firstReturned[root]!)) yield root;
+      const root = this.rootOf(events[position]! >>> 1);
+      if (root < 0 || root === this.initial) continue;
+      if (position === Math.min(this.lastInvoked[root]!, this.firstReturned[root]!)) yield root;
     }
   }
 
-  function linkCalls(): number[] | undefined {
-    next.fill(-1);
-    readInvoked.fill(-1);
-    readReturned.fill(NEVER);
+  private linkCalls(): number[] | undefined {
+    const { length, kind, source, invoked } = this.calls;
+    this.next.fill(-1);
+    this.readInvoked.fill(-1);
+    this.readReturned.fill(NEVER);
     for (let call = 0; call < length; call++) {
-      if (needed[call] === 0 || kind[call] === WRITE) continue;
+      if (this.needed[call] === 0 || kind[call] === WRITE) continue;
       const from = source[call]!;
-      if (from === NO_WRITER) return withWitness(call);
+      if (from === NO_WRITER) return this.withWitness(call);
       if (kind[call] === READ) {
-        readInvoked[from] = Math.max(readInvoked[from]!, invoked[call]!);
-        readReturned[from] = Math.min(readReturned[from]!, returnOf(call));
+        this.readInvoked[from] = Math.max(this.readInvoked[from]!, invoked[call]!);
+        this.readReturned[from] = Math.min(this.readReturned[from]!, this.returnOf(call));
         continue;
       }
-      const other = next[from]!;
-      if (other >= 0) return [...linksTo(other), ...withWitness(other), ...withWitness(call)];
-      next[from] = call;
+      const other = this.next[from]!;
+      if (other >= 0) return [...this.linksTo(other), ...this.withWitness(other), ...this.withWitness(call)];
+      this.next[from] = call;
     }
     return undefined;
   }
 
-  function followChains(): number[] | undefined {
-    roots.fill(-1);
-    const initialContradiction = followChain(initial);
+  private followChains(): number[] | undefined {
+    const { length, kind } = this.calls;
+    this.root.fill(-1);
+    const initialContradiction = this.followChain(this.initial);
     if (initialContradiction !== undefined) return initialContradiction;
     for (let call = 0; call < length; call++) {
-      if (needed[call] === 0 || kind[call] !== WRITE) continue;
-      const contradiction = followChain(call);
+      if (this.needed[call] === 0 || kind[call] !== WRITE) continue;
+      const contradiction = this.followChain(call);
       if (contradiction !== undefined) return contradiction;
     }
     for (let call = 0; call < length; call++) {
-      if (needed[call] === 1 && kind[call] === CAS && roots[call] === -1) {
+      if (this.needed[call] === 1 && kind[call] === CAS && this.root[call] === -1) {
         // These cas ops form a cycle, so none of them can come first.
-        return [...linksTo(call), ...withWitness(call)];
+        return [...this.linksTo(call), ...this.withWitness(call)];
       }
     }
     return undefined;
   }
 
-  function followChain(root: number): number[] | undefined {
+  private followChain(root: number): number[] | undefined {
+    const { invoked } = this.calls;
     let latest = -1;
-    let earliest = root === initial ? -1 : NEVER;
-    for (let node = root, depth = 0; node >= 0; node = next[node]!, depth++) {
-      roots[node] = root;
-      depths[node] = depth;
-      if (node !== initial) {
-        const returned = returnOf(node);
-        if (returned < latest) return returnedTooEarly(node);
+    let earliest = root === this.initial ? -1 : NEVER;
+    for (let node = root, depth = 0; node >= 0; node = this.next[node]!, depth++) {
+      this.root[node] = root;
+      this.depth[node] = depth;
+      if (node !== this.initial) {
+        const returned = this.returnOf(node);
+        if (returned < latest) return this.returnedTooEarly(node);
         latest = Math.max(latest, invoked[node]!);
         earliest = Math.min(earliest, returned);
       }
-      if (readReturned[node]! < latest) return returnedTooEarly(firstReadOf(node));
-      latest = Math.max(latest, readInvoked[node]!);
-      earliest = Math.min(earliest, readReturned[node]!);
+      if (this.readReturned[node]! < latest) return this.returnedTooEarly(this.firstReadOf(node));
+      latest = Math.max(latest, this.readInvoked[node]!);
+      earliest = Math.min(earliest, this.readReturned[node]!);
     }
-    lastInvoked[root] = latest;
-    firstReturned[root] = earliest;
+    this.lastInvoked[root] = latest;
+    this.firstReturned[root] = earliest;
     return undefined;
   }
 
@@ -157,103 +175,107 @@ export function registerChains(calls: RegisterCalls) {
    * Finds two chains that must each precede the other. Let B be the one with the earlier s. Among the chains A with
    * f(A) < s(B), it suffices to test the one with the latest s.
    */
-  function conflictOfChains(): number[] | undefined {
-    let latest = initial;
+  private conflictOfChains(): number[] | undefined {
+    const { invoked, returned, events } = this.calls;
+    let latest = this.initial;
     for (const event of events) {
       const call = event >>> 1;
-      const root = rootOf(call);
+      const root = this.rootOf(call);
       if (root < 0) continue;
       if ((event & 1) === 1) {
-        if (firstReturned[root] !== returned[call]) continue;
-        if (lastInvoked[root]! > lastInvoked[latest]!) latest = root;
-      } else if (lastInvoked[root] === invoked[call] && latest !== root) {
-        if (lastInvoked[latest]! > firstReturned[root]!) return conflict(latest, root);
+        if (this.firstReturned[root] !== returned[call]) continue;
+        if (this.lastInvoked[root]! > this.lastInvoked[latest]!) latest = root;
+      } else if (this.lastInvoked[root] === invoked[call] && latest !== root) {
+        if (this.lastInvoked[latest]! > this.firstReturned[root]!) return this.conflict(latest, root);
       }
     }
     return undefined;
   }
 
-  function returnOf(call: number): number {
-    const returned = calls.returned[call]!;
-    return returned < limit ? returned : NEVER;
+  private returnOf(call: number): number {
+    const returned = this.calls.returned[call]!;
+    return returned < this.limit ? returned : NEVER;
   }
 
   /** Returns the root of the call's chain, or -1 if it is not in a chain. */
-  function rootOf(call: number): number {
-    if (needed[call] === 0) return -1;
-    return roots[calls.kind[call] === READ ? calls.source[call]! : call]!;
+  private rootOf(call: number): number {
+    if (this.needed[call] === 0) return -1;
+    return this.root[this.calls.kind[call] === READ ? this.calls.source[call]! : call]!;
   }
 
   /** Returns the call's level in its chain. Higher levels are linearized later. */
-  function levelOf(call: number): number {
-    const isRead = calls.kind[call] === READ;
-    return 2 * depths[isRead ? calls.source[call]! : call]! + (isRead ? 1 : 0);
+  private levelOf(call: number): number {
+    const isRead = this.calls.kind[call] === READ;
+    return 2 * this.depth[isRead ? this.calls.source[call]! : call]! + (isRead ? 1 : 0);
   }
 
-  function firstReadOf(node: number): number {
+  private firstReadOf(node: number): number {
+    const { kind, source } = this.calls;
     return kind.findIndex(
-      (callKind, call) => callKind === READ && source[call] === node && returnOf(call) === readReturned[node],
+      (callKind, call) => callKind === READ && source[call] === node && this.returnOf(call) === this.readReturned[node],
     );
   }
 
   /** Builds the core for a call that returned before a call of an earlier level was invoked. */
-  function returnedTooEarly(call: number): number[] {
-    const root = rootOf(call);
-    const level = levelOf(call);
-    const returned = returnOf(call);
+  private returnedTooEarly(call: number): number[] {
+    const { length, invoked } = this.calls;
+    const root = this.rootOf(call);
+    const level = this.levelOf(call);
+    const returned = this.returnOf(call);
     for (let earlier = 0; earlier < length; earlier++) {
-      if (invoked[earlier]! <= returned || rootOf(earlier) !== root || levelOf(earlier) >= level) continue;
-      return [...linksTo(call), earlier];
+      if (invoked[earlier]! <= returned || this.rootOf(earlier) !== root || this.levelOf(earlier) >= level) continue;
+      return [...this.linksTo(call), earlier];
     }
     throw new Error('expected a call of an earlier level');
   }
 
   /** Builds the core for two chains that must each precede the other, using calls at the lowest possible levels. */
-  function conflict(a: number, b: number): number[] {
-    if (b === initial) [a, b] = [b, a];
+  private conflict(a: number, b: number): number[] {
+    if (b === this.initial) [a, b] = [b, a];
+    const { invoked, returned } = this.calls;
     const returnedBefore = (chain: number, position: number): number =>
-      lowest(chain, (call) => returnOf(call) < position);
+      this.lowest(chain, (call) => this.returnOf(call) < position);
     const invokedAfter = (chain: number, position: number): number =>
-      lowest(chain, (call) => invoked[call]! > position);
+      this.lowest(chain, (call) => invoked[call]! > position);
 
-    const returnedInB = returnedBefore(b, lastInvoked[a]!);
+    const returnedInB = returnedBefore(b, this.lastInvoked[a]!);
     const invokedInA = invokedAfter(a, returned[returnedInB]!);
-    if (a === initial) return [...withSupport([invokedInA]), ...withSupport([returnedInB])];
-    const returnedInA = returnedBefore(a, lastInvoked[b]!);
+    if (a === this.initial) return [...this.withSupport([invokedInA]), ...this.withSupport([returnedInB])];
+    const returnedInA = returnedBefore(a, this.lastInvoked[b]!);
     const invokedInB = invokedAfter(b, returned[returnedInA]!);
-    return [...withSupport([invokedInA, returnedInA]), ...withSupport([invokedInB, returnedInB])];
+    return [...this.withSupport([invokedInA, returnedInA]), ...this.withSupport([invokedInB, returnedInB])];
   }
 
   /** Returns the lowest-level call of a chain that satisfies `test`. */
-  function lowest(chain: number, test: (call: number) => boolean): number {
+  private lowest(chain: number, test: (call: number) => boolean): number {
     let lowest = -1;
-    for (let call = 0; call < calls.length; call++) {
-      if (rootOf(call) !== chain || !test(call)) continue;
-      if (lowest < 0 || levelOf(call) < levelOf(lowest)) lowest = call;
+    for (let call = 0; call < this.calls.length; call++) {
+      if (this.rootOf(call) !== chain || !test(call)) continue;
+      if (lowest < 0 || this.levelOf(call) < this.levelOf(lowest)) lowest = call;
     }
     return lowest;
   }
 
   /** Adds the calls that link these calls into one chain and prove that they took effect. */
-  function withSupport(calls: readonly number[]): number[] {
-    const last = calls.reduce((a, b) => (levelOf(a) >= levelOf(b) ? a : b));
-    return [...calls, ...linksTo(last), ...withWitness(last)];
+  private withSupport(calls: readonly number[]): number[] {
+    const last = calls.reduce((a, b) => (this.levelOf(a) >= this.levelOf(b) ? a : b));
+    return [...calls, ...this.linksTo(last), ...this.withWitness(last)];
   }
 
   /** Returns the call and its transitive sources. */
-  function linksTo(call: number): number[] {
+  private linksTo(call: number): number[] {
     const links = new Set<number>();
-    for (let link = call; link >= 0 && link !== initial && !links.has(link); link = calls.source[link]!) {
+    for (let link = call; link >= 0 && link !== this.initial && !links.has(link); link = this.calls.source[link]!) {
       links.add(link);
     }
     return [...links];
   }
 
   /** Returns the call and, if it has not returned, the sequence of dependent calls up to one that has. */
-  function withWitness(call: number): number[] {
+  private withWitness(call: number): number[] {
     const witnesses = [call];
-    for (let dependent = call; returnOf(dependent) === NEVER; witnesses.push(dependent))
-      dependent = neededBy[dependent]!;
+    for (let dependent = call; this.returnOf(dependent) === NEVER; witnesses.push(dependent))
+      dependent = this.neededBy[dependent]!;
     return witnesses;
   }
 }

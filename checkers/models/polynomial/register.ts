@@ -6,13 +6,13 @@ import type { Decision } from '../model.ts';
 import type { RegisterOptions } from '../register.ts';
 import { earliestContradiction } from './earliest.ts';
 import { registerCallsOf } from './register-calls.ts';
-import { registerChains } from './register-chains.ts';
+import { RegisterChains } from './register-chains.ts';
 import { NEVER } from './spans.ts';
 
 const allFs: readonly string[] = ['read', 'write', 'cas'];
 
 /**
- * Decides a register with read, write, and cas using `registerChains`. Returns undefined if a needed call's source is
+ * Decides a register with read, write, and cas using `RegisterChains`. Returns undefined if a needed call's source is
  * ambiguous, or if a call is refused or not in `fs`. The core is the earliest contradiction. Takes O(n) time if the
  * calls are linearizable, and O(n log n) otherwise.
  */
@@ -23,7 +23,7 @@ export function decideRegister(
 ): Decision | undefined {
   const register = registerCallsOf(calls, options, fs);
   if (register === undefined) return undefined;
-  const chains = registerChains(register);
+  const chains = new RegisterChains(register);
   return earliestContradiction(register.returned, (limit) => chains.contradictionBefore(limit));
 }
 
@@ -38,6 +38,6 @@ export function linearizationOfRegister(
 ): Int32Array | undefined {
   const register = registerCallsOf(calls, options, fs);
   if (register === undefined) return undefined;
-  const chains = registerChains(register);
+  const chains = new RegisterChains(register);
   return chains.contradictionBefore(NEVER) === undefined ? chains.linearization() : undefined;
 }

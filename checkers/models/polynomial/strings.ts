@@ -4,7 +4,7 @@ import type { Decision } from '../model.ts';
 import { ascending, findEarliest } from './earliest.ts';
 import { type ParsedGets, parseGets } from './parse-gets.ts';
 import { CAS, NO_WRITER, NOTHING_EXPECTED, READ, type RegisterCalls, WRITE } from './register-calls.ts';
-import { registerChains } from './register-chains.ts';
+import { RegisterChains } from './register-chains.ts';
 import { NEVER, type Spans, spansOf } from './spans.ts';
 import { type WrittenTexts, writtenTexts } from './written-texts.ts';
 
@@ -14,7 +14,7 @@ import { type WrittenTexts, writtenTexts } from './written-texts.ts';
  * A get's result reveals the last put and the order of the appends since. An observed append is therefore a cas from
  * the preceding string to the extended one. An unobserved append acts as a write of a unique value, because no get
  * returns its result and no observed append follows it. This gives a register with known sources (see
- * `registerChains`).
+ * `RegisterChains`).
  *
  * If several calls append the same text, the answer is bracketed. The relaxed problem lets each occurrence be written
  * at any time between the first invocation and the last return of those calls, so a contradiction in it is conclusive,
@@ -39,7 +39,7 @@ export function decideStrings(calls: Calls): Decision | undefined {
   const timed = isExact ? { events: calls.events, ...spans } : relaxedEvents(calls, parsed);
   const firstObserver = firstObservers(parsed, timed);
   const register = { length: parsed.kind.length, kind: parsed.kind.slice(), source: parsed.source.slice(), ...timed };
-  const chains = registerChains(register);
+  const chains = new RegisterChains(register);
   const contradictionBefore = (limit: number): readonly number[] | undefined => {
     // An append's position is known only once a get that observes it has returned.
     for (const part of parsed.observed) {
@@ -52,7 +52,7 @@ export function decideStrings(calls: Calls): Decision | undefined {
   };
   const earliest = findEarliest(timed.returned, contradictionBefore);
   if (earliest === undefined) {
-    const exact = isExact ? chains : registerChains(strictProblem(calls, parsed, spans, firstObserver));
+    const exact = isExact ? chains : new RegisterChains(strictProblem(calls, parsed, spans, firstObserver));
     if (!isExact && exact.contradictionBefore(NEVER) !== undefined) return undefined;
     return { linearizable: true, order: () => exact.linearization() };
   }
