@@ -15,8 +15,6 @@ export const ABSENT = 0;
 export const REQUIRED = 1;
 export const OPTIONAL = 2;
 
-export type QueryTable = ReturnType<typeof queryTable>;
-
 /**
  * Compiles the model once for all queries, with each call included twice: as observed and as crashed. This is sound
  * because other calls can only make a call's op distinguish more states. A model that infers a call's meaning from

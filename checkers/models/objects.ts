@@ -8,12 +8,13 @@ import { type Calls, CRASHED, REFUSED, RETURNED } from './calls.ts';
 /** The fate of a call that is omitted, usually because it failed. */
 const NO_CALL = -1;
 
-export type Objects = ReturnType<typeof objectsOf>;
-
 /**
  * The objects of a history, in order of first appearance. An object's calls are built on demand, so memory stays
  * proportional to the number of lines even with millions of objects.
- *
+ */
+export type Objects = ReturnType<typeof objectsOf>;
+
+/**
  * Splits a history by key in linear time. Linearizability is local (Herlihy and Wing 1990, section 3.1), so a history
  * is linearizable if each object's history is. Ops without a key form one object with the key null.
  *
