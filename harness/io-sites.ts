@@ -10,6 +10,8 @@ export interface SiteVisit {
   readonly atNs: number;
   /** The time of the site's previous visit by any node, or -1. */
   readonly previousNs: number;
+  /** Set if one of the program's timers fired instead. */
+  readonly isTimer?: boolean;
 }
 
 export interface IoSite {
@@ -21,6 +23,8 @@ export interface IoSite {
 const nameLengthMax = 60;
 const sitesMax = 100;
 const visitsMax = 6;
+/** A shorter timer only yields to other work. */
+const timerMsMin = 10;
 
 /** Returns the start of a step's text, without parameters and bodies, and with `*` for literals and words with digits. */
 export function siteNameOf({ text }: Pick<ProgramStep, 'text'>): string {
@@ -36,12 +40,17 @@ export function siteNameOf({ text }: Pick<ProgramStep, 'text'>): string {
 export class VisitedSites {
   readonly #visits = new Map<string, SiteVisit[]>();
 
-  add(name: string, { from, to, sentNs }: ProgramStep): void {
+  /** Timers of about the same length count as one site, because retries often add a random delay. */
+  addTimer(delayMs: number, from: string, sentNs: number): void {
+    if (delayMs >= timerMsMin) this.add(`timer 2^${Math.round(Math.log2(delayMs))}`, { from, sentNs }, true);
+  }
+
+  add(name: string, { from, to, sentNs }: Pick<ProgramStep, 'from' | 'to' | 'sentNs'>, isTimer = false): void {
     const visits = this.#visits.get(name) ?? [];
     if (this.#visits.size < sitesMax) this.#visits.set(name, visits);
     const previousNs = visits.at(-1)?.atNs ?? -1;
     // A fault cannot be placed between the steps of one instant.
-    if (visits.length < visitsMax && sentNs > previousNs) visits.push({ from, to, atNs: sentNs, previousNs });
+    if (visits.length < visitsMax && sentNs > previousNs) visits.push({ from, to, atNs: sentNs, previousNs, isTimer });
   }
 
   get sites(): readonly IoSite[] {

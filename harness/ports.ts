@@ -80,6 +80,8 @@ export interface Journal {
   steps?(steps: readonly TimedStep[]): void;
   /** Called at the end of a simulated run of Node.js programs. If absent, no code coverage is collected. */
   covered?(lines: LineCoverage): void;
+  /** The dependencies that the coverage includes. @internal */
+  readonly coveredPackages?: readonly string[] | undefined;
   /**
    * If present, simulated programs report their I/O sites.
    *

@@ -9,11 +9,11 @@ import {
   phases,
   sequence,
   sleep,
-  stagger,
   timeLimit,
   untilOk,
 } from './generators/combinators.ts';
 import type { Generator } from './generators/generator.ts';
+import { staggerWithBursts } from './generators/time.ts';
 import { specOptions } from './options/spec-options.ts';
 import { withRecovery } from './recovery-phases.ts';
 import { addedOps } from './schedule/op-syntax.ts';
@@ -39,7 +39,8 @@ export function wholeRun(
 }
 
 function loadOf(spec: TestSpec, { generator }: WorkloadParts): Generator {
-  const atRate = spec.rate === 0 ? sleep(spec.timeLimitMs) : stagger(1000 / spec.rate, generator);
+  const { burstAt = [] } = specOptions(spec);
+  const atRate = spec.rate === 0 ? sleep(spec.timeLimitMs) : staggerWithBursts(1000 / spec.rate, burstAt, generator);
   const generated = hasTurns(spec) ? inTurn(generator) : atRate;
   const added = addedOps(spec);
   return added === undefined ? generated : anyInOrder(added, generated);

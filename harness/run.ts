@@ -84,6 +84,7 @@ export async function runTest(
     trace: journal.trace,
     programSteps: journal.programSteps,
     visited: journal.visited,
+    coveredPackages: journal.coveredPackages,
     ...(journal.steps === undefined ? {} : { steps: (steps) => journal.steps?.(steps) }),
     ...(journal.covered === undefined ? {} : { covered: (lines) => journal.covered?.(lines) }),
   };

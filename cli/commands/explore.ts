@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os';
-import { relative } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import { explore } from '../../engine/explore/explore.ts';
 import type { ExploreFinding, ExploreResults } from '../../engine/explore/explore-results.ts';
 import { describeFinding } from '../../engine/explore/finding-text.ts';
@@ -62,6 +62,7 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
     transcript.write(describeInconclusiveRuns(results));
     if (unreached.length > 0) transcript.write(describeCoveragePoints(unreached, coveragePoints));
     transcript.write(describeCodeCoverage(results.unreachedCode));
+    transcript.write(describeUnusedPackages(results, options.cover));
     transcript.write(describeSites(results));
   }
   transcript.write(describeNearMisses(results));
@@ -127,13 +128,22 @@ function describeCodeCoverage(files: ExploreResults['unreachedCode']): string {
   ].join('\n');
 }
 
+function describeUnusedPackages({ unreachedCode = [] }: ExploreResults, packages: readonly string[] = []): string {
+  const isLoaded = (name: string): boolean =>
+    unreachedCode.some(({ file }) => file.includes(join('node_modules', name, sep)));
+  const unused = packages.filter((name) => !isLoaded(name));
+  return unused
+    .map((name) => `--cover had no effect for ${displayText(name)}, which no simulated program loaded.\n`)
+    .join('');
+}
+
 /** Lists the I/O sites at which no fault was injected. `--json` has all of them. */
 function describeSites({ sites }: ExploreResults): string {
   if (sites === undefined) return '';
   const missed = sites.filter(({ faults }) => faults.length === 0);
   const total = `The runs injected faults at ${sites.length - missed.length} of ${plural(sites.length, 'I/O site')}.`;
   const rows = missed.slice(0, filesListedMax).map(({ site }) => `  ${displayText(site)}\n`);
-  return `${total}${missed.length === 0 ? '' : ' The others include:'}\n${rows.join('')}`;
+  return `${total}${missed.length === 0 ? '' : ' Sites without a fault include:'}\n${rows.join('')}`;
 }
 
 /** One example of each kind of inconclusive run. An error or a failed recovery is preferred, because it may hide lost data. */

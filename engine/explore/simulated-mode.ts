@@ -12,7 +12,7 @@ const graceMsMax = 10_000;
 
 export async function simulatedMode(prepared: PreparedTest<'explore'>, session: Session): Promise<SearchMode> {
   const { spec, registry, isLocal, options, test } = prepared;
-  const space = await simulatedSpaceOf(prepared);
+  const space = { ...(await simulatedSpaceOf(prepared)), coveredPackages: options.cover };
   const workers = startWorkers(options.workers ?? availableParallelism(), isLocal ? registry : undefined);
   // A run of Node.js programs costs far more than one of state machines.
   const simulatesPrograms = spec.simulator !== undefined;

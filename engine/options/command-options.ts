@@ -123,6 +123,13 @@ export const commandOptions = {
     help: 'the time limit for shrinking each finding (default: 30, 120 for Node.js programs, or no limit with --rounds; 300 in real time)',
     commands: ['explore'],
   },
+  cover: {
+    flags: '--cover <packages>',
+    type: types.names,
+    group: 'Search',
+    help: 'include these npm packages in the code coverage of simulated Node.js programs',
+    commands: ['explore'],
+  },
   shard: {
     flags: '--shard <part>',
     type: types.shard,

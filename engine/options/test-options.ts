@@ -359,6 +359,13 @@ const rows = {
     },
     isExplored: true,
   },
+  burstAt: {
+    flags: '--burst-at <times>',
+    group: 'Clients',
+    help: 'at each of these times, such as 5,12.5, let free clients start an op every millisecond for 20 ms',
+    commands: ['test', 'explore'],
+    misuse: ({ isScenario }) => isScenario && 'does not apply to a scenario, which makes its own load',
+  },
   balance: {
     flags: '--balance <policy>',
     group: 'Clients',

@@ -108,7 +108,7 @@ function lastReplyOf({ worker, progress }: Simulator, { test, journal, signal }:
     post({
       spec: test.spec,
       messagesFromMs: journal.messagesFromMs,
-      covers: journal.covered !== undefined,
+      covers: journal.covered && (journal.coveredPackages ?? []),
       explains: journal.programSteps !== undefined,
       recordsSites: journal.visited !== undefined,
     });

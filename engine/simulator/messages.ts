@@ -9,7 +9,8 @@ export type Request =
   | {
       readonly spec: TestSpec;
       readonly messagesFromMs: number | undefined;
-      readonly covers: boolean;
+      /** The dependencies to measure with the program's own code. Undefined if no coverage is wanted. */
+      readonly covers: readonly string[] | undefined;
       readonly explains: boolean;
       readonly recordsSites: boolean;
     }

@@ -67,8 +67,8 @@ port.on('message', async (request: Request) => {
   interruption = new AbortController();
   try {
     if (request.covers) coverage ??= new CodeCoverage();
-    send({ execution: await execute(request), covered: coverage?.take() });
+    send({ execution: await execute(request), covered: coverage?.take(request.covers) });
   } catch (error) {
-    send({ error: packError(error), covered: coverage?.take() });
+    send({ error: packError(error), covered: coverage?.take(request.covers) });
   }
 });

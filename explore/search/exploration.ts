@@ -142,9 +142,12 @@ export class Exploration {
   plan(): readonly Job[] {
     if ('test' in this.#space) return this.#realJobs(this.#space);
     const space = { ...this.#space, isStalled: this.#isStalled && !this.#simulatesPrograms };
+    const { coveredPackages } = space;
     const random = this.#random;
     return Array.from({ length: this.#breadth * longRunsPerRound }).flatMap(() => [
-      this.#simulatesPrograms ? this.#programJob(space) : this.#job(() => chooseLongRun(random, space), false),
+      this.#simulatesPrograms
+        ? { ...this.#programJob(space), ...(coveredPackages && { coveredPackages }) }
+        : this.#job(() => chooseLongRun(random, space), false),
       ...Array.from({ length: space.hasShortRuns ? shortJobsPerLongRun : 0 }, () =>
         this.#job(() => chooseShortRun(random, space), true),
       ),

@@ -31,6 +31,8 @@ export interface Job {
   readonly wanted?: Violation;
   /** Whether the report lists the I/O sites that the run visited. */
   readonly recordsSites?: boolean;
+  /** The dependencies that the code coverage includes. */
+  readonly coveredPackages?: readonly string[];
   /** Set if the search has lowered the op timeout. A failure that depends on speed must recur with this one. */
   readonly unscaledOpTimeoutMs?: number;
 }
@@ -106,7 +108,7 @@ const extensionsMax = 3;
  * quick runs.
  */
 export async function runJob(job: Job, perform: Perform, registry: Registry): Promise<JobReport> {
-  const { spec, runs, before, wanted } = job;
+  const { spec, runs, before, wanted, coveredPackages } = job;
   const tally = new Tally();
   const isShort = spec.nemesis.includes('any-order') && wanted === undefined;
   const quickRuns = isShort ? new QuickRuns(spec, registry) : undefined;
@@ -117,8 +119,9 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
   const visited = (all: readonly IoSite[]): void => {
     sites = all;
   };
+  const covered = (lines: LineCoverage): void => tally.lines.add(lines);
   const withCoverage: Perform = (each, journal) =>
-    perform(each, { ...journal, covered: (lines) => tally.lines.add(lines), ...(job.recordsSites && { visited }) });
+    perform(each, { ...journal, covered, coveredPackages, ...(job.recordsSites && { visited }) });
   let done = 0;
   let extensions = 0;
   for (let isOver = false; done < runs && !isOver && !(isShort && tally.isMostlyUnknown(done)); done++) {

@@ -53,6 +53,8 @@ export interface SearchSpace {
   readonly triggers: readonly string[];
   /** The names of the target's coverage points. */
   readonly coveragePoints: readonly string[];
+  /** The dependencies that the code coverage includes. */
+  readonly coveredPackages?: readonly string[] | undefined;
 }
 
 /** Returns the search space: every workload and fault that the target tolerates and the simulator supports. */

@@ -25,7 +25,7 @@ test('each site under load gets each tolerated fault once, the likeliest first',
     ['at 0.95 s pause n1 on io:SELECT *', 'at 9 s resume n1'],
     ['at 1.95 s kill n1 on io:write /log', 'at 2.3 s start n1 wait 0 ms'],
   ]);
-  expect(new Set(schedules.map(String)).size).toBe(7);
+  expect(new Set(schedules.map(String)).size).toBe(6);
   expect(String(schedules)).not.toMatch(/late|response|reset|unfsynced/);
 });
 
@@ -47,4 +47,24 @@ test('a site counts as covered only if its fault was injected, and a site of the
     'at 2.3 s kill n1 on io:truncate /log',
     'at 2.61 s start n1 wait 0 ms',
   ]);
+});
+
+test('a request is held back for a tenth of the run', () => {
+  const faults = new SiteFaults({ base, fixed: new Set(), nemeses: ['packet'] });
+  faults.record(base, { sites, faults: {} });
+  expect(pendingRuns(faults).map(({ schedule }) => schedule.faults)).toEqual([
+    [expect.stringMatching(/^at 0.95 s delay n1>n2 by 1000 ms.* on io:SELECT \*$/), 'at 1.02 s restore-packets'],
+  ]);
+});
+
+test('a timer gets one burst and no fault, unless the rate is fixed', () => {
+  const timer = { name: 'timer', visits: [{ from: 'n1', atNs: 3e9, previousNs: -1, isTimer: true }] };
+  const runsWith = (...fixed) => {
+    const faults = new SiteFaults({ base, fixed: new Set(fixed), nemeses: ['kill'] });
+    for (const _ of [1, 2]) faults.record(base, { sites: [timer], faults: {} });
+    expect(faults.coverage).toEqual([]);
+    return pendingRuns(faults);
+  };
+  expect(runsWith()).toEqual([{ ...base, options: { 'burst-at': '2.99' } }]);
+  expect(runsWith('rate')).toEqual([]);
 });

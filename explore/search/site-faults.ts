@@ -2,11 +2,12 @@
  * Aims faults at the I/O sites of simulated programs, as Filibuster (Meiklejohn et al., SoCC 2021) and CrashMonkey (Mohan
  * et al., OSDI 2018) do. A run without faults reveals the sites. Each later run repeats one that visited a site, with one
  * more fault at that visit. Those runs reveal the sites of error handling and recovery in turn. Faults are combined at
- * random only after every site has had each kind of fault.
+ * random only after every site has had each kind of fault. The program's timers are treated alike, but get a burst of ops.
  */
 import type { Fault } from '../../harness/fault.ts';
+import { burstMs } from '../../harness/generators/time.ts';
 import type { IoSite, SiteVisit } from '../../harness/io-sites.ts';
-import type { OptionField } from '../../harness/options/spec-options.ts';
+import { type OptionField, specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import type { Random } from '../../harness/random.ts';
 import { readTimedFault, type TimedFault, writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
@@ -29,7 +30,7 @@ interface Aim {
   /** Lower ranks are tried first. */
   readonly rank: Readonly<Record<'read' | 'change', number>>;
   /** Returns the fault and its inverse, or undefined if it does not apply to the visit. */
-  faultsAt(visit: SiteVisit): readonly [Fault, Fault] | undefined;
+  faultsAt(visit: SiteVisit, spec: TestSpec): readonly [Fault, Fault] | undefined;
   /** Absent if the fault lasts for most of the run, so that leases and timeouts expire. */
   readonly lastsMs?: number;
 }
@@ -41,9 +42,9 @@ const crash = (f: 'kill' | 'lose-unfsynced', node: string): readonly [Fault, Fau
 ];
 
 const onLink =
-  (fault: (links: { from: string; to: string }[]) => Fault): Aim['faultsAt'] =>
-  ({ from, to }) =>
-    to === undefined ? undefined : [fault([{ from, to }]), { f: 'restore-packets' }];
+  (fault: (links: { from: string; to: string }[], spec: TestSpec) => Fault): Aim['faultsAt'] =>
+  ({ from, to }, spec) =>
+    to === undefined ? undefined : [fault([{ from, to }], spec), { f: 'restore-packets' }];
 
 const pause: Aim['faultsAt'] = ({ from }) => [
   { f: 'pause', nodes: [from] },
@@ -80,8 +81,28 @@ const aims: readonly Aim[] = [
     faultsAt: onLink((links) => ({ f: 'reset-connection', links, percent: 100 })),
     lastsMs: 50,
   },
-  // A short pause holds one node's request back while others overtake it.
-  { nemesis: 'pause', option: 'pause', rank: { read: 2, change: 3 }, faultsAt: pause, lastsMs: 100 },
+  // Several ops overtake the held request, as after a change of priority in PCT (Burckhardt et al., ASPLOS 2010). In a long
+  // run, the request also outlasts its caller's timeout.
+  {
+    nemesis: 'packet',
+    option: 'between',
+    rank: { change: 1, read: 2 },
+    faultsAt: onLink((links, { timeLimitMs }) => ({
+      f: 'delay',
+      links,
+      timeMs: Math.ceil(timeLimitMs / 10),
+      jitterMs: 0,
+    })),
+    lastsMs: 20,
+  },
+  // A file operation has no link, so a short pause lets the other nodes overtake it.
+  {
+    nemesis: 'pause',
+    option: 'pause',
+    rank: { read: 2, change: 3 },
+    faultsAt: (visit, spec) => (visit.to === undefined ? pause(visit, spec) : undefined),
+    lastsMs: 100,
+  },
   {
     nemesis: 'kill',
     option: 'kill',
@@ -106,7 +127,8 @@ interface Recorded {
 }
 
 interface Attempt extends Recorded {
-  readonly aim: Aim;
+  /** Absent for a burst of ops at a timer. */
+  readonly aim?: Aim;
 }
 
 interface PlannedFault {
@@ -115,10 +137,16 @@ interface PlannedFault {
   readonly visitsNs: readonly number[];
 }
 
-const rankOf = ({ site, aim }: Attempt): number => aim.rank[changesNothing.test(site.name) ? 'read' : 'change'];
+const burstRank = 2;
+
+const rankOf = ({ site, aim }: Attempt): number =>
+  aim?.rank[changesNothing.test(site.name) ? 'read' : 'change'] ?? burstRank;
+
+const isTimer = ({ visits }: IoSite): boolean => visits[0]?.isTimer === true;
 
 export class SiteFaults {
   readonly #aims: readonly Aim[];
+  readonly #mayBurst: boolean;
   /** The kinds of fault that have been injected at each site. */
   readonly #injected = new Map<string, Set<string>>();
   readonly #pending: Attempt[] = [];
@@ -134,6 +162,7 @@ export class SiteFaults {
     const isUsable = ({ nemesis, option }: Aim): boolean =>
       allowed.includes(nemesis) && !fixed.has(option ?? '') && !(nemesis === 'kill' && fixed.has('restart'));
     this.#aims = base.simulator === undefined || base.program !== undefined ? [] : aims.filter(isUsable);
+    this.#mayBurst = !fixed.has('rate') && !fixed.has('burstAt');
   }
 
   /** Whether the search may inject any of these faults. */
@@ -156,7 +185,8 @@ export class SiteFaults {
     if (attempt === undefined) return undefined;
     const { spec, site, aim } = attempt;
     const visit = random.pick(site.visits);
-    const faults = aim.faultsAt(visit);
+    if (aim === undefined) return withBurst(spec, visit);
+    const faults = aim.faultsAt(visit, spec);
     if (faults === undefined) return undefined;
     // An entry that became due before an earlier fault has fired would cancel that fault.
     const { visitsNs = [] } = this.#planned.get(spec) ?? {};
@@ -173,8 +203,9 @@ export class SiteFaults {
     const entries = entriesOf(spec);
     if (f !== undefined && faults[f] === entries.filter(({ fault }) => fault.f === f).length)
       this.#injected.get(site as string)?.add(f);
-    if (entries.length >= entriesMax) return;
-    const underLoad = sites.flatMap(({ name, visits }) => {
+    if (entries.length + (specOptions(spec).burstAt?.length ?? 0) >= entriesMax) return;
+    const usable = this.#mayBurst ? sites : sites.filter((each) => !isTimer(each));
+    const underLoad = usable.flatMap(({ name, visits }) => {
       const early = visits.filter(({ atNs }) => atNs < lastFaultNs(spec));
       return early.length === 0 ? [] : [{ spec, site: { name, visits: early } }];
     });
@@ -185,20 +216,36 @@ export class SiteFaults {
   }
 
   #queue({ spec, site }: Recorded): void {
+    if (isTimer(site)) {
+      this.#queueOnce(site.name, { spec, site });
+      return;
+    }
     if (!this.#injected.has(site.name)) this.#injected.set(site.name, new Set());
     for (const [i, aim] of this.#aims.entries()) {
-      // A fault that lasts for most of the run is another fault in a run of another length.
-      const key = `${i} ${aim.lastsMs ?? spec.timeLimitMs} ${site.name}`;
-      if (this.#queued.has(key) || aim.faultsAt(site.visits[0] as SiteVisit) === undefined) continue;
-      this.#queued.add(key);
-      this.#pending.push({ spec, site, aim });
+      const [fault] = aim.faultsAt(site.visits[0] as SiteVisit, spec) ?? [];
+      // A fault whose length depends on the run is another fault in a run of another length.
+      const lengthMs = fault?.f === 'delay' ? fault.timeMs : (aim.lastsMs ?? spec.timeLimitMs);
+      if (fault !== undefined) this.#queueOnce(`${i} ${lengthMs} ${site.name}`, { spec, site, aim });
     }
+  }
+
+  #queueOnce(key: string, attempt: Attempt): void {
+    if (!this.#queued.has(key)) this.#pending.push(attempt);
+    this.#queued.add(key);
   }
 
   #chooseAttempt(random: Random): Attempt | undefined {
     if (this.#recordings.length === 0 || random.chance(1, 4)) return undefined;
-    return { ...random.pick(random.pick(this.#recordings)), aim: random.pick(this.#aims) };
+    const recorded = random.pick(random.pick(this.#recordings));
+    return isTimer(recorded.site) ? recorded : { ...recorded, aim: random.pick(this.#aims) };
   }
+}
+
+/** The timer fires in the middle of the burst. */
+function withBurst(spec: TestSpec, { atNs }: SiteVisit): TestSpec {
+  const { burstAt = [] } = specOptions(spec);
+  const timesMs = [...burstAt, Math.max(1, Math.floor(atNs / nsPerMs) - burstMs / 2)];
+  return withOptions(spec, { burstAt: timesMs.map((ms) => ms / 1000).join(',') });
 }
 
 /** The last tenth of the load has no faults, so that ops can observe their effects. */

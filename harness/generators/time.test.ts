@@ -16,6 +16,7 @@ import {
   stagger,
   timeLimit,
 } from './combinators.ts';
+import { staggerWithBursts } from './time.ts';
 
 const write = { f: 'write', value: 1 };
 const alone = { concurrency: 1 };
@@ -77,6 +78,14 @@ test('stagger has the requested mean, with intervals from 0 to twice that', () =
   expect(Math.max(...intervals)).toBeLessThanOrEqual(20e6 + 10);
   expect(Math.max(...intervals)).toBeGreaterThan(19e6);
   expect(Math.min(...intervals)).toBeLessThan(1e6);
+});
+
+test('a burst starts an op every millisecond, and leaves the earlier ops as they were', () => {
+  const timesOf = (load) => times(clients(timeLimit(3000, load)), { concurrency: 5, latencyMs: 1 });
+  const [usual, bursty] = [stagger(200, repeat(write)), staggerWithBursts(200, [2000], repeat(write))].map(timesOf);
+  expect(bursty.filter((ms) => ms < 2000)).toEqual(usual.filter((ms) => ms < 2000));
+  expect(bursty.filter((ms) => ms >= 2000 && ms < 2020)).toHaveLength(20);
+  expect(bursty.filter((ms) => ms > 2021).length).toBeLessThan(15);
 });
 
 test('stagger rejects intervals out of range', () => {

@@ -72,10 +72,30 @@ function truncateSleep(op: OpDraft, limit: number): OpDraft {
  * @param stream the random stream for the intervals
  */
 export function stagger(ms: number, generator: Generator, stream = 'generator'): Generator {
+  return new Spaced(randomIntervals(ms, stream), 0, generator);
+}
+
+export const burstMs = 20;
+
+/** Like `stagger`, but for `burstMs` from each of the given times, ops are at most a millisecond apart. */
+export function staggerWithBursts(ms: number, burstsMs: readonly number[], generator: Generator): Generator {
+  const usual = randomIntervals(ms, 'generator');
+  const bursts = burstsMs.map((each) => each * nsPerMs).sort((a, b) => a - b);
+  const interval: Interval = (context, previous) => {
+    const burst = bursts.find((each) => each + burstMs * nsPerMs > previous) ?? Number.POSITIVE_INFINITY;
+    return Math.min(usual(context, previous), burst > previous ? burst - previous : nsPerMs);
+  };
+  return new Spaced(interval, 0, generator);
+}
+
+/** Returns the nanoseconds from the op at the time `previous` to the next. */
+type Interval = (context: Context, previous: number) => number;
+
+function randomIntervals(ms: number, stream: string): Interval {
   const bound = Math.round(ms * 2000) + 1;
   if (!(bound >= 1 && bound <= 2 ** 32))
     throw new RangeError(`stagger needs an interval from 0 to 2,000,000 ms, got ${ms}`);
-  return new Spaced((context) => context.stream(stream).below(bound) * 1000, 0, generator);
+  return (context) => context.stream(stream).below(bound) * 1000;
 }
 
 /** Spaces the ops of all threads `ms` apart. The generator ends one interval after its last op. */
@@ -84,11 +104,11 @@ export function delay(ms: number, generator: Generator): Generator {
 }
 
 class Spaced implements Generator {
-  readonly #interval: (context: Context) => number;
+  readonly #interval: Interval;
   readonly #generator: Generator;
   readonly quietUntil: number;
 
-  constructor(interval: (context: Context) => number, nextTime: number, generator: Generator) {
+  constructor(interval: Interval, nextTime: number, generator: Generator) {
     this.#interval = interval;
     this.quietUntil = nextTime;
     this.#generator = generator;
@@ -103,7 +123,7 @@ class Spaced implements Generator {
     if (op === 'pending') return [op, this.#with(rest)];
     if (timeOf(op, context) > context.time) return [op, this];
     const begin = op.time ?? Math.max(this.quietUntil, context.dueTime);
-    return [op, new Spaced(this.#interval, begin + this.#interval(context), rest)];
+    return [op, new Spaced(this.#interval, begin + this.#interval(context, begin), rest)];
   }
 
   update(context: Context, event: Op): Generator {

@@ -47,6 +47,7 @@ export const specOptionTypes = {
   tls: types.flag,
   paranoid: types.flag,
   client: types.text,
+  burstAt: types.times,
   balance: types.oneOf(balancePolicies),
   latencyMs: { ...types.numberBetween('milliseconds', 0, 60_000), name: 'milliseconds' },
   latencyDist: types.oneOf(['constant', 'uniform', 'exponential']),

@@ -106,6 +106,16 @@ export const duration = (secondsMax: number): ValueType<number> => ({
   format: (value) => (typeof value === 'number' ? String(value / 1000) : undefined),
 });
 
+/** Times separated by commas, each written like a `duration`. */
+export const times: StructuredType<readonly number[]> = {
+  ...text,
+  parse(input, label, previous) {
+    const seconds = input.split(',').map((each) => duration(86_400).parse(each.trim(), label) / 1000);
+    return joined.parse(seconds.join(','), label, previous);
+  },
+  structureOf: (value) => value.split(',').map((each) => Math.round(1000 * Number(each))),
+};
+
 export const percent: ValueType<number> = {
   name: 'number',
   parse(input, label) {

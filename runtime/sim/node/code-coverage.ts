@@ -3,6 +3,7 @@ import { type Profiler, Session } from 'node:inspector';
 import { fileURLToPath } from 'node:url';
 import type { LineCoverage } from '../../../harness/ports.ts';
 import { userFiles } from './programs/modules.ts';
+import { isInPackage } from './programs/packages.ts';
 import { compiledTexts } from './programs/sources.ts';
 
 /** A line of code, and the offset of its first character. */
@@ -39,8 +40,8 @@ export class CodeCoverage {
     this.#session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
   }
 
-  /** Returns the coverage since the last call. */
-  take(): LineCoverage {
+  /** Returns the coverage since the last call, of the user's files and those of the given packages. */
+  take(packages: readonly string[] = []): LineCoverage {
     let scripts: readonly Profiler.ScriptCoverage[] = [];
     // A session answers synchronously on its own thread.
     this.#session.post('Profiler.takePreciseCoverage', (_, answer) => {
@@ -49,7 +50,8 @@ export class CodeCoverage {
     const files: Record<string, LineCoverage[string]> = {};
     for (const { url, functions } of scripts) {
       const file = url.startsWith('file:') ? fileURLToPath(url) : url;
-      const text = userFiles.has(file) ? compiledTexts.get(file) : undefined;
+      const isWanted = userFiles.has(file) || packages.some((name) => isInPackage(file, name));
+      const text = isWanted ? compiledTexts.get(file) : undefined;
       if (text === undefined) continue;
       if (!this.#lines.has(text)) this.#lines.set(text, linesOf(text));
       const isReached = new Uint8Array(text.length);

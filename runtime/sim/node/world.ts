@@ -37,6 +37,8 @@ export class World {
   /** Runs ftest's own clients, nemeses, and interpreter. */
   readonly harness: Incarnation;
   readonly observer: WorldObserver;
+  /** Called just before a timer of some JavaScript code fires. */
+  onTimer: ((owner: Incarnation, delayMs: number) => void) | undefined;
   readonly #state = new Map<unknown, unknown>();
   #queue = new EventQueue<Event>();
   #outcome: { readonly value: unknown } | { readonly error: unknown } | undefined;

@@ -249,7 +249,10 @@ export class ConnectionEnd {
   #send(content: Segment['content'], sizeBytes = 0, logRow = -1): void {
     const arrivesAt = this.#outbound.arrivalOf(this.owner.now);
     this.#unreadBytes += sizeBytes;
-    if (!this.#isSilent) this.#outbox.add({ content, sizeBytes, logRow, arrivesAt });
+    if (this.#isSilent) return;
+    const segment = { content, sizeBytes, logRow, arrivesAt };
+    this.#outbound.departs(segment, this.owner.now);
+    this.#outbox.add(segment);
   }
 
   #arrive(segment: Segment): void {

@@ -15,6 +15,7 @@ import { clientLatency, networkLatency } from '../../timed/latency.ts';
 import { refuseHost } from '../escapes.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import type { World } from '../world.ts';
+import type { Segment } from './outbox.ts';
 
 const loopbackNs = 20_000;
 
@@ -35,6 +36,8 @@ export class OneWayLink {
   readonly resets = new Set<() => void>();
   readonly #from: Machine;
   readonly #to: Machine;
+  /** The segments that were sent in the present instant, or that a busy program will send after it. */
+  readonly #departing: { readonly segment: Segment; readonly atNs: number }[] = [];
 
   constructor(from: Machine, to: Machine) {
     this.#from = from;
@@ -53,6 +56,20 @@ export class OneWayLink {
       ? Math.round(delay.timeMs * nsPerMs) + 1000 * (random.between(0, 2 * jitterUs) - jitterUs)
       : 0;
     return now + Math.max(0, delayNs) + networkLatency.sample(random);
+  }
+
+  departs(segment: Segment, atNs: number): void {
+    const departing = this.#departing;
+    while (departing.length > 0 && departing[0]!.atNs < this.#from.world.now) departing.shift();
+    departing.push({ segment, atNs });
+  }
+
+  /** A delay also applies to what was sent in the instant in which it begins, so that a trigger can hold a request back. */
+  beginDelay(delay: Delay): void {
+    for (const { segment, atNs } of this.delay === undefined ? this.#departing : []) {
+      if (atNs >= this.#from.world.now) segment.arrivesAt += Math.round(delay.timeMs * nsPerMs);
+    }
+    this.delay = delay;
   }
 
   /** Queues bytes at the rate limit, and returns the time at which they have passed it. */
@@ -137,7 +154,7 @@ export class Links implements PodNetwork, Proxies {
   }
 
   async delay(links: readonly Link[], delay: Delay): Promise<void> {
-    for (const link of this.#lookUp(links)) link.delay = delay;
+    for (const link of this.#lookUp(links)) link.beginDelay(delay);
   }
 
   async disrupt(fault: ConnectionFault): Promise<void> {

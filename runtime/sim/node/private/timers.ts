@@ -91,6 +91,7 @@ class Timer {
 
   #fire(): void {
     const timeout = this.#timeout;
+    this.#owner.world.onTimer?.(this.#owner, timeout._idleTimeout);
     this.#dequeue();
     if (timeout._repeat) {
       timeout._idleTimeout = timeout._repeat;

@@ -14,6 +14,9 @@ export function nearest(name: string, folder: string): string | undefined {
 export const packageOf = (file: string): string | undefined =>
   /.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/.exec(file)?.[0];
 
+export const isInPackage = (file: string, name: string): boolean =>
+  packageOf(file)?.replaceAll('\\', '/').endsWith(`/node_modules/${name}`) === true;
+
 /** Whether the package of `file` belongs to the optional dependencies of the package of `requirer`. */
 export function isOptional(file: string, requirer: string): boolean {
   const [config, requirers] = [file, requirer].map((each) => {

@@ -45,6 +45,11 @@ export async function runServers(session: Session, system: ContainerSystem, worl
   const isTraced = journal.programSteps !== undefined;
   if (isTraced || journal.visited !== undefined || cluster.triggers.watchesSites)
     traffic.recorder = new StepRecorder(world, { isTraced, isScenario: test.scenario !== undefined, onStep });
+  world.onTimer = (program, delayMs) => {
+    const { recorder } = traffic;
+    if (journal.visited && recorder?.hasBegun && program !== world.harness)
+      visited.addTimer(delayMs, program.machine.id, recorder.timeOf(program));
+  };
   try {
     await cluster.start().catch((error: Error) => {
       if (!(error instanceof RuntimeFailed)) throw error;
