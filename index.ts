@@ -41,8 +41,6 @@ export {
   type StateMachineDefinition,
 } from './engine/config/define-target.ts';
 export type { NodeSystem } from './engine/config/exported-targets.ts';
-export type { ContainerSystem } from './harness/systems/container-system.ts';
-export type { ExternalCluster } from './harness/systems/external-cluster.ts';
 export { extendTarget, type TargetExtension } from './engine/config/extend-target.ts';
 export {
   type ExploreOptions,
@@ -60,7 +58,6 @@ export type { TestedRun } from './engine/runs/perform.ts';
 export { type ReportOptions, type ReportResults, report } from './engine/runs/report.ts';
 export { type ProgramRunSpec, type RunOptions, type RunSpec, run } from './engine/runs/run.ts';
 export { type RunManyOptions, runMany } from './engine/runs/run-many.ts';
-export type { RunsResults } from './harness/results.ts';
 export { type ScorecardOptions, scorecard } from './engine/runs/scorecard.ts';
 export type { ShardResults } from './engine/runs/shard.ts';
 export type { NearMiss } from './explore/search/near-misses.ts';
@@ -68,12 +65,13 @@ export type { HitRate } from './explore/shrink/shrink-by-repetition.ts';
 export { BadInput, type BadInputCode } from './harness/diagnostics/bad-input.ts';
 export type { Fault, FaultName } from './harness/fault.ts';
 export type { Load } from './harness/load.ts';
-export type { Results } from './harness/results.ts';
+export type { Results, RunsResults } from './harness/results.ts';
 export type { RunOutcome } from './harness/run.ts';
 export { SpecError, type TestSpec } from './harness/spec.ts';
 export type {
   ClientSetting,
   ContainerPlan,
+  ContainerSystem,
   Endpoint,
   ImageSource,
   MachineProgram,
@@ -87,6 +85,7 @@ export type { Database, PostgresDatabase, RedisDatabase } from './harness/system
 export type {
   ClusterFaults,
   ClusterLink,
+  ExternalCluster,
   FaultControl,
   FaultDefinition,
   FaultDefinitions,

@@ -5,8 +5,8 @@
  */
 import type { Verdict } from '../checkers/checker.ts';
 import { displayTime } from '../history/display.ts';
-import { maskSecrets } from './secrets.ts';
 import { orUndefined } from './or-undefined.ts';
+import { maskSecrets } from './secrets.ts';
 
 /** The process that reported an assertion. */
 export interface Origin {

@@ -10,12 +10,11 @@ import type { History } from '../history/history.ts';
 import { capabilitiesOf } from './capabilities.ts';
 import { specOptions } from './options/spec-options.ts';
 import { recoveryChecker } from './recovery-phases.ts';
-import { countedNodesOf, hasFaults, type TestSpec } from './spec.ts';
+import { countedNodesOf, hasFaults, nodeIdsOf, type RuntimeName, type TestSpec } from './spec.ts';
 import { programRecoveryMs } from './systems/program-system.ts';
 import { peerGroupsOf } from './systems/roles.ts';
 import type { TestedSystem } from './systems/target-kind.ts';
 import type { Nemesis, NemesisParts, Probe } from './test-parts.ts';
-import { nodeIdsOf, type RuntimeName } from './spec.ts';
 
 /**
  * Returns the recovery checker. A Maelstrom program must serve only one client again, and only if there were faults.

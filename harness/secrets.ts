@@ -77,7 +77,8 @@ export function registerSecret(secret: string): void {
 /** Returns the registered values, for another thread to register. */
 export const registeredSecrets = (): readonly string[] => [...values];
 
-const convertOrKeep = (convert: (text: string) => string, text: string): string => orUndefined(() => convert(text)) ?? text;
+const convertOrKeep = (convert: (text: string) => string, text: string): string =>
+  orUndefined(() => convert(text)) ?? text;
 
 /** Returns the passwords of URLs in a command or a connection string, and the values that follow a credential's name. */
 function secretsIn(text: string): readonly string[] {

@@ -72,7 +72,8 @@ function isValidSoFar({ view }: Context, { checkers }: Haste): boolean {
  * replaced.
  */
 export function untilRoundsAgree(reads: Generator, withinMs: number, pauseMs = withinMs / 2, haste?: Haste): Generator {
-  return rounds({ reads,
+  return rounds({
+    reads,
     current: reads,
     withinNs: withinMs * 1e6,
     pauseMs,
@@ -130,8 +131,9 @@ interface State {
 }
 
 const rounds = (state: State): Generator => ({
-op(context) {
-    const { current, reads, withinNs, pauseMs, haste, endNs = context.time + withinNs, events, before } = state; const emission = current.op(context);
+  op(context) {
+    const { current, reads, withinNs, pauseMs, haste, endNs = context.time + withinNs, events, before } = state;
+    const emission = current.op(context);
     if (emission !== null) return rewrap(emission, (rest) => rounds({ ...state, current: rest, endNs }));
     if (context.freeCount < context.threads.length) return ['pending', this];
     const serialized = serializeRound(events);
@@ -143,11 +145,11 @@ op(context) {
     const nextHaste = isShort ? { ...haste, pauseMs: 2 * haste.pauseMs } : undefined;
     const next = sequence(pause, synchronize(reads));
     return rounds({ ...state, current: next, haste: nextHaste, endNs, events: null, before: serialized }).op(context);
-},
-update(context, event) {
-const events = event.process === 'nemesis' ? state.events : { event, earlier: state.events };
-return rounds({ ...state, current: state.current.update(context, event), events });
-},
+  },
+  update(context, event) {
+    const events = event.process === 'nemesis' ? state.events : { event, earlier: state.events };
+    return rounds({ ...state, current: state.current.update(context, event), events });
+  },
 });
 
 /** Serializes a round of final reads. Returns undefined if two identical reads disagree. */

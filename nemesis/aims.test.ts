@@ -2,9 +2,8 @@
 
 import { describe, expect, test } from 'vitest';
 import { errorWith } from '../dev/testing/error-with.ts';
-import { faultObstacles } from '../harness/run-checkers.ts';
 import { limit, nemesis as onNemesis } from '../harness/generators/combinators.ts';
-import { availabilityOf } from '../harness/run-checkers.ts';
+import { availabilityOf, faultObstacles } from '../harness/run-checkers.ts';
 import { resolveSelectors } from '../harness/schedule/fault-selectors.ts';
 import { readTimedFault, writeInjectedFault } from '../harness/schedule/fault-syntax.ts';
 import { defaultSpec } from '../harness/spec.ts';

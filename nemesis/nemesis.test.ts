@@ -5,7 +5,6 @@ import { faultsHappened } from '../checkers/properties/faults.ts';
 import { numRuns as usualRuns } from '../dev/testing/cases.ts';
 import { errorWith } from '../dev/testing/error-with.ts';
 import { type Fault, type FaultName, inverses } from '../harness/fault.ts';
-import { hasNodesFor } from '../harness/run-checkers.ts';
 import {
   any,
   anyInOrder,
@@ -15,6 +14,7 @@ import {
   timeLimit,
 } from '../harness/generators/combinators.ts';
 import type { NodeState } from '../harness/generators/generator.ts';
+import { hasNodesFor } from '../harness/run-checkers.ts';
 import { defaultSpec, SpecError, type TestSpec } from '../harness/spec.ts';
 import type { Setting } from '../harness/test-parts.ts';
 import { simulate } from '../harness/testing/simulate.ts';

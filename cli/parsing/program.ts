@@ -87,7 +87,10 @@ function createCommand(name: CommandName, dispatch: Dispatch): CommandUnknownOpt
   const fields = rows.map((row) => {
     const help = helpOf(row, name);
     const option = new Option(row.flags, help).hideHelp(help === undefined);
-    if (option.required) option.argParser((text, previous) => row.type.parse(refuseOptionAsValue(option, text), `--${row.name}`, previous));
+    if (option.required)
+      option.argParser((text, previous) =>
+        row.type.parse(refuseOptionAsValue(option, text), `--${row.name}`, previous),
+      );
     if (examples !== undefined) option.helpGroup(`${row.group}:`);
     command.addOption(option);
     return [row.field, option.attributeName()] as const;

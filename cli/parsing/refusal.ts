@@ -3,8 +3,7 @@
 import type { CommandUnknownOpts as Command, CommanderError, Option } from '@commander-js/extra-typings';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { nearMatches, orList } from '../../harness/diagnostics/did-you-mean.ts';
-import { synonymsOf } from '../../harness/diagnostics/did-you-mean.ts';
+import { nearMatches, orList, synonymsOf } from '../../harness/diagnostics/did-you-mean.ts';
 import { withArticle } from '../../history/display.ts';
 
 /**
@@ -76,6 +75,6 @@ const missingValue = ({ flags, long }: Option): string =>
 
 /** Prevents an option from consuming the next option as its value, as in `--html --quiet`. */
 export function refuseOptionAsValue(option: Option, text: string): string {
-if (!/^--?[a-z]/i.test(text)) return text;
-throw BadInput.missingValue(`${missingValue(option)}, but is followed by the option ${text}`);
+  if (!/^--?[a-z]/i.test(text)) return text;
+  throw BadInput.missingValue(`${missingValue(option)}, but is followed by the option ${text}`);
 }

@@ -13,8 +13,8 @@ function cpuSecondsBelow(ancestor: number, includesAncestor: boolean): number {
   const pids = (existsSync('/proc/self') ? readdirSync('/proc') : []).map(Number).filter(Number.isInteger);
   const stats = pids.flatMap((pid) => {
     const stat = orUndefined(() => readFileSync(`/proc/${pid}/stat`, 'latin1'));
-const fields = stat?.replace(/.*\) /s, '').split(' ').map(Number);
-return fields ? { pid, parent: fields[1], ticks: fields.slice(11, 15).reduce((sum, ticks) => sum + ticks) } : [];
+    const fields = stat?.replace(/.*\) /s, '').split(' ').map(Number);
+    return fields ? { pid, parent: fields[1], ticks: fields.slice(11, 15).reduce((sum, ticks) => sum + ticks) } : [];
   });
   const tree = stats.filter(({ pid, parent }) => (includesAncestor ? pid : parent) === ancestor);
   for (const { pid } of tree) tree.push(...stats.filter(({ parent }) => parent === pid));

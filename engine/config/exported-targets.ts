@@ -17,4 +17,3 @@ export interface NodeSystem<
   /** @deprecated Use `coveragePoints`. */
   readonly marks: Readonly<Record<string, string>>;
 }
-

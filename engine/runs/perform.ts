@@ -62,7 +62,13 @@ const watchedRuntime = (runtime: Runtime): Runtime => ({
 });
 
 /** Like `perform`, but without the watchdog, for callers that enforce their own time limit. */
-export async function performUnwatched(spec: TestSpec, registry: Registry, journal: Journal, signal?: AbortSignal, wrap = (runtime: Runtime) => runtime): Promise<TestedRun> {
+export async function performUnwatched(
+  spec: TestSpec,
+  registry: Registry,
+  journal: Journal,
+  signal?: AbortSignal,
+  wrap = (runtime: Runtime) => runtime,
+): Promise<TestedRun> {
   const runtime = await registry.runtimes.get(spec.runtime)?.(journal.announce);
   if (runtime === undefined) throw new Error(`the registry has no runtime ${spec.runtime}`);
   const test = resolveTest(spec, registry);

@@ -11,7 +11,8 @@ const tickMs = 10;
 const realTimeShareMin = 1 / 20;
 
 /** Returns the kernel's id of the calling thread, or 0 if there is no /proc. */
-export const currentThreadId = (): number => orUndefined(() => Number(readlinkSync('/proc/thread-self').split('/').at(-1))) ?? 0;
+export const currentThreadId = (): number =>
+  orUndefined(() => Number(readlinkSync('/proc/thread-self').split('/').at(-1))) ?? 0;
 
 /** Returns the CPU time of a thread. Without /proc, it returns that of the whole process, which is an upper bound. */
 export function cpuMsOf(threadId: number): number {

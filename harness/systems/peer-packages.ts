@@ -3,9 +3,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import manifest from '../../package.json' with { type: 'json' };
+import { orUndefined } from '../or-undefined.ts';
 import { SpecError } from '../spec.ts';
 import { isOlder } from './version-numbers.ts';
-import { orUndefined } from '../or-undefined.ts';
 
 type Peer = keyof typeof manifest.peerDependencies;
 
@@ -30,8 +30,8 @@ export function checkPeerVersion(name: Peer, from: string = import.meta.url): vo
 function manifestOf(name: Peer, from: string): string | undefined {
   const { resolve } = createRequire(from);
   // Not every package exports its package.json.
-const candidates = resolve.paths(name)?.map((folder) => join(folder, name, 'package.json'));
-return orUndefined(() => resolve(`${name}/package.json`)) ?? candidates?.find((path) => existsSync(path));
+  const candidates = resolve.paths(name)?.map((folder) => join(folder, name, 'package.json'));
+  return orUndefined(() => resolve(`${name}/package.json`)) ?? candidates?.find((path) => existsSync(path));
 }
 
 /** The simulator replaces `load`, because importing a module is real I/O. */

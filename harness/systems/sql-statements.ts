@@ -1,7 +1,7 @@
 /** Splits a SQL file into statements, by the lexical rules of PostgreSQL and psql. */
 import { readFileSync } from 'node:fs';
-import { SpecError } from '../spec.ts';
 import { orUndefined } from '../or-undefined.ts';
+import { SpecError } from '../spec.ts';
 
 export interface SqlStatement {
   /** The statement, without the comments before it and the final semicolon. */
@@ -18,7 +18,7 @@ export function readSqlFile(path: string): string {
   const bytes = readFileSync(path);
   const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf-8';
   const text = orUndefined(() => new TextDecoder(encoding, { fatal: true }).decode(bytes));
-if (text !== undefined && !text.includes('\0')) return text;
+  if (text !== undefined && !text.includes('\0')) return text;
   throw SpecError.invalidValue(
     `${path} is not plain SQL in UTF-8, or in UTF-16 with a byte order mark: save it as UTF-8`,
   );

@@ -2,15 +2,14 @@
 export class Range {
   readonly fullMs: number;
   /** Change the limits only with `set`, which notifies the listeners. */
-min = 0;
-max: number;
+  min = 0;
+  max: number;
   readonly #listeners: (() => void)[] = [];
 
   constructor(fullMs: number) {
     this.fullMs = fullMs;
     this.max = fullMs;
   }
-
 
   get span(): number {
     return this.max - this.min;

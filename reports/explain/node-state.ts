@@ -1,8 +1,8 @@
 /** A node's description as a flat map from paths to short texts, so that any two states can be compared. */
 import { getOrInsert } from '../../checkers/group-by.ts';
+import { orUndefined } from '../../harness/or-undefined.ts';
 import { truncate } from '../../history/display.ts';
 import type { Description } from '../../node-contract/node.ts';
-import { orUndefined } from '../../harness/or-undefined.ts';
 
 /** Values by path, such as `commitIndex` or `groups[1].role`. */
 export type NodeState = ReadonlyMap<string, string>;
@@ -107,7 +107,7 @@ export class StateReader {
       const fields = object as Record<string, unknown>;
       for (const name of [...Object.keys(object), ...this.#gettersOf(Object.getPrototypeOf(object))]) {
         // A getter may throw in a state in which the invariants never call it.
-yield [name, orUndefined(() => fields[name])];
+        yield [name, orUndefined(() => fields[name])];
       }
       if (typeof fields.appliedState === 'function') yield [appliedName, this.#appliedOf(object as Description)];
     }
@@ -130,7 +130,6 @@ yield [name, orUndefined(() => fields[name])];
     });
   }
 }
-
 
 /** Returns the text of a value, or undefined if its parts should get paths of their own. */
 function summaryOf(value: unknown, isDeepest: boolean): string | undefined {

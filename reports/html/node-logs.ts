@@ -1,11 +1,11 @@
 /** Reads the nodes' logs, merges them by time, and renders the lines nearest to a given time. */
 import { closeSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { orUndefined } from '../../harness/or-undefined.ts';
 import { displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import { markup, type Part } from './markup.ts';
 import { section, table } from './page.ts';
 import { timelineLink } from './timeline-view.ts';
-import { orUndefined } from '../../harness/or-undefined.ts';
 
 export interface LogLine {
   readonly timeNs: number;
@@ -38,7 +38,7 @@ export function readNodeLogs(folder: string): NodeLogs {
     near(atNs, words = '') {
       const searchWords = words.toLowerCase().split(/\s+/).filter(Boolean);
       const names = (orUndefined(() => readdirSync(path)) ?? []).filter((name) => name.endsWith('.log'));
-const found = names.map((name) => excerptOf(join(path, name), atNs, searchWords));
+      const found = names.map((name) => excerptOf(join(path, name), atNs, searchWords));
       return nearest(
         found.flatMap(({ lines }) => lines).sort((a, b) => a.timeNs - b.timeNs),
         atNs,
@@ -55,7 +55,6 @@ export function aroundPeriod(logs: NodeLogs, fromNs: number, toNs: number): LogE
   const lastNs = early.lines.at(-1)?.timeNs ?? 0;
   return { lines: [...early.lines, ...logs.near(toNs).lines.filter(({ timeNs }) => timeNs > lastNs)], isAll: false };
 }
-
 
 function excerptOf(path: string, atNs: number, words: readonly string[]): LogExcerpt {
   const file = openSync(path, 'r');

@@ -77,7 +77,7 @@ class LineFile {
   #pending = '';
   #pendingLines = 0;
   bytes = 0;
-lines = 0;
+  lines = 0;
   #failed = false;
   #sha256: string | undefined;
 
@@ -86,7 +86,6 @@ lines = 0;
     this.#write = write;
     this.#fd = openSync(path, 'wx');
   }
-
 
   /** Buffers `line`, which must end with a newline. A write failure is thrown once, and later lines are discarded. */
   append(line: string): void {

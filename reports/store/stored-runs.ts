@@ -3,12 +3,12 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Validity } from '../../checkers/checker.ts';
+import { orUndefined } from '../../harness/or-undefined.ts';
 import type { Results } from '../../harness/results.ts';
 import { resultsWithBothNames } from '../../harness/results.ts';
 import { describeNemeses } from '../../harness/spec.ts';
 import { describeVerdict } from '../explain/verdict.ts';
 import { findHistory, type RunOrigin } from './recorded-run.ts';
-import { orUndefined } from '../../harness/or-undefined.ts';
 
 /** A run's verdict. Without one, it is `running` while its history is still growing and `ended` afterward. */
 export type RunState = `${Validity}` | 'running' | 'ended';
@@ -75,12 +75,12 @@ export class StoredRuns {
 /** Lists subfolders, excluding symlinks such as `latest`. */
 async function foldersIn(path: string): Promise<string[]> {
   const entries = await readdir(path, { withFileTypes: true }).catch(() => []);
-return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
+  return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
 }
 
 async function readJson<Shape>(path: string): Promise<Shape | undefined> {
   const text = await readFile(path, 'utf8').catch(() => '');
-return orUndefined(() => JSON.parse(text));
+  return orUndefined(() => JSON.parse(text));
 }
 
 async function summaryOf(store: string, name: string): Promise<StoredRunSummary | undefined> {

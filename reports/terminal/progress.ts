@@ -137,7 +137,6 @@ export interface Display<Snapshot = ProgressSnapshot> {
   stop(): void;
 }
 
-
 const firstLineAfterMs = 2000;
 const lineEveryMs = 5000;
 
@@ -180,7 +179,11 @@ export function plainProgress(write: (text: string) => void, spec: TestSpec, now
 }
 
 /** @param interactive Whether to draw a live view with ink. Pass false if the stream is not a terminal or CI is set. */
-export async function startProgress(stream: NodeJS.WriteStream, spec: TestSpec, interactive: boolean): Promise<Display> {
+export async function startProgress(
+  stream: NodeJS.WriteStream,
+  spec: TestSpec,
+  interactive: boolean,
+): Promise<Display> {
   if (!interactive) return plainProgress((text) => stream.write(text), spec);
   const { startLive } = await withoutColor(() => import('./live.tsx'));
   return startLive(stream, spec);

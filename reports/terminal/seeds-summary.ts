@@ -1,8 +1,8 @@
 /** The terminal summary of a multi-seed run. */
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import type { ListedRun, RunsResults } from '../../harness/results.ts';
 import { displayCount, displayList, plural } from '../../history/display.ts';
 import { type Style, SummaryWriter, type Terminal } from './summary-writer.ts';
-import { type ListedRun, type RunsResults } from '../../harness/results.ts';
 
 export interface SeedsSummary extends RunsResults {
   /** The number of runs requested. Absent if there is only a time limit. */
@@ -19,7 +19,7 @@ const shownMax = 10;
 /** Renders the summary, with a trailing newline. */
 export function renderSeeds(summary: SeedsSummary, terminal: Terminal): string {
   const { seeds, runs, failed, unknown, failedRuns, unknownRuns, firstFailure, untested, interrupted } = summary;
-const { requestedRuns = Number.POSITIVE_INFINITY, keepGoing, isStrict, missingShards = [] } = summary;
+  const { requestedRuns = Number.POSITIVE_INFINITY, keepGoing, isStrict, missingShards = [] } = summary;
   const writer = new SummaryWriter(terminal);
   const valid = runs - failed - unknown;
   const words = [`${plural(runs, 'run')}${describeSeeds(seeds)}`, `${valid} valid`, `${failed} invalid`];

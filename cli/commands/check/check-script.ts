@@ -6,15 +6,16 @@
 import { statSync } from 'node:fs';
 import { type Source, sourcesOf } from '../../../engine/check/sources.ts';
 import { withOptimizer } from '../../../harness/optimizer.ts';
+import { orUndefined } from '../../../harness/or-undefined.ts';
 import { checkableWorkloads } from '../../../history-check/workloads.ts';
 import { checkCommand as checkHere } from './check.ts';
-import { orUndefined } from '../../../harness/or-undefined.ts';
 
 export const checkCommand: typeof checkHere = async (files, options) => {
   const { follow, html, config, workload } = options;
   const isCustom = config !== undefined || (workload !== undefined && !checkableWorkloads.has(workload));
   // The command reports an error in the paths, after those in its options.
-const sources = follow || html !== undefined || isCustom ? undefined : (orUndefined(() => files.flatMap(sourcesOf)) ?? []);
+  const sources =
+    follow || html !== undefined || isCustom ? undefined : (orUndefined(() => files.flatMap(sourcesOf)) ?? []);
   if (sources === undefined || sources.some(({ run }) => run !== undefined)) {
     return (await import('./check.ts')).checkCommand(files, options);
   }
@@ -28,4 +29,3 @@ const smallFileBytes = 1 << 18;
 
 const isSmallFile = ({ input }: Source): boolean =>
   typeof input !== 'string' || (statSync(input, { throwIfNoEntry: false })?.size ?? 0) < smallFileBytes;
-

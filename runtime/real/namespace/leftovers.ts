@@ -6,10 +6,10 @@ import { existsSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { orUndefined } from '../../../harness/or-undefined.ts';
 import { withRetries } from '../../interruption.ts';
 import { isOrphan, type Labels } from '../os/labels.ts';
 import { isRoot, runAsRoot, soleUser } from '../os/root.ts';
-import { orUndefined } from '../../../harness/or-undefined.ts';
 
 const folderPrefix = 'ftest-nodes-';
 
@@ -72,5 +72,5 @@ export async function removeOrphans(): Promise<number> {
 
 async function labelsOf(run: string): Promise<Labels> {
   const text = await readFile(join(folderOf(run), ownerFile), 'utf8').catch(() => '');
-return orUndefined(() => JSON.parse(text)) ?? {};
+  return orUndefined(() => JSON.parse(text)) ?? {};
 }

@@ -1,8 +1,8 @@
 /** Measures how busy the machine's cores are, and whether the CPU quota of ftest's container is used up. */
 import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
-import type { Runtime } from '../../../harness/ports.ts';
 import { orUndefined } from '../../../harness/or-undefined.ts';
+import type { Runtime } from '../../../harness/ports.ts';
 
 const sampleEveryMs = 500;
 /** Above this utilization, processes wait for a core most of the time. */
@@ -26,16 +26,16 @@ function readCounters(): Readonly<Record<'idle' | 'total' | 'throttled', number>
     total += times.idle + times.user + times.nice + times.sys + times.irq;
   }
   // The file exists only on Linux with cgroup v2.
-const stat = orUndefined(() => readFileSync('/sys/fs/cgroup/cpu.stat', 'utf8')) ?? '';
-return { idle, total, throttled: Number(/^nr_throttled (\d+)/m.exec(stat)?.[1] ?? 0) };
+  const stat = orUndefined(() => readFileSync('/sys/fs/cgroup/cpu.stat', 'utf8')) ?? '';
+  return { idle, total, throttled: Number(/^nr_throttled (\d+)/m.exec(stat)?.[1] ?? 0) };
 }
-
 
 /** ftest's process is starved if it spends this fraction of a sample waiting for a CPU. */
 const starvedAbove = 0.1;
 
 /** The total time for which the main thread has been ready to run but had no CPU. Undefined except on Linux. */
-const runQueueMs = (): number | undefined => orUndefined(() => Number(readFileSync('/proc/self/schedstat', 'utf8').split(' ')[1]) / 1e6);
+const runQueueMs = (): number | undefined =>
+  orUndefined(() => Number(readFileSync('/proc/self/schedstat', 'utf8').split(' ')[1]) / 1e6);
 
 /** Adds `cpuSaturation` and `cpuStarvation` to the runtime's executions. Start-up does not count, because it is meant to use every core. */
 export const withCpuWatch = (runtime: Runtime): Runtime => ({
