@@ -77,7 +77,7 @@ export function stagger(ms: number, generator: Generator, stream = 'generator'):
 
 export const burstMs = 20;
 
-/** Like `stagger`, but for `burstMs` from each of the given times, ops are at most a millisecond apart. */
+/** Like `stagger`, with a burst at each given time. A burst lasts `burstMs`, and its ops are at most 1 ms apart. */
 export function staggerWithBursts(ms: number, burstsMs: readonly number[], generator: Generator): Generator {
   const usual = randomIntervals(ms, 'generator');
   const bursts = burstsMs.map((each) => each * nsPerMs).sort((a, b) => a - b);
