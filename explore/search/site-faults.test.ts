@@ -21,11 +21,12 @@ function pendingRuns(faults) {
 
 test('each site under load gets each tolerated fault once, the likeliest first', () => {
   const schedules = pendingRuns(afterFirstRun()).map(({ schedule }) => schedule.faults);
-  expect(schedules.slice(0, 2)).toEqual([
+  expect(schedules.slice(0, 3)).toEqual([
     ['at 0.95 s pause n1 on io:SELECT *', 'at 9 s resume n1'],
+    ['at 0.95 s kill n2 on io:SELECT *', 'at 9 s start n2 wait 0 ms'],
     ['at 1.95 s kill n1 on io:write /log', 'at 2.3 s start n1 wait 0 ms'],
   ]);
-  expect(new Set(schedules.map(String)).size).toBe(6);
+  expect(new Set(schedules.map(String)).size).toBe(9);
   expect(String(schedules)).not.toMatch(/late|response|reset|unfsynced/);
 });
 
@@ -38,7 +39,7 @@ test("the user's nemeses and selectors restrict the faults", () => {
 
 test('a site counts as covered only if its fault was injected, and a site of the recovery keeps the earlier faults', () => {
   const faults = afterFirstRun();
-  const [paused, killed] = pendingRuns(faults);
+  const [paused, , killed] = pendingRuns(faults);
   faults.record(paused, { sites: [], faults: {} });
   faults.record(killed, { sites: [siteAt('truncate /log', 2.31)], faults: { kill: 1 } });
   expect(faults.coverage.map((each) => each.faults)).toEqual([[], ['kill'], []]);
@@ -67,4 +68,36 @@ test('a timer gets one burst and no fault, unless the rate is fixed', () => {
   };
   expect(runsWith()).toEqual([{ ...base, options: { 'burst-at': '2.99' } }]);
   expect(runsWith('rate')).toEqual([]);
+});
+
+function runsAfter(spec, visited, nemeses, ...fixed) {
+  const faults = new SiteFaults({ base: spec, fixed: new Set(fixed), nemeses });
+  faults.record(spec, { sites: visited, faults: {} });
+  return pendingRuns(faults);
+}
+
+const isRecurring = ({ options }) => 'burst-at' in options;
+
+test('a kill recurs at its site in 16 bursts, unless the rate is fixed or the run is short', () => {
+  const [{ options, schedule }] = runsAfter(base, [sites[1]], ['kill']).filter(isRecurring);
+  const burstsS = options['burst-at'].split(',').map(Number);
+  const kills = schedule.faults.filter((text) => text.endsWith('kill n1 on io:write /log'));
+  expect(kills).toHaveLength(16);
+  expect(schedule.faults).toHaveLength(32);
+  for (const [i, text] of kills.entries()) expect(Number(text.split(' ')[1]) - 0.005).toBeCloseTo(burstsS[i], 1.9);
+  expect(runsAfter(base, sites, ['kill'], 'rate').filter(isRecurring)).toEqual([]);
+  expect(runsAfter({ ...base, timeLimitMs: 4000 }, sites, ['kill']).filter(isRecurring)).toEqual([]);
+});
+
+test('a receiver gets one long outage and one run of recurring resets, however many sites it has', () => {
+  const runs = runsAfter(base, [siteAt('BEGIN', 1, 'n2'), siteAt('COMMIT', 2, 'n2')], ['kill', 'reset']);
+  const count = (pattern) => runs.filter(({ schedule }) => pattern.test(String(schedule.faults))).length;
+  expect(count(/at 9 s start n2/)).toBe(1);
+  expect(count(/reset-connection n1>n2 30 %/)).toBe(1);
+});
+
+test("a site's first fault hits one of its later visits", () => {
+  const visits = [1, 2].map((seconds) => ({ from: 'n1', atNs: seconds * 1e9, previousNs: -1 }));
+  const runs = runsAfter(base, [{ name: 'write /log', visits }], ['kill', 'pause', 'lose-unfsynced'], 'rate');
+  expect(new Set(runs.map(({ schedule }) => schedule.faults[0].split(' ')[1]))).toEqual(new Set(['1.95']));
 });

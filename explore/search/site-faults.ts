@@ -33,6 +33,10 @@ interface Aim {
   faultsAt(visit: SiteVisit, spec: TestSpec): readonly [Fault, Fault] | undefined;
   /** Absent if the fault lasts for most of the run, so that leases and timeouts expire. */
   readonly lastsMs?: number;
+  /** Whether the fault recurs throughout the run, each time in a burst of ops. */
+  readonly recurs?: boolean;
+  /** Whether the fault concerns a receiver as a whole, so that one of its sites is enough. */
+  readonly isPerReceiver?: boolean;
 }
 
 /** The restart does not wait, so that a further fault can interrupt the recovery. */
@@ -51,14 +55,20 @@ const pause: Aim['faultsAt'] = ({ from }) => [
   { f: 'resume', nodes: [from] },
 ];
 
+const kill = { nemesis: 'kill', option: 'kill', faultsAt: ({ from }: SiteVisit) => crash('kill', from) } as const;
+const killReceiver = {
+  ...kill,
+  faultsAt: ({ to }: SiteVisit) => (to === undefined ? undefined : crash('kill', to)),
+} as const;
+const reset = (percent: number): Omit<Aim, 'rank'> => ({
+  nemesis: 'reset',
+  option: 'between',
+  faultsAt: onLink((links) => ({ f: 'reset-connection', links, percent })),
+  lastsMs: 50,
+});
+
 const aims: readonly Aim[] = [
-  {
-    nemesis: 'kill',
-    option: 'kill',
-    rank: { change: 0, read: 3 },
-    faultsAt: ({ from }) => crash('kill', from),
-    lastsMs: 300,
-  },
+  { ...kill, rank: { change: 0, read: 3 }, lastsMs: 300 },
   { nemesis: 'pause', option: 'pause', rank: { read: 0, change: 2 }, faultsAt: pause },
   {
     nemesis: 'lost-response',
@@ -74,13 +84,7 @@ const aims: readonly Aim[] = [
     faultsAt: ({ from, to }) => (to === undefined ? crash('lose-unfsynced', from) : undefined),
     lastsMs: 300,
   },
-  {
-    nemesis: 'reset',
-    option: 'between',
-    rank: { change: 2, read: 3 },
-    faultsAt: onLink((links) => ({ f: 'reset-connection', links, percent: 100 })),
-    lastsMs: 50,
-  },
+  { ...reset(100), rank: { change: 2, read: 3 } },
   // Several ops overtake the held request, as after a change of priority in PCT (Burckhardt et al., ASPLOS 2010). In a long
   // run, the request also outlasts its caller's timeout.
   {
@@ -103,14 +107,18 @@ const aims: readonly Aim[] = [
     faultsAt: (visit, spec) => (visit.to === undefined ? pause(visit, spec) : undefined),
     lastsMs: 100,
   },
-  {
-    nemesis: 'kill',
-    option: 'kill',
-    rank: { change: 3, read: 4 },
-    faultsAt: ({ to }) => (to === undefined ? undefined : crash('kill', to)),
-    lastsMs: 300,
-  },
+  { ...killReceiver, rank: { change: 3, read: 4 }, lastsMs: 300 },
+  // A long outage makes clients give up, or back off for good.
+  { ...killReceiver, rank: { change: 0, read: 0 }, isPerReceiver: true },
+  // A leak in an error path shows only when a pool is empty. Some requests pass, so that later ones can fail too.
+  { ...reset(30), rank: { change: 0, read: 0 }, recurs: true, isPerReceiver: true },
+  // A crash during a race needs several tries.
+  { ...kill, rank: { change: 2, read: 4 }, lastsMs: 300, recurs: true },
 ];
+
+/** Pools of ten connections are common. */
+const recurrences = 16;
+const recurrenceMsMin = 500;
 
 /** Only the order of the runs depends on this guess. */
 const changesNothing = /^(?:select|show|begin|start|[hm]?get|exists|info|ping|read|l?stat|f?access|open)/i;
@@ -161,8 +169,9 @@ export class SiteFaults {
     const allowed = fixed.has('nemesis') ? base.nemesis : nemeses;
     const isUsable = ({ nemesis, option }: Aim): boolean =>
       allowed.includes(nemesis) && !fixed.has(option ?? '') && !(nemesis === 'kill' && fixed.has('restart'));
-    this.#aims = base.simulator === undefined || base.program !== undefined ? [] : aims.filter(isUsable);
     this.#mayBurst = !fixed.has('rate') && !fixed.has('burstAt');
+    const usable = aims.filter((aim) => isUsable(aim) && (this.#mayBurst || !aim.recurs));
+    this.#aims = base.simulator === undefined || base.program !== undefined ? [] : usable;
   }
 
   /** Whether the search may inject any of these faults. */
@@ -181,15 +190,24 @@ export class SiteFaults {
 
   /** Returns the next run, or undefined if a new run without faults is due. */
   next(random: Random): TestSpec | undefined {
+    const isFirstAttempt = this.hasPending;
     const attempt = this.#pending.shift() ?? this.#chooseAttempt(random);
     if (attempt === undefined) return undefined;
     const { spec, site, aim } = attempt;
-    const visit = random.pick(site.visits);
-    if (aim === undefined) return withBurst(spec, visit);
+    // At its first visits, a program has little state to lose.
+    const visit = random.pick(site.visits.slice(isFirstAttempt ? site.visits.length / 2 : 0));
+    const planned = this.#planned.get(spec);
+    if (aim === undefined) {
+      // The timer fires in the middle of the burst.
+      const next = withBursts(spec, [Math.max(1, Math.floor(visit.atNs / nsPerMs) - burstMs / 2)]);
+      if (planned !== undefined) this.#planned.set(next, planned);
+      return next;
+    }
     const faults = aim.faultsAt(visit, spec);
     if (faults === undefined) return undefined;
+    if (aim.recurs) return canRecur(spec) ? withRecurringFault(random, { spec, site, aim }, faults) : undefined;
     // An entry that became due before an earlier fault has fired would cancel that fault.
-    const { visitsNs = [] } = this.#planned.get(spec) ?? {};
+    const { visitsNs = [] } = planned ?? {};
     const previousNs = Math.max(visit.previousNs, ...visitsNs.filter((atNs) => atNs < visit.atNs));
     const next = withDiskModel(random, withFault(spec, site, { ...visit, previousNs }, faults, aim.lastsMs), [
       aim.nemesis,
@@ -222,10 +240,12 @@ export class SiteFaults {
     }
     if (!this.#injected.has(site.name)) this.#injected.set(site.name, new Set());
     for (const [i, aim] of this.#aims.entries()) {
-      const [fault] = aim.faultsAt(site.visits[0] as SiteVisit, spec) ?? [];
+      const visit = site.visits[0] as SiteVisit;
+      const [fault] = aim.faultsAt(visit, spec) ?? [];
+      if (fault === undefined || (aim.recurs && !canRecur(spec))) continue;
       // A fault whose length depends on the run is another fault in a run of another length.
-      const lengthMs = fault?.f === 'delay' ? fault.timeMs : (aim.lastsMs ?? spec.timeLimitMs);
-      if (fault !== undefined) this.#queueOnce(`${i} ${lengthMs} ${site.name}`, { spec, site, aim });
+      const lengthMs = fault.f === 'delay' ? fault.timeMs : (aim.lastsMs ?? spec.timeLimitMs);
+      this.#queueOnce(`${i} ${lengthMs} ${aim.isPerReceiver ? visit.to : site.name}`, { spec, site, aim });
     }
   }
 
@@ -241,11 +261,27 @@ export class SiteFaults {
   }
 }
 
-/** The timer fires in the middle of the burst. */
-function withBurst(spec: TestSpec, { atNs }: SiteVisit): TestSpec {
+function withBursts(spec: TestSpec, timesMs: readonly number[]): TestSpec {
   const { burstAt = [] } = specOptions(spec);
-  const timesMs = [...burstAt, Math.max(1, Math.floor(atNs / nsPerMs) - burstMs / 2)];
-  return withOptions(spec, { burstAt: timesMs.map((ms) => ms / 1000).join(',') });
+  return withOptions(spec, { burstAt: [...burstAt, ...timesMs].map((ms) => ms / 1000).join(',') });
+}
+
+const canRecur = (spec: TestSpec): boolean =>
+  spec.schedule === undefined && spec.timeLimitMs >= recurrences * recurrenceMsMin;
+
+/** Each entry becomes due at a random time in the first half of its burst. */
+function withRecurringFault(
+  random: Random,
+  { spec, site, aim: { lastsMs = 0, isPerReceiver } }: Required<Attempt>,
+  [fault, inverse]: readonly [Fault, Fault],
+): TestSpec {
+  const periodMs = Math.floor(lastFaultNs(spec) / nsPerMs / (recurrences + 1));
+  const timesMs = Array.from({ length: recurrences }, (_, i) => (i + 1) * periodMs);
+  const entries = timesMs.flatMap((ms) => [
+    { at: (ms + random.below(burstMs / 2)) * nsPerMs, fault, ...(!isPerReceiver && { trigger: `io:${site.name}` }) },
+    { at: (ms + burstMs + lastsMs) * nsPerMs, fault: inverse },
+  ]);
+  return withEntries(withBursts(spec, timesMs), entries);
 }
 
 /** The last tenth of the load has no faults, so that ops can observe their effects. */
@@ -268,7 +304,10 @@ function withFault(
     { at: Math.max(0, atNs - leadNs, previousNs + 1, ...earlier), fault, trigger: `io:${name}` },
     { at: Math.min(atNs + lastsMs * nsPerMs, lastFaultNs(spec)), fault: inverse },
   ];
-  const faults = [...entries, ...added].sort((a, b) => a.at - b.at);
-  const texts = faults.map((each) => writeInjectedFault(each, nodeIdsOf(spec)));
+  return withEntries(spec, [...entries, ...added]);
+}
+
+function withEntries(spec: TestSpec, entries: readonly TimedFault[]): TestSpec {
+  const texts = entries.toSorted((a, b) => a.at - b.at).map((each) => writeInjectedFault(each, nodeIdsOf(spec)));
   return { ...spec, schedule: { file: 'schedule.yaml', options: [], faults: texts } };
 }
