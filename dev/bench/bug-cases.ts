@@ -1,6 +1,6 @@
 /** The bugs on which the search is measured: named bugs, patches, and bugs of released libraries and servers. */
-import { cpSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, existsSync, readdirSync, symlinkSync } from 'node:fs';
+import { join, parse } from 'node:path';
 import { targets } from '../../targets/reference/index.ts';
 import { entries } from '../track-record/entries.ts';
 import { type LibraryBug, librariesFolder, libraryBugs, releaseOf } from '../track-record/libraries.ts';
@@ -17,7 +17,7 @@ export interface Version {
 }
 
 export interface BugCase {
-  readonly group: 'named' | 'patched' | 'published' | 'unreported';
+  readonly group: 'named' | 'patched' | 'published' | 'unreported' | 'example';
   readonly target: string;
   readonly name: string;
   readonly affected: Version;
@@ -93,4 +93,25 @@ const serverCases = servers.map((name): BugCase => {
   return { group: 'published', target, name, ...versions };
 });
 
-export const bugCases: readonly BugCase[] = [...namedCases, ...patchedCases, ...libraryCases, ...serverCases];
+/** An example's bug and its fix are both selected by a target option. */
+function example(folder: string, target: string, bug: string, fix = 'bug=none'): BugCase {
+  const config = join(root, 'examples', folder, 'ftest.config.ts');
+  const audit = join(root, 'examples', folder, `rules/${target}.sql`);
+  const version = (targetOption: string): Version => ({
+    name: `${target} ${targetOption}`,
+    prepare: () => ({ options: { target, targetOption, config, ...(existsSync(audit) && { audit }) } }),
+  });
+  return { group: 'example', target, name: target, affected: version(bug), fixed: version(fix) };
+}
+
+const exampleCases = [
+  example('9-express-store', 'express-store', 'bug=race'),
+  example('10-shop', 'shop', 'bug=lost-update'),
+  example('10-shop', 'visits', 'bug=expired-lock'),
+  ...readdirSync(join(root, 'examples/11-ten-bugs/fixed')).map((file) =>
+    example('11-ten-bugs', parse(file).name, 'version=original', 'version=fixed'),
+  ),
+  ...['go-bank', 'python-bank'].map((target) => example('12-native-bank', target, 'bug=lost-update')),
+];
+
+export const bugCases: readonly BugCase[] = [namedCases, patchedCases, libraryCases, serverCases, exampleCases].flat();
