@@ -8,8 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { markdownTable } from '../docs/markdown.ts';
-import type { ResourceUsage } from './cpu-time.ts';
-import { median } from './cpu-time.ts';
+import { median, type ResourceUsage } from './cpu-time.ts';
 import { jsonLines, plumeText, register } from './history-files.ts';
 
 interface Comparison {
@@ -46,20 +45,6 @@ const isolationComparison = (level: string, model: string): Comparison => ({
   },
 });
 
-const raftComparison = (extraArgs: readonly string[], rounds: number): Comparison => ({
-  job: ['raft', '--nemesis', 'partition', ...extraArgs].join(' '),
-  peer: 'ftest at e79df0d',
-  requiredVariables: ['FTEST_BENCH_BASELINE'],
-  rounds,
-  commands(cwd) {
-    const args = ['raft', '--nemesis', 'partition', '--seed', '1', ...extraArgs];
-    return [
-      { words: [...ftest, ...args], cwd },
-      { words: [node, env.FTEST_BENCH_BASELINE!, ...args], cwd },
-    ];
-  },
-});
-
 const comparisons: readonly Comparison[] = [
   {
     job: "Porcupine's etcd logs",
@@ -77,8 +62,6 @@ const comparisons: readonly Comparison[] = [
   isolationComparison('read-committed', 'monotonic-atomic-view'),
   isolationComparison('read-atomic', 'read-atomic'),
   isolationComparison('causal', 'causal'),
-  raftComparison([], 5),
-  raftComparison(['--runs', '60', '--no-report'], 3),
   {
     job: 'a tiny history',
     peer: 'node -e 0',
@@ -96,7 +79,7 @@ const usageText = ({ cpuS, peakMb }: ResourceUsage): string => `${cpuS.toFixed(3
 async function compare({ job, peer, rounds, commands }: Comparison, folder: string): Promise<string[]> {
   const pair = commands(folder);
   // The first run writes the code cache.
-  if (pair[0].words.includes('check')) await measure(pair[0]);
+  await measure(pair[0]);
   const [ftestUsage, peerUsage] = (await measureInTurn(pair, rounds)) as [ResourceUsage, ResourceUsage];
   const [time, memory] = [ftestUsage.cpuS / peerUsage.cpuS, ftestUsage.peakMb / peerUsage.peakMb];
   return [job, peer, usageText(ftestUsage), usageText(peerUsage), time.toFixed(2), memory.toFixed(2)];

@@ -7,8 +7,9 @@ import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { serialHistory } from '../../checkers/testing/serial-history.ts';
+import { type SerialShape, serialHistory } from '../../checkers/testing/serial-history.ts';
 import { etcdText, multiRegisterText } from '../../checkers/testing/timeout-histories.ts';
+import { denselyCyclicHistory } from '../../checkers/transactional/testing/cyclic-history.ts';
 import type { CheckFilesOptions } from '../../engine/check/check-files.ts';
 import { run } from '../../engine/runs/run.ts';
 import { randomStream } from '../../harness/random.ts';
@@ -21,7 +22,6 @@ import { markdownTable } from '../docs/markdown.ts';
 import { generateHistory, type HistoryFamily } from './histories.ts';
 import { formats, inTurns, jsonLines, plumeText, register, stringHistory } from './history-files.ts';
 import type { ScalingResult } from './scaling-case.ts';
-import { generateTransactions, type TransactionShape } from './transaction-histories.ts';
 
 interface Case {
   readonly name: string;
@@ -63,16 +63,8 @@ const container = (workload: string, put: string, take: string): Case =>
     workload,
   });
 
-const transactionCase = (shape: Pick<TransactionShape, 'workload' | 'isolation' | 'anomaly'>, model: string): Case =>
-  generated(
-    `${shape.workload}, ${model}${shape.anomaly === 'none' ? '' : `, ${shape.anomaly}`}`,
-    (transactions) =>
-      jsonLines(generateTransactions({ ...shape, transactions, concurrency: 20, crashedPerMille: 10, seed: 1 })),
-    { model },
-  );
-
-const manyRegisters = (ops: number): string =>
-  jsonLines(serialHistory({ workload: 'register', ops, sessions: 20, keys: 10, realTime: true }));
+const serial = (workload: SerialShape['workload']) => (ops: number) =>
+  jsonLines(serialHistory({ workload, ops, sessions: 20, keys: 10, realTime: true }));
 
 const oneRegister = (
   invocations: number,
@@ -109,13 +101,14 @@ function watchesOfOneKey(n: number): readonly [f: string, input: Value, output: 
 }
 
 const weakLevels = ['monotonic-atomic-view', 'read-atomic', 'causal'].map((level) => `strong-session-${level}`);
+const transactionModels = ['strict-serializable', 'snapshot-isolation', 'read-committed', 'strong-session-causal'];
 
 const cases: readonly Case[] = [
   ...Object.entries(formats).map(([name, text]) =>
     generated(`the format ${name}`, text, ['Plume', 'AWDIT', 'dbcop'].includes(name) ? { model: weakLevels[0] } : {}),
   ),
   ...consistencyModels.flatMap(({ name: model }) => [
-    generated(`ten registers, ${model}`, manyRegisters, { model }),
+    generated(`ten registers, ${model}`, serial('register'), { model }),
     generated(`one register with timeouts, ${model}`, (ops) => jsonLines(register(ops, 10)), { model }),
   ]),
   generated('one register, linearizable, a stale read', (ops) => oneRegister(ops, true, 0)),
@@ -134,13 +127,10 @@ const cases: readonly Case[] = [
   container('unordered-queue', 'enqueue', 'dequeue'),
   container('stack', 'push', 'pop'),
   ...weakLevels.map((model) => generated(`sessions, ${model}`, plumeText, { model })),
-  ...(['list-append', 'rw-register'] as const).flatMap((workload) => [
-    transactionCase({ workload, isolation: 'strict-serializable', anomaly: 'none' }, 'strict-serializable'),
-    transactionCase({ workload, isolation: 'strict-serializable', anomaly: 'stale-reads' }, 'strict-serializable'),
-    ...['snapshot-isolation', 'read-committed', 'strong-session-causal'].map((model) =>
-      transactionCase({ workload, isolation: 'snapshot-isolation', anomaly: 'none' }, model),
-    ),
-  ]),
+  ...(['list-append', 'rw-register'] as const).flatMap((workload) =>
+    transactionModels.map((model) => generated(`${workload}, ${model}`, serial(workload), { model })),
+  ),
+  generated('list-append with stale reads', (ops) => jsonLines(denselyCyclicHistory(ops, ops / 20))),
   ...[...workloads.keys()].map(simulated),
 ];
 
