@@ -87,7 +87,7 @@ describe('incremental register checking', () => {
   });
 
   test('gives up on registers beyond linesMax and keysMax', () => {
-    const shape = { family: 'few-values', concurrency: 3, crashedPerMille: 0, stale: false, seed: 1 } as const;
+    const shape = { family: 'few-values', concurrency: 20, crashedPerMille: 0, stale: false, seed: 1 } as const;
     const { failure, registers } = follow(generateHistory({ ...shape, invocations: 1000 }).ops(), 50, {
       linesMax: 500,
     });

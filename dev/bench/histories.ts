@@ -1,10 +1,7 @@
-/**
- * Generates single-register histories for benchmarks. Every client always has an op in flight. At each step, a random
- * client either applies its pending op, or completes it and invokes the next.
- */
-import { randomStream } from '../../harness/random.ts';
+/** Generates single-register histories for benchmarks. */
+import { play, type SimulatedObject } from '../../checkers/properties/testing/simulated-histories.ts';
+import { type Random, randomStream } from '../../harness/random.ts';
 import type { History } from '../../history/history.ts';
-import { HistoryBuilder } from '../../history/history-builder.ts';
 import type { Value } from '../../history/value.ts';
 
 /**
@@ -19,10 +16,7 @@ export type HistoryFamily = 'distinct' | 'compare-and-set' | 'few-values';
 export interface HistoryShape {
   readonly family: HistoryFamily;
   readonly concurrency: number;
-  /**
-   * The number of invocations per thousand that end in `info`. Half have already taken effect, a quarter take effect
-   * later, and a quarter never do.
-   */
+  /** The approximate number of invocations per thousand whose outcome is unknown. */
   readonly crashedPerMille: number;
   readonly invocations: number;
   /** Whether one read, 99% into the history, returns a value that was overwritten long before. */
@@ -30,109 +24,48 @@ export interface HistoryShape {
   readonly seed: number;
 }
 
-interface PendingOp {
-  readonly process: number;
-  readonly f: 'read' | 'write' | 'cas';
-  readonly input: Value;
-  output: Value;
-  applied: boolean;
-  refused: boolean;
-}
-
 const fewValues = 5;
-
-const nsPerLine = 100_000;
 
 /** The age of a stale read's value, in writes. */
 const staleWrites = 1000;
 
-/** Generates a history deterministically. A cas that finds a different value fails with `precondition-failed`. */
+/** An op takes this many steps on average, and may crash at each. */
+const stepsPerOp = 1.5;
+
+/** Generates a history deterministically. A cas that finds a different value fails. */
 export function generateHistory(shape: HistoryShape): History {
-  const { family, concurrency, crashedPerMille, invocations, seed } = shape;
+  const { family, concurrency: processes, crashedPerMille: crashes, invocations: calls, seed } = shape;
   const random = randomStream(seed, `history ${family}`);
-  const builder = new HistoryBuilder();
-  const clients: PendingOp[] = [];
-  const lastSeenValues: Value[] = [];
-  const crashedWrites: PendingOp[] = [];
-  const pastValues: Value[] = [null];
-  let state: Value = null;
+  const setting = { processes, calls, crashes, crashesIn: 1000 * stepsPerOp, completesAll: true, failures: 0 };
+  return play(simulatedRegister(shape, random), setting, (bound) => random.below(bound));
+}
+
+function simulatedRegister({ family, invocations, stale }: HistoryShape, random: Random): SimulatedObject {
+  const values: Value[] = [null];
+  const lastSeenValues = new Map<number, Value>();
   let invoked = 0;
-  let lastWrittenValue = 0;
-  let time = 0;
-  let needsStaleRead = shape.stale;
-
-  const nextTime = (): number => {
-    time += nsPerLine;
-    return time;
+  let needsStaleRead = stale;
+  const valueOr = (distinct: Value): Value => (family === 'few-values' ? random.below(fewValues) : distinct);
+  return {
+    ask(process) {
+      const f = random.pick(family === 'distinct' ? ['read', 'write'] : ['read', 'write', 'cas']);
+      const written = valueOr(++invoked);
+      if (f === 'cas') return { f, value: [valueOr(lastSeenValues.get(process) ?? null), written] };
+      return { f, value: f === 'write' ? written : null };
+    },
+    apply({ f, value }, process) {
+      if (f === 'read' && needsStaleRead && invoked >= invocations * 0.99) {
+        needsStaleRead = false;
+        return values.at(-staleWrites) ?? null;
+      }
+      if (f === 'write') values.push(value);
+      else if (f === 'cas') {
+        const [expected, replacement] = value as readonly [Value, Value];
+        if (values.at(-1) !== expected) return undefined;
+        values.push(replacement);
+      }
+      lastSeenValues.set(process, values.at(-1)!);
+      return f === 'read' ? values.at(-1) : value;
+    },
   };
-  const setState = (value: Value): void => {
-    state = value;
-    pastValues.push(value);
-    if (pastValues.length > staleWrites * 2) pastValues.splice(0, staleWrites);
-  };
-  const randomValue = (): Value => random.below(fewValues);
-  const nextValue = (): Value => (family === 'few-values' ? randomValue() : ++lastWrittenValue);
-  const invoke = (client: number, process: number): void => {
-    const choice = random.below(family === 'distinct' ? 2 : 3);
-    const f = choice === 0 ? 'read' : choice === 1 ? 'write' : 'cas';
-    const expected = (): Value => (family === 'few-values' ? randomValue() : (lastSeenValues[client] ?? null));
-    const input: Value = f === 'read' ? null : f === 'write' ? nextValue() : [expected(), nextValue()];
-    clients[client] = { process, f, input, output: null, applied: false, refused: false };
-    builder.push({ time: nextTime(), process, type: 'invoke', f, value: input });
-    invoked++;
-  };
-  const apply = (op: PendingOp): void => {
-    op.applied = true;
-    if (op.f === 'read') op.output = state;
-    else if (op.f === 'write') setState(op.input);
-    else {
-      const [expected, replacement] = op.input as readonly [Value, Value];
-      if (state === expected) setState(replacement);
-      else op.refused = true;
-    }
-  };
-  const isStale = (op: PendingOp): boolean => needsStaleRead && op.f === 'read' && invoked >= invocations * 0.99;
-  const staleValue = (): Value => {
-    needsStaleRead = false;
-    if (family !== 'few-values') return pastValues[Math.max(0, pastValues.length - staleWrites)]!;
-    const recent = pastValues.slice(-2 * fewValues);
-    const values = Array.from({ length: fewValues }, (_, value) => value);
-    return values.sort((a, b) => recent.lastIndexOf(a) - recent.lastIndexOf(b))[0]!;
-  };
-  const complete = (client: number, op: PendingOp): void => {
-    const { process, f, input } = op;
-    if (op.refused)
-      builder.push({ time: nextTime(), process, type: 'fail', f, value: input, error: 'precondition-failed' });
-    else {
-      const value = f === 'read' ? (isStale(op) ? staleValue() : op.output) : input;
-      builder.push({ time: nextTime(), process, type: 'ok', f, value });
-      lastSeenValues[client] = f === 'read' ? value : f === 'write' ? input : (input as readonly Value[])[1]!;
-    }
-    if (invoked < invocations) invoke(client, process);
-  };
-
-  const crash = (client: number, { process, f, input }: PendingOp): void => {
-    builder.push({ time: nextTime(), process, type: 'info', f, value: input });
-    if (invoked < invocations) invoke(client, process + concurrency);
-  };
-  const crashes = (): boolean => random.below(2000) < crashedPerMille;
-
-  for (let client = 0; client < concurrency; client++) invoke(client, client);
-  for (let idleClients = 0; idleClients < concurrency; ) {
-    if (crashedWrites.length > 0 && random.below(20) === 0) apply(crashedWrites.pop()!);
-    const client = random.below(concurrency);
-    const op = clients[client];
-    if (op === undefined) continue;
-    const crashed = crashes();
-    if (!op.applied && !crashed) {
-      apply(op);
-      continue;
-    }
-    delete clients[client];
-    if (!op.applied && random.below(2) === 0) crashedWrites.push(op);
-    if (crashed) crash(client, op);
-    else complete(client, op);
-    if (clients[client] === undefined) idleClients++;
-  }
-  return builder.build();
 }

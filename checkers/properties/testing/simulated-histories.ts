@@ -33,8 +33,12 @@ export interface SimulatedObject {
 interface Setting {
   readonly processes: number;
   readonly calls: number;
-  /** The probability that an op crashes, in sixteenths. */
+  /** The probability that an op crashes at each of its steps is `crashes / crashesIn`. */
   readonly crashes: number;
+  /** Default: 16. */
+  readonly crashesIn?: number;
+  /** Whether every crashed op has an `info` line. By default, a quarter of them never complete. */
+  readonly completesAll?: boolean;
   /** The probability that an op fails, in sixteenths. */
   readonly failures: number;
 }
@@ -46,7 +50,9 @@ interface Pending {
   isApplied: boolean;
 }
 
-function play(object: SimulatedObject, { processes, calls, crashes, failures }: Setting, draw: Draw): History {
+/** Runs concurrent clients against the object. A crashed op may already have taken effect, or do so later, or never. */
+export function play(object: SimulatedObject, setting: Setting, draw: Draw): History {
+  const { processes, calls, crashes, crashesIn = 16, completesAll = false, failures } = setting;
   const ops: Op[] = [];
   let time = 0;
   const record = (process: number, type: Op['type'], { f, key }: ClientRequest, value: Value): void => {
@@ -84,8 +90,8 @@ function play(object: SimulatedObject, { processes, calls, crashes, failures }: 
       invoked++;
       record(process, 'invoke', asked, asked.value);
       pendingOf.set(thread, { asked, process, result: undefined, isApplied: false });
-    } else if (draw(16) < crashes) {
-      if (draw(4) > 0) record(pending.process, 'info', pending.asked, pending.asked.value);
+    } else if (draw(crashesIn) < crashes) {
+      if (completesAll || draw(4) > 0) record(pending.process, 'info', pending.asked, pending.asked.value);
       crashed.push(pending);
       object.crashed?.(pending.process);
       processOf[thread]! += processes;
