@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import type { History } from '../history/history.ts';
 import { encodeOp } from '../history/jsonl.ts';
 import { unbiasedArray } from './lists.ts';
-import { chance, delay, type Ending, endings, historyOf, intervalsOf, type OpContents } from './timeline.ts';
+import { chance, delay, endings, historyOf, intervalsOf, type OpContents, type OpTiming } from './timeline.ts';
 import { trickyStrings, values } from './values.ts';
 
 /** Options for `histories` and `malformedHistories`. */
@@ -19,11 +19,7 @@ export interface HistoryOptions {
 const waitMax = 4;
 const durationMax = 10;
 
-interface Plan {
-  readonly client: number;
-  readonly wait: number;
-  readonly duration: number;
-  readonly ending: Ending;
+interface Plan extends OpTiming {
   readonly contents: OpContents;
 }
 

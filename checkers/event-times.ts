@@ -1,5 +1,6 @@
 /** Formats event times for explanations, with millisecond precision or finer if the history's lines are closer. */
 import type { History } from '../history/history.ts';
+import { getOrInsert } from './group-by.ts';
 
 /** Formats a line's time as `at 12.4 s`, or as `on line 7` if the history has no timestamps. */
 export function formatWhen(history: History, line: number): string {
@@ -28,12 +29,9 @@ const precisions = new WeakMap<History, number>();
 
 /** Returns the precision in nanoseconds: the largest of 1 ms, 1 µs, and 1 ns that fits the mean gap between lines. */
 function precisionOf(history: History): number {
-  let precisionNs = precisions.get(history);
-  if (precisionNs === undefined) {
+  return getOrInsert(precisions, history, () => {
     const { length } = history;
     const meanGapNs = length < 2 ? Number.NaN : Math.abs(history.time(length - 1) - history.time(0)) / (length - 1);
-    precisionNs = !(meanGapNs < 1e6) || meanGapNs === 0 ? 1e6 : meanGapNs < 1e3 ? 1 : 1e3;
-    precisions.set(history, precisionNs);
-  }
-  return precisionNs;
+    return !(meanGapNs < 1e6) || meanGapNs === 0 ? 1e6 : meanGapNs < 1e3 ? 1 : 1e3;
+  });
 }

@@ -3,8 +3,7 @@
  * targets are loaded from `--config=FILE`.
  */
 
-import type { RegisteredSystem } from '../harness/systems/target-kind.ts';
-import { indexTargets } from '../harness/systems/target-kind.ts';
+import { indexTargets, type RegisteredSystem } from '../harness/systems/target-kind.ts';
 import { readTargetOptions } from '../harness/systems/target-options.ts';
 import type { ServiceName } from '../node-contract/service.ts';
 import { configured } from '../node-contract/system.ts';

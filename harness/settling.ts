@@ -3,6 +3,7 @@
  * because a partitioned primary keeps serving until it learns that it was replaced.
  */
 import { type Checker, checkSafely } from '../checkers/checker.ts';
+import { addTo } from '../checkers/group-by.ts';
 import { History } from '../history/history.ts';
 import type { Op, Process } from '../history/op.ts';
 import { type Value, valueKey } from '../history/value.ts';
@@ -55,8 +56,7 @@ export const keepingEvents = (generator: Generator): Generator => ({
     return emission && rewrap(emission, keepingEvents);
   },
   update(context, event) {
-    if (!pastEvents.has(context.view)) pastEvents.set(context.view, []);
-    pastEvents.get(context.view)!.push(event);
+    addTo(pastEvents, context.view, event);
     return keepingEvents(generator.update(context, event));
   },
 });

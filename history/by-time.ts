@@ -4,8 +4,7 @@
  * An op spans the closed interval from its invocation to its completion. A precedes B if A completes strictly before B
  * is invoked. The ops of one process always keep their order in the file.
  */
-import type { History } from './history.ts';
-import { invokeCode } from './history.ts';
+import { type History, invokeCode } from './history.ts';
 import { HistoryError } from './malformed.ts';
 import { OpenCalls } from './open-calls.ts';
 

@@ -10,6 +10,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
+import { orUndefined } from '../harness/or-undefined.ts';
 
 /** A file has `bytes`, a symbolic link has `target`, and a folder has neither. */
 export interface TreeEntry {
@@ -44,9 +45,5 @@ export function writeTree(folder: string, entries: readonly TreeEntry[]): void {
 
 /** Returns undefined if the path cannot be resolved, for any reason. */
 export function statOf(path: string): Stats | undefined {
-  try {
-    return statSync(path, { throwIfNoEntry: false });
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => statSync(path, { throwIfNoEntry: false }));
 }

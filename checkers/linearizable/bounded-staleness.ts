@@ -5,8 +5,7 @@
  * linearizability.
  */
 
-import type { History } from '../../history/history.ts';
-import { invokeCode } from '../../history/history.ts';
+import { type History, invokeCode } from '../../history/history.ts';
 import { formatValue } from '../../history/value.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import { register } from '../models/register.ts';

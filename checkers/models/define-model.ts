@@ -14,8 +14,7 @@ import { getOrInsert } from '../group-by.ts';
 import { ALWAYS } from './automaton.ts';
 import { type Calls, CRASHED, REFUSED, RETURNED } from './calls.ts';
 import { HashedStates, KeyedStates, MemoizedAutomaton, type StateNumbers } from './memoized-automaton.ts';
-import type { Model, Words } from './model.ts';
-import { unknownOp } from './model.ts';
+import { type Model, unknownOp, type Words } from './model.ts';
 
 /** The value that a model's `step` returns if the call is not allowed in the given state. */
 export const illegal: unique symbol = Symbol('illegal');

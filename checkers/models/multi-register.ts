@@ -104,7 +104,7 @@ function transactionsOf(calls: Calls, { nilReadIsUnknown = false }: MultiRegiste
 
 const pairsOf = (map: ReadonlyMap<number, number>): number[] => [...map].sort(([a], [b]) => a - b).flat();
 
-interface MicroOp {
+export interface MicroOp {
   readonly isRead: boolean;
   readonly key: Value;
   readonly value: Value;
@@ -316,12 +316,9 @@ function compile(calls: Calls, options: MultiRegisterOptions, rules: Rules): Pro
   }
 }
 
-interface RegistersOp {
-  readonly reads: readonly number[];
-  readonly writes: readonly number[];
+interface RegistersOp extends Readonly<Transaction> {
   /** The keys whose initial value this op's reads determine, if they are still UNDETERMINED. */
   readonly determines: readonly number[];
-  readonly isImpossible: boolean;
 }
 
 /**

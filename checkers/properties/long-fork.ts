@@ -3,6 +3,7 @@ import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { addTo } from '../group-by.ts';
 import { RETURNED } from '../models/calls.ts';
+import type { MicroOp } from '../models/multi-register.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
 import {
@@ -141,12 +142,6 @@ function check(object: ObjectCalls): LongForkVerdict {
     unexpectedCount: findings.count('unexpected'),
     findings: findings.reported,
   };
-}
-
-interface MicroOp {
-  readonly isRead: boolean;
-  readonly key: Value;
-  readonly value: Value;
 }
 
 /** Parses a transaction. Returns undefined unless it is a non-empty list of reads and writes. */

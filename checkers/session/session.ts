@@ -8,6 +8,7 @@ import { failedWriteClause } from '../models/failed-writes.ts';
 import { inferInitialValue } from '../models/infer-initial-value.ts';
 import { initialValueByKey, isUnknown, unknownValue } from '../models/initial-values.ts';
 import { objectsOf } from '../models/objects.ts';
+import type { RegisterOptions } from '../models/register.ts';
 import { registerWords } from '../models/register-wording.ts';
 import {
   type Finding,
@@ -19,10 +20,7 @@ import {
   type SessionGuarantee,
   writesFollowReads,
 } from './guarantees.ts';
-import { NONE, UNWRITTEN, type VersionOptions, type Versions, versionsOf } from './versions.ts';
-
-/** Options for the session guarantee checkers. */
-export type SessionOptions = VersionOptions;
+import { NONE, UNWRITTEN, type Versions, versionsOf } from './versions.ts';
 
 /** The result of checking a session guarantee. It is plain JSON. */
 export interface SessionVerdict extends Verdict {
@@ -79,7 +77,7 @@ const guaranteeChecks: Readonly<Record<SessionGuarantee, (versions: Versions) =>
  * that does not may still pass. The check throws a ModelMismatch for ops other than read, write, and cas. It takes
  * near-linear time: seconds for a million ops.
  */
-export function session(guarantee: SessionGuarantee, options: SessionOptions = {}): Checker {
+export function session(guarantee: SessionGuarantee, options: RegisterOptions = {}): Checker {
   return { name: guarantee, check: (history) => checkSession(history, guarantee, options) };
 }
 
@@ -87,7 +85,7 @@ export function session(guarantee: SessionGuarantee, options: SessionOptions = {
 export function checkSession(
   history: History,
   guarantee: SessionGuarantee,
-  options: SessionOptions = {},
+  options: RegisterOptions = {},
 ): SessionVerdict {
   const { keys, calls, ops } = objectsOf(history);
   const failures: SessionFailure[] = [];
@@ -126,7 +124,7 @@ export function checkSession(
 function resolveInitial(
   calls: Calls,
   givenInitial: Value | undefined,
-  { nilReadIsUnknown = false }: SessionOptions,
+  { nilReadIsUnknown = false }: RegisterOptions,
 ): Value {
   if (!isUnknown(givenInitial)) return givenInitial ?? null;
   const { value, isCertain } = inferInitialValue(calls, nilReadIsUnknown, false);

@@ -3,6 +3,7 @@ import { withArticle } from '../../history/display.ts';
 import { formatValue, isPair, type Value } from '../../history/value.ts';
 import { type Calls, CRASHED, RETURNED } from '../models/calls.ts';
 import { ModelMismatch } from '../models/model.ts';
+import type { RegisterOptions } from '../models/register.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 
 /** The version of a call that read or wrote none. */
@@ -33,20 +34,13 @@ export interface Versions {
   readonly ambiguous: readonly number[];
 }
 
-export interface VersionOptions {
-  /** The register's initial value. Default: null (nil). */
-  readonly initial?: Value;
-  /** Whether to ignore reads of nil. Default: false. */
-  readonly nilReadIsUnknown?: boolean;
-}
-
 /**
  * Identifies the versions in linear time. `calls` must not include failed calls. A cas counts as a read and a write, or
  * only as a read if it does not change the value.
  *
  * @throws ModelMismatch if a call is not a read, write, or cas
  */
-export function versionsOf(calls: Calls, { initial = null, nilReadIsUnknown = false }: VersionOptions): Versions {
+export function versionsOf(calls: Calls, { initial = null, nilReadIsUnknown = false }: RegisterOptions): Versions {
   const { length, f, fate, input, output } = calls;
   const numbers = new ValueNumbers();
   numbers.of(initial);

@@ -6,6 +6,7 @@
  * two transactions through junctions counts as one step and has the kind of its first edge.
  */
 import { int32Column, uint8Column } from '../columns.ts';
+import type { Adjacency } from '../strong-components.ts';
 
 /** The first transaction wrote a version that the second overwrote (Adya 1999, section 3.1). */
 export const WW = 1;
@@ -37,13 +38,10 @@ export const kindsEnd = 256;
 
 export const NO_REASON = -1;
 
-export interface Graph {
+/** Parallel edges are allowed, even of the same kind. */
+export interface Graph extends Adjacency {
   /** The number of transactions. Nodes from this id up are junctions. */
   readonly transactions: number;
-  readonly nodes: number;
-  /** Node n has the edges in [start[n], start[n + 1]). Parallel edges are allowed, even of the same kind. */
-  readonly start: Int32Array;
-  readonly target: Int32Array;
   /** WW, WR, RW, PROCESS, REALTIME, or ONWARD, possibly with `BY_` flags. */
   readonly kind: Uint8Array;
   /** A caller-defined tag for each edge. See `GraphBuilder.add`. */

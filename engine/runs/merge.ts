@@ -11,8 +11,7 @@ import { readOptions } from '../options/read-options.ts';
 import type { LibraryOptions } from '../options/table.ts';
 import { type Controls, splitControls } from '../progress.ts';
 import { RunsSum, writeRunsJunit } from './runs-results.ts';
-import type { ShardResults } from './shard.ts';
-import { readShards, type ShardFile } from './shard.ts';
+import { readShards, type ShardFile, type ShardResults } from './shard.ts';
 import { checkWritable } from './writable.ts';
 
 /** The options of `ftest merge`. */

@@ -4,6 +4,7 @@
  */
 import { Agent, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
+import { orUndefined } from '../or-undefined.ts';
 import type { Endpoint } from './container-system.ts';
 import { parseAddress } from './reach.ts';
 import { secureOptions } from './secure-context.ts';
@@ -138,7 +139,9 @@ export class HttpClient {
             }
           });
           response.on('error', rejectWithNoAnswer);
-          response.on('end', () => resolve({ status: response.statusCode ?? 0, text, json: jsonIn(text) }));
+          response.on('end', () =>
+            resolve({ status: response.statusCode ?? 0, text, json: orUndefined(() => JSON.parse(text)) }),
+          );
         },
       );
       outgoing.on('socket', (socket) => {
@@ -158,13 +161,5 @@ export class HttpClient {
   /** Destroys all connections. Requests in flight are lost. */
   close(): void {
     this.#agent.destroy();
-  }
-}
-
-function jsonIn(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
   }
 }

@@ -7,8 +7,7 @@
 import { isOutage } from '../../checkers/properties/majority-served.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import type { BalancePolicy } from '../options/spec-options.ts';
-import { balanceOf } from '../options/spec-options.ts';
+import { type BalancePolicy, balanceOf } from '../options/spec-options.ts';
 import { randomStream } from '../random.ts';
 import type { TestSpec } from '../spec.ts';
 import { haproxyId } from './haproxy.ts';

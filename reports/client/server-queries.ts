@@ -3,8 +3,7 @@ import type { FoundOps, PartHead } from '../html/page-data.ts';
 import { decodePage } from './decode.ts';
 import { button, element } from './elements.ts';
 import type { Range } from './range.ts';
-import type { Run } from './run.ts';
-import { opDetails } from './run.ts';
+import { opDetails, type Run } from './run.ts';
 
 /** Whether the page is partial and `ftest serve` can provide the rest. */
 export const canFetch = (): boolean => document.documentElement.dataset.held === 'part-served';

@@ -4,8 +4,7 @@ import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { RecordedMessages } from '../../harness/message-log.ts';
-import type { Results } from '../../harness/results.ts';
-import { resultsWithBothNames } from '../../harness/results.ts';
+import { type Results, resultsWithBothNames } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { isRecord } from '../explain/field-text.ts';
 

@@ -1,5 +1,6 @@
 /** Maelstrom's line-based message format, and the extra messages between state-machine nodes and the harness. */
 import { StringDecoder } from 'node:string_decoder';
+import { orUndefined } from '../../harness/or-undefined.ts';
 import type { Body, Message } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { Strobe } from '../strobe.ts';
@@ -65,12 +66,7 @@ export interface MarkBody extends Body {
 
 /** Parses a line. Returns undefined if it is not a valid message. */
 export function parseMessage(line: string): Message | undefined {
-  let message: Partial<Message> | null;
-  try {
-    message = JSON.parse(line) as Partial<Message> | null;
-  } catch {
-    return undefined;
-  }
+  const message = orUndefined(() => JSON.parse(line) as Partial<Message> | null);
   if (typeof message !== 'object' || message === null) return undefined;
   const { src, dest, body } = message;
   if (typeof src !== 'string' || typeof dest !== 'string' || typeof body?.type !== 'string') return undefined;

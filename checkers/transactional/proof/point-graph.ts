@@ -5,8 +5,7 @@ import type { Observed } from './observed.ts';
 import { INNER, type Link, NEXT, OVERWROTE, PrecedenceGraph, READ_OF, TIME } from './precedence.ts';
 import type { TimeEdges } from './time-edges.ts';
 import { NONE, type VersionOrders } from './version-orders.ts';
-import type { Step, Violation } from './violation.ts';
-import { antiDependency, readFrom, timeStep, writeDependency } from './violation.ts';
+import { antiDependency, readFrom, type Step, timeStep, type Violation, writeDependency } from './violation.ts';
 
 export interface PointGraph {
   readonly graph: PrecedenceGraph;

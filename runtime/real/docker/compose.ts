@@ -13,9 +13,9 @@ import { asJson, isRecord } from '../../../harness/diagnostics/definition-checks
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../../harness/spec.ts';
 import type { ContainerPlan, ContainerSystem, ImageSource } from '../../../harness/systems/container-system.ts';
-import { startAdvice } from '../../../harness/systems/stack.ts';
+import { startAdvice, type Variables } from '../../../harness/systems/stack.ts';
 import { decodedText } from '../../../history/encoding.ts';
-import { interpolate, splitWords, type Variables } from './compose-text.ts';
+import { interpolate, splitWords } from './compose-text.ts';
 
 /** Options for `fromCompose`. */
 export interface ComposeOptions {

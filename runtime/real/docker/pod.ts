@@ -8,8 +8,7 @@ import { openShell } from '../os/shell.ts';
 import { type Kernel, kernelScript, readKernel } from '../pods/kernel.ts';
 import type { Pod, PodSpec } from '../pods/pod.ts';
 import { attach, createHelper, hostDefaults } from './attached.ts';
-import type { Engine } from './engine.ts';
-import { DockerFailed, dockerRequest } from './engine.ts';
+import { DockerFailed, dockerRequest, type Engine } from './engine.ts';
 import { bashIn } from './images.ts';
 import { runOnce } from './run-once.ts';
 

@@ -7,6 +7,7 @@ import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Headers, type Pack, pack } from 'tar-stream';
 import { dataEnd, type StoredFile } from '../../file-damage.ts';
+import { type Owner } from '../os/root.ts';
 
 export interface TarFile {
   /** Relative to the archive's root, without a leading slash. */
@@ -103,11 +104,6 @@ export function fileEntry(name: string, text: string, user = '', isSecret = fals
 export const folderEntry = (name: string, owner: Owner, mode = 0o755): Entry => ({
   header: { name: `${name}/`, type: 'directory', mode, ...owner, mtime: new Date() },
 });
-
-interface Owner {
-  readonly uid: number;
-  readonly gid: number;
-}
 
 const root: Owner = { uid: 0, gid: 0 };
 

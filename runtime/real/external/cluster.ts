@@ -2,14 +2,12 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import type { Fault } from '../../../harness/fault.ts';
-import { isFaultOp } from '../../../harness/fault.ts';
+import { type Fault, isFaultOp } from '../../../harness/fault.ts';
 import type { ClusterView, NodeState } from '../../../harness/generators/generator.ts';
 import type { Completion } from '../../../harness/ports.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
 import { SpecError } from '../../../harness/spec.ts';
-import type { Endpoint, MemberStatus } from '../../../harness/systems/container-system.ts';
-import { clientsFindNodes } from '../../../harness/systems/container-system.ts';
+import { clientsFindNodes, type Endpoint, type MemberStatus } from '../../../harness/systems/container-system.ts';
 import { type ExternalCluster, prefixOf } from '../../../harness/systems/external-cluster.ts';
 import { type Reach, reachAmong } from '../../../harness/systems/reach.ts';
 import type { Op } from '../../../history/op.ts';

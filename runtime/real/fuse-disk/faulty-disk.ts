@@ -13,8 +13,7 @@
  */
 
 import type { Fault } from '../../../harness/fault.ts';
-import type { DiskFault as HostDiskFault } from '../../host/disk-faults.ts';
-import { ActiveDiskFaults } from '../../host/disk-faults.ts';
+import { ActiveDiskFaults, type DiskFault as HostDiskFault } from '../../host/disk-faults.ts';
 import { Disk, File, FileError, type Node } from './disk.ts';
 
 export type DiskFault = HostDiskFault | Extract<Fault, { readonly f: 'ignored-fsync' }>;

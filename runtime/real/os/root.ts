@@ -31,13 +31,13 @@ export async function runAsRoot(...argv: Command): Promise<string> {
   return (await promisify(execFile)(program as string, args, options)).stdout;
 }
 
-interface Caller {
+export interface Owner {
   readonly uid: number;
   readonly gid: number;
 }
 
 /** Returns the outer ids of the only user in this user namespace, or undefined if the namespace has several users. */
-export function soleUser(): Caller | undefined {
+export function soleUser(): Owner | undefined {
   const [uid, gid] = ['uid_map', 'gid_map'].map((name) => {
     const [, outside, count] = readFileSync(`/proc/self/${name}`, 'utf8').trim().split(/\s+/).map(Number);
     return count === 1 ? outside : undefined;
@@ -49,7 +49,7 @@ export function soleUser(): Caller | undefined {
  * Returns the user who invoked ftest through sudo, if that user owns the working folder. Otherwise ftest is assumed to
  * be running in a root shell that sudo opened.
  */
-export function sudoUser(): Caller | undefined {
+export function sudoUser(): Owner | undefined {
   const { SUDO_UID, SUDO_GID } = process.env;
   if (!isRoot() || SUDO_UID === undefined || SUDO_GID === undefined || soleUser() !== undefined) return undefined;
   const caller = { uid: Number(SUDO_UID), gid: Number(SUDO_GID) };

@@ -11,8 +11,7 @@
  */
 
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import type { Fault } from '../../../harness/fault.ts';
-import { isFaultOp } from '../../../harness/fault.ts';
+import { type Fault, isFaultOp } from '../../../harness/fault.ts';
 import { withBothNames } from '../../../harness/former-names.ts';
 import type { ClusterView } from '../../../harness/generators/generator.ts';
 import type { Completion } from '../../../harness/ports.ts';

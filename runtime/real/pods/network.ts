@@ -6,8 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { Link } from '../../../harness/fault.ts';
-import type { Pod, PodNetwork } from './pod.ts';
-import { linkKey } from './pod.ts';
+import { linkKey, type Pod, type PodNetwork } from './pod.ts';
 import { countersScript, nftRuleset, probeScript, type Rules, rateScript, receivedProbes } from './rules.ts';
 
 /** A local datagram takes microseconds, but an address lookup can add milliseconds, so verification is retried. */

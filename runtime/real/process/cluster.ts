@@ -11,8 +11,7 @@
  */
 
 import { assertionsToStderr, isAssertionLine } from '../../../harness/assertions.ts';
-import type { Fault } from '../../../harness/fault.ts';
-import { isFaultOp } from '../../../harness/fault.ts';
+import { type Fault, isFaultOp } from '../../../harness/fault.ts';
 import { allClients, MessageLog } from '../../../harness/message-log.ts';
 import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Completion, Execution } from '../../../harness/ports.ts';

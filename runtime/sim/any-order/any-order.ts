@@ -7,8 +7,7 @@
 
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { isDefinitionFailure, NodeThrew, withLocation } from '../../../harness/diagnostics/failures.ts';
-import type { Fault } from '../../../harness/fault.ts';
-import { isFaultOp } from '../../../harness/fault.ts';
+import { type Fault, isFaultOp } from '../../../harness/fault.ts';
 import type { ClientTurn, ClusterView } from '../../../harness/generators/generator.ts';
 import { allClients } from '../../../harness/message-log.ts';
 import type { Completion, Decider, Decision, Execution, Quiescence, Runtime, Session } from '../../../harness/ports.ts';

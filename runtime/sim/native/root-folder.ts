@@ -4,6 +4,7 @@
  */
 import { lstatSync, mkdirSync, readdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { orUndefined } from '../../../harness/or-undefined.ts';
 
 /** The supervisor creates the first two. The real contents of the others would differ between runs. */
 const ownFolders = ['/proc', '/dev', '/sys', '/tmp', '/run', '/dev/shm', '/.ftest'];
@@ -152,18 +153,10 @@ export class RootFolder {
 }
 
 function lstatOf(path: string): ReturnType<typeof lstatSync> {
-  try {
-    return lstatSync(path);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => lstatSync(path));
 }
 
 /** This process cannot read /proc/self of the machine. */
 function linkTargetOf(path: string): string {
-  try {
-    return readlinkSync(path);
-  } catch {
-    return unresolvable;
-  }
+  return orUndefined(() => readlinkSync(path)) ?? unresolvable;
 }

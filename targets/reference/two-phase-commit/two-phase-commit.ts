@@ -21,7 +21,7 @@ import type { Scalar } from '../../shared/machines/requests.ts';
 import { getOrInsert } from '../../shared/maps.ts';
 import { CommitTrace, type TracedNode } from './commit-trace.ts';
 import type { CommitConfig } from './config.ts';
-import { Locks } from './locks.ts';
+import { type LockOwner, Locks } from './locks.ts';
 import type {
   Age,
   Checkpoint,
@@ -77,16 +77,13 @@ interface Coordinated {
 }
 
 /** A participant's view of a transaction. */
-interface Cohort {
+interface Cohort extends LockOwner {
   readonly tx: string;
   readonly coordinator: string;
-  readonly age: Age;
   readonly name: Scalar | null;
   readonly steps: readonly Step[];
   readonly isWhole: boolean;
-  readonly reads: readonly Scalar[];
-  readonly writes: readonly Scalar[];
-  state: 'waiting' | 'executed' | 'prepared';
+  state: LockOwner['state'];
   /** The execution ID that was sent with the results. Null before execution and after a restart. */
   execution: string | null;
   isAgainst: boolean;

@@ -1,6 +1,7 @@
 /** The `fs` module of a program. It derives the synchronous, callback, and promise APIs from operations.ts. */
 import realFs from 'node:fs';
 import { promisify } from 'node:util';
+import { orUndefined } from '../../../../harness/or-undefined.ts';
 import { syncLatency } from '../../timed/latency.ts';
 import { refuse } from '../escapes.ts';
 import type { Incarnation } from '../incarnation.ts';
@@ -183,11 +184,7 @@ export function fsOf(incarnation: Incarnation): typeof realFs {
   fs.Dir = Dir;
   for (const name of ['realpath', 'realpathSync']) fs[name].native = fs[name];
   fs.existsSync = (path: unknown): boolean => {
-    try {
-      return fs.accessSync(path) === undefined;
-    } catch {
-      return false;
-    }
+    return orUndefined(() => fs.accessSync(path) === undefined) ?? false;
   };
   fs.exists = (path: unknown, callback: (exists: boolean) => void) =>
     fs.access(path, (error: unknown) => callback(!error));

@@ -7,6 +7,7 @@
 import { constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { posix } from 'node:path';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
+import { orUndefined } from '../../../../harness/or-undefined.ts';
 import { File, FileError, Folder, type Node, Special } from '../../../real/fuse-disk/disk.ts';
 import type { Machine } from '../incarnation.ts';
 import { runAs } from '../running.ts';
@@ -144,11 +145,7 @@ export class MachineDisk extends SimulatedDisk {
 
   #readReal<Result>(path: string, read: (path: string) => Result): Result | undefined {
     if ([...hiddenFolders, ...this.#volumes].some((hidden) => `${path}/`.startsWith(`${hidden}/`))) return undefined;
-    try {
-      return runAs(undefined, () => read(nativePathOf(path)));
-    } catch {
-      return undefined;
-    }
+    return orUndefined(() => runAs(undefined, () => read(nativePathOf(path))));
   }
 }
 

@@ -4,6 +4,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { delimiter, dirname, join, resolve } from 'node:path';
+import { getOrInsert } from '../../../../checkers/group-by.ts';
+import { orUndefined } from '../../../../harness/or-undefined.ts';
 import { type ProgramSpec, SpecError } from '../../../../harness/spec.ts';
 import { type NodeCommand, nodeCommandOf } from '../../../../harness/systems/node-command.ts';
 import { interpreterOf } from '../../../installed.ts';
@@ -60,11 +62,7 @@ declare const WebAssembly: {
 };
 
 function importsOf(bytes: Buffer): readonly string[] {
-  try {
-    return WebAssembly.Module.imports(new WebAssembly.Module(bytes)).map(({ module }) => module);
-  } catch {
-    return [];
-  }
+  return orUndefined(() => WebAssembly.Module.imports(new WebAssembly.Module(bytes)).map(({ module }) => module)) ?? [];
 }
 
 /** Finds wasm_exec.js, which must come from the Go release that built the module. Go 1.24 moved it from misc/ to lib/. */
@@ -84,12 +82,6 @@ const goRoots = new Map<string, string>();
 
 /** The folder matters, because its go.mod may select another toolchain. */
 function goRootFor(cwd: string): string | undefined {
-  try {
-    if (!goRoots.has(cwd)) {
-      goRoots.set(cwd, execFileSync('go', ['env', 'GOROOT'], { cwd, encoding: 'utf8', stdio: 'pipe' }).trim());
-    }
-  } catch {
-    return undefined;
-  }
-  return goRoots.get(cwd);
+  const askGo = (): string => execFileSync('go', ['env', 'GOROOT'], { cwd, encoding: 'utf8', stdio: 'pipe' }).trim();
+  return orUndefined(() => getOrInsert(goRoots, cwd, askGo));
 }

@@ -1,5 +1,6 @@
 /** The built-in modules as a program sees them. */
 import { isBuiltin } from 'node:module';
+import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { refuse } from '../escapes.ts';
 import { fsOf } from '../fs/fs.ts';
 import { builtin } from '../private/bindings.ts';
@@ -96,11 +97,10 @@ export function modulesOf(program: Program): Modules {
   const provided: BuiltinProvider = (id) => {
     if (!isBuiltin(id)) return undefined;
     const name = id.replace('node:', '');
-    if (!instances.has(name)) {
+    return getOrInsert(instances, name, () => {
       const real = loadBuiltin(id);
-      instances.set(name, adapters[name]?.(program, real) ?? copyOf(real));
-    }
-    return instances.get(name);
+      return adapters[name]?.(program, real) ?? copyOf(real);
+    });
   };
   return new Modules(program, provided, program.launch.runner ?? { name: 'node' });
 }

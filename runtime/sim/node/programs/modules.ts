@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { createRequire, isBuiltin } from 'node:module';
 import { dirname, extname } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { SpecError } from '../../../../harness/spec.ts';
 import { refuse } from '../escapes.ts';
 import type { Incarnation } from '../incarnation.ts';
@@ -186,17 +187,14 @@ export class Modules {
     if (file.endsWith('.node')) this.#refuseAddon(file);
     const sources = owner.world.stateOf(sourcesOf);
     const key = keyOfSource(file, this.#runner);
-    if (!sources.has(key)) {
+    const source = getOrInsert(sources, key, () => {
       owner.world.observer.progressed(owner);
-      sources.set(
-        key,
-        this.#compiling(() => sourceOf(file, this.#runner)),
-      );
-    }
+      return this.#compiling(() => sourceOf(file, this.#runner));
+    });
     owner.stateOf(loadedFiles).add(file);
     if (this.main !== undefined && [undefined, packageOf(this.main.filename)].includes(packageOf(file)))
       userFiles.add(file);
-    return sources.get(key) as Source;
+    return source;
   }
 
   /**
@@ -288,15 +286,14 @@ export class Modules {
   /** Returns what an import of a CommonJS module yields. */
   #viewOf(exports: Untyped, isModule: boolean): unknown {
     if (!isModule && exports?.__esModule) return exports;
-    if (!this.#views.has(exports)) {
+    return getOrInsert(this.#views, exports, () => {
       const view = { default: exports };
       const names = Object(exports) === exports && !Array.isArray(exports) ? Object.keys(exports) : [];
       for (const name of names.filter((each) => each !== 'default' && each !== 'then')) {
         Object.defineProperty(view, name, { enumerable: true, get: () => exports[name] });
       }
-      this.#views.set(exports, view);
-    }
-    return this.#views.get(exports);
+      return view;
+    });
   }
 }
 

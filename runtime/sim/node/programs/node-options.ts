@@ -4,6 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { parseEnv } from 'node:util';
+import { orUndefined } from '../../../../harness/or-undefined.ts';
 import { SpecError } from '../../../../harness/spec.ts';
 import { type NodeCommand, type NodeOption, nodeOptionsOf } from '../../../../harness/systems/node-command.ts';
 import { type Environment, wordsOf } from './scripts.ts';
@@ -48,11 +49,9 @@ export function runnerOfHook(id: string): Runner['name'] | undefined {
 }
 
 function zoneOf(timeZone?: string): string | undefined {
-  try {
-    return new Intl.DateTimeFormat('en', timeZone === undefined ? {} : { timeZone }).resolvedOptions().timeZone;
-  } catch {
-    return undefined;
-  }
+  return orUndefined(
+    () => new Intl.DateTimeFormat('en', timeZone === undefined ? {} : { timeZone }).resolvedOptions().timeZone,
+  );
 }
 
 /** Whether a value of `TZ` names the zone of ftest's own process, which all simulated programs share. */

@@ -1,12 +1,9 @@
 /** Rewrites JavaScript without touching its strings, comments, templates, or regular expressions. */
 import { compileFunction } from 'node:vm';
+import { orUndefined } from '../../../../harness/or-undefined.ts';
 
 function isValid(body: string): boolean {
-  try {
-    return compileFunction(body) !== undefined;
-  } catch {
-    return false;
-  }
+  return orUndefined(() => compileFunction(body)) !== undefined;
 }
 
 /**

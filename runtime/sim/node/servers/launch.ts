@@ -1,6 +1,7 @@
 /** Turns the command of a plan into the program that the simulator runs. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
+import { orUndefined } from '../../../../harness/or-undefined.ts';
 import { SpecError } from '../../../../harness/spec.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import { type NodeCommand, nodeCommandOf, scriptCommandOf } from '../../../../harness/systems/node-command.ts';
@@ -59,9 +60,5 @@ function textOf(path: string, plan: ContainerPlan): string | undefined {
 }
 
 function tryToResolve(path: string): string | undefined {
-  try {
-    return resolveFile(path, path, false);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => resolveFile(path, path, false));
 }
