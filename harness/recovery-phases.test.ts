@@ -2,9 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';
-import { once, repeat, sequence, sleep } from './generators/combinators.ts';
+import { eachThread, nemesis, once, repeat, sequence, sleep } from './generators/combinators.ts';
 import type { Generator } from './generators/generator.ts';
-import { eachThread, nemesis } from './generators/threads.ts';
 import { recoveryChecker, withRecovery } from './recovery-phases.ts';
 import { defaultSpec } from './spec.ts';
 import { withKind } from './systems/target-kind.ts';

@@ -14,6 +14,7 @@ import {
   phase,
   phases,
   reserve,
+  rewrap,
   sequence,
   sleep,
   stagger,
@@ -21,7 +22,6 @@ import {
   untilOk,
 } from './generators/combinators.ts';
 import type { Generator } from './generators/generator.ts';
-import { rewrap } from './generators/ops.ts';
 import { specOptions } from './options/spec-options.ts';
 import {
   type BacklogLimits,

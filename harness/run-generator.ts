@@ -9,11 +9,11 @@ import {
   phases,
   sequence,
   sleep,
+  staggerWithBursts,
   timeLimit,
   untilOk,
 } from './generators/combinators.ts';
 import type { Generator } from './generators/generator.ts';
-import { staggerWithBursts } from './generators/time.ts';
 import { specOptions } from './options/spec-options.ts';
 import { withRecovery } from './recovery-phases.ts';
 import { addedOps } from './schedule/op-syntax.ts';

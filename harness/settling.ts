@@ -9,17 +9,18 @@ import type { Op, Process } from '../history/op.ts';
 import { type Value, valueKey } from '../history/value.ts';
 import {
   deferred,
+  ignoringEvents,
   nemesis,
   nothing,
   once,
   phase,
   phases,
+  rewrap,
   sequence,
   sleep,
   synchronize,
 } from './generators/combinators.ts';
 import type { Context, Generator } from './generators/generator.ts';
-import { ignoringEvents, rewrap } from './generators/ops.ts';
 
 /** The value of a `settle` op. The op completes when the system has converged, or fails after `withinMs`. */
 export interface Settle {

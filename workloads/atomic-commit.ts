@@ -6,9 +6,8 @@
 
 import { getOrInsert } from '../checkers/group-by.ts';
 import { atomicCommitment } from '../checkers/properties/atomic-commitment.ts';
-import { each, eachThread, sequence, sleep } from '../harness/generators/combinators.ts';
+import { each, eachThread, observed, sequence, sleep } from '../harness/generators/combinators.ts';
 import type { Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
-import { observed } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';

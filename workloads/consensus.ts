@@ -4,9 +4,8 @@
  * node about the latest keys and those with unanswered proposals.
  */
 import { consensus } from '../checkers/properties/consensus.ts';
-import { each, eachThread } from '../harness/generators/combinators.ts';
+import { each, eachThread, ignoringEvents, observed } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import { ignoringEvents, observed } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import { freshNumbers, runMemory, stream } from './run-memory.ts';

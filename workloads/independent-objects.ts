@@ -2,9 +2,8 @@
  * Workloads on independent objects, like jepsen.independent. A group of clients on different nodes works on one key for
  * a while and then moves to the next. The final reads cover the latest keys.
  */
-import { concurrent, each, eachThread, limit, map } from '../harness/generators/combinators.ts';
+import { concurrent, each, eachThread, ignoringEvents, limit, map } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import { ignoringEvents } from '../harness/generators/ops.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import type { WorkloadParts } from '../harness/test-parts.ts';
 import type { Value } from '../history/value.ts';

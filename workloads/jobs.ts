@@ -3,9 +3,8 @@
  * name. The final reads poll every job that may still be running until it ends.
  */
 import { exactlyOnceResult } from '../checkers/properties/exactly-once-result.ts';
-import { each, eachThread } from '../harness/generators/combinators.ts';
+import { each, eachThread, observed } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import { observed } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';

@@ -3,9 +3,8 @@
  * Some keys are more likely than others, and half of the micro-ops are writes. A key is replaced after a fixed number
  * of writes, which keeps each key's history short.
  */
-import { each } from '../harness/generators/combinators.ts';
+import { each, ignoringEvents } from '../harness/generators/combinators.ts';
 import type { Generator } from '../harness/generators/generator.ts';
-import { ignoringEvents } from '../harness/generators/ops.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
 import { SpecError, type TestSpec } from '../harness/spec.ts';

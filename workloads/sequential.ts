@@ -4,9 +4,8 @@
  * all earlier ones.
  */
 import { sequential } from '../checkers/properties/sequential.ts';
-import { each } from '../harness/generators/combinators.ts';
+import { each, map, observed } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import { map, observed } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import { isArray, type Value } from '../history/value.ts';

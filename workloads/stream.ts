@@ -4,9 +4,8 @@
  */
 import { kafka } from '../checkers/properties/kafka/kafka.ts';
 import { processedOnce } from '../checkers/properties/kafka/processed-once.ts';
-import { each, eachThread, sequence, sleep } from '../harness/generators/combinators.ts';
+import { each, eachThread, map, observed, sequence, sleep } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import { map, observed } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';

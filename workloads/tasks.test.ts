@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import { phase } from '../harness/generators/combinators.ts';
-import { observed } from '../harness/generators/ops.ts';
+import { observed, phase } from '../harness/generators/combinators.ts';
 import { withOptions } from '../harness/options/spec-options.ts';
 import { wholeRun } from '../harness/run-generator.ts';
 import { defaultSpec } from '../harness/spec.ts';

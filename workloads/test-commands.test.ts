@@ -1,8 +1,7 @@
 /** Runs the scheduler in virtual time against commands with random durations, and checks its rules on the history. */
 import { expect, test } from 'vitest';
-import { nemesis, phase } from '../harness/generators/combinators.ts';
+import { nemesis, observed, phase } from '../harness/generators/combinators.ts';
 import { commandKinds } from '../harness/generators/generator.ts';
-import { observed } from '../harness/generators/ops.ts';
 import { Interpreter } from '../harness/interpreter.ts';
 import { defaultSpec } from '../harness/spec.ts';
 import { History } from '../history/history.ts';

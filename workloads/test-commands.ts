@@ -9,6 +9,7 @@ import {
   anyInOrder,
   clients,
   deferred,
+  ignoringEvents,
   nothing,
   once,
   phase,
@@ -19,7 +20,6 @@ import {
   until,
 } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft, TestCommand } from '../harness/generators/generator.ts';
-import { ignoringEvents } from '../harness/generators/ops.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import {
   isDriver,

@@ -6,9 +6,16 @@
  * the revisions where stores have gone wrong: at a compaction, at a delete, in the past, and in the future.
  */
 import { watch } from '../checkers/properties/watch/watch.ts';
-import { each, eachThread, limit, phases, sequence, untilOk } from '../harness/generators/combinators.ts';
+import {
+  each,
+  eachThread,
+  ignoringEvents,
+  limit,
+  phases,
+  sequence,
+  untilOk,
+} from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import { ignoringEvents } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Change, ChangeRequest, Polled, WatchRequest } from '../node-contract/services/watch.ts';

@@ -31,10 +31,11 @@ import { getOrInsert } from '../group-by.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { type Finding, Findings, type TraceEvent } from './findings.ts';
 import type { FindingKind } from './headlines.ts';
-import { allKeysChecker, type ObjectVerdict, UncheckableOp, unknownCall, verdictFrom } from './object-checker.ts';
+import { allKeysChecker, type ObjectVerdict, verdictFrom } from './object-checker.ts';
 import { lineOfPhase } from './phases.ts';
 import type { Property } from './property.ts';
 import { type Quantiles, quantilesOf } from './quantiles.ts';
+import { UncheckableOp, unknownCall } from './uncheckable-ops.ts';
 
 export interface AtomicCommitmentOptions {
   /**

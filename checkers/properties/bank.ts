@@ -22,14 +22,9 @@ import { addTo } from '../group-by.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
 import { fixedPointOf, fixedPointOne, formatFixedPoint } from './numbers.ts';
-import {
-  type ObjectCalls,
-  type ObjectVerdict,
-  objectChecker,
-  unexpectedResult,
-  verdictFrom,
-} from './object-checker.ts';
+import { type ObjectCalls, type ObjectVerdict, objectChecker, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
+import { unexpectedResult } from './uncheckable-ops.ts';
 
 export interface BankOptions {
   /** The expected accounts. By default any account is accepted. `"0"` equals 0, because JSON keys are strings. */

@@ -16,16 +16,9 @@ import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
-import {
-  expectCalls,
-  type ObjectCalls,
-  type ObjectVerdict,
-  objectChecker,
-  unexpectedInput,
-  unexpectedResult,
-  verdictFrom,
-} from './object-checker.ts';
+import { type ObjectCalls, type ObjectVerdict, objectChecker, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
+import { expectCalls, unexpectedInput, unexpectedResult } from './uncheckable-ops.ts';
 
 export interface ConsensusVerdict extends ObjectVerdict {
   /** The number of proposals that did not fail. */

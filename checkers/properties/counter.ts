@@ -4,16 +4,9 @@ import { formatWhen } from '../event-times.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
 import { integerOf } from './numbers.ts';
-import {
-  expectCalls,
-  type ObjectCalls,
-  type ObjectVerdict,
-  objectChecker,
-  unexpectedInput,
-  unexpectedResult,
-  verdictFrom,
-} from './object-checker.ts';
+import { type ObjectCalls, type ObjectVerdict, objectChecker, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
+import { expectCalls, unexpectedInput, unexpectedResult } from './uncheckable-ops.ts';
 
 export interface CounterOptions {
   /** The initial value, an integer. Defaults to 0. */

@@ -12,15 +12,9 @@ import { getOrInsert } from '../group-by.ts';
 import { checkFinalRound, describeFailedReaders, isOk } from './final-round.ts';
 import { Findings } from './findings.ts';
 import { integerOf } from './numbers.ts';
-import {
-  checkAllKeys,
-  type ObjectVerdict,
-  UncheckableOp,
-  type Undecided,
-  unknownCall,
-  verdictFrom,
-} from './object-checker.ts';
+import { checkAllKeys, type ObjectVerdict, type Undecided, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
+import { UncheckableOp, unknownCall } from './uncheckable-ops.ts';
 
 export interface EventualCounterVerdict extends ObjectVerdict {
   /** The number of successful final reads. See `finalRound`. */

@@ -23,18 +23,16 @@ import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
 import {
   checkObjects,
-  expectCalls,
   linesOfCalls,
   type ObjectCalls,
   type ObjectsVerdict,
   type ObjectVerdict,
-  unexpectedInput,
-  unexpectedResult,
   verdictFrom,
 } from './object-checker.ts';
 import { lineOfPhase } from './phases.ts';
 import type { Property } from './property.ts';
 import { functionNames, runSequentially } from './sequential-jobs.ts';
+import { expectCalls, unexpectedInput, unexpectedResult } from './uncheckable-ops.ts';
 
 export interface ExactlyOnceResultVerdict extends ObjectVerdict {
   readonly state: JobState;

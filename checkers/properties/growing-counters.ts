@@ -11,14 +11,8 @@ import { addTo } from '../group-by.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { shortCycle } from '../short-cycle.ts';
 import { Findings } from './findings.ts';
-import {
-  expectCalls,
-  type ObjectCalls,
-  type ObjectVerdict,
-  objectChecker,
-  unexpectedResult,
-  verdictFrom,
-} from './object-checker.ts';
+import { type ObjectCalls, type ObjectVerdict, objectChecker, verdictFrom } from './object-checker.ts';
+import { expectCalls, unexpectedResult } from './uncheckable-ops.ts';
 
 export interface GrowingCountersVerdict extends ObjectVerdict {
   /** The number of ops that observed a counter. */

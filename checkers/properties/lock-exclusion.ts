@@ -24,9 +24,10 @@ import { formatWhen } from '../event-times.ts';
 import { getOrInsert } from '../group-by.ts';
 import { Findings } from './findings.ts';
 import { nameOfLock } from './lock-ownership.ts';
-import { allKeysChecker, type ObjectVerdict, UncheckableOp, unknownCall, verdictFrom } from './object-checker.ts';
+import { allKeysChecker, type ObjectVerdict, verdictFrom } from './object-checker.ts';
 import { lineOfHeal } from './phases.ts';
 import type { Property } from './property.ts';
+import { UncheckableOp, unknownCall } from './uncheckable-ops.ts';
 
 export interface SequencerVerdict extends ObjectVerdict {
   /** The number of successful acquires. */

@@ -20,8 +20,9 @@ import { getOrInsert } from '../group-by.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
 import { integerOf } from './numbers.ts';
-import { allKeysChecker, type ObjectVerdict, UncheckableOp, unknownCall, verdictFrom } from './object-checker.ts';
+import { allKeysChecker, type ObjectVerdict, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
+import { UncheckableOp, unknownCall } from './uncheckable-ops.ts';
 
 export interface LockOwnershipOptions {
   /**

@@ -6,17 +6,9 @@ import { RETURNED } from '../models/calls.ts';
 import type { MicroOp } from '../models/multi-register.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
-import {
-  expectCalls,
-  type ObjectCalls,
-  type ObjectVerdict,
-  objectChecker,
-  UncheckableOp,
-  unexpectedInput,
-  unexpectedResult,
-  verdictFrom,
-} from './object-checker.ts';
+import { type ObjectCalls, type ObjectVerdict, objectChecker, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
+import { expectCalls, UncheckableOp, unexpectedInput, unexpectedResult } from './uncheckable-ops.ts';
 
 export interface LongForkVerdict extends ObjectVerdict {
   readonly readCount: number;

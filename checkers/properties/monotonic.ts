@@ -16,16 +16,9 @@ import { Findings } from './findings.ts';
 import { counterHeadlines, growingCounters } from './growing-counters.ts';
 import type { FindingKind } from './headlines.ts';
 import { integerOf } from './numbers.ts';
-import {
-  expectCalls,
-  type ObjectCalls,
-  type ObjectVerdict,
-  objectChecker,
-  Untested,
-  unexpectedResult,
-  verdictFrom,
-} from './object-checker.ts';
+import { type ObjectCalls, type ObjectVerdict, objectChecker, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
+import { expectCalls, Untested, unexpectedResult } from './uncheckable-ops.ts';
 
 export interface MonotonicOptions {
   /** Whether numbers must increase across all rows or only per client. Defaults to `all`. */

@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { History } from '../../history/history.ts';
 import type { Op, OpType } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import { checkObjects, type KeyedVerdict, type ObjectCalls, UncheckableOp, Untested } from './object-checker.ts';
+import { checkObjects, type KeyedVerdict, type ObjectCalls } from './object-checker.ts';
+import { UncheckableOp, Untested } from './uncheckable-ops.ts';
 
 /** Builds one op per key, with the given completion type. */
 function historyOf(ends: Readonly<Record<string, OpType>>): History {

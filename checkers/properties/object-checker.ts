@@ -2,13 +2,13 @@
  * Shared support for property checkers. Most of them treat each key as a separate object. A crashed op (`info` or never
  * completed) may take effect at any later time. A failed op had no effect and is omitted.
  */
-import { withArticle } from '../../history/display.ts';
 import { failCode, type History, okCode } from '../../history/history.ts';
 import { formatValue, type Json, toJson, type Value, valueKey } from '../../history/value.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { objectsOf } from '../models/objects.ts';
 import type { Finding } from './findings.ts';
+import { UncheckableOp, Untested } from './uncheckable-ops.ts';
 
 /** The calls on one object, with their history. */
 export interface ObjectCalls {
@@ -86,23 +86,6 @@ export interface KeyedVerdict<V extends Verdict> extends Verdict {
 
 export type ObjectsVerdict<V extends ObjectVerdict> = V | Undecided | KeyedVerdict<V>;
 
-/**
- * An op that the checker cannot interpret. It may have done anything, so the verdict on its object is unknown.
- */
-export class UncheckableOp extends Error {
-  override readonly name = 'Unjudgeable';
-  /** The op's zero-based index in the history. */
-  readonly index: number | undefined;
-
-  constructor(message: string, index?: number) {
-    super(message);
-    this.index = index;
-  }
-}
-
-/** Thrown if an object's state was never observed. */
-export class Untested extends UncheckableOp {}
-
 const resultsMax = 10;
 
 /** Checks each object separately. The verdict is unknown if none was tested. */
@@ -173,33 +156,6 @@ function orUndecided<V extends Verdict>(history: History, check: () => V): V | U
     const undecided = { valid: 'unknown', reason: `${linePrefix}${error.message}` } as const;
     return error instanceof Untested ? { ...undecided, untested: true } : undecided;
   }
-}
-
-/** Throws if a call's `f` is not in `supportedFs`. */
-export function expectCalls({ f, length, invocation }: Calls, checker: string, supportedFs: readonly string[]): void {
-  for (let call = 0; call < length; call++) {
-    if (supportedFs.includes(f[call]!)) continue;
-    throw unknownCall(f[call]!, invocation[call]!, checker, supportedFs);
-  }
-}
-
-/** Creates the error for an op that the checker does not support. */
-export const unknownCall = (f: string, index: number, checker: string, supportedFs: readonly string[]): UncheckableOp =>
-  new UncheckableOp(
-    `the op is ${withArticle(f)}, but the ${checker} checker supports only ${supportedFs.join(', ')}; choose another checker`,
-    index,
-  );
-
-/** Throws for a malformed result. */
-export function unexpectedResult({ f, output, completion }: Calls, call: number, expected: string): never {
-  const problem = `the ${f[call]} returned ${formatValue(output[call]!)}`;
-  throw new UncheckableOp(`${problem}; expected ${expected}`, completion[call]);
-}
-
-/** Throws for a malformed input. */
-export function unexpectedInput({ f, input, invocation }: Calls, call: number, expected: string): never {
-  const problem = `the op is ${withArticle(f[call]!)} of ${formatValue(input[call]!)}`;
-  throw new UncheckableOp(`${problem}; expected ${expected}`, invocation[call]);
 }
 
 /**

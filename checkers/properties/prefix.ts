@@ -4,17 +4,9 @@ import { formatWhen } from '../event-times.ts';
 import { RETURNED } from '../models/calls.ts';
 import { originOf } from './elements.ts';
 import { Findings } from './findings.ts';
-import {
-  expectCalls,
-  linesOfCalls,
-  type ObjectCalls,
-  type ObjectVerdict,
-  objectChecker,
-  unexpectedInput,
-  unexpectedResult,
-  verdictFrom,
-} from './object-checker.ts';
+import { linesOfCalls, type ObjectCalls, type ObjectVerdict, objectChecker, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
+import { expectCalls, unexpectedInput, unexpectedResult } from './uncheckable-ops.ts';
 
 export interface PrefixVerdict extends ObjectVerdict {
   /** Appends that did not fail. */

@@ -3,15 +3,9 @@ import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
-import {
-  expectCalls,
-  type ObjectCalls,
-  type ObjectVerdict,
-  objectChecker,
-  unexpectedResult,
-  verdictFrom,
-} from './object-checker.ts';
+import { type ObjectCalls, type ObjectVerdict, objectChecker, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
+import { expectCalls, unexpectedResult } from './uncheckable-ops.ts';
 
 export interface SequentialVerdict extends ObjectVerdict {
   /** Reads that found all rows, some but not all, or none. */

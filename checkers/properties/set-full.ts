@@ -23,16 +23,15 @@ import { finalRound, readerOf, unknownIfUnread, withFailedReadersNote } from './
 import { Findings } from './findings.ts';
 import {
   checkObjects,
-  expectCalls,
   type ObjectCalls,
   type ObjectsVerdict,
   type ObjectVerdict,
-  unexpectedResult,
   verdictFrom,
 } from './object-checker.ts';
 import type { Property } from './property.ts';
 import { type Quantiles, quantilesOf } from './quantiles.ts';
 import { isStillGrowing, pendingElementsReason } from './still-growing.ts';
+import { expectCalls, unexpectedResult } from './uncheckable-ops.ts';
 
 export interface SetFullOptions {
   /** Whether a stale read is a violation. Defaults to false. */

@@ -14,16 +14,14 @@ import { checkFinalRound, readerOf, unknownIfUnread, withFailedReadersNote } fro
 import { Findings } from './findings.ts';
 import {
   checkObjects,
-  expectCalls,
   type ObjectCalls,
   type ObjectsVerdict,
   type ObjectVerdict,
-  Untested,
-  unexpectedResult,
   verdictFrom,
 } from './object-checker.ts';
 import type { Property } from './property.ts';
 import { isStillGrowing, pendingElementsReason, stillGrowingReason } from './still-growing.ts';
+import { expectCalls, Untested, unexpectedResult } from './uncheckable-ops.ts';
 
 /** Lists of elements are truncated to 100 entries. */
 export interface SetVerdict extends ObjectVerdict {

@@ -22,18 +22,10 @@ import { formatWhen } from '../event-times.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { isFinal } from './final-round.ts';
 import { Findings } from './findings.ts';
-import {
-  expectCalls,
-  linesOfCalls,
-  type ObjectCalls,
-  type ObjectVerdict,
-  objectChecker,
-  unexpectedInput,
-  unexpectedResult,
-  verdictFrom,
-} from './object-checker.ts';
+import { linesOfCalls, type ObjectCalls, type ObjectVerdict, objectChecker, verdictFrom } from './object-checker.ts';
 import { lineOfPhase } from './phases.ts';
 import type { Property } from './property.ts';
+import { expectCalls, unexpectedInput, unexpectedResult } from './uncheckable-ops.ts';
 
 export interface SiblingsVerdict extends ObjectVerdict {
   /** Writes that did not fail. */

@@ -6,15 +6,9 @@ import { CRASHED, RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { listedElements, originOf } from './elements.ts';
 import { Findings } from './findings.ts';
-import {
-  expectCalls,
-  type ObjectCalls,
-  type ObjectVerdict,
-  objectChecker,
-  unexpectedResult,
-  verdictFrom,
-} from './object-checker.ts';
+import { type ObjectCalls, type ObjectVerdict, objectChecker, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
+import { expectCalls, unexpectedResult } from './uncheckable-ops.ts';
 
 export interface TotalQueueOptions {
   /** Whether duplicate delivery is a violation. Defaults to false. */

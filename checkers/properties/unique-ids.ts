@@ -5,8 +5,9 @@ import { formatWhen } from '../event-times.ts';
 import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
-import { expectCalls, type ObjectCalls, type ObjectVerdict, objectChecker, verdictFrom } from './object-checker.ts';
+import { type ObjectCalls, type ObjectVerdict, objectChecker, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
+import { expectCalls } from './uncheckable-ops.ts';
 
 export interface UniqueIdsVerdict extends ObjectVerdict {
   /** Calls that did not fail. */

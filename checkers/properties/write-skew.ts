@@ -9,8 +9,9 @@ import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
-import { allKeysChecker, type ObjectVerdict, UncheckableOp, unknownCall, verdictFrom } from './object-checker.ts';
+import { allKeysChecker, type ObjectVerdict, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
+import { UncheckableOp, unknownCall } from './uncheckable-ops.ts';
 
 export interface WriteSkewVerdict extends ObjectVerdict {
   readonly keyCount: number;

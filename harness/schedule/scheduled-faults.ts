@@ -3,9 +3,8 @@
 import type { RequestedNemesis } from '../../checkers/properties/faults.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { beginsFault, durabilityFaults, type FaultName } from '../fault.ts';
-import { nothing } from '../generators/combinators.ts';
+import { ignoringEvents, nothing } from '../generators/combinators.ts';
 import type { Generator } from '../generators/generator.ts';
-import { ignoringEvents } from '../generators/ops.ts';
 import { askAgainAt, faultDraft, inversesOf, undoAll } from '../generators/undo-all.ts';
 import { nodeIdsOf, type TestSpec } from '../spec.ts';
 import { resolveSelectors } from './fault-selectors.ts';

@@ -1,6 +1,14 @@
 /** Runs workloads against scripted replies, for testing their generators without a cluster. */
-import { clients, limit, nothing, phase, phases, stagger, timeLimit } from '../../harness/generators/combinators.ts';
-import { observed } from '../../harness/generators/ops.ts';
+import {
+  clients,
+  limit,
+  nothing,
+  observed,
+  phase,
+  phases,
+  stagger,
+  timeLimit,
+} from '../../harness/generators/combinators.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
 import type { WorkloadParts } from '../../harness/test-parts.ts';
 import { type Simulation, simulate } from '../../harness/testing/simulate.ts';

@@ -4,7 +4,7 @@ import { formatValue, isArray, nameOf, type Value } from '../../../history/value
 import { initialValueByKey, isUnknown } from '../../models/initial-values.ts';
 import { ABSENT, PairTable } from '../../models/pair-table.ts';
 import { ValueNumbers } from '../../models/value-numbers.ts';
-import { UncheckableOp, unknownCall } from '../object-checker.ts';
+import { UncheckableOp, unknownCall } from '../uncheckable-ops.ts';
 
 /** No access. As the source of a read: the read is ignored. */
 export const NONE = -1;

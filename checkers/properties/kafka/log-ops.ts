@@ -12,7 +12,7 @@ import {
 } from '../../../history/value.ts';
 import { ValueNumbers } from '../../models/value-numbers.ts';
 import type { Focus } from '../findings.ts';
-import { UncheckableOp, unknownCall } from '../object-checker.ts';
+import { UncheckableOp, unknownCall } from '../uncheckable-ops.ts';
 import { isOffset, type Offset } from './offsets.ts';
 
 export const OK = 0;

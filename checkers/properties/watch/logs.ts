@@ -13,7 +13,8 @@ import type { History } from '../../../history/history.ts';
 import { fieldOf, formatValue, isArray, nameOf, type Value, valueKey } from '../../../history/value.ts';
 import { Findings } from '../findings.ts';
 import type { FindingKind } from '../headlines.ts';
-import { type ObjectVerdict, UncheckableOp, unknownCall, verdictFrom } from '../object-checker.ts';
+import { type ObjectVerdict, verdictFrom } from '../object-checker.ts';
+import { UncheckableOp, unknownCall } from '../uncheckable-ops.ts';
 import type { headlines } from './headlines.ts';
 
 interface Write {

@@ -4,8 +4,9 @@ import { isWithin } from '../../../history/invoked-fs.ts';
 import { fieldOf, formatValue, isArray, type Value, valueKey } from '../../../history/value.ts';
 import type { Checker } from '../../checker.ts';
 import { formatWhen } from '../../event-times.ts';
-import { checkAllKeys, UncheckableOp, unknownCall } from '../object-checker.ts';
+import { checkAllKeys } from '../object-checker.ts';
 import type { Property } from '../property.ts';
+import { UncheckableOp, unknownCall } from '../uncheckable-ops.ts';
 import { headlines } from './headlines.ts';
 import { checkWatchLogs } from './logs.ts';
 import {
