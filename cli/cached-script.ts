@@ -1,10 +1,12 @@
 /**
  * Loads a bundled CommonJS script with V8's code cache, because compiling takes longer than a short command does. Node
- * 20 cannot cache ES modules. The cache is stored inside the package, so uninstalling removes it.
+ * 20 cannot cache ES modules. The cache is stored inside the package, so uninstalling removes it. It is optional, so
+ * no error of the file system matters.
  *
  * Built-in modules come from `getBuiltinModule`, because importing one evaluates all of its lazy exports.
  */
 import type { Stats } from 'node:fs';
+import { orUndefined } from '../harness/or-undefined.ts';
 
 export interface CachedScript<Exports> {
   readonly exports: Exports;
@@ -45,12 +47,12 @@ function prepareFolder(folder: string, owner: number): boolean {
 export function cacheModules(file: string, folder: string): void {
   const { enableCompileCache } = process.getBuiltinModule('node:module') as { enableCompileCache?(at: string): void };
   if (enableCompileCache === undefined) return;
-  attempt(() => {
+  orUndefined(() => {
     const owner = process.getBuiltinModule('node:fs').statSync(file).uid;
     if (process.platform !== 'win32' && !prepareFolder(folder, owner)) return;
     // Node creates a subfolder with the permissions that the umask allows.
     const umask = process.umask(0o022);
-    attempt(() => enableCompileCache(folder));
+    orUndefined(() => enableCompileCache(folder));
     process.umask(umask);
   });
 }
@@ -71,7 +73,7 @@ export function loadScript<Exports>(
   // V8 checks its own version and flags, but only the length of the source.
   const hash = source.slice('//'.length, '//'.length + hashLength);
   const owner = fs.statSync(file).uid;
-  const cache = attempt(() => {
+  const cache = orUndefined(() => {
     if (![folder, cacheFile].every((path) => isPrivate(fs.lstatSync(path), owner))) return undefined;
     const bytes = fs.readFileSync(cacheFile);
     const middle = Math.floor((headerLength + bytes.length) / 2);
@@ -108,7 +110,7 @@ export function loadScript<Exports>(
   const require = (id: string): object =>
     id.startsWith('node:') ? requireBuiltin(id) : process.getBuiltinModule('node:module').createRequire(file)(id);
   script.runInThisContext()(module, require, importExternal, url);
-  return { exports: module.exports, isCached, save: () => attempt(save) };
+  return { exports: module.exports, isCached, save: () => orUndefined(save) };
 }
 
 /** Node has already loaded these modules when it starts a program. */
@@ -118,13 +120,4 @@ const preloaded = new Set(['buffer', 'events', 'fs', 'path', 'process', 'url', '
 function requireBuiltin(id: string): object {
   if (preloaded.has(id)) return process.getBuiltinModule(id)!;
   return new Proxy({}, { get: (_, name) => Reflect.get(process.getBuiltinModule(id)!, name) });
-}
-
-/** Returns undefined if `work` throws. The cache is optional, so no error of the file system matters. */
-function attempt<Result>(work: () => Result): Result | undefined {
-  try {
-    return work();
-  } catch {
-    return undefined;
-  }
 }

@@ -13,7 +13,7 @@ import {
   simulatedHistories,
 } from './testing/simulated-histories.ts';
 
-const checkMonotonic = (history, options = {}) => monotonic(options).check(history);
+const checkMonotonic = (history) => monotonic().check(history);
 
 const check = (text: string) => checkMonotonic(historyOf(text));
 
@@ -37,10 +37,10 @@ describe('the monotonic checker', () => {
     expect(read(row(0, 10), row(1, 9))).toMatchObject({ valid: false, orderByErrorCount: 1, reorderCount: 0 });
   });
 
-  test('can check the order per client only', () => {
+  test('counts the reorderings within one client', () => {
     const text = (proc: number) => `0 invoke read\n0 ok read [${row(2, 11, 2)},${row(1, 12, proc)}]`;
-    expect(checkMonotonic(historyOf(text(3)), { order: 'client' }).valid).toBe(true);
-    expect(checkMonotonic(historyOf(text(2)), { order: 'client' })).toMatchObject({
+    expect(checkMonotonic(historyOf(text(3)))).toMatchObject({ valid: false, reorderPerClientCount: 0 });
+    expect(checkMonotonic(historyOf(text(2)))).toMatchObject({
       valid: false,
       reorderPerClientCount: 1,
     });

@@ -20,11 +20,6 @@ import { type ObjectCalls, type ObjectVerdict, objectChecker, verdictFrom } from
 import type { Property } from './property.ts';
 import { expectCalls, Untested, unexpectedResult } from './uncheckable-ops.ts';
 
-export interface MonotonicOptions {
-  /** Whether numbers must increase across all rows or only per client. Defaults to `all`. */
-  readonly order?: 'all' | 'client';
-}
-
 /** Lists are truncated to 100 entries. */
 export interface MonotonicVerdict extends ObjectVerdict {
   readonly rowCount: number;
@@ -54,8 +49,7 @@ export interface MonotonicVerdict extends ObjectVerdict {
  * Checks the final read in linear time. A row is an integer or a map with `val` and optionally `sts` (timestamp),
  * `proc` (client), `node`, and `tb` (table). An add returns its row. The verdict is unknown without a read.
  */
-export const monotonic = (options: MonotonicOptions = {}): Checker =>
-  objectChecker('monotonic', (object) => check(object, options));
+export const monotonic = (): Checker => objectChecker('monotonic', check);
 
 /** Jepsen has two tests named monotonic. The ops determine which one applies. */
 const rowsOrCounters: Checker = {
@@ -103,7 +97,7 @@ interface Row {
 
 type Origin = 'client' | 'node' | 'table';
 
-function check({ history, calls, key, failed }: ObjectCalls, { order = 'all' }: MonotonicOptions): MonotonicVerdict {
+function check({ history, calls, key, failed }: ObjectCalls): MonotonicVerdict {
   expectCalls(calls, 'monotonic', ['add', 'read']);
   const read = finalRead(calls);
   const [startLine, endLine] = [calls.invocation[read]!, calls.completion[read]!];
@@ -176,10 +170,7 @@ function check({ history, calls, key, failed }: ObjectCalls, { order = 'all' }: 
       reportOrder(`reordered-per-${origin}`, pair, `, both from ${origin} ${formatValue(next.from[origin]!)}`);
     }
   }
-  const violationKinds = [
-    ...['lost', 'duplicate', 'revived', 'order-by'],
-    order === 'all' ? 'reordered' : 'reordered-per-client',
-  ];
+  const violationKinds = ['lost', 'duplicate', 'revived', 'order-by', 'reordered'];
   const list = (numbers: Iterable<bigint>): readonly Json[] => listedElements([...numbers].map(exactInteger));
   return {
     ...verdictFrom(findings.reason(violationKinds)),

@@ -3,20 +3,13 @@ import { canonicalModel, friendlyModel, implies, prohibitedAnomalies } from '../
 import { defaultBudget } from '../cycles.ts';
 import type { Evidence } from '../evidence.ts';
 import type { ReadShape, Transactions } from '../transactions.ts';
-import { type RequiredOrder, requiredOrder } from '../verdict.ts';
+import { requiredOrder } from '../verdict.ts';
 import { contradictionExplainer } from './contradiction-explainer.ts';
 import { coreOf, hasLegalOrder } from './core.ts';
 import { guarantees } from './guarantees.ts';
 import type { Observed } from './observed.ts';
 import { orderByReplay } from './replay.ts';
-import {
-  type Contradiction,
-  type Justification,
-  type OrderSearch,
-  type Outcome,
-  orderSearch,
-  type Requirements,
-} from './search.ts';
+import { type Contradiction, type Justification, type OrderSearch, type Outcome, orderSearch, type Requirements } from './search.ts';
 import { decideByVisibility } from './visibility.ts';
 
 export interface Proof {
@@ -172,8 +165,8 @@ function supportedModels(models: readonly string[]): string[] {
   return canonical.filter((model) => guarantees[model] !== undefined);
 }
 
-function requirementsOf(model: string, keptOrder: RequiredOrder = requiredOrder([model])): Requirements {
-  return { guarantee: guarantees[model]!, keptOrder, trustsReads: !model.endsWith('PL-1') };
+function requirementsOf(model: string): Requirements {
+  return { guarantee: guarantees[model]!, keptOrder: requiredOrder([model]), trustsReads: !model.endsWith('PL-1') };
 }
 
 function disproofOf(
