@@ -3,25 +3,8 @@ import fc from 'fast-check';
 import type { History } from '../history/history.ts';
 import { unbiasedArray } from './lists.ts';
 import { Database, type Isolation } from './simulated-database.ts';
-import {
-  chance,
-  chronologically,
-  delay,
-  type Ending,
-  endings,
-  historyOf,
-  intervalsOf,
-  type OpInterval,
-  type PlanStep,
-} from './timeline.ts';
-import {
-  assignKeysAndValues,
-  type MicroOpShape,
-  microOpsOf,
-  type Transaction,
-  type TransactionShape,
-  transactionsMaxDefault,
-} from './transactions.ts';
+import * as timeline from './timeline.ts';
+import * as transactions from './transactions.ts';
 
 /** The ordering guarantee that a level adds to its isolation: none, per-process order, or real-time order. */
 type OrderGuarantee = 'none' | 'process' | 'realtime';
@@ -52,7 +35,7 @@ export const isolationLevels = Object.keys(levels) as readonly IsolationLevel[];
 type OutOfTime = 'all' | 'stale-reads' | 'none';
 
 /** Options for `databaseHistories`. */
-export interface DatabaseOptions extends TransactionShape {
+export interface DatabaseOptions extends transactions.TransactionShape {
   /** The isolation level that the database implements. */
   readonly level: IsolationLevel;
   /** The number of concurrent clients. Defaults to 4. */
@@ -79,11 +62,11 @@ export interface DatabaseOptions extends TransactionShape {
 interface Plan {
   readonly client: number;
   readonly wait: number;
-  readonly microOps: readonly (MicroOpShape & { readonly delay: number; readonly staleness: number })[];
+  readonly microOps: readonly (transactions.MicroOpShape & { readonly delay: number; readonly staleness: number })[];
   readonly commitDelay: number;
   readonly responseDelay: number;
   readonly aborts: boolean;
-  readonly ending: Ending;
+  readonly ending: timeline.Ending;
   /** Ticks that the client waits before it times out, if it gets no response. */
   readonly timeout: number;
   /** Extra ticks before the transaction takes effect, if it gets no response. */
@@ -113,7 +96,7 @@ const stalenessMax = 3;
  */
 export function databaseHistories(options: DatabaseOptions): fc.Arbitrary<History> {
   const clients = options.clients ?? 4;
-  const { transactionsMax = transactionsMaxDefault } = options;
+  const { transactionsMax = transactions.transactionsMaxDefault } = options;
   return unbiasedArray(planArbitrary(options, clients), transactionsMax).map((allPlans) =>
     execute(allPlans, options, clients),
   );
@@ -121,20 +104,20 @@ export function databaseHistories(options: DatabaseOptions): fc.Arbitrary<Histor
 
 function planArbitrary(options: DatabaseOptions, clients: number): fc.Arbitrary<Plan> {
   const { abortPercent = 10, crashPercent = 10 } = options;
-  const microOpTiming = fc.record({ delay: delay(delayMax), staleness: delay(stalenessMax) });
+  const microOpTiming = fc.record({ delay: timeline.delay(delayMax), staleness: timeline.delay(stalenessMax) });
   return fc
     .record({
       client: fc.nat({ max: clients - 1 }),
-      wait: delay(waitMax),
-      microOps: microOpsOf(options),
+      wait: timeline.delay(waitMax),
+      microOps: transactions.microOpsOf(options),
       timings: fc.array(microOpTiming, { minLength: 1, maxLength: 4, size: 'max' }),
-      commitDelay: delay(delayMax),
-      responseDelay: delay(delayMax),
-      aborts: chance(abortPercent),
-      ending: endings(crashPercent),
+      commitDelay: timeline.delay(delayMax),
+      responseDelay: timeline.delay(delayMax),
+      aborts: timeline.chance(abortPercent),
+      ending: timeline.endings(crashPercent),
       timeout: fc.nat({ max: timeoutMax }),
-      lateTicks: delay(lateTicksMax),
-      shift: fc.tuple(delay(shiftMax), fc.boolean()).map(([ticks, isLater]) => (isLater ? ticks : -ticks)),
+      lateTicks: timeline.delay(lateTicksMax),
+      shift: fc.tuple(timeline.delay(shiftMax), fc.boolean()).map(([ticks, isLater]) => (isLater ? ticks : -ticks)),
     })
     .map(({ microOps, timings, ...plan }) => ({
       ...plan,
@@ -145,22 +128,24 @@ function planArbitrary(options: DatabaseOptions, clients: number): fc.Arbitrary<
 function execute(allPlans: readonly Plan[], options: DatabaseOptions, clients: number): History {
   const [isolation, orderGuarantee] = levels[options.level];
   const outOfTime = options.outOfTime ?? 'all';
-  const requests = assignKeysAndValues(
+  const requests = transactions.assignKeysAndValues(
     allPlans.map(({ microOps }) => microOps),
     options,
   );
   const timings = allPlans.map((plan) => ({ ...plan, duration: durationOf(plan) }));
-  const intervals = intervalsOf(timings, clients);
+  const intervals = timeline.intervalsOf(timings, clients);
   const database = new Database(isolation, options.workload, requests);
-  const outcomes: (Transaction | undefined)[] = [];
-  for (const { plan, part } of chronologically(scheduleSteps(allPlans, intervals, orderGuarantee, outOfTime))) {
+  const outcomes: (transactions.Transaction | undefined)[] = [];
+  for (const { plan, part } of timeline.chronologically(
+    scheduleSteps(allPlans, intervals, orderGuarantee, outOfTime),
+  )) {
     const { microOps, aborts } = allPlans[plan]!;
     const microOp = microOps[part - 1];
     if (part === 0) database.begin(plan);
     else if (microOp === undefined) outcomes[plan] = database.end(plan, !aborts);
     else database.perform(plan, part - 1, outOfTime === 'none' ? 0 : microOp.staleness);
   }
-  return historyOf(
+  return timeline.historyOf(
     timings,
     intervals,
     requests.map((transaction, plan) => {
@@ -187,10 +172,10 @@ const durationOf = (plan: Plan): number =>
  */
 function scheduleSteps(
   allPlans: readonly Plan[],
-  intervals: readonly OpInterval[],
+  intervals: readonly timeline.OpInterval[],
   orderGuarantee: OrderGuarantee,
   outOfTime: OutOfTime,
-): PlanStep[] {
+): timeline.PlanStep[] {
   const sessionEnd = new Map<number, number>();
   return allPlans.flatMap((plan, planIndex) => {
     const { process, invoked } = intervals[planIndex]!;

@@ -4,16 +4,7 @@ import type { History } from '../history/history.ts';
 import type { Value } from '../history/value.ts';
 import { unbiasedArray } from './lists.ts';
 import { type Asked, type ObjectName, type SequentialObject, sequentialObjects } from './objects.ts';
-import {
-  chance,
-  chronologically,
-  delay,
-  type Ending,
-  endings,
-  historyOf,
-  intervalsOf,
-  type OpContents,
-} from './timeline.ts';
+import * as timeline from './timeline.ts';
 
 /** Options for `objectHistories`. */
 export interface ObjectOptions {
@@ -40,7 +31,7 @@ interface Plan {
   readonly effectDelay: number;
   readonly responseDelay: number;
   readonly fails: boolean;
-  readonly ending: Ending;
+  readonly ending: timeline.Ending;
   readonly timeout: number;
   /** Extra ticks before the op takes effect, if it gets no response. */
   readonly lateTicks: number;
@@ -80,19 +71,19 @@ function planArbitrary(
 ): fc.Arbitrary<Plan> {
   return fc.record({
     client: fc.nat({ max: clients - 1 }),
-    wait: delay(waitMax),
+    wait: timeline.delay(waitMax),
     key: fc.nat({ max: keyCount - 1 }),
     input: asks,
-    effectDelay: delay(delayMax),
-    responseDelay: delay(delayMax),
-    fails: chance(failPercent),
-    ending: endings(crashPercent),
+    effectDelay: timeline.delay(delayMax),
+    responseDelay: timeline.delay(delayMax),
+    fails: timeline.chance(failPercent),
+    ending: timeline.endings(crashPercent),
     timeout: fc.nat({ max: timeoutMax }),
-    lateTicks: delay(lateTicksMax),
+    lateTicks: timeline.delay(lateTicksMax),
   });
 }
 
-type Completion = OpContents['completion'];
+type Completion = timeline.OpContents['completion'];
 
 function execute(
   allPlans: readonly Plan[],
@@ -104,23 +95,23 @@ function execute(
     const { ending, effectDelay, responseDelay, timeout } = plan;
     return { ...plan, duration: ending === 'answer' ? effectDelay + responseDelay : timeout };
   });
-  const intervals = intervalsOf(timings, clients);
+  const intervals = timeline.intervalsOf(timings, clients);
   const effects = allPlans.map(({ ending, effectDelay, lateTicks }, plan) => {
     return { tick: intervals[plan]!.invoked + effectDelay + (ending === 'answer' ? 0 : lateTicks), plan, part: 0 };
   });
   const states = new Map<number, unknown>();
   const completions: Completion[] = [];
-  for (const { plan } of chronologically(effects)) {
+  for (const { plan } of timeline.chronologically(effects)) {
     const { input, key, fails } = allPlans[plan]!;
     const state = states.has(key) ? states.get(key) : object.initial;
     const result = fails ? undefined : object.apply(state, input, intervals[plan]!.process);
     if (result !== undefined) states.set(key, result.state);
     completions[plan] = result === undefined ? failure(input.value, fails) : { type: 'ok', value: result.value };
   }
-  return historyOf(
+  return timeline.historyOf(
     timings,
     intervals,
-    allPlans.map(({ input, key }, plan): OpContents => {
+    allPlans.map(({ input, key }, plan): timeline.OpContents => {
       const contents = { f: input.f, input: input.value, completion: completions[plan]! };
       return keyCount === undefined ? contents : { ...contents, key };
     }),

@@ -4,32 +4,10 @@ import type { Checker } from '../checkers/checker.ts';
 import { recovery } from '../checkers/properties/recovery.ts';
 import { type PastLoad, type RecoveryLimits, recoveryLimits } from '../checkers/properties/recovery-limits.ts';
 import { capabilitiesOf } from './capabilities.ts';
-import {
-  clients,
-  delay,
-  eachThread,
-  map,
-  nemesis,
-  nothing,
-  phase,
-  phases,
-  reserve,
-  rewrap,
-  sequence,
-  sleep,
-  stagger,
-  timeLimit,
-  untilOk,
-} from './generators/combinators.ts';
+import * as gen from './generators/combinators.ts';
 import type { Generator } from './generators/generator.ts';
 import { specOptions } from './options/spec-options.ts';
-import {
-  type BacklogLimits,
-  keepingEvents,
-  untilConverged,
-  untilRoundsAgree,
-  whileBacklogShrinks,
-} from './settling.ts';
+import * as settle from './settling.ts';
 import { nodeIdsOf, type TestSpec } from './spec.ts';
 import { recoveryMsOf } from './systems/container-system.ts';
 import type { RegisteredSystem, TestedSystem } from './systems/target-kind.ts';
@@ -72,17 +50,17 @@ export function withRecovery(
 ): Generator {
   const ending = (limits: RecoveryLimits) => recoveryPhases(spec, system, workload, limits);
   if (!hasFixedLimits(spec, system)) {
-    const run = afterLoad(phases(...before, phase('recovery')), (load) =>
-      phases(...ending(limitsAfter(spec, system)(load))),
+    const run = afterLoad(gen.phases(...before, gen.phase('recovery')), (load) =>
+      gen.phases(...ending(limitsAfter(spec, system)(load))),
     );
-    return firstPauseMs(spec, system) === undefined ? run : keepingEvents(run);
+    return firstPauseMs(spec, system) === undefined ? run : settle.keepingEvents(run);
   }
   // Simulated time does not depend on the size of the data.
   const [recoveryMs, timeoutMs] = [recoveryMsOf(system), spec.opTimeoutMs];
   const timeouts = { probeTimeoutMs: timeoutMs, scanTimeoutMs: timeoutMs };
-  return phases(
+  return gen.phases(
     ...before,
-    phase('recovery'),
+    gen.phase('recovery'),
     ...ending({ backoffMs: 0, recoveryMs, scanRecoveryMs: recoveryMs, ...timeouts }),
   );
 }
@@ -99,40 +77,45 @@ function recoveryPhases(
   // Three rounds must fit, because the first often precedes the end of the system's work.
   const settleWithinMs = specOptions(spec).settleTimeoutMs ?? Math.max(scanRecoveryMs, 2 * (pauseMs ?? 0));
   const withTimeout = (timeoutMs: number, generator: Generator): Generator =>
-    timeoutMs === spec.opTimeoutMs ? generator : map((op) => ({ ...op, timeoutMs }), generator);
+    timeoutMs === spec.opTimeoutMs ? generator : gen.map((op) => ({ ...op, timeoutMs }), generator);
   // Probes that retry in lockstep keep conflicting, so only one succeeds in each round. Simulated histories must not change.
-  const spaced = capabilitiesOf(spec.runtime).virtualTime ? delay : stagger;
+  const spaced = capabilitiesOf(spec.runtime).virtualTime ? gen.delay : gen.stagger;
   const retryUntilOk = ({ generator, isScan }: Probe): Generator =>
-    untilOk(spaced(probeIntervalMs, withTimeout(isScan ? scanTimeoutMs : probeTimeoutMs, generator)));
-  const probeInOrder = (selected: readonly Probe[]): Generator => eachThread(sequence(...selected.map(retryUntilOk)));
+    gen.untilOk(spaced(probeIntervalMs, withTimeout(isScan ? scanTimeoutMs : probeTimeoutMs, generator)));
+  const probeInOrder = (selected: readonly Probe[]): Generator =>
+    gen.eachThread(gen.sequence(...selected.map(retryUntilOk)));
   const cheap = probes.filter(({ isScan }) => !isScan);
   const hasScans = cheap.length < probes.length && !hasFixedLimits(spec, system);
   const probing = hasScans
-    ? reserve([scannersOf(spec), probeInOrder(probes)], probeInOrder(cheap))
+    ? gen.reserve([scannersOf(spec), probeInOrder(probes)], probeInOrder(cheap))
     : probeInOrder(probes);
   const finalReadsPhase = (withinMs: number, betweenRoundsMs: number | undefined): Generator => {
-    if (finalReads === undefined) return nothing;
-    const round = timeLimit(scanRecoveryMs + probeTimeoutMs, clients(withTimeout(scanTimeoutMs, finalReads)));
+    if (finalReads === undefined) return gen.nothing;
+    const round = gen.timeLimit(scanRecoveryMs + probeTimeoutMs, gen.clients(withTimeout(scanTimeoutMs, finalReads)));
     if (backlog !== undefined)
-      return sequence(phase('final-reads'), whileBacklogShrinks(round, backlog, backlogLimitsOf(spec, system)));
-    const rounds = betweenRoundsMs === undefined ? round : untilRoundsAgree(round, withinMs, betweenRoundsMs, haste);
-    return sequence(phase('final-reads'), rounds);
+      return gen.sequence(
+        gen.phase('final-reads'),
+        settle.whileBacklogShrinks(round, backlog, backlogLimitsOf(spec, system)),
+      );
+    const rounds =
+      betweenRoundsMs === undefined ? round : settle.untilRoundsAgree(round, withinMs, betweenRoundsMs, haste);
+    return gen.sequence(gen.phase('final-reads'), rounds);
   };
-  const probePhase = timeLimit((hasScans ? scanRecoveryMs : recoveryMs) + probeTimeoutMs, clients(probing));
+  const probePhase = gen.timeLimit((hasScans ? scanRecoveryMs : recoveryMs) + probeTimeoutMs, gen.clients(probing));
   const settling =
     system.kind === 'state-machine' && system.convergesWithinMs !== undefined && hasFixedLimits(spec, system)
-      ? nemesis(sleep(system.convergesWithinMs))
-      : untilConverged(settleWithinMs);
+      ? gen.nemesis(gen.sleep(system.convergesWithinMs))
+      : settle.untilConverged(settleWithinMs);
   if (system.kind === 'state-machine' || pauseMs !== undefined)
     return [probePhase, settling, finalReadsPhase(settleWithinMs, pauseMs)];
   // If the system has not settled, a second round shows whether it is still working through a backlog.
   const finalReadsAfter = ({ faults }: PastLoad): Generator =>
     finalReadsPhase(unsettledPauseMs, faults.some(({ error }) => error !== undefined) ? unsettledPauseMs : undefined);
-  return [probePhase, afterLoad(phases(settling, nothing), finalReadsAfter)];
+  return [probePhase, afterLoad(gen.phases(settling, gen.nothing), finalReadsAfter)];
 }
 
 /** By default, a stall may last a minute, because queues commonly redeliver a task after 30 s. */
-export function backlogLimitsOf(spec: TestSpec, system: TestedSystem): BacklogLimits {
+export function backlogLimitsOf(spec: TestSpec, system: TestedSystem): settle.BacklogLimits {
   const { settleMs = recoveryMsOf(system) / 2, settleTimeoutMs = 600_000 } = specOptions(spec);
   return { quietMs: settleMs, stallMs: 4 * settleMs, withinMs: settleTimeoutMs };
 }
@@ -171,7 +154,7 @@ function afterLoad(
     quietUntil: first.quietUntil,
     op(context) {
       const emission = first.op(context);
-      return emission === null ? next(load).op(context) : rewrap(emission, (rest) => afterLoad(rest, next, load));
+      return emission === null ? next(load).op(context) : gen.rewrap(emission, (rest) => afterLoad(rest, next, load));
     },
     update(context, event) {
       const { process, time, index } = event;

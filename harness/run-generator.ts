@@ -1,18 +1,4 @@
-import {
-  anyInOrder,
-  clients,
-  delay,
-  inTurn,
-  nemesis,
-  nothing,
-  phase,
-  phases,
-  sequence,
-  sleep,
-  staggerWithBursts,
-  timeLimit,
-  untilOk,
-} from './generators/combinators.ts';
+import * as gen from './generators/combinators.ts';
 import type { Generator } from './generators/generator.ts';
 import { specOptions } from './options/spec-options.ts';
 import { withRecovery } from './recovery-phases.ts';
@@ -30,20 +16,21 @@ export function wholeRun(
   faultSources: readonly NemesisParts[],
   heal: Generator,
 ): Generator {
-  const load = clients(loadOf(spec, workload));
-  const faults = faultSources.map(({ generator }) => nemesis(generator));
+  const load = gen.clients(loadOf(spec, workload));
+  const faults = faultSources.map(({ generator }) => gen.nemesis(generator));
   if (workload.wholeRun !== undefined) return workload.wholeRun(faults, heal);
-  const loadWithFaults = timeLimit(spec.timeLimitMs, anyInOrder(load, ...faults));
+  const loadWithFaults = gen.timeLimit(spec.timeLimitMs, gen.anyInOrder(load, ...faults));
   if (system.kind === 'program') return programRun(spec, loadWithFaults, heal, workload);
-  return withRecovery([phase('faults'), loadWithFaults, heal], spec, system, workload);
+  return withRecovery([gen.phase('faults'), loadWithFaults, heal], spec, system, workload);
 }
 
 function loadOf(spec: TestSpec, { generator }: WorkloadParts): Generator {
   const { burstAt = [] } = specOptions(spec);
-  const atRate = spec.rate === 0 ? sleep(spec.timeLimitMs) : staggerWithBursts(1000 / spec.rate, burstAt, generator);
-  const generated = hasTurns(spec) ? inTurn(generator) : atRate;
+  const atRate =
+    spec.rate === 0 ? gen.sleep(spec.timeLimitMs) : gen.staggerWithBursts(1000 / spec.rate, burstAt, generator);
+  const generated = hasTurns(spec) ? gen.inTurn(generator) : atRate;
   const added = addedOps(spec);
-  return added === undefined ? generated : anyInOrder(added, generated);
+  return added === undefined ? generated : gen.anyInOrder(added, generated);
 }
 
 /**
@@ -55,11 +42,15 @@ const hasTurns = ({ nemesis, schedule }: TestSpec): boolean =>
 
 /** The run of a schedule with explicit ops. It has no probes and no final reads. */
 export const scheduledRun = (ops: Generator, faultSources: readonly NemesisParts[], heal: Generator): Generator =>
-  phases(phase('faults'), anyInOrder(clients(ops), ...faultSources.map(({ generator }) => nemesis(generator))), heal);
+  gen.phases(
+    gen.phase('faults'),
+    gen.anyInOrder(gen.clients(ops), ...faultSources.map(({ generator }) => gen.nemesis(generator))),
+    heal,
+  );
 
 /** Undoes the faults of each nemesis, in order. */
 export const healPhase = (faultSources: readonly NemesisParts[]): Generator =>
-  nemesis(sequence(phase('heal'), ...faultSources.map(({ heal }) => heal)));
+  gen.nemesis(gen.sequence(gen.phase('heal'), ...faultSources.map(({ heal }) => heal)));
 
 const probeIntervalMs = 200;
 
@@ -70,21 +61,26 @@ const probeIntervalMs = 200;
  */
 function programRun(spec: TestSpec, loadWithFaults: Generator, heal: Generator, workload: WorkloadParts): Generator {
   const { probes, untilShown, finalReads } = workload;
-  const recoveryProbes = sequence(...probes.map(({ generator }) => untilOk(delay(probeIntervalMs, generator))));
+  const recoveryProbes = gen.sequence(
+    ...probes.map(({ generator }) => gen.untilOk(gen.delay(probeIntervalMs, generator))),
+  );
   const { settleMs = programRecoveryMs } = specOptions(spec);
-  const settling = untilShown === undefined ? nemesis(sleep(settleMs)) : timeLimit(settleMs, clients(untilShown));
+  const settling =
+    untilShown === undefined ? gen.nemesis(gen.sleep(settleMs)) : gen.timeLimit(settleMs, gen.clients(untilShown));
   // A longer run leaves more data to read.
   const finalReadsMs = programRecoveryMs + spec.timeLimitMs;
-  return phases(
-    phase('faults'),
+  return gen.phases(
+    gen.phase('faults'),
     loadWithFaults,
     heal,
-    hasFaults(spec) ? sequence(phase('recovery'), timeLimit(programRecoveryMs, clients(recoveryProbes))) : nothing,
+    hasFaults(spec)
+      ? gen.sequence(gen.phase('recovery'), gen.timeLimit(programRecoveryMs, gen.clients(recoveryProbes)))
+      : gen.nothing,
     ...(finalReads === undefined
       ? []
       : [
-          sequence(phase('settling'), settling),
-          sequence(phase('final-reads'), timeLimit(finalReadsMs, clients(finalReads))),
+          gen.sequence(gen.phase('settling'), settling),
+          gen.sequence(gen.phase('final-reads'), gen.timeLimit(finalReadsMs, gen.clients(finalReads))),
         ]),
   );
 }

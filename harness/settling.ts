@@ -7,19 +7,7 @@ import { addTo } from '../checkers/group-by.ts';
 import { History } from '../history/history.ts';
 import type { Op, Process } from '../history/op.ts';
 import { type Value, valueKey } from '../history/value.ts';
-import {
-  deferred,
-  ignoringEvents,
-  nemesis,
-  nothing,
-  once,
-  phase,
-  phases,
-  rewrap,
-  sequence,
-  sleep,
-  synchronize,
-} from './generators/combinators.ts';
+import * as gen from './generators/combinators.ts';
 import type { Context, Generator } from './generators/generator.ts';
 
 /** The value of a `settle` op. The op completes when the system has converged, or fails after `withinMs`. */
@@ -31,8 +19,8 @@ export interface Settle {
 /** Asks the runtime to wait for convergence. Emits no op unless the nodes are known to diverge. */
 export function untilConverged(withinMs: number): Generator {
   const value: Settle = { f: 'settle', withinMs };
-  const settleOp = once({ process: 'nemesis', f: 'settle', value: { ...value } });
-  return ignoringEvents((context) => (context.view.hasConverged?.() === false ? settleOp.op(context) : null));
+  const settleOp = gen.once({ process: 'nemesis', f: 'settle', value: { ...value } });
+  return gen.ignoringEvents((context) => (context.view.hasConverged?.() === false ? settleOp.op(context) : null));
 }
 
 /** The phase that is recorded if the final reads still disagree at the deadline. */
@@ -54,7 +42,7 @@ export const keepingEvents = (generator: Generator): Generator => ({
   quietUntil: generator.quietUntil,
   op(context) {
     const emission = generator.op(context);
-    return emission && rewrap(emission, keepingEvents);
+    return emission && gen.rewrap(emission, keepingEvents);
   },
   update(context, event) {
     addTo(pastEvents, context.view, event);
@@ -104,13 +92,13 @@ export function whileBacklogShrinks(
     const next = (context: Context): Generator => {
       const [count, nowMs] = [backlog(context), context.time / 1e6];
       const sinceMs = count < lowest ? nowMs : lowestSinceMs;
-      if (nowMs - sinceMs >= (count === 0 ? quietMs : stallMs)) return nothing;
-      if (nowMs >= endMs) return count === 0 ? nothing : phase(notConverged);
-      return phases(nemesis(sleep(quietMs / 2)), round(Math.min(count, lowest), sinceMs, endMs));
+      if (nowMs - sinceMs >= (count === 0 ? quietMs : stallMs)) return gen.nothing;
+      if (nowMs >= endMs) return count === 0 ? gen.nothing : gen.phase(notConverged);
+      return gen.phases(gen.nemesis(gen.sleep(quietMs / 2)), round(Math.min(count, lowest), sinceMs, endMs));
     };
-    return phases(reads, deferred(next));
+    return gen.phases(reads, gen.deferred(next));
   };
-  return deferred(({ time }) => round(Number.POSITIVE_INFINITY, 0, time / 1e6 + withinMs));
+  return gen.deferred(({ time }) => round(Number.POSITIVE_INFINITY, 0, time / 1e6 + withinMs));
 }
 
 /** A linked list of invocations and completions, newest first. */
@@ -135,16 +123,16 @@ const rounds = (state: State): Generator => ({
   op(context) {
     const { current, reads, withinNs, pauseMs, haste, endNs = context.time + withinNs, events, before } = state;
     const emission = current.op(context);
-    if (emission !== null) return rewrap(emission, (rest) => rounds({ ...state, current: rest, endNs }));
+    if (emission !== null) return gen.rewrap(emission, (rest) => rounds({ ...state, current: rest, endNs }));
     if (context.freeCount < context.threads.length) return ['pending', this];
     const serialized = serializeRound(events);
     const agrees = serialized !== undefined && serialized === before;
     if (agrees && (haste === undefined || isValidSoFar(context, haste))) return null;
-    if (context.time >= endNs && haste === undefined) return phase(notConverged).op(context);
+    if (context.time >= endNs && haste === undefined) return gen.phase(notConverged).op(context);
     const isShort = haste !== undefined && !agrees && haste.pauseMs < pauseMs;
-    const pause = once({ type: 'sleep', process: 'nemesis', f: 'sleep', value: isShort ? haste.pauseMs : pauseMs });
+    const pause = gen.once({ type: 'sleep', process: 'nemesis', f: 'sleep', value: isShort ? haste.pauseMs : pauseMs });
     const nextHaste = isShort ? { ...haste, pauseMs: 2 * haste.pauseMs } : undefined;
-    const next = sequence(pause, synchronize(reads));
+    const next = gen.sequence(pause, gen.synchronize(reads));
     return rounds({ ...state, current: next, haste: nextHaste, endNs, events: null, before: serialized }).op(context);
   },
   update(context, event) {

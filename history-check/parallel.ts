@@ -4,16 +4,7 @@
 
 import { checkBySearch, type ObjectResult } from '../checkers/linearizable/check-object.ts';
 import type { LinearizableVerdict } from '../checkers/linearizable/evidence.ts';
-import {
-  budgetFor,
-  checkLinearizable,
-  checkPiece,
-  type LinearizableOptions,
-  objectsToCheck,
-  type Piece,
-  piecesOf,
-  verdictBuilder,
-} from '../checkers/linearizable/linearizable.ts';
+import * as linearizable from '../checkers/linearizable/linearizable.ts';
 import { Search } from '../checkers/linearizable/search.ts';
 import { noCalls } from '../checkers/models/calls.ts';
 import { createModel } from '../checkers/models/index.ts';
@@ -58,34 +49,37 @@ const deadlinePollMs = 50;
  */
 export async function checkLinearizableInParallel(
   history: History,
-  options: LinearizableOptions & { readonly workers: number },
+  options: linearizable.LinearizableOptions & { readonly workers: number },
 ): Promise<LinearizableVerdict> {
   const { model, workers } = options;
   if (workers < 2 || createModel(model.name, model.options ?? {}) === undefined) {
     const progress = trackProgress(0, options);
-    return checkLinearizable(history, { ...options, onProgress: (done, total) => progress.report(done, total) });
+    return linearizable.checkLinearizable(history, {
+      ...options,
+      onProgress: (done, total) => progress.report(done, total),
+    });
   }
-  const objects = objectsToCheck(history, options);
+  const objects = linearizable.objectsToCheck(history, options);
   const modelOf = modelByKey(model, objects.keys);
   const search = new Search();
   const progress = trackProgress(objects.events, options);
-  const findings = verdictBuilder(history, options);
+  const findings = linearizable.verdictBuilder(history, options);
   const queue: QueuedPiece[] = [];
   let pieceIndex = 0;
   let explored = 0;
-  const record = (index: number, piece: Piece, result: ObjectResult): void => {
+  const record = (index: number, piece: linearizable.Piece, result: ObjectResult): void => {
     findings.add(index, piece, result);
     progress.finishObject(piece.calls.events.length);
   };
   for (let object = 0; object < objects.keys.length; object++) {
     if (objects.hasNoCalls(object)) continue;
-    const pieces = piecesOf(objects, object, modelOf);
+    const pieces = linearizable.piecesOf(objects, object, modelOf);
     const isSinglePiece = pieces.length === 1;
     const isOnlyPiece = isSinglePiece && objects.keys.length === 1;
     for (const piece of pieces) {
       const index = pieceIndex++;
       const { calls, decision } = piece;
-      const budget = options.budget ?? budgetFor(calls);
+      const budget = options.budget ?? linearizable.budgetFor(calls);
       const isSmall = calls.events.length <= smallEventsMax;
       const inlineLimit = isOnlyPiece
         ? budget
@@ -93,7 +87,7 @@ export async function checkLinearizableInParallel(
       // A piece that its model has already decided needs no search.
       const result =
         decision !== undefined || explored <= inlineBudget || isSmall
-          ? checkPiece(search, piece, inlineLimit, progress.shouldContinue)
+          ? linearizable.checkPiece(search, piece, inlineLimit, progress.shouldContinue)
           : undefined;
       explored += result?.explored ?? 0;
       const needsWorker =
@@ -101,7 +95,7 @@ export async function checkLinearizableInParallel(
       if (!needsWorker) record(index, piece, result);
       else {
         // Rebuild a single-piece object on demand, because keeping all of them would take too much memory.
-        const build = isSinglePiece ? () => piecesOf(objects, object, modelOf)[0]! : () => piece;
+        const build = isSinglePiece ? () => linearizable.piecesOf(objects, object, modelOf)[0]! : () => piece;
         queue.push({ pieceIndex: index, key: piece.key, calls: calls.length, build });
       }
     }
@@ -115,14 +109,14 @@ interface QueuedPiece {
   readonly pieceIndex: number;
   readonly key: Value;
   readonly calls: number;
-  build(): Piece;
+  build(): linearizable.Piece;
 }
 
 async function checkOnWorkers(
   queue: QueuedPiece[],
-  { model, budget, workers }: LinearizableOptions & { readonly workers: number },
+  { model, budget, workers }: linearizable.LinearizableOptions & { readonly workers: number },
   progress: Progress,
-  record: (pieceIndex: number, piece: Piece, result: ObjectResult) => void,
+  record: (pieceIndex: number, piece: linearizable.Piece, result: ObjectResult) => void,
 ): Promise<void> {
   if (queue.length === 0) return;
   // Workers pop the largest pieces first, so that no large piece runs alone at the end.
@@ -139,7 +133,7 @@ async function checkOnWorkers(
       inFlight.add(next);
       const piece = next.build();
       const { model: pieceModel, calls } = piece;
-      const pieceBudget = budget ?? budgetFor(calls);
+      const pieceBudget = budget ?? linearizable.budgetFor(calls);
       const options = packOptions(pieceModel.options ?? {});
       const reply = await pool.run({ model: pieceModel.name, options, calls: packCalls(calls), budget: pieceBudget });
       const order = (search: Search) => checkBySearch(search, pieceModel, calls, pieceBudget).order?.(search);
@@ -162,7 +156,7 @@ async function checkOnWorkers(
 type Progress = ReturnType<typeof trackProgress>;
 
 /** Tracks the number of events checked. Throws GivenUp if memory runs low. */
-function trackProgress(total: number, options: LinearizableOptions) {
+function trackProgress(total: number, options: linearizable.LinearizableOptions) {
   let done = 0;
   let objects = 0;
   const shouldContinue = (eventsChecked: number): boolean => {

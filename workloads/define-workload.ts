@@ -3,13 +3,7 @@
 import type { Checker, Verdict } from '../checkers/checker.ts';
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import type { Model } from '../checkers/models/model.ts';
-import {
-  checkFieldNames,
-  checkFieldTypes,
-  checkName,
-  errorsOf,
-  type Fields,
-} from '../harness/diagnostics/definition-checks.ts';
+import * as definitions from '../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { attributedTo } from '../harness/diagnostics/failures.ts';
 import { definitionWithBothNames } from '../harness/former-names.ts';
@@ -83,7 +77,7 @@ export interface WorkloadDefinition {
   check?(calls: readonly Call[], history: History): Verdict;
 }
 
-const knownFields: Fields<WorkloadDefinition> = {
+const knownFields: definitions.Fields<WorkloadDefinition> = {
   name: true,
   summary: true,
   service: true,
@@ -111,9 +105,9 @@ const knownFields: Fields<WorkloadDefinition> = {
  */
 export function defineWorkload(definition: WorkloadDefinition): Workload {
   const { name, summary = '', service = name, reads = [], probes, model, check } = definition;
-  checkName('workload', name);
-  checkFieldNames(`the workload ${name}`, definition, knownFields);
-  const definitionError = errorsOf(`the workload ${name}`);
+  definitions.checkName('workload', name);
+  definitions.checkFieldNames(`the workload ${name}`, definition, knownFields);
+  const definitionError = definitions.errorsOf(`the workload ${name}`);
   if (definition.service !== undefined && !services.has(service)) {
     throw SpecError.invalidDefinition(
       `the workload ${name} has an ${unknownName('service', service, services.keys())} (omit service to define a new one)`,
@@ -129,7 +123,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
   }
   if (model === undefined && check === undefined)
     throw definitionError('must have a model or a check function to verify its history');
-  checkFieldTypes(definition, knownFields, definitionError);
+  definitions.checkFieldTypes(definition, knownFields, definitionError);
   if (model !== undefined && typeof model?.compile !== 'function') {
     throw definitionError('has an invalid model: create it with defineModel or createModel');
   }

@@ -5,29 +5,10 @@
  * @see https://antithesis.com/docs/test_templates/test_composer_reference/
  */
 import { commandExits } from '../checkers/properties/command-exits.ts';
-import {
-  anyInOrder,
-  clients,
-  deferred,
-  ignoringEvents,
-  nothing,
-  once,
-  phase,
-  phases,
-  sequence,
-  stagger,
-  timeLimit,
-  until,
-} from '../harness/generators/combinators.ts';
+import * as gen from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft, TestCommand } from '../harness/generators/generator.ts';
 import type { TestSpec } from '../harness/spec.ts';
-import {
-  isDriver,
-  onRunningNodes,
-  type Selection,
-  selectCommands,
-  soloTimeoutMs,
-} from '../harness/systems/command-selection.ts';
+import * as selecting from '../harness/systems/command-selection.ts';
 import { testCommands } from '../harness/systems/stack.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import { displayList } from '../history/display.ts';
@@ -43,7 +24,7 @@ class Scheduler {
   readonly #running = new Map<Op['process'], TestCommand>();
   /** The reason why the selected last commands could not run. */
   skipped: string | undefined;
-  #selection: Selection | undefined;
+  #selection: selecting.Selection | undefined;
   #hasDriverStarted = false;
   #wasAnyKilled = false;
   #hasFirstFailed = false;
@@ -65,7 +46,7 @@ class Scheduler {
     this.#running.delete(process);
     this.#hasFirstFailed ||= command.kind === 'first' && type !== 'ok';
     this.#wasAnyKilled ||= type === 'info';
-    if (!isDriver(command) || error === 'not-started' || error === 'connection-refused') return;
+    if (!selecting.isDriver(command) || error === 'not-started' || error === 'connection-refused') return;
     this.#hasDriverStarted = true;
     if (command.kind === 'parallel_driver')
       this.#isSerialNext ||= context.stream('commands').chance(1, 2 * this.#spec.concurrency);
@@ -73,32 +54,34 @@ class Scheduler {
 
   wholeRun(faults: readonly Generator[], heal: Generator): Generator {
     const { timeLimitMs, rate } = this.#spec;
-    const load = deferred((context) => {
-      const commands = clients(stagger(1000 / rate, this.#load(context.time / 1e6 + timeLimitMs)));
+    const load = gen.deferred((context) => {
+      const commands = gen.clients(gen.stagger(1000 / rate, this.#load(context.time / 1e6 + timeLimitMs)));
       const isDone = (): boolean =>
         this.#hasFirstFailed ||
         (this.#hasDriverStarted && this.#selected(context).drivers[0]?.kind === 'singleton_driver');
-      return until(isDone, timeLimit(timeLimitMs, anyInOrder(commands, ...faults)));
+      return gen.until(isDone, gen.timeLimit(timeLimitMs, gen.anyInOrder(commands, ...faults)));
     });
-    return phases(
-      deferred((context) => runAlone(this.#selected(context).first)),
-      phase('faults'),
+    return gen.phases(
+      gen.deferred((context) => runAlone(this.#selected(context).first)),
+      gen.phase('faults'),
       // The heal does not wait for running commands, which may be blocked by a fault.
-      sequence(load, heal),
-      phase('recovery'),
-      deferred((context) => {
+      gen.sequence(load, heal),
+      gen.phase('recovery'),
+      gen.deferred((context) => {
         const isRunning = (node: string): boolean => context.view.stateOf(node) === 'running';
-        return phases(...onRunningNodes(this.#lastCommands(this.#selected(context)), isRunning).map(runAlone));
+        return gen.phases(
+          ...selecting.onRunningNodes(this.#lastCommands(this.#selected(context)), isRunning).map(runAlone),
+        );
       }),
     );
   }
 
-  #selected({ view }: Context): Selection {
-    this.#selection ??= selectCommands(view.testCommands ?? [], this.#spec.seed);
+  #selected({ view }: Context): selecting.Selection {
+    this.#selection ??= selecting.selectCommands(view.testCommands ?? [], this.#spec.seed);
     return this.#selection;
   }
 
-  #lastCommands({ last, fallback, drivers }: Selection): readonly TestCommand[] {
+  #lastCommands({ last, fallback, drivers }: selecting.Selection): readonly TestCommand[] {
     const hasNoDriver = drivers.length > 0 && !this.#hasDriverStarted;
     const obstacle = this.#hasFirstFailed
       ? 'the first_ command failed'
@@ -112,7 +95,7 @@ class Scheduler {
   }
 
   #load(endMs: number): Generator {
-    return ignoringEvents((context, self) => {
+    return gen.ignoringEvents((context, self) => {
       const selection = this.#selected(context);
       const startable = this.#startable(selection).filter(({ node }) => context.view.stateOf(node) === 'running');
       if (context.freeCount === 0 || startable.length === 0) return ['pending', self];
@@ -121,9 +104,9 @@ class Scheduler {
     });
   }
 
-  #startable({ drivers, anytime }: Selection): readonly TestCommand[] {
+  #startable({ drivers, anytime }: selecting.Selection): readonly TestCommand[] {
     const running = [...this.#running.values()];
-    const runningDrivers = running.filter(isDriver);
+    const runningDrivers = running.filter(selecting.isDriver);
     const exclusive = drivers.filter(({ kind }) => kind !== 'parallel_driver');
     const parallel = drivers.filter(({ kind }) => kind === 'parallel_driver');
     const idle = anytime.filter((command) => !running.includes(command));
@@ -142,7 +125,7 @@ const draftOf = ({ name, node }: TestCommand, timeoutMs: number): OpDraft => ({
 });
 
 const runAlone = (command: TestCommand | undefined): Generator =>
-  command === undefined ? nothing : clients(once(draftOf(command, soloTimeoutMs)));
+  command === undefined ? gen.nothing : gen.clients(gen.once(draftOf(command, selecting.soloTimeoutMs)));
 
 export const testCommandsWorkload: Workload = {
   name: testCommands,
@@ -153,7 +136,7 @@ export const testCommandsWorkload: Workload = {
   create({ spec }) {
     const scheduler = new Scheduler(spec);
     return {
-      generator: nothing,
+      generator: gen.nothing,
       probes: [],
       watch: (context, event) => scheduler.watch(context, event),
       wholeRun: (faults, heal) => scheduler.wholeRun(faults, heal),

@@ -6,15 +6,7 @@
  * the revisions where stores have gone wrong: at a compaction, at a delete, in the past, and in the future.
  */
 import { watch } from '../checkers/properties/watch/watch.ts';
-import {
-  each,
-  eachThread,
-  ignoringEvents,
-  limit,
-  phases,
-  sequence,
-  untilOk,
-} from '../harness/generators/combinators.ts';
+import * as gen from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
@@ -116,7 +108,7 @@ function watchOrPoll(context: Context, process: Process): OpDraft {
 
 /** @param writers the number of threads that write. If there is no other thread, they also watch. */
 function load(writers: number, hasWatchers: boolean): Generator {
-  return ignoringEvents((context, self) => {
+  return gen.ignoringEvents((context, self) => {
     if (context.free.length === 0) return ['pending', self];
     const random = context.stream(stream);
     const thread = random.pick(context.free);
@@ -128,7 +120,7 @@ function load(writers: number, hasWatchers: boolean): Generator {
 
 /** Makes one thread wait until each of its open watches, from `ids[index]` on, has delivered the last write. */
 function catchUp(index: number): Generator {
-  return ignoringEvents((context, self) => {
+  return gen.ignoringEvents((context, self) => {
     const id = ids[index];
     if (id === undefined) return null;
     if (context.free.length === 0) return ['pending', self];
@@ -148,20 +140,20 @@ export const watchWorkload: Workload = {
   keepsToNode: true,
   create({ spec: { concurrency } }) {
     const writers = Math.max(1, Math.floor(concurrency / 2));
-    const watchFromPast = each((context) => ({
+    const watchFromPast = gen.each((context) => ({
       f: 'watch',
       value: { id: 1, key: null, from: Math.max(memory(context).compacted, memory(context).latest - pastMax) },
     }));
-    const lastEvents = phases(
-      untilOk(limit(3, each(writeAll))),
-      eachThread(sequence(catchUp(0), limit(1, watchFromPast), catchUp(0))),
+    const lastEvents = gen.phases(
+      gen.untilOk(gen.limit(3, gen.each(writeAll))),
+      gen.eachThread(gen.sequence(catchUp(0), gen.limit(1, watchFromPast), catchUp(0))),
     );
     return {
       generator: load(writers, concurrency > 1),
       watch: observe,
-      probes: [{ f: 'change', generator: each(write) }],
+      probes: [{ f: 'change', generator: gen.each(write) }],
       // A target without `settled` repeats the final reads until two rounds agree, so later rounds are empty.
-      finalReads: ignoringEvents((context) => (memory(context).hasWrittenAll ? null : lastEvents.op(context))),
+      finalReads: gen.ignoringEvents((context) => (memory(context).hasWrittenAll ? null : lastEvents.op(context))),
       checkers: [watch],
     };
   },

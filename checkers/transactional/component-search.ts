@@ -2,34 +2,8 @@
 import { lastUpTo } from '../binary-search.ts';
 import { numberComponents } from '../strong-components.ts';
 import { kindFilter, type Subgraph } from './components.ts';
-import {
-  ANTI,
-  type Automaton,
-  bridgingAutomaton,
-  type CycleClass,
-  classOf,
-  closingAutomaton,
-  DEAD,
-  FORWARD,
-  FROM_JUNCTION,
-  firstRoleOf,
-  ORDERED,
-  type Orders,
-  ordersOf,
-  rolesOf,
-} from './cycle-classes.ts';
-import {
-  BY_PROCESS,
-  BY_REALTIME,
-  type Graph,
-  kindsEnd,
-  NO_REASON,
-  type Order,
-  PROCESS,
-  precedes,
-  REALTIME,
-  RW,
-} from './graph.ts';
+import * as classes from './cycle-classes.ts';
+import * as graphs from './graph.ts';
 
 /** One step of a cycle, between two transaction ids. */
 export interface CycleStep {
@@ -68,7 +42,7 @@ export interface Outcome {
 }
 
 /** An otherwise unused kind that marks an edge as removed. */
-const REMOVED = kindsEnd - 1;
+const REMOVED = graphs.kindsEnd - 1;
 
 const NOT_FOUND = -1;
 const OUT_OF_BUDGET = -2;
@@ -108,13 +82,17 @@ const marksFor = (pairs: number) => ({
 export type ComponentSearch = ReturnType<typeof componentSearch>;
 
 /** Node ids are local to the component, but the returned steps use the ids of the whole graph. */
-export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Order | undefined, orders: Orders) {
+export function componentSearch(
+  { graph, originalIds }: Subgraph,
+  graphOrder: graphs.Order | undefined,
+  orders: classes.Orders,
+) {
   let remainingBudget = 0;
   let marks = marksFor(0);
   let lastVisit = 0;
   let nonadjacentComponents: Int32Array | undefined;
   const { nodes, start, target, kind, transactions } = graph;
-  const usesOrder = orders === '-realtime' || (orders === '-process' && graphOrder?.kind === PROCESS);
+  const usesOrder = orders === '-realtime' || (orders === '-process' && graphOrder?.kind === graphs.PROCESS);
   const order = usesOrder ? graphOrder : undefined;
   return { search };
 
@@ -122,7 +100,7 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
    * Searches for a shortest cycle of the class, visiting at most `budget` edges. If the budget runs out, returns any
    * cycle of this or a more severe class. One must exist if there is a candidate edge, except for G-single-item.
    */
-  function search(cycleClass: CycleClass, budget: number): Outcome {
+  function search(cycleClass: classes.CycleClass, budget: number): Outcome {
     const candidates = candidateEdges(cycleClass);
     if (candidates.length === 0) return { decided: true, spent: 0 };
     remainingBudget = budget * shallowShare;
@@ -148,9 +126,9 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
    * are fully explored: for G2-item, all walks in which another rw follows the edge, and otherwise all walks through
    * it.
    */
-  function candidateEdges(cycleClass: CycleClass, done?: Uint8Array): number[] {
-    const roles = rolesOf(cycleClass, orders);
-    const first = firstRoleOf(cycleClass);
+  function candidateEdges(cycleClass: classes.CycleClass, done?: Uint8Array): number[] {
+    const roles = classes.rolesOf(cycleClass, orders);
+    const first = classes.firstRoleOf(cycleClass);
     const candidates: number[] = [];
     if (!graph.kind.some((kind) => (roles[kind]! & first) !== 0)) return candidates;
     const isNonadjacent = cycleClass === 'G-single-item' || cycleClass === 'G-nonadjacent-item';
@@ -158,7 +136,8 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
     for (let node = 0; node < graph.transactions; node++) {
       for (let edge = graph.start[node]!; edge < graph.start[node + 1]!; edge++) {
         const role = roles[graph.kind[edge]!]!;
-        if ((role & first) === 0 || (role === (FORWARD | ORDERED) && isOrderStep(graph.kind[edge]!))) continue;
+        if ((role & first) === 0 || (role === (classes.FORWARD | classes.ORDERED) && isOrderStep(graph.kind[edge]!)))
+          continue;
         if (done?.[edge] === 1) continue;
         const to = graph.target[edge]! + (isNonadjacent ? graph.nodes : 0);
         if (component === undefined || component[node] === component[to]) candidates.push(edge);
@@ -168,7 +147,7 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
   }
 
   /** Returns the components that confine closed walks of the class, or undefined if that is the whole component. */
-  function componentsFor(cycleClass: CycleClass, roles: Uint8Array, done?: Uint8Array): Int32Array | undefined {
+  function componentsFor(cycleClass: classes.CycleClass, roles: Uint8Array, done?: Uint8Array): Int32Array | undefined {
     if (cycleClass === 'G0' || cycleClass === 'G1c') {
       const kind =
         done === undefined ? graph.kind : graph.kind.map((edgeKind, edge) => (done[edge] === 1 ? REMOVED : edgeKind));
@@ -189,7 +168,7 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
    * only edges that an rw may not follow.
    */
   function withoutAdjacent(done: 'gone' | 'allowed', isDone: Uint8Array): Int32Array {
-    const roles = rolesOf('G2-item', orders);
+    const roles = classes.rolesOf('G2-item', orders);
     const productStart = new Int32Array(2 * nodes + 1);
     const edges = start[nodes]!;
     const productTarget = new Int32Array(2 * edges + nodes);
@@ -197,10 +176,10 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
     for (let node = 0; node < nodes; node++) {
       for (let edge = start[node]!; edge < start[node + 1]!; edge++) {
         const role = roles[kind[edge]!]!;
-        if ((role & ANTI) !== 0) {
+        if ((role & classes.ANTI) !== 0) {
           if (done === 'gone' && isDone[edge] === 1) continue;
           productTarget[count++] = target[edge]! + (done === 'gone' || isDone[edge] === 1 ? nodes : 0);
-        } else if ((role & FROM_JUNCTION) !== 0) productTarget[count++] = target[edge]!;
+        } else if ((role & classes.FROM_JUNCTION) !== 0) productTarget[count++] = target[edge]!;
       }
       productTarget[count++] = nodes + node;
       productStart[node + 1] = count;
@@ -208,12 +187,12 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
     for (let node = 0; node < nodes; node++) {
       for (let edge = start[node]!; edge < start[node + 1]!; edge++) {
         const role = roles[kind[edge]!]!;
-        if ((role & FORWARD) !== 0) productTarget[count++] = target[edge]!;
-        else if ((role & FROM_JUNCTION) !== 0) productTarget[count++] = nodes + target[edge]!;
+        if ((role & classes.FORWARD) !== 0) productTarget[count++] = target[edge]!;
+        else if ((role & classes.FROM_JUNCTION) !== 0) productTarget[count++] = nodes + target[edge]!;
       }
       productStart[nodes + node + 1] = count;
     }
-    const product: Graph = {
+    const product: graphs.Graph = {
       transactions: 2 * nodes,
       nodes: 2 * nodes,
       start: productStart,
@@ -231,16 +210,17 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
   /**
    * Finds a shortest cycle by iterative deepening. Returns undefined if there is no short one or the budget runs out.
    */
-  function searchShallow(cycleClass: CycleClass, candidates: readonly number[]): FoundCycle | undefined {
-    const dataRoles = rolesOf(cycleClass, orders).map((role, kind) => (isOrderStep(kind) ? 0 : role));
-    const closingAutomata = [false, true].map((ordered) => closingAutomaton(cycleClass, orders, ordered));
-    const canClose = orders === '' || graph.kind.some((kind) => (kind & (BY_PROCESS | BY_REALTIME)) !== 0);
-    const bridge = bridgingAutomaton(cycleClass);
+  function searchShallow(cycleClass: classes.CycleClass, candidates: readonly number[]): FoundCycle | undefined {
+    const dataRoles = classes.rolesOf(cycleClass, orders).map((role, kind) => (isOrderStep(kind) ? 0 : role));
+    const closingAutomata = [false, true].map((ordered) => classes.closingAutomaton(cycleClass, orders, ordered));
+    const canClose =
+      orders === '' || graph.kind.some((kind) => (kind & (graphs.BY_PROCESS | graphs.BY_REALTIME)) !== 0);
+    const bridge = classes.bridgingAutomaton(cycleClass);
     let shortestRejected = Number.POSITIVE_INFINITY;
     for (let depth = 1; depth <= shallowDepth; depth++) {
       if (canClose) {
         for (const edge of candidates) {
-          const automaton = closingAutomata[(dataRoles[graph.kind[edge]!]! & ORDERED) !== 0 ? 1 : 0]!;
+          const automaton = closingAutomata[(dataRoles[graph.kind[edge]!]! & classes.ORDERED) !== 0 ? 1 : 0]!;
           const filter = new SimpleCycleFilter((end) => closedCycle(edge, end, automaton));
           const end = walk(graph.target[edge]!, sourceOf(edge), dataRoles, automaton, depth, filter);
           if (end === OUT_OF_BUDGET) return undefined;
@@ -266,11 +246,11 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
    * where a few transactions lie on all of them.
    */
   function searchDeep(
-    cycleClass: CycleClass,
+    cycleClass: classes.CycleClass,
     candidates: readonly number[],
   ): Partial<FoundCycle> & { isShortest: boolean; isComplete: boolean } {
-    const roles = rolesOf(cycleClass, orders);
-    const closingAutomata = [false, true].map((ordered) => closingAutomaton(cycleClass, orders, ordered));
+    const roles = classes.rolesOf(cycleClass, orders);
+    const closingAutomata = [false, true].map((ordered) => classes.closingAutomaton(cycleClass, orders, ordered));
     const tried = new Uint8Array(graph.kind.length);
     const done = new Uint8Array(graph.kind.length);
     const pruningCost = 2 * (graph.kind.length + graph.nodes);
@@ -287,7 +267,7 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
         if (remaining.length === 0) break;
       }
       const edge = remaining[i]!;
-      const automaton = closingAutomata[(roles[graph.kind[edge]!]! & ORDERED) !== 0 ? 1 : 0]!;
+      const automaton = closingAutomata[(roles[graph.kind[edge]!]! & classes.ORDERED) !== 0 ? 1 : 0]!;
       const depthMax = steps === undefined ? graph.nodes : steps.length - 2;
       const filter = new SimpleCycleFilter((end) => closedCycle(edge, end, automaton));
       const end = walk(graph.target[edge]!, sourceOf(edge), roles, automaton, depthMax, filter);
@@ -305,12 +285,12 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
   }
 
   /** Finds any cycle of this or a more severe class, ignoring the budget. */
-  function anyCycle(cycleClass: CycleClass, candidates: readonly number[]): CycleStep[] | undefined {
-    const roles = rolesOf(cycleClass, orders);
+  function anyCycle(cycleClass: classes.CycleClass, candidates: readonly number[]): CycleStep[] | undefined {
+    const roles = classes.rolesOf(cycleClass, orders);
     const isNonadjacent = cycleClass === 'G-single-item' || cycleClass === 'G-nonadjacent-item';
     const relaxed = isNonadjacent
-      ? closingAutomaton('G-nonadjacent-item', '', false, false)
-      : closingAutomaton('G1c', '', false);
+      ? classes.closingAutomaton('G-nonadjacent-item', '', false, false)
+      : classes.closingAutomaton('G1c', '', false);
     remainingBudget = Number.POSITIVE_INFINITY;
     for (const edge of candidates.slice(0, fallbackTriesMax)) {
       const end = walk(graph.target[edge]!, sourceOf(edge), roles, relaxed, graph.nodes * relaxed.states);
@@ -324,8 +304,8 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
    * budget. Tests 32 candidates at a time with bit masks, in the topological order of the components.
    */
   function candidatesOnCycles(candidates: readonly number[]): number[] | undefined {
-    const roles = rolesOf('G-single-item', orders);
-    const allowed = kindFilter((kind) => (roles[kind]! & (FORWARD | FROM_JUNCTION)) !== 0);
+    const roles = classes.rolesOf('G-single-item', orders);
+    const allowed = kindFilter((kind) => (roles[kind]! & (classes.FORWARD | classes.FROM_JUNCTION)) !== 0);
     const { of: componentOf, count } = numberComponents(graph, allowed);
     const undecided = candidates.filter((edge) => componentOf[graph.target[edge]!]! >= componentOf[sourceOf(edge)]!);
     const batches = Math.ceil(undecided.length / 32);
@@ -365,7 +345,7 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
     from: number,
     goal: number,
     roles: Uint8Array,
-    automaton: Automaton,
+    automaton: classes.Automaton,
     depthMax: number,
     filter?: SimpleCycleFilter,
   ): number {
@@ -399,8 +379,8 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
         if (remainingBudget < 0) return OUT_OF_BUDGET;
         for (let edge = start[node]!; edge < end; edge++) {
           const role = roles[kind[edge]!]!;
-          const nextState = role === 0 ? DEAD : next[state * 32 + role]!;
-          if (nextState === DEAD) continue;
+          const nextState = role === 0 ? classes.DEAD : next[state * 32 + role]!;
+          if (nextState === classes.DEAD) continue;
           const to = target[edge]!;
           const reached = to * states + nextState;
           // Returning to the start does not close the cycle.
@@ -439,20 +419,20 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
   }
 
   function comesBefore(node: number, other: number): boolean {
-    return order !== undefined && precedes(order, originalIds[node]!, originalIds[other]!);
+    return order !== undefined && graphs.precedes(order, originalIds[node]!, originalIds[other]!);
   }
 
   /** Returns the cycle formed by the candidate edge and the walk that ended at `end`. */
-  function closedCycle(candidate: number, end: number, { states }: Automaton): CycleStep[] {
+  function closedCycle(candidate: number, end: number, { states }: classes.Automaton): CycleStep[] {
     return stepsOver([candidate, ...edgesTo(end)], Math.floor(end / states));
   }
 
   /** Returns the cycle formed by a walk and the order step back to its start. */
-  function bridgedCycle(end: number, { states }: Automaton): CycleStep[] {
+  function bridgedCycle(end: number, { states }: classes.Automaton): CycleStep[] {
     const edges = edgesTo(end);
     const steps = stepsOver(edges, Math.floor(end / states));
     const { kind } = order!;
-    return [...steps, { from: steps.at(-1)!.to, to: steps[0]!.from, kind, reason: NO_REASON }];
+    return [...steps, { from: steps.at(-1)!.to, to: steps[0]!.from, kind, reason: graphs.NO_REASON }];
   }
 
   function edgesTo(end: number): number[] {
@@ -480,13 +460,13 @@ export function componentSearch({ graph, originalIds }: Subgraph, graphOrder: Or
 
   function cycleOf(steps: readonly CycleStep[], shortest: boolean): Cycle {
     const kinds = steps.map(({ kind }) => kind);
-    return { anomaly: `${classOf(kinds)}${ordersOf(kinds)}`, steps, shortest };
+    return { anomaly: `${classes.classOf(kinds)}${classes.ordersOf(kinds)}`, steps, shortest };
   }
 }
 
-const isOrderStep = (kind: number): boolean => kind === PROCESS || kind === REALTIME;
+const isOrderStep = (kind: number): boolean => kind === graphs.PROCESS || kind === graphs.REALTIME;
 
-const isOnward = (graph: Graph, edge: number): boolean => graph.kind[edge] === 0;
+const isOnward = (graph: graphs.Graph, edge: number): boolean => graph.kind[edge] === 0;
 
 const isSimple = (steps: readonly CycleStep[]): boolean => new Set(steps.map(({ from }) => from)).size === steps.length;
 
@@ -506,7 +486,7 @@ function toSimpleCycle(walk: readonly CycleStep[]): CycleStep[] {
     if (repeatIndex < 0) return steps;
     const index = firstAt.get(steps[repeatIndex]!.from)!;
     const inner = steps.slice(index, repeatIndex);
-    const isAdjacent = (inner[0]!.kind & RW) !== 0 && (inner.at(-1)!.kind & RW) !== 0;
+    const isAdjacent = (inner[0]!.kind & graphs.RW) !== 0 && (inner.at(-1)!.kind & graphs.RW) !== 0;
     steps = inner.length > 1 && !isAdjacent ? inner : [...steps.slice(0, index), ...steps.slice(repeatIndex)];
   }
 }

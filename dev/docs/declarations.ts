@@ -5,14 +5,7 @@
 
 import { join, relative } from 'node:path';
 import { isIdentifier, type Node } from 'typescript/unstable/ast';
-import {
-  API,
-  type Project,
-  SignatureKind,
-  SymbolFlags,
-  type Symbol as TsSymbol,
-  type Type,
-} from 'typescript/unstable/sync';
+import * as ts from 'typescript/unstable/sync';
 import { optionsOf } from '../../engine/options/table.ts';
 import { root } from '../bench/measured.ts';
 
@@ -47,7 +40,7 @@ const entries = {
   'ftest/arbitraries': 'arbitraries/index.ts',
   'ftest/assert': 'assert.ts',
 };
-const typeFlags = SymbolFlags.Interface | SymbolFlags.TypeAlias | SymbolFlags.Class;
+const typeFlags = ts.SymbolFlags.Interface | ts.SymbolFlags.TypeAlias | ts.SymbolFlags.Class;
 /** TypeFormatFlags.NoTruncation. */
 const untruncated = 1;
 
@@ -59,7 +52,7 @@ let cached: readonly Declaration[] | undefined;
  */
 export function readExports(): readonly Declaration[] {
   if (cached !== undefined) return cached;
-  const api = new API({ cwd: root });
+  const api = new ts.API({ cwd: root });
   try {
     const config = join(root, 'tsconfig.json');
     cached = exportsOf(api.updateSnapshot({ openProjects: [config] }).getProject(config)!);
@@ -73,25 +66,25 @@ export function readExports(): readonly Declaration[] {
 const withoutFormerNames = (text: string): string =>
   text.replace(/ *\/\*\* @deprecated .*\n.*\n/g, '').replace(/\bDefined<(\w+(?:<[^<>]*>)?)>/g, '$1');
 
-function exportsOf({ checker, program }: Project): readonly Declaration[] {
-  const resolved = (symbol: TsSymbol): TsSymbol =>
-    symbol.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
-  const declarationCache = new Map<TsSymbol, Declaration>();
-  const isOurs = ({ declarations: [first] }: TsSymbol): boolean => !first?.path.includes('/node_modules/');
-  const isInternal = (symbol: TsSymbol): boolean =>
+function exportsOf({ checker, program }: ts.Project): readonly Declaration[] {
+  const resolved = (symbol: ts.Symbol): ts.Symbol =>
+    symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
+  const declarationCache = new Map<ts.Symbol, Declaration>();
+  const isOurs = ({ declarations: [first] }: ts.Symbol): boolean => !first?.path.includes('/node_modules/');
+  const isInternal = (symbol: ts.Symbol): boolean =>
     symbol.getJsDocTags(checker).some(({ name }) => name === 'internal');
-  const isDeprecated = (symbol: TsSymbol): boolean =>
+  const isDeprecated = (symbol: ts.Symbol): boolean =>
     symbol.getJsDocTags(checker).some(({ name }) => name === 'deprecated');
-  const typeText = (type: Type): string => withoutFormerNames(checker.typeToString(type, undefined, untruncated));
-  const nodesOf = (symbol: TsSymbol): Node[] => symbol.declarations.map((handle) => handle.resolve()!);
+  const typeText = (type: ts.Type): string => withoutFormerNames(checker.typeToString(type, undefined, untruncated));
+  const nodesOf = (symbol: ts.Symbol): Node[] => symbol.declarations.map((handle) => handle.resolve()!);
 
-  function docOf(symbol: TsSymbol): string {
+  function docOf(symbol: ts.Symbol): string {
     const tags = symbol.getJsDocTags(checker).filter(({ name }) => name === 'deprecated');
     return [symbol.getDocumentationComment(checker), ...tags.map(({ text }) => `Deprecated. ${text}`)].join(' ').trim();
   }
 
   /** Collects the named types in a declaration, without those in its body. */
-  function typesIn(node: Node, found: Set<TsSymbol>): void {
+  function typesIn(node: Node, found: Set<ts.Symbol>): void {
     const { body, initializer } = node as { body?: Node; initializer?: Node };
     const symbol = isIdentifier(node) && /^[A-Z]/.test(node.text) ? checker.getSymbolAtLocation(node) : undefined;
     if (symbol && resolved(symbol).flags & typeFlags && isOurs(resolved(symbol)) && !isInternal(resolved(symbol)))
@@ -99,8 +92,8 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
     node.forEachChild((child) => void (child !== body && child !== initializer && typesIn(child, found)));
   }
 
-  function memberOf(symbol: TsSymbol): Member {
-    const optional = symbol.flags & SymbolFlags.Optional ? '?' : '';
+  function memberOf(symbol: ts.Symbol): Member {
+    const optional = symbol.flags & ts.SymbolFlags.Optional ? '?' : '';
     // The fields that a mapped type derives from the table have no declaration.
     const isOption = symbol.declarations.length === 0 && optionsOf().some(({ field }) => field === symbol.name);
     const [node] = nodesOf(symbol) as { type?: Node; parameters?: unknown; parent?: { name?: { text: string } } }[];
@@ -117,7 +110,7 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
     };
   }
 
-  function declarationOf(symbol: TsSymbol): Declaration {
+  function declarationOf(symbol: ts.Symbol): Declaration {
     const cached = declarationCache.get(symbol);
     if (cached !== undefined) return cached;
     const nodes = nodesOf(symbol);
@@ -142,21 +135,21 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
       references: [],
     };
     declarationCache.set(symbol, declaration);
-    const found = new Set<TsSymbol>();
+    const found = new Set<ts.Symbol>();
     for (const node of members.length > 0 ? members.flatMap(nodesOf) : nodes) typesIn(node, found);
     found.delete(symbol);
     declaration.references.push(...[...found].map(declarationOf));
     return declaration;
   }
 
-  function constructorText(symbol: TsSymbol): string {
+  function constructorText(symbol: ts.Symbol): string {
     const isBuiltByFtest = (node: Node): boolean => /@internal \*\/\s*constructor/.test(node.getText());
-    if (!(symbol.flags & SymbolFlags.Class) || nodesOf(symbol).some(isBuiltByFtest)) return '';
-    return signaturesOf(symbol, SignatureKind.Construct).join('\n');
+    if (!(symbol.flags & ts.SymbolFlags.Class) || nodesOf(symbol).some(isBuiltByFtest)) return '';
+    return signaturesOf(symbol, ts.SignatureKind.Construct).join('\n');
   }
 
-  function valueText(symbol: TsSymbol): string {
-    const signatures = signaturesOf(symbol, SignatureKind.Call);
+  function valueText(symbol: ts.Symbol): string {
+    const signatures = signaturesOf(symbol, ts.SignatureKind.Call);
     if (signatures.length > 0) return signatures.join('\n');
     const type = checker.getTypeOfSymbol(symbol)!;
     const text = typeText(type).replaceAll('readonly ', '');
@@ -167,7 +160,7 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
     return `const ${symbol.name}: Record<${rows.map(({ name }) => `'${name}'`).join(' | ')}, ${others.length === 0 ? value : 'object'}>`;
   }
 
-  function signaturesOf(symbol: TsSymbol, kind: SignatureKind): readonly string[] {
+  function signaturesOf(symbol: ts.Symbol, kind: ts.SignatureKind): readonly string[] {
     return checker.getSignaturesOfType(checker.getTypeOfSymbol(symbol)!, kind).map((signature) => {
       const parameters = signature.getParameters().map((parameter) => {
         const { questionToken, initializer } = nodesOf(parameter)[0] as { questionToken?: Node; initializer?: Node };
@@ -177,15 +170,15 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
         return `${name}${(questionToken ?? initializer) ? '?' : ''}: ${type}`;
       });
       const call = `${symbol.name}(${parameters.join(', ')})`;
-      if (kind === SignatureKind.Construct) return `new ${call}`;
+      if (kind === ts.SignatureKind.Construct) return `new ${call}`;
       return `function ${call}: ${typeText(checker.getReturnTypeOfSignature(signature)!)}`;
     });
   }
 
   /** Replaces an exported type that only adds deprecated fields with the type that it extends. */
-  function documented(symbol: TsSymbol): TsSymbol {
+  function documented(symbol: ts.Symbol): ts.Symbol {
     if (!symbol.declarations[0]!.path.endsWith('/exported-targets.ts')) return symbol;
-    const found = new Set<TsSymbol>();
+    const found = new Set<ts.Symbol>();
     typesIn(nodesOf(symbol)[0]!, found);
     return [...found].find((each) => each.name === symbol.name && each !== symbol)!;
   }

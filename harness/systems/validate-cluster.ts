@@ -5,33 +5,19 @@ import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { type Defined, targetWithBothNames } from '../former-names.ts';
 import { SpecError } from '../spec.ts';
 import type { Endpoint } from './container-system.ts';
-import {
-  type ClusterFaults,
-  clusterFaultNames,
-  type ExternalCluster,
-  type FaultControl,
-  type FaultDefinition,
-  type FaultDefinitions,
-} from './external-cluster.ts';
+import * as clusters from './external-cluster.ts';
 import { parseAddress } from './reach.ts';
-import {
-  checkCommonFields,
-  checkFields,
-  type DefaultedField,
-  defaultsFor,
-  isPort,
-  thirdPartyFields,
-} from './validate-target.ts';
+import * as validation from './validate-target.ts';
 
 /**
  * The argument of `defineCluster`. By default, the cluster offers the services that it has clients for, declares no
  * guarantees, and is not disposable.
  */
-export type ClusterDefinition<Faults extends FaultDefinitions = ClusterFaults> = Omit<
-  ExternalCluster,
-  DefaultedField | 'disposable' | 'nodes' | 'faults'
+export type ClusterDefinition<Faults extends clusters.FaultDefinitions = clusters.ClusterFaults> = Omit<
+  clusters.ExternalCluster,
+  validation.DefaultedField | 'disposable' | 'nodes' | 'faults'
 > &
-  Partial<Pick<ExternalCluster, DefaultedField | 'disposable'>> & {
+  Partial<Pick<clusters.ExternalCluster, validation.DefaultedField | 'disposable'>> & {
     /** The faults that the cluster supports. */
     readonly faults: Faults;
     /**
@@ -44,8 +30,8 @@ export type ClusterDefinition<Faults extends FaultDefinitions = ClusterFaults> =
     )[];
   };
 
-const clusterFields: Fields<ExternalCluster> = {
-  ...thirdPartyFields,
+const clusterFields: Fields<clusters.ExternalCluster> = {
+  ...validation.thirdPartyFields,
   nodes: true,
   faults: true,
   disposable: true,
@@ -53,11 +39,13 @@ const clusterFields: Fields<ExternalCluster> = {
 };
 
 /** Fills in the defaults and validates the definition. Throws a `SpecError` if it is invalid. */
-export function completeCluster(definition: ClusterDefinition<FaultDefinitions>): Defined<ExternalCluster> {
+export function completeCluster(
+  definition: ClusterDefinition<clusters.FaultDefinitions>,
+): Defined<clusters.ExternalCluster> {
   const { name, clients, nodes, faults, removeData } = definition;
   checkName('target', name);
   const invalid = errorsOf(`the target ${name}`);
-  checkFields(definition, clusterFields);
+  validation.checkFields(definition, clusterFields);
   if (!Array.isArray(nodes) || nodes.length === 0 || nodes.length > 99) {
     throw invalid("must list 1 to 99 nodes, each as 'host:port'");
   }
@@ -67,11 +55,11 @@ export function completeCluster(definition: ClusterDefinition<FaultDefinitions>)
   if (typeof faults !== 'object' || faults === null) {
     throw invalid('must have faults, with inject, undo, and isActive for each fault: use {} for none');
   }
-  const controls = Object.entries(faults).map(([fault, faultDefinition]): [string, FaultControl<never>] => {
-    if (!clusterFaultNames.some((each) => each === fault)) {
-      throw invalid(`has an ${unknownName('fault', fault, clusterFaultNames)}`);
+  const controls = Object.entries(faults).map(([fault, faultDefinition]): [string, clusters.FaultControl<never>] => {
+    if (!clusters.clusterFaultNames.some((each) => each === fault)) {
+      throw invalid(`has an ${unknownName('fault', fault, clusters.clusterFaultNames)}`);
     }
-    const control = faultDefinition as FaultControl<never> & FaultDefinition<never>;
+    const control = faultDefinition as clusters.FaultControl<never> & clusters.FaultDefinition<never>;
     const parts = { inject: control?.inject, undo: control?.undo, isActive: control?.isActive ?? control?.isThere };
     const [missing] = Object.entries(parts).find(([, part]) => typeof part !== 'function') ?? [];
     if (missing !== undefined) throw invalid(`must have the function ${missing} for the fault ${fault}`);
@@ -79,15 +67,15 @@ export function completeCluster(definition: ClusterDefinition<FaultDefinitions>)
     const { inject, undo, isActive } = parts;
     return [fault, { inject: inject.bind(control), undo: undo.bind(control), isThere: isActive.bind(control) }];
   });
-  const cluster: Defined<ExternalCluster> = {
-    ...defaultsFor(clients),
+  const cluster: Defined<clusters.ExternalCluster> = {
+    ...validation.defaultsFor(clients),
     disposable: false,
     ...targetWithBothNames(definition),
     faults: Object.fromEntries(controls),
     nodes: nodes.map((node, index) => endpointOf(name, node, index)),
   };
   if (typeof cluster.disposable !== 'boolean') throw invalid('must set disposable to true or false');
-  checkCommonFields(cluster);
+  validation.checkCommonFields(cluster);
   const addresses = cluster.nodes.map(({ address }) => address);
   const duplicate = addresses.find((address, index) => addresses.indexOf(address) !== index);
   if (duplicate !== undefined) throw invalid(`lists the node ${duplicate} twice`);
@@ -102,12 +90,13 @@ function endpointOf(name: string, node: ClusterDefinition['nodes'][number], inde
   const id = `n${index + 1}`;
   if (typeof node === 'string') {
     const parts = parseAddress(node);
-    if (parts === undefined || !isPort(parts.port)) throw invalid();
+    if (parts === undefined || !validation.isPort(parts.port)) throw invalid();
     const { host, port } = parts;
     return { node: id, host, ports: { [port]: port }, address: node };
   }
   const ports = Object.values(node?.ports ?? {});
-  if (typeof node?.host !== 'string' || node.host === '' || ports.length === 0 || !ports.every(isPort)) throw invalid();
+  if (typeof node?.host !== 'string' || node.host === '' || ports.length === 0 || !ports.every(validation.isPort))
+    throw invalid();
   const { host, inside } = node;
   if (!['string', 'undefined'].includes(typeof inside)) throw invalid();
   const { address = `${host.includes(':') ? `[${host}]` : host}:${ports[0]}` } = node as Partial<Endpoint>;

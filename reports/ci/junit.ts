@@ -15,16 +15,7 @@ import type { TestSpec } from '../../harness/spec.ts';
 import { maskedSpec } from '../../harness/spec-secrets.ts';
 import { displayValue } from '../../history/display.ts';
 import { sentencesOf } from '../explain/headline.ts';
-import {
-  describeCost,
-  describeCoverage,
-  describeExpected,
-  describeRun,
-  describeServers,
-  summarizeVerdict,
-  violationsOf,
-  worstAnomaly,
-} from '../explain/verdict.ts';
+import * as explain from '../explain/verdict.ts';
 import { escapeHtml } from '../html/markup.ts';
 
 /** Escapes text for XML 1.0. Characters that XML forbids even as references become U+FFFD. */
@@ -46,27 +37,28 @@ const attribute = (text: string): string => escapeXml(text).replace(/\n/g, '&#10
 const sentencesMax = 20;
 
 function evidence(name: string, verdict: Verdict, results: Results, spec: TestSpec): string {
-  const explanations = violationsOf(results)
+  const explanations = explain
+    .violationsOf(results)
     .filter(({ checker }) => checker === name)
     .map(({ failure }) => {
       const title = failure.key === null ? [] : [`key ${displayValue(failure.key)}:`];
       return [...title, ...explanationOf(failure)].join('\n');
     });
-  const anomaly = worstAnomaly(verdict);
+  const anomaly = explain.worstAnomaly(verdict);
   if (anomaly !== undefined) {
     const sentences = explanationOf(anomaly.evidence).slice(0, sentencesMax);
     explanations.push(
       [`${anomaly.anomaly}:`, ...sentences, `Ruled out: ${anomaly.verdict.not.join(', ')}.`].join('\n'),
     );
   }
-  const expected = describeExpected(results);
+  const expected = explain.describeExpected(results);
   const { headline } = results;
   const headlineText = headline?.checker === name ? [[`${headline.line}.`, ...sentencesOf(headline)].join('\n')] : [];
   return [
     ...headlineText,
-    sentence(summarizeVerdict(verdict)),
+    sentence(explain.summarizeVerdict(verdict)),
     ...explanations,
-    `${describeRun(results, spec)}.`,
+    `${explain.describeRun(results, spec)}.`,
     ...(expected === undefined ? [] : [expected]),
     `Reproduce: ${asTyped(results.reproduce)}`,
     ...(results.report === null ? [] : [`Report: ${results.report}`]),
@@ -87,7 +79,7 @@ const describeOptions = (spec: TestSpec): string =>
 
 /** Returns the run's headline if it came from this checker, or otherwise the checker's summary. */
 const messageOf = (checker: string, verdict: Verdict, { headline }: Results): string =>
-  headline?.checker === checker ? headline.line : summarizeVerdict(verdict);
+  headline?.checker === checker ? headline.line : explain.summarizeVerdict(verdict);
 
 function testcase(checker: string, verdict: Verdict, results: Results, spec: TestSpec, ms: number): string {
   const classname = `ftest.${results.target}.${results.workload}`;
@@ -117,10 +109,10 @@ function testsuite(results: Results, spec: TestSpec): string {
   const properties = {
     seed: results.seed,
     runtime: results.runtime,
-    ...(results.servers === undefined ? {} : { server: describeServers(results) }),
+    ...(results.servers === undefined ? {} : { server: explain.describeServers(results) }),
     bug: results.bug ?? '',
-    tested: describeCoverage(results),
-    cost: describeCost(results),
+    tested: explain.describeCoverage(results),
+    cost: explain.describeCost(results),
     reproduce: asTyped(results.reproduce),
   };
   return [

@@ -16,25 +16,7 @@ import { sentencesOf } from '../explain/headline.ts';
 import { eventsBetween } from '../explain/recent-events.ts';
 import { describeOutcome, describeSpan, describeWhen, type Lines, type Span, spansOf } from '../explain/spans.ts';
 import { describeValidRun } from '../explain/valid-run.ts';
-import {
-  casesOf,
-  checkerSummary,
-  describeCost,
-  describeCounts,
-  describeCoverage,
-  describeExpected,
-  describeFaults,
-  describeMessages,
-  describePropagation,
-  describeServers,
-  describeVerdict,
-  isTransactional,
-  verdictSign,
-  verdictWord,
-  violationsOf,
-  whyNotLinearizable,
-  worstAnomaly,
-} from '../explain/verdict.ts';
+import * as explain from '../explain/verdict.ts';
 import { type Style, SummaryWriter, styleOf, type Terminal } from './summary-writer.ts';
 
 export interface Summary {
@@ -65,10 +47,10 @@ function writeOps(writer: SummaryWriter, spans: readonly Span[], impossibleCompl
 }
 
 function writeViolations(writer: SummaryWriter, { results, history }: Summary, columns: number): void {
-  const [first, ...others] = violationsOf(results);
+  const [first, ...others] = explain.violationsOf(results);
   if (first === undefined) return;
   const { failure } = first;
-  writer.heading(whyNotLinearizable(failure));
+  writer.heading(explain.whyNotLinearizable(failure));
   writer.numbered(explanationOf(failure));
   const between = eventsBetween(failure, readFaults(history, nodesIn(history)).windows, results.nodeChanges, history);
   if (between.length > 0) writer.heading('Faults and node events during these ops');
@@ -92,18 +74,18 @@ const modelsMax = 8;
 function writeEvidence(writer: SummaryWriter, { results, history }: Summary, columns: number): void {
   const { checker = '', ops = [] } = results.headline ?? {};
   const verdict = results.checkers[checker];
-  if (verdict === undefined || ops.length === 0 || isTransactional(verdict)) return;
-  if (violationsOf(results).some((each) => each.checker === checker)) return;
+  if (verdict === undefined || ops.length === 0 || explain.isTransactional(verdict)) return;
+  if (explain.violationsOf(results).some((each) => each.checker === checker)) return;
   writeOps(writer, spansOf(history, ops.slice(0, opsMax)), -1, columns);
   if (ops.length > opsMax) writer.line(`    ${plural(ops.length - opsMax, 'more op')} in the report.`);
 }
 
 /** Explains the anomaly that the headline names, or otherwise the worst one. */
 function writeAnomaly(writer: SummaryWriter, { results, history }: Summary): void {
-  const [worst] = Object.values(results.checkers).flatMap((verdict) => worstAnomaly(verdict) ?? []);
+  const [worst] = Object.values(results.checkers).flatMap((verdict) => explain.worstAnomaly(verdict) ?? []);
   if (worst === undefined) return;
   const { code = '' } = results.headline ?? {};
-  const [headlineExample] = worst.verdict.anomalies.includes(code) ? casesOf(worst.verdict, code) : [];
+  const [headlineExample] = worst.verdict.anomalies.includes(code) ? explain.casesOf(worst.verdict, code) : [];
   const first = headlineExample === undefined ? worst : { ...worst, anomaly: code, evidence: headlineExample };
   const { verdict, anomaly } = first;
   const meaning = describeAnomaly(anomaly);
@@ -146,14 +128,17 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
   const writer = new SummaryWriter(terminal);
   const style = styleOf(results.valid);
   writer.line(
-    writer.styled([style, 'bold'].flat() as Style, `${verdictWord(results.valid)} ${verdictSign(results.valid)}`),
+    writer.styled(
+      [style, 'bold'].flat() as Style,
+      `${explain.verdictWord(results.valid)} ${explain.verdictSign(results.valid)}`,
+    ),
   );
   const { headline } = results;
   const valid = results.valid === true ? describeValidRun(results, summary.history) : undefined;
-  writer.paragraph(`${valid?.line ?? describeVerdict(results)}.`, '  ', '  ', (headline ?? valid) && 'bold');
+  writer.paragraph(`${valid?.line ?? explain.describeVerdict(results)}.`, '  ', '  ', (headline ?? valid) && 'bold');
   for (const sentence of valid?.untested ?? (headline ? sentencesOf(headline) : [])) writer.paragraph(sentence, '  ');
   for (const warning of results.warnings ?? []) writer.paragraph(`Warning: ${warning}`, '  ', '  ', 'yellow');
-  const expected = describeExpected(results);
+  const expected = explain.describeExpected(results);
   if (expected !== undefined) writer.paragraph(expected, '  ', '  ', 'yellow');
   writer.line();
   const bug = results.bug === null ? '' : `, bug ${results.bug}`;
@@ -161,21 +146,21 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
     'test',
     `${results.target}, ${results.workload}, ${spec.nemesis.length > 0 ? 'nemesis ' : ''}${displayText(describeNemeses(spec))}${bug}, ${plural(nodeIdsOf(spec).length, 'node')}, ${plural(spec.concurrency, 'client')}, seed ${results.seed}`,
   );
-  if (results.servers !== undefined) writer.field('server', describeServers(results));
+  if (results.servers !== undefined) writer.field('server', explain.describeServers(results));
   writer.field(
     'time',
     capabilitiesOf(results.runtime).virtualTime
       ? `${displayMs(results.simulatedMs)} simulated in ${displayMs(results.wallMs)}`
       : `${displayMs(results.wallMs)}, ${results.runtime} runtime`,
   );
-  writer.field('ops', describeCounts(results.stats));
-  writer.field('faults', describeFaults(results.faults));
+  writer.field('ops', explain.describeCounts(results.stats));
+  writer.field('faults', explain.describeFaults(results.faults));
   for (const [label, text] of [
     ['load', results.load === undefined ? '' : describeLoad(results.load)],
-    ['coverage', describeCoverage(results)],
-    ['cost', describeCost(results)],
-    ['messages', describeMessages(results)],
-    ['elements', describePropagation(results)],
+    ['coverage', explain.describeCoverage(results)],
+    ['cost', explain.describeCost(results)],
+    ['messages', explain.describeMessages(results)],
+    ['elements', explain.describePropagation(results)],
   ] as const) {
     if (text !== '') writer.field(label, text);
   }
@@ -189,8 +174,8 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
   writer.line();
   const width = Math.max(0, ...Object.keys(results.checkers).map((name) => name.length));
   for (const [name, verdict] of Object.entries(results.checkers)) {
-    const sign = writer.styled(styleOf(verdict.valid), verdictSign(verdict.valid));
-    writer.hanging(`  ${sign} ${name.padEnd(width)}  `, width + 6, checkerSummary(name, verdict, results));
+    const sign = writer.styled(styleOf(verdict.valid), explain.verdictSign(verdict.valid));
+    writer.hanging(`  ${sign} ${name.padEnd(width)}  `, width + 6, explain.checkerSummary(name, verdict, results));
   }
   writeViolations(writer, summary, terminal.columns);
   writeEvidence(writer, summary, terminal.columns);

@@ -9,7 +9,14 @@ import { coreOf, hasLegalOrder } from './core.ts';
 import { guarantees } from './guarantees.ts';
 import type { Observed } from './observed.ts';
 import { orderByReplay } from './replay.ts';
-import { type Contradiction, type Justification, type OrderSearch, type Outcome, orderSearch, type Requirements } from './search.ts';
+import {
+  type Contradiction,
+  type Justification,
+  type OrderSearch,
+  type Outcome,
+  orderSearch,
+  type Requirements,
+} from './search.ts';
 import { decideByVisibility } from './visibility.ts';
 
 export interface Proof {

@@ -23,19 +23,7 @@ import { groupsBy, int32Column, uint8Column } from '../../columns.ts';
 import { addTo } from '../../group-by.ts';
 import { numberComponents } from '../../strong-components.ts';
 import { kindFilter, nodesOnOrAfterCycles } from '../components.ts';
-import {
-  BY_COMMITTED_READS,
-  BY_PROCESS,
-  BY_REALTIME,
-  type Graph,
-  GraphBuilder,
-  linkReadsToWrites,
-  type Order,
-  pairsMax,
-  RW,
-  WR,
-  WW,
-} from '../graph.ts';
+import * as graphs from '../graph.ts';
 import { COMMITTED, type Transactions } from '../transactions.ts';
 import { firstOf, type KeyAccess, keyAccessesOf, lastOf } from './key-accesses.ts';
 import { forEachSuccessors, type Lifetimes, NEVER } from './next-versions.ts';
@@ -55,12 +43,12 @@ export interface Sources {
 }
 
 export interface RegisterGraphs {
-  readonly transactions: Graph;
+  readonly transactions: graphs.Graph;
   /**
    * The version graph, whose ww edges come from the asserted orders. Transitive edges may be omitted. Undefined if
    * nothing is asserted.
    */
-  readonly versions: Graph | undefined;
+  readonly versions: graphs.Graph | undefined;
 }
 
 /**
@@ -96,17 +84,17 @@ export function registerGraphs(
   transactions: Transactions,
   versions: RegisterVersions,
   sources: Sources,
-  order: Order | undefined,
+  order: graphs.Order | undefined,
 ): RegisterGraphs {
   const { microOps, invocation, keys, fate, completion } = transactions;
   const { transaction } = transactions.microOps;
   const { length, versionOf } = versions;
   /** Set during the first pass, which collects only the asserted version order. */
-  let versionGraph: GraphBuilder | undefined;
+  let versionGraph: graphs.GraphBuilder | undefined;
   /** Each version's strongly connected component. Undefined unless the asserted version order has a cycle. */
   let component: Int32Array | undefined;
   let stamps = 0;
-  const graph = new GraphBuilder(transactions.length);
+  const graph = new graphs.GraphBuilder(transactions.length);
   /** The write that installed each version, or NO_WRITER. */
   const installerOf = certainInstallers(transactions, versions, sources.byReads);
   const stampOf = int32Column(length);
@@ -129,10 +117,10 @@ export function registerGraphs(
    * Builds the version graph from the asserted orders. Orderings between versions in the same cycle are not turned into
    * edges between transactions.
    */
-  function versionOrders(): Graph | undefined {
+  function versionOrders(): graphs.Graph | undefined {
     const { writesFollowReads, process, realTime } = sources;
     if (![writesFollowReads, process, realTime].includes('asserted')) return undefined;
-    versionGraph = new GraphBuilder(versions.length);
+    versionGraph = new graphs.GraphBuilder(versions.length);
     addVersionEdges();
     const graph = versionGraph.build();
     versionGraph = undefined;
@@ -150,7 +138,7 @@ export function registerGraphs(
   function addReadEdges(): void {
     for (const m of versions.readers) {
       const writer = installerOf[versionOf[m]!]!;
-      if (writer !== NO_WRITER) graph.add(transaction[writer]!, transaction[m]!, WR, m);
+      if (writer !== NO_WRITER) graph.add(transaction[writer]!, transaction[m]!, graphs.WR, m);
     }
   }
 
@@ -174,9 +162,9 @@ export function registerGraphs(
     for (const v of keyVersions) {
       if (v === initial) continue;
       if (installerOf[v] !== NO_WRITER) later.push(v);
-      versionGraph?.add(initial, v, WW);
+      versionGraph?.add(initial, v, graphs.WW);
     }
-    if (versionGraph === undefined) link(initial, later, RW);
+    if (versionGraph === undefined) link(initial, later, graphs.RW);
   }
 
   function writesFollowReads(accesses: readonly KeyAccess[]): void {
@@ -185,12 +173,12 @@ export function registerGraphs(
     for (const { read, written } of accesses) {
       if (read === NO_VERSION || written === NO_VERSION || read === written || isInitial(read)) continue;
       addTo(pairs, read, written);
-      if (isAsserted) versionGraph?.add(read, written, WW);
+      if (isAsserted) versionGraph?.add(read, written, graphs.WW);
     }
     if (versionGraph !== undefined) return;
     eachPair(pairs, (version, next) => {
       if (isAsserted) linkAsserted(version, next);
-      else link(version, next, RW | BY_COMMITTED_READS);
+      else link(version, next, graphs.RW | graphs.BY_COMMITTED_READS);
     });
   }
 
@@ -209,7 +197,7 @@ export function registerGraphs(
       if (version !== NO_VERSION && next !== NO_VERSION && version !== next && version !== initial) {
         addTo(allPairs, version, next);
         if (next === access.read) addTo(readPairs, version, next);
-        if (isAsserted) versionGraph?.add(version, next, WW);
+        if (isAsserted) versionGraph?.add(version, next, graphs.WW);
       }
       if (isCommitted) {
         const lastVersion = lastOf(access);
@@ -219,9 +207,9 @@ export function registerGraphs(
     if (versionGraph !== undefined) return;
     eachPair(allPairs, (version, next) => {
       if (isAsserted) linkAsserted(version, next);
-      else link(version, next, RW | BY_PROCESS);
+      else link(version, next, graphs.RW | graphs.BY_PROCESS);
     });
-    if (!isAsserted) eachPair(readPairs, (version, next) => linkWrites(version, next, RW | BY_PROCESS));
+    if (!isAsserted) eachPair(readPairs, (version, next) => linkWrites(version, next, graphs.RW | graphs.BY_PROCESS));
   }
 
   function realTime(accesses: readonly KeyAccess[], keyVersions: Int32Array, initial: number): void {
@@ -250,7 +238,7 @@ export function registerGraphs(
       if (!isAsserted) return;
       const isKnown = (): boolean => true;
       forEachSuccessors(unambiguous, isKnown, lifetimes, false, (version, next) => {
-        for (const later of next) versionGraph!.add(version, later, WW);
+        for (const later of next) versionGraph!.add(version, later, graphs.WW);
       });
       return;
     }
@@ -269,8 +257,8 @@ export function registerGraphs(
   /** Adds ww and rw edges, except between versions in the same cycle. */
   function linkAsserted(version: number, later: readonly number[]): void {
     const outsideCycle = component === undefined ? later : later.filter((v) => component![v] !== component![version]);
-    linkWrites(version, outsideCycle, WW);
-    link(version, outsideCycle, RW);
+    linkWrites(version, outsideCycle, graphs.WW);
+    link(version, outsideCycle, graphs.RW);
   }
 
   /** Adds an edge from the version's writer to the writer of each later version. */
@@ -281,7 +269,12 @@ export function registerGraphs(
       const next = installerOf[v]!;
       if (next === NO_WRITER) continue;
       const areCommitted = fate[transaction[writer]!] === COMMITTED && fate[transaction[next]!] === COMMITTED;
-      graph.add(transaction[writer]!, transaction[next]!, areCommitted ? kind : kind | BY_COMMITTED_READS, writer);
+      graph.add(
+        transaction[writer]!,
+        transaction[next]!,
+        areCommitted ? kind : kind | graphs.BY_COMMITTED_READS,
+        writer,
+      );
     }
   }
 
@@ -292,7 +285,7 @@ export function registerGraphs(
     const end = versions.readerStart[version + 1]!;
     if (start === end) return;
     const writes = later.map((v) => installerOf[v]!).filter((write) => write !== NO_WRITER);
-    linkReadsToWrites(graph, transaction, readers.subarray(start, end), writes, kind, 'read');
+    graphs.linkReadsToWrites(graph, transaction, readers.subarray(start, end), writes, kind, 'read');
   }
 
   /**
@@ -300,7 +293,7 @@ export function registerGraphs(
    * real-time order already connects.
    */
   function linkConcurrent(version: number, later: readonly number[]): void {
-    const kind = RW | BY_REALTIME;
+    const kind = graphs.RW | graphs.BY_REALTIME;
     const { readers } = versions;
     const start = versions.readerStart[version]!;
     const end = versions.readerStart[version + 1]!;
@@ -316,7 +309,7 @@ export function registerGraphs(
       for (let i = start; i < end; i++) if (isConcurrent(readers[i]!, next)) concurrentCount++;
     }
     if (concurrentCount === 0) return;
-    if (concurrentCount > Math.max(pairsMax, end - start + later.length)) {
+    if (concurrentCount > Math.max(graphs.pairsMax, end - start + later.length)) {
       link(version, later, kind);
       return;
     }

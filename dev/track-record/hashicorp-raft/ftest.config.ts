@@ -1,13 +1,5 @@
 /** The store in main.go, which is built on hashicorp/raft. */
-import {
-  type ClientSetting,
-  defineConfig,
-  defineTarget,
-  type Endpoint,
-  HttpClient,
-  type Outcome,
-  type SystemClient,
-} from 'ftest';
+import * as ftest from 'ftest';
 
 interface Status {
   readonly role: string;
@@ -17,30 +9,30 @@ interface Status {
   readonly hash: string;
 }
 
-async function call(endpoint: Endpoint, path: string, signal: AbortSignal): Promise<Status> {
-  const http = new HttpClient(endpoint);
+async function call(endpoint: ftest.Endpoint, path: string, signal: AbortSignal): Promise<Status> {
+  const http = new ftest.HttpClient(endpoint);
   return (await http.send('POST', path, {}, signal).finally(() => http.close())).json as Status;
 }
-const statuses = (all: Endpoint[], signal: AbortSignal) =>
+const statuses = (all: ftest.Endpoint[], signal: AbortSignal) =>
   Promise.all(all.map((each) => call(each, '/status', signal)));
 
 const open =
   (empty: unknown) =>
-  ({ endpoint }: ClientSetting): SystemClient => {
-    const http = new HttpClient(endpoint);
+  ({ endpoint }: ftest.ClientSetting): ftest.SystemClient => {
+    const http = new ftest.HttpClient(endpoint);
     return {
       async invoke({ f, key, value }, signal) {
         if (empty !== null && f === 'write') f = 'add'; // causal-reverse sends `write` to a set
-        const out = (await http.send('POST', '/op', { f, key: key ?? null, value }, signal)).json as Outcome;
+        const out = (await http.send('POST', '/op', { f, key: key ?? null, value }, signal)).json as ftest.Outcome;
         return f === 'read' && out.type === 'ok' ? { ...out, value: out.value ?? empty } : out;
       },
       close: () => http.close(),
     };
   };
 
-export default defineConfig({
+export default ftest.defineConfig({
   targets: [
-    defineTarget({
+    ftest.defineTarget({
       name: 'hraft',
       defaultWorkload: 'register',
       sizes: [3, 5],

@@ -5,14 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { deserialize, serialize } from 'node:v8';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { SpecError } from '../../../harness/spec.ts';
-import {
-  type ContainerPlan,
-  type ContainerSystem,
-  type Member,
-  type Placement,
-  type Ports,
-  portsOf,
-} from '../../../harness/systems/container-system.ts';
+import * as servers from '../../../harness/systems/container-system.ts';
 import { unprivilegedUser } from '../../../harness/systems/databases.ts';
 import { readTree, writeTree } from '../../file-tree.ts';
 import { checkPrograms, fingerprintOf } from '../../installed.ts';
@@ -42,7 +35,7 @@ function noPod(): never {
 }
 
 export interface LoopbackMachineOptions {
-  readonly system: ContainerSystem;
+  readonly system: servers.ContainerSystem;
   readonly nodeIds: readonly string[];
   /** The parent of the nodes' folders. */
   readonly folder: string;
@@ -63,9 +56,9 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
 
   async makeNetwork(): Promise<void> {
     const { system, nodeIds, fail } = this.#options;
-    const ports = portsOf(system);
+    const ports = servers.portsOf(system);
     const free = await freePorts(nodeIds.length * ports.length);
-    const portsOfNode = (node: number): Ports =>
+    const portsOfNode = (node: number): servers.Ports =>
       Object.fromEntries(ports.map((port, index) => [port, free[node * ports.length + index] as number]));
     this.network = await new LoopbackNetwork({
       listening: new Map(nodeIds.map((id, index) => [id, portsOfNode(index)])),
@@ -93,7 +86,7 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     };
   }
 
-  placeOf(id: string, members: readonly Member[]): Pick<Placement, 'ports' | 'folder' | 'members'> {
+  placeOf(id: string, members: readonly servers.Member[]): Pick<servers.Placement, 'ports' | 'folder' | 'members'> {
     const network = this.network as LoopbackNetwork;
     return {
       ports: network.portsFor(id, id),
@@ -102,7 +95,7 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     };
   }
 
-  sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
+  sandboxOf(id: string, plan: servers.ContainerPlan): Promise<SystemSandbox> {
     if (plan.user !== undefined && plan.user !== unprivilegedUser)
       throw SpecError.unsupported(
         `the plan of ${id} sets a user, but the process runtime runs all nodes as the current user`,
@@ -112,13 +105,13 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     const checkNoneEscaped = (): Promise<void> => this.#checkNoneEscaped(id);
     const sandboxes: LoopbackSandbox[] = [];
     this.#sandboxes.set(id, sandboxes);
-    const sandboxFor = ({ image, entrypoint = [], command = [], ...plan }: ContainerPlan): LoopbackSandbox => {
+    const sandboxFor = ({ image, entrypoint = [], command = [], ...plan }: servers.ContainerPlan): LoopbackSandbox => {
       const created = new LoopbackSandbox({ id, command: [...entrypoint, ...command], plan, reaper, checkNoneEscaped });
       sandboxes.push(created);
       return created;
     };
     const { sandbox, first } = sandboxForPlan(plan, sandboxFor);
-    const upgraded = async (next: ContainerPlan): Promise<Sandbox> => (await this.sandboxOf(id, next)).sandbox;
+    const upgraded = async (next: servers.ContainerPlan): Promise<Sandbox> => (await this.sandboxOf(id, next)).sandbox;
     return Promise.resolve({
       sandbox,
       upgraded,

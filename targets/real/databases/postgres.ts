@@ -3,13 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import {
-  type ContainerPlan,
-  defaultDataFolder,
-  type Endpoint,
-  type Placement,
-  type Preparation,
-} from '../../../harness/systems/container-system.ts';
+import * as servers from '../../../harness/systems/container-system.ts';
 import { databasePorts, type PostgresDatabase, unprivilegedUser, urlOf } from '../../../harness/systems/databases.ts';
 import { type PostgresClient, usingPostgres } from '../../../harness/systems/postgres-client.ts';
 import { addToPath, machineImage } from '../postgres/installation.ts';
@@ -46,7 +40,7 @@ const connectAttemptsMax = 2400;
 const isWords = (value: unknown): boolean =>
   Array.isArray(value) && value.length > 0 && value.every((word) => typeof word === 'string');
 
-const urlAt = ({ host, ports }: Pick<Endpoint, 'host' | 'ports'>): string => urlOf('postgres', host, ports);
+const urlAt = ({ host, ports }: Pick<servers.Endpoint, 'host' | 'ports'>): string => urlOf('postgres', host, ports);
 
 export const postgresKind: DatabaseKind<PostgresDatabase> = {
   fields: {
@@ -80,14 +74,14 @@ function installationOf({ programDir }: PostgresDatabase) {
   return installations.get(key)!;
 }
 
-function plan(database: PostgresDatabase, { ports, folder }: Placement): ContainerPlan {
+function plan(database: PostgresDatabase, { ports, folder }: servers.Placement): servers.ContainerPlan {
   const { image, path } = installationOf(database);
   const data = shellWord(`${folder}/postgres`);
   const settings = { ...defaults, ...database.settings };
   // On the machine's own network, a server that trusts everyone must not be reachable from outside.
   const place = {
     port: ports[databasePorts.postgres],
-    ...(folder !== defaultDataFolder && { listen_addresses: '127.0.0.1' }),
+    ...(folder !== servers.defaultDataFolder && { listen_addresses: '127.0.0.1' }),
   };
   const flags = Object.entries({ ...settings, ...place }).map(([name, value]) => `-c ${shellWord(`${name}=${value}`)}`);
   const serve = `exec postgres -D ${data} ${flags.join(' ')}`;
@@ -95,7 +89,9 @@ function plan(database: PostgresDatabase, { ports, folder }: Placement): Contain
   return {
     image,
     user: unprivilegedUser,
-    ...(folder === defaultDataFolder && { files: { '/etc/passwd': `nobody:x:${unprivilegedUser}::/:/bin/sh\n` } }),
+    ...(folder === servers.defaultDataFolder && {
+      files: { '/etc/passwd': `nobody:x:${unprivilegedUser}::/:/bin/sh\n` },
+    }),
     workingFolder: '/',
     initialize: ['sh', '-c', `${path}\n${create} && ${serve} -c fsync=off`],
     preparation: preparationOf(database, JSON.stringify([initdb, syncAtOnce, settings])),
@@ -104,7 +100,7 @@ function plan(database: PostgresDatabase, { ports, folder }: Placement): Contain
   };
 }
 
-function preparationOf(database: PostgresDatabase, settings: string): Preparation {
+function preparationOf(database: PostgresDatabase, settings: string): servers.Preparation {
   const { schema, migrate, migrateEnvironment } = database;
   const anyUrl = urlOf('postgres', 'db', { [databasePorts.postgres]: databasePorts.postgres });
   return {

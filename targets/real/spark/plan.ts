@@ -5,16 +5,7 @@
 import { dirname } from 'node:path';
 import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
 import { nodePlan } from '../hadoop/node.ts';
-import {
-  commandOf,
-  configuration,
-  jarsFor,
-  jvmFlags,
-  keyStore,
-  type Program,
-  type Settings,
-  volume,
-} from '../hadoop/program.ts';
+import * as jvm from '../hadoop/program.ts';
 import { dataNodePorts, nameNodePort, properties, siteFiles } from '../hadoop/site.ts';
 
 const ports = { master: 7077, worker: 7078, driver: 7079, blocks: 7080 };
@@ -26,10 +17,10 @@ export const committer = 'mapreduce.fileoutputcommitter.algorithm.version';
 
 const driverId = 'driver1';
 const master = `spark://${driverId}:${ports.master}`;
-const executorLog = `${volume}/executor.log`;
+const executorLog = `${jvm.volume}/executor.log`;
 
 /** The defaults are one or two minutes, so most faults would end before Spark reacted to them. */
-const timeouts: Settings = {
+const timeouts: jvm.Settings = {
   'spark.worker.timeout': 8,
   'spark.executor.heartbeatInterval': '2s',
   'spark.storage.blockManagerHeartbeatTimeoutMs': '8s',
@@ -41,7 +32,7 @@ const timeouts: Settings = {
   'spark.shuffle.io.retryWait': '1s',
 };
 
-const clusterSettings: Settings = {
+const clusterSettings: jvm.Settings = {
   ...timeouts,
   'spark.master.rest.enabled': false,
   // By default the application ends after ten consecutive executor failures, and workers back off when registering.
@@ -51,11 +42,17 @@ const clusterSettings: Settings = {
 };
 
 const executorFlags = [
-  ...['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-XX:-UsePerfData', `-Djava.io.tmpdir=${volume}`, jvmFlags],
-  `-Dlog4j2.configurationFile=${configuration}/executor-log4j2.properties`,
+  ...[
+    '-XX:+UseSerialGC',
+    '-XX:TieredStopAtLevel=1',
+    '-XX:-UsePerfData',
+    `-Djava.io.tmpdir=${jvm.volume}`,
+    jvm.jvmFlags,
+  ],
+  `-Dlog4j2.configurationFile=${jvm.configuration}/executor-log4j2.properties`,
 ];
 
-const applicationSettings = (options: Placement['options']): Settings => ({
+const applicationSettings = (options: Placement['options']): jvm.Settings => ({
   'spark.master': master,
   'spark.app.name': 'ftest',
   'spark.ui.enabled': false,
@@ -87,21 +84,21 @@ const openedPackages = [
   'sun.nio.ch',
 ];
 
-const encrypted: Settings = {
+const encrypted: jvm.Settings = {
   'spark.ssl.rpc.enabled': true,
   'spark.ssl.rpc.protocol': 'TLSv1.3',
-  'spark.ssl.rpc.keyStore': keyStore.path,
-  'spark.ssl.rpc.keyStorePassword': keyStore.password,
-  'spark.ssl.rpc.trustStore': keyStore.path,
-  'spark.ssl.rpc.trustStorePassword': keyStore.password,
+  'spark.ssl.rpc.keyStore': jvm.keyStore.path,
+  'spark.ssl.rpc.keyStorePassword': jvm.keyStore.password,
+  'spark.ssl.rpc.trustStore': jvm.keyStore.path,
+  'spark.ssl.rpc.trustStorePassword': jvm.keyStore.password,
 };
 
 const sparkProgram = (
   { tls, programDir }: Placement,
   main: string,
-  settings: Settings = {},
+  settings: jvm.Settings = {},
   sources: readonly string[] = [],
-): Program => ({
+): jvm.Program => ({
   system: 'spark',
   programDir,
   heapMb: 768,
@@ -112,7 +109,7 @@ const sparkProgram = (
 });
 
 /** Logs warnings, plus the messages that show which attempts ran and were committed. */
-const logging = (appender: Settings): string =>
+const logging = (appender: jvm.Settings): string =>
   properties({
     rootLogger: 'WARN,out',
     ...Object.fromEntries(
@@ -138,10 +135,10 @@ const files = {
   'executor-log4j2.properties': logging({ 'appender.out.type': 'File', 'appender.out.fileName': executorLog }),
 };
 
-function programsOf(placement: Placement): Readonly<Record<string, Program>> {
+function programsOf(placement: Placement): Readonly<Record<string, jvm.Program>> {
   const { role, options } = placement;
   if (role === 'worker') {
-    const flags = `--port ${ports.worker} --webui-port ${workerWebPort} --cores 2 --memory 512m --work-dir ${volume}/work`;
+    const flags = `--port ${ports.worker} --webui-port ${workerWebPort} --cores 2 --memory 512m --work-dir ${jvm.volume}/work`;
     return { worker: sparkProgram(placement, `org.apache.spark.deploy.worker.Worker ${flags} ${master}`) };
   }
   const sources = [
@@ -164,11 +161,11 @@ export function plan(placement: Placement): ContainerPlan {
   return {
     ...nodePlan({ systems: ['spark', 'hdfs'], programs: Object.values(programs), members, files }),
     processes: Object.fromEntries(
-      Object.entries(programs).map(([name, each]) => [name, { command: [commandOf(each)] }]),
+      Object.entries(programs).map(([name, each]) => [name, { command: [jvm.commandOf(each)] }]),
     ),
     environment: {
-      SPARK_HOME: dirname(jarsFor({ system: 'spark', programDir })),
-      SPARK_CONF_DIR: configuration,
+      SPARK_HOME: dirname(jvm.jarsFor({ system: 'spark', programDir })),
+      SPARK_CONF_DIR: jvm.configuration,
       SPARK_SCALA_VERSION: '2.13',
       SPARK_LOCAL_HOSTNAME: id,
     },

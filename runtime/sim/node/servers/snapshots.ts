@@ -8,14 +8,7 @@ import { databasePorts } from '../../../../harness/systems/databases.ts';
 import manifest from '../../../../package.json' with { type: 'json' };
 import { statOf, type TreeEntry } from '../../../file-tree.ts';
 import { findProgram, fingerprintOf } from '../../../installed.ts';
-import {
-  commandFailed,
-  initialDataKey,
-  initializeTimeoutMs,
-  loadInitialData,
-  runInitializer,
-  saveInitialData,
-} from '../../../real/third-party/initial-data.ts';
+import * as initialData from '../../../real/third-party/initial-data.ts';
 import { withTimeout } from '../../../with-timeout.ts';
 import { supervisorExecutable } from '../../native/executable.ts';
 import { Machine } from '../incarnation.ts';
@@ -46,10 +39,10 @@ export class SnapshotMissing extends Error {
   constructor(plan: ContainerPlan, key: string) {
     super("a plan's volumes have not been prepared");
     this.prepare = async (supervision, onStart) => {
-      const cached = await loadInitialData<Snapshot>(key);
+      const cached = await initialData.loadInitialData<Snapshot>(key);
       if (cached === undefined) onStart();
       const snapshot = cached ?? (await simulate(0, (world) => initialize(world, plan), supervision));
-      if (cached === undefined) await saveInitialData(key, Promise.resolve(snapshot));
+      if (cached === undefined) await initialData.saveInitialData(key, Promise.resolve(snapshot));
       if (snapshots.size >= snapshotsMax) snapshots.clear();
       snapshots.set(key, snapshot);
     };
@@ -64,7 +57,7 @@ export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan): void {
     // A plan need not list its programs, and the simulator decides the order of the command's work.
     const files = (plan.initialize ?? []).flatMap((word) => [word, findProgram(word) ?? word]).map(statOf);
     const stamps = files.map((stats) => stats?.isFile() && [stats.size, stats.mtimeMs]);
-    return initialDataKey(
+    return initialData.initialDataKey(
       plan,
       JSON.stringify([installations.get(image), stamps, supervisorExecutable(), manifest.version]),
     );
@@ -87,12 +80,16 @@ async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> 
     const sandbox = new SimulatedSandbox(diskFor('migrate', '10.0.0.2'), { command, environment });
     await sandbox.attach((line) => lines.push(line));
     await sandbox.start();
-    const code = await withTimeout(initializeTimeoutMs, () => sandbox.wait()).catch(() => undefined);
+    const code = await withTimeout(initialData.initializeTimeoutMs, () => sandbox.wait()).catch(() => undefined);
     if (code !== 0)
-      throw commandFailed(command, code === undefined ? 'did not end' : `exited with code ${code}`, lines.join('\n'));
+      throw initialData.commandFailed(
+        command,
+        code === undefined ? 'did not end' : `exited with code ${code}`,
+        lines.join('\n'),
+      );
   };
   const ports = Object.fromEntries(Object.values(databasePorts).map((port) => [port, port]));
-  await runInitializer(
+  await initialData.runInitializer(
     plan,
     (each) => new SimulatedSandbox(disk, each),
     { host: disk.machine.address, ports, isSimulated: true },
