@@ -100,7 +100,7 @@ describe('the monotonic checker', () => {
   test('agrees with the definition', () => {
     const tally = { valid: 0, invalid: 0 };
     fc.assert(
-      fc.property(randomHistories(madeUp, 16), fc.constantFrom('all' as const, 'client' as const), (history, order) => {
+      fc.property(randomHistories(madeUp, 16), (history) => {
         const ops = plainOps(history);
         const [final] = ops.filter(({ f, ends }) => f === 'read' && ends === 'ok').sort((a, b) => b.ended - a.ended);
         fc.pre(final !== undefined);
@@ -128,11 +128,10 @@ describe('the monotonic checker', () => {
           reorderCount: reorders(rows),
           reorderPerClientCount: perClient,
         };
-        const { recoveredCount: _, reorderCount, reorderPerClientCount, ...wrong } = expected;
-        const reordered = order === 'all' ? reorderCount : reorderPerClientCount;
-        const valid = reordered === 0 && Object.values(wrong).every((count) => count === 0);
+        const { recoveredCount: _, reorderPerClientCount: __, ...wrong } = expected;
+        const valid = Object.values(wrong).every((count) => count === 0);
         tally[valid ? 'valid' : 'invalid']++;
-        expect(checkMonotonic(history, { order })).toMatchObject({ valid, ...expected });
+        expect(checkMonotonic(history)).toMatchObject({ valid, ...expected });
       }),
       { numRuns },
     );

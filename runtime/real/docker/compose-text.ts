@@ -1,6 +1,6 @@
 /** Parses the strings in a compose file: variable interpolation and shell-style word splitting. */
 import { SpecError } from '../../../harness/spec.ts';
-import { type Variables } from '../../../harness/systems/stack.ts';
+import type { Variables } from '../../../harness/systems/stack.ts';
 
 /**
  * Interpolates variables as Compose does: `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME-default}`, `${NAME:?error}`,

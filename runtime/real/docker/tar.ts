@@ -7,7 +7,7 @@ import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Headers, type Pack, pack } from 'tar-stream';
 import { dataEnd, type StoredFile } from '../../file-damage.ts';
-import { type Owner } from '../os/root.ts';
+import type { Owner } from '../os/root.ts';
 
 export interface TarFile {
   /** Relative to the archive's root, without a leading slash. */
