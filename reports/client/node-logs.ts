@@ -1,6 +1,4 @@
 /** Makes the node logs searchable and keeps them in sync with the timeline. */
-
-import type { LogLine } from '../html/node-logs.ts';
 import { element } from './elements.ts';
 import type { Range } from './range.ts';
 import { onRoute, writeRoute } from './router.ts';
@@ -8,6 +6,12 @@ import { canFetch, DebouncedFetcher } from './server-queries.ts';
 
 /** How much time to show on each side of a log line's link. */
 const aroundMs = 250;
+
+interface LogLine {
+  readonly timeNs: number;
+  readonly node: string;
+  readonly text: string;
+}
 
 /** @param evidenceMs When the evidence begins. The logs open there while the timeline shows that time. */
 export function mountNodeLogs(range: Range | undefined, evidenceMs = 0): void {
