@@ -9,12 +9,7 @@
 
 export type { Validity, Verdict } from './checkers/checker.ts';
 export type { KeyFailure, LinearizableVerdict, Linearization } from './checkers/linearizable/evidence.ts';
-export {
-  defineModel,
-  illegal,
-  type ModelDefinition,
-  type ObservedCall,
-} from './checkers/models/define-model.ts';
+export { defineModel, illegal, type ModelDefinition, type ObservedCall } from './checkers/models/define-model.ts';
 export { createModel } from './checkers/models/index.ts';
 export { unknownValue } from './checkers/models/initial-values.ts';
 export { type Model, ModelMismatch, type ModelOptions } from './checkers/models/model.ts';
@@ -42,11 +37,7 @@ export {
 } from './engine/config/define-target.ts';
 export type { NodeSystem } from './engine/config/exported-targets.ts';
 export { extendTarget, type TargetExtension } from './engine/config/extend-target.ts';
-export {
-  type ExploreOptions,
-  explore,
-  type ProgramExploreOptions,
-} from './engine/explore/explore.ts';
+export { type ExploreOptions, explore, type ProgramExploreOptions } from './engine/explore/explore.ts';
 export type { ExploreFinding, ExploreResults } from './engine/explore/explore-results.ts';
 export { type ShrinkOptions, type ShrinkResults, shrink } from './engine/explore/shrink.ts';
 export type { Controls, ProgressEvent } from './engine/progress.ts';

@@ -1,6 +1,7 @@
 /** The JSON form of a test, as stored in test.json and sent to workers. */
 
 import { BadInput } from './diagnostics/bad-input.ts';
+import { orUndefined } from './or-undefined.ts';
 
 /** The largest seed. The smallest is 0. */
 export const seedMax = 2 ** 32 - 1;
@@ -148,14 +149,7 @@ export class SpecError extends BadInput {
 }
 
 /** Returns the result of `attempt`, or undefined if it throws a `SpecError`. */
-export function unlessRejected<Result>(attempt: () => Result): Result | undefined {
-  try {
-    return attempt();
-  } catch (error) {
-    if (error instanceof SpecError) return undefined;
-    throw error;
-  }
-}
+export const unlessRejected = <Result>(attempt: () => Result): Result | undefined => orUndefined(attempt, SpecError);
 
 /** Returns the nodes that `nodes` counts: all of them, or those of the first role. */
 export const countedNodesOf = (spec: Pick<TestSpec, 'nodes' | 'nodeNames'>): readonly string[] =>

@@ -3,6 +3,7 @@
  * default interpretation's verdict.
  */
 import type { Validity } from '../checkers/checker.ts';
+import { orUndefined } from '../harness/or-undefined.ts';
 import { inTimeOrder, type TimeOrder } from '../history/by-time.ts';
 import { isConcatenated } from '../history/concatenated.ts';
 import { KeyFields, namesObject, withKeysFrom } from '../history/keys.ts';
@@ -84,10 +85,5 @@ export function describeAmbiguity(
 /** Returns the history sorted by time if it looks like the concatenated logs of several clients. */
 export function byTimeIfConcatenated({ history }: TimeOrder, file: string): TimeOrder | undefined {
   if (!isConcatenated(history)) return undefined;
-  try {
-    return inTimeOrder(history, file);
-  } catch (error) {
-    if (error instanceof HistoryError) return undefined;
-    throw error;
-  }
+  return orUndefined(() => inTimeOrder(history, file), HistoryError);
 }

@@ -29,7 +29,7 @@ import { formatWhen } from '../event-times.ts';
 import { explainedBy } from '../explained.ts';
 import { getOrInsert } from '../group-by.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
-import { type Finding, Findings, type TraceEvent } from './findings.ts';
+import { Findings, type TraceEvent } from './findings.ts';
 import type { FindingKind } from './headlines.ts';
 import { allKeysChecker, type ObjectVerdict, verdictFrom } from './object-checker.ts';
 import { lineOfPhase } from './phases.ts';
@@ -152,8 +152,9 @@ function check(history: History, options: AtomicCommitmentOptions): AtomicCommit
     if (isCommitted) counts.committed++;
     if (isAborted) counts.aborted++;
     if (!isCommitted && !isAborted) counts.open++;
-    checkDecisions(history, transaction, nodes, findings);
-    checkDurability(history, transaction, nodes, findings);
+    const report = reporterFor(history, transaction, findings);
+    checkDecisions(transaction, nodes, report);
+    checkDurability(history, transaction, nodes, report);
     for (const { node, commit, abort, undecided, blockedFrom, blockedUntil } of nodes) {
       if (blockedFrom === undefined || blockedUntil === undefined) continue;
       counts.blocked++;
@@ -192,26 +193,14 @@ function settledAfter(history: History, settlingMs: number): (invocation: number
   return (invocation) => invocation > startLine && !(history.time(invocation) < fromNs);
 }
 
-function checkDecisions(
-  history: History,
-  transaction: Transaction,
-  nodes: readonly NodeState[],
-  findings: Findings<typeof headlines>,
-): void {
+function checkDecisions(transaction: Transaction, nodes: readonly NodeState[], report: Report): void {
   const { clientCommit, clientAbort } = transaction;
   const name = nameOfTransaction(transaction);
-  const report = (
-    kind: FindingKind<typeof headlines>,
-    one: number,
-    firstClause: string,
-    other: number,
-    secondClause: string,
-  ): void =>
-    findings.add(kind, () => contradiction(history, transaction, one, `${firstClause} ${name}`, other, secondClause));
+  const clientCommitClause = `A client received "committed" for ${name}`;
 
   for (const { node, commit, abort } of nodes) {
     if (commit === undefined || abort === undefined) continue;
-    report('reversed', commit, `Node ${node} had committed`, abort, 'had aborted it');
+    report('reversed', commit, `Node ${node} had committed ${name}`, abort, 'had aborted it');
   }
   const committed = nodes.filter(({ commit }) => commit !== undefined);
   const aborted = nodes.filter(({ abort }) => abort !== undefined);
@@ -219,32 +208,26 @@ function checkDecisions(
   const aborter = aborted.find((state) => state !== first) ?? aborted[0];
   const committer = aborter === first ? committed[1] : first;
   if (aborter !== undefined && committer !== undefined) {
-    const firstClause = `Node ${committer.node} had committed`;
+    const firstClause = `Node ${committer.node} had committed ${name}`;
     report('half-commit', committer.commit!, firstClause, aborter.abort!, `node ${aborter.node} had aborted it`);
   }
 
   if (clientCommit !== undefined && aborted[0] !== undefined) {
     const secondClause = `node ${aborted[0].node} had aborted it`;
-    report('false-outcome', clientCommit, 'A client received "committed" for', aborted[0].abort!, secondClause);
+    report('false-outcome', clientCommit, clientCommitClause, aborted[0].abort!, secondClause);
   }
   if (clientAbort !== undefined && first !== undefined) {
     const secondClause = `node ${first.node} had committed it`;
-    report('false-outcome', clientAbort, 'A client received "aborted" for', first.commit!, secondClause);
+    report('false-outcome', clientAbort, `A client received "aborted" for ${name}`, first.commit!, secondClause);
   }
   if (clientCommit !== undefined && clientAbort !== undefined) {
-    report(
-      'false-outcome',
-      clientCommit,
-      'A client received "committed" for',
-      clientAbort,
-      'another received "aborted"',
-    );
+    report('false-outcome', clientCommit, clientCommitClause, clientAbort, 'another received "aborted"');
   }
 
   const noVotes = nodes.find(({ no }) => no !== undefined);
   const commit = first?.commit ?? clientCommit;
   if (noVotes !== undefined && commit !== undefined) {
-    const firstClause = first === undefined ? 'A client received "committed" for' : `Node ${first.node} had committed`;
+    const firstClause = first === undefined ? clientCommitClause : `Node ${first.node} had committed ${name}`;
     report('commit-despite-no', commit, firstClause, noVotes.no!, `node ${noVotes.node} had voted no`);
   }
 }
@@ -254,7 +237,7 @@ function checkDurability(
   history: History,
   transaction: Transaction,
   nodes: readonly NodeState[],
-  findings: Findings<typeof headlines>,
+  report: Report,
 ): void {
   const { clientCommit } = transaction;
   const name = nameOfTransaction(transaction);
@@ -264,17 +247,6 @@ function checkDurability(
   const commitLine = isClientFirst ? clientCommit : committer?.commit;
   const firstAfter = (lines: readonly number[], line: number | undefined): number | undefined =>
     line === undefined ? undefined : lines.find((reply) => history.invocationOf(reply) > line);
-  const report = (
-    kind: FindingKind<typeof headlines>,
-    one: number,
-    firstClause: string,
-    other: number,
-    secondClause: string,
-    traceEvent: string,
-  ): void =>
-    findings.add(kind, () =>
-      contradiction(history, transaction, one, firstClause, other, secondClause, { line: other, sentence: traceEvent }),
-    );
 
   for (const { node, commit, yes, noVotes, undecided, noRecord } of nodes) {
     const noRecordLine = firstAfter(noRecord, commitLine);
@@ -307,23 +279,28 @@ function checkDurability(
   }
 }
 
-/** Builds a finding from two contradictory replies. Adds `traceEvent` to the trace unless its line is already there. */
-function contradiction(
-  history: History,
-  transaction: Transaction,
+/** Reports two contradictory replies. `traceEvent` describes the second one in the trace, unless it is already there. */
+type Report = (
+  kind: FindingKind<typeof headlines>,
   one: number,
   firstClause: string,
   other: number,
   secondClause: string,
-  traceEvent?: TraceEvent,
-): Omit<Finding, 'kind'> {
-  const trace = traceOf(history, transaction);
-  const isNew = traceEvent !== undefined && !trace.some(({ line }) => line === traceEvent.line);
-  return {
-    lines: [one, other].flatMap((line) => [history.invocationOf(line), line]),
-    sentence: `${firstClause} ${formatWhen(history, one)}, but ${secondClause} ${formatWhen(history, other)}.`,
-    ...explainedBy(isNew ? [...trace, traceEvent].sort((a, b) => a.line - b.line) : trace),
-  };
+  traceEvent?: string,
+) => void;
+
+function reporterFor(history: History, transaction: Transaction, findings: Findings<typeof headlines>): Report {
+  return (kind, one, firstClause, other, secondClause, traceEvent) =>
+    findings.add(kind, () => {
+      const trace = traceOf(history, transaction);
+      const isNew = traceEvent !== undefined && !trace.some(({ line }) => line === other);
+      const events = isNew ? [...trace, { line: other, sentence: traceEvent }].sort((a, b) => a.line - b.line) : trace;
+      return {
+        lines: [one, other].flatMap((line) => [history.invocationOf(line), line]),
+        sentence: `${firstClause} ${formatWhen(history, one)}, but ${secondClause} ${formatWhen(history, other)}.`,
+        ...explainedBy(events),
+      };
+    });
 }
 
 /** Returns a transaction's trace, from the client's request to each node's decision. */

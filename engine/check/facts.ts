@@ -5,6 +5,7 @@ import type { ModelOptions } from '../../checkers/models/model.ts';
 import { fixedPointOf } from '../../checkers/properties/numbers.ts';
 import type { PropertyOptions } from '../../checkers/properties/property.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { orUndefined } from '../../harness/or-undefined.ts';
 import { parseEdn } from '../../history/formats/edn.ts';
 import { parseJson } from '../../history/formats/json.ts';
 import { MalformedHistory } from '../../history/malformed.ts';
@@ -73,11 +74,5 @@ export function readValue(option: string, text: string): Value {
 }
 
 /** Returns the value in a tuple, to distinguish a parsed null from a failure. */
-function parsed(parse: (text: string) => Value, text: string): readonly [Value] | undefined {
-  try {
-    return [parse(text)];
-  } catch (error) {
-    if (error instanceof MalformedHistory) return undefined;
-    throw error;
-  }
-}
+const parsed = (parse: (text: string) => Value, text: string): readonly [Value] | undefined =>
+  orUndefined(() => [parse(text)], MalformedHistory);

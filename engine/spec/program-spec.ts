@@ -2,6 +2,7 @@
 import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { orUndefined } from '../../harness/or-undefined.ts';
 import { type ProgramSpec, type RuntimeName, SpecError, type TestSpec } from '../../harness/spec.ts';
 import { nodeCommandOf } from '../../harness/systems/node-command.ts';
 import { programCommand } from '../../runtime/real/process/program.ts';
@@ -12,13 +13,11 @@ export const defaultRuntimeOf = (program: ProgramSpec): RuntimeName => (isWebAss
 
 /** Whether the simulator can run the program without the supervisor. */
 export function isJavaScript(program: ProgramSpec): boolean {
-  try {
+  const command = orUndefined(() => {
     checkPrograms(program, 'sim');
-    return simulatedCommandOf(programCommand(program)) !== undefined;
-  } catch (error) {
-    if (error instanceof BadInput) return false;
-    throw error;
-  }
+    return simulatedCommandOf(programCommand(program));
+  }, BadInput);
+  return command !== undefined;
 }
 
 /** Throws a BadInput or a SpecError unless the runtime can run the program, and the one that an upgrade switches to. */

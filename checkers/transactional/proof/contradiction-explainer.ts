@@ -144,23 +144,10 @@ export function contradictionExplainer(
     const { from, to, kind, reason, version, later } = step;
     if (kind === 'wr') return readFact(from, to, reason);
     if (kind === 'time') return timeFact(from, to);
-    const [earlier, next] = [names.get(from), names.get(to)];
-    if (kind === 'rw') {
-      return {
-        from,
-        to,
-        kind,
-        key: keyOfRead(reason),
-        cause: `${earlier} ${describeRead(reason)}, and ${next} ${describeWrite(later)} later`,
-      };
-    }
-    return {
-      from,
-      to,
-      kind,
-      key: keyOf(later),
-      cause: `${earlier} ${describeWrite(version)}, and ${next} ${describeWrite(later)} later`,
-    };
+    const key = kind === 'rw' ? keyOfRead(reason) : keyOf(later);
+    const earlierAccess = kind === 'rw' ? describeRead(reason) : describeWrite(version);
+    const cause = `${names.get(from)} ${earlierAccess}, and ${names.get(to)} ${describeWrite(later)} later`;
+    return { from, to, kind, key, cause };
   }
 
   /** Explains an ordering that the search inferred by ruling out the opposite order. */

@@ -1,22 +1,14 @@
 /** The big-endian, length-prefixed encoding that ZooKeeper and Kafka use. */
 
-export function short(value: number): Buffer {
-  const bytes = Buffer.alloc(2);
-  bytes.writeInt16BE(value);
+function encoded(length: number, write: (bytes: Buffer) => void): Buffer {
+  const bytes = Buffer.alloc(length);
+  write(bytes);
   return bytes;
 }
 
-export function int(value: number): Buffer {
-  const bytes = Buffer.alloc(4);
-  bytes.writeInt32BE(value);
-  return bytes;
-}
-
-export function long(value: bigint): Buffer {
-  const bytes = Buffer.alloc(8);
-  bytes.writeBigInt64BE(value);
-  return bytes;
-}
+export const short = (value: number): Buffer => encoded(2, (bytes) => bytes.writeInt16BE(value));
+export const int = (value: number): Buffer => encoded(4, (bytes) => bytes.writeInt32BE(value));
+export const long = (value: bigint): Buffer => encoded(8, (bytes) => bytes.writeBigInt64BE(value));
 
 /** Prefixes bytes with their length as a 32-bit integer. */
 export const sized = (value: Buffer): Buffer => Buffer.concat([int(value.length), value]);
