@@ -9,14 +9,7 @@ import { coreOf, hasLegalOrder } from './core.ts';
 import { guarantees } from './guarantees.ts';
 import type { Observed } from './observed.ts';
 import { orderByReplay } from './replay.ts';
-import {
-  type Contradiction,
-  type Justification,
-  type OrderSearch,
-  type Outcome,
-  orderSearch,
-  type Requirements,
-} from './search.ts';
+import * as ordering from './search.ts';
 import { decideByVisibility } from './visibility.ts';
 
 export interface Proof {
@@ -76,7 +69,7 @@ export function prove(
   let likelyOrder: Int32Array | undefined;
   const searchModel = (model: string, share: number): Decision => {
     const allowance = remainingBudget * share;
-    const search = orderSearch(observed, requirementsOf(model), allowance, likelyOrder);
+    const search = ordering.orderSearch(observed, requirementsOf(model), allowance, likelyOrder);
     const outcome = search.decide();
     likelyOrder = search.roots;
     remainingBudget -= allowance - search.remainingBudget;
@@ -121,9 +114,9 @@ export function prove(
 }
 
 interface Decision {
-  readonly outcome: Outcome;
+  readonly outcome: ordering.Outcome;
   /** Absent if the model was decided without a search. */
-  readonly search?: OrderSearch;
+  readonly search?: ordering.OrderSearch;
 }
 
 /** The models that `decideByVisibility` supports. None implies an earlier one. */
@@ -172,7 +165,7 @@ function supportedModels(models: readonly string[]): string[] {
   return canonical.filter((model) => guarantees[model] !== undefined);
 }
 
-function requirementsOf(model: string): Requirements {
+function requirementsOf(model: string): ordering.Requirements {
   return { guarantee: guarantees[model]!, keptOrder: requiredOrder([model]), trustsReads: !model.endsWith('PL-1') };
 }
 
@@ -181,8 +174,8 @@ function disproofOf(
   shape: ReadShape,
   observed: Observed,
   model: string,
-  contradiction: Contradiction,
-  conclusions: readonly Justification[],
+  contradiction: ordering.Contradiction,
+  conclusions: readonly ordering.Justification[],
 ): Disproof {
   const requirements = requirementsOf(model);
   let part = coreOf(observed, requirements, contradiction, conclusions);
@@ -192,7 +185,7 @@ function disproofOf(
   // If a weaker model is also violated, prefer its simpler explanation, provided that it refutes this model too.
   if (simplest !== model && !(requirements.guarantee.kind === 'visibility' && requirements.guarantee.isIncremental)) {
     const weaker = requirementsOf(simplest);
-    const weakerSearch = orderSearch(part.observed, weaker, evidenceBudget);
+    const weakerSearch = ordering.orderSearch(part.observed, weaker, evidenceBudget);
     const outcome = weakerSearch.decide();
     if (outcome.found === 'contradiction') {
       const inner = coreOf(part.observed, weaker, outcome.contradiction, weakerSearch.conclusions);
@@ -203,7 +196,7 @@ function disproofOf(
       }
     }
   }
-  const search = orderSearch(part.observed, explainedRequirements, evidenceBudget);
+  const search = ordering.orderSearch(part.observed, explainedRequirements, evidenceBudget);
   const outcome = search.search();
   if (outcome.found === 'order') throw new Error('a subset that was refuted has a legal order');
   const explainer = contradictionExplainer(

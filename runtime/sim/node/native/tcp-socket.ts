@@ -3,13 +3,7 @@
 import { constants } from 'node:os';
 import type { Ending } from '../../native/frames.ts';
 import { failure, type Outcome, type SystemCall } from '../../native/system-call.ts';
-import {
-  ConnectionEnd,
-  type ConnectionError,
-  type Listener,
-  listenersOf,
-  type Receiver,
-} from '../network/connection.ts';
+import * as tcp from '../network/connection.ts';
 import { linksOf } from '../network/links.ts';
 import { descriptorFlags, Socket } from './socket.ts';
 import { type SocketAddress, writeSized } from './socket-addresses.ts';
@@ -18,12 +12,12 @@ import { transcriptOf } from './transcript.ts';
 /** The default of `net.ipv4.tcp_keepalive_time`. */
 const keepAliveIdleS = 7200;
 
-export class TcpSocket extends Socket implements Receiver, Listener {
+export class TcpSocket extends Socket implements tcp.Receiver, tcp.Listener {
   isReading = true;
   /** The connections that wait for `accept`. Undefined unless the socket listens. */
-  backlog: ConnectionEnd[] | undefined;
-  #end: ConnectionEnd | undefined;
-  #connectError: ConnectionError | undefined;
+  backlog: tcp.ConnectionEnd[] | undefined;
+  #end: tcp.ConnectionEnd | undefined;
+  #connectError: tcp.ConnectionError | undefined;
   #stopListening = (): void => {};
 
   get address(): string {
@@ -35,14 +29,14 @@ export class TcpSocket extends Socket implements Receiver, Listener {
   bind({ address, port }: SocketAddress): Outcome {
     const { world, machine } = this.owner;
     if (world.stateOf(linksOf).resolve(machine, address) !== machine) return failure('EADDRNOTAVAIL');
-    this.local = { address, port: port || world.stateOf(listenersOf).allocate(machine) };
+    this.local = { address, port: port || world.stateOf(tcp.listenersOf).allocate(machine) };
     return 0;
   }
 
   listen(): Outcome {
     if (this.backlog !== undefined) return 0;
     const { world, machine } = this.owner;
-    const listeners = world.stateOf(listenersOf);
+    const listeners = world.stateOf(tcp.listenersOf);
     if (this.local.port === 0) this.bind({ address: this.address, port: 0 });
     // No node connects over IPv6, and such a socket does not take the port from IPv4.
     if (this.option('ipv6Only') === 0 || !this.address.includes(':')) {
@@ -76,7 +70,7 @@ export class TcpSocket extends Socket implements Receiver, Listener {
     if (this.remote !== undefined) return call.isRetry ? 0 : failure('EISCONN');
     if (this.#end !== undefined) return blocks ? 'retryWhenConnected' : failure('EALREADY');
     this.#attach(
-      ConnectionEnd.connect(owner, owner.world.stateOf(linksOf).resolveOrRefuse(owner, address.address), address),
+      tcp.ConnectionEnd.connect(owner, owner.world.stateOf(linksOf).resolveOrRefuse(owner, address.address), address),
     );
     owner.kernel.send('beginConnecting', [this.id]);
     return blocks ? 'retryWhenConnected' : failure('EINPROGRESS');
@@ -110,7 +104,7 @@ export class TcpSocket extends Socket implements Receiver, Listener {
 
   // The calls of the network.
 
-  accept(end: ConnectionEnd): void {
+  accept(end: tcp.ConnectionEnd): void {
     if (this.backlog === undefined) {
       end.close(true);
       return;
@@ -119,7 +113,7 @@ export class TcpSocket extends Socket implements Receiver, Listener {
     this.signalReadable();
   }
 
-  connected(error?: ConnectionError): void {
+  connected(error?: tcp.ConnectionError): void {
     this.#connectError = error;
     if (error !== undefined) {
       this.failed(error);
@@ -136,13 +130,13 @@ export class TcpSocket extends Socket implements Receiver, Listener {
     else this.owner.kernel.send('send', [this.id], bytes);
   }
 
-  failed(error: ConnectionError): void {
+  failed(error: tcp.ConnectionError): void {
     this.error = error;
     this.#end?.close(false);
     this.owner.kernel.send('close', [this.id, constants.errno[error]]);
   }
 
-  #attach(end: ConnectionEnd): void {
+  #attach(end: tcp.ConnectionEnd): void {
     this.#end = end;
     this.local = end.local;
     end.receiver = this;
@@ -155,7 +149,7 @@ export class TcpSocket extends Socket implements Receiver, Listener {
   }
 
   #unbind(): void {
-    this.owner.world.stateOf(listenersOf).unbind(this.owner.machine, this.local.port, this);
+    this.owner.world.stateOf(tcp.listenersOf).unbind(this.owner.machine, this.local.port, this);
     for (const end of this.owner.isAlive ? (this.backlog ?? []) : []) end.close(true);
     this.backlog = undefined;
     this.#stopListening();
