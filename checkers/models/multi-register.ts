@@ -6,7 +6,7 @@ import { ALWAYS, type Automaton, ILLEGAL, type Problem, UNCONSTRAINED } from './
 import { type Calls, CRASHED, RETURNED } from './calls.ts';
 import { InitialValues, isUnknown, unknownValue } from './initial-values.ts';
 import { LastReturns, NEVER_OBSERVED } from './last-returns.ts';
-import { type Model, ModelMismatch, unknownOp, type Words } from './model.ts';
+import { type Model, ModelMismatch, type ModelOptions, unknownOp, type Words } from './model.ts';
 import { ABSENT, PairTable } from './pair-table.ts';
 import { spansOf } from './polynomial/spans.ts';
 import { allRules, type Rules } from './search-rules.ts';
@@ -15,22 +15,16 @@ import { VectorStates, Vectors, ZEROS } from './vectors.ts';
 
 const fs: readonly string[] = ['txn'];
 
-export interface MultiRegisterOptions {
-  /**
-   * A map of initial values. Keys that are missing from it start at nil. If the map is omitted, or a value is
-   * `unknownValue`, the history is linearizable if it is so for some choice of the unknown values.
-   */
-  readonly initial?: Value;
-  /** Whether a read of nil is allowed in any state, as in Knossos's models. Default: false. */
-  readonly nilReadIsUnknown?: boolean;
-}
-
 /**
  * Creates a model whose `txn` ops are lists of `[read k v]` and `[write k v]` (or `r` and `w`). A transaction runs
  * atomically and in order, so it reads its own writes. Read results are taken from the completion. Registers that no
- * transaction connects are checked independently. Throws a TypeError if `initial` is not a map, nil, or `unknownValue`.
+ * transaction connects are checked independently.
+ *
+ * Keys that are missing from the map `initial` start at nil. If the map is omitted, or a value is `unknownValue`, the
+ * history is linearizable if it is so for some choice of the unknown values. Throws a TypeError if `initial` is not a
+ * map, nil, or `unknownValue`.
  */
-export function multiRegister(options: MultiRegisterOptions = {}): Model {
+export function multiRegister(options: ModelOptions = {}): Model {
   if (options.initial === null) return multiRegister({ ...options, initial: {} });
   if (isUnknown(options.initial)) {
     const { initial: _, ...withoutInitial } = options;
@@ -72,7 +66,7 @@ interface Transactions {
   readonly transactions: readonly Transaction[];
 }
 
-function transactionsOf(calls: Calls, { nilReadIsUnknown = false }: MultiRegisterOptions): Transactions {
+function transactionsOf(calls: Calls, { nilReadIsUnknown = false }: ModelOptions): Transactions {
   const keyNumbers = new ValueNumbers();
   const keys: Value[] = [];
   const values = new ValueNumbers();
@@ -156,7 +150,7 @@ function forEachPair(pairs: readonly number[], visitor: (key: number, value: num
 }
 
 /** Groups the calls by connected component of keys. Keys that are never read do not connect transactions. */
-function partsOf(calls: Calls, options: MultiRegisterOptions): readonly (readonly number[])[] | undefined {
+function partsOf(calls: Calls, options: ModelOptions): readonly (readonly number[])[] | undefined {
   const { keys, transactions } = transactionsOf(calls, options);
   if (transactions.some(({ isImpossible }) => isImpossible)) return undefined;
   const isRead = new Uint8Array(keys.length);
@@ -191,7 +185,7 @@ function partsOf(calls: Calls, options: MultiRegisterOptions): readonly (readonl
 /** The state of a register that has not been written and whose initial value is still undetermined. */
 const UNDETERMINED = 0;
 
-function compile(calls: Calls, options: MultiRegisterOptions, rules: Rules): Problem {
+function compile(calls: Calls, options: ModelOptions, rules: Rules): Problem {
   const pairIds = new PairTable();
   let pairCount = 0;
   const { keys, values, transactions } = transactionsOf(calls, options);

@@ -29,6 +29,8 @@ import { lineOfHeal } from './phases.ts';
 import type { Property } from './property.ts';
 import { UncheckableOp, unknownCall } from './uncheckable-ops.ts';
 
+type LockFindings = Findings<typeof headlines>;
+
 export interface SequencerVerdict extends ObjectVerdict {
   /** The number of successful acquires. */
   readonly acquireCount: number;
@@ -152,13 +154,7 @@ function checkSequencers(history: History): SequencerVerdict {
 }
 
 /** Checks one acquire against `before`, the highest sequencer at its invocation. The holder may reacquire its lock. */
-function checkAcquire(
-  history: History,
-  findings: Findings<typeof headlines>,
-  lock: Lock,
-  line: number,
-  before: Observation,
-): void {
+function checkAcquire(history: History, findings: LockFindings, lock: Lock, line: number, before: Observation): void {
   const sequencer = integerField(history, line, 'sequencer');
   const first = lock.acquires.get(sequencer);
   if (first !== undefined && !sameClient(history, first, line)) {
@@ -177,7 +173,7 @@ function checkAcquire(
 }
 
 /** Checks the writes in version order. Each write also reveals the sequencer of the previous version. */
-function checkStores(history: History, findings: Findings<typeof headlines>, stores: readonly number[]): void {
+function checkStores(history: History, findings: LockFindings, stores: readonly number[]): void {
   const byVersion = new Map<number, Observation>();
   const recordVersion = (version: number, observation: Observation): void => {
     const other = byVersion.get(version);
@@ -210,24 +206,14 @@ function checkStores(history: History, findings: Findings<typeof headlines>, sto
   }
 }
 
-const reportLostWrite = (
-  history: History,
-  findings: Findings<typeof headlines>,
-  version: number,
-  one: number,
-  other: number,
-): void =>
+const reportLostWrite = (history: History, findings: LockFindings, version: number, one: number, other: number): void =>
   findings.add('lost-write', () => ({
     lines: [one, other],
     sentence: `The resource behind ${nameOfLock(history, one)} assigned version ${version} to two writes, observed ${formatWhen(history, one)} and ${formatWhen(history, other)}.`,
   }));
 
 /** Checks that a write invoked after another completed has a higher version. */
-function checkRealTimeOrder(
-  history: History,
-  findings: Findings<typeof headlines>,
-  writes: ReadonlyMap<number, number>,
-): void {
+function checkRealTimeOrder(history: History, findings: LockFindings, writes: ReadonlyMap<number, number>): void {
   let lastInvocation = -1;
   let later = -1;
   for (const [version, line] of [...writes].sort(([a], [b]) => a - b)) {

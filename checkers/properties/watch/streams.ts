@@ -19,6 +19,8 @@ import type { FindingKind } from '../headlines.ts';
 import { type ObjectVerdict, verdictFrom } from '../object-checker.ts';
 import type { headlines } from './headlines.ts';
 
+type WatchFindings = Findings<typeof headlines>;
+
 /** A put, or a delete if `value` is null. */
 export interface Change {
   readonly key: Value;
@@ -104,11 +106,7 @@ const kinds = [
 ];
 
 /** Returns the verdict on the findings of `checkStreams`. It is unknown if no watch delivered an event. */
-export function watchVerdict(
-  { watches }: Streams,
-  findings: Findings<typeof headlines>,
-  unknown?: string,
-): WatchVerdict {
+export function watchVerdict({ watches }: Streams, findings: WatchFindings, unknown?: string): WatchVerdict {
   const responses = watches.flatMap((watch) => watch.responses);
   const eventCount = responses.reduce((sum, { events = [] }) => sum + events.length, 0);
   const untested = eventCount === 0 ? 'no watch delivered an event, so nothing was tested' : undefined;
@@ -122,10 +120,7 @@ export function watchVerdict(
 }
 
 /** Finds the violations, in O(n log n) time for n changes and events. */
-export function checkStreams(
-  history: History,
-  streams: Streams,
-): { findings: Findings<typeof headlines>; known: KnownChanges } {
+export function checkStreams(history: History, streams: Streams): { findings: WatchFindings; known: KnownChanges } {
   const findings = new Findings<typeof headlines>();
   const revisions = knownChanges(history, streams, findings);
   const byTopic = new Map<string, (WatchEvent & { line: number })[]>();
@@ -162,11 +157,7 @@ interface Revision {
 }
 
 /** Returns the known revisions in ascending order, and reports the events that no write explains. */
-function knownChanges(
-  history: History,
-  { writes, watches, isExternal }: Streams,
-  findings: Findings<typeof headlines>,
-): Revision[] {
+function knownChanges(history: History, { writes, watches, isExternal }: Streams, findings: WatchFindings): Revision[] {
   const revisions = new Map<number, Revision>();
   /** For each change, the writes of unknown outcome that contain it, and the revisions at which it was delivered. */
   const attempts = new Map<string, { readonly writes: Write[]; readonly revisions: number[] }>();
@@ -245,7 +236,7 @@ function knownChanges(
 const eventIdOf = ({ revision, key }: WatchEvent): string => `${revision} ${valueKey(key)}`;
 
 /** Checks the properties that one stream shows by itself. */
-function checkOrder(watch: Watch, { topicsOf }: Streams, findings: Findings<typeof headlines>): void {
+function checkOrder(watch: Watch, { topicsOf }: Streams, findings: WatchFindings): void {
   const { name, start = 0 } = watch;
   const delivered = new Set<string>();
   let [last, bookmark] = [0, 0];
@@ -287,7 +278,7 @@ function checkCompleteness(
   watch: Watch,
   { byTopic }: KnownChanges,
   compactions: ReadonlySet<number>,
-  findings: Findings<typeof headlines>,
+  findings: WatchFindings,
 ): void {
   const { name, responses } = watch;
   const reports = responses.flatMap(({ line, events = [], progress }) => [
