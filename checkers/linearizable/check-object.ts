@@ -1,6 +1,6 @@
 /** Checks one object, with the model's polynomial algorithm if it applies and by search otherwise. */
 import type { Calls } from '../models/calls.ts';
-import type { Decision, Model } from '../models/model.ts';
+import type { Decision, Linearizer, Model } from '../models/model.ts';
 import { allRules } from '../models/search-rules.ts';
 import { decide } from './decide.ts';
 import { type ExhaustedResource, Search } from './search.ts';
@@ -52,12 +52,7 @@ export function checkObject(
 }
 
 /** Returns a function that checks objects with shared buffers, and yields undefined unless they are linearizable. */
-export function linearizer(): (
-  model: Model,
-  calls: Calls,
-  budget: number,
-  shouldContinue: () => boolean,
-) => { order(): ArrayLike<number> | undefined } | undefined {
+export function linearizer(): Linearizer {
   const search = new Search();
   return (model, calls, budget, shouldContinue) => {
     const { outcome, order } = checkObject(search, model, calls, budget, shouldContinue);

@@ -128,3 +128,19 @@ export function unknownOp({ invocation, f }: Calls, call: number, model: string,
     `${what}, but the ${model} model supports only ${fs.join(', ')}; choose another model`,
   );
 }
+
+/**
+ * Checks the calls on one object for linearizability. Stops after `budget` configurations or when `shouldContinue` returns false.
+ * Returns undefined unless the calls are proven linearizable.
+ */
+export type Linearizer = (
+  model: Model,
+  calls: Calls,
+  budget: number,
+  shouldContinue: () => boolean,
+) => Linearized | undefined;
+
+export interface Linearized {
+  /** Returns the calls in linearization order, or undefined if the order is not available. */
+  order(): ArrayLike<number> | undefined;
+}

@@ -2,8 +2,7 @@ import type { History } from '../../history/history.ts';
 import type { Verdict } from '../checker.ts';
 import { explanationOf } from '../explained.ts';
 import { statesAfter } from '../models/automaton.ts';
-import type { Calls } from '../models/calls.ts';
-import type { Model } from '../models/model.ts';
+import type { Linearized, Linearizer, Model } from '../models/model.ts';
 import { objectsOf } from '../models/objects.ts';
 import { explain, type SequentialFailure } from './explain.ts';
 import { type Program, partOf, programOf } from './program.ts';
@@ -12,22 +11,6 @@ import { saturate } from './saturation.ts';
 import { type ShouldContinue, search } from './search.ts';
 import { resolveOptionalOps } from './settle.ts';
 import { findWitness } from './witness.ts';
-
-/**
- * Checks the calls on one object for linearizability. Stops after `budget` configurations or when `shouldContinue` returns false.
- * Returns undefined unless the calls are proven linearizable.
- */
-export type Linearizer = (
-  model: Model,
-  calls: Calls,
-  budget: number,
-  shouldContinue: () => boolean,
-) => Linearized | undefined;
-
-export interface Linearized {
-  /** Returns the calls in linearization order, or undefined if the order is not available. */
-  order(): ArrayLike<number> | undefined;
-}
 
 export interface SequentialOptions {
   /** The model of each object. */

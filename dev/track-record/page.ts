@@ -46,18 +46,8 @@ function discoveryMethodOf(command: string): string {
 
 const describeRelease = ({ version, origin }: Release): string => `${version} from ${origin}`;
 
-function section({
-  name,
-  kind,
-  title,
-  about,
-  command,
-  affected,
-  onAffected,
-  fixed,
-  onFixed,
-  simulated,
-}: Entry): string {
+function section(entry: Entry): string {
+  const { name, kind, title, about, command, affected, onAffected, fixed, onFixed, simulated } = entry;
   const facts = [
     `Affected, ${describeRelease(affected)}: ${onAffected}`,
     fixed === undefined ? onFixed : `Fixed, ${describeRelease(fixed)}: ${onFixed}`,

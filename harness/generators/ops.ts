@@ -121,28 +121,24 @@ export function map(change: (op: OpDraft, context: Context) => OpDraft, generato
   };
 }
 
-/** Emits ops until one succeeds or its node reports it as unsupported. */
-export function untilOk(generator: Generator): Generator {
-  return untilOkWith(generator, []);
-}
-
-function untilOkWith(generator: Generator, active: readonly Process[]): Generator {
+/** Emits ops until one succeeds or its node reports it as unsupported. `active` has the processes of its pending ops. */
+export function untilOk(generator: Generator, active: readonly Process[] = []): Generator {
   return {
     op(context) {
       const emission = generator.op(context);
       if (emission === null) return null;
       const [draft, rest] = emission;
-      if (draft === 'pending') return [draft, untilOkWith(rest, active)];
-      if (!entersHistory(draft)) return [draft, untilOkWith(rest, active)];
+      if (draft === 'pending') return [draft, untilOk(rest, active)];
+      if (!entersHistory(draft)) return [draft, untilOk(rest, active)];
       const op = assignProcess(context, draft);
-      return [op, untilOkWith(rest, op.process === undefined ? active : [...active, op.process])];
+      return [op, untilOk(rest, op.process === undefined ? active : [...active, op.process])];
     },
     update(context, event) {
       const next = generator.update(context, event);
       const isOwnCompletion = event.type !== 'invoke' && active.includes(event.process);
       if (isOwnCompletion && (event.type === 'ok' || isUnsupported(event.error))) return nothing;
-      if (!isOwnCompletion) return next === generator ? this : untilOkWith(next, active);
-      return untilOkWith(
+      if (!isOwnCompletion) return next === generator ? this : untilOk(next, active);
+      return untilOk(
         next,
         active.filter((process) => process !== event.process),
       );

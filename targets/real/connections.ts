@@ -47,6 +47,32 @@ export function reconnectingClient<Connection>(
   };
 }
 
+/** Holds a client's connections for two kinds of ops, such as reads (true) and writes (false). */
+export function connectionPair<Open>(open: (kind: boolean) => Promise<Open>, close: (connection: Open) => void) {
+  const connections = new Map<boolean, Open>();
+  let isClosed = false;
+
+  async function connect(kind: boolean): Promise<Open> {
+    const connection = await open(kind);
+    connections.set(kind, connection);
+    if (!isClosed) return connection;
+    disconnect(kind);
+    throw new Error('the client is closed');
+  }
+
+  function disconnect(kind: boolean): void {
+    if (connections.has(kind)) close(connections.get(kind)!);
+    connections.delete(kind);
+  }
+
+  function closeBoth(): void {
+    isClosed = true;
+    for (const kind of connections.keys()) disconnect(kind);
+  }
+
+  return { connections, connect, disconnect, close: closeBoth };
+}
+
 /** Returns all endpoints, starting with that of the client's own node. */
 export const ownNodeFirst = ({
   endpoint,

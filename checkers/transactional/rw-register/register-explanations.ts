@@ -17,6 +17,14 @@ export interface OrderReason {
   readonly witnesses: readonly number[];
 }
 
+/** The question why one version of a key precedes another. */
+interface Question {
+  readonly accesses: readonly KeyAccess[];
+  readonly before: number;
+  readonly after: number;
+  readonly nameOf: NameOf;
+}
+
 export type RegisterExplainer = ReturnType<typeof registerExplainer>;
 
 export function registerExplainer(transactions: Transactions, versions: RegisterVersions, sources: Sources) {
@@ -67,40 +75,28 @@ export function registerExplainer(transactions: Transactions, versions: Register
     if (before === initial) return { cause: `${value(before)} is the initial value`, witnesses: [] };
     microOpsByKey ??= groupsBy(transactions.microOps.key, transactions.keys.length);
     const accesses = keyAccessesOf(transactions, versions, microOpsByKey.of(key));
+    const question: Question = { accesses, before, after, nameOf };
     const isByOrder = (kind & (BY_PROCESS | BY_REALTIME)) !== 0;
     const isByReads = !isByOrder && (kind & RW) !== 0 && (kind & BY_COMMITTED_READS) !== 0;
     const isAsserted = !isByOrder && !isByReads;
     const mayUse = (isAssumed: boolean, source: Source): boolean => isAssumed || (isAsserted && source === 'asserted');
     const found =
-      (mayUse(isByReads, sources.writesFollowReads) ? byReads(accesses, before, after, nameOf) : undefined) ??
-      (mayUse((kind & BY_PROCESS) !== 0, sources.process)
-        ? byProcess(accesses, before, after, initial, mustRead, nameOf)
-        : undefined) ??
-      byRealTime(accesses, before, after, isAsserted ? initial : undefined, nameOf);
+      (mayUse(isByReads, sources.writesFollowReads) ? byReads(question) : undefined) ??
+      (mayUse((kind & BY_PROCESS) !== 0, sources.process) ? byProcess(question, initial, mustRead) : undefined) ??
+      byRealTime(question, isAsserted ? initial : undefined);
     if (found === undefined) throw new Error(`nothing shows that version ${before} precedes version ${after}`);
     return found;
   }
 
-  function byReads(
-    accesses: readonly KeyAccess[],
-    before: number,
-    after: number,
-    nameOf: NameOf,
-  ): OrderReason | undefined {
+  function byReads({ accesses, before, after, nameOf }: Question): OrderReason | undefined {
     const readThenWrite = accesses.find(({ read, written }) => read === before && written === after);
     if (readThenWrite === undefined) return undefined;
     const cause = `${nameOf(readThenWrite.transaction)} read ${value(before)} before it wrote ${value(after)}`;
     return { cause, witnesses: [readThenWrite.transaction] };
   }
 
-  function byProcess(
-    accesses: readonly KeyAccess[],
-    before: number,
-    after: number,
-    initial: number,
-    mustRead: boolean,
-    nameOf: NameOf,
-  ): OrderReason | undefined {
+  function byProcess(question: Question, initial: number, mustRead: boolean): OrderReason | undefined {
+    const { accesses, before, after, nameOf } = question;
     const last = new Map<number, KeyAccess>();
     for (const access of accesses) {
       if (fate[access.transaction] !== COMMITTED && !sources.byReads) continue;
@@ -120,13 +116,7 @@ export function registerExplainer(transactions: Transactions, versions: Register
   }
 
   /** If `initial` is given, considers only each transaction's first and last version of the key. */
-  function byRealTime(
-    accesses: readonly KeyAccess[],
-    before: number,
-    after: number,
-    initial: number | undefined,
-    nameOf: NameOf,
-  ): OrderReason | undefined {
+  function byRealTime({ accesses, before, after, nameOf }: Question, initial?: number): OrderReason | undefined {
     let first: KeyAccess | undefined;
     let last: KeyAccess | undefined;
     for (const access of accesses) {

@@ -3,10 +3,11 @@
  * either a single-document operation or a transaction.
  */
 
-import type { ClientSession, MongoClient, MongoError, ReadConcernLevel } from 'mongodb';
+import type { ClientSession, MongoError, ReadConcernLevel } from 'mongodb';
 import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import { connectionPair } from '../connections.ts';
 import { isReadOnly } from '../ops.ts';
 import { closeInBackground, connect, connectPrimary, database } from './connection.ts';
 import type { ExecuteOp, Stored } from './documents.ts';
@@ -57,9 +58,8 @@ const isRolledBack = (error: MongoError): boolean =>
 const writeConflict = 112;
 
 function replicaSetClient(mapping: ServiceMapping, setting: ClientSetting): SystemClient {
-  /** The connections to the client's own node (true) and to the primary (false). */
-  const connections = new Map<boolean, MongoClient>();
-  let closed = false;
+  const open = (isLocal: boolean) => (isLocal ? connect(setting.endpoint) : connectPrimary(setting));
+  const { connections, connect: reconnect, disconnect, close } = connectionPair(open, closeInBackground);
   return { invoke, close };
 
   async function invoke(op: ServiceOp): Promise<Outcome> {
@@ -92,26 +92,6 @@ function replicaSetClient(mapping: ServiceMapping, setting: ClientSetting): Syst
       // Aborts any uncommitted transaction.
       await session?.endSession();
     }
-  }
-
-  function close(): void {
-    closed = true;
-    for (const isLocal of connections.keys()) disconnect(isLocal);
-  }
-
-  async function reconnect(isLocal: boolean): Promise<MongoClient> {
-    const mongo = await (isLocal ? connect(setting.endpoint) : connectPrimary(setting));
-    if (closed) {
-      closeInBackground(mongo);
-      throw new Error('the client is closed');
-    }
-    connections.set(isLocal, mongo);
-    return mongo;
-  }
-
-  function disconnect(isLocal: boolean): void {
-    closeInBackground(connections.get(isLocal));
-    connections.delete(isLocal);
   }
 }
 

@@ -6,6 +6,7 @@
 import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import { connectionPair } from '../connections.ts';
 import { isReadOnly } from '../ops.ts';
 import type { SqlAccess, SqlConnection } from './connection.ts';
 
@@ -21,8 +22,10 @@ export const clientFactory =
   (access: SqlAccess, perform: ExecuteOp) =>
   (setting: ClientSetting): SystemClient => {
     /** The connections for read-only ops (true) and for other ops (false). */
-    const connections = new Map<boolean, SqlConnection>();
-    let closed = false;
+    const { connections, connect, disconnect, close } = connectionPair(
+      (readsOnly) => access.connect(setting, readsOnly),
+      (connection) => connection.close(),
+    );
 
     async function invoke(op: ServiceOp): Promise<Outcome> {
       const readsOnly = isReadOnly(op);
@@ -43,26 +46,6 @@ export const clientFactory =
           .catch(() => disconnect(readsOnly));
         return { type: isDefinite ? 'fail' : 'info', error: messageOf(error) };
       }
-    }
-
-    function close(): void {
-      closed = true;
-      for (const readsOnly of connections.keys()) disconnect(readsOnly);
-    }
-
-    async function connect(readsOnly: boolean): Promise<SqlConnection> {
-      const connection = await access.connect(setting, readsOnly);
-      if (closed) {
-        connection.close();
-        throw new Error('the client is closed');
-      }
-      connections.set(readsOnly, connection);
-      return connection;
-    }
-
-    function disconnect(readsOnly: boolean): void {
-      connections.get(readsOnly)?.close();
-      connections.delete(readsOnly);
     }
 
     return { invoke, close };
