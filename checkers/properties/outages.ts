@@ -34,7 +34,7 @@ export function* outagesOf(history: History, end = history.length): Generator<Ou
     const waitedNs = spanNs(history, Math.max(from, waitFrom), Math.min(line, waitTo));
     const settledNs = spanNs(history, Math.max(from, settleFrom), Math.min(line, settleTo));
     const durationNs = history.time(line) - history.time(from) - waitedNs - settledNs;
-    yield { from, to: line, ...(Number.isFinite(durationNs) ? { durationNs } : {}) };
+    yield Number.isFinite(durationNs) ? { from, to: line, durationNs } : { from, to: line };
     from = inFlight > 0 ? line : undefined;
   }
 }

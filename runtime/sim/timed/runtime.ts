@@ -136,24 +136,11 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
       },
     });
     let decision = this.#decide(decider);
-    let events = 0;
-    while (!decision.done) {
-      const hasInput = this.#completions.length > 0 || atTriggers.length > 0;
-      if (hasInput || !this.queue.isDueBefore(decision.wakeAt)) {
-        if (!hasInput) {
-          if (decision.wakeAt === Number.POSITIVE_INFINITY)
-            throw new Error('the simulation is stuck: no events are pending');
-          this.now = Math.max(this.now, decision.wakeAt);
-        }
-        decision = this.#decide(decider);
-      } else {
-        this.#handleNext();
-      }
-      if (++events % eventsPerTurn === 0) {
-        if (this.#flood() !== undefined) break;
-        this.#session.journal.flush();
-        await eventLoopTurn();
-      }
+    for (;;) {
+      decision = this.#runTurn(decider, decision);
+      if (decision.done || this.#flood() !== undefined) break;
+      this.#session.journal.flush();
+      await eventLoopTurn();
     }
     for (const node of this.nodes) node.ignoreTriggers();
     const { nodeChanges, brokenInvariants, messageLog } = this.observations;
@@ -171,6 +158,22 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
       remarks: this.#messages.remarks(),
       brokenInvariants,
     };
+  }
+
+  /** Handles up to `eventsPerTurn` events. Within `run`, V8 would compile this loop again in many runs. */
+  #runTurn(decider: Decider, previous: Decision): Decision {
+    let decision = previous;
+    for (let events = 0; events < eventsPerTurn && !decision.done; events++) {
+      if (this.#completions.length > 0 || this.#atTriggers.length > 0) decision = this.#decide(decider);
+      else if (this.queue.isDueBefore(decision.wakeAt)) this.#handleNext();
+      else {
+        if (decision.wakeAt === Number.POSITIVE_INFINITY)
+          throw new Error('the simulation is stuck: no events are pending');
+        this.now = Math.max(this.now, decision.wakeAt);
+        decision = this.#decide(decider);
+      }
+    }
+    return decision;
   }
 
   #flood(): string | undefined {
