@@ -7,7 +7,16 @@ import { summarizeJson } from './view/json-summary.ts';
 
 const spec = { ...defaultSpec('raft', 'register', 4, 3), timeLimitMs: 6000, bug: 'stale-read' };
 const schedule = { file: '', faults: ['at 2 s isolate the leader'], options: [] };
-const play = await Play.open({ ...spec, schedule });
+
+async function firstViolation() {
+  for (let seed = 1; seed <= 20; seed++) {
+    const play = await Play.open({ ...spec, seed, schedule });
+    if (play.violation !== undefined) return play;
+  }
+  throw new Error('no seed from 1 to 20 has a stale read');
+}
+
+const play = await firstViolation();
 
 describe('a run with a violation', () => {
   test('opens at the event that completes the violation', () => {

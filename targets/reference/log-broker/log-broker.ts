@@ -71,7 +71,9 @@ export class LogBroker implements BrokerDescription {
     const context: BrokerContext = { id, epoch: 0, tick: 0, config, out: new Outbox<BrokerBody>(), metadata };
     this.#nodeIds = nodeIds;
     this.#context = context;
-    this.#raft = new Raft({ id, nodeIds, config: correctRaft(metadataMachine(metadata) as StateMachine) });
+    // Metadata changes are too rare to batch.
+    const raftConfig = { ...correctRaft(metadataMachine(metadata) as StateMachine), batchMs: 0 };
+    this.#raft = new Raft({ id, nodeIds, config: raftConfig });
     this.#controller = createController(context, nodeIds);
     this.replicas = metadata.partitions.map(({ replicas }, partition) =>
       replicas.includes(id) ? new Replica(partition, context) : undefined,

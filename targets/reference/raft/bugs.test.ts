@@ -2,7 +2,7 @@
 import type { Message } from '../../../node-contract/message.ts';
 import { testBugScenarios } from '../../shared/machines/testing/bug-scenarios.ts';
 import { bugs } from './bugs.ts';
-import type { AppendEntries, AppendEntriesReply, Entry, RaftBody, RequestVote } from './messages.ts';
+import type { Entry, Messages, RaftBody } from './messages.ts';
 import { Cluster } from './testing/cluster.ts';
 
 const noOpOf = (term: number): Entry => ({ term, command: null });
@@ -12,7 +12,7 @@ const entriesAfter = (
   prevLogTerm: number,
   term: number,
   entries: readonly Entry[],
-): AppendEntries => ({
+): Messages['append-entries'] => ({
   type: 'append-entries',
   term,
   prevLogIndex,
@@ -45,7 +45,13 @@ function read(cluster: Cluster, node: string, cut: readonly string[] = []): unkn
 }
 
 function vote(cluster: Cluster, candidate: string, voter: string): boolean {
-  const request: RequestVote = { type: 'request-vote', term: 1, preVote: false, lastLogIndex: 0, lastLogTerm: 0 };
+  const request: Messages['request-vote'] = {
+    type: 'request-vote',
+    term: 1,
+    preVote: false,
+    lastLogIndex: 0,
+    lastLogTerm: 0,
+  };
   receive(cluster, candidate, voter, request);
   while (cluster.sync(voter));
   const reply = cluster.network.findLast(({ src, dest }) => src === voter && dest === candidate);
@@ -108,7 +114,11 @@ const situations: readonly Situation[] = [
       cluster.settle(['n2', 'n3']);
       cluster.crash('n2');
       cluster.start('n2');
-      receive(cluster, 'n3', 'n1', { type: 'append-entries-reply', term: 5, success: false } as AppendEntriesReply);
+      receive(cluster, 'n3', 'n1', {
+        type: 'append-entries-reply',
+        term: 5,
+        success: false,
+      } as Messages['append-entries-reply']);
       cluster.elect('n1');
       for (let i = 0; i < 3; i++) cluster.heartbeat('n1');
       return [termsOf(cluster, 'n3'), cluster.raft('n1').commitIndex];
@@ -135,7 +145,7 @@ const situations: readonly Situation[] = [
       receive(cluster, 'n2', 'n1', entriesAfter(0, 0, 0, []));
       cluster.settle();
       receive(cluster, 'n2', 'n1', entriesAfter(0, 0, 0, [noOpOf(0)]));
-      return cluster.network.map(({ body }) => (body as AppendEntriesReply).matchIndex);
+      return cluster.network.map(({ body }) => (body as Messages['append-entries-reply']).matchIndex);
     },
     correct: [],
     wrong: [1],
@@ -191,7 +201,7 @@ const situations: readonly Situation[] = [
         success: false,
         prevLogIndex: 99,
         round: 9,
-      } as AppendEntriesReply);
+      } as Messages['append-entries-reply']);
       return cluster.reply('c2', id)?.type;
     },
     correct: undefined,

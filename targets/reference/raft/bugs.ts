@@ -15,9 +15,10 @@ const contested = { preVote: false, leaderStickiness: false, electionTimeoutMaxM
 const planted = [
   {
     name: 'stale-read',
-    summary: 'A leader serves reads from local state without confirming its leadership. Also disables check-quorum.',
+    summary:
+      'A leader serves reads from local state without confirming its leadership. Also disables check-quorum and batching.',
     source: `${thesis}, §6.4`,
-    config: { bug: null, readMode: 'leader-state', checkQuorum: false },
+    config: { bug: null, readMode: 'leader-state', checkQuorum: false, batchMs: 0 },
   },
   {
     name: 'no-log-check',

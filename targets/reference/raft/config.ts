@@ -9,6 +9,8 @@ export interface RaftConfig extends ReplicatedLogConfig {
   readonly electionTimeoutMinMs: number;
   readonly electionTimeoutMaxMs: number;
   readonly maxEntriesPerMessage: number;
+  /** §10.2.2: the minimum interval between batches of client requests, unless a batch is full. */
+  readonly batchMs: number;
   /** Whether new entries are sent immediately instead of with the next heartbeat. */
   readonly sendsAtOnce: boolean;
   /** §9.6: whether a node checks that it could win an election before it increments its term. */
@@ -25,6 +27,7 @@ export const correct = (machine: StateMachine): RaftConfig => ({
   electionTimeoutMaxMs: 300,
   heartbeatMs: 50,
   maxEntriesPerMessage: 64,
+  batchMs: 25,
   sendsAtOnce: true,
   snapshotThreshold: 200,
   snapshotTail: 20,

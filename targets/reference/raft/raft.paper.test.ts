@@ -1,15 +1,7 @@
 /** Tests the rules of Raft, quoted by section from Ongaro's dissertation. */
 import { describe, expect, test } from 'vitest';
 import type { Message } from '../../../node-contract/message.ts';
-import type {
-  AppendEntries,
-  AppendEntriesReply,
-  Entry,
-  InstallSnapshot,
-  RaftBody,
-  RequestVote,
-  RequestVoteReply,
-} from './messages.ts';
+import type { Entry, Messages, RaftBody } from './messages.ts';
 import { Cluster } from './testing/cluster.ts';
 
 const noOpOf = (term: number): Entry => ({ term, command: null });
@@ -47,7 +39,12 @@ function leaderlessCluster(nodes = 3): Cluster {
   return cluster;
 }
 
-const requestVote = (term: number, lastLogIndex: number, lastLogTerm: number, preVote = false): RequestVote => ({
+const requestVote = (
+  term: number,
+  lastLogIndex: number,
+  lastLogTerm: number,
+  preVote = false,
+): Messages['request-vote'] => ({
   type: 'request-vote',
   term,
   preVote,
@@ -61,7 +58,15 @@ const appendEntries = (
   prevLogTerm: number,
   entries: readonly Entry[],
   leaderCommit = 0,
-): AppendEntries => ({ type: 'append-entries', term, prevLogIndex, prevLogTerm, entries, leaderCommit, round: 1 });
+): Messages['append-entries'] => ({
+  type: 'append-entries',
+  term,
+  prevLogIndex,
+  prevLogTerm,
+  entries,
+  leaderCommit,
+  round: 1,
+});
 
 const termsOf = (cluster: Cluster, id: string): (number | undefined)[] => {
   const raft = cluster.raft(id);
@@ -78,7 +83,7 @@ describe('§3.3 terms', () => {
   test('"If a candidate or leader discovers that its term is out of date, it immediately reverts to follower state."', () => {
     const cluster = new Cluster();
     cluster.elect('n1');
-    const reply = { type: 'append-entries-reply', term: 9, success: false } as AppendEntriesReply;
+    const reply = { type: 'append-entries-reply', term: 9, success: false } as Messages['append-entries-reply'];
     receive(cluster, 'n2', 'n1', reply);
     expect(cluster.raft('n1')).toMatchObject({ role: 'follower', term: 9, leader: null });
   });
@@ -87,11 +92,19 @@ describe('§3.3 terms', () => {
     const cluster = leaderlessCluster();
     receive(cluster, 'n2', 'n1', appendEntries(7, 0, 0, []));
     const stale = appendEntries(6, 0, 0, [noOpOf(6)]);
-    expect(replyTo<AppendEntriesReply>(cluster, 'n3', 'n1', stale)).toMatchObject({ success: false, term: 7 });
-    expect(replyTo<RequestVoteReply>(cluster, 'n3', 'n1', requestVote(6, 9, 6))).toMatchObject({ voteGranted: false });
+    expect(replyTo<Messages['append-entries-reply']>(cluster, 'n3', 'n1', stale)).toMatchObject({
+      success: false,
+      term: 7,
+    });
+    expect(replyTo<Messages['request-vote-reply']>(cluster, 'n3', 'n1', requestVote(6, 9, 6))).toMatchObject({
+      voteGranted: false,
+    });
     const snapshot = { index: 5, term: 5, members: ['n1', 'n2', 'n3'], state: null };
-    const install: InstallSnapshot = { type: 'install-snapshot', term: 6, snapshot, round: 1 };
-    expect(replyTo<AppendEntriesReply>(cluster, 'n3', 'n1', install)).toMatchObject({ success: false, term: 7 });
+    const install: Messages['install-snapshot'] = { type: 'install-snapshot', term: 6, snapshot, round: 1 };
+    expect(replyTo<Messages['append-entries-reply']>(cluster, 'n3', 'n1', install)).toMatchObject({
+      success: false,
+      term: 7,
+    });
     expect(cluster.raft('n1')).toMatchObject({ lastIndex: 0, snapshotIndex: 0 });
   });
 });
@@ -103,7 +116,12 @@ describe('§3.4 leader election', () => {
     expect(cluster.raft('n1')).toMatchObject({ role: 'candidate', term: 1 });
     cluster.sync('n1');
     expect(cluster.node('n1').disk.read().values.get('term-and-vote')).toEqual({ term: 1, votedFor: 'n1' });
-    expect(sent<RequestVote>(cluster, 'request-vote').map(({ dest }) => dest)).toEqual(['n2', 'n3', 'n4', 'n5']);
+    expect(sent<Messages['request-vote']>(cluster, 'request-vote').map(({ dest }) => dest)).toEqual([
+      'n2',
+      'n3',
+      'n4',
+      'n5',
+    ]);
   });
 
   test('"A candidate wins an election if it receives votes from a majority of the servers in the full cluster for the same term."', () => {
@@ -123,7 +141,8 @@ describe('§3.4 leader election', () => {
 
   test('"Each server will vote for at most one candidate in a given term, on a first-come-first-served basis."', () => {
     const cluster = leaderlessCluster();
-    const ask = (candidate: string): RequestVoteReply => replyTo(cluster, candidate, 'n1', requestVote(1, 0, 0));
+    const ask = (candidate: string): Messages['request-vote-reply'] =>
+      replyTo(cluster, candidate, 'n1', requestVote(1, 0, 0));
     expect(ask('n2').voteGranted).toBe(true);
     expect(ask('n3').voteGranted).toBe(false);
     expect(ask('n2').voteGranted).toBe(true);
@@ -135,7 +154,7 @@ describe('§3.4 leader election', () => {
     cluster.settle(['n3']);
     cluster.network.length = 0;
     cluster.fire('n1', 'heartbeat');
-    expect(sent<AppendEntries>(cluster, 'append-entries').map(({ dest }) => dest)).toEqual(['n2', 'n3']);
+    expect(sent<Messages['append-entries']>(cluster, 'append-entries').map(({ dest }) => dest)).toEqual(['n2', 'n3']);
     expect(cluster.node('n1').timers.get('heartbeat')).toMatchObject({ minMs: 50, maxMs: 50 });
   });
 
@@ -149,7 +168,7 @@ describe('§3.4 leader election', () => {
   test('"If the term in the RPC is smaller than the candidate\'s current term, then the candidate rejects the RPC and continues in candidate state."', () => {
     const cluster = new Cluster({ config: { preVote: false } });
     cluster.timeout('n1');
-    const reply = replyTo<AppendEntriesReply>(cluster, 'n2', 'n1', appendEntries(0, 0, 0, []));
+    const reply = replyTo<Messages['append-entries-reply']>(cluster, 'n2', 'n1', appendEntries(0, 0, 0, []));
     expect(reply).toMatchObject({ success: false, term: 1 });
     expect(cluster.raft('n1').role).toBe('candidate');
   });
@@ -190,7 +209,7 @@ describe('§3.5 log replication', () => {
     const cluster = new Cluster();
     cluster.elect('n1');
     const id = cluster.request('c1', 'n1', write('x', 1));
-    const messages = sent<AppendEntries>(cluster, 'append-entries');
+    const messages = sent<Messages['append-entries']>(cluster, 'append-entries');
     expect(messages.map(({ dest }) => dest)).toEqual(['n2', 'n3']);
     for (const { body } of messages) {
       expect(body).toMatchObject({ prevLogIndex: 1, prevLogTerm: 1, entries: [{ term: 1, command: { id } }] });
@@ -220,7 +239,7 @@ describe('§3.5 log replication', () => {
   test('"If the follower does not find an entry in its log with the same index and term, then it refuses the new entries."', () => {
     const cluster = leaderlessCluster();
     receive(cluster, 'n2', 'n1', appendEntries(2, 0, 0, [noOpOf(1), noOpOf(2)]));
-    const ask = (index: number, term: number): AppendEntriesReply =>
+    const ask = (index: number, term: number): Messages['append-entries-reply'] =>
       replyTo(cluster, 'n2', 'n1', appendEntries(2, index, term, [noOpOf(2)]));
     expect(ask(3, 2).success).toBe(false);
     expect(ask(2, 1).success).toBe(false);
@@ -241,7 +260,10 @@ describe('§3.5 log replication', () => {
     const cluster = leaderlessCluster();
     const late = appendEntries(2, 0, 0, [noOpOf(1)]);
     receive(cluster, 'n2', 'n1', appendEntries(2, 0, 0, [noOpOf(1), noOpOf(2)]));
-    expect(replyTo<AppendEntriesReply>(cluster, 'n2', 'n1', late)).toMatchObject({ success: true, matchIndex: 1 });
+    expect(replyTo<Messages['append-entries-reply']>(cluster, 'n2', 'n1', late)).toMatchObject({
+      success: true,
+      matchIndex: 1,
+    });
     expect(termsOf(cluster, 'n1')).toEqual([1, 2]);
   });
 
@@ -255,9 +277,9 @@ describe('§3.5 log replication', () => {
   test('"The follower can include the term of the conflicting entry and the first index it stores for that term."', () => {
     const cluster = leaderlessCluster();
     receive(cluster, 'n2', 'n1', appendEntries(4, 0, 0, [noOpOf(1), noOpOf(3), noOpOf(3), noOpOf(3)]));
-    const conflict = replyTo<AppendEntriesReply>(cluster, 'n3', 'n1', appendEntries(5, 4, 4, []));
+    const conflict = replyTo<Messages['append-entries-reply']>(cluster, 'n3', 'n1', appendEntries(5, 4, 4, []));
     expect(conflict).toMatchObject({ success: false, conflictTerm: 3, conflictIndex: 2, prevLogIndex: 4 });
-    const short = replyTo<AppendEntriesReply>(cluster, 'n3', 'n1', appendEntries(5, 9, 4, []));
+    const short = replyTo<Messages['append-entries-reply']>(cluster, 'n3', 'n1', appendEntries(5, 9, 4, []));
     expect(short).toMatchObject({ success: false, conflictTerm: 0, conflictIndex: 5 });
   });
 
@@ -278,7 +300,7 @@ describe('§3.5 log replication', () => {
     const sizes: number[] = [];
     cluster.fire('n1', 'heartbeat');
     while (cluster.network.length > 0) {
-      const { body, dest } = cluster.network[0] as Message<AppendEntries>;
+      const { body, dest } = cluster.network[0] as Message<Messages['append-entries']>;
       if (dest === 'n3' && body.type === 'append-entries') sizes.push(body.entries.length);
       cluster.deliver(0);
       for (const id of cluster.nodeIds) cluster.sync(id);
@@ -294,7 +316,8 @@ describe('§3.6 safety', () => {
       const cluster = leaderlessCluster();
       receive(cluster, 'n2', 'n1', appendEntries(2, 0, 0, [noOpOf(1), noOpOf(2), noOpOf(2)]));
       cluster.fire('n1', 'election');
-      return replyTo<RequestVoteReply>(cluster, 'n3', 'n1', requestVote(3, lastLogIndex, lastLogTerm)).voteGranted;
+      return replyTo<Messages['request-vote-reply']>(cluster, 'n3', 'n1', requestVote(3, lastLogIndex, lastLogTerm))
+        .voteGranted;
     };
     expect(ask(9, 1)).toBe(false);
     expect(ask(2, 2)).toBe(false);
@@ -330,11 +353,11 @@ describe('§3.8 persisted state', () => {
     receive(cluster, 'n2', 'n1', requestVote(1, 0, 0));
     expect(cluster.network).toEqual([]);
     cluster.sync('n1');
-    expect(sent<RequestVoteReply>(cluster, 'request-vote-reply', 'n1')).toHaveLength(1);
+    expect(sent<Messages['request-vote-reply']>(cluster, 'request-vote-reply', 'n1')).toHaveLength(1);
     cluster.crash('n1');
     cluster.start('n1');
     cluster.fire('n1', 'election');
-    expect(replyTo<RequestVoteReply>(cluster, 'n3', 'n1', requestVote(1, 0, 0)).voteGranted).toBe(false);
+    expect(replyTo<Messages['request-vote-reply']>(cluster, 'n3', 'n1', requestVote(1, 0, 0)).voteGranted).toBe(false);
   });
 
   test('"Each server also persists new log entries before they are counted towards the entries\' commitment"', () => {
@@ -343,7 +366,9 @@ describe('§3.8 persisted state', () => {
     cluster.network.length = 0;
     cluster.request('c1', 'n1', write('x', 1));
     cluster.deliver(cluster.network.findIndex(({ dest }) => dest === 'n2'));
-    expect(sent<AppendEntriesReply>(cluster, 'append-entries-reply').map(({ src }) => src)).toEqual(['n2']);
+    expect(sent<Messages['append-entries-reply']>(cluster, 'append-entries-reply').map(({ src }) => src)).toEqual([
+      'n2',
+    ]);
     expect(cluster.network.some(({ body }) => body.type === 'append-entries-reply')).toBe(false);
     cluster.crash('n2');
     cluster.start('n2');
@@ -392,7 +417,8 @@ describe('§4.2.3 and §9.6 disruptive servers', () => {
 
   test('a pre-vote can be granted to two nodes and changes neither term nor vote', () => {
     const cluster = leaderlessCluster();
-    const ask = (from: string): RequestVoteReply => replyTo(cluster, from, 'n1', requestVote(1, 0, 0, true));
+    const ask = (from: string): Messages['request-vote-reply'] =>
+      replyTo(cluster, from, 'n1', requestVote(1, 0, 0, true));
     expect([ask('n2'), ask('n3')]).toMatchObject([{ voteGranted: true }, { voteGranted: true }]);
     expect(cluster.raft('n1').term).toBe(0);
     expect(cluster.node('n1').disk.read().values.size).toBe(0);
@@ -435,13 +461,15 @@ describe('§5 log compaction', () => {
     const cluster = leaderlessCluster();
     receive(cluster, 'n2', 'n1', appendEntries(1, 0, 0, [noOpOf(1), noOpOf(1), noOpOf(1)]));
     const state = { machine: [], sessions: [], forgottenUpTo: 0 };
-    const install = (index: number, term: number): InstallSnapshot => ({
+    const install = (index: number, term: number): Messages['install-snapshot'] => ({
       type: 'install-snapshot',
       term: 1,
       snapshot: { index, term, members: ['n1', 'n2', 'n3'], state },
       round: 1,
     });
-    expect(replyTo<AppendEntriesReply>(cluster, 'n2', 'n1', install(2, 1))).toMatchObject({ matchIndex: 2 });
+    expect(replyTo<Messages['append-entries-reply']>(cluster, 'n2', 'n1', install(2, 1))).toMatchObject({
+      matchIndex: 2,
+    });
     expect(cluster.raft('n1')).toMatchObject({ snapshotIndex: 2, lastIndex: 3, commitIndex: 2 });
     // A stale snapshot is ignored.
     replyTo(cluster, 'n2', 'n1', install(1, 1));
@@ -570,7 +598,7 @@ describe('§6 clients', () => {
     cluster.heartbeat('n1');
     cluster.fire('n1', 'heartbeat');
     const id = cluster.request('c1', 'n1', read('x'));
-    const rounds = sent<AppendEntries>(cluster, 'append-entries').map(({ body }) => body.round);
+    const rounds = sent<Messages['append-entries']>(cluster, 'append-entries').map(({ body }) => body.round);
     // The reply to a heartbeat that predates the read does not confirm it.
     cluster.deliver(0);
     cluster.deliver(cluster.network.findIndex(({ src }) => src === 'n2'));
@@ -724,7 +752,7 @@ describe("§10.2.1 writing to the leader's disk in parallel", () => {
       term: 1,
       success: true,
       matchIndex: 2,
-    } as AppendEntriesReply);
+    } as Messages['append-entries-reply']);
     expect(cluster.raft('n1').commitIndex).toBe(commitIndex);
   });
 });

@@ -21,20 +21,7 @@ import { mixDigest } from '../../shared/replicated-log/state-digest.ts';
 import type { RaftConfig } from './config.ts';
 import { RaftLog } from './log.ts';
 import { Members } from './members.ts';
-import type {
-  AppendEntries,
-  AppendEntriesReply,
-  ChangeServer,
-  Entry,
-  InstallSnapshot,
-  LogDurable,
-  RaftBody,
-  RaftMessage,
-  RequestVote,
-  RequestVoteReply,
-  Snapshot,
-  TermAndVote,
-} from './messages.ts';
+import type { ChangeServer, Entry, Messages, RaftBody, RaftMessage, Snapshot, TermAndVote } from './messages.ts';
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
@@ -89,11 +76,12 @@ export class Raft implements RaftDescription {
   /** The server that is catching up before it is added (§4.2.1), or -1. */
   #joining = -1;
   readonly #leadership: Leadership;
-  /** Commands that are waiting for the current sync to finish. They are then appended as one batch. */
+  /** Commands that are waiting for the current sync or the batch interval to end. They are appended as one batch. */
   #queue: Command[] = [];
+  #batchSentAtMs = Number.NEGATIVE_INFINITY;
   #awaitsLogDurable = false;
   /** The latest AppendEntries built in this step, reused for followers at the same position. */
-  #lastAppend: AppendEntries | null = null;
+  #lastAppend: Messages['append-entries'] | null = null;
 
   constructor({ id, nodeIds, config }: Boot<RaftConfig>) {
     const size = nodeIds.length;
@@ -122,6 +110,7 @@ export class Raft implements RaftDescription {
       { self: this.#self, electorate: this.#members, readMode, leaseMs: minMs },
       {
         isCurrent: () => this.#isCurrent(),
+        isRoundDue: () => this.#isBatchDue(),
         sendRound: () => this.#sendReadRound(),
         answer: (read) => this.#clients.answerQuery(read),
       },
@@ -195,6 +184,7 @@ export class Raft implements RaftDescription {
 
   #timerFired(name: string): void {
     if (name === 'heartbeat') this.#onHeartbeat();
+    else if (name === 'batch') this.#onBatchTimeout();
     else if (name === 'election') this.#onElectionTimeout();
     else if (name === 'check-quorum') this.#onCheckQuorum();
     else if (name === clientsTimer) this.#clients.timerFired();
@@ -264,11 +254,11 @@ export class Raft implements RaftDescription {
 
   #requestVotes(preVote: boolean, term: number): void {
     const { lastIndex: lastLogIndex, lastTerm: lastLogTerm } = this.#log;
-    const request: RequestVote = { type: 'request-vote', term, preVote, lastLogIndex, lastLogTerm };
+    const request: Messages['request-vote'] = { type: 'request-vote', term, preVote, lastLogIndex, lastLogTerm };
     for (const id of this.#members.ids) if (id !== this.#id) this.#out.send(id, request);
   }
 
-  #onRequestVote(src: string, { term, preVote, lastLogIndex, lastLogTerm }: RequestVote): void {
+  #onRequestVote(src: string, { term, preVote, lastLogIndex, lastLogTerm }: Messages['request-vote']): void {
     const { bug, leaderStickiness } = this.#config;
     if (leaderStickiness && term > this.term && (this.#electionTimeout.hasActiveLeader || this.role === 'leader')) {
       // §4.2.3: the leader is active, so keep our term and withhold the vote. Send no reply either, because the sender
@@ -295,7 +285,7 @@ export class Raft implements RaftDescription {
    * A delayed pre-vote may count toward a later attempt in the same term. That is safe, because at worst it starts an
    * election, which still needs real votes.
    */
-  #onRequestVoteReply(from: number, { term, preVote, voteGranted }: RequestVoteReply): void {
+  #onRequestVoteReply(from: number, { term, preVote, voteGranted }: Messages['request-vote-reply']): void {
     if (!voteGranted) {
       if (term > this.term) this.#becomeFollower(term);
       return;
@@ -344,7 +334,7 @@ export class Raft implements RaftDescription {
     if (entries.length > 0) this.#log.append(entries);
     // §10.2.1: send before writing, so that replication runs in parallel with the leader's own sync.
     this.#broadcast(this.#config.sendsAtOnce);
-    const durable: LogDurable = {
+    const durable: Messages['log-durable'] = {
       type: 'log-durable',
       term: this.term,
       incarnation: this.#incarnation,
@@ -357,16 +347,46 @@ export class Raft implements RaftDescription {
   }
 
   /** Records that the leader's own log is durable up to `index`. */
-  #onLogDurable({ term, incarnation, index }: LogDurable): void {
+  #onLogDurable({ term, incarnation, index }: Messages['log-durable']): void {
     // Ignore a notice from an earlier term or incarnation, because the log may have been overwritten since.
     if (this.role !== 'leader' || term !== this.term || incarnation !== this.#incarnation) return;
     this.#awaitsLogDurable = false;
     this.#matchIndex[this.#self] = Math.max(index, this.#matchIndex[this.#self] as number);
     this.#advanceCommitIndex();
-    if (this.#queue.length > 0) this.#replicateQueue();
+    this.#replicateQueue();
   }
 
   #replicateQueue(): void {
+    if (this.#queue.length > 0 && !this.#awaitsLogDurable && this.#isBatchDue()) this.#sendBatch();
+  }
+
+  /**
+   * §10.2.2: a busy leader sends one batch of commands and reads per `batchMs`, and an idle one sends immediately. Sets
+   * a timer if the batch must wait. A wrong clock affects only latency.
+   */
+  #isBatchDue(): boolean {
+    const { batchMs, maxEntriesPerMessage } = this.#config;
+    const elapsedMs = this.#leadership.nowMs - this.#batchSentAtMs;
+    if (elapsedMs < 0 || elapsedMs >= batchMs || this.#queue.length >= maxEntriesPerMessage) return true;
+    this.#out.setTimer('batch', Math.ceil(batchMs - elapsedMs));
+    return false;
+  }
+
+  #onBatchTimeout(): void {
+    this.#batchSentAtMs = Number.NEGATIVE_INFINITY;
+    if (this.role !== 'leader') return;
+    // Reads go first, because their round also carries the queued commands.
+    this.#leadership.confirmReads();
+    this.#replicateQueue();
+  }
+
+  /** Broadcasts the current read round, together with the queued commands unless a sync is in flight. */
+  #sendBatch(): void {
+    this.#batchSentAtMs = this.#leadership.nowMs;
+    if (this.#queue.length === 0 || this.#awaitsLogDurable) {
+      this.#broadcast(this.#config.sendsAtOnce);
+      return;
+    }
     const { term } = this;
     const entries = this.#queue.map((command): Entry => ({ term, command }));
     this.#queue = [];
@@ -434,7 +454,7 @@ export class Raft implements RaftDescription {
     });
   }
 
-  #onAppendEntriesReply(from: number, reply: AppendEntriesReply): void {
+  #onAppendEntriesReply(from: number, reply: Messages['append-entries-reply']): void {
     if (reply.term > this.term) {
       this.#becomeFollower(reply.term);
       return;
@@ -463,7 +483,7 @@ export class Raft implements RaftDescription {
   }
 
   /** End of §3.5: moves nextIndex back after a rejection, skipping a whole term at a time. */
-  #backUp(from: number, { prevLogIndex, conflictTerm, conflictIndex }: AppendEntriesReply): void {
+  #backUp(from: number, { prevLogIndex, conflictTerm, conflictIndex }: Messages['append-entries-reply']): void {
     const next = this.#nextIndex[from] as number;
     // Ignore a stale rejection: the replica has since advanced, or we have already backed up further.
     if (prevLogIndex < (this.#matchIndex[from] as number) || prevLogIndex >= next) return;
@@ -544,7 +564,7 @@ export class Raft implements RaftDescription {
     this.#clients.submitAll();
   }
 
-  #onAppendEntries(src: string, message: AppendEntries): void {
+  #onAppendEntries(src: string, message: Messages['append-entries']): void {
     const { term, prevLogIndex, prevLogTerm, entries, leaderCommit, round } = message;
     if (term < this.term) {
       this.#reject(src, message, 0, 0);
@@ -558,16 +578,7 @@ export class Raft implements RaftDescription {
     }
     const { bug } = this.#config;
     const lastNew = prevLogIndex + entries.length;
-    const success: AppendEntriesReply = {
-      type: 'append-entries-reply',
-      term,
-      success: true,
-      matchIndex: lastNew,
-      prevLogIndex,
-      conflictTerm: 0,
-      conflictIndex: 0,
-      round,
-    };
+    const success = this.#replyWithoutHint(true, lastNew, prevLogIndex, round);
     if (bug === 'ack-before-sync') this.#out.send(src, success);
     this.#appendNewEntries(prevLogIndex, entries);
     const lastMatched = bug === 'commit-beyond-match' || bug === 'no-truncate' ? this.#log.lastIndex : lastNew;
@@ -605,14 +616,14 @@ export class Raft implements RaftDescription {
     this.#out.write({ type: 'truncate', log: logName, from: index });
   }
 
-  #rejectConflict(src: string, message: AppendEntries): void {
+  #rejectConflict(src: string, message: Messages['append-entries']): void {
     const { prevLogIndex } = message;
     const conflictTerm = this.#log.termAt(prevLogIndex);
     if (conflictTerm === undefined) this.#reject(src, message, 0, this.#log.lastIndex + 1);
     else this.#reject(src, message, conflictTerm, this.#log.firstOfTerm(prevLogIndex, this.commitIndex));
   }
 
-  #reject(src: string, message: AppendEntries, conflictTerm: number, conflictIndex: number): void {
+  #reject(src: string, message: Messages['append-entries'], conflictTerm: number, conflictIndex: number): void {
     this.#out.send(src, {
       type: 'append-entries-reply',
       term: this.term,
@@ -623,6 +634,19 @@ export class Raft implements RaftDescription {
       conflictIndex,
       round: message.round,
     });
+  }
+
+  #replyWithoutHint(success: boolean, matchIndex: number, prevLogIndex: number, round: number): RaftMessage {
+    return {
+      type: 'append-entries-reply',
+      term: this.term,
+      success,
+      matchIndex,
+      prevLogIndex,
+      conflictTerm: 0,
+      conflictIndex: 0,
+      round,
+    };
   }
 
   // §3.8: recovery. Any prefix of the previous incarnation's unsynced writes may have survived.
@@ -698,27 +722,14 @@ export class Raft implements RaftDescription {
     this.#discardLog(firstIndex, lastIndex + 1 - firstIndex);
   }
 
-  #onInstallSnapshot(src: string, { term, snapshot, round }: InstallSnapshot): void {
+  #onInstallSnapshot(src: string, { term, snapshot, round }: Messages['install-snapshot']): void {
     if (term < this.term) {
-      this.#out.send(src, this.#snapshotReply(false, 0, round));
+      this.#out.send(src, this.#replyWithoutHint(false, 0, 0, round));
       return;
     }
     this.#onLeaderContact(src, term);
     if (snapshot.index > this.commitIndex) this.#installSnapshot(snapshot);
-    this.#out.send(src, this.#snapshotReply(true, Math.max(snapshot.index, this.commitIndex), round));
-  }
-
-  #snapshotReply(success: boolean, matchIndex: number, round: number): AppendEntriesReply {
-    return {
-      type: 'append-entries-reply',
-      term: this.term,
-      success,
-      matchIndex,
-      prevLogIndex: 0,
-      conflictTerm: 0,
-      conflictIndex: 0,
-      round,
-    };
+    this.#out.send(src, this.#replyWithoutHint(true, Math.max(snapshot.index, this.commitIndex), 0, round));
   }
 
   /** Figure 5.3: if the log contains the snapshot's last entry, the entries after it are retained. */
@@ -741,7 +752,7 @@ export class Raft implements RaftDescription {
 
   #propose(command: Command): void {
     this.#queue.push(command);
-    if (!this.#awaitsLogDurable) this.#replicateQueue();
+    this.#replicateQueue();
   }
 
   /** §6.4, step 1: a leader's commit index may be stale until it has committed an entry of its own term. */
@@ -754,7 +765,7 @@ export class Raft implements RaftDescription {
     this.#out.cover('read-index');
     // The cached message carries an earlier round, so replies to it would not confirm these reads.
     this.#lastAppend = null;
-    this.#broadcast(this.#config.sendsAtOnce);
+    this.#sendBatch();
   }
 }
 

@@ -1,15 +1,14 @@
-import type { NodeSystem } from '../../../node-contract/system.ts';
-import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
+import { systemOf } from '../../shared/disk-fault-handling.ts';
 import { replicatedGuarantees } from '../../shared/machines/guarantees.ts';
 import { machineFor, machines } from '../../shared/machines/index.ts';
 import { logParameters, snapshotTrigger } from '../../shared/replicated-log/tuning-parameters.ts';
 import { bugs } from './bugs.ts';
-import { correct, type RaftConfig } from './config.ts';
+import { correct } from './config.ts';
 import { invariants } from './invariants.ts';
-import type { ChangeServer, RaftBody } from './messages.ts';
-import { Raft, type RaftDescription } from './raft.ts';
+import type { ChangeServer } from './messages.ts';
+import { Raft } from './raft.ts';
 
-export const raft: NodeSystem<Raft, RaftConfig, RaftBody, RaftDescription> = withDiskFaultHandling({
+export const raft = systemOf(Raft, {
   name: 'raft',
   summary: 'Raft: a replicated log with snapshots, client sessions, and linearizable ReadIndex reads.',
   sources: [
@@ -19,9 +18,6 @@ export const raft: NodeSystem<Raft, RaftConfig, RaftBody, RaftDescription> = wit
   services: [...machines.keys()],
   defaultWorkload: 'register',
   configure: (service) => correct(machineFor('raft', service)),
-  create: (boot) => new Raft(boot),
-  step: (node, event) => node.step(event),
-  describe: (node) => node,
   bugs,
   toleratesDiskDamage: true,
   tuningParameters: [
@@ -33,6 +29,14 @@ export const raft: NodeSystem<Raft, RaftConfig, RaftBody, RaftDescription> = wit
       default: 64,
       min: 1,
       max: 100_000,
+    },
+    {
+      name: 'batch-ms',
+      summary: 'minimum milliseconds between batches of client requests',
+      field: 'batchMs',
+      default: 25,
+      min: 0,
+      max: 50,
     },
   ],
   invariants,

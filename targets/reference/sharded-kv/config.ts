@@ -32,6 +32,8 @@ export function correct(offer: ShardedService): ShardedConfig {
     heartbeatMs: 100,
     electionTimeoutMinMs: 300,
     electionTimeoutMaxMs: 600,
+    // A transaction makes several consecutive calls while it holds locks, and each would wait for a batch.
+    batchMs: 0,
     offer,
     shards: 8,
     groups: 3,

@@ -21,6 +21,8 @@ export interface LeadershipConfig {
 export interface Leader {
   /** Whether the node has applied everything that earlier leaders may have committed. */
   isCurrent(): boolean;
+  /** Whether a round may start now. If not, the protocol must call `confirmReads` later. Default: true. */
+  isRoundDue?(): boolean;
   /** Broadcasts a message that carries the current `round`. */
   sendRound(): void;
   answer(read: Command): void;
@@ -106,6 +108,7 @@ export class Leadership {
    */
   confirmReads(): void {
     if (this.#waitingReads.length === 0 || this.#confirmingReads.length > 0 || !this.#leader.isCurrent()) return;
+    if (this.#leader.isRoundDue?.() === false) return;
     this.#confirmingReads = this.#waitingReads;
     this.#waitingReads = [];
     this.onHeartbeat();
@@ -123,9 +126,9 @@ export class Leadership {
     this.#answeredRound[this.#config.self] = this.round;
     if (this.#isConfirmed(this.#leaseRound)) this.#leaseUntilMs = this.#leaseRoundStartMs + this.#config.leaseMs;
     if (this.#confirmingReads.length === 0 || !this.#isConfirmed(this.#confirmingRound)) return;
-    const readMode = this.#confirmingReads;
+    const reads = this.#confirmingReads;
     this.#confirmingReads = [];
-    for (const read of readMode) this.#leader.answer(read);
+    for (const read of reads) this.#leader.answer(read);
     this.confirmReads();
   }
 

@@ -10,7 +10,8 @@ export class Cluster extends LeaderCluster<Raft, RaftConfig, RaftBody, RaftDescr
   override readonly fates = { 'append-entries-reply': 'late', 'install-snapshot': 'twice' } as const;
 
   constructor(options: Options<RaftConfig, RaftBody> = {}) {
-    super(raft, 'election', options);
+    // The clock stands still between steps, so every request after the first would wait for the batch timer.
+    super(raft, 'election', { ...options, config: { batchMs: 0, ...options.config } });
   }
 
   /** Returns the state of a running node. */

@@ -2,7 +2,7 @@
 import type { Options } from '../../../../runtime/sim/any-order/stepped-cluster.ts';
 import { rewrite as rewriteIn } from '../../../shared/machines/testing/transcript.ts';
 import type { Forward } from '../../../shared/replicated-log/log-clients.ts';
-import type { AppendEntries, Entry } from '../../raft/messages.ts';
+import type { Entry, Messages } from '../../raft/messages.ts';
 import type { ShardedConfig } from '../config.ts';
 import type { ShardedBody } from '../messages.ts';
 import type { ShardedStore } from '../sharded-kv.ts';
@@ -18,7 +18,7 @@ export const rewrite = (transcript: string): string =>
     shown(name, value) {
       if (name === 'entries') return `[${(value as readonly Entry[]).map(entry).join(' ')}]`;
       if (name !== 'body') return undefined;
-      const { command, entries = [] } = value as Partial<Forward & AppendEntries>;
+      const { command, entries = [] } = value as Partial<Forward & Messages['append-entries']>;
       return command === undefined ? `[${entries.map(entry).join(' ')}]` : JSON.stringify(command.request);
     },
   });
