@@ -9,9 +9,13 @@ import { askAgainAt, faultDraft, inversesOf, undoAll } from '../generators/undo-
 import { nodeIdsOf, type TestSpec } from '../spec.ts';
 import { resolveSelectors } from './fault-selectors.ts';
 import { readEntries, readTimedFault, ScheduleSyntaxError, type TimedFault } from './fault-syntax.ts';
+import { readTimedOp } from './op-syntax.ts';
 
 /** The retry interval for a fault whose selector matches no node. */
 const retryNs = 10_000_000;
+
+/** Explicit ops have no time limit, so the last fault waits only this long after it and all ops are due. */
+const lastWaitNs = 60_000 * nsPerMs;
 
 /** The generators and metadata for the faults of a schedule. */
 export interface ScheduledFaults {
@@ -50,8 +54,12 @@ export function scheduledFaults(spec: TestSpec): ScheduledFaults | undefined {
   const timed = readEntries(spec.schedule.faults, (text) => readScheduled(text, spec));
   const disruptions = [...new Set(timed.map(({ fault }) => fault.f))].filter(beginsFault);
   const inverseNames = inversesOf(disruptions);
+  const ops = spec.schedule.ops && readEntries(spec.schedule.ops, (text) => readTimedOp(text, spec.concurrency));
+  const endNs = ops
+    ? [...ops, ...timed].reduce((last, { at }) => Math.max(last, at), 0) + lastWaitNs
+    : Number.POSITIVE_INFINITY;
   return {
-    generator: timed.length === 0 ? nothing : timetable(timed, 0),
+    generator: timed.length === 0 ? nothing : timetable(timed, 0, endNs),
     heal: undoAll(inverseNames, nodeIdsOf(spec)),
     faults: [...new Set([...timed.map(({ fault }) => fault.f), ...inverseNames])],
     requestedNemeses: disruptions.map((f) => ({ name: f, faults: [f] })),
@@ -71,7 +79,7 @@ function countDamaged(timed: readonly TimedFault[], nodeIds: readonly string[]):
 }
 
 /** Emits each fault at its time. If its selector matches no node, or its trigger has not fired, it waits until the next one is due. */
-function timetable(timed: readonly TimedFault[], next: number): Generator {
+function timetable(timed: readonly TimedFault[], next: number, endNs: number): Generator {
   const generator = ignoringEvents((context, self) => {
     for (let i = next; i < timed.length; i++) {
       const { at, fault, trigger } = timed[i] as TimedFault;
@@ -79,8 +87,8 @@ function timetable(timed: readonly TimedFault[], next: number): Generator {
       if (!context.free.includes('nemesis')) return ['pending', self];
       const isWaiting = trigger !== undefined && !context.view.atTrigger?.triggers.includes(trigger);
       const resolved = isWaiting ? undefined : resolveSelectors(fault, context.view);
-      if (resolved !== undefined) return [faultDraft(resolved), timetable(timed, i + 1)];
-      const nextAt = timed[i + 1]?.at ?? Number.POSITIVE_INFINITY;
+      if (resolved !== undefined) return [faultDraft(resolved), timetable(timed, i + 1, endNs)];
+      const nextAt = timed[i + 1]?.at ?? endNs;
       if (nextAt <= context.time) continue;
       if (isWaiting) context.view.awaitTrigger?.(trigger);
       return [askAgainAt(Math.min(context.time + retryNs, nextAt)), self];
