@@ -66,7 +66,7 @@ export async function explore<State, Config, B extends Body, D extends Descripti
     const skipped = await skippedWorkloads(prepared, searchers, session.signal);
     for (const each of quiet ? [] : skipped) session.emit({ type: 'notice', message: describeSkipped(each) });
     const space = mode.spaceWithout(skipped.map(({ workload }) => workload));
-    const breadth = options.breadth ?? (queue === undefined ? 1 : mode.queued.breadth);
+    const breadth = options.breadth ?? (queue === undefined ? (mode.breadth ?? 1) : mode.queued.breadth);
     const search = new Search(new Exploration(space, spec.seed, breadth), searchers, mode.policy, options, session);
     const emitSnapshot = (): unknown => session.emit({ type: 'search', snapshot: search.snapshot() });
     const timer = session.isObserved && !quiet ? setInterval(emitSnapshot, snapshotEveryMs) : undefined;

@@ -1,6 +1,7 @@
 /** `explore` in real time. */
 import { FailoverTimes } from '../../explore/search/failover-times.ts';
 import { type NearMiss, NearMisses } from '../../explore/search/near-misses.ts';
+import { realTimeRotation } from '../../explore/search/presets.ts';
 import type { RealSpace } from '../../explore/search/real-settings.ts';
 import { checkFaults } from '../../harness/run.ts';
 import { SpecError } from '../../harness/spec.ts';
@@ -48,6 +49,7 @@ export async function realTimeMode(prepared: PreparedTest<'explore'>, session: S
         },
       },
     },
+    breadth: Math.ceil((options.workers ?? 1) / realTimeRotation.length),
     queued: { breadth: 4, jobsPerBlock: 1 },
     workers,
     async storeNearMisses() {

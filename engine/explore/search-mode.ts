@@ -12,6 +12,8 @@ export interface SearchMode {
   /** Says which faults the search has to leave out, if any. */
   readonly notice: string | undefined;
   readonly policy: SearchPolicy;
+  /** Without a queue, the default factor for the runs of a round. Default: 1. */
+  readonly breadth?: number;
   /** With a queue, the default factor for the runs of a round, and the number of jobs that a worker takes at once. */
   readonly queued: { readonly breadth: number; readonly jobsPerBlock: number };
   /** The workers on this machine. The caller must close them. */

@@ -167,6 +167,19 @@ describe('the failover time', () => {
     const report = await runRealJob(timesWith().scale(job), perform);
     expect(report).toMatchObject({ findings: [], nearMiss: { kind: 'not-repeated' } });
   });
+
+  test('is not part of a confirmed finding, which is shrunk without confirmation', async () => {
+    const { findings } = await runRealJob(timesWith().scale(job), async () => runWith({ valid: false }));
+    expect(findings[0].spec.opTimeoutMs).toBe(spec.opTimeoutMs);
+  });
+
+  test('says so if no repetition had a verdict', async () => {
+    const perform = async ({ schedule }) =>
+      schedule ? Promise.reject(new Error('no space')) : runWith({ valid: false });
+    expect((await runRealJob(timesWith().scale(job), perform)).nearMiss.reason).toContain(
+      'no repetition had a verdict',
+    );
+  });
 });
 
 test.each([

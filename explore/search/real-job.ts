@@ -8,7 +8,7 @@ import type { Journal } from '../../harness/ports.ts';
 import type { Results } from '../../harness/results.ts';
 import type { RunOutcome } from '../../harness/run.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import { displayText } from '../../history/display.ts';
+import { displayText, plural } from '../../history/display.ts';
 import { encodeHistory } from '../../history/jsonl.ts';
 import { Overlaps, phraseOf, phrasePrefix } from './coverage-features.ts';
 import { failoverMsOf } from './failover-times.ts';
@@ -66,12 +66,18 @@ export async function runRealJob({ spec, wanted, unscaledOpTimeoutMs }: Job, per
   if (wanted !== undefined || !isDoubtful) return report(finding);
   const opTimeoutMs = unscaledOpTimeoutMs ?? spec.opTimeoutMs;
   const sameFaults = { ...withRecordedFaults(spec, history, results.nodeChanges), opTimeoutMs };
+  let repetitions = 0;
   for (let i = 0; i < confirmationsMax; i++) {
     const rerun = await attempt(sameFaults, perform, false);
-    if ('inconclusiveRuns' in rerun || rerun.finding === undefined) continue;
-    return report(rerun.finding.violation.checker === checker ? finding : rerun.finding);
+    if ('inconclusiveRuns' in rerun) continue;
+    repetitions++;
+    // Shrinking and replay confirm nothing, so they must start from a run with the original timeout.
+    if (rerun.finding)
+      return report(rerun.finding.violation.checker === checker && !isScaled ? finding : rerun.finding);
   }
-  const reason = `${finding.violation.reason}; it did not recur in ${confirmationsMax} more runs`;
+  const outcome =
+    repetitions === 0 ? 'no repetition had a verdict' : `it did not recur in ${plural(repetitions, 'more run')}`;
+  const reason = `${finding.violation.reason}; ${outcome}`;
   tally.addInconclusive(spec, checker, reason);
   const nearMiss = { kind: 'not-repeated', reason: `${checker}: ${reason}`, spec, recording: run.record() } as const;
   return { ...report(), nearMiss };
