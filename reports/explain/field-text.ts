@@ -77,5 +77,6 @@ export function alignColumns(rows: readonly (readonly string[])[], numbersFrom =
   return rows.map((row) => row.map(pad).join('  ').trimEnd());
 }
 
-/** Capitalizes a phrase, and ends it with one period. */
-export const asSentence = (text: string): string => (text === '' ? '' : `${capitalize(text).replace(/\.$/, '')}.`);
+/** Capitalizes a phrase unless it begins with a name such as `n1`, and ends it with one period. */
+export const asSentence = (text: string): string =>
+  text === '' ? '' : `${(/^[a-z]+\d/.test(text) ? text : capitalize(text)).replace(/\.$/, '')}.`;
