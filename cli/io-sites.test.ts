@@ -63,6 +63,25 @@ test('a fault at an I/O site lands just after that step', async () => {
   expect(await killAt('read')).toMatchObject({ valid: true, faults: { kill: 2 } });
 });
 
+async function runKilledAtStart(rest, ...options) {
+  writeFileSync(
+    join(cwd, 'first.yaml'),
+    `ftest-schedule: 1\nfaults: ['at 0 s kill n1 on io:create or truncate']\n${rest}`,
+  );
+  return JSON.parse((await ftestHere([...common, '--schedule', 'first.yaml', ...options], { cwd })).stdout);
+}
+
+test('a fault can interrupt the first start only with --cold-start', async () => {
+  const load = ['--time-limit', '3', '--rate', '2', '--concurrency', '1'];
+  expect((await runKilledAtStart('', ...load)).faults).toEqual({});
+  expect((await runKilledAtStart('', ...load, '--cold-start')).faults).toEqual({ kill: 1 });
+});
+
+test('a schedule with ops ends even if the trigger of its last fault never fires', async () => {
+  const { checkers } = await runKilledAtStart("ops: ['at 0 s client 0 add 1']", '--workload', 'set-full');
+  expect(checkers.faults.valid).toBe('unknown');
+});
+
 test.runIf(isThorough)('explore finds the crash during a restart', { timeout: 300_000 }, async () => {
   const { findings } = JSON.parse((await ftestHere(['explore', ...common, '--rounds', '4'], { cwd })).stdout);
   expect(findings.map(({ violation }) => violation.checker)).toEqual(['set']);

@@ -19,3 +19,10 @@ test('the steps of one instant are one visit, and both sites and visits are limi
   expect(visited.sites).toHaveLength(100);
   expect(visited.sites[0].visits.map(({ atNs }) => atNs)).toEqual([0, 1, 2, 3, 4, 5]);
 });
+
+test("a visit follows that of any site which the site's trigger would match", () => {
+  const visited = new VisitedSites();
+  for (const [sentNs, name] of ['write /a.tmp', 'read /a', 'write /a'].entries())
+    visited.add(name, { from: 'n1', sentNs });
+  expect(visited.sites.map(({ visits }) => visits[0].previousNs)).toEqual([-1, -1, 0]);
+});

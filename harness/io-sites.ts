@@ -8,7 +8,7 @@ export interface SiteVisit {
   /** Absent for a file operation. */
   readonly to?: string | undefined;
   readonly atNs: number;
-  /** The time of the site's previous visit by any node, or -1. */
+  /** The time at which a trigger for the site would last have fired before this visit, or -1. */
   readonly previousNs: number;
   /** Set if one of the program's timers fired instead. */
   readonly isTimer?: boolean;
@@ -39,6 +39,7 @@ export function siteNameOf({ text }: Pick<ProgramStep, 'text'>): string {
 /** Groups the steps of a run by their sites, in the order of their first visits. */
 export class VisitedSites {
   readonly #visits = new Map<string, SiteVisit[]>();
+  readonly #latestNs = new Map<string, number>();
 
   /** Timers of about the same length count as one site, because retries often add a random delay. */
   addTimer(delayMs: number, from: string, sentNs: number): void {
@@ -48,9 +49,14 @@ export class VisitedSites {
   add(name: string, { from, to, sentNs }: Pick<ProgramStep, 'from' | 'to' | 'sentNs'>, isTimer = false): void {
     const visits = this.#visits.get(name) ?? [];
     if (this.#visits.size < sitesMax) this.#visits.set(name, visits);
-    const previousNs = visits.at(-1)?.atNs ?? -1;
+    if (!this.#visits.has(name)) return;
     // A fault cannot be placed between the steps of one instant.
-    if (visits.length < visitsMax && sentNs > previousNs) visits.push({ from, to, atNs: sentNs, previousNs, isTimer });
+    if (visits.length < visitsMax && sentNs > (visits.at(-1)?.atNs ?? -1)) {
+      // A trigger also fires at the sites whose names begin with its text.
+      const earlier = [...this.#latestNs].flatMap(([other, ns]) => (other.startsWith(name) && ns < sentNs ? ns : []));
+      visits.push({ from, to, atNs: sentNs, previousNs: Math.max(-1, ...earlier), isTimer });
+    }
+    this.#latestNs.set(name, sentNs);
   }
 
   get sites(): readonly IoSite[] {

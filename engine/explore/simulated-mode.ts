@@ -2,7 +2,9 @@
 import { availableParallelism } from 'node:os';
 import { type SearchSpace, spaceOf } from '../../explore/search/settings.ts';
 import { stepLimitS } from '../../harness/step-limit.ts';
+import { canStartCold } from '../../harness/systems/container-system.ts';
 import type { Session } from '../progress.ts';
+import { builtInTargets } from '../registry.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';
 import type { SearchMode } from './search-mode.ts';
 import { shrinkFinding, startWorkers, storeFinding } from './shrink-finding.ts';
@@ -12,7 +14,11 @@ const graceMsMax = 10_000;
 
 export async function simulatedMode(prepared: PreparedTest<'explore'>, session: Session): Promise<SearchMode> {
   const { spec, registry, isLocal, options, test } = prepared;
-  const space = { ...(await simulatedSpaceOf(prepared)), coveredPackages: options.cover };
+  const space = {
+    ...(await simulatedSpaceOf(prepared)),
+    coveredPackages: options.cover,
+    coldStarts: coldStartsOf(prepared),
+  };
   const workers = startWorkers(options.workers ?? availableParallelism(), isLocal ? registry : undefined);
   // A run of Node.js programs costs far more than one of state machines.
   const simulatesPrograms = spec.simulator !== undefined;
@@ -55,6 +61,12 @@ async function simulatedSpaceOf({ spec, registry, given, test }: PreparedTest<'e
     registry,
     ({ faults }) => faults.some((fault) => sim?.refuses(fault, test.system) !== undefined),
   );
+}
+
+/** A third-party server need not survive a crash of its first start. Nodes with databases or in Node.js are applications. */
+function coldStartsOf({ spec, test: { system } }: PreparedTest<'explore'>): SearchSpace['coldStarts'] {
+  if (!canStartCold(spec, system) || builtInTargets.has(system.name)) return undefined;
+  return system.kind === 'server' && system.databases !== undefined ? 'always' : 'if-node-js';
 }
 
 function withoutWorkloads(space: SearchSpace, names: readonly string[]): SearchSpace {

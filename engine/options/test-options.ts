@@ -7,6 +7,7 @@ import { balancePolicies, type OptionField, specOptions, specOptionTypes } from 
 import * as types from '../../harness/options/value-types.ts';
 import { pauseBetweenRoundsMs } from '../../harness/recovery-phases.ts';
 import { defaultSpec, runtimeNames, type TestSpec } from '../../harness/spec.ts';
+import { canStartCold } from '../../harness/systems/container-system.ts';
 import { selectors } from '../../nemesis/node-selectors.ts';
 import { partitionNames, restarts } from '../../nemesis/options.ts';
 import type { OptionDefinition, OptionTable } from './definition.ts';
@@ -310,6 +311,16 @@ const rows = {
     help: 'keep the containers and volumes for inspection (docker only)',
     commands: ['test'],
     misuse: (spec) => needsDocker(spec) && 'needs --runtime docker, because other runtimes have no containers to keep',
+  },
+  coldStart: {
+    flags: '--cold-start',
+    group: 'Target',
+    help: "begin the load and the faults without waiting for the nodes' first start; databases are still awaited",
+    commands: ['test'],
+    misuse: (spec, system) =>
+      canStartCold(spec, system)
+        ? undefined
+        : 'needs a workload, and servers that ftest starts without Compose or a setUp function',
   },
   paranoid: {
     flags: '--paranoid',

@@ -245,7 +245,7 @@ export class Exploration {
 
   /** Whether a finding depends on random faults, and a fault at an I/O site could replace them. */
   isHardToShrink({ spec }: Finding): boolean {
-    return this.#sites?.isEnabled === true && spec.nemesis.length > 0;
+    return this.#sites?.hasFaults === true && spec.nemesis.length > 0;
   }
 
   /** The first finding of each kind, or one that is easier to shrink. Violations that clients can observe come first. */

@@ -53,6 +53,8 @@ export interface SearchSpace {
   readonly triggers: readonly string[];
   /** The names of the target's coverage points. */
   readonly coveragePoints: readonly string[];
+  /** Whether the nodes' first start may be interrupted. */
+  readonly coldStarts?: 'always' | 'if-node-js' | undefined;
   /** The dependencies that the code coverage includes. */
   readonly coveredPackages?: readonly string[] | undefined;
 }

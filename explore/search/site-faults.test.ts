@@ -34,7 +34,7 @@ test("the user's nemeses and selectors restrict the faults", () => {
   const firstEntries = (faults) => String(pendingRuns(faults).map(({ schedule }) => schedule.faults[0]));
   expect(firstEntries(afterFirstRun('nemesis'))).not.toContain('pause');
   expect(firstEntries(afterFirstRun('kill'))).not.toContain('kill');
-  expect(afterFirstRun('nemesis', 'kill').isEnabled).toBe(false);
+  expect(afterFirstRun('nemesis', 'kill').hasFaults).toBe(false);
 });
 
 test('a site counts as covered only if its fault was injected, and a site of the recovery keeps the earlier faults', () => {
@@ -100,4 +100,30 @@ test("a site's first fault hits one of its later visits", () => {
   const visits = [1, 2].map((seconds) => ({ from: 'n1', atNs: seconds * 1e9, previousNs: -1 }));
   const runs = runsAfter(base, [{ name: 'write /log', visits }], ['kill', 'pause', 'lose-unfsynced'], 'rate');
   expect(new Set(runs.map(({ schedule }) => schedule.faults[0].split(' ')[1]))).toEqual(new Set(['1.95']));
+});
+
+test.each(['nemesisIntervalMs', 'maxOutageMs', 'availability'])('all faults are brief if %s is given', (option) => {
+  for (const { schedule } of runsAfter(base, sites, ['kill', 'pause', 'packet', 'reset'], option)) {
+    const [begin, end] = schedule.faults.map((text) => Number(text.split(' ')[1]));
+    expect(end - begin).toBeLessThan(0.4);
+    expect(String(schedule.faults)).not.toContain('delay');
+  }
+});
+
+test('timers get bursts even if no fault is tolerated, and given bursts do not prevent faults', () => {
+  expect(new SiteFaults({ base, fixed: new Set(), nemeses: [] }).isEnabled).toBe(true);
+  expect(runsAfter({ ...base, options: { 'burst-at': '1,2,3,4,5,6' } }, sites, ['kill'], 'burstAt')).not.toEqual([]);
+});
+
+test('the first start of an application is recorded, and each of its sites gets only crashes', () => {
+  const coldRuns = (coldStarts, lines) => {
+    const faults = new SiteFaults({ base, fixed: new Set(), nemeses: ['kill', 'pause'], coldStarts });
+    faults.record(base, { sites, faults: {}, lines });
+    const recordings = pendingRuns(faults).filter(({ options }) => 'cold-start' in options);
+    for (const spec of recordings) faults.record(spec, { sites: [siteAt('write /log', 0.05)], faults: {}, lines });
+    return pendingRuns(faults).map(({ schedule }) => schedule.faults[0]);
+  };
+  expect(coldRuns('always', {})).toEqual(['at 0 s kill n1 on io:write /log']);
+  expect(coldRuns('if-node-js', { 'app.js': {} })).toHaveLength(1);
+  expect([...coldRuns('if-node-js', {}), ...coldRuns(undefined, {})]).toEqual([]);
 });

@@ -139,6 +139,13 @@ interface Attempt extends Recorded {
   readonly aim?: Aim;
 }
 
+/** A run without faults that reveals the sites of the nodes' first start. */
+interface ColdStart {
+  readonly spec: TestSpec;
+  readonly site?: undefined;
+  readonly aim?: undefined;
+}
+
 interface PlannedFault {
   readonly site: string;
   readonly f: string;
@@ -147,17 +154,25 @@ interface PlannedFault {
 
 const burstRank = 2;
 
-const rankOf = ({ site, aim }: Attempt): number =>
-  aim?.rank[changesNothing.test(site.name) ? 'read' : 'change'] ?? burstRank;
+const rankOf = ({ site, aim }: Attempt | ColdStart): number =>
+  site === undefined ? 0 : (aim?.rank[changesNothing.test(site.name) ? 'read' : 'change'] ?? burstRank);
+
+/** The options that limit the length of faults, or of the outages that they may cause. */
+const outageOptions = ['nemesisIntervalMs', 'maxOutageMs', 'availability', 'minOk', 'maxLatency'];
+
+const isBrief = ({ lastsMs, recurs, nemesis }: Aim): boolean =>
+  lastsMs !== undefined && !recurs && nemesis !== 'packet';
 
 const isTimer = ({ visits }: IoSite): boolean => visits[0]?.isTimer === true;
 
 export class SiteFaults {
   readonly #aims: readonly Aim[];
   readonly #mayBurst: boolean;
+  readonly #coldStarts: SearchSpace['coldStarts'];
+  readonly #givenBursts: number;
   /** The kinds of fault that have been injected at each site. */
   readonly #injected = new Map<string, Set<string>>();
-  readonly #pending: Attempt[] = [];
+  readonly #pending: (Attempt | ColdStart)[] = [];
   /** The sites of the latest runs. */
   readonly #recordings: (readonly Recorded[])[] = [];
   /** The attempts that have been queued, so that each is made once. */
@@ -165,18 +180,27 @@ export class SiteFaults {
   /** The last fault of each planned run, and the times at which all of its faults are expected. */
   readonly #planned = new WeakMap<TestSpec, PlannedFault>();
 
-  constructor({ base, fixed, nemeses }: SearchSpace) {
+  constructor({ base, fixed, nemeses, coldStarts }: SearchSpace) {
     const allowed = fixed.has('nemesis') ? base.nemesis : nemeses;
     const isUsable = ({ nemesis, option }: Aim): boolean =>
       allowed.includes(nemesis) && !fixed.has(option ?? '') && !(nemesis === 'kill' && fixed.has('restart'));
-    this.#mayBurst = !fixed.has('rate') && !fixed.has('burstAt');
-    const usable = aims.filter((aim) => isUsable(aim) && (this.#mayBurst || !aim.recurs));
-    this.#aims = base.simulator === undefined || base.program !== undefined ? [] : usable;
+    const hasSites = base.simulator !== undefined && base.program === undefined;
+    const limitsOutages = outageOptions.some((option) => fixed.has(option));
+    this.#mayBurst = hasSites && !fixed.has('rate') && !fixed.has('burstAt');
+    const fits = (aim: Aim): boolean => (limitsOutages ? isBrief(aim) : this.#mayBurst || !aim.recurs);
+    this.#aims = hasSites ? aims.filter((aim) => isUsable(aim) && fits(aim)) : [];
+    this.#coldStarts = this.#mayBurst && !limitsOutages && this.#aims.some(interruptsStart) ? coldStarts : undefined;
+    this.#givenBursts = burstsOf(base).length;
   }
 
   /** Whether the search may inject any of these faults. */
-  get isEnabled(): boolean {
+  get hasFaults(): boolean {
     return this.#aims.length > 0;
+  }
+
+  /** Whether the search may make any of these runs. */
+  get isEnabled(): boolean {
+    return this.hasFaults || this.#mayBurst;
   }
 
   /** Whether some site still lacks a kind of fault. */
@@ -192,7 +216,7 @@ export class SiteFaults {
   next(random: Random): TestSpec | undefined {
     const isFirstAttempt = this.hasPending;
     const attempt = this.#pending.shift() ?? this.#chooseAttempt(random);
-    if (attempt === undefined) return undefined;
+    if (attempt?.site === undefined) return attempt?.spec;
     const { spec, site, aim } = attempt;
     // At its first visits, a program has little state to lose.
     const visit = random.pick(site.visits.slice(isFirstAttempt ? site.visits.length / 2 : 0));
@@ -216,13 +240,15 @@ export class SiteFaults {
     return next;
   }
 
-  record(spec: TestSpec, { sites = [], faults }: JobReport): void {
+  record(spec: TestSpec, { sites = [], faults, lines }: JobReport): void {
     const { site, f } = this.#planned.get(spec) ?? {};
     const entries = entriesOf(spec);
     if (f !== undefined && faults[f] === entries.filter(({ fault }) => fault.f === f).length)
       this.#injected.get(site as string)?.add(f);
-    if (entries.length + (specOptions(spec).burstAt?.length ?? 0) >= entriesMax) return;
-    const usable = this.#mayBurst ? sites : sites.filter((each) => !isTimer(each));
+    if (entries.length + burstsOf(spec).length - this.#givenBursts >= entriesMax) return;
+    const mayStartCold = this.#coldStarts === 'always' || (this.#coldStarts && Object.keys(lines).length > 0);
+    if (mayStartCold && sites.length > 0 && canRecur(spec)) this.#queueOnce('cold start', { spec: startedCold(spec) });
+    const usable = sites.filter((each) => (isTimer(each) ? this.#mayBurst && !isCold(spec) : this.hasFaults));
     const underLoad = usable.flatMap(({ name, visits }) => {
       const early = visits.filter(({ atNs }) => atNs < lastFaultNs(spec));
       return early.length === 0 ? [] : [{ spec, site: { name, visits: early } }];
@@ -242,14 +268,15 @@ export class SiteFaults {
     for (const [i, aim] of this.#aims.entries()) {
       const visit = site.visits[0] as SiteVisit;
       const [fault] = aim.faultsAt(visit, spec) ?? [];
-      if (fault === undefined || (aim.recurs && !canRecur(spec))) continue;
+      if (fault === undefined || (aim.recurs && !canRecur(spec)) || (isCold(spec) && !interruptsStart(aim))) continue;
       // A fault whose length depends on the run is another fault in a run of another length.
       const lengthMs = fault.f === 'delay' ? fault.timeMs : (aim.lastsMs ?? spec.timeLimitMs);
-      this.#queueOnce(`${i} ${lengthMs} ${aim.isPerReceiver ? visit.to : site.name}`, { spec, site, aim });
+      const key = [i, lengthMs, isCold(spec), aim.isPerReceiver ? visit.to : site.name].join();
+      this.#queueOnce(key, { spec, site, aim });
     }
   }
 
-  #queueOnce(key: string, attempt: Attempt): void {
+  #queueOnce(key: string, attempt: Attempt | ColdStart): void {
     if (!this.#queued.has(key)) this.#pending.push(attempt);
     this.#queued.add(key);
   }
@@ -261,10 +288,19 @@ export class SiteFaults {
   }
 }
 
-function withBursts(spec: TestSpec, timesMs: readonly number[]): TestSpec {
-  const { burstAt = [] } = specOptions(spec);
-  return withOptions(spec, { burstAt: [...burstAt, ...timesMs].map((ms) => ms / 1000).join(',') });
-}
+const burstsOf = (spec: TestSpec): readonly number[] => specOptions(spec).burstAt ?? [];
+
+const withBursts = (spec: TestSpec, timesMs: readonly number[]): TestSpec =>
+  withOptions(spec, { burstAt: [...burstsOf(spec), ...timesMs].map((ms) => ms / 1000).join(',') });
+
+const isCold = (spec: TestSpec): boolean => specOptions(spec).coldStart === true;
+
+/** Almost all of the load comes after the last fault, so that the sites before it are those of the start. */
+const startedCold = (spec: TestSpec): TestSpec =>
+  withBursts(withOptions({ ...spec, rate: 0.01 }, { coldStart: true }), [Math.floor(0.95 * spec.timeLimitMs)]);
+
+const interruptsStart = ({ faultsAt, nemesis, recurs }: Aim): boolean =>
+  nemesis === 'lose-unfsynced' || (faultsAt === kill.faultsAt && !recurs);
 
 const canRecur = (spec: TestSpec): boolean =>
   spec.schedule === undefined && spec.timeLimitMs >= recurrences * recurrenceMsMin;

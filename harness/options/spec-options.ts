@@ -45,6 +45,7 @@ export const specOptionTypes = {
   image: types.text,
   dockerfile: types.text,
   tls: types.flag,
+  coldStart: types.flag,
   paranoid: types.flag,
   client: types.text,
   burstAt: types.times,

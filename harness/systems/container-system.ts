@@ -493,6 +493,10 @@ export const operationsOf = (
   { nodes }: Pick<TestSpec, 'nodes'>,
 ): readonly string[] => operations.filter(({ nodesMin = 1 }) => nodes >= nodesMin).map(({ name }) => name);
 
+/** Whether a run can begin before the nodes are ready. A set-up function, a stack, and a scenario expect them to be. */
+export const canStartCold = ({ isScenario }: TestSpec, system: TestedSystem | undefined): boolean =>
+  system?.kind === 'server' && system.setUp === undefined && system.stack === undefined && !isScenario;
+
 /** Returns all ports that a target declares. */
 export const portsOf = ({ clientPorts, peerPorts }: ContainerSystem): readonly number[] => [
   ...new Set([...clientPorts, ...peerPorts]),
