@@ -45,6 +45,12 @@ test("names the most recently healed fault, unless a node's clause covers it", (
   expect(describeRecentEvents(['n2'], stretch, [], windows)).toMatch(/^[^;]*"kill n2" .* 50 ms [^;]*$/);
 });
 
+test('does not say that the partition had healed if another is active', () => {
+  const partition = { f: 'partition', label: 'partition one', nodes: [], healed: true, startNs: 9e9, endNs: 9.92e9 };
+  const next = { ...partition, label: 'partition halves', startNs: 9.95e9, endNs: 11e9 };
+  expect(describeRecentEvents(['n2'], stretch, [], [partition, next])).toBeUndefined();
+});
+
 test('calls a primary by its role only if the role implies it', () => {
   const flips = (role, ...times) => times.map((ms, i) => ({ time: ms * 1e6, node: 'n2', role, primary: i % 2 === 1 }));
   const sentenceOf = (changes) => describeRecentEvents(['n2'], stretch, changes, []);

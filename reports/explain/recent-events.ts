@@ -120,6 +120,14 @@ function lastHealedFault(
     .filter(({ f, nodes }) => !(isOutage(f) && nodes.some((node) => relevantNodes.includes(node))))
     .sort((a, b) => b.endNs - a.endNs);
   if (last === undefined) return [];
+  // "The partition had healed" would mislead during the next one.
+  if (
+    windows.some(
+      ({ label, f, startNs, endNs }) =>
+        (f === 'partition' ? f === last.f : label === last.label) && startNs <= toNs && toNs < endNs,
+    )
+  )
+    return [];
   const clause =
     last.f === 'partition' ? clauseOf('the partition', 'healed') : clauseOf(`the fault "${last.label}"`, 'ended');
   // Sort it before the nodes' reactions in the same instant.
