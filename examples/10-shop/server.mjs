@@ -4,7 +4,7 @@ import pg from 'pg';
 
 const { BUG, DATABASE_URL, PORT } = process.env;
 
-const pool = new pg.Pool({ connectionString: DATABASE_URL });
+const pool = new pg.Pool({ connectionString: DATABASE_URL, keepAlive: true, keepAliveInitialDelayMillis: 5000 });
 // A broken connection also rejects its pending query.
 pool.on('error', () => {}).on('connect', (client) => client.on('error', () => {}));
 

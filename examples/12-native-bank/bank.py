@@ -5,7 +5,7 @@ import uvicorn
 from fastapi import FastAPI, HTTPException
 from psycopg_pool import ConnectionPool
 
-pool = ConnectionPool(os.environ["DATABASE_URL"], open=True)
+pool = ConnectionPool(os.environ["DATABASE_URL"], kwargs={"keepalives_idle": 5}, open=True)
 lock = "" if os.environ["BUG"] == "lost-update" else "FOR UPDATE"
 app = FastAPI()
 
