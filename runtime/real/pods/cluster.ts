@@ -14,7 +14,6 @@ import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { type Fault, isFaultOp } from '../../../harness/fault.ts';
 import { withBothNames } from '../../../harness/former-names.ts';
 import type { ClusterView } from '../../../harness/generators/generator.ts';
-import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Completion } from '../../../harness/ports.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
 import type { Op } from '../../../history/op.ts';
@@ -38,7 +37,6 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
   readonly #maker: PodMaker;
   readonly #hosting: Hosting;
   readonly #observer: Observer;
-  readonly #startsCold: boolean;
   #network: PodNetwork = new Network(new Map());
   #stopped = false;
 
@@ -48,7 +46,6 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     this.#maker = maker;
     this.#hosting = hosting;
     this.#observer = observer;
-    this.#startsCold = specOptions(test.spec).coldStart === true;
   }
 
   /**
@@ -167,7 +164,7 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     const steps: Promise<unknown>[] = [this.#network.apply(), ...first.map((node) => node.start())];
     if (first.length > 0) await settleAll(steps);
     this.#throwIfStopped();
-    const waitMs = this.#startsCold ? 0 : undefined;
+    const waitMs = this.#hosting.startsCold ? 0 : undefined;
     steps.push(...nodes.filter((node) => !first.includes(node)).map((node) => node.start(waitMs)));
     // Report a failure immediately, because the other nodes may take a minute to become ready.
     await settleAll(steps.map((step) => step.catch((error) => this.#failStart(error))));

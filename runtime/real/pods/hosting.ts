@@ -32,6 +32,8 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
   readonly namedNodes?: readonly NamedNode[];
   /** Whether the node must be ready before the others start for the first time. */
   startsFirst?(id: string): boolean;
+  /** Whether the run begins before the other nodes are ready. */
+  readonly startsCold?: boolean;
   /** Creates the nodes. Called once. */
   create(parts: ClusterParts): Promise<readonly PodNode[]>;
   /** Switches a node to the version in `test`. If the node was running, resolves when it is ready again. */
