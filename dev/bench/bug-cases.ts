@@ -38,6 +38,10 @@ export const tuningSubset: readonly string[] = [
   'promise-of-earlier-ballot',
   'majority-back-decides',
   'aedes-qos2',
+  'nedb-92',
+  'steno-11',
+  'drizzle-orm-6114',
+  'bullmq-4585',
 ];
 
 const installed = (release: Release): string => install(release, process.env.FTEST_RELEASES ?? '/opt/ftest-releases');
