@@ -37,13 +37,18 @@ const decisionsOf = runMemory(() => ({
   recentUnanswered: [] as readonly number[],
 }));
 
-/** Proposes a value for the current key, or for a new key if the current one has enough proposals. */
-function proposeNext(context: Context): OpDraft {
+/**
+ * Proposes a value for the current key, or for a new key if the current one has enough proposals. For half of the keys,
+ * one node usually learns instead, so that it must find out about a decision in which it had no proposal.
+ */
+function proposeNext(context: Context, nodeIndex: number): OpDraft {
   const memory = decisionsOf(context);
   if (memory.proposalsLeft === 0) {
     memory.keys++;
     memory.proposalsLeft = proposalsMin + context.stream(stream).below(2 * context.nodeIds.length);
   }
+  const isLearner = memory.keys % (2 * context.nodeIds.length) === nodeIndex;
+  if (isLearner && context.stream(stream).chance(9, 10)) return { f: 'learn', key: memory.keys, value: null };
   memory.proposalsLeft--;
   return { f: 'propose', key: memory.keys, value: ++memory.values };
 }
@@ -67,24 +72,24 @@ function earlierKey(context: Context): number {
 }
 
 /**
- * Half of the ops propose for the current key. The others learn a decision, or propose for an earlier key to check that
+ * Half of the ops are for the current key. The others learn a decision, or propose for an earlier key to check that
  * its decision is stable.
  */
-function nextOp(context: Context): OpDraft {
+function nextOp(context: Context, nodeIndex: number): OpDraft {
   const random = context.stream(stream);
   const choice = decisionsOf(context).keys === 0 ? 0 : random.below(8);
-  if (choice < 4) return proposeNext(context);
+  if (choice < 4) return proposeNext(context, nodeIndex);
   if (choice === 4) return { f: 'learn', key: undecidedKey(context), value: null };
   if (choice === 5) return { f: 'learn', key: recentKey(context, recentMax), value: null };
   const key = earlierKey(context);
   return choice === 6 ? { f: 'learn', key, value: null } : { f: 'propose', key, value: ++decisionsOf(context).values };
 }
 
-const ops: Generator = each((context) => ({
-  ...nextOp(context),
+const ops: Generator = each((context) => {
   // Choose a random client, so that concurrent proposals go to different nodes.
-  process: context.process(context.stream(stream).pick(context.free)),
-}));
+  const thread = context.stream(stream).pick(context.free);
+  return { ...nextOp(context, Number(thread) % context.nodeIds.length), process: context.process(thread) };
+});
 
 /** Tracks the keys with an unanswered proposal, which may have left a partial decision. */
 function track(context: Context, { type, f, key, process }: Op): void {
