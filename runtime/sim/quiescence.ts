@@ -6,6 +6,7 @@ import type { NodeState } from '../../harness/generators/generator.ts';
 import type { Quiescence } from '../../harness/ports.ts';
 import { plural } from '../../history/display.ts';
 import { nsPerMs } from '../../history/time-units.ts';
+import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 
 /** How long the nodes may stay busy after the last reply to a client. */
@@ -18,12 +19,14 @@ interface NodeProgress {
   readonly description: Description | undefined;
 }
 
+export type ReplyListener = (client: string, body: Body) => void;
+
 interface IdleCluster {
   nodes(): readonly NodeProgress[];
   /** Runs the nodes for a short time, and returns that time in nanoseconds. */
   advance(): number;
-  /** Stops the timers and delivers the remaining messages. Returns false if they keep causing new ones. */
-  drain(): boolean;
+  /** Stops the timers and delivers a limited number of messages. Returns false if some remain. */
+  drain(onReply: ReplyListener): boolean;
   /** Describes a message flood, or returns undefined if there is none. */
   flood?(): string | undefined;
 }
@@ -35,12 +38,22 @@ export function awaitQuiescence(cluster: IdleCluster): Quiescence {
     const nodes = cluster.nodes();
     const busy = describeLag(nodes, highestProgress(nodes)) ?? describeUnfinished(nodes);
     if (busy === undefined) {
-      return cluster.drain()
+      return drainBacklog(cluster)
         ? { afterMs: elapsedNs / nsPerMs }
         : { reason: "the nodes reply to each other's messages indefinitely, although they have no work left" };
     }
     if (elapsedNs >= timeoutNs) return { reason: `${busy}, ${elapsedNs / 1e9} s after the last reply to a client` };
   }
+}
+
+/** Drains for as long as further requests are answered, because a backlog of timed-out requests is finite. */
+function drainBacklog(cluster: IdleCluster): boolean {
+  const answered = new Set<string>();
+  for (let before = -1; answered.size > before; ) {
+    before = answered.size;
+    if (cluster.drain((client, body) => answered.add(`${client} ${body.in_reply_to}`))) return true;
+  }
+  return false;
 }
 
 export const highestProgress = (nodes: readonly NodeProgress[]): number =>

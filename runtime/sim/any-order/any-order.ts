@@ -21,7 +21,7 @@ import type { Body, Message } from '../../../node-contract/message.ts';
 import type { Description } from '../../../node-contract/node.ts';
 import { ClientRequests, connectionRefused } from '../client-requests.ts';
 import { Observations, sortedCounts } from '../observations.ts';
-import { awaitQuiescence } from '../quiescence.ts';
+import { awaitQuiescence, type ReplyListener } from '../quiescence.ts';
 import { type Clients, RandomSteps } from './random-steps.ts';
 import { RecordedSteps } from './recorded-steps.ts';
 import { ScheduledSteps } from './scheduled-steps.ts';
@@ -202,11 +202,11 @@ class AnyOrderRun {
         while (this.#now < begunNs + pollIntervalNs) this.#stepInOrder(begunNs + pollIntervalNs);
         return this.#now - begunNs;
       },
-      drain: () => this.#drain(),
+      drain: (onReply) => this.#drain(onReply),
     });
   }
 
-  #drain(): boolean {
+  #drain(onReply: ReplyListener): boolean {
     const cluster = this.#cluster;
     for (const node of cluster.nodes) node.timers.clear();
     for (let links = 0, messages = 0; links < messageChainMax && messages < drainMessagesMax; links++) {
@@ -218,6 +218,7 @@ class AnyOrderRun {
         this.#blameNode(() => cluster.deliver(0));
       }
     }
+    for (const { dest, body } of cluster.replies.slice(this.#repliesDelivered)) onReply(dest, body);
     return false;
   }
 

@@ -4,11 +4,13 @@ import type { Completion, Session } from '../../../harness/ports.ts';
 import { type Random, randomStream } from '../../../harness/random.ts';
 import type { Op } from '../../../history/op.ts';
 import { ClientRequests, connectionRefused, type Request } from '../client-requests.ts';
+import type { ReplyListener } from '../quiescence.ts';
 import { eventKinds, type Reply, type SimulatedCluster } from './events.ts';
 import { clientLatency } from './latency.ts';
 import type { NodeHost } from './node-host.ts';
 
 export class TimedClients {
+  onReply: ReplyListener | undefined;
   readonly #cluster: SimulatedCluster;
   readonly #requests: ClientRequests;
   readonly #random: Random;
@@ -44,6 +46,7 @@ export class TimedClients {
   /** Returns undefined if no client is waiting for the reply. */
   deliverReply(reply: Reply): Completion | undefined {
     this.#log?.received(reply);
+    this.onReply?.(reply.client, reply.body);
     return this.#requests.complete(reply.client, reply.body, this.#cluster.now);
   }
 

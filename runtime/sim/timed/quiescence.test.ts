@@ -9,6 +9,7 @@ import type { Body } from '../../../node-contract/message.ts';
 import type { Description, Event } from '../../../node-contract/node.ts';
 import type { NodeSystem } from '../../../node-contract/system.ts';
 import { echo } from '../../../targets/reference/echo/echo.ts';
+import { withAnyOrder } from '../any-order/any-order.ts';
 import { simRuntime } from './runtime.ts';
 
 const echoing = echo as NodeSystem;
@@ -56,10 +57,42 @@ async function runWith(system: NodeSystem, settings = {}) {
     nemesis: ['pause'],
     ...settings,
   };
-  const { results, history } = await runTest(resolveTest(spec, registry), simRuntime(), journal);
+  const { results, history } = await runTest(resolveTest(spec, registry), withAnyOrder(simRuntime()), journal);
   const settling = history.nemesisLines().filter((line) => history.f(line) === 'settle').length;
   return { recovery: results.checkers.recovery!, settling };
 }
+
+describe.each(['pause', 'any-order'])('a backlog of timed-out requests, under %s', (nemesis) => {
+  /** Each node answers its oldest request after each 400 messages, which is too late for the client. */
+  const backlogged = (isEndless) => ({
+    ...echoing,
+    create: () => ({ requests: [] }),
+    step(state, { type, message }) {
+      if (type !== 'message') return [];
+      const chat = (to, hops) => ({ type: 'send', to, body: { type: 'chat', hops } });
+      const { src, dest, body } = message;
+      if (body.type === 'echo') {
+        const peer = dest === 'n1' ? 'n2' : 'n1';
+        return state.requests.push(message) === 1 ? [chat(peer, 1)] : [];
+      }
+      if (body.hops < 400) return [chat(src, body.hops + 1)];
+      const request = isEndless ? state.requests[0] : state.requests.shift();
+      if (request === undefined) return [];
+      const reply = { type: 'echo_ok', in_reply_to: request.body.msg_id, echo: request.body.echo };
+      return [{ type: 'send', to: request.src, body: reply }, ...(state.requests.length > 0 ? [chat(src, 1)] : [])];
+    },
+    describe: () => ({ role: 'echo', primary: false, term: 0 }),
+  });
+  const settings = { nemesis: [nemesis], nodes: 2, concurrency: 12, timeLimitMs: 300, opTimeoutMs: 50 };
+
+  test('is not endless traffic', async () => {
+    expect((await runWith(backlogged(false), settings)).recovery.reason ?? '').not.toContain('did not settle');
+  });
+
+  test('does not excuse repeated replies', async () => {
+    expect((await runWith(backlogged(true), settings)).recovery.reason).toContain('indefinitely');
+  });
+});
 
 describe('final reads', () => {
   const behind = (isLate: boolean): Partial<Description> => ({ progress: isLate ? 3 : 5 });

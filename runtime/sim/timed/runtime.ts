@@ -188,7 +188,8 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
         this.#runUntil(this.now + pollIntervalNs);
         return pollIntervalNs;
       },
-      drain: () => {
+      drain: (onReply) => {
+        this.#clients.onReply = onReply;
         this.#areTimersStopped = true;
         // Messages that were sent over a slow link may be in flight long after the heal.
         this.#runUntil(Math.max(this.now, this.#messages.lastDueNs) + drainNs);
