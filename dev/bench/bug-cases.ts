@@ -51,14 +51,14 @@ const reference = (options: SearchRequest['options']): Version => ({
   prepare: () => ({ options }),
 });
 
-function library(bug: LibraryBug, target: string, fix?: string): Version {
-  const release = releaseOf(bug, fix === 'patch' ? undefined : fix);
+function library(bug: LibraryBug, target: string, fix = ''): Version {
+  const release = releaseOf(bug, /^\d\S*/.exec(fix)?.[0]);
   return {
-    name: `${target} ${release.version}${fix === 'patch' ? ' patched' : ''}`,
+    name: `${target} ${release.version}${fix.endsWith('patch') ? ' patched' : ''}`,
     prepare(folder) {
       cpSync(installed(release), folder, { recursive: true });
       cpSync(librariesFolder, folder, { recursive: true });
-      if (fix === 'patch') applyPatch({ name: bug.name, target, path: `fixes/${bug.name}.patch` }, folder);
+      if (fix.endsWith('patch')) applyPatch({ name: bug.name, target, path: `fixes/${bug.name}.patch` }, folder);
       symlinkSync(root, join(folder, 'node_modules/ftest'));
       return { options: { target, runtime: 'sim', config: 'ftest.config.mjs' } };
     },

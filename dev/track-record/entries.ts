@@ -71,9 +71,10 @@ export const entries: readonly Entry[] = [
       12.3, and PostgreSQL's developers traced them to the conflict detection for new rows.`,
     command: 'explore postgres --runtime namespace --for 10m',
     affected: postgres('12.3'),
-    onAffected: 'found in 2 of 2 searches, after 126 s, and after 43 s in Docker.',
+    onAffected:
+      'found in the first run of 3 of 3 searches. Within the default budget, a finding shrank to 3 s without faults, which reproduced it in 1 of 3 runs.',
     fixed: postgres('13.2'),
-    onFixed: 'no violation in a search of 6 minutes and 9 runs.',
+    onFixed: 'no violation in a search of five CPU minutes and 17 runs.',
   },
   {
     name: 'etcd-14370',
@@ -85,10 +86,10 @@ export const entries: readonly Entry[] = [
     command: 'explore etcd --runtime namespace --for 10m',
     affected: oldEtcd,
     onAffected:
-      'found in 3 of 3 searches, after 437, 460, and 556 s, or 15 to 18 runs. One finding shrank to a single power failure, which reproduced it in 3 of 5 runs. The schedule reproduced it in 4 of 4.',
+      'found in 2 of 3 searches, after 10 runs each; the third ended at `etcd-18089`. One finding shrank to a single power failure, which reproduced it in 3 of 5 runs. The schedule reproduced it in 4 of 4.',
     fixed: newEtcd,
     onFixed:
-      "no violation in a search of 30 minutes and 70 runs. The schedule was valid in 3 of 3 runs of Debian's 3.4.23.",
+      "no violation in a search of five CPU minutes and 17 runs. The schedule was valid in 3 of 3 runs of Debian's 3.4.23.",
     simulated: {
       command: 'explore etcd --runtime sim --seed 2 --for 5m',
       result:
@@ -105,7 +106,8 @@ export const entries: readonly Entry[] = [
     command:
       'etcd --runtime namespace --workload watch --nodes 1 --concurrency 6 --time-limit 10 --nemesis operation --operation compact --seed 2',
     affected: oldEtcd,
-    onAffected: 'found in 3 of 4 runs with the seeds 1 to 4, each with 10 s of load.',
+    onAffected:
+      'found in 3 of 4 runs with the seeds 1 to 4, each with 10 s of load. Without hints, `explore` found it in 1 of 3 searches, after 8 runs; the others ended at `etcd-14370`.',
     fixed: newEtcd,
     onFixed: 'valid in 4 of 4 runs.',
     simulated: {
@@ -295,6 +297,18 @@ export const entries: readonly Entry[] = [
     command: 'dev/track-record/testdata/node-persist-queue.mjs',
     affected: libraryRelease('node-persist-queue'),
     onAffected: 'the earlier value was stored in 3 of 3 runs.',
+    onFixed: noFix,
+  },
+  {
+    name: 'lockfile-takeover',
+    kind: 'unreported',
+    title: 'lockfile: two waiters take over a stale lock',
+    about: `If the file that guards a takeover disappears before a waiter's \`stat\`, the waiter sets \`opts.stale\` to false, and
+      then treats the new lock as stale too. \`explore\` found this in the simulator. The script confirms it without ftest,
+      by delaying that \`stat\`. Without a delay, 2,000 takeovers did not show it.`,
+    command: 'dev/track-record/testdata/lockfile-takeover.mjs',
+    affected: libraryRelease('lockfile-takeover'),
+    onAffected: 'both waiters got the lock in 3 of 3 runs.',
     onFixed: noFix,
   },
   {

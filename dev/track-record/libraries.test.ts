@@ -5,7 +5,7 @@ import { librariesFolder, libraryBugs, releaseOf } from './libraries.ts';
 
 test.each(libraryBugs)('$name has a server, and a patch only if it names one', ({ name, fixed }) => {
   expect(existsSync(join(librariesFolder, `${name.replace(/-\w+$/, '')}.mjs`))).toBe(true);
-  expect(existsSync(join(librariesFolder, `fixes/${name}.patch`))).toBe(fixed === 'patch');
+  expect(existsSync(join(librariesFolder, `fixes/${name}.patch`))).toBe(/patch$/.test(fixed));
 });
 
 test('each published bug has a fix and a symptom', () => {

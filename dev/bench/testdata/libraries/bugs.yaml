@@ -3,10 +3,10 @@
 # name      TARGET-REPORT. ftest.config.mjs defines the target, and TARGET.mjs is its server.
 # report    The published report, if one is known.
 # affected  The release of the library, followed by any other packages that the server needs.
-# fixed     A version that has the fix, or "patch" for the affected release with fixes/NAME.patch.
+# fixed     A version that has the fix, "VERSION with a patch", or "patch" for the affected release. See fixes/NAME.patch.
 # symptom   The failure that ftest shows, and the evidence that it is the reported bug.
 #
-# schedules/NAME.yaml reproduces a bug that the search has missed.
+# schedules/NAME.yaml reproduces a bug without a search.
 
 - name: aedes-qos2
   affected: aedes@1.2.0 aedes-persistence@11.0.0 mqtt@5.17.0
@@ -40,8 +40,13 @@
 - name: lockfile-4
   report: https://github.com/npm/lockfile/issues/4
   affected: lockfile@0.4.2
-  fixed: 1.0.4
-  symptom: After a kill, two waiters take over the stale lock, and an update is lost.
+  fixed: 1.0.4 with a patch
+  symptom: >-
+    After a kill, two waiters take over the stale lock, and an update is lost. The patch removes a rarer race that the
+    fix left.
+
+- name: lockfile-takeover
+  affected: lockfile@1.0.4
 
 - name: nedb-92
   report: https://github.com/louischatriot/nedb/issues/92
