@@ -103,7 +103,9 @@ test("a site's first fault hits one of its later visits", () => {
 });
 
 test.each(['nemesisIntervalMs', 'maxOutageMs', 'availability'])('all faults are brief if %s is given', (option) => {
-  for (const { schedule } of runsAfter(base, sites, ['kill', 'pause', 'packet', 'reset'], option)) {
+  const runs = runsAfter(base, sites, ['kill', 'pause', 'packet', 'reset'], option);
+  expect(runs).not.toEqual([]);
+  for (const { schedule } of runs) {
     const [begin, end] = schedule.faults.map((text) => Number(text.split(' ')[1]));
     expect(end - begin).toBeLessThan(0.4);
     expect(String(schedule.faults)).not.toContain('delay');
