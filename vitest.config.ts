@@ -53,7 +53,7 @@ const realTime = [
 ];
 
 /** CPU-bound tests that take a minute: the manual's commands, and programs in the Node simulator. */
-const long = ['cli/docs.test.ts', 'engine/simulator/runtime.test.ts'];
+const long = ['cli/docs.test.ts', 'cli/io-sites.test.ts', 'engine/simulator/runtime.test.ts'];
 
 /**
  * Test files share a process, and Node loads their modules natively, because Vite turns every import access into a

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { isThorough } from '../dev/testing/cases.ts';
@@ -85,4 +85,69 @@ test('a schedule with ops ends even if the trigger of its last fault never fires
 test.runIf(isThorough)('explore finds the crash during a restart', { timeout: 300_000 }, async () => {
   const { findings } = JSON.parse((await ftestHere(['explore', ...common, '--rounds', '4'], { cwd })).stdout);
   expect(findings.map(({ violation }) => violation.checker)).toEqual(['set']);
+});
+
+/** Runs a schedule on a server with synchronous I/O. It runs `setUp` before it listens. */
+async function runServer(setUp, schedule, command = (file) => [...common, '--schedule', file], options = []) {
+  const folder = mkdtempSync(join(cwd, 'other-'));
+  copyFileSync(join(cwd, 'ftest.config.mjs'), join(folder, 'ftest.config.mjs'));
+  writeFileSync(
+    join(folder, 'server.mjs'),
+    `import fs from 'node:fs';
+import http from 'node:http';
+const file = process.env.DATA + '/items';
+const items = fs.existsSync(file) ? JSON.parse('[' + fs.readFileSync(file, 'utf8').slice(1) + ']') : [];
+let isReady = true;
+${setUp}
+http.createServer(({ url }, response) => {
+  if (!isReady) return response.destroy();
+  if (url !== '/') fs.appendFileSync(file, ',' + url.slice(1), { flush: true });
+  if (url !== '/') items.push(Number(url.slice(1)));
+  response.end(JSON.stringify(items));
+}).listen(process.env.PORT);`,
+  );
+  writeFileSync(join(folder, 'faults.yaml'), `ftest-schedule: 1\n${schedule}`);
+  return JSON.parse((await ftestHere([...command('faults.yaml'), ...options], { cwd: folder })).stdout);
+}
+
+const lightLoad = ['--time-limit', '3', '--rate', '4', '--concurrency', '1'];
+
+test.each(['kill', 'lose-unfsynced'])('%s lands between synchronous file operations', async (fault) => {
+  const rewrite = (path) => `try {
+  fs.writeFileSync(${path}, '', { flush: true });
+  fs.writeFileSync(${path}, items.map((item) => ',' + item).join(''), { flush: true });
+  fs.renameSync(${path}, file);
+} catch {
+  process.exit(1);
+}`;
+  const faults = `faults: ['at 1 s kill n1', 'at 1.5 s start n1 wait 0 ms', 'at 1.5 s ${fault} n1 on io:fsync', 'at 2.5 s start n1']`;
+  const inPlace = await runServer(rewrite('file'), faults, undefined, lightLoad);
+  expect(inPlace.checkers).toMatchObject({ set: { valid: false }, nodes: { valid: true }, faults: { valid: true } });
+  expect((await runServer(rewrite("file + '.new'"), faults, undefined, lightLoad)).valid).toBe(true);
+});
+
+const migration = `if (!fs.existsSync(file + '.version')) {
+  fs.writeFileSync(file + '.version', '1');
+  fs.writeFileSync(file + '.table', '');
+}`;
+const interruptedStart = "faults: ['at 0 s kill n1 on io:create or truncate', 'at 1 s start n1']";
+
+test('a service that a fault breaks during its first start fails recovery', async () => {
+  const setUp = `${migration}\nisReady = fs.existsSync(file + '.table');`;
+  const recoveryAfter = async (code, schedule) =>
+    (await runServer(code, schedule, undefined, [...lightLoad, '--cold-start'])).checkers.recovery.valid;
+  expect(await recoveryAfter(setUp, interruptedStart)).toBe(false);
+  expect(await recoveryAfter('isReady = false;', 'faults: []')).toBe('unknown');
+});
+
+test('a schedule without ops passes a replay if its fault occurs and no server crashes', async () => {
+  const options =
+    'test: { target: items, workload: set-full, runtime: sim, concurrency: 1, cold-start: true, seed: 1 }';
+  const replay = (file) => ['replay', file, '--json'];
+  expect((await runServer(migration, `${options}\n${interruptedStart}\nops: []`, replay)).valid).toBe(true);
+});
+
+test('a burst after the time limit gets a warning', async () => {
+  const { warnings } = await runServer('', 'faults: []', undefined, [...lightLoad, '--burst-at', '500']);
+  expect(warnings).toContain('--burst-at 500 s had no effect, because the load ends earlier.');
 });

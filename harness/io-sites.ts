@@ -21,7 +21,8 @@ export interface IoSite {
 }
 
 const nameLengthMax = 60;
-const sitesMax = 100;
+/** Timers do not count. */
+export const sitesMax = 100;
 const visitsMax = 6;
 /** A shorter timer only yields to other work. */
 const timerMsMin = 10;
@@ -40,6 +41,7 @@ export function siteNameOf({ text }: Pick<ProgramStep, 'text'>): string {
 export class VisitedSites {
   readonly #visits = new Map<string, SiteVisit[]>();
   readonly #latestNs = new Map<string, number>();
+  #sitesSeen = 0;
 
   /** Timers of about the same length count as one site, because retries often add a random delay. */
   addTimer(delayMs: number, from: string, sentNs: number): void {
@@ -48,7 +50,7 @@ export class VisitedSites {
 
   add(name: string, { from, to, sentNs }: Pick<ProgramStep, 'from' | 'to' | 'sentNs'>, isTimer = false): void {
     const visits = this.#visits.get(name) ?? [];
-    if (this.#visits.size < sitesMax) this.#visits.set(name, visits);
+    if (!this.#visits.has(name) && (isTimer || ++this.#sitesSeen <= sitesMax)) this.#visits.set(name, visits);
     if (!this.#visits.has(name)) return;
     // A fault cannot be placed between the steps of one instant.
     if (visits.length < visitsMax && sentNs > (visits.at(-1)?.atNs ?? -1)) {

@@ -230,6 +230,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...untestedWarnings(test.system),
     ...(run.checkers.availability === undefined ? [] : warningsOf(test, history, run.checkers.availability)),
     ...(execution.remarks ?? []),
+    ...lateBurstWarnings(spec),
     ...Object.values(run.checkers).flatMap(({ warning }) => (typeof warning === 'string' ? `${warning}.` : [])),
     ...overloadWarnings(run.checkers, load),
   ];
@@ -315,6 +316,11 @@ function warningsOf({ nodeIds }: Test, history: History, availability: Partial<A
   return [
     `No op succeeded for ${nsAsSeconds(unservedNs)} of the ${nsAsSeconds(loadNs)} under load (${isSingleOutage ? span : `longest outage ${span}`}). Little was tested during that time.`,
   ];
+}
+
+function lateBurstWarnings(spec: TestSpec): string[] {
+  const lateMs = specOptions(spec).burstAt?.find((ms) => ms >= spec.timeLimitMs);
+  return lateMs === undefined ? [] : [`--burst-at ${lateMs / 1000} s had no effect, because the load ends earlier.`];
 }
 
 function countOps(history: History): Results['stats'] {

@@ -3,6 +3,7 @@
 import { checkSafely, type Verdict } from '../checkers/checker.ts';
 import { noCommandCompleted } from '../checkers/properties/command-exits.ts';
 import { withDigests, withPositions } from '../checkers/properties/convergence.ts';
+import { countFaults } from '../checkers/properties/faults.ts';
 import { type History, HistoryBuilder } from '../history/history.ts';
 import { encodeHistory } from '../history/jsonl.ts';
 import type { Op } from '../history/op.ts';
@@ -14,6 +15,7 @@ import { isFaultOp } from './fault.ts';
 import type { ClusterView } from './generators/generator.ts';
 import { Interpreter } from './interpreter.ts';
 import type { RecordedMessages } from './message-log.ts';
+import { specOptions } from './options/spec-options.ts';
 import type {
   Decider,
   Execution,
@@ -210,7 +212,10 @@ function checkRun(test: Test, history: History, execution: Execution, interrupte
   if (execution.quiescence !== undefined) verdicts.recovery = withQuiescence(verdicts.recovery, execution.quiescence);
   // A cluster that never served an op cannot fail to recover: nothing was tested.
   if (verdicts.stats?.ok === 0 && verdicts.recovery?.valid === false) {
-    verdicts.recovery = { ...verdicts.recovery, valid: 'unknown' };
+    // After a cold start, however, a fault can break it before its first op.
+    const isBroken = specOptions(test.spec).coldStart && Object.keys(countFaults(history)).length > 0;
+    const reason = `${verdicts.recovery.reason}; no op ever succeeded, so compare with a run without faults`;
+    verdicts.recovery = { ...verdicts.recovery, ...(isBroken ? { reason } : { valid: 'unknown' }) };
   }
   if (!interrupted) return verdicts;
   // An interrupted run had no chance to recover.

@@ -9,6 +9,7 @@ import type { InconclusiveRun } from '../../explore/search/job.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { describeError, kindOfError } from '../../harness/errors-without-faults.ts';
+import { sitesMax } from '../../harness/io-sites.ts';
 import { describeUnreached } from '../../harness/tested.ts';
 import { displayText, plural } from '../../history/display.ts';
 import { describeSearch, type SearchSnapshot, startSearchDisplay } from '../../reports/terminal/search-progress.ts';
@@ -143,7 +144,8 @@ function describeSites({ sites }: ExploreResults): string {
   const missed = sites.filter(({ faults }) => faults.length === 0);
   const total = `The runs injected faults at ${sites.length - missed.length} of ${plural(sites.length, 'I/O site')}.`;
   const rows = missed.slice(0, filesListedMax).map(({ site }) => `  ${displayText(site)}\n`);
-  return `${total}${missed.length === 0 ? '' : ' Sites without a fault include:'}\n${rows.join('')}`;
+  const limit = sites.length < sitesMax ? '' : ` There may be more, because a run records at most ${sitesMax}.`;
+  return `${total}${limit}${missed.length === 0 ? '' : ' Sites without a fault include (--json has all):'}\n${rows.join('')}`;
 }
 
 /** One example of each kind of inconclusive run. An error or a failed recovery is preferred, because it may hide lost data. */

@@ -42,6 +42,7 @@ const commandLabel = (command: Command): string => (command.name() === 'test' ? 
 
 function unknownOption(flag: string, command: Command, program: Command): string {
   const hasFlag = ({ options }: Command): boolean => options.some(({ long, short }) => flag === long || flag === short);
+  if (hasFlag(command)) return `${flag} takes no value`;
   if (hasFlag(program)) return `${flag} must be used alone: ${asTyped(`ftest ${flag}`)}`;
   const known = [...command.options, ...program.options].flatMap(({ long }) => long ?? []);
   const commandsWithFlag = program.commands.filter(hasFlag);

@@ -84,7 +84,10 @@ async function runTwice(spec: TestSpec, registry: Registry, signal: AbortSignal)
 async function attempt(spec: TestSpec, run: () => Promise<Results>): Promise<Attempt> {
   try {
     const results = await run();
-    const valid = results.valid === 'unknown' && testsInvariantsOnly(spec, results) ? true : results.valid;
+    const valid =
+      results.valid === 'unknown' && (testsInvariantsOnly(spec, results) || testsStartOnly(spec, results))
+        ? true
+        : results.valid;
     return { valid, violation: violationOf(results, true), sha256: results.history.sha256 };
   } catch (error) {
     if (!isNodeFailure(error)) throw error;
@@ -105,6 +108,10 @@ const testsInvariantsOnly = ({ schedule }: TestSpec, { checkers: { invariants, s
   (schedule.ops?.length === 0 || invariantScheduleName.test(schedule.file)) &&
   invariants?.valid === true &&
   stats?.valid === 'unknown';
+
+/** A crash during a start needs no ops. Such a schedule passes if its faults occur and no server crashes. */
+const testsStartOnly = ({ schedule }: TestSpec, { checkers: { nodes, faults } }: Results): boolean =>
+  schedule?.ops?.length === 0 && nodes?.valid === true && faults?.valid === true;
 
 const anyViolation: Violation = { checker: '', kind: '', reason: '', isVisible: true, isLimit: true };
 

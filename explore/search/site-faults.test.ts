@@ -118,14 +118,15 @@ test('timers get bursts even if no fault is tolerated, and given bursts do not p
 });
 
 test('the first start of an application is recorded, and each of its sites gets only crashes', () => {
-  const coldRuns = (coldStarts, lines) => {
+  const coldRuns = (coldStarts, lines, validWhole = 1) => {
     const faults = new SiteFaults({ base, fixed: new Set(), nemeses: ['kill', 'pause'], coldStarts });
     faults.record(base, { sites, faults: {}, lines });
     const recordings = pendingRuns(faults).filter(({ options }) => 'cold-start' in options);
-    for (const spec of recordings) faults.record(spec, { sites: [siteAt('write /log', 0.05)], faults: {}, lines });
+    for (const spec of recordings)
+      faults.record(spec, { sites: [siteAt('write /log', 0.05)], faults: {}, lines, validWhole });
     return pendingRuns(faults).map(({ schedule }) => schedule.faults[0]);
   };
   expect(coldRuns('always', {})).toEqual(['at 0 s kill n1 on io:write /log']);
   expect(coldRuns('if-node-js', { 'app.js': {} })).toHaveLength(1);
-  expect([...coldRuns('if-node-js', {}), ...coldRuns(undefined, {})]).toEqual([]);
+  expect([...coldRuns('if-node-js', {}), ...coldRuns(undefined, {}), ...coldRuns('always', {}, 0)]).toEqual([]);
 });

@@ -240,12 +240,14 @@ export class SiteFaults {
     return next;
   }
 
-  record(spec: TestSpec, { sites = [], faults, lines }: JobReport): void {
+  record(spec: TestSpec, { sites = [], faults, lines, validWhole }: JobReport): void {
     const { site, f } = this.#planned.get(spec) ?? {};
     const entries = entriesOf(spec);
     if (f !== undefined && faults[f] === entries.filter(({ fault }) => fault.f === f).length)
       this.#injected.get(site as string)?.add(f);
     if (entries.length + burstsOf(spec).length - this.#givenBursts >= entriesMax) return;
+    // Only a cold start that works without a fault shows that the fault broke it.
+    if (isCold(spec) && entries.length === 0 && validWhole === 0) return;
     const mayStartCold = this.#coldStarts === 'always' || (this.#coldStarts && Object.keys(lines).length > 0);
     if (mayStartCold && sites.length > 0 && canRecur(spec)) this.#queueOnce('cold start', { spec: startedCold(spec) });
     const usable = sites.filter((each) => (isTimer(each) ? this.#mayBurst && !isCold(spec) : this.hasFaults));

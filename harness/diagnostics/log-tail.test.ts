@@ -20,6 +20,11 @@ test.each([
   }
 });
 
+test("quotes an error's message instead of the properties that Node.js prints", () => {
+  const properties = ['  length: 99,', "  code: '42P07',", ...frames(20).map((name) => `  ${name}: undefined,`), '}'];
+  expect(quoted(['error: it exists', '    at main (a.js:1) {', ...properties])).toMatch(/log: error: it exists$/);
+});
+
 test('otherwise quotes the last lines, and calls only an empty log empty', () => {
   expect(quoted([...frames(30), '    at main (a.js:1)'])).toMatch(/: f25 \| f26 \| f27 \| f28 \| f29$/);
   expect(quoted(['    at main (a.js:1)'])).toMatch(/: at main \(a\.js:1\)$/);

@@ -5,8 +5,8 @@ import { maskSecrets } from '../secrets.ts';
 
 /** The first line of a crash report in Go, Rust, or Java. The stack that follows can be thousands of lines long. */
 const crashLine = /^(?:panic: |fatal error: |thread '.*panicked at |Exception in thread )/;
-/** Stack frames and blank lines, which are less informative than the error itself. */
-const stackLine = /^\s*(?:at\s.*)?$/;
+/** Stack frames, blank lines, and the properties that Node.js prints are less informative than the error itself. */
+const stackLine = /^\s*(?:at\s.*)?$|^ {2}\w+: (?:undefined|'.*'|-?\d+),?$|^\}$/;
 
 export const isInformative = (line: string): boolean => !stackLine.test(line) && !isAssertionLine(line);
 
@@ -21,7 +21,7 @@ export class LogTail {
   #linesSinceCrash = 0;
 
   push(rawLine: string): void {
-    if (isAssertionLine(rawLine)) return;
+    if (isAssertionLine(rawLine) || /^ {2}\w+: undefined,?$/.test(rawLine)) return;
     // A quote may cut a line in the middle of a secret, which could not be masked afterwards.
     const line = maskSecrets(rawLine);
     if (this.#tail.push(line) > tailLinesMax) this.#tail.shift();

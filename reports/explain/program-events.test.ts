@@ -60,3 +60,10 @@ test('counts the background steps that mention an added element as evidence', ()
   const add = { index: 0, process: 0, f: 'add', input: 26, type: 'info', startNs: 0 };
   expect(programEvents(steps, { length: 0 }, [add], Number.POSITIVE_INFINITY).anchorsNs).toEqual([1e6, 3e6]);
 });
+
+test('counts the steps before a fault at an I/O site as evidence', () => {
+  const steps = [1, 2, 3].map((ms) => ({ kind: 'file', from: 'n1', text: `write /${ms}`, sentNs: ms * 1e6 }));
+  const kill = { process: 'nemesis', f: 'kill', value: { f: 'kill', nodes: ['n1'] }, time: 2e6 };
+  const history = { length: 1, op: () => kill };
+  expect(programEvents(steps, history, [], Number.POSITIVE_INFINITY).anchorsNs).toEqual([1e6, 2e6]);
+});

@@ -13,6 +13,8 @@ const lengthsMax = { text: 110, response: 60, line: 90 };
 /** A request that took longer, or was in flight at a fault, says when it was sent. */
 const slowNs = 20 * nsPerMs;
 
+const triggerDelayNs = 10;
+
 /** A step that repeats an earlier one is kept if a new one or the end of its lane follows within this many steps. */
 const repeatsKept = 3;
 
@@ -236,7 +238,10 @@ export function programEvents(
   const lastServed = sorted.findLast((step) => step.op !== undefined && timeOfStep(step) <= endNs)?.op;
   const evidence = ops.length === 0 ? [lastServed] : ops.map(({ index }) => index);
   const shown = sorted.filter((_, i) => events[i]!.weight >= weights.near);
+  // A fault at an I/O site follows its step at once, and the steps before it show what it interrupted.
+  const hit = shown.findLastIndex((step) => hasFaultBetween(history, step.sentNs, step.sentNs + triggerDelayNs));
   const anchors = [
+    ...shown.slice(0, hit + 1).slice(-anchorsPerOp),
     ...shown.filter(({ isLost, kind }) => isLost && kind !== 'message').slice(-anchorsPerOp),
     ...evidence.flatMap((index) => shown.filter(({ op }) => op !== undefined && op === index).slice(-anchorsPerOp)),
     ...ops.flatMap((op) => laterStepsFor(op, shown)),

@@ -34,8 +34,8 @@ export class Triggers {
     return [...this.#triggers.values()].some(({ on }) => on === 'io');
   }
 
-  visited(node: string, site: string): void {
-    this.#fire(node, (trigger) => trigger.on === 'io' && site.startsWith(trigger.text));
+  visited(node: string, site: string, schedule?: (react: () => void) => void): void {
+    this.#fire(node, (trigger) => trigger.on === 'io' && site.startsWith(trigger.text), schedule);
   }
 
   /** A node that does not answer keeps its last role. */
@@ -65,15 +65,17 @@ export class Triggers {
     return triggers !== undefined && JSON.stringify(fault).includes(JSON.stringify(node)) ? { moments: triggers } : {};
   }
 
-  #fire(node: string, matches: (trigger: ServerTrigger) => boolean): void {
+  at(triggered: TriggeredNode | undefined, work: () => void): void {
+    this.current = triggered;
+    work();
+    this.current = undefined;
+  }
+
+  #fire(node: string, matches: (trigger: ServerTrigger) => boolean, schedule = queueMicrotask): void {
     if (this.#triggers.size === 0) return;
     const triggers = [...this.#triggers].filter(([, trigger]) => matches(trigger)).map(([name]) => name);
     if (triggers.length === 0) return;
     // The event may be a direct result of a fault, in which case the nemeses are being asked right now.
-    queueMicrotask(() => {
-      this.current = { node, triggers };
-      this.react();
-      this.current = undefined;
-    });
+    schedule(() => this.at({ node, triggers }, this.react));
   }
 }

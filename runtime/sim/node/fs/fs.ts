@@ -47,9 +47,14 @@ class Driver {
   /** Only a sync takes time, during which the process handles no events. */
   runSync(name: string, args: readonly unknown[]): unknown {
     const steps = stepsOf(this.operations[name] as Operation, args);
-    for (let step = steps.next(); ; step = steps.next()) {
-      if (step.done) return step.value;
-      if (step.value === 'sync') this.#program.busyUntilNs = this.#program.now + this.#syncNs();
+    this.#program.isInSyncCall = true;
+    try {
+      for (let step = steps.next(); ; step = steps.next()) {
+        if (step.done) return step.value;
+        if (step.value === 'sync') this.#program.busyUntilNs = this.#program.now + this.#syncNs();
+      }
+    } finally {
+      this.#program.isInSyncCall = false;
     }
   }
 

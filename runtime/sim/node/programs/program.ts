@@ -49,6 +49,8 @@ export class Program extends Incarnation {
   umask = 0o022;
   /** Takes the place of the listeners for `uncaughtException`. */
   captureException: ((error: unknown) => void) | undefined;
+  isInSyncCall = false;
+  #isHalted = false;
   #isExiting = false;
   #isLoading = false;
   #beforeExitAt = -1;
@@ -85,7 +87,7 @@ export class Program extends Incarnation {
   /** Delivers a signal, such as `SIGTERM`. */
   signal(name: NodeJS.Signals): void {
     const terminate = (): void => this.#end(128 + constants.signals[name]);
-    if (name === 'SIGKILL') terminate();
+    if (name === 'SIGKILL') this.#end(128 + constants.signals.SIGKILL, this.#isHalted);
     else if (name === 'SIGSTOP') this.pause();
     else if (name === 'SIGCONT' && this.backlog !== undefined) this.resume();
     else if (this.process.listenerCount(name) > 0)
@@ -104,8 +106,15 @@ export class Program extends Incarnation {
     this.#end(Number(process.exitCode ?? 0) & 255);
   }
 
-  #end(code: number): void {
-    if (!this.isAlive) return;
+  /** Ends the process in the middle of an event. Its exit is reported when SIGKILL follows. */
+  halt(): void {
+    this.#isHalted = true;
+    this.end();
+  }
+
+  #end(code: number, isUnreported = false): void {
+    if (!this.isAlive && !isUnreported) return;
+    this.#isHalted = false;
     this.end();
     this.world.harness.after(0, () => this.launch.exited(code));
   }

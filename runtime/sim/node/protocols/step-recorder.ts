@@ -158,10 +158,17 @@ export class StepRecorder {
     const step = { ...fields, from: program.machine.id, sentNs: this.timeOf(program) };
     this.#originOf.set(step, origin);
     if (!this.hasBegun) return step;
-    this.#options.onStep?.(step, program);
     if (this.#options.isTraced && this.#steps.length < stepsMax) this.#steps.push(step);
     else this.stop();
+    this.#options.onStep?.(step, program);
     return step;
+  }
+
+  /** A crash in the middle of an event has the time of that event's start, so the steps before it must not be later. */
+  halted({ machine }: Incarnation): void {
+    const sentNs = this.timeOf(this.#harness);
+    for (const step of this.#steps.filter((each) => each.from === machine.id && each.sentNs > sentNs))
+      Object.assign(step, { sentNs }, step.response && { response: { ...step.response, sentNs } });
   }
 
   #originOfWrite(from: Speaker): Origin {

@@ -23,6 +23,7 @@ import type { World } from '../world.ts';
 import { imitationWarnings } from './imitations.ts';
 import { SimulatedMachines } from './machines.ts';
 import { listeningHints, missingServerHints } from './port-hints.ts';
+import { siteTriggersOf } from './site-triggers.ts';
 
 export async function runServers(session: Session, system: ContainerSystem, world: World): Promise<Execution> {
   const { test, journal, signal } = session;
@@ -32,6 +33,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
   const cluster = new PodCluster(test, machines, hosting, observer);
   const traffic = world.stateOf(trafficOf);
   const visited = new VisitedSites();
+  const siteTriggers = siteTriggersOf(cluster.triggers);
   const onStep = (step: ProgramStep, program: Incarnation): void => {
     const { kind, from, to = from } = step;
     if (kind === 'log' || kind === 'message' || !test.nodeIds.includes(from) || databaseOfNode(system, from)) return;
@@ -39,8 +41,8 @@ export async function runServers(session: Session, system: ContainerSystem, worl
     // Faults apply only to nodes, and to the links between them.
     if (site === '' || (kind === 'request' && (to === from || !test.nodeIds.includes(to)))) return;
     visited.add(site, step);
-    // A fault cannot be injected in the middle of the program's event.
-    if (cluster.triggers.watchesSites) world.at(program.now, world.harness, () => cluster.triggers.visited(from, site));
+    if (cluster.triggers.watchesSites) siteTriggers.visited(program, site);
+    if (!program.isAlive) traffic.recorder?.halted(program);
   };
   const isTraced = journal.programSteps !== undefined;
   if (isTraced || journal.visited !== undefined || cluster.triggers.watchesSites)
@@ -71,7 +73,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
         triggers: cluster.triggers,
         invoke(op) {
           onOp();
-          return traffic.during(op, () => cluster.invoke(op, signal));
+          return siteTriggers.invoke(op, () => traffic.during(op, () => cluster.invoke(op, signal)));
         },
       });
     });

@@ -1,0 +1,41 @@
+/** Fires the triggers of I/O sites. A crash can also land between the synchronous file operations of one event. */
+import { isFaultOp } from '../../../../harness/fault.ts';
+import type { Completion } from '../../../../harness/ports.ts';
+import type { Op } from '../../../../history/op.ts';
+import type { Triggers } from '../../../real/real-time/triggers.ts';
+import type { Incarnation } from '../incarnation.ts';
+import { Program } from '../programs/program.ts';
+import { runAs } from '../running.ts';
+
+const crashes = (op: Op, node: string): boolean =>
+  isFaultOp(op) && (op.value.f === 'kill' || op.value.f === 'lose-unfsynced') && op.value.nodes.includes(node);
+
+export function siteTriggersOf(triggers: Triggers) {
+  /** Set while the nemeses react in the middle of a program's event. */
+  let reaction: { readonly program: Program; hasFault: boolean } | undefined;
+
+  function visited(program: Incarnation, site: string): void {
+    const { world, machine } = program;
+    if (program instanceof Program && program.isInSyncCall) {
+      reaction = { program, hasFault: false };
+      triggers.visited(machine.id, site, (react) => runAs(world.harness, react));
+      const { hasFault } = reaction;
+      reaction = undefined;
+      if (hasFault) return;
+    }
+    world.at(program.now, world.harness, () => triggers.visited(machine.id, site));
+  }
+
+  /** The harness cannot work in a program's event, so an op waits for its end. A crash halts the program until then. */
+  function invoke(op: Op, perform: () => Promise<Completion>): Promise<Completion> {
+    if (reaction === undefined) return perform();
+    const [{ program }, { current }] = [reaction, triggers];
+    reaction.hasFault ||= isFaultOp(op);
+    if (crashes(op, program.machine.id)) program.halt();
+    return new Promise((resolve) =>
+      program.world.harness.after(0, () => triggers.at(current, () => resolve(perform()))),
+    );
+  }
+
+  return { visited, invoke };
+}
