@@ -26,6 +26,7 @@ test('common errors', async () => {
     'raft --faults partition',
     'raft --duration 10',
     'raft --timeout 10',
+    'raft --cold-start=false',
     'raft --nemesis crash',
     'raft --nemesis partition kill',
     'raft --kill primaries',

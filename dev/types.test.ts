@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { contentOf, fileNames } from '../cli/commands/init/init-files.ts';
-import { applyBlock, codeBlocks } from './docs/code-blocks.ts';
 import { pages } from './docs/pages.ts';
+import { applyBlock, codeBlocks } from './testing/code-blocks.ts';
 
 const root = join(import.meta.dirname, '..');
 const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));

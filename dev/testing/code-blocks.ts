@@ -1,5 +1,5 @@
 /** Extracts the code blocks of a page, and the files that a reader creates by following them. */
-import { readPage } from './pages.ts';
+import { readPage } from '../docs/pages.ts';
 
 export interface CodeBlock {
   readonly language: string;
