@@ -1,8 +1,8 @@
 /** The releases of the track record, and the commands that install them. Each comes from its makers or a distribution. */
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { execaSync } from 'execa';
+import { root } from '../bench/measured.ts';
 
 export interface Release {
   /** The name of its folder is `NAME-VERSION`. */
@@ -66,7 +66,7 @@ export function install(release: Release, parent: string): string {
   if (existsSync(folder)) return folder;
   console.error(`installing ${release.name} ${release.version} from ${release.origin} into ${folder}`);
   mkdirSync(folder, { recursive: true });
-  const sources = fileURLToPath(new URL('.', import.meta.url));
+  const sources = join(root, 'dev/track-record');
   const env = { DIR: folder, SOURCES: sources, TARGETS: join(sources, '../../targets/real') };
   const { failed } = execaSync('sh', ['-c', release.script], { cwd: folder, env, stdio: 'inherit', reject: false });
   if (!failed) return folder;
