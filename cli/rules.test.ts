@@ -56,8 +56,8 @@ describe.skipIf(!hasPostgres)('an audit', () => {
 
   test.each([
     ['SELECT 1;', 254, 'other.sql:1'],
-    ['-- always: a\nSELECT 1\n-- always: b\nSELECT 2', 254, 'semicolon'],
     ['-- always: a\nSELECT price FROM tickets', 254, 'price'],
+    ['-- Database: PostgreSQL 15\n-- always: a\nSELECT count(*) FROM tickets', 254, 'always returns a row'],
     ['-- database: cache\n-- always: a\nSELECT 1', 254, 'cache'],
     ['-- always: a\nSELECT * FROM orders', 2, 'orders'],
   ])('never passes or blames the system for %j', async (sql, code, word) => {

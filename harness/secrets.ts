@@ -59,10 +59,14 @@ export const isCredentialName = (name: string): boolean =>
 
 const isCommon = (value: string): boolean => commonWords.has(value.toLowerCase());
 
+/** Whether a value is long enough for a secret, and is neither a small number nor a common word. */
+export const couldBeSecret = (value: string): boolean =>
+  value.length >= lengthMin && !isCommon(value) && !/^(?:[\d.]{1,9}|\*+|-----.*)$/.test(value);
+
 /** Masks a value from now on, even if it is escaped for JSON or a URL. Each line of a longer text is masked alone. */
 export function registerSecret(secret: string): void {
   for (const value of secret.split('\n').map((line) => line.trim())) {
-    if (value.length < lengthMin || isCommon(value) || /^(?:[\d.]{1,9}|\*+|-----.*)$/.test(value)) continue;
+    if (!couldBeSecret(value)) continue;
     for (const form of [value, JSON.stringify(value).slice(1, -1), convertOrKeep(encodeURIComponent, value)]) {
       values.delete(form);
       values.add(form);
@@ -128,15 +132,41 @@ export function maskSecrets(text: string): string {
   );
 }
 
+/** The headers of a part of a multipart body, with its name, and its content up to the next boundary. */
+const formPart =
+  /(content-disposition: *form-data;[^\r\n]{0,500}?\bname="?([^"\r\n;]+)(?:[";][^\r\n]*)?\r?\n(?:[^\r\n]+\r?\n){0,10}\r?\n).*?(?=\r?\n--\S+\r?\ncontent-|\r?\n--\S+--\s*$|$)/gis;
+/** A field of a URL-encoded form or a query, such as `user%5Bpassword%5D=…`. */
+const formField = /(?<=^|[?&])([\w.%+[\]-]+)=(?!["'])[^&\s"]+/g;
+
+const isCredentialField = (name: string): boolean =>
+  /^pwd?$/i.test(name) ||
+  isCredentialName(convertOrKeep(decodeURIComponent, name).split(/\W+/).filter(Boolean).join('_'));
+
+/** Masks the fields of multipart and URL-encoded forms whose names suggest a credential. The text may be cut off. */
+export const maskForms = (text: string): string =>
+  text
+    .replace(formPart, (part, headers, name) => (isCredentialField(name) ? `${headers}${secretMask}` : part))
+    .replace(formField, (pair, name) => (isCredentialField(name) ? `${name}=${secretMask}` : pair));
+
 /** A name and its value in JSON, a query, a form, a header, or SQL. */
 const field =
   /(?<![\w-])([\w-]+)(\\?"?\s*[:=]\s*(?:Bearer |Basic )?|\s+(?='))('(?:[^']|'')*'?|"(?:\\.|[^"\\])*"?|\\"(?:\\{3}"|(?!\\").)*(?:\\")?|[^\s&;,'"{}[\]$]+)/g;
 
 /** Like `maskSecrets`, but also masks each value that follows the name of a credential. It is meant for payloads. */
 export const maskCredentials = (text: string): string =>
-  maskSecrets(text).replace(field, (_, name, separator, value) =>
+  maskForms(maskSecrets(text)).replace(field, (_, name, separator, value) =>
     isCredentialName(name) ? `${name}${separator}${secretMask}` : `${name}${separator}${maskCredentials(value)}`,
   );
+
+/** Like `maskCredentials`, for parsed JSON such as a row. Nulls and booleans stay, because they are often the evidence. */
+export function withCredentialsMasked(data: unknown, name = ''): unknown {
+  if (data === null || typeof data === 'boolean') return data;
+  if (isCredentialField(name)) return secretMask;
+  if (typeof data === 'string') return maskCredentials(data);
+  if (typeof data !== 'object') return data;
+  if (Array.isArray(data)) return data.map((item) => withCredentialsMasked(item));
+  return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, withCredentialsMasked(value, key)]));
+}
 
 /** Masks every string in arrays and plain objects. Returns the same value if it contains no secret. */
 export function withSecretsMasked<Data>(data: Data): Data {

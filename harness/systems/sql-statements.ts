@@ -1,7 +1,9 @@
 /** Splits a SQL file into statements, by the lexical rules of PostgreSQL and psql. */
+
 import { readFileSync } from 'node:fs';
 import { orUndefined } from '../or-undefined.ts';
 import { SpecError } from '../spec.ts';
+import { tokenAt } from './sql-tokens.ts';
 
 export interface SqlStatement {
   /** The statement, without the comments before it and the final semicolon. */
@@ -24,27 +26,16 @@ export function readSqlFile(path: string): string {
   );
 }
 
-/** A line comment, a command of psql, the start of a quoted section, a word, or any other character. */
-const token = /--[^\r\n]*|\\[^\r\n]*|\/\*|[eE]?'|"|\$(?:[\p{L}_][\p{L}\d_]*)?\$|[\p{L}_][\p{L}\d_$]*|\s+|./suy;
-
-/** Returns the index after a comment, string, or name that `opening` has begun. It is the end if nothing closes it. */
-function endOfQuoted(sql: string, from: number, opening: string): number {
-  if (opening !== '/*' && !/^e'$/i.test(opening)) {
-    const index = sql.indexOf(opening, from);
-    return index === -1 ? sql.length : index + opening.length;
-  }
-  const marks = opening === '/*' ? /\/\*|\*\//g : /\\.|''|'/gs;
-  marks.lastIndex = from;
-  for (let depth = 1; depth > 0; ) {
-    const [mark] = marks.exec(sql) ?? [];
-    if (mark === undefined) return sql.length;
-    depth += mark === '/*' ? 1 : mark === '*/' || mark === "'" ? -1 : 0;
-  }
-  return marks.lastIndex;
-}
-
-/** Throws a SpecError at a command of psql, except for those that pg_dump writes around its output. */
-export function* statementsOf(sql: string, path: string): Generator<SqlStatement> {
+/**
+ * Throws a SpecError at a command of psql, except for those that pg_dump writes around its output.
+ *
+ * @param endsStatement Selects the line comments that end a statement even without a semicolon.
+ */
+export function* statementsOf(
+  sql: string,
+  path: string,
+  endsStatement?: (comment: string) => boolean,
+): Generator<SqlStatement> {
   let [line, countedTo] = [1, 0];
   const lineAt = (index: number): number => {
     line += sql.slice(countedTo, index).match(/\r\n?|\n/g)?.length ?? 0;
@@ -54,11 +45,12 @@ export function* statementsOf(sql: string, path: string): Generator<SqlStatement
   let [start, depth, comments, previous] = [-1, 0, [] as string[], ''];
   let inBody = false;
   for (let at = 0; at <= sql.length; ) {
-    token.lastIndex = at;
-    const [text = ';'] = token.exec(sql) ?? [];
+    const token = tokenAt(sql, at) ?? ';';
+    const isCut = start !== -1 && depth === 0 && token.startsWith('--') && endsStatement?.(token.slice(2).trim());
+    const text = isCut ? ';' : token;
     const word = text.toLowerCase();
     const from = at;
-    at = /^(?:\/\*|e?'|"|\$.*\$)$/.test(word) ? endOfQuoted(sql, at + text.length, text) : at + text.length;
+    if (!isCut) at += text.length;
     if (text.startsWith('\\') && !/^\\(?:un)?restrict\b/.test(text)) {
       throw SpecError.unsupported(
         `${path}:${lineAt(from)}: ${text.split(' ')[0]} is a command of psql, not SQL: remove it, or run psql with migrate`,

@@ -1,4 +1,5 @@
 /** Decodes HTTP/1. Any write that does not start with a head is a message, so this also serves unknown protocols. */
+import { maskForms } from '../../harness/secrets.ts';
 import { type Consume, type Decoder, type Exchanges, payloadText, valueText } from './decoder.ts';
 
 /** A head is reported once this much of its body has followed. */
@@ -17,6 +18,8 @@ export function httpDecoder(exchanges: Exchanges): Decoder {
   let isAfterHeadRequest = false;
   const reading = (firstLine: RegExp, kind: 'request' | 'respond'): Consume => {
     let bodyBytesLeft = 0;
+    // A later chunk of a form may have a field's value without its name.
+    let isInForm = false;
     return (bytes) => {
       const skipped = Math.min(bodyBytesLeft, bytes.length);
       bodyBytesLeft -= skipped;
@@ -24,7 +27,8 @@ export function httpDecoder(exchanges: Exchanges): Decoder {
       const start = bytes.toString('latin1', 0, 16_384);
       const [, line] = firstLine.exec(start) ?? [];
       if (line === undefined) {
-        if (!['', '0'].includes(start.trim())) exchanges.send(payloadText(bytes));
+        if (!['', '0'].includes(start.trim()))
+          exchanges.send(isInForm ? `(${bytes.length} bytes)` : payloadText(bytes));
         return bytes.length;
       }
       const bodyAt = bytes.indexOf('\r\n\r\n') + 4;
@@ -37,7 +41,8 @@ export function httpDecoder(exchanges: Exchanges): Decoder {
       const body = length >= 0 ? rest.subarray(0, length) : firstChunk(rest);
       // Other headers are left out, because they often hold credentials.
       const key = headerOf(head, '(?:x-)?idempotency-key');
-      exchanges[kind]([line, key && `[Idempotency-Key: ${key}]`, valueText(body)].filter(Boolean).join(' '));
+      exchanges[kind]([line, key && `[Idempotency-Key: ${key}]`, maskForms(valueText(body))].filter(Boolean).join(' '));
+      isInForm = /form-(?:data|urlencoded)/i.test(headerOf(head, 'content-type') ?? '');
       isAfterHeadRequest = line.startsWith('HEAD ');
       bodyBytesLeft = length >= 0 ? length : rest.length;
       return bodyAt;

@@ -7,6 +7,8 @@ import { databasePorts } from '../../../harness/systems/databases.ts';
 /** A node's endpoint, with its connection URL if it is a known database. */
 export interface NamedNode extends Endpoint {
   readonly url?: string | undefined;
+  /** The URL for the superuser, if ftest manages the database. */
+  readonly superuserUrl?: string | undefined;
 }
 
 /** The role of nodes that have none. */
@@ -22,6 +24,9 @@ export function nodesNamed(nodes: readonly NamedNode[], name: string): readonly 
 }
 
 const isPostgres = ({ url }: NamedNode): boolean => url?.startsWith('postgres:') === true;
+
+export const postgresNamesOf = (nodes: readonly NamedNode[]): readonly string[] =>
+  nodes.filter(isPostgres).flatMap(namesOf);
 
 /**
  * Finds a PostgreSQL server by its name, or by a URL whose host is the name of a node. Without either, the system must have

@@ -2,19 +2,21 @@
  * Evaluates an audit beside a run, and reports its rules as assertions of the database's node. `always` queries are polled,
  * so they can miss a brief violation. Each query sees one snapshot, so they never report a state that did not exist.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { capabilitiesOf } from '../../../harness/capabilities.ts';
 import type { Execution, Session } from '../../../harness/ports.ts';
 import { backlogLimitsOf } from '../../../harness/recovery-phases.ts';
-import { maskCredentials, maskSecrets } from '../../../harness/secrets.ts';
+import { maskCredentials, maskSecrets, withCredentialsMasked } from '../../../harness/secrets.ts';
 import { SpecError } from '../../../harness/spec.ts';
-import type { AuditFile, AuditRule } from '../../../harness/systems/audit-file.ts';
+import { type AuditFile, type AuditRule, auditedDatabaseOf } from '../../../harness/systems/audit-file.ts';
 import { type PostgresClient, sqlStateOf, usingPostgres } from '../../../harness/systems/postgres-client.ts';
 import { displayList, truncate } from '../../../history/display.ts';
 import { parseExact } from '../../host/parse-exact.ts';
 import { describeError, withTimeout } from '../../with-timeout.ts';
-import { type NamedNode, postgresOf } from './addresses.ts';
+import { type NamedNode, postgresNamesOf, postgresOf } from './addresses.ts';
 import type { Observer } from './observer.ts';
+import { alwaysReturnsRow } from './query-plan.ts';
 
 /**
  * Calls `drive`, which resolves with the duration of the run, and evaluates the audit during and after it. `drive` must call
@@ -48,7 +50,8 @@ const missingTable = '42P01';
 
 /** Whether the error means a wrong query or login. A missing table may still be created. */
 const isPermanent = (error: unknown): boolean =>
-  sqlStateOf(error) !== missingTable && /^(?:42|0A|2[1258]|3D)/.test(sqlStateOf(error) ?? '');
+  error instanceof SpecError ||
+  (sqlStateOf(error) !== missingTable && /^(?:42|0A|2[1258]|3D)/.test(sqlStateOf(error) ?? ''));
 
 const [realPollMs, pollMsMax] = [100, 250];
 /** After this many simulated polls they gradually slow down, because each costs real time. */
@@ -66,6 +69,8 @@ class Audit {
   readonly #heldIn = new Map<AuditRule, string>();
   /** The lowest number of rows of each `eventually` rule, and when it was first seen. */
   readonly #lowest = new Map<AuditRule, { readonly count: number; readonly sinceMs: number }>();
+  /** The rules whose queries are known not to return a row for all data. */
+  readonly #satisfiable = new Set<AuditRule>();
   /** The rule that is being evaluated, as a file and a line. */
   #place: string;
   #polls = 0;
@@ -76,7 +81,9 @@ class Audit {
   constructor(file: AuditFile, nodes: readonly NamedNode[], observer: Observer, isSimulated: boolean, stallMs: number) {
     this.#file = file;
     this.#place = file.path;
-    this.#database = postgresOf(nodes, file.database);
+    // Row-level security could hide a violation from the application's role.
+    const asSuperuser = nodes.map((node) => ({ ...node, url: node.superuserUrl ?? node.url }));
+    this.#database = postgresOf(asSuperuser, auditedDatabaseOf(file, postgresNamesOf(nodes)));
     this.#observer = observer;
     this.#isSimulated = isSimulated;
     this.#stallMs = stallMs;
@@ -140,9 +147,17 @@ class Audit {
   /** Resolves with undefined if a table is missing and may still be created. */
   async #evaluate(client: PostgresClient, rule: AuditRule, hasEnded = false): Promise<Evaluation | undefined> {
     this.#place = `${this.#file.path}:${rule.line}`;
-    return evaluate(client, rule).catch((error) =>
+    const result = await evaluate(client, rule).catch((error) =>
       sqlStateOf(error) === missingTable && !hasEnded ? undefined : Promise.reject(error),
     );
+    if (result === undefined || this.#satisfiable.has(rule)) return result;
+    if (result.count > 0 && (await withTimeout(queryTimeoutMs, () => alwaysReturnsRow(client, rule.query)))) {
+      throw SpecError.invalidValue(
+        'this query always returns a row, as count(*) and EXISTS do, but a rule holds only if its query returns none: select the rows that violate it, or add a condition such as HAVING count(*) > 0',
+      );
+    }
+    this.#satisfiable.add(rule);
+    return result;
   }
 
   /** The simulator polls densely after an op or a commit, so that it can tell consecutive commits apart. */
@@ -193,7 +208,7 @@ interface Evaluation {
   /** The transactions that the query could see, in the format of `txid_snapshot`. */
   readonly snapshot: string;
   readonly count: number;
-  /** The first few rows. A number that JavaScript would round is text. */
+  /** The first few rows, without credentials. A number that JavaScript would round is text. */
   readonly rows: readonly unknown[];
 }
 
@@ -205,12 +220,11 @@ async function evaluate(client: PostgresClient, { query }: AuditRule): Promise<E
     FROM (${query}\n) AS ftest_row`;
   const results = await client.query({ text, ...{ query_timeout: queryTimeoutMs } });
   const { snapshot, count, rows } = [results].flat().at(-1)!.rows[0];
-  return {
-    snapshot,
-    count,
-    rows: parseExact(rows ?? '[]', (rounded, text) => (String(rounded) === text ? rounded : text)) as unknown[],
-  };
+  return { snapshot, count, rows: parseMasked(rows ?? '[]') as unknown[] };
 }
+
+const parseMasked = (json: string): unknown =>
+  withCredentialsMasked(parseExact(json, (rounded, text) => (String(rounded) === text ? rounded : text)));
 
 /** Describes the transactions that committed between two snapshots, and their rows. Returns undefined if there are none. */
 async function describeCommits(client: PostgresClient, before: string, after: string): Promise<string | undefined> {
@@ -228,14 +242,16 @@ async function describeCommits(client: PostgresClient, before: string, after: st
   );
   const selects = tables.map(
     ({ name }) =>
-      `SELECT ${client.escapeLiteral(name)} || ' ' || to_json(ftest_row) AS text FROM ONLY ${name} AS ftest_row WHERE xmin::text = ANY($1)`,
+      `SELECT ${client.escapeLiteral(name)} AS name, to_json(ftest_row)::text AS json FROM ONLY ${name} AS ftest_row WHERE xmin::text = ANY($1)`,
   );
   const { rows } =
     selects.length === 0
       ? { rows: [] }
       : await client.query(`${selects.join(' UNION ALL ')} LIMIT ${rowsMax + 1}`, [ids]);
   const subject = ids.length === 1 ? 'the commit of transaction' : 'the commits of transactions';
-  const written = rows.map(({ text }, index) => (index < rowsMax ? text : 'more rows'));
+  const written = rows.map(({ name, json }, index) =>
+    index < rowsMax ? `${name} ${JSON.stringify(parseMasked(json))}` : 'more rows',
+  );
   const writes = rows.length === 0 ? '' : `, which wrote ${truncate(displayList(written), writesLengthMax)}`;
   return `The query first returned a row after ${subject} ${displayList(ids)}${writes}.`;
 }

@@ -1,8 +1,11 @@
 /** Records a real-time run's coverage points, assertions, node changes, and logs, with times relative to the run's start. */
+
 import { performance } from 'node:perf_hooks';
+import { getOrInsert } from '../../../checkers/group-by.ts';
 import { AssertionLog, assertionPrefix, coverageOf } from '../../../harness/assertions.ts';
 import type { Execution, Journal, NodeChange } from '../../../harness/ports.ts';
 import { requestLog } from '../../../harness/program-steps.ts';
+import { PostgresLogMask } from '../../../harness/sql-secrets.ts';
 import type { RealNode } from './real-nodes.ts';
 
 export const machineNs = (): number => Math.round(performance.now() * 1_000_000);
@@ -13,6 +16,7 @@ export class Observer {
   readonly #coveragePoints = new Map<string, number>();
   readonly #nodeChanges: NodeChange[] = [];
   readonly #lastChange = new Map<string, NodeChange>();
+  readonly #logMasks = new Map<string, PostgresLogMask>();
   #begunNs: number | undefined;
 
   constructor(journal: Journal) {
@@ -29,7 +33,8 @@ export class Observer {
     const start = node === requestLog ? -1 : line.indexOf(assertionPrefix);
     const report = start === -1 ? undefined : line.slice(start).replace(`"file":"${process.cwd()}/`, '"file":"');
     if (report === undefined || !this.assertions.add(report, { node }, this.now())) {
-      this.#journal.log(node, this.now(), line);
+      const masked = getOrInsert(this.#logMasks, node, () => new PostgresLogMask()).mask(line);
+      this.#journal.log(node, this.now(), masked);
     } else if (start > 0) this.#journal.log(node, this.now(), line.slice(0, start));
   }
 

@@ -1,6 +1,7 @@
 /** Runs the program of a plan on a simulated machine, across its incarnations. */
 
 import type { DamagedFile, FileDamage } from '../../../../harness/fault.ts';
+import { PostgresLogMask } from '../../../../harness/sql-secrets.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import { LineSplitter } from '../../../host/wire.ts';
 import { serverOf } from '../../../installed.ts';
@@ -64,10 +65,11 @@ export class SimulatedSandbox implements Sandbox {
     const { world } = this.#machine;
     const { harness } = world;
     const isNative = this.#disk instanceof NativeDisk;
+    const logMask = new PostgresLogMask();
     const log = (text: string): void => {
       const filtered = withoutSimulatorFrames(text);
       if (filtered === '' && text !== '') return;
-      if (this.#program !== undefined) recorderOf(this.#program)?.logged(this.#program, filtered);
+      if (this.#program !== undefined) recorderOf(this.#program)?.logged(this.#program, logMask.mask(filtered));
       // A native program's line arrives during a step, in which a trigger could not kill it.
       if (isNative) world.at((this.#program as NativeProgram).now, harness, () => line(filtered));
       else runAs(harness, () => line(filtered));

@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+import { PostgresLogMask, registerTable, statementText } from './sql-secrets.ts';
+
+registerTable('members', ['email', 'password']);
+statementText('CREATE TABLE IF NOT EXISTS app."Keys" (a numeric(4, 2), UNIQUE (a), apiToken text, note text)');
+statementText('CREATE TABLE shifted (a text, b text, password text); ALTER TABLE shifted DROP COLUMN a');
+
+test.each([
+  ['INSERT INTO members VALUES ($1, $2)', ['visible', 'hid']],
+  ["insert into public.MEMBERS as m values ('visible', 'hid''hid'), ('b', crypt(E'hid\\'hid', $$hid$$))", []],
+  ["/* it's */ INSERT INTO members VALUES ('visible', 'hid'); INSERT INTO other (token) VALUES ('hid')", []],
+  [`WITH k AS (INSERT INTO "Keys" VALUES (1, $2, $1) RETURNING *) TABLE k`, ['visible', 'hid']],
+  ['INSERT INTO members VALUES ($1, NULL, $2)', ['visible', 'hidden in a new column']],
+  ["INSERT INTO members SELECT 'a', $1; SELECT 'visible'", ['hidden']],
+  ["INSERT INTO shifted VALUES ('b', 'hidden') RETURNING 'visible'", []],
+])('masks %s', (sql, parameters) => {
+  expect(statementText(sql, parameters)).toContain('visible');
+  expect(statementText(sql, parameters)).not.toContain('hid');
+});
+
+test('shows only the short values and numbers for an unknown table', () => {
+  expect(statementText("INSERT INTO unseen VALUES ($1, $2, 'paid', 'hunter22')", ['1234567', 'hunter22'])).toBe(
+    "INSERT INTO unseen VALUES ($1, $2, 'paid', '***') [1234567, ***]",
+  );
+});
+
+test("masks the rows and statements in PostgreSQL's log", () => {
+  const log = new PostgresLogMask();
+  const lines = [
+    '[7] DETAIL:  Failing row contains (null, hidden).',
+    '[7] DETAIL:  Key (id, api_token)=(1, hidden) already exists.',
+    "[7] STATEMENT:  INSERT INTO members VALUES ('visible', 'hidden'),",
+    "\t('b', 'hidden')",
+    '[7] DETAIL:  Key (email)=(visible) already exists.',
+    "\tat 'visible'",
+  ];
+  expect(lines.map((line) => log.mask(line))).toEqual(lines.map((line) => line.replace(/(1, )?hidden/, '***')));
+});

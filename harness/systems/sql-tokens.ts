@@ -1,0 +1,50 @@
+/** The lexical rules of PostgreSQL and psql. */
+
+/** A line comment, a command of psql, the start of a quoted section, a parameter, a word, or any other character. */
+const tokenStart =
+  /--[^\r\n]*|\\[^\r\n]*|\/\*|[eE]?'|"|\$(?:[\p{L}_][\p{L}\d_]*)?\$|\$?\d+|[\p{L}_][\p{L}\d_$]*|\s+|./suy;
+
+/** Returns the index after a comment, string, or name that `opening` has begun. It is the end if nothing closes it. */
+function endOfQuoted(sql: string, from: number, opening: string): number {
+  if (opening.startsWith('$')) {
+    const index = sql.indexOf(opening, from);
+    return index === -1 ? sql.length : index + opening.length;
+  }
+  const delimiters = { '/*': /\/\*|\*\//g, "'": /''|'/g, '"': /""|"/g }[opening] ?? /\\.|''|'/gs;
+  delimiters.lastIndex = from;
+  for (let depth = 1; depth > 0; ) {
+    const [delimiter] = delimiters.exec(sql) ?? [];
+    if (delimiter === undefined) return sql.length;
+    if (delimiter === '/*') depth++;
+    else if (delimiter === '*/' || delimiter.length === 1) depth--;
+  }
+  return delimiters.lastIndex;
+}
+
+/** Returns the token that starts at an index, or undefined at the end. A comment, string, or quoted name is one token. */
+export function tokenAt(sql: string, index: number): string | undefined {
+  tokenStart.lastIndex = index;
+  const [start] = tokenStart.exec(sql) ?? [];
+  if (start === undefined || !/^(?:\/\*|e?'|"|\$.*\$)$/i.test(start)) return start;
+  return sql.slice(index, endOfQuoted(sql, index + start.length, start));
+}
+
+export interface SqlToken {
+  readonly text: string;
+  readonly index: number;
+}
+
+/** Returns all tokens except white space. */
+export function tokensOf(sql: string): SqlToken[] {
+  const tokens: SqlToken[] = [];
+  for (let index = 0; index < sql.length; ) {
+    const text = tokenAt(sql, index) as string;
+    if (!/^\s/.test(text)) tokens.push({ text, index });
+    index += text.length;
+  }
+  return tokens;
+}
+
+export const isComment = (token: string): boolean => token.startsWith('--') || token.startsWith('/*');
+
+export const isString = (token: string): boolean => /^(?:[eE]?'|\$\D)/.test(token);
