@@ -1,6 +1,20 @@
 /** I/O sites: the distinct requests and file operations of programs, without their data. */
-import type { ProgramStep } from './program-steps.ts';
-import { maskSecrets } from './secrets.ts';
+import { groupBy } from '../checkers/group-by.ts';
+import { nsPerMs, nsPerS } from '../history/time-units.ts';
+import { matchesSite, type SiteNames } from './site-names.ts';
+
+/**
+ * A `step` is a request or a file operation. The other kinds are the opening of a connection, a wait between two statements
+ * of a transaction, and the firing of a timer.
+ */
+export type SiteKind = 'step' | 'connect' | 'in-transaction' | 'timer';
+
+/** A timer that a program set when it sent a request or opened a connection. */
+export interface CallerTimeout {
+  readonly lengthMs: number;
+  /** The time from the visit until the timer is due. */
+  readonly leftMs: number;
+}
 
 /** One execution of an I/O site. Times are nanoseconds since the load began. */
 export interface SiteVisit {
@@ -8,60 +22,87 @@ export interface SiteVisit {
   /** Absent for a file operation. */
   readonly to?: string | undefined;
   readonly atNs: number;
-  /** The time at which a trigger for the site would last have fired before this visit, or -1. */
+  /** The time at which a trigger for the site would last have fired within `triggerLeadNs` before this visit, or -1. */
   readonly previousNs: number;
-  /** Set if one of the program's timers fired instead. */
-  readonly isTimer?: boolean;
+  /** Separates visits that do different work, such as a poll that finds a job from one that finds none. */
+  readonly variant?: string;
+  /** How long the receiver took to respond, if it did. */
+  readonly responseNs?: number;
+  /** Absent for a native program, whose timers ftest cannot see. */
+  readonly timeouts?: readonly CallerTimeout[];
+  /** Set if the visit ends a silence of its variant that is much longer than any other, as a late retry does. */
+  readonly isResumption?: boolean;
 }
 
 export interface IoSite {
   readonly name: string;
-  /** Its first few visits. */
+  readonly kind: SiteKind;
+  /** The first few visits of each variant and its resumption, in order. */
   readonly visits: readonly SiteVisit[];
+  /** The number of all visits. */
+  readonly count: number;
+  /** The kind of each fault that a visit triggered. */
+  readonly faults: readonly string[];
 }
 
-const nameLengthMax = 60;
-/** Timers do not count. */
-export const sitesMax = 100;
-const visitsMax = 6;
-/** A shorter timer only yields to other work. */
-const timerMsMin = 10;
-
-/** Returns the start of a step's text, without parameters and bodies, and with `*` for literals and words with digits. */
-export function siteNameOf({ text }: Pick<ProgramStep, 'text'>): string {
-  const [head = ''] = maskSecrets(text.slice(0, 10 * nameLengthMax)).split(/ [[{]|: /);
-  return head
-    .replace(/'[^']*(?:'|$)|[\w-]+/g, (word) => (/^'|\d/.test(word) ? '*' : word))
-    .replace(/[\s\p{C}]+/gu, ' ')
-    .slice(0, nameLengthMax)
-    .trim();
+/** A visit as the simulator observes it. */
+export interface ObservedVisit extends Omit<SiteVisit, 'previousNs' | 'isResumption'> {
+  readonly names: SiteNames;
+  readonly kind: SiteKind;
+  /** The kind of fault that it triggered. */
+  readonly fault?: string;
+  /** Set if a fault here would equal one at the next step. */
+  readonly isRedundant?: boolean;
 }
 
-/** Groups the steps of a run by their sites, in the order of their first visits. */
-export class VisitedSites {
-  readonly #visits = new Map<string, SiteVisit[]>();
-  readonly #latestNs = new Map<string, number>();
-  #sitesSeen = 0;
+export const sitesMax = 2000;
+export const visitsMax = 6;
 
-  /** Timers of about the same length count as one site, because retries often add a random delay. */
-  addTimer(delayMs: number, from: string, sentNs: number): void {
-    if (delayMs >= timerMsMin) this.add(`timer 2^${Math.round(Math.log2(delayMs))}`, { from, sentNs }, true);
-  }
+/** A schedule's entry begins to wait for its site this long before the recorded visit, so that it still fires in a shrunk run. */
+export const triggerLeadNs = 50 * nsPerMs;
 
-  add(name: string, { from, to, sentNs }: Pick<ProgramStep, 'from' | 'to' | 'sentNs'>, isTimer = false): void {
-    const visits = this.#visits.get(name) ?? [];
-    if (!this.#visits.has(name) && (isTimer || ++this.#sitesSeen <= sitesMax)) this.#visits.set(name, visits);
-    if (!this.#visits.has(name)) return;
+const silenceNsMin = nsPerS;
+
+/** Groups the visits of a run by their sites, in the order of their first visits. */
+export function sitesOf(observed: readonly ObservedVisit[]): readonly IoSite[] {
+  const all = observed.toSorted((a, b) => a.atNs - b.atNs);
+  const positions = new Map(all.map((visit, i) => [visit, i]));
+  const useful = all.filter(({ isRedundant, fault }) => !isRedundant || fault !== undefined);
+  return [...groupBy(useful, ({ names }) => names[0])].slice(0, sitesMax).map(([name, ofSite]) => {
     // A fault cannot be placed between the steps of one instant.
-    if (visits.length < visitsMax && sentNs > (visits.at(-1)?.atNs ?? -1)) {
-      // A trigger also fires at the sites whose names begin with its text.
-      const earlier = [...this.#latestNs].flatMap(([other, ns]) => (other.startsWith(name) && ns < sentNs ? ns : []));
-      visits.push({ from, to, atNs: sentNs, previousNs: Math.max(-1, ...earlier), isTimer });
-    }
-    this.#latestNs.set(name, sentNs);
-  }
-
-  get sites(): readonly IoSite[] {
-    return [...this.#visits].map(([name, visits]) => ({ name, visits }));
-  }
+    const separate = ofSite.filter(({ atNs }, i) => atNs !== ofSite[i - 1]?.atNs);
+    const variants = [...groupBy(separate, ({ variant }) => variant).values()];
+    const resumptions = new Set(variants.map(resumptionOf));
+    const first = new Set(variants.flatMap((visits) => visits.slice(0, visitsMax)));
+    const visits = separate
+      .filter((each) => first.has(each) || resumptions.has(each))
+      .map((each): SiteVisit => {
+        const { names, kind, fault, isRedundant, ...visit } = each;
+        return { ...visit, previousNs: previousNsOf(all, positions.get(each)!), isResumption: resumptions.has(each) };
+      });
+    const faults = ofSite.flatMap(({ fault }) => fault ?? []);
+    return { name, kind: ofSite[0]!.kind, visits, count: ofSite.length, faults };
+  });
 }
+
+/** A periodic poll has no resumption, because its silences are alike. */
+function resumptionOf(visits: readonly ObservedVisit[]): ObservedVisit | undefined {
+  const silencesNs = visits.map(({ atNs }, i) => atNs - (visits[i - 1]?.atNs ?? 0));
+  const [longestNs = 0, secondNs = 0] = silencesNs.toSorted((a, b) => b - a);
+  return longestNs >= Math.max(silenceNsMin, 1.5 * secondNs) ? visits[silencesNs.indexOf(longestNs)] : undefined;
+}
+
+function previousNsOf(all: readonly ObservedVisit[], position: number): number {
+  const { names, atNs } = all[position]!;
+  for (let i = position - 1; i >= 0 && all[i]!.atNs >= atNs - triggerLeadNs; i--) {
+    const earlier = all[i]!;
+    if (earlier.atNs < atNs && matchesSite(earlier.names, names[0])) return earlier.atNs;
+  }
+  return -1;
+}
+
+const read =
+  /^(?:select|show|begin|start|table|[hm]?get|head |h?exists|[lxz](?:rev)?range|[hlx]len|[sz]card|smembers|p?ttl|[hsz]?scan|info|ping|hello|client |read|l?stat|f?access|open)/i;
+
+/** Guesses whether a step changes nothing. No verdict depends on this. */
+export const isRead = (siteName: string): boolean => read.test(siteName);

@@ -7,6 +7,7 @@ import type { Value } from '../history/value.ts';
 import type { Assertion } from './assertions.ts';
 import type { FaultName } from './fault.ts';
 import type { ClusterView } from './generators/generator.ts';
+import type { HalfOpenConnection } from './half-open.ts';
 import type { IoSite } from './io-sites.ts';
 import type { RecordedMessages } from './message-log.ts';
 import type { ProgramStep } from './program-steps.ts';
@@ -229,6 +230,8 @@ export interface Execution {
   readonly messages?: RecordedMessages;
   /** @internal */
   readonly sites?: readonly IoSite[];
+  /** @internal */
+  readonly halfOpenConnections?: readonly HalfOpenConnection[];
   /** For third-party systems. A node that was upgraded appears in several entries. */
   readonly servers?: readonly Server[];
   /** Present only for Node.js programs in the simulator. */

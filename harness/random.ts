@@ -88,7 +88,7 @@ function mix32(value: number): number {
 }
 
 /** FNV-1a over the UTF-16 units of a name. */
-function hashName(name: string): number {
+export function hashName(name: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193);
   return hash;

@@ -12,6 +12,7 @@ import { capabilitiesOf } from './capabilities.ts';
 import { shellWord } from './diagnostics/shell-word.ts';
 import { type ErrorWithoutFault, errorsChecker, warningsOfErrors } from './errors-without-faults.ts';
 import { withBothNames } from './former-names.ts';
+import { describeHalfOpen, type HalfOpenConnection } from './half-open.ts';
 import { type Load, loadOf, overloadWarnings } from './load.ts';
 import { specOptions } from './options/spec-options.ts';
 import type { BrokenInvariant, Execution, LoadedCode, NodeChange, Server } from './ports.ts';
@@ -119,6 +120,8 @@ export interface Results {
   readonly limits?: readonly string[];
   /** Caveats that the verdict does not reflect, such as a long outage, one sentence each. */
   readonly warnings?: readonly string[];
+  /** The connections of simulated programs that were half-open at the end of a run that is not valid. Absent if none. */
+  readonly halfOpenConnections?: readonly HalfOpenConnection[];
   /** The errors, other than timeouts, that clients threw after the first successful op and before any fault. Absent if none. */
   readonly errorsWithoutFaults?: readonly ErrorWithoutFault[];
   /** The verdict of each checker, by name. */
@@ -234,7 +237,6 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...Object.values(run.checkers).flatMap(({ warning }) => (typeof warning === 'string' ? `${warning}.` : [])),
     ...overloadWarnings(run.checkers, load),
   ];
-  const warnings = [...warningsOfErrors(errors), ...caveats];
   const strict = {
     ...(errors.length > 0 && { [errorsChecker]: strictVerdict(warningsOfErrors(errors)) }),
     strict: strictVerdict([...caveats, ...gapsOf(tested)]),
@@ -248,6 +250,8 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
   const expected = outcomeUnder(guarantees);
   const limits = expected === 'limit' ? reasonsNeverGuaranteed(guarantees, checkers) : [];
   const valid = worst(Object.values(checkers).map((verdict) => verdict.valid));
+  const halfOpenConnections = valid === true ? [] : (execution.halfOpenConnections ?? []);
+  const warnings = [...warningsOfErrors(errors), ...caveats, ...describeHalfOpen(halfOpenConnections)];
   return resultsWithBothNames({
     target: spec.target,
     workload: spec.workload,
@@ -262,6 +266,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...(limits.length === 0 ? {} : { limits }),
     ...(warnings.length === 0 ? {} : { warnings }),
     ...(errors.length === 0 ? {} : { errorsWithoutFaults: errors }),
+    ...(halfOpenConnections.length === 0 ? {} : { halfOpenConnections }),
     checkers,
     tested,
     ...(byType === undefined

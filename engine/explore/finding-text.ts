@@ -3,6 +3,7 @@
 import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
+import { describeHalfOpen } from '../../harness/half-open.ts';
 import { diskModelOf, specOptions } from '../../harness/options/spec-options.ts';
 import type { Results } from '../../harness/results.ts';
 import { maskSecrets } from '../../harness/secrets.ts';
@@ -45,6 +46,7 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
   const traceLines = [
     'Trace:',
     ...events.map((sentence) => `  ${sentence}`),
+    ...describeHalfOpen(outcome?.results.halfOpenConnections),
     ...causeOf(small),
     ...diskModelNeeded(small),
     ...(states.length === 0 ? [] : ['', ...states]),

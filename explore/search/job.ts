@@ -79,6 +79,8 @@ export interface JobReport extends Counts, Pick<Progress, 'faults' | 'versions'>
   /** Empty unless the nodes are Node.js programs. */
   readonly lines: LineCoverage;
   readonly sites?: readonly IoSite[];
+  /** The length of a scenario's fault period in the last complete run. */
+  readonly faultPeriodMs?: number;
   /** These three are present only in real time. */
   readonly failoverMs?: number | undefined;
   readonly recoveryMs?: number | undefined;
@@ -195,6 +197,7 @@ export class Tally {
   readonly #faults: Record<string, number> = {};
   readonly #versions = new Set<string>();
   readonly #counts = { simulatedMs: 0, unknown: 0, limits: 0, validWhole: 0 };
+  #faultPeriodMs: number | undefined;
   #unservedOps: readonly string[] = [];
   readonly #inconclusiveRuns: InconclusiveRun[] = [];
   readonly #errors: RunError[] = [];
@@ -210,6 +213,7 @@ export class Tally {
       for (const coveragePoint of tested?.coveragePointsNotReached ?? []) this.#missedCoveragePoints.add(coveragePoint);
     const { byF = {} } = (checkers.stats ?? {}) as Partial<StatsVerdict>;
     this.#unservedOps = Object.entries(byF).flatMap(([f, { ok, refused }]) => (ok + refused === 0 ? f : []));
+    this.#faultPeriodMs = checkers.scenario?.faultPeriodMs as number | undefined;
     if (valid === true) this.#counts.validWhole++;
     if (valid === true || (valid === false && expected !== 'limit')) return;
     if (valid === false) this.#counts.limits++;
@@ -243,6 +247,7 @@ export class Tally {
       ...(this.#errors.length > 0 && { errors: this.#errors }),
       ...(this.#unservedOps.length > 0 && { unservedOps: this.#unservedOps }),
       coverageFeatures: [...this.#coverageFeatures.names],
+      ...(this.#faultPeriodMs !== undefined && { faultPeriodMs: this.#faultPeriodMs }),
       faults: this.#faults,
       missedCoveragePoints: [...this.#missedCoveragePoints],
       lines: this.lines.coverage,

@@ -59,7 +59,7 @@ test('a request is held back for a tenth of the run', () => {
 });
 
 test('a timer gets one burst and no fault, unless the rate is fixed', () => {
-  const timer = { name: 'timer', visits: [{ from: 'n1', atNs: 3e9, previousNs: -1, isTimer: true }] };
+  const timer = { name: 'timer', kind: 'timer', visits: [{ from: 'n1', atNs: 3e9, previousNs: -1 }] };
   const runsWith = (...fixed) => {
     const faults = new SiteFaults({ base, fixed: new Set(fixed), nemeses: ['kill'] });
     for (const _ of [1, 2]) faults.record(base, { sites: [timer], faults: {} });

@@ -163,7 +163,7 @@ const outageOptions = ['nemesisIntervalMs', 'maxOutageMs', 'availability', 'minO
 const isBrief = ({ lastsMs, recurs, nemesis }: Aim): boolean =>
   lastsMs !== undefined && !recurs && nemesis !== 'packet';
 
-const isTimer = ({ visits }: IoSite): boolean => visits[0]?.isTimer === true;
+const isTimer = ({ kind }: IoSite): boolean => kind === 'timer';
 
 export class SiteFaults {
   readonly #aims: readonly Aim[];
@@ -251,9 +251,9 @@ export class SiteFaults {
     const mayStartCold = this.#coldStarts === 'always' || (this.#coldStarts && Object.keys(lines).length > 0);
     if (mayStartCold && sites.length > 0 && canRecur(spec)) this.#queueOnce('cold start', { spec: startedCold(spec) });
     const usable = sites.filter((each) => (isTimer(each) ? this.#mayBurst && !isCold(spec) : this.hasFaults));
-    const underLoad = usable.flatMap(({ name, visits }) => {
+    const underLoad = usable.flatMap(({ visits, ...site }) => {
       const early = visits.filter(({ atNs }) => atNs < lastFaultNs(spec));
-      return early.length === 0 ? [] : [{ spec, site: { name, visits: early } }];
+      return early.length === 0 ? [] : [{ spec, site: { ...site, visits: early } }];
     });
     for (const recorded of underLoad) this.#queue(recorded);
     this.#pending.sort((a, b) => rankOf(a) - rankOf(b));

@@ -1,4 +1,5 @@
 /** Decodes RESP2 and RESP3 (https://redis.io/docs/latest/develop/reference/protocol-spec/). */
+import { createHash } from 'node:crypto';
 import { isCredentialName, secretMask } from '../../harness/secrets.ts';
 import { type Decoder, type Exchanges, payloadText, valueText } from './decoder.ts';
 
@@ -29,6 +30,14 @@ function readValue(bytes: Buffer, at: number, depth = 0): readonly [text: string
   return [depth === 0 && items.length > 0 ? items.join(' ') : `[${items.join(' ')}]`, end];
 }
 
+/** Identifies the script of an EVAL by the start of the digest that EVALSHA uses, because its text is cut. */
+function scriptNote(command: Buffer): string {
+  const [head, length] = /^\*\d+\r\n\$\d\r\neval(?:_ro)?\r\n\$(\d+)\r\n/i.exec(command.toString('latin1', 0, 48)) ?? [];
+  if (head === undefined) return '';
+  const script = command.subarray(head.length, head.length + Number(length));
+  return ` [script ${createHash('sha1').update(script).digest('hex').slice(0, 8)}]`;
+}
+
 export function redisDecoder(exchanges: Exchanges): Decoder {
   /** A subscriber gets messages that answer no request, so its later requests are not shown. */
   let isSubscribed = false;
@@ -40,7 +49,8 @@ export function redisDecoder(exchanges: Exchanges): Decoder {
       if (command === undefined) return 0;
       isSubscribed ||= /^[ps]?subscribe /i.test(command);
       isReplica ||= /^p?sync\b/i.test(command);
-      if (!isSubscribed && !isReplica) exchanges.request(command.replace(/^(auth|hello) .*/is, '$1'));
+      if (!isSubscribed && !isReplica)
+        exchanges.request(command.replace(/^(auth|hello) .*/is, '$1') + scriptNote(bytes));
       return length;
     },
     fromServer(bytes) {

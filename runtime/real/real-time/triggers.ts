@@ -4,6 +4,7 @@
  */
 import type { Fault } from '../../../harness/fault.ts';
 import type { TriggeredNode } from '../../../harness/generators/generator.ts';
+import { matchesSite, type SiteNames } from '../../../harness/site-names.ts';
 import { readServerTrigger, type ServerTrigger } from '../../../harness/systems/server-triggers.ts';
 
 interface WatchedNode {
@@ -34,8 +35,8 @@ export class Triggers {
     return [...this.#triggers.values()].some(({ on }) => on === 'io');
   }
 
-  visited(node: string, site: string, schedule?: (react: () => void) => void): void {
-    this.#fire(node, (trigger) => trigger.on === 'io' && site.startsWith(trigger.text), schedule);
+  visited(node: string, site: SiteNames, schedule: (react: () => void) => void): void {
+    this.#fire(node, (trigger) => trigger.on === 'io' && matchesSite(site, trigger.text), schedule);
   }
 
   /** A node that does not answer keeps its last role. */

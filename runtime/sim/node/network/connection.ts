@@ -5,6 +5,7 @@
  * A writer waits once a megabyte is unread. The kernel accepts and acknowledges for a paused process, and closes or
  * resets the connections of one that has ended. A machine without power does neither.
  */
+import type { HalfOpenConnection } from '../../../../harness/half-open.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import type { World } from '../world.ts';
@@ -41,6 +42,9 @@ export interface Listener extends BoundSocket {
 
 export const listenersOf = (): Ports<Listener> => new Ports();
 
+/** The calling ends of the established connections, until they close. */
+const callersOf = (): Set<ConnectionEnd> => new Set();
+
 /** The socket of an end. Its methods are called in events of its owner. */
 export interface Receiver {
   readonly isReading: boolean;
@@ -75,6 +79,7 @@ export class ConnectionEnd {
   #error: ConnectionError | undefined;
   #isReadScheduled = false;
   #isShutDown = false;
+  #hasReceivedFin = false;
   #isClosed = false;
   /** Set if the machine lost power, or if a fault swallows everything that this end sends. */
   #isSilent = false;
@@ -116,9 +121,22 @@ export class ConnectionEnd {
     const port = typeof remote.port === 'string' ? '' : world.stateOf(listenersOf).allocate(machine);
     const end = new ConnectionEnd(owner, { address, port }, to, remote);
     end.#isCaller = true;
-    end.#traffic.recorder?.connecting(end);
+    end.#traffic.recorder?.connecting(end, to);
     end.#send('syn');
     return end;
+  }
+
+  static halfOpenIn(world: World): readonly HalfOpenConnection[] {
+    return [...world.stateOf(callersOf)]
+      .filter((end) => end.#isHalfOpen)
+      .map((end) => ({ from: end.owner.machine.id, to: end.#to.id, isUnanswered: end.#sentLast }));
+  }
+
+  /** A segment that is still in flight would provoke a reset, and a FIN may already have announced the end. */
+  get #isHalfOpen(): boolean {
+    const peer = this.peer as ConnectionEnd;
+    const hasVanished = peer.#isSilent && (peer.#isClosed || peer.#error !== undefined);
+    return hasVanished && this.#error === undefined && !this.#hasReceivedFin && this.#outbox.segments.length === 0;
   }
 
   /** Sends bytes, and returns false if the writer must wait for `onWritable`. */
@@ -169,6 +187,7 @@ export class ConnectionEnd {
     this.receiver = undefined;
     this.#wakeWriter('EPIPE');
     this.#outbound.resets.delete(this.#reset);
+    this.#world.stateOf(callersOf).delete(this);
     this.#unregister();
   }
 
@@ -265,6 +284,7 @@ export class ConnectionEnd {
     else if (content === 'syn-ack') peer.#establish(this);
     else {
       peer.#lastReceivedAt = this.#world.now;
+      peer.#hasReceivedFin ||= content === 'fin';
       peer.#inbox.push(segment);
       peer.scheduleRead();
     }
@@ -295,6 +315,7 @@ export class ConnectionEnd {
   /** Completes the handshake. The listener accepts the connection only now, because both directions must work. */
   #establish(callee: ConnectionEnd): void {
     this.peer = callee;
+    this.#world.stateOf(callersOf).add(this);
     this.#outbound.resets.add(this.#reset);
     this.owner.after(0, () => this.receiver?.connected());
     callee.owner.after(0, () => callee.#listener?.accept(callee));

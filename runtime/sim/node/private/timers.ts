@@ -50,6 +50,11 @@ class Timer {
     return this.#timeout._destroyed;
   }
 
+  /** Undefined for an interval. */
+  get timeoutMs(): number | undefined {
+    return this.#timeout._repeat ? undefined : this.#timeout._idleTimeout;
+  }
+
   /** A refresh only moves the due time, because sockets refresh their timeouts on every read and write. */
   start(): void {
     const [timeout, owner] = [this.#timeout, this.#owner];
@@ -111,6 +116,14 @@ export function adoptTimeout(timeout: Untyped, owner: Incarnation): void {
   timeout[adopted] = timer;
   stillListed.push(timeout);
   timer.start();
+}
+
+/** Returns the timers that are still to fire, without intervals. */
+export function pendingTimeoutsOf(owner: Incarnation): { readonly lengthMs: number; readonly leftNs: number }[] {
+  const nowNs = owner.machine.clock.monotonicNs(owner.now);
+  return [...owner.stateOf(timersOf).pending].flatMap(({ isCleared, timeoutMs, dueNs }) =>
+    isCleared || timeoutMs === undefined ? [] : { lengthMs: timeoutMs, leftNs: dueNs - nowNs },
+  );
 }
 
 /** Changes the rate of a machine's clock, and moves its pending timers so that they keep their order. */

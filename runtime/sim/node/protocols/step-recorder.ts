@@ -40,12 +40,19 @@ const handsOver = /release|\bend\b|close|destroy/i;
 
 const sourceFrame = /\sat (?!.*node:).*:\d+:\d+/;
 
+/** Is notified once the load has begun. Times are nanoseconds since then. */
+interface StepListener {
+  stepped(step: ProgramStep, program: Incarnation): void;
+  responded(step: ProgramStep, reader: Incarnation, atNs: number): void;
+  connecting(program: Incarnation, to: string, atNs: number): void;
+}
+
 export interface RecorderOptions {
   /** Whether the steps are kept, with their origins. That slows a run down several times. */
   readonly isTraced: boolean;
   /** Whether the clients' requests are steps too, because the history does not list them. */
   readonly isScenario: boolean;
-  readonly onStep?: (step: ProgramStep, program: Incarnation) => void;
+  readonly listener?: StepListener;
 }
 
 export class StepRecorder {
@@ -102,7 +109,8 @@ export class StepRecorder {
     return process === 'nemesis' ? invoke() : this.#origins.serving({ op: index }, invoke);
   }
 
-  connecting(end: Speaker): void {
+  connecting(end: Speaker, to: Machine): void {
+    if (this.hasBegun) this.#options.listener?.connecting(end.owner, to.id, this.timeOf(end.owner));
     this.#openers.set(end, { ...this.#origins.of(end.owner), isInherited: true });
   }
 
@@ -127,8 +135,9 @@ export class StepRecorder {
     if (connection === undefined || from.peer === undefined) return;
     const { conversation, client, request, origin, purposes, waiters } = connection;
     const received = conversation.wasRead(sideOf(from, connection), sizeBytes);
-    if (!this.#options.isTraced) return;
     const reader = from.peer.owner;
+    for (const step of received ?? []) this.#options.listener?.responded(step, reader, this.timeOf(reader));
+    if (!this.#options.isTraced) return;
     const isResponse = from !== client && reader !== this.#harness && received !== undefined;
     this.#origins.reading(
       reader,
@@ -160,7 +169,7 @@ export class StepRecorder {
     if (!this.hasBegun) return step;
     if (this.#options.isTraced && this.#steps.length < stepsMax) this.#steps.push(step);
     else this.stop();
-    this.#options.onStep?.(step, program);
+    this.#options.listener?.stepped(step, program);
     return step;
   }
 

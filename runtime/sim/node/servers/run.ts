@@ -1,10 +1,8 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
-import { siteNameOf, VisitedSites } from '../../../../harness/io-sites.ts';
 import { optimizeAsUsual } from '../../../../harness/optimizer.ts';
 import type { Execution, Session } from '../../../../harness/ports.ts';
-import type { ProgramStep } from '../../../../harness/program-steps.ts';
 import { driveRealTime } from '../../../../harness/real-time-driver.ts';
 import { readAudit } from '../../../../harness/systems/audit-file.ts';
 import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/container-system.ts';
@@ -14,7 +12,7 @@ import { withAudit } from '../../../real/real-time/audit.ts';
 import { Observer } from '../../../real/real-time/observer.ts';
 import { SystemNodes } from '../../../real/third-party/system-nodes.ts';
 import { driverTimeOf } from '../driver-time.ts';
-import type { Incarnation } from '../incarnation.ts';
+import { ConnectionEnd } from '../network/connection.ts';
 import { trafficOf } from '../network/traffic.ts';
 import { Program } from '../programs/program.ts';
 import { StepRecorder } from '../protocols/step-recorder.ts';
@@ -24,6 +22,7 @@ import { imitationWarnings } from './imitations.ts';
 import { SimulatedMachines } from './machines.ts';
 import { listeningHints, missingServerHints } from './port-hints.ts';
 import { siteTriggersOf } from './site-triggers.ts';
+import { SiteWatcher } from './site-watcher.ts';
 
 export async function runServers(session: Session, system: ContainerSystem, world: World): Promise<Execution> {
   const { test, journal, signal } = session;
@@ -32,25 +31,23 @@ export async function runServers(session: Session, system: ContainerSystem, worl
   const hosting = new SystemNodes(system, test, machines);
   const cluster = new PodCluster(test, machines, hosting, observer);
   const traffic = world.stateOf(trafficOf);
-  const visited = new VisitedSites();
   const siteTriggers = siteTriggersOf(cluster.triggers);
-  const onStep = (step: ProgramStep, program: Incarnation): void => {
-    const { kind, from, to = from } = step;
-    if (kind === 'log' || kind === 'message' || !test.nodeIds.includes(from) || databaseOfNode(system, from)) return;
-    const site = siteNameOf(step);
-    // Faults apply only to nodes, and to the links between them.
-    if (site === '' || (kind === 'request' && (to === from || !test.nodeIds.includes(to)))) return;
-    visited.add(site, step);
-    if (cluster.triggers.watchesSites) siteTriggers.visited(program, site);
-    if (!program.isAlive) traffic.recorder?.halted(program);
-  };
+  const sites = new SiteWatcher({
+    nodeIds: test.nodeIds,
+    watchedIds: test.nodeIds.filter((id) => !databaseOfNode(system, id)),
+    records: journal.visited !== undefined,
+    onVisit(program, visit) {
+      if (cluster.triggers.watchesSites) siteTriggers.visited(program, visit);
+      if (!program.isAlive) traffic.recorder?.halted(program);
+    },
+  });
   const isTraced = journal.programSteps !== undefined;
   if (isTraced || journal.visited !== undefined || cluster.triggers.watchesSites)
-    traffic.recorder = new StepRecorder(world, { isTraced, isScenario: test.scenario !== undefined, onStep });
+    traffic.recorder = new StepRecorder(world, { isTraced, isScenario: test.scenario !== undefined, listener: sites });
   world.onTimer = (program, delayMs) => {
     const { recorder } = traffic;
     if (journal.visited && recorder?.hasBegun && program !== world.harness)
-      visited.addTimer(delayMs, program.machine.id, recorder.timeOf(program));
+      sites.timerFired(program, delayMs, recorder.timeOf(program));
   };
   try {
     await cluster.start().catch((error: Error) => {
@@ -82,7 +79,8 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       ...driven,
       ...observer.observed(),
       ...traffic.observed(),
-      ...(journal.visited && { sites: visited.sites }),
+      ...(journal.visited && { sites: sites.sitesBetween(0, Number.POSITIVE_INFINITY) }),
+      halfOpenConnections: ConnectionEnd.halfOpenIn(world).filter(({ from }) => test.nodeIds.includes(from)),
       remarks: [...missingServerHints(world, system), ...imitationWarnings(world)],
       servers: hosting.servers.filter(({ version }) => version !== null),
       thrownErrors: hosting.thrownErrors,

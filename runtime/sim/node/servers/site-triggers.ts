@@ -1,11 +1,12 @@
 /** Fires the triggers of I/O sites. A crash can also land between the synchronous file operations of one event. */
-import { isFaultOp } from '../../../../harness/fault.ts';
+import { beginsFault, isFaultOp } from '../../../../harness/fault.ts';
 import type { Completion } from '../../../../harness/ports.ts';
 import type { Op } from '../../../../history/op.ts';
 import type { Triggers } from '../../../real/real-time/triggers.ts';
 import type { Incarnation } from '../incarnation.ts';
 import { Program } from '../programs/program.ts';
 import { runAs } from '../running.ts';
+import type { OpenVisit } from './site-watcher.ts';
 
 const crashes = (op: Op, node: string): boolean =>
   isFaultOp(op) && (op.value.f === 'kill' || op.value.f === 'lose-unfsynced') && op.value.nodes.includes(node);
@@ -13,21 +14,32 @@ const crashes = (op: Op, node: string): boolean =>
 export function siteTriggersOf(triggers: Triggers) {
   /** Set while the nemeses react in the middle of a program's event. */
   let reaction: { readonly program: Program; hasFault: boolean } | undefined;
+  /** Set while the nemeses react to a visit. */
+  let currentVisit: OpenVisit | undefined;
 
-  function visited(program: Incarnation, site: string): void {
+  function visited(program: Incarnation, visit: OpenVisit): void {
     const { world, machine } = program;
+    const fire = (schedule: (work: () => void) => void): void =>
+      triggers.visited(machine.id, visit.names, (react) =>
+        schedule(() => {
+          currentVisit = visit;
+          react();
+          currentVisit = undefined;
+        }),
+      );
     if (program instanceof Program && program.isInSyncCall) {
       reaction = { program, hasFault: false };
-      triggers.visited(machine.id, site, (react) => runAs(world.harness, react));
+      fire((work) => runAs(world.harness, work));
       const { hasFault } = reaction;
       reaction = undefined;
       if (hasFault) return;
     }
-    world.at(program.now, world.harness, () => triggers.visited(machine.id, site));
+    world.at(program.now, world.harness, () => fire(queueMicrotask));
   }
 
   /** The harness cannot work in a program's event, so an op waits for its end. A crash halts the program until then. */
   function invoke(op: Op, perform: () => Promise<Completion>): Promise<Completion> {
+    if (currentVisit !== undefined && isFaultOp(op) && beginsFault(op.value.f)) currentVisit.fault = op.value.f;
     if (reaction === undefined) return perform();
     const [{ program }, { current }] = [reaction, triggers];
     reaction.hasFault ||= isFaultOp(op);
