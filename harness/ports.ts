@@ -246,6 +246,8 @@ export interface Execution {
   readonly finalChecks?: Verdict;
   /** Present only if a rule of `--audit` could not be evaluated. Its violations are among the assertions. */
   readonly audit?: Verdict;
+  /** Whether each hold stopped a request and was released in time. Absent if the run had none. */
+  readonly holds?: Verdict;
   /** Coverage points that were discovered during the run, and whether each was reached. */
   readonly coverage?: Readonly<Record<string, boolean>>;
   /** The fraction of the run in which the machine had no CPU time to spare. Absent in simulated time. */

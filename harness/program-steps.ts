@@ -7,7 +7,9 @@ import { maskCredentials } from './secrets.ts';
  * @internal
  */
 export interface ProgramStep {
-  readonly kind: 'request' | 'message' | 'file' | 'log';
+  readonly kind: 'request' | 'message' | 'file' | 'log' | 'hold';
+  /** The verb for the effect of a hold on the request in `text`: `holds`, `releases`, or `discards`. */
+  readonly action?: string;
   readonly from: string;
   /** The receiver of a request or a message. */
   readonly to?: string;

@@ -14,6 +14,7 @@ import { observed } from './generators/ops.ts';
 import type { Announce, Runtime } from './ports.ts';
 import * as runCheckers from './run-checkers.ts';
 import { healPhase, scheduledRun, wholeRun } from './run-generator.ts';
+import { type ScheduledHold, scheduledHoldsOf } from './schedule/hold-syntax.ts';
 import { scheduledOps } from './schedule/op-syntax.ts';
 import { scheduledFaults } from './schedule/scheduled-faults.ts';
 import { registerEnvironment } from './secrets.ts';
@@ -48,6 +49,8 @@ export interface Test extends Setting, Version {
   readonly laterGuarantees?: readonly (readonly Guarantee[])[];
   readonly service: Service;
   readonly scenario?: Workload['scenario'];
+  /** The holds of the schedule. Absent if it has none. */
+  readonly holds?: readonly ScheduledHold[];
   readonly greeting?: WorkloadParts['greeting'];
   /** The whole run: load and faults, heal, recovery, and final reads. */
   readonly generator: Generator;
@@ -89,6 +92,7 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
   const version = versionOf(system, spec, service.name);
   const versions = versionsOf({ ...version, system, service });
   const scheduled = scheduledFaults(spec);
+  const holds = scheduledHoldsOf(spec, system);
   const requestedTriggers = triggersOf(system, spec, [...triggersInOptions(spec), ...(scheduled?.triggerNames ?? [])]);
   const triggers = system.kind === 'state-machine' ? (system.triggers ?? []) : requestedTriggers;
   const roles = rolesOf(system, spec);
@@ -134,6 +138,7 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
     system,
     service,
     ...(workload.scenario && { scenario: workload.scenario }),
+    ...(holds.length === 0 ? {} : { holds }),
     ...(parts.greeting === undefined ? {} : { greeting: parts.greeting }),
     generator:
       ops === undefined

@@ -203,6 +203,7 @@ function checkRun(test: Test, history: History, execution: Execution, interrupte
     if (reason === noCommandCompleted && verdict.evaluated > 0) verdicts.commands = { ...counts, valid: true };
   }
   if (execution.audit !== undefined) verdicts.audit = execution.audit;
+  if (execution.holds !== undefined) verdicts.holds = execution.holds;
   if (execution.finalChecks !== undefined) verdicts['final-checks'] = execution.finalChecks;
   if (execution.exits !== undefined) verdicts.nodes = checkExits(execution.exits);
   if (execution.misdeeds !== undefined) verdicts.nodes = checkProgramFailures(execution.misdeeds);

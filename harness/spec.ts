@@ -28,6 +28,8 @@ export interface ScheduleSpec {
    * happen in addition to the normal events.
    */
   readonly steps?: readonly string[];
+  /** The requests to stop, such as `hold "UPDATE accounts" until "COMMIT"`. */
+  readonly holds?: readonly string[];
   /**
    * The names of the options that the file sets. A reproduce command always states these, because they may have been
    * overridden.

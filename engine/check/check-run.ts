@@ -35,7 +35,8 @@ export async function checkWithRunCheckers(
   );
   // These verdicts depend on more than the history, so the stored ones apply.
   const stored = Object.entries(run.results?.checkers ?? {}).filter(
-    ([name]) => ['assertions', 'audit', 'final-checks'].includes(name) || (name === 'commands' && parts.wholeRun),
+    ([name]) =>
+      ['assertions', 'audit', 'holds', 'final-checks'].includes(name) || (name === 'commands' && parts.wholeRun),
   );
   const checkers = Object.fromEntries([...verdicts, ...stored]);
   const valid: Validity = worst(Object.values(checkers).map((verdict) => verdict.valid));

@@ -4,6 +4,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { ScheduleSyntaxError } from '../../harness/schedule/fault-syntax.ts';
+import { readHold } from '../../harness/schedule/hold-syntax.ts';
 import { readTimedOp } from '../../harness/schedule/op-syntax.ts';
 import {
   type LocatedText,
@@ -59,16 +60,22 @@ export function loadSchedule(path: string, command: CommandName, mayNameProgram:
   return { options, target: file.test.get('target')?.text, program, addTo: (spec) => withFaults(spec, path, file) };
 }
 
-function withFaults(spec: TestSpec, path: string, { test, faults, ops, addedOps, steps }: ScheduleFile): TestSpec {
+function withFaults(
+  spec: TestSpec,
+  path: string,
+  { test, faults, ops, addedOps, steps, holds }: ScheduleFile,
+): TestSpec {
   check(path, faults, (text) => readScheduled(text, spec, ops !== undefined));
   check(path, [...(ops ?? []), ...(addedOps ?? [])], (text) => readTimedOp(text, spec.concurrency));
   check(path, steps ?? [], (text) => readTimedStep(text, nodeIdsOf(spec)));
+  check(path, holds ?? [], (text) => readHold(text, spec));
   const schedule = {
     file: path,
     faults: faults.map(({ text }) => text),
     ...(ops === undefined ? {} : { ops: ops.map(({ text }) => text) }),
     ...(addedOps === undefined ? {} : { addedOps: addedOps.map(({ text }) => text) }),
     ...(steps === undefined ? {} : { steps: steps.map(({ text }) => text) }),
+    ...(holds === undefined ? {} : { holds: holds.map(({ text }) => text) }),
     options: [...test.keys()],
   };
   return { ...spec, schedule };

@@ -29,6 +29,8 @@ export class ScheduleRecorder implements Journal {
   readonly #nodeIds: readonly string[];
   readonly #concurrency: number;
   /** The entries of the run's own schedule that wait for an I/O site. */
+  /** Holds are not in the history, and stay as they are. */
+  readonly #holds: ScheduleSpec['holds'];
   readonly #atSites: readonly TimedFault[];
   readonly #faults: TimedFault[] = [];
   readonly #ops: string[] = [];
@@ -41,6 +43,7 @@ export class ScheduleRecorder implements Journal {
   constructor(spec: TestSpec) {
     this.#nodeIds = nodeIdsOf(spec);
     this.#concurrency = spec.concurrency;
+    this.#holds = spec.schedule?.holds;
     this.#atSites = (spec.schedule?.faults ?? [])
       .map((text) => readTimedFault(text, this.#nodeIds, spec.roles))
       .filter(({ trigger }) => trigger?.startsWith('io:'));
@@ -98,7 +101,7 @@ export class ScheduleRecorder implements Journal {
   readonly digest = undigested.digest;
 
   schedule(): RecordedSchedule {
-    const common = { file: 'schedule.yaml', options: [] };
+    const common = { file: 'schedule.yaml', options: [], ...(this.#holds && { holds: this.#holds }) };
     const steps = this.#steps.map(writeTimedStep);
     const lastStep = this.#steps.at(-1);
     // If a node threw, the run has no heal. Without one, a schedule with ops would end at its last op.

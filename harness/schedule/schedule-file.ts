@@ -11,7 +11,7 @@
  *
  * `test` sets command-line options by name, and `args` lists the arguments of a `bin`. If `ops` is present, it lists every client op, and the workload only checks
  * the history. `added-ops` lists ops in addition to the workload's. `steps` lists the steps of an any-order run, or
- * actions on individual messages and timers.
+ * actions on individual messages and timers. `holds` lists statements and requests to stop.
  */
 
 import { Document, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from 'yaml';
@@ -44,6 +44,7 @@ export interface ScheduleFile {
   readonly addedOps?: readonly LocatedText[];
   /** Explicit steps. If absent, an any-order run chooses them at random. */
   readonly steps?: readonly LocatedText[];
+  readonly holds?: readonly LocatedText[];
 }
 
 /** An error in the structure of a schedule file, with its position. */
@@ -58,7 +59,7 @@ export class MalformedSchedule extends Error {
   }
 }
 
-const sections = ['ftest-schedule', 'test', 'args', 'faults', 'ops', 'added-ops', 'steps'];
+const sections = ['ftest-schedule', 'test', 'args', 'faults', 'ops', 'added-ops', 'steps', 'holds'];
 
 /** Parses the structure of a schedule file without interpreting its entries. Throws `MalformedSchedule`. */
 export function readSchedule(text: string): ScheduleFile {
@@ -122,6 +123,7 @@ export function readSchedule(text: string): ScheduleFile {
   const ops = listOf('ops', 'at 1.2 s client 0 write 7');
   const addedOps = listOf('added-ops', 'at 1.2 s client 0 read');
   const steps = listOf('steps', 'at 0.012 s sync n1');
+  const holds = listOf('holds', 'hold "UPDATE accounts" until "COMMIT"');
   return {
     test: new Map(
       isEmpty(test)
@@ -136,10 +138,12 @@ export function readSchedule(text: string): ScheduleFile {
     ...(ops === undefined ? {} : { ops }),
     ...(addedOps === undefined ? {} : { addedOps }),
     ...(steps === undefined ? {} : { steps }),
+    ...(holds === undefined ? {} : { holds }),
   };
 }
 
-export interface ScheduleToWrite extends Partial<Pick<ScheduleSpec, 'faults' | 'ops' | 'addedOps' | 'steps'>> {
+export interface ScheduleToWrite
+  extends Partial<Pick<ScheduleSpec, 'faults' | 'ops' | 'addedOps' | 'steps' | 'holds'>> {
   /** The options that differ from their defaults. */
   readonly test: readonly (readonly [name: string, value: string | number | boolean])[];
   readonly args?: readonly string[] | undefined;
@@ -148,7 +152,7 @@ export interface ScheduleToWrite extends Partial<Pick<ScheduleSpec, 'faults' | '
 }
 
 export function writeSchedule(schedule: ScheduleToWrite): string {
-  const { test, args = [], faults = [], ops, addedOps, steps, comment } = schedule;
+  const { test, args = [], faults = [], ops, addedOps, steps, holds, comment } = schedule;
   const document = new Document({
     'ftest-schedule': formatVersion,
     test: Object.fromEntries(test),
@@ -157,6 +161,7 @@ export function writeSchedule(schedule: ScheduleToWrite): string {
     ...(ops === undefined ? {} : { ops }),
     ...(addedOps === undefined ? {} : { 'added-ops': addedOps }),
     ...(steps === undefined ? {} : { steps }),
+    ...(holds === undefined ? {} : { holds }),
   });
   if (comment !== undefined) document.commentBefore = comment.replaceAll(/^/gm, ' ');
   return document.toString({ lineWidth: 0 });

@@ -90,6 +90,7 @@ const lossNotes = {
   message: '✗ never arrived',
   file: '✗ not durable when the power failed',
   log: '',
+  hold: '',
 };
 
 function subjectOf({ from, to, connection, transaction, op, call, half, isGuessed }: Part, history: Lines): string {
@@ -110,7 +111,8 @@ function describePart(part: Part, history: Lines, scale: number): readonly strin
     kind === 'log'
       ? truncate(shortened(part.text.replace(timestamp, ''), Number.POSITIVE_INFINITY), lengthMax)
       : shortened(half === 'response' ? response!.text : part.text, lengthMax);
-  const text = `${subjectOf(part, history)}${kind === 'log' ? ' logs' : ''}: ${body}`;
+  const prefix = kind === 'hold' ? `ftest ${part.action} ` : '';
+  const text = `${prefix}${subjectOf(part, history)}${kind === 'log' ? ' logs' : ''}: ${body}`;
   const rest = [
     describeResult(part, history, scale),
     isLost && lossNotes[kind],
@@ -215,7 +217,8 @@ export function programEvents(
   const sorted = partsOf(steps, endNs).toSorted((a, b) => timeOfStep(a) - timeOfStep(b) || rankOf(a) - rankOf(b));
   const events = sorted.map((step): TraceEvent => {
     const isMarked =
-      step.isLost === true && step.kind !== 'message' && !(step.kind === 'file' && rebuiltFile.test(step.text));
+      step.kind === 'hold' ||
+      (step.isLost === true && step.kind !== 'message' && !(step.kind === 'file' && rebuiltFile.test(step.text)));
     const isHidden = repeats.has(step.whole) || !past.has(step.whole);
     return {
       // A step precedes a fault that it triggers in the same instant.
@@ -243,6 +246,7 @@ export function programEvents(
   const anchors = [
     ...shown.slice(0, hit + 1).slice(-anchorsPerOp),
     ...shown.filter(({ isLost, kind }) => isLost && kind !== 'message').slice(-anchorsPerOp),
+    ...shown.filter(({ kind }) => kind === 'hold').slice(-anchorsPerOp),
     ...evidence.flatMap((index) => shown.filter(({ op }) => op !== undefined && op === index).slice(-anchorsPerOp)),
     ...ops.flatMap((op) => laterStepsFor(op, shown)),
   ];

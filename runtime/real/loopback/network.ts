@@ -13,6 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { ConnectionFault, ConnectionHits, Link } from '../../../harness/fault.ts';
 import type { Ports } from '../../../harness/systems/container-system.ts';
+import { Gate, type GateControl, type GateOptions, Gates } from '../../holds/gates.ts';
 import type { Proxies } from '../pods/hosting.ts';
 import type { Delay } from '../pods/peer-link.ts';
 import type { PodNetwork } from '../pods/pod.ts';
@@ -180,6 +181,15 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
     } finally {
       for (const socket of sockets) socket.on('error', () => {}).destroy();
     }
+  }
+
+  async installGates(options: GateOptions): Promise<GateControl> {
+    const gates = new Gates(options);
+    this.#relays.gateFor = (key, outlet) => {
+      const { from, to } = this.#links.find((link) => linkKey(link) === key)!;
+      return new Gate(gates, { from, to }, outlet);
+    };
+    return gates;
   }
 
   async logRequests(write: (line: string) => void): Promise<void> {

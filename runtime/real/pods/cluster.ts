@@ -122,6 +122,7 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
 
   changed(node: PodNode): void {
     if (!this.#stopped) this.#observer.changed(node);
+    if (!node.up) this.#hosting.holds?.nodeStopped(node.id);
     this.triggers.reported(node.id, node.description?.role);
   }
 

@@ -3,6 +3,8 @@ import type { ClusterView } from '../../../harness/generators/generator.ts';
 import type { Completion, Execution, NodeExit, Server } from '../../../harness/ports.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
 import type { Op } from '../../../history/op.ts';
+import type { GateControl, GateOptions } from '../../holds/gates.ts';
+import type { Holds } from '../../holds/holds.ts';
 import type { MembershipFault } from '../../operator.ts';
 import type { NamedNode } from '../real-time/addresses.ts';
 import type { ClusterCallbacks, PodNode } from './node.ts';
@@ -54,6 +56,8 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
   request(op: Op, node: PodNode): Promise<Completion>;
   /** Called before each fault is injected or undone. */
   faultBegins?(): void;
+  /** Absent unless the nodes are servers. */
+  readonly holds?: Holds;
   /** Injects delays and connection faults. Absent if the test has none. */
   readonly proxies?: Proxies | undefined;
   /** Asks the system whether it has converged. Absent if the system cannot report that. */
@@ -82,6 +86,8 @@ export interface Proxies {
   disrupt(fault: ConnectionFault): Promise<void>;
   /** Undoes `delay` and `disrupt`. */
   restore(): Promise<ConnectionHits>;
+  /** Gives a gate for holds to each connection that is opened from now on. */
+  installGates?(options: GateOptions): Promise<GateControl>;
   /** Describes the requests on the connections that are opened from now on. Absent in the simulator, which has traces. */
   logRequests?(write: (line: string) => void): Promise<void>;
 }

@@ -51,12 +51,14 @@ export async function runOn(
     });
   });
   const remarks = watch?.end() ?? [];
+  const holds = hosting.holds?.conclude();
   const extra = await hosting.observed?.();
   cluster.check();
   return {
     ...driven,
     ...observer.observed(),
     ...extra,
+    ...holds,
     remarks: [...remarks, ...(extra?.remarks ?? [])],
     servers: hosting.servers ?? [],
     thrownErrors: hosting.thrownErrors ?? [],

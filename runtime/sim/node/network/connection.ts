@@ -9,14 +9,14 @@ import type { HalfOpenConnection } from '../../../../harness/half-open.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import type { World } from '../world.ts';
+import type { GatedInbox } from './gated-inbox.ts';
 import { isLoopback, type Links, linksOf, type OneWayLink } from './links.ts';
-import { backoffNs, Outbox, type Segment } from './outbox.ts';
+import { backoffNs, Outbox, type Segment, segmentBytesMax } from './outbox.ts';
 import { type BoundSocket, Ports } from './ports.ts';
 import { type Traffic, trafficOf } from './traffic.ts';
 
 /** The combined size of the send and receive buffers. */
 const bufferBytes = 1024 * 1024;
-const segmentBytesMax = 64 * 1024;
 /** One write in this many arrives in two pieces. */
 const splitOneIn = 20;
 
@@ -75,6 +75,8 @@ export class ConnectionEnd {
   #isCaller = false;
   /** Accepts this end once the handshake is complete. */
   #listener: Listener | undefined;
+  /** Precedes the inbox of a server's end, if the test may set holds. */
+  #gated: GatedInbox | undefined;
   #inbox: Segment[] = [];
   #error: ConnectionError | undefined;
   #isReadScheduled = false;
@@ -149,6 +151,7 @@ export class ConnectionEnd {
     if (bytes.length === 0) return true;
     if (!this.#sentLast) this.#applyConnectionFaults();
     const logRow = this.#traffic.sent(this, this.#to, bytes);
+    this.#gated?.fromServer(bytes, this.owner.now);
     const { random } = this.#outbound;
     const isSplit = random.chance(1, splitOneIn) && !this.isEncrypted && bytes.length > 1;
     let size = isSplit ? 1 + random.below(Math.min(segmentBytesMax, bytes.length - 1)) : segmentBytesMax;
@@ -280,13 +283,18 @@ export class ConnectionEnd {
     if (peer === undefined) this.#deliverSyn();
     else if (peer.#isClosed || peer.#error !== undefined) {
       if (content !== 'fin' && content !== 'reset') this.#reject('ECONNRESET');
-    } else if (content === 'reset') peer.#fail('ECONNRESET');
-    else if (content === 'syn-ack') peer.#establish(this);
+    } else if (content === 'syn-ack') peer.#establish(this);
+    else if (peer.#gated === undefined) peer.#receive(segment);
+    else peer.#gated.add(segment);
+  }
+
+  #receive(segment: Segment): void {
+    if (segment.content === 'reset') this.#fail('ECONNRESET');
     else {
-      peer.#lastReceivedAt = this.#world.now;
-      peer.#hasReceivedFin ||= content === 'fin';
-      peer.#inbox.push(segment);
-      peer.scheduleRead();
+      this.#lastReceivedAt = this.#world.now;
+      this.#hasReceivedFin ||= segment.content === 'fin';
+      this.#inbox.push(segment);
+      this.scheduleRead();
     }
   }
 
@@ -309,6 +317,11 @@ export class ConnectionEnd {
     callee.peer = this;
     callee.isEncrypted = this.isEncrypted;
     callee.#listener = listener;
+    callee.#gated = this.#links.gates?.inboxFor(this.owner.machine, this.#to, {
+      isOpen: () => !callee.#isClosed && callee.#error === undefined,
+      receive: (segment) => callee.#receive(segment),
+      reset: this.#reset,
+    });
     callee.#send('syn-ack');
   }
 

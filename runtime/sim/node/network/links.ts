@@ -8,6 +8,7 @@
 import type { ConnectionFault, ConnectionHits, Link } from '../../../../harness/fault.ts';
 import { type Random, randomStream } from '../../../../harness/random.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
+import type { GateControl, GateOptions } from '../../../holds/gates.ts';
 import type { Proxies } from '../../../real/pods/hosting.ts';
 import type { Delay } from '../../../real/pods/peer-link.ts';
 import type { PodNetwork } from '../../../real/pods/pod.ts';
@@ -15,6 +16,7 @@ import { clientLatency, networkLatency } from '../../timed/latency.ts';
 import { refuseHost } from '../escapes.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import type { World } from '../world.ts';
+import { SimulatedGates } from './gated-inbox.ts';
 import type { Segment } from './outbox.ts';
 
 const loopbackNs = 20_000;
@@ -93,12 +95,20 @@ export class OneWayLink {
 export class Links implements PodNetwork, Proxies {
   /** The connections that wait to be reset because a response was lost. */
   readonly silenced = new Set<() => void>();
+  gates: SimulatedGates | undefined;
+  readonly #world: World;
   readonly #byName = new Map<string, Machine>();
   readonly #links = new Map<Machine, Map<Machine, OneWayLink>>();
   #hits: Record<string, number> = {};
 
-  constructor({ harness }: World) {
-    this.add(harness.machine, []);
+  constructor(world: World) {
+    this.#world = world;
+    this.add(world.harness.machine, []);
+  }
+
+  async installGates(options: GateOptions): Promise<GateControl> {
+    this.gates = new SimulatedGates(this.#world, options);
+    return this.gates;
   }
 
   add(machine: Machine, hostNames: readonly string[]): void {

@@ -16,6 +16,8 @@ const timeoutNsMax = 120_000 * nsPerMs;
 export const backoffNs = (retries: number, limits = established): number | undefined =>
   retries === limits.retries ? undefined : Math.min(timeoutNsMax, limits.timeoutNs * 2 ** retries);
 
+export const segmentBytesMax = 64 * 1024;
+
 export interface Segment {
   readonly content: Buffer | 'syn' | 'syn-ack' | 'fin' | 'reset';
   /** The bytes that it occupies in buffers and on the link. */

@@ -2,6 +2,7 @@
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { assertionPrefix } from '../../../../harness/assertions.ts';
 import type { ProgramStep } from '../../../../harness/program-steps.ts';
+import { type HeldRequest, scenarioSender } from '../../../../harness/systems/hold.ts';
 import type { Op } from '../../../../history/op.ts';
 import { type AddStep, Conversation, type OpenStep, type Side } from '../../../protocols/conversation.ts';
 import { payloadText } from '../../../protocols/decoder.ts';
@@ -171,6 +172,20 @@ export class StepRecorder {
     else this.stop();
     this.#options.listener?.stepped(step, program);
     return step;
+  }
+
+  /** Records that a hold has stopped, released, or discarded a request. */
+  held({ from, to, text }: HeldRequest, action: string): void {
+    if (!this.#options.isTraced || !this.hasBegun) return;
+    const step: OpenStep = { kind: 'hold', action, from, to, text, sentNs: this.timeOf(this.#harness) };
+    const sender = from === scenarioSender ? this.#harness.machine.id : from;
+    const [request, ...others] = this.#steps.filter(
+      (each) =>
+        each.kind === 'request' && !each.response && each.from === sender && each.to === to && each.text === text,
+    );
+    // The step belongs to the same op or request as the one that is held, unless several look alike.
+    this.#originOf.set(step, { purpose: others.length === 0 ? request : undefined });
+    this.#steps.push(step);
   }
 
   /** A crash in the middle of an event has the time of that event's start, so the steps before it must not be later. */

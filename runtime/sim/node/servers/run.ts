@@ -77,6 +77,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
     cluster.check();
     return {
       ...driven,
+      ...hosting.holds.conclude(),
       ...observer.observed(),
       ...traffic.observed(),
       ...(journal.visited && { sites: sites.sitesBetween(0, Number.POSITIVE_INFINITY) }),

@@ -1,0 +1,36 @@
+import { Conversation, type OpenStep } from '../protocols/conversation.ts';
+
+/** Pairs the responses on one connection with the requests that have passed its gate. */
+export class Answers {
+  readonly #onAnswer: (number: number) => void;
+  readonly #unanswered: { readonly number: number; readonly step: OpenStep }[] = [];
+  #conversation: Conversation | undefined;
+  #nextNumber: number | undefined;
+
+  constructor(onAnswer: (number: number) => void) {
+    this.#onAnswer = onAnswer;
+  }
+
+  /** Sets the number of the next request in the client's bytes. */
+  expect(number: number): void {
+    this.#nextNumber = number;
+  }
+
+  fromClient(bytes: Buffer): void {
+    this.#conversation ??= new Conversation(bytes, (_, kind, text) => {
+      const step = { kind, from: '', text, sentNs: 0 };
+      if (kind !== 'request' || this.#nextNumber === undefined) return step;
+      this.#unanswered.push({ number: this.#nextNumber, step });
+      this.#nextNumber = undefined;
+      return step;
+    });
+    this.#conversation.sent('fromClient', bytes, 0);
+    this.#conversation.wasRead('fromClient', bytes.length);
+  }
+
+  fromServer(bytes: Buffer): void {
+    this.#conversation?.sent('fromServer', bytes, 0);
+    this.#conversation?.wasRead('fromServer', bytes.length);
+    while (this.#unanswered[0]?.step.response !== undefined) this.#onAnswer(this.#unanswered.shift()!.number);
+  }
+}
