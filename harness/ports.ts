@@ -5,6 +5,7 @@ import type { ReplicaDigest } from '../checkers/properties/convergence.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
 import type { Assertion } from './assertions.ts';
+import type { NodeNotReady } from './diagnostics/failures.ts';
 import type { FaultName } from './fault.ts';
 import type { ClusterView } from './generators/generator.ts';
 import type { HalfOpenConnection } from './half-open.ts';
@@ -14,6 +15,7 @@ import type { ProgramStep } from './program-steps.ts';
 import type { Test } from './resolved-test.ts';
 import type { TimedStep } from './schedule/step-syntax.ts';
 import type { RuntimeName } from './spec.ts';
+import type { ScenarioActivity } from './systems/scenario.ts';
 import type { TestedSystem } from './systems/target-kind.ts';
 import type { Trace } from './trace.ts';
 
@@ -207,6 +209,10 @@ export interface NativeTranscript {
 
 /** Everything that a runtime observed besides the history. */
 export interface Execution {
+  /** Present if the run never began, because a node failed while its copies were starting too. */
+  readonly startFailure?: StartFailure;
+  /** Present if the workload is a scenario. */
+  readonly scenario?: ScenarioActivity | undefined;
   /** Nanoseconds from the first event to the last, in the runtime's own time. */
   readonly duration: number;
   /** Absent if the runtime cannot see messages between nodes. */
@@ -268,6 +274,10 @@ export interface Session {
   readonly journal: Journal;
   /** Aborts when the user interrupts the run. A runtime that is waiting in real time must then call the decider. */
   readonly signal?: AbortSignal | undefined;
+  /** If set, the runtime only starts the nodes other than these, and returns once they are ready. */
+  readonly startsWithout?: readonly string[] | undefined;
+  /** Whether the steps of programs are recorded from their start, because it is known to fail. */
+  readonly tracesStart?: boolean | undefined;
   /** Must be called once, when the cluster is up. The run's clock starts then. */
   begin(view: ClusterView): Decider;
 }
@@ -287,4 +297,9 @@ export interface Runtime {
    * before its `invoke` is executed. Everything that was started is stopped again, even after an error.
    */
   execute(session: Session): Promise<Execution>;
+}
+
+/** A node that did not become ready, and the copies that started together with it. */
+export interface StartFailure extends Pick<NodeNotReady, 'node' | 'symptom' | 'log' | 'message'> {
+  readonly copies: readonly string[];
 }

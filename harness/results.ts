@@ -4,6 +4,7 @@ import { type Validity, type Verdict, worst } from '../checkers/checker.ts';
 import type { AvailabilityVerdict } from '../checkers/properties/availability.ts';
 import { countFaults } from '../checkers/properties/faults.ts';
 import { unservedUnderLoad } from '../checkers/properties/outages.ts';
+import { scenarioVerdictOf } from '../checkers/properties/scenario-result.ts';
 import type { History } from '../history/history.ts';
 import { isRefusal } from '../history/refusal.ts';
 import { nsAsSeconds } from '../history/time-units.ts';
@@ -14,7 +15,7 @@ import { type ErrorWithoutFault, errorsChecker, warningsOfErrors } from './error
 import { withBothNames } from './former-names.ts';
 import { describeHalfOpen, type HalfOpenConnection } from './half-open.ts';
 import { type Load, loadOf, overloadWarnings } from './load.ts';
-import { specOptions } from './options/spec-options.ts';
+import { specOptions, withOptions } from './options/spec-options.ts';
 import type { BrokenInvariant, Execution, LoadedCode, NodeChange, Server } from './ports.ts';
 import type { Test } from './resolved-test.ts';
 import { defaultNemesisIntervalMs, defaultSpec, type RuntimeName, type TestSpec } from './spec.ts';
@@ -22,6 +23,7 @@ import { maskedSpec } from './spec-secrets.ts';
 import { untestedWarnings } from './systems/container-system.ts';
 import { expectedOutcome, guaranteesUnderDrift, reasonsNeverGuaranteed } from './systems/guarantees.ts';
 import { programDefaults } from './systems/program-system.ts';
+import { scenarioTimeLimitMs } from './systems/scenario.ts';
 import { unnamedStack } from './systems/stack.ts';
 import { bugOf } from './systems/versions.ts';
 import { countClientOps, gapsOf, type Tested, testedBy } from './tested.ts';
@@ -234,6 +236,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...(run.checkers.availability === undefined ? [] : warningsOf(test, history, run.checkers.availability)),
     ...(execution.remarks ?? []),
     ...lateBurstWarnings(spec),
+    ...(scenarioVerdictOf(run)?.gaps ?? []).map(({ warning }) => warning),
     ...Object.values(run.checkers).flatMap(({ warning }) => (typeof warning === 'string' ? `${warning}.` : [])),
     ...overloadWarnings(run.checkers, load),
   ];
@@ -376,7 +379,14 @@ export function optionsOf(spec: TestSpec): readonly (readonly [name: string, val
   const hasConcurrency = spec.concurrency !== defaults.concurrency || hasOtherDefaultConcurrency;
   add('concurrency', spec.concurrency, hasConcurrency && !spec.isScenario);
   add('rate', spec.rate, spec.rate !== defaults.rate);
-  add('time-limit', spec.timeLimitMs / 1000, spec.timeLimitMs !== defaults.timeLimitMs || spec.isScenario === true);
+  // A scenario's time limit changes the default of --faults-until, so both are omitted or neither.
+  const hasDefaultFaultPeriod =
+    spec.isScenario &&
+    specOptions(spec).faultsUntil === 'auto' &&
+    spec.timeLimitMs === scenarioTimeLimitMs(spec) &&
+    !spec.schedule?.options.some((name) => name === 'time-limit' || name === 'faults-until');
+  const hasTimeLimit = spec.isScenario ? !hasDefaultFaultPeriod : spec.timeLimitMs !== defaults.timeLimitMs;
+  add('time-limit', spec.timeLimitMs / 1000, hasTimeLimit);
   add('op-timeout', spec.opTimeoutMs / 1000, spec.opTimeoutMs !== defaults.opTimeoutMs);
   const defaultIntervalMs = defaultNemesisIntervalMs(spec.timeLimitMs);
   // An explicit interval turns pacing off.
@@ -388,6 +398,7 @@ export function optionsOf(spec: TestSpec): readonly (readonly [name: string, val
   const hasInterval = spec.nemesisIntervalMs !== defaultIntervalMs || (isUnpaced && spec.nemesis.length > 0);
   add('nemesis-interval', spec.nemesisIntervalMs / 1000, hasInterval);
   if (spec.bug !== null) options.push(['bug', spec.bug]);
-  for (const [option, value] of Object.entries(spec.options)) options.push([option, value === 'true' ? true : value]);
+  const stated = hasDefaultFaultPeriod ? withOptions(spec, { faultsUntil: undefined }) : spec;
+  for (const [option, value] of Object.entries(stated.options)) options.push([option, value === 'true' ? true : value]);
   return [...options, ['seed', spec.seed]];
 }

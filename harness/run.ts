@@ -15,24 +15,18 @@ import { isFaultOp } from './fault.ts';
 import type { ClusterView } from './generators/generator.ts';
 import { Interpreter } from './interpreter.ts';
 import type { RecordedMessages } from './message-log.ts';
+import { checkExits } from './node-exits.ts';
 import { specOptions } from './options/spec-options.ts';
-import type {
-  Decider,
-  Execution,
-  Journal,
-  NativeTranscript,
-  NodeExit,
-  ProgramFailure,
-  Quiescence,
-  Runtime,
-} from './ports.ts';
+import type { Decider, Execution, Journal, NativeTranscript, ProgramFailure, Quiescence, Runtime } from './ports.ts';
 import type { Test } from './resolved-test.ts';
 import { type Results, resultsOf } from './results.ts';
 import { maskSecrets } from './secrets.ts';
 import { SpecError } from './spec.ts';
+import { checkStart, executeConfirmingStart, startUpChecker } from './start-up.ts';
 import { balancerOf } from './systems/load-balancing.ts';
 import { checkTerms, termInvariants } from './systems/raft-terms.ts';
 import { clientNodesOf } from './systems/roles.ts';
+import { withCoverage } from './systems/scenario-coverage.ts';
 import { hasTriggerOn } from './systems/server-triggers.ts';
 
 /** The results of a run, together with its history. */
@@ -94,7 +88,7 @@ export async function runTest(
   const interrupt = (): void => decider?.interrupt();
   signal?.addEventListener('abort', interrupt, { once: true });
   try {
-    const rawExecution = await runtime.execute({
+    const rawExecution = await executeConfirmingStart(runtime, {
       test,
       journal: recording,
       signal,
@@ -190,8 +184,11 @@ function withTermsChecked({ guarantees }: Test, history: History, execution: Exe
 }
 
 function checkRun(test: Test, history: History, execution: Execution, interrupted: boolean): Record<string, Verdict> {
+  if (execution.startFailure !== undefined) return { [startUpChecker]: checkStart(execution.startFailure) };
   const verdicts: Record<string, Verdict> = {};
   for (const checker of test.checkers) verdicts[checker.name] = checkSafely(checker, history);
+  if (verdicts.scenario && execution.scenario)
+    verdicts.scenario = withCoverage(verdicts.scenario, execution.scenario, test.spec, history);
   const invariants = checkInvariants(test, execution);
   if (invariants !== undefined) verdicts.invariants = invariants;
   if (execution.digests !== undefined) verdicts.convergence = withDigests(verdicts.convergence, execution.digests);
@@ -205,7 +202,7 @@ function checkRun(test: Test, history: History, execution: Execution, interrupte
   if (execution.audit !== undefined) verdicts.audit = execution.audit;
   if (execution.holds !== undefined) verdicts.holds = execution.holds;
   if (execution.finalChecks !== undefined) verdicts['final-checks'] = execution.finalChecks;
-  if (execution.exits !== undefined) verdicts.nodes = checkExits(execution.exits);
+  if (execution.exits !== undefined) verdicts.nodes = checkExits(execution.exits, test, history);
   if (execution.misdeeds !== undefined) verdicts.nodes = checkProgramFailures(execution.misdeeds);
   if (verdicts.stats?.ok === 0 && verdicts.nodes?.valid !== false) {
     verdicts.stats = withLastLines(verdicts.stats, execution.lastLines);
@@ -245,16 +242,6 @@ function checkInvariants({ system, spec }: Test, { brokenInvariants, termPolls }
   if (termPolls?.some(({ term }) => term > 0)) return { valid: true, watched: termInvariants };
   if (system.invariants.length === 0 || !capabilitiesOf(spec.runtime).inProcess) return undefined;
   return { valid: true, watched: system.invariants.map(({ name }) => name) };
-}
-
-/** A node that exits without being killed is a failure, even if no client noticed. */
-function checkExits(exits: readonly NodeExit[]): Verdict {
-  const [first, ...others] = exits;
-  if (first === undefined) return { valid: true };
-  const { node, code, time, log } = first;
-  const othersClause = others.length === 0 ? '' : ` (the first of ${exits.length} exits)`;
-  const reason = `${node} exited unexpectedly with code ${code} at ${(time / 1e9).toFixed(1)} s${othersClause}. ${quoteLog(log)}`;
-  return { valid: false, reason, exits };
 }
 
 function checkProgramFailures(misdeeds: readonly ProgramFailure[]): Verdict {

@@ -1,14 +1,33 @@
 /** Runs a scenario beside the nemeses, and injects the faults that it asks for. */
+
 import { scenarioResult } from '../checkers/properties/scenario-result.ts';
+import { capabilitiesOf } from '../harness/capabilities.ts';
 import { checkName } from '../harness/diagnostics/definition-checks.ts';
-import type { FaultName } from '../harness/fault.ts';
-import { anyInOrder, deferred, nothing, once, phase, sequence, until } from '../harness/generators/combinators.ts';
+import { type FaultName, isFaultOp } from '../harness/fault.ts';
+import {
+  anyInOrder,
+  deferred,
+  ignoringEvents,
+  nothing,
+  once,
+  phase,
+  sequence,
+  until,
+} from '../harness/generators/combinators.ts';
 import type { Context, Generator } from '../harness/generators/generator.ts';
+import { startingAt } from '../harness/generators/starting-at.ts';
 import { askAgainAt, faultDraft, inversesOf, undoAll } from '../harness/generators/undo-all.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
 import { resolveSelectors } from '../harness/schedule/fault-selectors.ts';
 import { nodeIdsOf, SpecError, type TestSpec } from '../harness/spec.ts';
-import { readInjected, type Scenario, type ScenarioStep, scenarioService } from '../harness/systems/scenario.ts';
+import { FaultPeriod } from '../harness/systems/fault-period.ts';
+import {
+  outlastsTimeLimit,
+  readInjected,
+  type Scenario,
+  type ScenarioStep,
+  scenarioService,
+} from '../harness/systems/scenario.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op } from '../history/op.ts';
 import { nsPerMs } from '../history/time-units.ts';
@@ -20,9 +39,9 @@ import { runMemory } from './run-memory.ts';
  * is a violation. Throws a SpecError if the definition is invalid.
  *
  * @example
- *   const seatSoldOnce = defineScenario('seat-sold-once', async ({ url, sql, eventually }) => {
+ *   const seatSoldOnce = defineScenario('seat-sold-once', async ({ url, sql, attempt, eventually }) => {
  *     const buy = () => fetch(url('app', '/seats/1'), { method: 'POST' });
- *     await Promise.allSettled([buy(), buy()]);
+ *     await Promise.all([attempt(buy), attempt(buy)]);
  *     await eventually(async () => assert.ok((await sql('db', 'SELECT * FROM tickets')).length <= 1));
  *   });
  */
@@ -42,9 +61,8 @@ export function defineScenario(name: string, scenario: Scenario): Workload {
       generator: nothing,
       probes: [],
       watch,
-      wholeRun: (faults, heal) =>
-        sequence(phase('faults'), anyInOrder(faultPeriod(spec, faults, heal), nextStep(spec, []))),
-      checkers: [scenarioResult],
+      wholeRun: (faults, heal) => underFaults({ spec, faults, heal }, mayPrepare(scenario, spec)),
+      checkers: [scenarioResult(specOptions(spec).failOnError === true)],
     }),
   };
 }
@@ -52,35 +70,132 @@ export function defineScenario(name: string, scenario: Scenario): Workload {
 /** The longest time between two steps, unless the op timeout is longer. */
 const stepTimeoutMs = 600_000;
 
-const memory = runMemory((): { latest?: Op; isHealed?: boolean } => ({}));
+interface Nemeses {
+  readonly spec: TestSpec;
+  readonly faults: readonly Generator[];
+  readonly heal: Generator;
+}
+
+/** The events since the fault period last began. */
+interface Progress {
+  hasFault?: boolean;
+  hasCalledPrepare?: boolean;
+  hasCalledEventually?: boolean;
+  isHealed?: boolean;
+}
+
+interface Memory {
+  readonly period: FaultPeriod;
+  progress: Progress;
+  /** The scenario's latest invocation or completion. */
+  latest?: Op;
+  /** The time at which the scenario started. */
+  startedNs?: number;
+}
+
+const memory = runMemory((): Memory => ({ period: new FaultPeriod(), progress: {} }));
 
 function watch(context: Context, event: Op): void {
-  if (event.process !== 'nemesis') memory(context).latest = event;
-  else if (event.f === 'phase' && event.value === 'recovery') memory(context).isHealed = true;
+  const state = memory(context);
+  if (state.period.record(event)) state.progress = {};
+  const { progress } = state;
+  if (event.process === 'nemesis') {
+    progress.hasFault ||= isFaultOp(event);
+    progress.isHealed ||= event.f === 'phase' && event.value === 'recovery';
+    return;
+  }
+  state.latest = event;
+  state.startedNs ??= event.time;
+  progress.hasCalledPrepare ||= event.value === 'prepare';
+  progress.hasCalledEventually ||= event.value === 'heal';
 }
-
-/** The nemeses run until the time limit. They stop early once nothing is left that could notice their faults. */
-function faultPeriod(spec: TestSpec, faults: readonly Generator[], heal: Generator): Generator {
-  const endNs = faults.length === 0 ? 0 : spec.timeLimitMs * nsPerMs;
-  const isOver = (context: Context): boolean => {
-    const { type, value } = memory(context).latest ?? {};
-    const hasEnded = type === 'fail' || type === 'info' || (value === 'passed' && !specOptions(spec).audit);
-    return hasEnded || context.time >= endNs;
-  };
-  const end: Generator = { op: () => [askAgainAt(endNs), end], update: () => end };
-  return sequence(until(isOver, anyInOrder(...faults, end)), heal, phase('recovery'));
-}
-
-const pending: Generator = { op: () => ['pending', pending], update: () => pending };
 
 /**
- * Starts or resumes the scenario, and then does what it asks for.
+ * Whether the scenario may begin with `prepare`. A fault that is due at time 0 must then wait for it, whereas otherwise it
+ * must precede the first request. In virtual time that wait costs only nanoseconds, so a scenario that passes its context on
+ * gets it too. If the answer is wrong, the fault is healed before `prepare`, and injected again after it.
+ */
+function mayPrepare(scenario: Scenario, { runtime }: TestSpec): boolean {
+  const source = scenario.toString();
+  const listsItsNeeds = /^[^(=]*\(\s*\{[^.}]*\}/.test(source);
+  return /\bprepare\b/.test(source) || (!listsItsNeeds && capabilitiesOf(runtime).virtualTime);
+}
+
+/** Runs the scenario beside the nemeses, until it ends or calls `prepare`. */
+function underFaults(nemeses: Nemeses, waitsForStart: boolean): Generator {
+  const faults = deferred((context) => faultPeriod(nemeses, memory(context).period));
+  return sequence(
+    phase('faults'),
+    anyInOrder(waitsForStart ? sequence(untilStarted, faults) : faults, nextStep(nemeses.spec, [])),
+    deferred((context) => (memory(context).progress.hasCalledPrepare ? preparation(nemeses) : nothing)),
+  );
+}
+
+/** Runs `prepare`. The nemeses then start from their beginning. */
+const preparation = (nemeses: Nemeses): Generator =>
+  sequence(
+    phase('prepare'),
+    resume(nemeses.spec),
+    deferred((context) => (memory(context).latest?.value === 'prepared' ? underFaults(nemeses, false) : nothing)),
+  );
+
+/** Runs the nemeses, and heals their faults. They stop early once nothing is left that could notice a fault. */
+function faultPeriod({ spec, faults, heal }: Nemeses, { startNs, followsPrepare }: FaultPeriod): Generator {
+  const { audit, faultsUntil } = specOptions(spec);
+  // A search adds faults to a run that had none, so both must take the same course.
+  const isSkipped = faults.length === 0 && faultsUntil !== 'eventually';
+  const limitNs = startNs + spec.timeLimitMs * nsPerMs;
+  const endsAtLimit = !outlastsTimeLimit(spec, followsPrepare);
+  const isOver = (context: Context): boolean => {
+    const { latest, progress } = memory(context);
+    const hasPassed = latest?.value === 'passed';
+    const hasFailed = latest?.type === 'fail' || latest?.type === 'info';
+    if (isSkipped || hasFailed || (hasPassed && !audit) || progress.hasCalledPrepare) return true;
+    return context.time >= limitNs && (endsAtLimit || hasPassed || progress.hasCalledEventually === true);
+  };
+  return sequence(
+    until(isOver, anyInOrder(startingAt(startNs, anyInOrder(...faults)), waitUntil(limitNs), pending)),
+    deferred((context) => (needsHeal(context) ? sequence(heal, phase('recovery')) : nothing)),
+  );
+}
+
+function needsHeal(context: Context): boolean {
+  const { isHealed, hasFault = false, hasCalledPrepare } = memory(context).progress;
+  return !isHealed && (hasFault || !hasCalledPrepare);
+}
+
+const pending = ignoringEvents((_, self) => ['pending', self]);
+
+const waitUntil = (timeNs: number): Generator =>
+  ignoringEvents((context, self) => (context.time < timeNs ? [askAgainAt(timeNs), self] : null));
+
+/** Waits for the interpreter's turn after the scenario's start, by which time a first call of `prepare` is known. */
+const untilStarted = ignoringEvents((context, self) => {
+  const { startedNs } = memory(context);
+  if (startedNs === undefined) return ['pending', self];
+  return context.time > startedNs ? null : [askAgainAt(startedNs + 1), self];
+});
+
+/**
+ * Starts or resumes the scenario, and waits for its next step.
  *
- * @param injected the kinds of fault that the scenario has injected since the last heal.
  * @param error the reason why its last request failed.
  */
-function nextStep(spec: TestSpec, injected: readonly FaultName[], error: string | null = null): Generator {
+function resume(spec: TestSpec, error: string | null = null): Generator {
   const timeoutMs = spec.timeLimitMs + Math.max(spec.opTimeoutMs, stepTimeoutMs);
+  return sequence(
+    until((context) => context.isFree('nemesis'), pending),
+    once({ process: 0, f: scenarioService, value: error, timeoutMs }),
+    until((context) => memory(context).latest?.type !== 'invoke', pending),
+  );
+}
+
+/**
+ * Resumes the scenario, and then does what it asks for.
+ *
+ * @param injected the kinds of fault that the scenario has injected since the last heal.
+ */
+function nextStep(spec: TestSpec, injected: readonly FaultName[], error: string | null = null): Generator {
   const respond = (context: Context): Generator => {
     const { type, value } = memory(context).latest as Op;
     const step = type === 'ok' ? (value as ScenarioStep) : undefined;
@@ -91,15 +206,10 @@ function nextStep(spec: TestSpec, injected: readonly FaultName[], error: string 
       return sequence(once(draft), nextStep(spec, [...injected, fault.f]));
     }
     return sequence(
-      until((later) => memory(later).isHealed === true, pending),
+      until((later) => !needsHeal(later), pending),
       undoAll(inversesOf(injected), nodeIdsOf(spec)),
       step === 'heal' ? nextStep(spec, []) : nothing,
     );
   };
-  return sequence(
-    until((context) => context.isFree('nemesis'), pending),
-    once({ process: 0, f: scenarioService, value: error, timeoutMs }),
-    until((context) => memory(context).latest?.type !== 'invoke', pending),
-    deferred(respond),
-  );
+  return sequence(resume(spec, error), deferred(respond));
 }

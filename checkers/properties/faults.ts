@@ -22,13 +22,16 @@ const startsFault = (f: string): boolean => f !== 'settle' && !Object.hasOwn(inv
 /**
  * Counts the injected faults by `f`. A nemesis op has an invocation line and a completion line. It counts on
  * completion, unless it has an error or affected nothing, for example because the nodes were already down.
+ *
+ * @param beforeLine Only the faults that began before this line count.
  */
-export function countFaults(history: History): Record<string, number> {
+export function countFaults(history: History, beforeLine = history.length): Record<string, number> {
   const counts: Record<string, number> = {};
   let invocation: number | undefined;
   for (const line of history.nemesisLines()) {
     const f = history.f(line);
     if (f === 'phase') continue;
+    if (line >= beforeLine && invocation === undefined) break;
     if (invocation === undefined || history.f(invocation) !== f) {
       invocation = line;
       continue;

@@ -41,6 +41,28 @@ export interface ConnectivityInterval {
 export function connectivityOf(history: History, nodeIds: readonly string[]): readonly ConnectivityInterval[] {
   const cluster = new Cluster(nodeIds);
   const intervals: ConnectivityInterval[] = [{ from: 0, groups: cluster.groups() }];
+  for (const line of applyFaults(history, cluster)) intervals.push({ from: line, groups: cluster.groups() });
+  return intervals;
+}
+
+/** Returns the periods in which a fault affected `server` or its link to `client`, whatever the client's own state was. */
+export function unreachablePeriods(
+  history: History,
+  client: string,
+  server: string,
+): readonly { readonly fromNs: number; readonly toNs: number }[] {
+  const cluster = new Cluster([client, server]);
+  const periods = [];
+  let fromNs: number | undefined;
+  for (const line of applyFaults(history, cluster)) {
+    if (fromNs !== undefined) periods.push({ fromNs, toNs: history.time(line) });
+    fromNs = cluster.canServe(1, 0) ? undefined : history.time(line);
+  }
+  return fromNs === undefined ? periods : [...periods, { fromNs, toNs: Number.POSITIVE_INFINITY }];
+}
+
+/** Applies each fault of the history to the cluster, and yields its line. */
+function* applyFaults(history: History, cluster: Cluster): Generator<number> {
   let invocation: number | undefined;
   for (const line of history.nemesisLines()) {
     const f = history.f(line);
@@ -53,9 +75,8 @@ export function connectivityOf(history: History, nodeIds: readonly string[]): re
       : changesOnInvocation(f);
     if (!changesState) continue;
     cluster.change(f, value);
-    intervals.push({ from: line, groups: cluster.groups() });
+    yield line;
   }
-  return intervals;
 }
 
 export const isMajority = (group: Group | undefined, nodes: number): group is Group =>
@@ -137,6 +158,15 @@ class Cluster {
       for (const member of members) groups[member] = group;
     }
     return groups;
+  }
+
+  canServe(server: number, client: number): boolean {
+    const links = [client * this.#size + server, server * this.#size + client];
+    return (
+      this.#isRunning(server) &&
+      !impairments.some((each) => this.#hasCondition(each, server)) &&
+      !links.some((link) => linkConditions.some((each) => this.#hasCondition(each, link)))
+    );
   }
 
   #add(condition: Condition, affected: Iterable<number>): void {

@@ -1,12 +1,16 @@
 /** Checks a stored run's history with the checkers of its workload. */
+
 import { type Checker, checkSafely, type Validity, type Verdict, worst } from '../../checkers/checker.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { availabilityOf, thresholdsOf } from '../../harness/run-checkers.ts';
 import { nodeIdsOf } from '../../harness/spec.ts';
+import { startUpChecker } from '../../harness/start-up.ts';
+import type { Workload } from '../../harness/test-parts.ts';
 import type { History } from '../../history/history.ts';
 import { limitToProven } from '../../history-check/run-checkers.ts';
 import type { RecordedRun } from '../../reports/store/recorded-run.ts';
 import { workloads } from '../../workloads/index.ts';
+import { defineScenario } from '../../workloads/scenario.ts';
 import { registryOf } from '../config/config.ts';
 import { createRegistry } from '../registry.ts';
 
@@ -19,27 +23,34 @@ export async function checkWithRunCheckers(
   run: RecordedRun,
   withDeadline: <Result>(work: () => Result) => Result,
 ): Promise<Verdict> {
-  const { spec, path } = run;
-  const builtIn = spec.program === undefined ? workloads.get(spec.workload) : undefined;
-  const workload = builtIn ?? (await registryOf(spec)).workloads.get(spec.workload);
-  if (workload === undefined) {
-    throw BadInput.unknownName(
-      `${path} uses the unknown workload ${spec.workload}: pass --workload, or --config with the file that defines it`,
-    );
-  }
-  const nodeIds = nodeIdsOf(spec);
-  const parts = workload.create({ spec, nodeIds });
+  const { spec, results } = run;
+  const startUp = results?.checkers[startUpChecker];
+  if (startUp !== undefined) return { ...startUp, checkers: { [startUpChecker]: startUp } };
+  const parts = (await workloadOf(run)).create({ spec, nodeIds: nodeIdsOf(spec) });
   const runCheckers = [...parts.checkers, ...(parts.wholeRun ? [] : [availabilityOfRun(run)]), ...thresholdsOf(spec)];
   const verdicts = runCheckers.map(
     (checker) => [checker.name, withDeadline(() => checkSafely(checker, history))] as const,
   );
   // These verdicts depend on more than the history, so the stored ones apply.
-  const stored = Object.entries(run.results?.checkers ?? {}).filter(
+  const stored = Object.entries(results?.checkers ?? {}).filter(
     ([name]) =>
-      ['assertions', 'audit', 'holds', 'final-checks'].includes(name) || (name === 'commands' && parts.wholeRun),
+      ['assertions', 'audit', 'final-checks', 'holds'].includes(name) ||
+      (name === 'commands' && parts.wholeRun) ||
+      (name === 'nodes' && spec.isScenario),
   );
   const checkers = Object.fromEntries([...verdicts, ...stored]);
   const valid: Validity = worst(Object.values(checkers).map((verdict) => verdict.valid));
   const reason = Object.values(checkers).find((verdict) => verdict.valid === valid)?.reason;
   return limitToProven(history, { valid, ...(reason === undefined ? {} : { reason }), checkers }, true);
+}
+
+async function workloadOf({ spec, path }: RecordedRun): Promise<Workload> {
+  // All scenarios have the same checker, so a run that was downloaded from CI needs no config.
+  if (spec.isScenario) return defineScenario('stored', () => {});
+  const builtIn = spec.program === undefined ? workloads.get(spec.workload) : undefined;
+  const workload = builtIn ?? (await registryOf(spec)).workloads.get(spec.workload);
+  if (workload !== undefined) return workload;
+  throw BadInput.unknownName(
+    `${path} uses the unknown workload ${spec.workload}: pass --workload, or --config with the file that defines it`,
+  );
 }

@@ -100,7 +100,9 @@ async function checkLines(
   const { history } = lines;
   // A run's own checker knows only the standard accounts.
   const hasOtherAccounts = run?.spec.workload === 'bank' && (options.total ?? options.accounts) !== undefined;
-  const workload = options.workload ?? (hasOtherAccounts ? 'bank' : run && workloadOfRun(run.spec.workload));
+  const hasOwnCheckers = run === undefined || run.spec.isScenario || run.results?.checkers['start-up'] !== undefined;
+  const storedWorkload = hasOwnCheckers ? undefined : workloadOfRun(run.spec.workload);
+  const workload = options.workload ?? (hasOtherAccounts ? 'bank' : storedWorkload);
   if (run !== undefined && workload === undefined) {
     const { checkWithRunCheckers } = await import('./check-run.ts');
     const verdict = await checkWithRunCheckers(history, run, (work) => deadline.limit(work));

@@ -449,6 +449,12 @@ const rows = {
     commands: allTestCommands,
     isExplored: true,
   },
+  faultsUntil: {
+    flags: '--faults-until <end>',
+    group: 'Faults',
+    help: "when a scenario's faults end: at the time-limit, or not before it calls eventually or returns; auto means eventually if it calls prepare (default: time-limit if --time-limit is given, otherwise eventually in explore and auto elsewhere)",
+    commands: ['test', 'explore'],
+  },
   failoverMs: {
     flags: '--failover <s>',
     group: 'Faults',
@@ -620,6 +626,12 @@ const rows = {
     help: "the time that nodes get to converge or to finish their backlog after recovery (default: the target's recoveryMs, usually 30, or twice --settle; 600 for tasks and audits)",
     commands: ['test', 'explore'],
     misuse: ({ program }) => (program === undefined ? undefined : 'does not apply to a program: use --settle'),
+  },
+  failOnError: {
+    flags: '--fail-on-error',
+    group: 'Verdict',
+    help: "count a scenario's TypeError or the like as a violation, even if no other run has passed",
+    commands: ['test', 'explore'],
   },
   strict: {
     flags: '--strict',

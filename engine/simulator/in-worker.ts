@@ -69,7 +69,8 @@ export async function executeInWorker(session: Session): Promise<Execution> {
   return finalReply.execution as Execution;
 }
 
-function lastReplyOf({ worker, progress }: Simulator, { test, journal, signal }: Session): Promise<Reply> {
+function lastReplyOf({ worker, progress }: Simulator, session: Session): Promise<Reply> {
+  const { test, journal, signal, startsWithout, tracesStart } = session;
   const post = (request: Request): void => worker.postMessage(request);
   const interrupt = (): void => post('interrupt');
   let cleanUp = (): void => {};
@@ -84,6 +85,8 @@ function lastReplyOf({ worker, progress }: Simulator, { test, journal, signal }:
           else if ('announced' in entry) process.stderr.write(`${maskSecrets(entry.announced)}\n`);
           else journal.nodeChanged?.(entry.change);
         }
+        // A run that is stopped from outside must leave its logs.
+        journal.flush();
         if (reply.covered !== undefined) journal.covered?.(reply.covered);
         if ('execution' in reply || 'error' in reply) resolve(reply);
       } catch (error) {
@@ -110,6 +113,7 @@ function lastReplyOf({ worker, progress }: Simulator, { test, journal, signal }:
       messagesFromMs: journal.messagesFromMs,
       covers: journal.covered && (journal.coveredPackages ?? []),
       explains: journal.programSteps !== undefined,
+      start: { startsWithout, tracesStart },
       recordsSites: journal.visited !== undefined,
     });
     if (signal?.aborted) interrupt();

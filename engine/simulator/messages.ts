@@ -1,6 +1,6 @@
 /** The messages between a thread and the worker that simulates Node.js programs for it. */
 
-import type { Execution, LineCoverage, NodeChange } from '../../harness/ports.ts';
+import type { Execution, LineCoverage, NodeChange, Session } from '../../harness/ports.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { PackedError } from '../../harness/worker-pool.ts';
 import type { Op } from '../../history/op.ts';
@@ -13,6 +13,7 @@ export type Request =
       readonly covers: readonly string[] | undefined;
       readonly explains: boolean;
       readonly recordsSites: boolean;
+      readonly start: Pick<Session, 'startsWithout' | 'tracesStart'>;
     }
   | 'interrupt';
 

@@ -30,7 +30,13 @@ function send(finalFields?: Omit<Reply, 'entries' | 'secrets'>): void {
   port?.postMessage({ entries: entries.splice(0), secrets: registeredSecrets(), ...finalFields } satisfies Reply);
 }
 
-async function execute({ spec, messagesFromMs, explains, recordsSites }: Exclude<Request, string>): Promise<Execution> {
+async function execute({
+  spec,
+  messagesFromMs,
+  explains,
+  recordsSites,
+  start,
+}: Exclude<Request, string>): Promise<Execution> {
   const { signal } = interruption;
   const test = resolveTest(spec, await cachedRegistryOf(spec));
   const journal: Journal = {
@@ -45,7 +51,7 @@ async function execute({ spec, messagesFromMs, explains, recordsSites }: Exclude
     visited: recordsSites ? () => {} : undefined,
   };
   const { messages: log, ...execution } = await executePrograms(
-    { test, journal, signal, begin: (view) => interpret(test, view, journal) },
+    { test, journal, signal, ...start, begin: (view) => interpret(test, view, journal) },
     {
       ftest: spec.config === undefined ? undefined : await publicModule(),
       announce: (announced) => void entries.push({ announced }),

@@ -3,7 +3,8 @@
 import { basename } from 'node:path';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import type { CustomParts } from '../../harness/custom-parts.ts';
-import { resolveTest, type Test } from '../../harness/resolved-test.ts';
+import { withDefaultOptions } from '../../harness/options/spec-options.ts';
+import { type Registry, resolveTest, type Test } from '../../harness/resolved-test.ts';
 import {
   defaultNemesisIntervalMs,
   type ProgramSpec,
@@ -15,6 +16,7 @@ import { readAudit } from '../../harness/systems/audit-file.ts';
 import { defaultNodeCountOf } from '../../harness/systems/container-system.ts';
 import { runsOnlyNode, runsScript } from '../../harness/systems/node-command.ts';
 import { checkProgramDir } from '../../harness/systems/program-dir.ts';
+import { scenarioTimeLimitMs } from '../../harness/systems/scenario.ts';
 import { recordedVariables, unnamedStack } from '../../harness/systems/stack.ts';
 import { type RegisteredSystem, type TestedSystem, withKind } from '../../harness/systems/target-kind.ts';
 import { firstPlan, runtimesFor } from '../../harness/systems/validate-target.ts';
@@ -162,8 +164,8 @@ export async function prepareTest<Command extends TestCommand>(
     created.program === undefined &&
     created.nemesis.length > 0 &&
     (paced ?? options.nemesisIntervalMs === undefined);
-  const hasScenarioDefaults = registry.workloads.get(created.workload)?.scenario && given.timeLimitMs === undefined;
-  const { target: _, ...others } = hasScenarioDefaults ? withScenarioTimes(created, options) : created;
+  const { target: _, ...others } =
+    given.timeLimitMs === undefined ? withScenarioDefaults(created, command, registry, options) : created;
   const withoutSchedule: TestSpec = {
     target: created.target,
     ...(usesConfig(created, config) ? { config: config!.path } : {}),
@@ -171,7 +173,7 @@ export async function prepareTest<Command extends TestCommand>(
     ...(nodeNames === undefined ? {} : { nodeNames }),
     ...(isPaced && { paced: true }),
     // Only custom parts can read an option that ftest does not know.
-    options: { ...recordedVariables(system), ...created.options, ...(isCustom ? fromText.unknown : {}) },
+    options: { ...recordedVariables(system), ...others.options, ...(isCustom ? fromText.unknown : {}) },
     ...(typeof schedule === 'object' ? { schedule } : {}),
   };
   const spec = file?.addTo(withoutSchedule) ?? withoutSchedule;
@@ -190,10 +192,21 @@ export async function prepareTest<Command extends TestCommand>(
   } as PreparedTest<Command>;
 }
 
-/** The time limit of a scenario is the duration of its faults. Real faults take longer to inject. */
-function withScenarioTimes(spec: TestSpec, { nemesisIntervalMs }: SpecOptions): TestSpec {
-  const timeLimitMs = capabilitiesOf(spec.runtime).virtualTime ? 2000 : 10_000;
-  return { ...spec, timeLimitMs, nemesisIntervalMs: nemesisIntervalMs ?? defaultNemesisIntervalMs(timeLimitMs) };
+/** Sets the duration of a scenario's faults, if the user has given no time limit. */
+function withScenarioDefaults(
+  spec: TestSpec,
+  command: TestCommand,
+  { targets, workloads }: Registry,
+  { workload, nemesisIntervalMs }: SpecOptions,
+): TestSpec {
+  const isScenario = (name: string): boolean => workloads.get(name)?.scenario !== undefined;
+  const extended = withDefaultOptions(spec, { faultsUntil: command === 'explore' ? 'eventually' : 'auto' });
+  if (!isScenario(spec.workload)) {
+    const isRotating = command === 'explore' && workload === undefined;
+    return isRotating && targets.get(spec.target)?.workloads?.some(isScenario) ? extended : spec;
+  }
+  const timeLimitMs = scenarioTimeLimitMs(spec);
+  return { ...extended, timeLimitMs, nemesisIntervalMs: nemesisIntervalMs ?? defaultNemesisIntervalMs(timeLimitMs) };
 }
 
 /** A package's script may start anything, and other native programs are simulated only on request. */

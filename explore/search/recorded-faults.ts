@@ -2,11 +2,13 @@
  * Turns the faults of a real-time run into a schedule. A replay elects other leaders than the original run, so a fault that
  * hit only the leader, or the node at a trigger, is written with a selector.
  */
+
 import { type Fault, faultsWhere, inverses, isFaultOp } from '../../harness/fault.ts';
 import type { NodeChange } from '../../harness/ports.ts';
 import { writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
 import { defaultNemesisIntervalMs, nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
-import { isScenarioFault } from '../../harness/systems/scenario.ts';
+import { FaultPeriod } from '../../harness/systems/fault-period.ts';
+import { isScenarioFault, outlastsTimeLimit } from '../../harness/systems/scenario.ts';
 import type { History } from '../../history/history.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 
@@ -27,7 +29,11 @@ export function withRecordedFaults(spec: TestSpec, history: History, changes: re
 
 function faultsOf(spec: TestSpec, history: History, changes: readonly NodeChange[]): readonly string[] {
   const nodeIds = nodeIdsOf(spec);
-  const lines = history.nemesisLines().filter((line) => history.f(line) !== 'phase' || history.value(line) === 'heal');
+  const { startNs } = FaultPeriod.of([...history.nemesisLines()].map((line) => history.op(line)));
+  const lines = history
+    .nemesisLines()
+    .filter((line) => history.time(line) >= startNs)
+    .filter((line) => history.f(line) !== 'phase' || history.value(line) === 'heal');
   const stopped = { start: new Set<string>(), resume: new Set<string>() };
   const entries: string[] = [];
   let previous = 0;
@@ -35,11 +41,12 @@ function faultsOf(spec: TestSpec, history: History, changes: readonly NodeChange
   for (let i = 0; i + 1 < lines.length && history.f(lines[i]!) !== 'phase'; i += 2) {
     const op = history.op(lines[i]!);
     if (!isFaultOp(op) || isScenarioFault(op.value)) continue;
-    const { time, value: fault } = op;
-    if (time >= spec.timeLimitMs * nsPerMs) break;
+    const fault = op.value;
+    const time = op.time - startNs;
+    if (time >= spec.timeLimitMs * nsPerMs && !outlastsTimeLimit(spec)) break;
     const [trigger] = (history.value(lines[i + 1]!) as { readonly moments?: readonly string[] } | null)?.moments ?? [];
     const node = soleNodeOf(fault, nodeIds);
-    const isLeader = nodeIds.length > 1 && node === leaderAt(time, changes);
+    const isLeader = nodeIds.length > 1 && node === leaderAt(op.time, changes);
     const selector = trigger !== undefined ? 'triggered' : isLeader ? 'leader' : undefined;
     const selectors = new Map(node === undefined || selector === undefined ? [] : [[node, selector]]);
     const due = trigger === undefined ? time : Math.max(previous, time - leadNs(trigger));

@@ -12,6 +12,7 @@ import {
 import { timedOpOf, writeTimedOp } from '../../harness/schedule/op-syntax.ts';
 import { isAskStep, type TimedStep, writeTimedStep } from '../../harness/schedule/step-syntax.ts';
 import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec.ts';
+import { FaultPeriod } from '../../harness/systems/fault-period.ts';
 import { isScenarioFault } from '../../harness/systems/scenario.ts';
 import type { Op } from '../../history/op.ts';
 import { nsPerMs } from '../../history/time-units.ts';
@@ -33,6 +34,7 @@ export class ScheduleRecorder implements Journal {
   readonly #holds: ScheduleSpec['holds'];
   readonly #atSites: readonly TimedFault[];
   readonly #faults: TimedFault[] = [];
+  readonly #period = new FaultPeriod();
   readonly #ops: string[] = [];
   #steps: readonly TimedStep[] = [];
   #isFaultOpen = false;
@@ -50,6 +52,10 @@ export class ScheduleRecorder implements Journal {
   }
 
   record(op: Op): void {
+    if (this.#period.record(op)) {
+      this.#faults.length = 0;
+      this.#faultsBeforeHeal = undefined;
+    }
     if (op.process !== 'nemesis') {
       if (op.type === 'invoke')
         this.#ops.push(writeTimedOp({ ...timedOpOf(op, this.#concurrency), at: this.#timeOf(op) }));
@@ -63,7 +69,7 @@ export class ScheduleRecorder implements Journal {
       // Lines of one instant are nanoseconds apart. Round down, so that no message is delivered before any-order mode
       // begins.
       const at = op.f === 'any-order' ? Math.floor(op.time / nsPerMs) * nsPerMs : op.time;
-      this.#faults.push({ at, fault: op.value });
+      this.#faults.push({ at: at - this.#period.startNs, fault: op.value });
       return;
     }
     const [trigger] = (op.value as { readonly moments?: readonly string[] } | null)?.moments ?? [];

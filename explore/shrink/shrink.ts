@@ -8,7 +8,7 @@
  */
 
 import { deltaDebugging } from '../../checkers/delta-debugging.ts';
-import { flagOf } from '../../harness/options/spec-options.ts';
+import { flagOf, specOptions } from '../../harness/options/spec-options.ts';
 import { readTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { readTimedOp } from '../../harness/schedule/op-syntax.ts';
 import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
@@ -277,7 +277,7 @@ function smallerRuns(spec: TestSpec): readonly TestSpec[] {
     ...spec,
     timeLimitMs: ms,
     nemesisIntervalMs: Math.min(spec.nemesisIntervalMs, defaultNemesisIntervalMs(ms)),
-    ...(schedule === undefined
+    ...(schedule === undefined || (spec.isScenario && specOptions(spec).faultsUntil === 'eventually')
       ? {}
       : { schedule: { ...schedule, faults: schedule.faults.filter((text) => isBefore(text, ms, spec)) } }),
   });
@@ -348,9 +348,13 @@ const permissiveOptions = [
 /** Without these options, a run would test another release. */
 const releaseOptions = [flagOf('programDir'), flagOf('image'), flagOf('dockerfile')];
 
+/** Without these options, a scenario would be checked by other rules. */
+const scenarioOptions = [flagOf('faultsUntil'), flagOf('failOnError')];
+
 const withoutOptions = (spec: TestSpec): readonly TestSpec[] =>
   Object.keys(spec.options)
     .filter((name) => !permissiveOptions.includes(name) && !releaseOptions.includes(name))
+    .filter((name) => !(spec.isScenario && scenarioOptions.includes(name)))
     .map((name) => {
       const { [name]: _, ...options } = spec.options;
       return { ...spec, options };

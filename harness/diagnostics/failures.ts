@@ -11,6 +11,21 @@ export class RuntimeFailed extends Error {
   override readonly name = 'RuntimeFailed';
 }
 
+/** A node exited or hung during its first start. */
+export class NodeNotReady extends RuntimeFailed {
+  readonly node: string;
+  /** A phrase such as `exited with code 1`. */
+  readonly symptom: string;
+  readonly log: readonly string[];
+
+  constructor(message: string, { node, symptom, log }: Pick<NodeNotReady, 'node' | 'symptom' | 'log'>) {
+    super(message);
+    this.node = node;
+    this.symptom = symptom;
+    this.log = log;
+  }
+}
+
 /** A custom target cannot continue. */
 export class TargetFailed extends Error {
   override readonly name: string = 'TargetFailed';

@@ -8,6 +8,9 @@ const crashLine = /^(?:panic: |fatal error: |thread '.*panicked at |Exception in
 /** Stack frames, blank lines, and the properties that Node.js prints are less informative than the error itself. */
 const stackLine = /^\s*(?:at\s.*)?$|^ {2}\w+: (?:undefined|'.*'|-?\d+),?$|^\}$/;
 
+/** Node.js follows an uncaught error with its stack and its properties, which may fill the whole tail. */
+const continuation = /^(?:\s|$|[}\]…]$|Node\.js v\d)/;
+
 export const isInformative = (line: string): boolean => !stackLine.test(line) && !isAssertionLine(line);
 
 const tailLinesMax = 20;
@@ -19,12 +22,15 @@ export class LogTail {
   readonly #tail: string[] = [];
   #crash: string[] = [];
   #linesSinceCrash = 0;
+  /** The first line of the last message. */
+  #heading: string | undefined;
 
   push(rawLine: string): void {
     if (isAssertionLine(rawLine) || /^ {2}\w+: undefined,?$/.test(rawLine)) return;
     // A quote may cut a line in the middle of a secret, which could not be masked afterwards.
     const line = maskSecrets(rawLine);
     if (this.#tail.push(line) > tailLinesMax) this.#tail.shift();
+    if (!continuation.test(line)) this.#heading = line;
     if (crashLine.test(line)) [this.#crash, this.#linesSinceCrash] = [[], 0];
     else if (this.#crash.length === 0) return;
     if (++this.#linesSinceCrash <= quotedLinesMax) this.#crash.push(line);
@@ -32,7 +38,8 @@ export class LogTail {
 
   get lines(): readonly string[] {
     const scrolledOut = this.#linesSinceCrash - tailLinesMax;
-    if (scrolledOut <= 0) return [...this.#tail];
+    const heading = this.#heading === undefined || this.#tail.includes(this.#heading) ? [] : [this.#heading, '…'];
+    if (scrolledOut <= 0) return [...heading, ...this.#tail];
     return [...this.#crash.slice(0, scrolledOut), ...(scrolledOut > this.#crash.length ? ['…'] : []), ...this.#tail];
   }
 }
@@ -46,5 +53,8 @@ export function quoteLog(log: readonly string[], possessive = 'its'): string {
     lines.map((line) => line.trim().slice(0, quotedLengthMax)).join(' | ');
   if (crash >= 0)
     return `A crash report in ${possessive} log begins: ${quote(informative.slice(crash, crash + quotedLinesMax))}`;
+  const heading = informative.findLastIndex((line) => !continuation.test(line));
+  if (heading >= 0 && heading < informative.length - quotedLinesMax)
+    return `The last message in ${possessive} log begins: ${quote(informative.slice(heading, heading + quotedLinesMax))}`;
   return `The end of ${possessive} log: ${quote((informative.length > 0 ? informative : log).slice(-quotedLinesMax))}`;
 }

@@ -7,6 +7,7 @@ import { ignoringEvents, nothing } from '../generators/combinators.ts';
 import type { Generator } from '../generators/generator.ts';
 import { askAgainAt, faultDraft, inversesOf, undoAll } from '../generators/undo-all.ts';
 import { nodeIdsOf, type TestSpec } from '../spec.ts';
+import { outlastsTimeLimit } from '../systems/scenario.ts';
 import { resolveSelectors } from './fault-selectors.ts';
 import { readEntries, readTimedFault, ScheduleSyntaxError, type TimedFault } from './fault-syntax.ts';
 import { readTimedOp } from './op-syntax.ts';
@@ -37,11 +38,11 @@ export interface ScheduledFaults {
 
 /**
  * Parses one scheduled fault. Throws `ScheduleSyntaxError` on a syntax error, or if the fault is due after the time limit. The
- * limit does not apply to a schedule with explicit ops.
+ * limit does not apply to a schedule with explicit ops, or to a scenario whose faults may last longer.
  */
 export function readScheduled(text: string, spec: TestSpec, hasOps = spec.schedule?.ops !== undefined): TimedFault {
   const timed = readTimedFault(text, nodeIdsOf(spec), spec.roles);
-  if (hasOps || timed.at < spec.timeLimitMs * nsPerMs) return timed;
+  if (hasOps || outlastsTimeLimit(spec) || timed.at < spec.timeLimitMs * nsPerMs) return timed;
   throw new ScheduleSyntaxError(
     0,
     `expected a time before the time limit of ${spec.timeLimitMs / 1000} s, got ${timed.at / 1e9} s`,

@@ -184,7 +184,7 @@ export interface ContainerPlan {
    * slower, but allows worker threads, child processes, and native addons.
    */
   readonly simulator?: 'native';
-  /** Restarts the node one second after it exits unexpectedly. The exit still counts as a crash. */
+  /** Restarts the node one second after it exits unexpectedly. The exit still counts as a crash; see `mayExitWithout`. */
   readonly restart?: 'always';
   /** Environment variables. */
   readonly environment?: Readonly<Record<string, string>>;
@@ -417,6 +417,11 @@ export interface ContainerSystem extends ThirdPartySystem {
    * rules. A term of 0 is ignored. Do not set this if the term is that of the last applied entry.
    */
   readonly raftTerms?: boolean;
+  /**
+   * The databases and roles without which the other nodes may exit, because an orchestrator would restart them. ftest restarts
+   * them too, and accepts an exit during a fault of such a dependency or of the link to it, and for 5 s afterwards.
+   */
+  readonly mayExitWithout?: readonly string[];
   /**
    * Returns the system's own checksums of the given replicas, which are the nodes that are up at the end of the run.
    * Digests that differ at the same position, in three calls, violate `convergence`. Omit a node that has no digest.

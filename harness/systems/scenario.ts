@@ -3,7 +3,9 @@
  * the scenario ends or needs the nemesis, and the next one resumes it. The last op is `fail` for a violation, and `info`
  * for any other error.
  */
+import { capabilitiesOf } from '../capabilities.ts';
 import type { Fault } from '../fault.ts';
+import { specOptions } from '../options/spec-options.ts';
 import type { Random } from '../random.ts';
 import { readTimedFault } from '../schedule/fault-syntax.ts';
 import { nodeIdsOf, type TestSpec } from '../spec.ts';
@@ -22,8 +24,16 @@ export interface ScenarioContext {
   // biome-ignore lint/suspicious/noExplicitAny: the columns depend on the query, as in pg's own types.
   sql<Row = Record<string, any>>(database: string, query: string, values?: readonly unknown[]): Promise<Row[]>;
   /**
+   * Runs `work` without faults, and resolves with its result. Call it first, to log in and to create data. A failure in it is
+   * an error of the test. Faults begin when it ends, and last until the scenario calls `eventually` or returns.
+   */
+  prepare<Result>(work: () => Result | Promise<Result>): Promise<Result>;
+  /** Resolves with the result of `work`, or with undefined if it throws a network error. Any other error passes through. */
+  attempt<Result>(work: () => Result | Promise<Result>): Promise<Result | undefined>;
+  /**
    * Waits for the nemeses to finish, heals all faults, and then retries `check` until it does not throw. The run is invalid
-   * if it still throws after `withinMs`, by default twice the target's `recoveryMs` plus the time limit.
+   * if it still throws or hangs after `withinMs`, by default twice the target's `recoveryMs` plus the duration of the faults.
+   * Inside `prepare`, it only retries.
    */
   eventually<Result>(check: () => Result | Promise<Result>, options?: { readonly withinMs?: number }): Promise<Result>;
   /** Injects or undoes a fault, written as in a schedule but without a time, such as `kill db` or `start db`. */
@@ -40,8 +50,48 @@ export type Scenario = (context: ScenarioContext) => unknown;
 /** The service of all scenarios, and the name of their ops and their checker. */
 export const scenarioService = 'scenario';
 
-/** The value of an `ok` op: the fault to inject, a request to heal all faults, or the end of the scenario. */
-export type ScenarioStep = { readonly inject: string } | 'heal' | 'passed';
+/** The value of an `ok` op: the fault to inject, a request to heal all faults, either end of `prepare`, or the end of the scenario. */
+export type ScenarioStep = { readonly inject: string } | 'heal' | 'prepare' | 'prepared' | 'passed';
+
+/** A request that a scenario sent. Times are nanoseconds since the run began. */
+export interface ScenarioRequest {
+  readonly kind: 'http' | 'sql-read' | 'sql-write';
+  /** A name such as `POST /orders`. */
+  readonly text: string;
+  readonly startNs: number;
+  /** The time at which its reply began, or at which it failed. */
+  readonly endNs?: number;
+  readonly status?: number;
+  /** A status from 400 to 499 is `refused`. A higher one is an `error`, and so is a GraphQL reply with errors. */
+  readonly outcome: 'ok' | 'refused' | 'error' | 'no-reply';
+}
+
+/** Returns a clause such as `POST /orders got 503`. */
+export function describeReply({ text, status, outcome }: ScenarioRequest): string {
+  if (outcome === 'no-reply') return `${text} got no reply`;
+  return `${text} got ${status === 200 && outcome === 'error' ? 'a reply with errors' : (status ?? 'an error')}`;
+}
+
+/** The runtime's observations of a scenario after `prepare`. */
+export interface ScenarioActivity {
+  readonly requests: readonly ScenarioRequest[];
+  /** Whether it also used a protocol whose requests are not recorded. */
+  readonly hasOtherTraffic: boolean;
+  /** The time of its first call of `eventually`. */
+  readonly eventuallyNs: number | undefined;
+  /** Its doubtful uses of the context, one sentence each. */
+  readonly warnings: readonly string[];
+}
+
+/** Returns the default time limit, which is the least duration of the faults. Real faults take longer to inject. */
+export const scenarioTimeLimitMs = ({ runtime }: TestSpec): number =>
+  capabilitiesOf(runtime).virtualTime ? 2000 : 10_000;
+
+/** Whether the nemeses go on after the time limit, until the scenario calls `eventually` or returns. */
+export function outlastsTimeLimit(spec: TestSpec, hasPrepare = true): boolean {
+  const { faultsUntil } = specOptions(spec);
+  return faultsUntil === 'eventually' || (faultsUntil === 'auto' && hasPrepare);
+}
 
 /** Parses the argument of `inject`. Throws a `ScheduleSyntaxError`. */
 export const readInjected = (text: string, spec: TestSpec): Fault =>

@@ -131,6 +131,7 @@ function fromInvariants({ checkers, brokenInvariants = [] }: CheckedResults, lin
 /** Headlines for checkers that report only a reason. */
 const reasonHeadlines: Readonly<Record<string, string>> = {
   nodes: 'Node failed unexpectedly',
+  'start-up': 'Copies of the application fail to start together',
   commands: 'Test command failed',
   'final-checks': 'Final check failed',
   stats: 'Requests never succeeded',
@@ -191,7 +192,7 @@ function fromReason(checker: string, verdict: Verdict, lines: Lines): Candidate 
   const noticedNs = (verdict.exits as readonly NodeExit[] | undefined)?.[0]?.time;
   return {
     violationKind: { name, at: 'none' },
-    advice,
+    advice: typeof verdict.advice === 'string' ? displayText(verdict.advice) : advice,
     checker,
     evidence,
     lines: [],
@@ -204,12 +205,18 @@ function fromReason(checker: string, verdict: Verdict, lines: Lines): Candidate 
 const customNameMax = 120;
 
 /** Uses the reason of a custom checker as the headline, and its `ops`, which are calls or indexes, as the evidence. */
-function fromCustomVerdict(checker: string, { reason, ops }: Verdict, sentence: string, lines: Lines): Candidate {
+function fromCustomVerdict(
+  checker: string,
+  { reason, ops, advice }: Verdict,
+  sentence: string,
+  lines: Lines,
+): Candidate {
   const name = reason ? truncate(displayText(sentence.slice(0, -1)), customNameMax) : `The ${checker} check failed`;
   const indexes = (Array.isArray(ops) ? ops : []).map((op) => op?.index ?? op);
   return {
     violationKind: { name, at: 'none' },
     checker,
+    ...(typeof advice === 'string' && { advice: displayText(advice) }),
     evidence: reason && sentence.length > customNameMax ? sentence : '',
     lines: linesOfSpans(spansOf(lines, indexes)),
     nodes: [],

@@ -10,6 +10,7 @@ const redrawEveryMs = 50;
 
 /** Labels for the phases after the faults. They must fit the ten-column label. */
 const phaseLabels: Readonly<Record<string, string>> = {
+  prepare: 'preparing',
   recovery: 'recovery',
   'final-reads': 'reading',
   settling: 'settling',

@@ -146,7 +146,7 @@ export const startingLine = ({ startingMs = 0, waiting = '' }: ProgressSnapshot)
 
 /** Whether the time limit has passed, or the run has left the load for another reason. */
 export const isLoadOver = ({ simulatedMs, phase = 'faults' }: ProgressSnapshot, spec: TestSpec): boolean =>
-  phase !== 'faults' || simulatedMs >= spec.timeLimitMs;
+  spec.isScenario ? phase !== 'faults' && phase !== 'prepare' : phase !== 'faults' || simulatedMs >= spec.timeLimitMs;
 
 /** Formats a line such as `12 s of 60 s: 1,204 ok, 80 refused, 3 fail, 2 info; partition majority`. */
 export function progressLine(snapshot: ProgressSnapshot, spec: TestSpec): string {
@@ -156,7 +156,7 @@ export function progressLine(snapshot: ProgressSnapshot, spec: TestSpec): string
   const activities = [waiting, snapshot.activeFaults].flat();
   const at = isLoadOver(snapshot, spec)
     ? 'load done'
-    : `${Math.floor(snapshot.simulatedMs / 1000)} s of ${Math.round(spec.timeLimitMs / 1000)} s`;
+    : `${Math.floor(snapshot.simulatedMs / 1000)} s${spec.isScenario ? '' : ` of ${Math.round(spec.timeLimitMs / 1000)} s`}`;
   return `${at}: ${displayCount(ok)} ok,${refused === 0 ? '' : ` ${displayCount(refused)} refused,`} ${displayCount(fail)} fail, ${displayCount(info)} info${activities.length === 0 ? '' : `; ${activities.join(', ')}`}`;
 }
 

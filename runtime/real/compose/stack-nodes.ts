@@ -267,6 +267,7 @@ class StackNodes extends SystemNodes {
     );
     const covered = commands.all.filter((command) => !this.#hasClient || isFinalCommand(command));
     return {
+      scenario: this.scenarioActivity,
       ...(finalChecks && { finalChecks }),
       remarks: [
         ...this.#stack.remarks,

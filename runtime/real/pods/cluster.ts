@@ -10,7 +10,6 @@
  * without failing the run. Every network or process fault is verified before it is reported as done.
  */
 
-import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { type Fault, isFaultOp } from '../../../harness/fault.ts';
 import { withBothNames } from '../../../harness/former-names.ts';
 import type { ClusterView } from '../../../harness/generators/generator.ts';
@@ -27,6 +26,13 @@ import type { Hosting, Proxies } from './hosting.ts';
 import { Network } from './network.ts';
 import type { ClusterCallbacks, PodNode } from './node.ts';
 import type { Pod, PodMaker, PodNetwork, PodSpec } from './pod.ts';
+
+interface StartOptions {
+  /** The nodes to leave down. If this is given, the system is not set up either. */
+  readonly without?: readonly string[] | undefined;
+  /** Called just before the nodes other than the databases start. */
+  onDatabasesReady?(): void;
+}
 
 export class PodCluster extends RealCluster<PodNode> implements ClusterView, ClusterCallbacks {
   readonly triggers: Triggers;
@@ -52,8 +58,8 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
    * Starts all nodes concurrently. Resolves when they are ready, all links are verified, and the system is set up.
    * Called once.
    */
-  start(): Promise<void> {
-    const starting = this.#start();
+  start(options: StartOptions = {}): Promise<void> {
+    const starting = this.#start(options);
     this.startEnded = starting.catch(() => {});
     return Promise.race([starting, this.failure]);
   }
@@ -130,7 +136,7 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     // A node is allowed to exit if its files are damaged.
     if (this.#stopped || this.isDamaged(node) || this.#hosting.handlesExit?.(node, code)) return;
     if (this.hasStarted) this.#hosting.crashed?.(node, code);
-    else this.fail(new RuntimeFailed(`${node.id} exited with code ${code} before it was ready. ${node.logTailText}`));
+    else this.fail(node.notReady(`exited with code ${code}`, ' before it was ready'));
   }
 
   override fail(error: Error): void {
@@ -145,7 +151,7 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     return this.#hosting.upgrade(node, test);
   }
 
-  async #start(): Promise<void> {
+  async #start({ without, onDatabasesReady }: StartOptions): Promise<void> {
     await this.#maker.makeNetwork();
     this.#throwIfStopped();
     const pods = new Map(await settleAll(this.nodeIds.map(async (id) => [id, await this.#makePod(id)] as const)));
@@ -165,11 +171,15 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     const steps: Promise<unknown>[] = [this.#network.apply(), ...first.map((node) => node.start())];
     if (first.length > 0) await settleAll(steps);
     this.#throwIfStopped();
+    onDatabasesReady?.();
     const waitMs = this.#hosting.startsCold ? 0 : undefined;
-    steps.push(...nodes.filter((node) => !first.includes(node)).map((node) => node.start(waitMs)));
+    steps.push(
+      ...nodes.filter((node) => !first.includes(node) && !without?.includes(node.id)).map((node) => node.start(waitMs)),
+    );
     // Report a failure immediately, because the other nodes may take a minute to become ready.
     await settleAll(steps.map((step) => step.catch((error) => this.#failStart(error))));
     this.#throwIfStopped();
+    if (without !== undefined) return;
     await this.#hosting.setUp?.();
     this.#throwIfStopped();
     this.hasStarted = true;

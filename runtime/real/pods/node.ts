@@ -1,16 +1,14 @@
 /** A node across its incarnations. Its program is restarted in the same sandbox, in its pod's network. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isAssertionLine } from '../../../harness/assertions.ts';
+import { NodeNotReady } from '../../../harness/diagnostics/failures.ts';
+import { LogTail } from '../../../harness/diagnostics/log-tail.ts';
 import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
 import type { ClockChange } from '../../host/clock.ts';
 import { withTimeout } from '../../with-timeout.ts';
 import { RealNode } from '../real-time/real-nodes.ts';
 import type { Pod } from './pod.ts';
 import { expectState, killedCode, type Sandbox } from './sandbox.ts';
-
-/** The number of log lines kept for error messages. */
-const lastLinesMax = 20;
 
 /** How long to wait for the remaining output of a killed node. */
 const drainTimeoutMs = 30_000;
@@ -50,7 +48,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
   #isAttaching = false;
   /** Resolves when the latest start with a limited wait is complete. */
   #unawaitedStart: Promise<unknown> | undefined;
-  #lastLines: string[] = [];
+  #tail = new LogTail();
   /** The requested speed, and below it the limit that is currently applied to the sandbox. */
   #speedPercent = 100;
   #limitPercent = 100;
@@ -76,7 +74,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
       if (waitMs === undefined) await this.#unawaitedStart;
       return false;
     }
-    this.#lastLines = [];
+    this.#tail = new LogTail();
     this.hasCrashed = false;
     this.#isAttaching = true;
     const attached = await this.#sandbox
@@ -200,20 +198,25 @@ export abstract class PodNode extends RealNode<Incarnation> {
   abstract changeClock(change: ClockChange): void | Promise<void>;
 
   log(line: string): void {
-    if (!isAssertionLine(line)) this.#lastLines.push(line);
-    if (this.#lastLines.length > lastLinesMax) this.#lastLines.shift();
+    this.#tail.push(line);
     this.callbacks.log(this, line);
   }
 
   /** The last lines of the node's log. */
   get lastLines(): readonly string[] {
-    return [...this.#lastLines];
+    return this.#tail.lines;
   }
 
   /** The last lines of the node's log, formatted for an error message. */
   get logTailText(): string {
-    const lines = this.#lastLines;
+    const { lines } = this.#tail;
     return lines.length === 0 ? 'Its log is empty.' : `Its log ends with:\n${lines.join('\n')}`;
+  }
+
+  /** Returns the error for a first start that failed. `details` continues the sentence. */
+  notReady(symptom: string, details: string): NodeNotReady {
+    const message = `${this.id} ${symptom}${details}. ${this.logTailText}`;
+    return new NodeNotReady(message, { node: this.id, symptom, log: this.lastLines });
   }
 
   /** Whether a program that exited with this code during a kill counts as killed, and not as crashed. */

@@ -1,6 +1,8 @@
 /** Runs a test on a cluster of pods. */
+
 import type { Announce, Execution, Session } from '../../../harness/ports.ts';
 import { driveRealTime } from '../../../harness/real-time-driver.ts';
+import { startFailureOf } from '../../../harness/start-up.ts';
 import { readAudit } from '../../../harness/systems/audit-file.ts';
 import { unlessAborted } from '../../interruption.ts';
 import { withAudit } from '../real-time/audit.ts';
@@ -35,7 +37,12 @@ export async function runOn(
 ): Promise<Execution> {
   const { test, journal, signal, begin } = session;
   const audit = readAudit(test.spec);
-  await unlessAborted(cluster.start(), signal);
+  try {
+    await unlessAborted(cluster.start({ without: session.startsWithout }), signal);
+  } catch (error) {
+    return { duration: 0, ...observer.observed(), startFailure: startFailureOf(error, session) };
+  }
+  if (session.startsWithout !== undefined) return { duration: 0, ...observer.observed() };
   const { exits } = hosting;
   // Only third-party clients run custom code in this process, which could block the event loop.
   const watch = exits === undefined ? undefined : new EventLoopWatch();

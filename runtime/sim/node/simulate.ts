@@ -69,7 +69,9 @@ export function simulateSession(
   };
   let interrupt: (() => void) | undefined;
   const afterBatch = (): void => {
-    for (const write of writes.splice(0)) write();
+    const due = writes.splice(0);
+    for (const write of due) write();
+    if (due.length > 0) outer.flush();
     if (session.signal?.aborted) interrupt?.();
     supervision.afterBatch?.();
   };

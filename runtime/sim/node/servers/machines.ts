@@ -11,6 +11,7 @@ import type { StartClient } from '../../../real/third-party/client-command.ts';
 import { sandboxForPlan } from '../../../real/third-party/several-programs.ts';
 import type { SystemClock, SystemSandbox } from '../../../real/third-party/system-node.ts';
 import type { SystemMaker } from '../../../real/third-party/system-nodes.ts';
+import type { ScenarioScope } from '../../../scenario/scope.ts';
 import { offload } from '../apis/thread-pool.ts';
 import { changeClock } from '../clock-faults.ts';
 import { diskOf } from '../fs/machine-disk.ts';
@@ -23,6 +24,7 @@ import { type Links, linksOf } from '../network/links.ts';
 import { runAs } from '../running.ts';
 import type { World } from '../world.ts';
 import { SimulatedSandbox } from './sandbox.ts';
+import { simulatedScope } from './scenario-scope.ts';
 import { restoreSnapshot } from './snapshots.ts';
 
 const noPod = (): never => {
@@ -46,6 +48,7 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
   readonly network: Links;
   readonly proxies: Links;
   readonly proxyIn = noPod;
+  readonly scenarioScope: ScenarioScope;
   readonly #world: World;
   readonly #machines = new Map<string, Machine>();
   readonly #test: Test;
@@ -54,6 +57,7 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
   constructor(world: World, test: Test) {
     this.#test = test;
     this.#world = world;
+    this.scenarioScope = simulatedScope(world, test.system);
     this.network = this.proxies = world.stateOf(linksOf);
   }
 

@@ -2,11 +2,14 @@
 
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
 import { optimizeAsUsual } from '../../../../harness/optimizer.ts';
-import type { Execution, Session } from '../../../../harness/ports.ts';
+import type { Execution, Session, StartFailure } from '../../../../harness/ports.ts';
 import { driveRealTime } from '../../../../harness/real-time-driver.ts';
+import { startFailureOf } from '../../../../harness/start-up.ts';
 import { readAudit } from '../../../../harness/systems/audit-file.ts';
 import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/container-system.ts';
 import { databaseOfNode } from '../../../../harness/systems/databases.ts';
+import { FaultPeriod } from '../../../../harness/systems/fault-period.ts';
+import type { Op } from '../../../../history/op.ts';
 import { PodCluster } from '../../../real/pods/cluster.ts';
 import { withAudit } from '../../../real/real-time/audit.ts';
 import { Observer } from '../../../real/real-time/observer.ts';
@@ -50,21 +53,22 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       sites.timerFired(program, delayMs, recorder.timeOf(program));
   };
   try {
-    await cluster.start().catch((error: Error) => {
-      if (!(error instanceof RuntimeFailed)) throw error;
-      const [listening = []] = test.nodeIds
-        .map((id) => listeningHints(world, id, mainPortOf(system, id)))
-        .filter((hints) => hints.length > 0);
-      throw new RuntimeFailed([error.message, ...listening, ...missingServerHints(world, system)].join('\n'));
-    });
+    const startFailure = await start(cluster, session, system, world);
+    if (startFailure !== undefined) return { duration: 0, ...observer.observed(), ...traffic.observed(), startFailure };
+    if (session.startsWithout !== undefined) return { duration: 0, ...observer.observed() };
     if (![...world.incarnations].some((each) => each instanceof Program)) optimizeAsUsual();
     const audit = runAs(undefined, () => readAudit(test.spec));
+    const period = new FaultPeriod();
+    const record = (op: Op): void => {
+      if (test.scenario !== undefined) period.record(op);
+      journal.record(op);
+    };
     const driven = await withAudit(session, audit, hosting.namedNodes, observer, (onOp) => {
       observer.begin();
       traffic.begin(test.nodeIds, journal.messagesFromMs);
       return driveRealTime({
         decider: session.begin(cluster),
-        journal,
+        journal: { ...journal, record },
         signal,
         ...driverTimeOf(world),
         triggers: cluster.triggers,
@@ -80,7 +84,8 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       ...hosting.holds.conclude(),
       ...observer.observed(),
       ...traffic.observed(),
-      ...(journal.visited && { sites: sites.sitesBetween(0, Number.POSITIVE_INFINITY) }),
+      ...(journal.visited && { sites: sites.sitesBetween(period.startNs, period.endNs ?? Number.POSITIVE_INFINITY) }),
+      scenario: hosting.scenarioActivity,
       halfOpenConnections: ConnectionEnd.halfOpenIn(world).filter(({ from }) => test.nodeIds.includes(from)),
       remarks: [...missingServerHints(world, system), ...imitationWarnings(world)],
       servers: hosting.servers.filter(({ version }) => version !== null),
@@ -90,5 +95,29 @@ export async function runServers(session: Session, system: ContainerSystem, worl
   } finally {
     traffic.recorder?.stop();
     cluster.stop();
+  }
+}
+
+/** Starts the nodes. A failure gets hints from the simulated network, and is thrown unless a copy of the node may have caused it. */
+async function start(
+  cluster: PodCluster,
+  session: Session,
+  system: ContainerSystem,
+  world: World,
+): Promise<StartFailure | undefined> {
+  const { nodeIds } = session.test;
+  const onDatabasesReady = (): void => {
+    if (session.tracesStart) world.stateOf(trafficOf).begin(nodeIds, undefined);
+  };
+  try {
+    await cluster.start({ without: session.startsWithout, onDatabasesReady });
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof RuntimeFailed)) throw error;
+    const [listening = []] = nodeIds
+      .map((id) => listeningHints(world, id, mainPortOf(system, id)))
+      .filter((hints) => hints.length > 0);
+    error.message = [error.message, ...listening, ...missingServerHints(world, system)].join('\n');
+    return startFailureOf(error, session);
   }
 }

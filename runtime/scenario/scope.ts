@@ -1,0 +1,46 @@
+/** Tells a scenario's asynchronous work from the rest of the harness. */
+import { AsyncLocalStorage } from 'node:async_hooks';
+
+export interface ScenarioScope {
+  /** Starts the scenario. `onUncaught` receives its uncaught exceptions and unhandled rejections. */
+  run(start: () => void, onUncaught: (error: unknown) => void): void;
+  /** Whether the running code belongs to the scenario. */
+  isCurrent(): boolean;
+}
+
+type ErrorHandler = (error: unknown) => void;
+
+const currentHandler = new AsyncLocalStorage<ErrorHandler>();
+let isRouting = false;
+
+/** A scope in real time, in which the scenario shares its process with other runs and with the caller's code. */
+export class RealScope implements ScenarioScope {
+  #onUncaught: ErrorHandler | undefined;
+
+  run(start: () => void, onUncaught: ErrorHandler): void {
+    routeUncaughtErrors();
+    this.#onUncaught = onUncaught;
+    currentHandler.run(onUncaught, start);
+  }
+
+  isCurrent(): boolean {
+    return this.#onUncaught !== undefined && currentHandler.getStore() === this.#onUncaught;
+  }
+}
+
+/**
+ * Keeps a scenario's errors from the listeners of the process, which would end it. This is never undone, because a request
+ * that was not awaited fails only after its run.
+ */
+function routeUncaughtErrors(): void {
+  if (isRouting) return;
+  isRouting = true;
+  const emit = process.emit;
+  process.emit = function (this: unknown, event: string, ...args: unknown[]): boolean {
+    const isError = event === 'unhandledRejection' || event === 'uncaughtException';
+    const handler = isError ? currentHandler.getStore() : undefined;
+    if (handler === undefined) return Reflect.apply(emit, this, [event, ...args]);
+    handler(args[0]);
+    return true;
+  } as typeof process.emit;
+}
