@@ -6,7 +6,7 @@
  *
  *     faultTest('the store is linearizable under partitions', { target: store, nemesis: ['partition'], runs: 20 })
  */
-import { expect, test } from 'vitest';
+import { expect, type TestContext, test } from 'vitest';
 import type { Verdict } from './checkers/checker.ts';
 import type { Model } from './checkers/models/model.ts';
 import { casRegister } from './checkers/models/register.ts';
@@ -14,7 +14,7 @@ import { type CheckHistoryOptions, type CheckTransactionsOptions, check } from '
 import { describeFailure } from './engine/fault-test.ts';
 import type { TestedRun } from './engine/runs/perform.ts';
 import type { RunOptions, RunSpec } from './engine/runs/run.ts';
-import type { Scenario } from './harness/systems/scenario.ts';
+import type { Scenario, ScenarioContext } from './harness/systems/scenario.ts';
 import { History } from './history/history.ts';
 import type { Body } from './node-contract/message.ts';
 import type { Description } from './node-contract/node.ts';
@@ -59,9 +59,18 @@ export function faultTest<State, Config, B extends Body, D extends Description>(
   name: string,
   options: FaultTest<State, Config, B, D> | (RunOptions<State, Config, B, D> & { readonly runs?: number }),
 ): void {
-  const timeout = (options.runs ?? 1) * (graceMs + (options.timeLimitMs ?? 60_000)) + 2 * shrinkForMs;
-  test(name, { timeout: Math.min(timeout, 2 ** 31 - 1) }, async ({ signal }) => {
-    const failure = await describeFailure({ signal, ...options }, shrinkForMs);
+  registerTest(name, options, () => options);
+}
+
+function registerTest<State, Config, B extends Body, D extends Description>(
+  name: string,
+  { runs = 1, timeLimitMs = 60_000 }: { readonly runs?: number; readonly timeLimitMs?: number | undefined },
+  optionsFor: (context: TestContext) => RunOptions<State, Config, B, D>,
+): void {
+  const timeout = runs * (graceMs + timeLimitMs) + 2 * shrinkForMs;
+  test(name, { timeout: Math.min(timeout, 2 ** 31 - 1) }, async (context) => {
+    const onWarning = (warning: string): void => console.warn(`ftest: ${warning}`);
+    const failure = await describeFailure({ signal: context.signal, ...optionsFor(context) }, shrinkForMs, onWarning);
     if (failure !== undefined) expect.fail(failure);
   });
 }
@@ -74,7 +83,57 @@ export type ScenarioTest = Omit<FaultTest<unknown, unknown, Body, Description>, 
 
 /** Registers a test that runs a scenario once with each seed, and fails as `faultTest` does. */
 export function scenarioTest(name: string, options: ScenarioTest, scenario: Scenario): void {
-  faultTest(name, { ...options, runs: options.runs ?? 20, workload: defineScenario('scenario', scenario) });
+  const workload = defineScenario('scenario', scenario);
+  const withRuns = { ...options, runs: options.runs ?? 20 };
+  registerTest(name, withRuns, ({ task }) => ({
+    ...withRuns,
+    workload: { ...workload, scenario: withOwnExpectations(scenario, task) },
+  }));
+}
+
+/** Applies `expect.soft`, `expect.assertions`, and `expect.hasAssertions` to each run. Vitest applies them to the whole test. */
+function withOwnExpectations(scenario: Scenario, task: TestContext['task']): Scenario {
+  return async (context) => {
+    const callsBefore = expect.getState().assertionCalls;
+    const eventually: ScenarioContext['eventually'] = (check, options) => {
+      if (typeof check !== 'function') return context.eventually(check, options);
+      const { assertionCalls } = expect.getState();
+      return context.eventually(() => {
+        // The assertions of a check that is retried count once.
+        expect.setState({ assertionCalls });
+        return throwingSoftFailures(task, check);
+      }, options);
+    };
+    try {
+      await throwingSoftFailures(task, () => scenario({ ...context, eventually }));
+      const { assertionCalls, expectedAssertionsNumber, isExpectingAssertions } = expect.getState();
+      const calls = assertionCalls - callsBefore;
+      // A wrong count may be the test's error or the application's, so it is not an AssertionError.
+      if (calls !== (expectedAssertionsNumber ?? calls) || (isExpectingAssertions && calls === 0))
+        throw new RangeError(`expected ${expectedAssertionsNumber ?? 'some'} assertions in this run, but got ${calls}`);
+    } finally {
+      expect.setState({ expectedAssertionsNumber: null, isExpectingAssertions: false });
+    }
+  };
+}
+
+/** Takes the failures of `expect.soft` during `work` from the test's result, and throws the first. */
+async function throwingSoftFailures<Result>(
+  { result }: TestContext['task'],
+  work: () => Result | Promise<Result>,
+): Promise<Result> {
+  const { state = 'run', errors: { length: errorsBefore } = [] } = result ?? {};
+  const throwFirst = (): void => {
+    const [first] = result?.errors?.splice(errorsBefore) ?? [];
+    if (result === undefined || first === undefined) return;
+    result.state = state;
+    throw Object.assign(new Error(first.message), { name: 'AssertionError', stack: first.stack });
+  };
+  try {
+    return await work();
+  } finally {
+    throwFirst();
+  }
 }
 
 expect.extend({

@@ -4,8 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { capabilitiesOf } from '../harness/capabilities.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
+import { specOptions } from '../harness/options/spec-options.ts';
+import type { ListedRun } from '../harness/results.ts';
+import type { TestSpec } from '../harness/spec.ts';
 import type { Body } from '../node-contract/message.ts';
 import type { Description } from '../node-contract/node.ts';
+import { describeVerdict } from '../reports/explain/verdict.ts';
 import { renderSeeds } from '../reports/terminal/seeds-summary.ts';
 import { renderSummary, type Summary } from '../reports/terminal/terminal.ts';
 import { describeFinding } from './explore/finding-text.ts';
@@ -31,30 +35,44 @@ function defaultStore(): string {
 export async function describeFailure<State, Config, B extends Body, D extends Description>(
   { runs = 1, store = defaultStore(), ...test }: RunOptions<State, Config, B, D> & { readonly runs?: number },
   shrinkForMs: number,
+  onWarning: (warning: string) => void = () => {},
 ): Promise<string | undefined> {
   let failure: Summary | undefined;
-  let isSimulated = false;
+  let spec: TestSpec | undefined;
   const onProgress = (event: ProgressEvent): unknown => {
-    if (event.type === 'start') isSimulated = capabilitiesOf(event.spec.runtime).deterministic;
+    if (event.type === 'start') spec = event.spec;
     if (event.type === 'failure') failure = event.run;
     return test.onProgress?.(event);
   };
   const all = await runMany({ ...test, runs, store, onProgress });
-  if (all.valid === true) return undefined;
+  if (all.valid === true) {
+    // A test that passes prints nothing else.
+    if (spec?.isScenario) for (const warning of all.untested) onWarning(warning);
+    return undefined;
+  }
+  const isSimulated = spec !== undefined && capabilitiesOf(spec.runtime).deterministic;
   const { target, workload, nemesis = [], config, report, signal } = test;
+  // No command line can name a part that was passed by value.
+  const isByValue = [target, workload, ...nemesis].some((part) => typeof part === 'object');
   const [unknown] = all.unknownRuns;
   // An unknown run is not stored. Only the simulator can repeat it.
   if (failure === undefined && unknown !== undefined && isSimulated)
     failure = await run({ ...test, seed: unknown.seed, store });
   const expected = `expected a valid run, but it is ${all.valid === false ? 'invalid' : 'unknown'}:`;
-  if (failure === undefined) {
-    return `${expected}\n\n${renderSeeds({ ...all, requestedRuns: runs, keepGoing: false, isStrict: test.strict === true }, plainTerminal)}`;
+  // A scenario that keeps state has another verdict each time.
+  if (
+    failure === undefined ||
+    (all.valid === 'unknown' && describeVerdict(failure.results) !== unknown?.reason && spec?.isScenario)
+  ) {
+    const withSeeds = <Run extends ListedRun>(listed: readonly Run[]): readonly Run[] =>
+      isByValue ? listed.map((each) => ({ ...each, reproduce: `this test with seed: ${each.seed}` })) : listed;
+    const lists = { failedRuns: withSeeds(all.failedRuns), unknownRuns: withSeeds(all.unknownRuns) };
+    return `${expected}\n\n${renderSeeds({ ...all, ...lists, requestedRuns: runs, keepGoing: false, isStrict: test.strict === true }, plainTerminal)}`;
   }
 
   const { results } = failure;
-  // No command line can name a part that was passed by value.
-  const isByValue = [target, workload, ...nemesis].some((part) => typeof part === 'object');
-  const reproduce = isByValue ? `this test with seed: ${results.seed}` : results.reproduce;
+  const failOnError = specOptions(failure.spec).failOnError ? ' and failOnError: true' : '';
+  const reproduce = isByValue ? `this test with seed: ${results.seed}${failOnError}` : results.reproduce;
   const sections = [expected, renderSummary({ ...failure, results: { ...results, reproduce } }, plainTerminal)];
   const paths = [
     `Failing run, with its logs: ${results.store}`,

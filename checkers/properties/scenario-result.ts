@@ -30,6 +30,8 @@ export interface RequestCounts {
   readonly answered: number;
   /** Those that got a server error or no reply while faults were being injected. */
   readonly disturbed: number;
+  /** The distinct methods and paths, without their ids, that succeeded before `eventually`. */
+  readonly servedKinds: number;
 }
 
 export interface ScenarioVerdict extends Verdict {
@@ -111,7 +113,9 @@ function checkScenario(history: History): ScenarioVerdict {
   const reason = `the scenario ended with an error that is not a failed expectation${place}: ${error}`;
   if (kind !== 'unexpected') return unknown(reason);
   return {
-    ...unknown(`${reason}. It is an error of the test, unless the scenario passes in other runs of --runs or explore`),
+    ...unknown(
+      `${reason}. It counts as a violation if the scenario passes in another run of --runs or explore, or with --fail-on-error`,
+    ),
     ifOthersPass: violation,
   };
 }

@@ -1,6 +1,7 @@
 /** `runMany`: one test with many seeds. The first run that fails is stored with a report; runs that pass are not. */
 
 import { availableParallelism } from 'node:os';
+import { asViolation, isSuspect } from '../../explore/search/scenario-errors.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import { type Results, type RunsResults, reproduceCommand } from '../../harness/results.ts';
@@ -15,9 +16,11 @@ import type { TestedRun } from './perform.ts';
 import { emitWarnings, type ManyRunsField, type ProgramRunSpec, type RunOptions } from './run.ts';
 import { type RunPool, startRunPool } from './run-pool.ts';
 import { RunsSum, reportedToJunit, writeRunsJunit } from './runs-results.ts';
+import { ScenarioRuns } from './scenario-runs.ts';
 import { inSeedOrder, type SeedRunner, type SeedTally, searchSeeds, TimeBox } from './seed-search.ts';
 import { readShard, type ShardResults, storeShard } from './shard.ts';
-import { performInMemory, rerunStored } from './stored-run.ts';
+import { type InMemoryRun, performInMemory, rerunStored } from './stored-run.ts';
+import { runUnstored } from './unstored-run.ts';
 import { checkStore, checkWritable } from './writable.ts';
 
 /** The options of `ftest TARGET --runs N` or `--for TIME`. */
@@ -31,6 +34,8 @@ interface RunsOptions extends Options<'test'> {
   readonly runs: number;
   /** Called for each run that counts, in the order of the seeds. */
   onOutcome(results: Results): void;
+  /** Present if the workload is a scenario. */
+  readonly scenarioRuns: ScenarioRuns | undefined;
 }
 
 /**
@@ -55,17 +60,23 @@ export async function runMany<State, Config, B extends Body, D extends Descripti
   const spec = withOptions(subject.spec, { strict: false });
   const sum = new RunsSum();
   const each: Results[] = [];
-  const onOutcome = (results: Results): void => {
+  const count = (results: Results): void => {
     sum.add(results);
     if (junit !== undefined || shard !== undefined) each.push(results);
-    session.emit({ type: 'run', results });
+  };
+  const scenarioRuns = spec.isScenario && new ScenarioRuns(spec, keepGoing);
+  const onOutcome = (results: Results): void => {
+    if (scenarioRuns?.isOver) return;
+    if (scenarioRuns === undefined) count(results);
+    session.emit({ type: 'run', results: scenarioRuns?.add(results) ?? results });
   };
   const search = capabilitiesOf(spec.runtime).deterministic ? searchSimulator : searchRealTime;
   const { tally, firstFailure } = await search(
     { ...subject, spec },
-    { ...options, runs: seeds.runs, onOutcome },
+    { ...options, runs: seeds.runs, onOutcome, scenarioRuns },
     session,
   ).catch((error: unknown) => Promise.reject(reportedToJunit(error, subject.spec, junit)));
+  for (const results of scenarioRuns?.all ?? []) count(results);
   if (firstFailure !== undefined) session.emit({ type: 'failure', run: firstFailure });
   const results = sum.results({
     firstFailure: firstFailure?.results ?? null,
@@ -110,7 +121,7 @@ async function searchSimulator(
   options: RunsOptions,
   session: Session,
 ): Promise<Searched> {
-  const { queue } = options;
+  const { queue, scenarioRuns } = options;
   const size = Math.min(isLocal ? 1 : queue === undefined ? availableParallelism() : queuedRunsMax, options.runs);
   const pool =
     queue === undefined ? startRunPool(size, isLocal ? registry : undefined) : await startQueuedRuns(queue, session);
@@ -124,13 +135,26 @@ async function searchSimulator(
   const tally = await search(spec, options, session.signal, Array<typeof run>(size).fill(run)).finally(() =>
     pool.close(),
   );
-  if (tally.firstFailure === null) return { tally, firstFailure: undefined };
-  const firstFailure = await rerunStored({ ...spec, seed: tally.firstFailure }, registry, options, session);
+  // A config file is evaluated again for each run, so only a scenario that was passed by value can keep state.
+  if (isLocal && !session.signal.aborted)
+    await scenarioRuns?.checkForKeptState((seed) => runUnstored({ ...spec, seed }, registry));
+  const failed = firstFailureOf(spec, tally, options);
+  if (failed === undefined) return { tally, firstFailure: undefined };
+  const firstFailure = await rerunStored(failed, registry, options, session);
   if (firstFailure.results.valid !== false) {
-    const message = `seed ${tally.firstFailure} failed, but passed when it was repeated, so ${spec.target} is not deterministic: its nodes must not use a clock, randomness, or state outside the result of create`;
+    const message = `seed ${failed.seed} failed, but passed when it was repeated, so ${spec.target} is not deterministic: its nodes must not use a clock, randomness, or state outside the result of create`;
     session.emit({ type: 'notice', message });
   }
   return { tally, firstFailure };
+}
+
+function firstFailureOf(
+  spec: TestSpec,
+  { firstFailure }: SeedTally,
+  { scenarioRuns }: RunsOptions,
+): TestSpec | undefined {
+  if (scenarioRuns !== undefined) return scenarioRuns.firstFailure;
+  return firstFailure === null ? undefined : { ...spec, seed: firstFailure };
 }
 
 /** A few seconds of work. */
@@ -151,19 +175,24 @@ async function startQueuedRuns(url: string, { emit }: Session): Promise<RunPool>
 
 async function searchRealTime({ spec, registry }: Subject, options: RunsOptions, session: Session): Promise<Searched> {
   let firstFailure: TestedRun | undefined;
+  const suspects = new Map<number, InMemoryRun>();
   const runner = async (seed: number): Promise<Results> => {
     const unstored = await performInMemory({ ...spec, seed }, registry, options, session);
+    if (isSuspect(unstored.results) && options.scenarioRuns?.firstFailure === undefined) suspects.set(seed, unstored);
     if (unstored.results.valid !== false || firstFailure !== undefined) return unstored.results;
     firstFailure = await unstored.store();
     return firstFailure.results;
   };
   const tally = await search(spec, options, session.signal, [runner]);
+  const failed = options.scenarioRuns?.firstFailure;
+  const suspect = failed && suspects.get(failed.seed);
+  if (failed && suspect) firstFailure = await suspect.store(failed, asViolation(suspect.results, spec));
   return { tally, firstFailure };
 }
 
 function search(
   spec: TestSpec,
-  { runs, forMs = Number.POSITIVE_INFINITY, keepGoing = false, onOutcome }: RunsOptions,
+  { runs, forMs = Number.POSITIVE_INFINITY, keepGoing = false, onOutcome, scenarioRuns }: RunsOptions,
   signal: AbortSignal,
   run: readonly ((seed: number) => Promise<Results | undefined>)[],
 ): Promise<SeedTally> {
@@ -178,5 +207,6 @@ function search(
         return results.valid;
       },
   );
-  return searchSeeds({ first: spec.seed, runs, keepGoing, runners, signal, hasTime: time.hasTime });
+  const hasTime = (): boolean => time.hasTime() && !scenarioRuns?.isOver;
+  return searchSeeds({ first: spec.seed, runs, keepGoing, runners, signal, hasTime });
 }

@@ -2,6 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { worst } from '../../checkers/checker.ts';
+import { scenarioVerdictOf } from '../../checkers/properties/scenario-result.ts';
 import { warningsOfErrors } from '../../harness/errors-without-faults.ts';
 import type { FailedRun, ListedRun, Results, RunsResults, SeedRange } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
@@ -32,11 +33,17 @@ export class RunsSum {
   /** The first warning about errors without faults. Unlike a gap in coverage, another run does not make up for it. */
   #errors: readonly string[] = [];
 
+  /** The first warnings about flaws in a scenario's code, for which another run does not make up either. */
+  #misuses: readonly string[] = [];
+
   add(results: Results): void {
     const { valid, seed, expected, reproduce, tested, errorsWithoutFaults = [] } = results;
     const errors = warningsOfErrors(errorsWithoutFaults);
     const warnings = results.warnings?.filter((warning) => !errors.includes(warning)) ?? [];
     if (this.#errors.length === 0) this.#errors = errors.map((warning) => `With seed ${seed}, ${warning}`);
+    const { gaps = [] } = scenarioVerdictOf(results) ?? {};
+    if (this.#misuses.length === 0)
+      this.#misuses = gaps.flatMap(({ kind, warning }) => (kind === 'misuse' ? warning : []));
     this.#runs++;
     const range = this.#seeds.at(-1);
     if (range?.last === seed - 1) this.#seeds.splice(-1, 1, { first: range.first, last: seed });
@@ -80,7 +87,7 @@ export class RunsSum {
   #untested(): readonly string[] {
     const coveragePoints = this.#coveragePointsNotReached ?? [];
     const unreached = coveragePoints.length === 0 ? [] : [describeUnreached('No run has', coveragePoints)];
-    return [...this.#errors, ...(this.#warnings ?? []), ...unreached];
+    return [...new Set([...this.#errors, ...this.#misuses, ...(this.#warnings ?? []), ...unreached])];
   }
 }
 

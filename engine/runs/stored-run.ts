@@ -1,4 +1,5 @@
 /** Stores a run: its history while it runs, and then its results and reports. */
+
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { MemoryJournal, unrecorded } from '../../harness/memory-journal.ts';
 import type { Journal } from '../../harness/ports.ts';
@@ -8,6 +9,7 @@ import { maskSecrets } from '../../harness/secrets.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { maskedSpec } from '../../harness/spec-secrets.ts';
 import { renderJunit } from '../../reports/ci/junit.ts';
+import { withHeadline } from '../../reports/explain/headline.ts';
 import { createRun, type StoredRun } from '../../reports/store/store.ts';
 import type { Session } from '../progress.ts';
 import { build, version } from '../version.ts';
@@ -44,7 +46,8 @@ export async function rerunStored(
 /** A real-time run, which is kept in memory until it is known whether it should be stored. */
 export interface InMemoryRun {
   readonly results: Results;
-  store(): Promise<TestedRun>;
+  /** The arguments replace the run's own if other runs have changed its verdict. */
+  store(spec?: TestSpec, results?: Results): Promise<TestedRun>;
 }
 
 export async function performInMemory(
@@ -57,10 +60,11 @@ export async function performInMemory(
   const outcome = await perform(spec, registry, journal, session.signal);
   return {
     results: outcome.results,
-    store() {
-      const run = createStoredRun(spec, options, session);
+    store(storedSpec = spec, results = outcome.results) {
+      const run = createStoredRun(storedSpec, options, session);
       journal.copyTo(run);
-      return store(run, outcome, options);
+      const explained = results.headline ? results : withHeadline(results, outcome.history);
+      return store(run, { ...outcome, spec: storedSpec, results: explained }, options);
     },
   };
 }

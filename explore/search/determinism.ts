@@ -12,13 +12,19 @@ export const repeatOneIn = 20;
 const stateMachineRule = 'a node must not use the system clock, random numbers, or state outside the node';
 const programRule =
   'the simulator does not control randomness inside OpenSSL, such as RSA keys, or changes to built-in prototypes';
+const scenarioRule = 'a scenario must not keep state between runs';
 const nativeRule = 'the simulator does not control real files that change, or the random numbers of some processors';
 
 /** @param evidence the evidence, as a clause */
-export const notDeterministic = (evidence: string, { simulator }: Pick<TestSpec, 'simulator'> = {}): Violation => ({
+export const notDeterministic = (
+  evidence: string,
+  spec: Pick<TestSpec, 'simulator' | 'isScenario'> = {},
+): Violation => ({
   checker: 'determinism',
   kind: '',
-  reason: `the nodes are not deterministic: ${evidence}; ${simulator === undefined ? stateMachineRule : programRule}`,
+  reason: spec.isScenario
+    ? `the test is not deterministic: ${evidence}; ${scenarioRule}, and ${programRule}`
+    : `the nodes are not deterministic: ${evidence}; ${spec.simulator === undefined ? stateMachineRule : programRule}`,
   isVisible: false,
 });
 
@@ -69,7 +75,12 @@ function firstCallDifference(first: NativeTranscript, second: NativeTranscript):
 
 const inNs = (ns: number): string => `${ns} ns`;
 
-function describeOp({ process, type, f, key, value, node }: Op): string {
-  const what = [type, f, displayValue(value), ...(key === undefined ? [] : [`of key ${displayValue(key)}`])].join(' ');
+function describeOp({ process, type, f, key, value, node, error }: Op): string {
+  const what = [
+    type,
+    f,
+    displayValue(error ?? value),
+    ...(key === undefined ? [] : [`of key ${displayValue(key)}`]),
+  ].join(' ');
   return process === 'nemesis' ? `"${what}" by the nemesis` : `"${what}" by process ${process} on ${node}`;
 }

@@ -281,13 +281,16 @@ function smallerRuns(spec: TestSpec): readonly TestSpec[] {
       ? {}
       : { schedule: { ...schedule, faults: schedule.faults.filter((text) => isBefore(text, ms, spec)) } }),
   });
+  const usesTimeLimit = !spec.isScenario || spec.nemesis.length + (schedule?.faults.length ?? 0) > 0;
   // The rate must allow at least one op.
   const slower = roundedUp(Math.max(rate / 2, 1000 / timeLimitMs));
   // Also round a rate that the user gave with more digits.
   const rounded = Number.isInteger(rate) ? [] : [roundedUp(rate), Number(rate.toPrecision(2))];
   const rates = [...new Set([...(slower < rate ? [slower] : []), ...rounded])].filter((each) => each !== rate);
   return [
-    ...(timeLimitMs > 100 ? [shorter(roundedUp(timeLimitMs / 2)), shorter(roundedUp(timeLimitMs * 0.8))] : []),
+    ...(timeLimitMs > 100 && usesTimeLimit
+      ? [shorter(roundedUp(timeLimitMs / 2)), shorter(roundedUp(timeLimitMs * 0.8))]
+      : []),
     ...(spec.isScenario ? [] : rates).map((each) => ({ ...spec, rate: each })),
     // Clients retry until the cluster recovers, so fewer clients and longer timeouts both mean fewer ops.
     ...(concurrency > nodes ? [{ ...spec, concurrency: nodes }] : []),

@@ -43,10 +43,16 @@ function countRequests(activity: ScenarioActivity, history: History): RequestCou
   const { requests, eventuallyNs = Number.POSITIVE_INFINITY } = activity;
   const work = workOf(activity);
   const answered = work.filter(({ outcome, status = 0 }) => outcome !== 'no-reply' && status !== 404 && status < 500);
-  const underFaults =
-    Object.keys(countFaults(history)).length > 0 ? requests.filter(({ startNs }) => startNs < eventuallyNs) : [];
-  const disturbed = underFaults.filter(({ outcome }) => outcome === 'error' || outcome === 'no-reply');
-  return { sent: work.length, answered: answered.length, disturbed: disturbed.length };
+  const early = requests.filter(({ startNs }) => startNs <= eventuallyNs);
+  const hadFault = Object.keys(countFaults(history)).length > 0;
+  const disturbed = early.filter(({ outcome }) => hadFault && (outcome === 'error' || outcome === 'no-reply'));
+  const served = early.filter(({ outcome }) => outcome === 'ok').map(({ text }) => text.replace(/[^/]*\d[^/]*/g, '*'));
+  return {
+    sent: work.length,
+    answered: answered.length,
+    disturbed: disturbed.length,
+    servedKinds: new Set(served).size,
+  };
 }
 
 function gapsInReplies(work: readonly ScenarioRequest[]): readonly ScenarioGap[] {

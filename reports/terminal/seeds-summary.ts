@@ -28,7 +28,9 @@ export function renderSeeds(summary: SeedsSummary, terminal: Terminal): string {
   else if (runs < requestedRuns && !interrupted) {
     if (failed > 0 && !keepGoing) writer.paragraph('Stopped at the first violation. Use --keep-going to continue.');
     else if (Number.isFinite(requestedRuns))
-      writer.paragraph(`Reached the time limit before finishing all ${displayCount(requestedRuns)} runs.`);
+      writer.paragraph(
+        `${unknown > 0 ? 'Stopped' : 'Reached the time limit'} before finishing all ${displayCount(requestedRuns)} runs.`,
+      );
   }
   // Gaps in the coverage qualify a pass, but would only delay the report of a violation.
   if (untested.length > 0 && failed === 0) {

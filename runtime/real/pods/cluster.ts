@@ -127,7 +127,8 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
   }
 
   changed(node: PodNode): void {
-    if (!this.#stopped) this.#observer.changed(node);
+    // The run's clock has not started, so a crash of the first start would appear before its cause.
+    if (!this.#stopped && (this.hasStarted || !node.hasCrashed)) this.#observer.changed(node);
     if (!node.up) this.#hosting.holds?.nodeStopped(node.id);
     this.triggers.reported(node.id, node.description?.role);
   }

@@ -1,5 +1,6 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
 import { optimizeAsUsual } from '../../../../harness/optimizer.ts';
 import type { Execution, Session, StartFailure } from '../../../../harness/ports.ts';
@@ -26,6 +27,8 @@ import { SimulatedMachines } from './machines.ts';
 import { listeningHints, missingServerHints } from './port-hints.ts';
 import { siteTriggersOf } from './site-triggers.ts';
 import { SiteWatcher } from './site-watcher.ts';
+
+const deliveryMs = 20;
 
 export async function runServers(session: Session, system: ContainerSystem, world: World): Promise<Execution> {
   const { test, journal, signal } = session;
@@ -118,6 +121,8 @@ async function start(
       .map((id) => listeningHints(world, id, mainPortOf(system, id)))
       .filter((hints) => hints.length > 0);
     error.message = [error.message, ...listening, ...missingServerHints(world, system)].join('\n');
+    // Otherwise the trace would say that the responses in flight never arrived.
+    if (session.tracesStart) await sleep(deliveryMs);
     return startFailureOf(error, session);
   }
 }
