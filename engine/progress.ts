@@ -44,6 +44,8 @@ export type ProgressEvent =
   | { readonly type: 'search'; readonly snapshot: SearchSnapshot }
   /** A search has found a violation, which is not shrunk yet. */
   | { readonly type: 'found'; readonly finding: Finding }
+  /** A violation of a search is the first of its kind. `reproduce` is its command, whose schedule file has been written. */
+  | { readonly type: 'reproducible'; readonly violation: Finding['violation']; readonly reproduce: string }
   /** A search has ended. `coveragePoints` describes the target's coverage points. */
   | {
       readonly type: 'searched';

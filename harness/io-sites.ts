@@ -103,6 +103,9 @@ function previousNsOf(all: readonly ObservedVisit[], position: number): number {
 
 const read =
   /^(?:select|show|begin|start|table|[hm]?get|head |h?exists|[lxz](?:rev)?range|[hlx]len|[sz]card|smembers|p?ttl|[hsz]?scan|info|ping|hello|client |read|l?stat|f?access|open)/i;
+const sessionSetting = /^set (?:session |local |time zone |transaction |\w+ (?:to|=) )/i;
+const readWithSubqueries = /^with (?!.*\b(?:insert|update|delete)\b)/i;
 
 /** Guesses whether a step changes nothing. No verdict depends on this. */
-export const isRead = (siteName: string): boolean => read.test(siteName);
+export const isRead = (siteName: string): boolean =>
+  [read, sessionSetting, readWithSubqueries].some((pattern) => pattern.test(siteName));

@@ -27,6 +27,7 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
   const transcript = new Transcript(options.json);
   const display = new LiveDisplay<SearchSnapshot>();
   let coveragePoints: Readonly<Record<string, string>> = {};
+  let hasFinding = false;
   const onEvent = async (event: ProgressEvent): Promise<void> => {
     if (event.type === 'start' && !options.quiet) {
       const { queue, workers = availableParallelism() } = options;
@@ -37,10 +38,16 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
       printProgress(`exploring ${event.spec.target}, seed ${event.spec.seed}, ${runnerText}`);
       await display.start(() => startSearchDisplay(process.stderr, isInteractive()));
     } else if (event.type === 'search') display.update(event.snapshot);
-    else if (event.type === 'searched') {
+    else if (event.type === 'reproducible') {
+      hasFinding = true;
+      if (!options.quiet)
+        display.print(`violation: ${describeViolation(event.violation)}\n  reproduce  ${asTyped(event.reproduce)}`);
+    } else if (event.type === 'searched') {
       void display.stop();
       coveragePoints = event.coveragePoints;
       transcript.write(`${describeSearch(event.progress)}\n`);
+      if (hasFinding && !options.quiet)
+        printProgress('shrinking; Ctrl-C stops this and stores the smallest run so far');
     } else if (event.type === 'shrunk') {
       const found = `\n${describeFound(event.finding!)}\n  found by  ${asTyped(event.finding!.reproduce)}\n`;
       transcript.write(found + describeFinding(event.shrunk, terminal()));
@@ -161,5 +168,8 @@ function describeInconclusiveRuns({ progress: { unknown, limits }, doubts }: Exp
   return describe('unknown', unknown, 'ended as unknown') + describe('limit', limits, 'hit a known limitation');
 }
 
-const describeFound = ({ foundAfterS, violation: { checker, reason } }: ExploreFinding): string =>
-  `Found after ${foundAfterS} s (before shrinking): ${checker}: ${displayText(reason)}`;
+const describeViolation = ({ checker, reason, hasHalfOpenConnection }: ExploreFinding['violation']): string =>
+  `${checker}${hasHalfOpenConnection ? ', with a half-open connection' : ''}: ${displayText(reason)}`;
+
+const describeFound = ({ foundAfterS, violation }: ExploreFinding): string =>
+  `Found after ${foundAfterS} s (before shrinking): ${describeViolation(violation)}`;

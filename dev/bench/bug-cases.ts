@@ -60,7 +60,9 @@ function library(bug: LibraryBug, target: string, fix = ''): Version {
       cpSync(librariesFolder, folder, { recursive: true });
       if (fix.endsWith('patch')) applyPatch({ name: bug.name, target, path: `fixes/${bug.name}.patch` }, folder);
       symlinkSync(root, join(folder, 'node_modules/ftest'));
-      return { options: { target, runtime: 'sim', config: 'ftest.config.mjs' } };
+      const { scenario, keepGoing = false } = bug;
+      const test = scenario ? { config: 'scenarios.mjs', workload: scenario } : { config: 'ftest.config.mjs' };
+      return { options: { target, runtime: 'sim', keepGoing, ...test } };
     },
   };
 }
@@ -85,7 +87,7 @@ const patchedCases = [...readPatches().values()].map((patch): BugCase => {
 
 const libraryCases = libraryBugs.map((bug): BugCase => {
   const { name, report, fixed } = bug;
-  const target = name.replace(/-\w+$/, '');
+  const target = bug.scenario ?? name.replace(/-\w+$/, '');
   const versions = { affected: library(bug, target), fixed: fixed ? library(bug, target, fixed) : undefined };
   return { group: report ? 'published' : 'unreported', target, name, ...versions };
 });

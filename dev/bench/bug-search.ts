@@ -6,7 +6,8 @@ import type * as Library from '../../index.ts';
 import { treeCpuSeconds } from './cpu-time.ts';
 
 export interface SearchRequest {
-  readonly options: { readonly target: string; readonly [option: string]: string };
+  /** With `keepGoing`, findings with a half-open connection do not count. */
+  readonly options: { readonly target: string; readonly config?: string; readonly [option: string]: string | boolean };
   readonly seed: number;
   readonly cpuSMax: number;
   /** The time limit for shrinking. At 0, the search ends at its first finding. */
@@ -28,6 +29,8 @@ const { explore, replay }: typeof Library = await import(new URL('../../index.js
 
 async function search({ options, seed, cpuSMax, shrinkS }: SearchRequest, store: string): Promise<SearchResult> {
   const stop = new AbortController();
+  const counts = ({ violation }: Pick<Library.ExploreFinding, 'violation'>): boolean =>
+    !(options.keepGoing && violation.hasHalfOpenConnection);
   let foundCpuS: number | undefined;
   process.once('SIGINT', () => stop.abort());
   setInterval(() => foundCpuS === undefined && treeCpuSeconds() > cpuSMax && stop.abort(), 1000).unref();
@@ -41,18 +44,19 @@ async function search({ options, seed, cpuSMax, shrinkS }: SearchRequest, store:
     report: false,
     quiet: true,
     signal: stop.signal,
-    onProgress({ type }) {
-      if (type !== 'found') return;
+    onProgress(event) {
+      if (event.type !== 'found' || !counts(event.finding)) return;
       foundCpuS ??= treeCpuSeconds();
-      if (shrinkS === 0) stop.abort();
+      if (shrinkS === 0 || options.keepGoing) stop.abort();
     },
   });
   const totals = { cpuS: foundCpuS ?? treeCpuSeconds(), runs };
-  if (findings[0] === undefined) {
+  const first = findings.find(counts);
+  if (first === undefined) {
     const problem = progress.validWhole === 0 ? 'no run was valid' : interrupted ? undefined : reason;
     return { ...totals, finding: undefined, problem };
   }
-  const { violation, reproduce, shrunk, schedule } = findings[0];
+  const { violation, reproduce, shrunk, schedule } = first;
   const finding = `${violation.checker} in ${reproduce.replace(` --store ${store}`, '')}\n    ${violation.reason}`;
   if (shrinkS === 0 || shrunk === null) return { ...totals, finding, problem: undefined };
   const replayed = await replay({ run: schedule, config: options.config });

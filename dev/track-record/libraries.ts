@@ -8,6 +8,8 @@ import { npm, type Release } from './releases.ts';
 /** An entry of bugs.yaml, whose header describes the fields. */
 export interface LibraryBug {
   readonly name: string;
+  readonly scenario?: string;
+  readonly keepGoing?: boolean;
   readonly report?: string;
   readonly affected: string;
   readonly fixed?: string;

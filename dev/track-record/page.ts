@@ -34,7 +34,7 @@ const libraryTable = (): string =>
     ['bug', 'affected', 'fixed', 'symptom and attribution'],
     ...libraryBugs
       .filter(({ report }) => report)
-      .map((bug) => [`[${bug.name}](${bug.report})`, releaseOf(bug).version, bug.fixed!, bug.symptom!]),
+      .map((bug) => [`[${bug.name}](${bug.report})`, releaseOf(bug).version, bug.fixed ?? 'none known', bug.symptom!]),
   ]);
 
 function discoveryMethodOf(command: string): string {

@@ -101,8 +101,12 @@ async function shrinkFindings(
 ): Promise<readonly ExploreFinding[]> {
   const { keepGoing } = options;
   const findings: ExploreFinding[] = [];
-  for (const found of keepGoing ? exploration.findings : firstFindings(exploration.findings)) {
-    const { small, stored } = await mode.shrink(found, findings.length === 0);
+  const reported: Finding[] = [];
+  for (const found of keepGoing ? exploration.findingsByCause : firstFindings(exploration.findings)) {
+    const shrunk = await mode.shrink(found, reported);
+    if (shrunk === undefined) continue;
+    const { small, stored } = shrunk;
+    reported.push(small);
     const repeated =
       stored.violation ?? notDeterministic(`a violation of ${found.violation.checker} did not recur`, found.spec);
     const finding = {

@@ -19,6 +19,6 @@ export interface SearchMode {
   /** The workers on this machine. The caller must close them. */
   readonly workers: Searchers;
   storeNearMisses?(): Promise<readonly NearMiss[]>;
-  /** @param isFirst whether no other finding has been shown yet */
-  shrink(finding: Finding, isFirst: boolean): Promise<ShrunkFinding>;
+  /** Resolves with undefined if the finding turns out to have the cause of one that has been `reported`. */
+  shrink(finding: Finding, reported: readonly Finding[]): Promise<ShrunkFinding | undefined>;
 }

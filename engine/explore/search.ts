@@ -1,5 +1,6 @@
 /** Runs the rounds of an exploration on workers until it finds a violation or runs out of time. */
 
+import { symptomOf } from '../../explore/search/causes.ts';
 import type { Exploration } from '../../explore/search/exploration.ts';
 import { type Finding, type Job, type JobReport, startUpChecker } from '../../explore/search/job.ts';
 import { withDeadline } from '../../harness/deadline.ts';
@@ -7,6 +8,7 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { SearchSnapshot } from '../../reports/terminal/search-progress.ts';
 import type { Options } from '../options/table.ts';
 import type { Session } from '../progress.ts';
+import { storedCommandOf } from './shrink-finding.ts';
 import { StallDetector } from './stall-detector.ts';
 
 /** A job is abandoned if it computes this much longer than the time that it simulates. */
@@ -67,6 +69,8 @@ export class Search {
   /** Aborts the jobs in flight, after an interrupt, a cancellation, or the grace period. */
   readonly #signal: AbortSignal;
   readonly #stallDetector = new StallDetector(() => this.#cancel.abort('stalled'));
+  /** The findings whose commands have been reported. */
+  readonly #announced: Finding[] = [];
   #inFlight: Round = noRound;
 
   constructor(
@@ -96,7 +100,8 @@ export class Search {
       const reports = await this.#round(jobs);
       this.#inFlight = noRound;
       this.exploration.recordRound(jobs, reports);
-      throwIfNoneStarted(this.exploration);
+      if (this.exploration.progress.rounds > 0 || !this.#mayStartJob()) throwIfNoneStarted(this.exploration);
+      if (this.#options.keepGoing) this.#announceFurtherCauses();
       const [finding] = this.exploration.findings;
       if (finding === undefined || this.#options.keepGoing) continue;
       if (finding.violation.isVisible && !this.exploration.isHardToShrink(finding)) return;
@@ -166,6 +171,7 @@ export class Search {
     const { spec, violation } = finding;
     this.foundAfterMs.set(finding, this.#elapsedMs);
     this.#session.emit({ type: 'found', finding: { spec, violation } });
+    if (!this.#announced.some((each) => symptomOf(each) === symptomOf(finding))) this.#announce(finding);
     if (this.#options.keepGoing) return;
     const { afterFinding } = this.#policy;
     if (afterFinding === 'cancel-jobs') this.#cancel.abort('unneeded');
@@ -173,6 +179,22 @@ export class Search {
       this.#limits.ms = this.#elapsedMs;
     // Runs that fail to recover can make the rest of the round very slow.
     else if (violation.isVisible) this.#endSoon();
+  }
+
+  /** Only the other runs of a round show whether a known symptom has another cause. */
+  #announceFurtherCauses(): void {
+    const causes = this.exploration.findingsByCause;
+    for (const finding of causes.toReversed()) {
+      const countIn = (all: readonly Finding[]): number =>
+        all.filter((each) => symptomOf(each) === symptomOf(finding)).length;
+      if (!this.#announced.includes(finding) && countIn(this.#announced) < countIn(causes)) this.#announce(finding);
+    }
+  }
+
+  #announce(finding: Finding): void {
+    this.#announced.push(finding);
+    const reproduce = storedCommandOf(finding.spec, this.#options);
+    this.#session.emit({ type: 'reproducible', violation: finding.violation, reproduce });
   }
 
   snapshot(): SearchSnapshot {

@@ -89,7 +89,10 @@ export async function shrinkFinding(
           if (!isSupported(spec, registry)) return undefined;
           const job = { spec, runs: seeds, before: 0, wanted: finding.violation };
           const report = (await runBeforeDeadline({ job })) as JobReport | undefined;
-          return report?.findings[0];
+          // A half-open connection would be another cause of the same symptom.
+          return report?.findings.find(
+            ({ violation }) => !violation.hasHalfOpenConnection || finding.violation.hasHalfOpenConnection,
+          );
         }),
       ),
   });

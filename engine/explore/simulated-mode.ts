@@ -1,5 +1,6 @@
 /** `explore` in the simulator. */
 import { availableParallelism } from 'node:os';
+import { hasKnownCause } from '../../explore/search/causes.ts';
 import { type SearchSpace, spaceOf } from '../../explore/search/settings.ts';
 import { stepLimitS } from '../../harness/step-limit.ts';
 import { canStartCold } from '../../harness/systems/container-system.ts';
@@ -18,6 +19,7 @@ export async function simulatedMode(prepared: PreparedTest<'explore'>, session: 
     ...(await simulatedSpaceOf(prepared)),
     coveredPackages: options.cover,
     coldStarts: coldStartsOf(prepared),
+    variesFaultPeriod: spec.isScenario === true && prepared.given.timeLimitMs === undefined,
   };
   const workers = startWorkers(options.workers ?? availableParallelism(), isLocal ? registry : undefined);
   // A run of Node.js programs costs far more than one of state machines.
@@ -39,9 +41,10 @@ export async function simulatedMode(prepared: PreparedTest<'explore'>, session: 
     // A round keeps a few dozen threads busy, and a block is a few seconds of work.
     queued: { breadth: 16, jobsPerBlock: 8 },
     workers,
-    async shrink(finding, isFirst) {
+    async shrink(finding, reported) {
       const small = await shrinkFinding(finding, workers, registry, shrinkForMs, session.signal);
-      const followsInvariant = !options.keepGoing && !isFirst;
+      if (hasKnownCause(finding, small, reported)) return undefined;
+      const followsInvariant = !options.keepGoing && reported.length > 0;
       return { small, stored: await storeFinding({ ...small, followsInvariant }, registry, options, session) };
     },
   };

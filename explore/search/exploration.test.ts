@@ -72,3 +72,22 @@ test('five nodes become more frequent when coverage stalls', () => {
   };
   expect(fivesWith(() => 'same')).toBeGreaterThan(fivesWith(({ before }) => `new ${before}`));
 });
+
+test('the second run of a program aims at a write, and the first round still has 12 runs', () => {
+  const space = spaceOf(base, new Set(), registry.targets.get('raft'), registry, () => false);
+  const programs = { base: { ...base, simulator: 'node' }, hasShortRuns: false, hasPrimaries: false };
+  const exploration = new Exploration({ ...space, ...programs }, 1);
+  const visits = [{ from: 'n1', to: 'n2', atNs: 1e9, previousNs: -1 }];
+  const sites = ['SELECT', 'UPDATE'].map((name) => ({ name, kind: 'step', visits, faults: [] }));
+  const batches = [1, 2, 3].map(() => {
+    const jobs = exploration.plan();
+    exploration.recordRound(
+      jobs,
+      jobs.map(() => ({ ...new Tally().sums(), runs: 1, sites, findings: [] })),
+    );
+    return jobs;
+  });
+  expect(batches.map(({ length }) => length)).toEqual([1, 11, 12]);
+  expect(exploration.progress.rounds).toBe(2);
+  expect(batches[1][0].spec.schedule.faults[0]).toMatch(/on io:UPDATE$/);
+});

@@ -3,6 +3,8 @@
  * earlier rounds, never on which worker finished first. The same seed and number of rounds therefore give the same
  * findings with any number of workers.
  *
+ * The first run of simulated programs precedes the rest of its round, so that the second can aim at its I/O sites.
+ *
  * Half of a round has fresh random settings. The other half mutates runs that reached new coverage: a cluster state, a
  * coverage point, or a combination of faults. Once there is a violation that no client has observed, a third of the
  * runs repeat its settings with other seeds. Settings that often end as unknown become rarer.
@@ -14,8 +16,10 @@ import { errorsChecker } from '../../harness/errors-without-faults.ts';
 import { withBothNames } from '../../harness/former-names.ts';
 import { type Random, randomStream } from '../../harness/random.ts';
 import type { TestSpec } from '../../harness/spec.ts';
+import { Causes } from './causes.ts';
 import { CoveredLines, type UnreachedCode } from './code-coverage.ts';
 import { hasCoveragePoint, phrasePrefix } from './coverage-features.ts';
+import { FaultPeriods } from './fault-periods.ts';
 import { InconclusiveSettings } from './inconclusive-settings.ts';
 import {
   addInconclusiveRun,
@@ -41,6 +45,8 @@ import {
 import { type SiteCoverage, SiteFaults } from './site-faults.ts';
 
 const longRunsPerRound = 12;
+/** One run in this many has no faults, even if aimed runs are pending, because other settings may reveal other sites. */
+const recordingInterval = 12;
 const shortJobsPerLongRun = 2;
 /** The total duration of the runs of a short job, so that all jobs cost about the same. */
 const shortJobMs = 12_000;
@@ -110,6 +116,10 @@ export class Exploration {
   /** The first error without a fault of each kind. */
   readonly errors: RunError[] = [];
   readonly #sites: SiteFaults | undefined;
+  readonly #periods: FaultPeriods | undefined;
+  readonly #causes = new Causes();
+  /** Set while the planned jobs are only the first run of the first round. */
+  #isOpening = false;
   #planned = 0;
   #isStalled = false;
   /** The number of jobs that have followed a preset for programs. */
@@ -122,7 +132,8 @@ export class Exploration {
     this.#space = space;
     this.#coveragePoints = new Set('coveragePoints' in space ? space.coveragePoints : []);
     this.#progress = 'test' in space ? { ...initialProgress, realTime: true } : initialProgress;
-    this.#sites = 'test' in space ? undefined : new SiteFaults(space);
+    this.#periods = 'base' in space && space.variesFaultPeriod ? new FaultPeriods(space) : undefined;
+    this.#sites = 'test' in space ? undefined : new SiteFaults(space, this.#periods);
     this.#breadth = breadth;
     this.#random = randomStream(seed, 'explore');
   }
@@ -138,13 +149,15 @@ export class Exploration {
     return this.#space.hasShortRuns ? runsMinWithShort : longRunsPerRound;
   }
 
-  /** Returns the jobs of the next round. Long and short runs alternate, so that even part of a round has both. */
+  /** Returns the next jobs, usually a round. Long and short runs alternate, so that even part of a round has both. */
   plan(): readonly Job[] {
     if ('test' in this.#space) return this.#realJobs(this.#space);
     const space = { ...this.#space, isStalled: this.#isStalled && !this.#simulatesPrograms };
     const { coveredPackages } = space;
     const random = this.#random;
-    return Array.from({ length: this.#breadth * longRunsPerRound }).flatMap(() => [
+    const runsLeft = this.#breadth * longRunsPerRound - Number(this.#isOpening);
+    this.#isOpening = this.#planned === 0 && (this.#sites?.isEnabled === true || this.#periods !== undefined);
+    return Array.from({ length: this.#isOpening ? 1 : runsLeft }).flatMap(() => [
       this.#simulatesPrograms
         ? { ...this.#programJob(space), ...(coveredPackages && { coveredPackages }) }
         : this.#job(() => chooseLongRun(random, space), false),
@@ -164,27 +177,42 @@ export class Exploration {
   }
 
   /**
-   * Two in three runs aim at I/O sites until each has had its faults, and later one in four. A system with leaders always
-   * gets the smaller share, because the presets have its failovers and power failures.
+   * Two in three runs aim at I/O sites until each has had its faults, and later one in four. The first round aims only every
+   * other run, because the presets find the shallowest bugs. A system with leaders always gets the smallest share, because
+   * the presets have its failovers and power failures.
    */
   #programJob(space: SearchSpace): Job {
-    const sites = this.#sites;
-    const isTurnOfSites = sites?.hasPending && !space.hasPrimaries ? this.#planned % 3 !== 0 : this.#planned % 4 === 1;
-    if (!sites?.isEnabled || !isTurnOfSites) return this.#presetJob(space);
-    const random = this.#random;
-    const withoutFaults = (): TestSpec =>
-      withoutUnusedOptions({
-        ...chooseProgramRun(random, space, siteBudgets[this.#recordingJobs++ % siteBudgets.length]!),
-        nemesis: [],
-        seed: random.below(2 ** 31),
-      });
-    return { spec: sites.next(random) ?? withoutFaults(), runs: 1, before: this.#planned++, recordsSites: true };
+    const [sites, run] = [this.#sites, this.#planned];
+    if (this.#isOpening) return this.#siteJob(this.#withoutFaults(space));
+    if (!sites?.isEnabled) return this.#presetJob(space);
+    const hasLargeShare = sites.hasPending && !space.hasPrimaries;
+    const isTurnOfSites = hasLargeShare ? run % (run < longRunsPerRound ? 2 : 3) !== 0 : run % 4 === 1;
+    if (!isTurnOfSites) return this.#presetJob(space);
+    const aimed = run % recordingInterval === 5 ? undefined : sites.next(this.#random);
+    return this.#siteJob(aimed ?? this.#withoutFaults(space));
+  }
+
+  #siteJob(spec: TestSpec): Job {
+    return { spec, runs: 1, before: this.#planned++, recordsSites: true };
+  }
+
+  /** Returns a run that reveals sites. Every third one of a scenario also reveals those of its background work. */
+  #withoutFaults(space: SearchSpace): TestSpec {
+    const [random, number] = [this.#random, this.#recordingJobs++];
+    const chosen = chooseProgramRun(random, space, siteBudgets[number % siteBudgets.length]!);
+    const spec = withoutUnusedOptions({ ...chosen, nemesis: [], seed: random.below(2 ** 31) });
+    return this.#periods !== undefined && number % 3 === 2 ? this.#periods.prolonged(random, spec) : spec;
   }
 
   /** Only the runs with random faults may be derived from earlier ones. */
   #presetJob(space: SearchSpace): Job {
     const preset = simulatedRotation[this.#presetJobs++ % simulatedRotation.length]!;
-    const choose = (): TestSpec => chooseProgramRun(this.#random, space, preset);
+    const choose = (): TestSpec => {
+      const spec = chooseProgramRun(this.#random, space, preset);
+      if (this.#periods === undefined || spec.nemesis.length === 0) return spec;
+      const isLong = preset.faults === undefined && this.#random.chance(1, 3);
+      return isLong ? this.#periods.prolonged(this.#random, spec) : this.#periods.scaled(spec);
+    };
     if (preset.faults === undefined) return this.#job(choose, false);
     return { spec: { ...choose(), seed: this.#random.below(2 ** 31) }, runs: 1, before: this.#planned++ };
   }
@@ -215,15 +243,17 @@ export class Exploration {
     return novel.length > 0 && random.chance(1, 2) ? crossover(random, random.pick(novel), fresh) : fresh;
   }
 
-  /** Records the reports of a round, given in the order of its jobs. A round with a missing report is incomplete. */
+  /** Records the reports of the planned jobs, in their order. A round with a missing report is incomplete. */
   recordRound(jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): void {
-    this.#progress = addReports(this.#progress, jobs, reports);
+    this.#progress = addReports(this.#progress, jobs, reports, !this.#isOpening);
     const featuresBefore = this.#features.size;
     reports.forEach((report, i) => {
       if (report === undefined) return;
       const { spec, recordsSites } = jobs[i] as Job;
       this.#lines.add(report.lines);
+      this.#periods?.record(spec, report);
       this.#sites?.record(spec, report);
+      if (this.#simulatesPrograms) this.#causes.record(report, this.#sites?.firedIn(spec));
       this.#inconclusive.add(spec, report.runs, report.unknown);
       const isNovel = report.coverageFeatures.some((feature) => !this.#features.has(feature));
       for (const feature of report.coverageFeatures) this.#features.add(feature);
@@ -250,7 +280,14 @@ export class Exploration {
 
   /** The first finding of each kind, or one that is easier to shrink. Violations that clients can observe come first. */
   get findings(): readonly Finding[] {
-    return [...this.#findings.values()].sort((a, b) => Number(b.violation.isVisible) - Number(a.violation.isVisible));
+    return visibleFirst([...this.#findings.values()]);
+  }
+
+  /** Like `findings`, but simulated programs have one for each cause of a symptom. */
+  get findingsByCause(): readonly Finding[] {
+    return this.#simulatesPrograms
+      ? visibleFirst(this.#causes.findings(this.sites.map(({ site }) => site)))
+      : this.findings;
   }
 
   /** The target's coverage points that no run has reached. */
@@ -274,9 +311,12 @@ export class Exploration {
 
   /** Returns the progress including the reports that the current round has produced so far. */
   progressWith(jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): Progress {
-    return addReports(this.progress, jobs, reports);
+    return addReports(this.progress, jobs, reports, !this.#isOpening);
   }
 }
+
+const visibleFirst = (findings: readonly Finding[]): readonly Finding[] =>
+  findings.toSorted((a, b) => Number(b.violation.isVisible) - Number(a.violation.isVisible));
 
 /** Findings with the same name count as one. */
 function findingKeyOf({ spec, violation: { checker, kind } }: Finding, { faults }: JobReport): string {
@@ -286,10 +326,15 @@ function findingKeyOf({ spec, violation: { checker, kind } }: Finding, { faults 
   return hasCrashes ? `${checker} with crashes` : checker;
 }
 
-function addReports(before: Progress, jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): Progress {
+function addReports(
+  before: Progress,
+  jobs: readonly Job[],
+  reports: readonly (JobReport | undefined)[],
+  endsRound: boolean,
+): Progress {
   const versions = [...new Set([before, ...reports].flatMap((each) => each?.versions ?? []))];
   const total = { ...before, ...(versions.length > 0 && { versions }), faults: { ...before.faults } };
-  if (reports.every((report) => report !== undefined)) total.rounds++;
+  if (endsRound && reports.every((report) => report !== undefined)) total.rounds++;
   reports.forEach((report, i) => {
     if (report === undefined) return;
     const { spec, runs } = jobs[i] as Job;

@@ -55,6 +55,8 @@ export interface SearchSpace {
   readonly coveragePoints: readonly string[];
   /** Whether the nodes' first start may be interrupted. */
   readonly coldStarts?: 'always' | 'if-node-js' | undefined;
+  /** Whether the search may raise the time limit of a scenario, which is the least length of its fault period. */
+  readonly variesFaultPeriod?: boolean;
   /** The dependencies that the code coverage includes. */
   readonly coveredPackages?: readonly string[] | undefined;
 }

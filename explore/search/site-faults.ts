@@ -3,17 +3,33 @@
  * et al., OSDI 2018) do. A run without faults reveals the sites. Each later run repeats one that visited a site, with one
  * more fault at that visit. Those runs reveal the sites of error handling and recovery in turn. Faults are combined at
  * random only after every site has had each kind of fault. The program's timers are treated alike, but get a burst of ops.
+ *
+ * If a scenario has to wait after a fault, its run is repeated with a fault period that includes the wait. The work that
+ * resumes in it, such as the retry of a job, then gets a second fault.
  */
-import type { Fault } from '../../harness/fault.ts';
+import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { burstMs } from '../../harness/generators/time.ts';
-import type { IoSite, SiteVisit } from '../../harness/io-sites.ts';
-import { type OptionField, specOptions, withOptions } from '../../harness/options/spec-options.ts';
+import { type IoSite, isRead, type SiteVisit, visitsMax } from '../../harness/io-sites.ts';
 import type { Random } from '../../harness/random.ts';
-import { readTimedFault, type TimedFault, writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
-import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import type { TestSpec } from '../../harness/spec.ts';
 import { nsPerMs } from '../../history/time-units.ts';
+import { FairQueue, type Priority } from './fair-queue.ts';
+import type { FaultPeriods } from './fault-periods.ts';
 import type { JobReport } from './job.ts';
 import { type SearchSpace, withDiskModel } from './settings.ts';
+import { type Aim, aims, interruptsStart, isBrief } from './site-aims.ts';
+import {
+  burstsOf,
+  canRecur,
+  entriesOf,
+  isCold,
+  lastFaultNs,
+  startedCold,
+  withBursts,
+  withFault,
+  withFaultsUntil,
+  withRecurringFault,
+} from './site-schedules.ts';
 
 /** An I/O site that a search has seen. */
 export interface SiteCoverage {
@@ -23,112 +39,24 @@ export interface SiteCoverage {
   readonly faults: readonly string[];
 }
 
-interface Aim {
-  readonly nemesis: string;
-  /** The option with which the user restricts this nemesis. If it is given, the aim is not used. */
-  readonly option?: OptionField;
-  /** Lower ranks are tried first. */
-  readonly rank: Readonly<Record<'read' | 'change', number>>;
-  /** Returns the fault and its inverse, or undefined if it does not apply to the visit. */
-  faultsAt(visit: SiteVisit, spec: TestSpec): readonly [Fault, Fault] | undefined;
-  /** Absent if the fault lasts for most of the run, so that leases and timeouts expire. */
-  readonly lastsMs?: number;
-  /** Whether the fault recurs throughout the run, each time in a burst of ops. */
-  readonly recurs?: boolean;
-  /** Whether the fault concerns a receiver as a whole, so that one of its sites is enough. */
-  readonly isPerReceiver?: boolean;
+/** The fault that a run added to an earlier run. */
+export interface AimedFault {
+  readonly site: string;
+  readonly aim: Aim;
 }
 
-/** The restart does not wait, so that a further fault can interrupt the recovery. */
-const crash = (f: 'kill' | 'lose-unfsynced', node: string): readonly [Fault, Fault] => [
-  { f, nodes: [node] },
-  { f: 'start', nodes: [node], waitMs: 0 },
-];
-
-const onLink =
-  (fault: (links: { from: string; to: string }[], spec: TestSpec) => Fault): Aim['faultsAt'] =>
-  ({ from, to }, spec) =>
-    to === undefined ? undefined : [fault([{ from, to }], spec), { f: 'restore-packets' }];
-
-const pause: Aim['faultsAt'] = ({ from }) => [
-  { f: 'pause', nodes: [from] },
-  { f: 'resume', nodes: [from] },
-];
-
-const kill = { nemesis: 'kill', option: 'kill', faultsAt: ({ from }: SiteVisit) => crash('kill', from) } as const;
-const killReceiver = {
-  ...kill,
-  faultsAt: ({ to }: SiteVisit) => (to === undefined ? undefined : crash('kill', to)),
-} as const;
-const reset = (percent: number): Omit<Aim, 'rank'> => ({
-  nemesis: 'reset',
-  option: 'between',
-  faultsAt: onLink((links) => ({ f: 'reset-connection', links, percent })),
-  lastsMs: 50,
-});
-
-const aims: readonly Aim[] = [
-  { ...kill, rank: { change: 0, read: 3 }, lastsMs: 300 },
-  { nemesis: 'pause', option: 'pause', rank: { read: 0, change: 2 }, faultsAt: pause },
-  {
-    nemesis: 'lost-response',
-    option: 'between',
-    rank: { change: 1, read: 3 },
-    faultsAt: onLink((links) => ({ f: 'lose-response', links, percent: 100, silenceMs: 0 })),
-    lastsMs: 50,
-  },
-  {
-    nemesis: 'lose-unfsynced',
-    option: 'loseUnfsynced',
-    rank: { change: 1, read: 4 },
-    faultsAt: ({ from, to }) => (to === undefined ? crash('lose-unfsynced', from) : undefined),
-    lastsMs: 300,
-  },
-  { ...reset(100), rank: { change: 2, read: 3 } },
-  // Several ops overtake the held request, as after a change of priority in PCT (Burckhardt et al., ASPLOS 2010). In a long
-  // run, the request also outlasts its caller's timeout.
-  {
-    nemesis: 'packet',
-    option: 'between',
-    rank: { change: 1, read: 2 },
-    faultsAt: onLink((links, { timeLimitMs }) => ({
-      f: 'delay',
-      links,
-      timeMs: Math.ceil(timeLimitMs / 10),
-      jitterMs: 0,
-    })),
-    lastsMs: 20,
-  },
-  // A file operation has no link, so a short pause lets the other nodes overtake it.
-  {
-    nemesis: 'pause',
-    option: 'pause',
-    rank: { read: 2, change: 3 },
-    faultsAt: (visit, spec) => (visit.to === undefined ? pause(visit, spec) : undefined),
-    lastsMs: 100,
-  },
-  { ...killReceiver, rank: { change: 3, read: 4 }, lastsMs: 300 },
-  // A long outage makes clients give up, or back off for good.
-  { ...killReceiver, rank: { change: 0, read: 0 }, isPerReceiver: true },
-  // A leak in an error path shows only when a pool is empty. Some requests pass, so that later ones can fail too.
-  { ...reset(30), rank: { change: 0, read: 0 }, recurs: true, isPerReceiver: true },
-  // A crash during a race needs several tries.
-  { ...kill, rank: { change: 2, read: 4 }, lastsMs: 300, recurs: true },
-];
-
-/** Pools of ten connections are common. */
-const recurrences = 16;
-const recurrenceMsMin = 500;
-
-/** Only the order of the runs depends on this guess. */
-const changesNothing = /^(?:select|show|begin|start|[hm]?get|exists|info|ping|read|l?stat|f?access|open)/i;
-
-/** An entry begins to wait for its site this long before the recorded visit, so that it still fires in a shrunk run. */
-const leadNs = 50 * nsPerMs;
 const entriesMax = 6;
 const recordingsMax = 50;
+const burstRank = 2;
 
-/** A site, and a run that visits it. */
+/** A scenario's fault period leaves at least this much time for an aimed fault. */
+const faultMsMin = 500;
+
+/** The timers of a native program are unknown, so its responses are delayed past the common timeouts. */
+const commonTimeouts = [1000, 5000, 30_000].map((lengthMs) => ({ lengthMs, leftMs: lengthMs }));
+const timeoutMsMax = 120_000;
+
+/** A site with the visits to choose from, and the run that made them. */
 interface Recorded {
   readonly spec: TestSpec;
   readonly site: IoSite;
@@ -139,48 +67,38 @@ interface Attempt extends Recorded {
   readonly aim?: Aim;
 }
 
-/** A run without faults that reveals the sites of the nodes' first start. */
-interface ColdStart {
+/** A run that adds no fault, but reveals further sites: those of the nodes' first start, or of background work. */
+interface Survey {
   readonly spec: TestSpec;
   readonly site?: undefined;
-  readonly aim?: undefined;
 }
 
-interface PlannedFault {
-  readonly site: string;
-  readonly f: string;
+/** The last fault of a planned run. */
+interface PlannedFault extends Required<Attempt> {
+  readonly visit: SiteVisit;
+  /** The times at which all of the run's faults are expected. */
   readonly visitsNs: readonly number[];
 }
 
-const burstRank = 2;
-
-const rankOf = ({ site, aim }: Attempt | ColdStart): number =>
-  site === undefined ? 0 : (aim?.rank[changesNothing.test(site.name) ? 'read' : 'change'] ?? burstRank);
-
 /** The options that limit the length of faults, or of the outages that they may cause. */
 const outageOptions = ['nemesisIntervalMs', 'maxOutageMs', 'availability', 'minOk', 'maxLatency'];
-
-const isBrief = ({ lastsMs, recurs, nemesis }: Aim): boolean =>
-  lastsMs !== undefined && !recurs && nemesis !== 'packet';
-
-const isTimer = ({ kind }: IoSite): boolean => kind === 'timer';
 
 export class SiteFaults {
   readonly #aims: readonly Aim[];
   readonly #mayBurst: boolean;
   readonly #coldStarts: SearchSpace['coldStarts'];
   readonly #givenBursts: number;
+  readonly #periods: FaultPeriods | undefined;
   /** The kinds of fault that have been injected at each site. */
   readonly #injected = new Map<string, Set<string>>();
-  readonly #pending: (Attempt | ColdStart)[] = [];
+  readonly #pending = new FairQueue<Attempt | Survey>();
   /** The sites of the latest runs. */
   readonly #recordings: (readonly Recorded[])[] = [];
-  /** The attempts that have been queued, so that each is made once. */
-  readonly #queued = new Set<string>();
-  /** The last fault of each planned run, and the times at which all of its faults are expected. */
   readonly #planned = new WeakMap<TestSpec, PlannedFault>();
+  readonly #fired = new WeakMap<TestSpec, AimedFault>();
 
-  constructor({ base, fixed, nemeses, coldStarts }: SearchSpace) {
+  /** @param periods Absent unless the time limit may be raised. */
+  constructor({ base, fixed, nemeses, coldStarts }: SearchSpace, periods?: FaultPeriods) {
     const allowed = fixed.has('nemesis') ? base.nemesis : nemeses;
     const isUsable = ({ nemesis, option }: Aim): boolean =>
       allowed.includes(nemesis) && !fixed.has(option ?? '') && !(nemesis === 'kill' && fixed.has('restart'));
@@ -191,6 +109,7 @@ export class SiteFaults {
     this.#aims = hasSites ? aims.filter((aim) => isUsable(aim) && fits(aim)) : [];
     this.#coldStarts = this.#mayBurst && !limitsOutages && this.#aims.some(interruptsStart) ? coldStarts : undefined;
     this.#givenBursts = burstsOf(base).length;
+    this.#periods = periods;
   }
 
   /** Whether the search may inject any of these faults. */
@@ -205,147 +124,222 @@ export class SiteFaults {
 
   /** Whether some site still lacks a kind of fault. */
   get hasPending(): boolean {
-    return this.#pending.length > 0;
+    return !this.#pending.isEmpty;
   }
 
+  /** The sites in the order of their discovery. */
   get coverage(): readonly SiteCoverage[] {
     return [...this.#injected].map(([site, faults]) => ({ site, faults: [...faults] }));
+  }
+
+  /** Returns the last fault that was aimed in a recorded run, if it fired. */
+  firedIn(spec: TestSpec): AimedFault | undefined {
+    return this.#fired.get(spec);
   }
 
   /** Returns the next run, or undefined if a new run without faults is due. */
   next(random: Random): TestSpec | undefined {
     const isFirstAttempt = this.hasPending;
-    const attempt = this.#pending.shift() ?? this.#chooseAttempt(random);
+    const attempt = this.#pending.take() ?? this.#chooseAttempt(random);
     if (attempt?.site === undefined) return attempt?.spec;
     const { spec, site, aim } = attempt;
     // At its first visits, a program has little state to lose.
     const visit = random.pick(site.visits.slice(isFirstAttempt ? site.visits.length / 2 : 0));
-    const planned = this.#planned.get(spec);
-    if (aim === undefined) {
-      // The timer fires in the middle of the burst.
-      const next = withBursts(spec, [Math.max(1, Math.floor(visit.atNs / nsPerMs) - burstMs / 2)]);
-      if (planned !== undefined) this.#planned.set(next, planned);
-      return next;
-    }
-    const faults = aim.faultsAt(visit, spec);
-    if (faults === undefined) return undefined;
-    if (aim.recurs) return canRecur(spec) ? withRecurringFault(random, { spec, site, aim }, faults) : undefined;
+    if (aim !== undefined) return this.#withAimedFault(random, { spec, site, aim }, visit);
+    // The timer fires in the middle of the burst.
+    return this.#derived(spec, withBursts(spec, [Math.max(1, Math.floor(visit.atNs / nsPerMs) - burstMs / 2)]));
+  }
+
+  #withAimedFault(random: Random, attempt: Required<Attempt>, visit: SiteVisit): TestSpec {
+    const { site, aim } = attempt;
+    const scaled = this.#periods?.scaled(attempt.spec) ?? attempt.spec;
+    const faults = aim.faultsAt(visit, scaled)!;
+    if (aim.recurs) return withRecurringFault(random, scaled, site, aim, faults);
+    // A delayed packet must arrive before the heal, which does not hasten it.
+    const endMs = visit.atNs / nsPerMs + (faults[0].f === 'delay' ? faults[0].timeMs : 0) + faultMsMin;
+    const spec = this.#periods === undefined ? scaled : withFaultsUntil(scaled, endMs + responseMsOf(aim, visit));
     // An entry that became due before an earlier fault has fired would cancel that fault.
-    const { visitsNs = [] } = planned ?? {};
+    const { visitsNs = [] } = this.#planned.get(attempt.spec) ?? {};
     const previousNs = Math.max(visit.previousNs, ...visitsNs.filter((atNs) => atNs < visit.atNs));
-    const next = withDiskModel(random, withFault(spec, site, { ...visit, previousNs }, faults, aim.lastsMs), [
-      aim.nemesis,
-    ]);
-    this.#planned.set(next, { site: site.name, f: faults[0].f, visitsNs: [...visitsNs, visit.atNs] });
+    // After an outage that is much longer than the scenario, a correct client may back off for longer than the scenario waits.
+    const outageMs = aim.isPerReceiver ? this.#periods?.lengthMsOf(spec) : undefined;
+    const lastsMs = aim.lastsMs === undefined ? outageMs : aim.lastsMs + responseMsOf(aim, visit);
+    const next = withDiskModel(random, withFault(spec, site, { ...visit, previousNs }, faults, lastsMs), [aim.nemesis]);
+    this.#planned.set(next, { ...attempt, visit, visitsNs: [...visitsNs, visit.atNs] });
     return next;
   }
 
-  record(spec: TestSpec, { sites = [], faults, lines, validWhole }: JobReport): void {
-    const { site, f } = this.#planned.get(spec) ?? {};
+  /** Notes that a run has the same faults as an earlier one, and returns it. */
+  #derived(earlier: TestSpec, next: TestSpec): TestSpec {
+    const planned = this.#planned.get(earlier);
+    if (planned !== undefined) this.#planned.set(next, planned);
+    return next;
+  }
+
+  record(spec: TestSpec, report: JobReport): void {
+    const { sites, lines, validWhole, findings } = report;
+    if (sites === undefined) return;
+    for (const { name, faults } of sites) for (const f of faults) this.#faultsAt(name).add(f);
+    if (!this.#confirmFault(spec, sites)) return;
     const entries = entriesOf(spec);
-    if (f !== undefined && faults[f] === entries.filter(({ fault }) => fault.f === f).length)
-      this.#injected.get(site as string)?.add(f);
     if (entries.length + burstsOf(spec).length - this.#givenBursts >= entriesMax) return;
+    // Further faults would only find the same violation again.
+    if (entries.length > 0 && findings.length > 0) return;
     // Only a cold start that works without a fault shows that the fault broke it.
     if (isCold(spec) && entries.length === 0 && validWhole === 0) return;
     const mayStartCold = this.#coldStarts === 'always' || (this.#coldStarts && Object.keys(lines).length > 0);
-    if (mayStartCold && sites.length > 0 && canRecur(spec)) this.#queueOnce('cold start', { spec: startedCold(spec) });
-    const usable = sites.filter((each) => (isTimer(each) ? this.#mayBurst && !isCold(spec) : this.hasFaults));
-    const underLoad = usable.flatMap(({ visits, ...site }) => {
-      const early = visits.filter(({ atNs }) => atNs < lastFaultNs(spec));
-      return early.length === 0 ? [] : [{ spec, site: { ...site, visits: early } }];
-    });
-    for (const recorded of underLoad) this.#queue(recorded);
-    this.#pending.sort((a, b) => rankOf(a) - rankOf(b));
-    if (underLoad.length > 0) this.#recordings.push(underLoad);
+    if (mayStartCold && sites.length > 0 && canRecur(spec))
+      this.#pending.addOnce(
+        'cold start',
+        { spec: startedCold(spec) },
+        { rank: 0, group: 'cold start', itemsPerRank: 1 },
+      );
+    const recording = sites.flatMap((site) => this.#usablePartsOf(spec, site));
+    for (const recorded of recording) this.#queue(recorded);
+    if (validWhole > 0) this.#queueLongerRun(spec, report);
+    if (recording.length > 0) this.#recordings.push(recording);
     if (this.#recordings.length > recordingsMax) this.#recordings.shift();
   }
 
+  #faultsAt(site: string): Set<string> {
+    return getOrInsert(this.#injected, site, () => new Set());
+  }
+
+  /** Returns false if the run's last fault did not fire, and then tries it once more at the site's first other visit. */
+  #confirmFault(spec: TestSpec, sites: readonly IoSite[]): boolean {
+    const planned = this.#planned.get(spec);
+    if (planned === undefined) return true;
+    const { site, aim, visit } = planned;
+    const expected = entriesOf(spec).filter(({ trigger }) => trigger === `io:${site.name}`);
+    if ((sites.find(({ name }) => name === site.name)?.faults.length ?? 0) >= expected.length) {
+      this.#fired.set(spec, { site: site.name, aim });
+      return true;
+    }
+    const other = site.visits.find((each) => each !== visit);
+    if (other !== undefined)
+      this.#queueAttempt('missed', { spec: planned.spec, site: { ...site, visits: [other] }, aim });
+    return false;
+  }
+
+  /** A scenario does each thing only once or twice, so every variant of its sites gets faults of its own. */
+  #usablePartsOf(spec: TestSpec, site: IoSite): readonly Recorded[] {
+    if (site.kind === 'timer' ? !this.#mayBurst || isCold(spec) : !this.hasFaults) return [];
+    const inTime = site.visits.filter(({ atNs }) => this.#allowsFaultAt(spec, atNs));
+    const parts = spec.isScenario
+      ? [...groupBy(inTime, ({ variant }) => variant).values()]
+      : [inTime.slice(0, visitsMax)];
+    return parts.flatMap((visits) => (visits.length === 0 ? [] : { spec, site: { ...site, visits } }));
+  }
+
+  #allowsFaultAt(spec: TestSpec, atNs: number): boolean {
+    return this.#periods !== undefined || atNs < lastFaultNs(spec);
+  }
+
   #queue({ spec, site }: Recorded): void {
-    if (isTimer(site)) {
-      this.#queueOnce(site.name, { spec, site });
+    if (site.kind === 'timer') {
+      this.#pending.addOnce(site.name, { spec, site }, { rank: burstRank, group: 'burst', itemsPerRank: 8 });
       return;
     }
-    if (!this.#injected.has(site.name)) this.#injected.set(site.name, new Set());
-    for (const [i, aim] of this.#aims.entries()) {
-      const visit = site.visits[0] as SiteVisit;
-      const [fault] = aim.faultsAt(visit, spec) ?? [];
-      if (fault === undefined || (aim.recurs && !canRecur(spec)) || (isCold(spec) && !interruptsStart(aim))) continue;
-      // A fault whose length depends on the run is another fault in a run of another length.
-      const lengthMs = fault.f === 'delay' ? fault.timeMs : (aim.lastsMs ?? spec.timeLimitMs);
-      const key = [i, lengthMs, isCold(spec), aim.isPerReceiver ? visit.to : site.name].join();
-      this.#queueOnce(key, { spec, site, aim });
+    const attempts = this.#attemptsAt({ spec, site });
+    if (attempts.length > 0 || site.kind === 'step') this.#faultsAt(site.name);
+    for (const attempt of attempts) this.#queueAttempt('first', attempt);
+    if (spec.isScenario) this.#queueResumption({ spec, site });
+  }
+
+  /** Work that resumes long after a fault gets the same fault again first, because that is how retries run out. */
+  #queueResumption({ spec, site }: Recorded): void {
+    const planned = this.#planned.get(spec);
+    if (planned === undefined) return;
+    const quietNs = entriesOf(spec).at(-1)!.at + faultMsMin * nsPerMs;
+    const visits = site.visits.filter(({ isResumption, atNs }) => isResumption && atNs > quietNs);
+    for (const attempt of this.#attemptsAt({ spec, site: { ...site, visits } })) {
+      const [purpose, rankChange] =
+        attempt.aim !== planned.aim
+          ? ['other fault', 3]
+          : site.name === planned.site.name
+            ? ['same site', -2]
+            : ['same fault', 0];
+      this.#queueAttempt(`${purpose} after ${planned.visitsNs.length}`, attempt, rankChange);
     }
   }
 
-  #queueOnce(key: string, attempt: Attempt | ColdStart): void {
-    if (!this.#queued.has(key)) this.#pending.push(attempt);
-    this.#queued.add(key);
+  #queueLongerRun(spec: TestSpec, report: JobReport): void {
+    const waitMs = this.#periods?.waitMsOf(spec, report);
+    if (waitMs === undefined || !this.hasFaults) return;
+    const longer = this.#derived(spec, withFaultsUntil(spec, report.faultPeriodMs! + waitMs));
+    // Waits of about the same length probably have the same reason, such as a slow restart.
+    const group = `wait of ${Math.clz32(waitMs)}`;
+    const key = ['longer', spec.workload, spec.schedule?.faults].join();
+    this.#pending.addOnce(key, { spec: longer }, { rank: 0, group, itemsPerRank: 2 });
+  }
+
+  /** Returns an attempt for each aim that applies to some of the visits. */
+  #attemptsAt({ spec, site }: Recorded): readonly Required<Attempt>[] {
+    const applies = (aim: Aim): boolean =>
+      (aim.kinds ?? ['step']).includes(site.kind) &&
+      (!aim.recurs || canRecur(spec)) &&
+      (!isCold(spec) || interruptsStart(aim));
+    return this.#aims.filter(applies).flatMap((aim) =>
+      (aim.outlastsTimeout ? this.#visitsByTimeout({ spec, site }) : [site.visits]).flatMap((all) => {
+        const visits = all.filter((visit) => aim.faultsAt(visit, spec) !== undefined);
+        return visits.length === 0 ? [] : { spec, site: { ...site, visits }, aim };
+      }),
+    );
+  }
+
+  /** Groups the answered visits by the lengths of their timeouts. Each keeps only the timeout of its group. */
+  #visitsByTimeout({ spec, site }: Recorded): readonly (readonly SiteVisit[])[] {
+    const visits = site.visits.flatMap((visit) => {
+      const { atNs, responseNs, timeouts = commonTimeouts } = visit;
+      if (responseNs === undefined) return [];
+      return timeouts
+        .filter(({ leftMs }) => leftMs <= timeoutMsMax && this.#allowsFaultAt(spec, atNs + leftMs * nsPerMs))
+        .map(({ lengthMs, leftMs }) => ({ lengthMs, leftMs: leftMs - Math.floor(responseNs / nsPerMs) }))
+        .flatMap((timeout) => (timeout.leftMs > 0 ? { ...visit, timeouts: [timeout] } : []));
+    });
+    // Lengths count as equal within a factor of two, because some have a random part.
+    return [...groupBy(visits, ({ timeouts }) => Math.clz32(timeouts[0]!.lengthMs)).values()];
+  }
+
+  /** Makes each attempt once for each purpose. */
+  #queueAttempt(purpose: string, attempt: Required<Attempt>, rankChange = 0): void {
+    const { spec, site, aim } = attempt;
+    const [{ to, variant }] = site.visits as [SiteVisit];
+    const fault = [purpose, aims.indexOf(aim), isCold(spec)].join();
+    const place = aim.isPerReceiver ? to : [site.name, spec.isScenario && [spec.workload, variant]];
+    const { rank, group, itemsPerRank } = priorityOf(attempt);
+    const priority = { rank: rank + rankChange, group: `${fault} ${group}`, itemsPerRank };
+    this.#pending.addOnce([fault, this.#lengthClassOf(attempt), place].join(), attempt, priority);
+  }
+
+  /** A fault whose length depends on the run or on a timeout is another fault if that length is very different. */
+  #lengthClassOf({ spec, site, aim }: Required<Attempt>): number {
+    if (aim.outlastsTimeout) return Math.clz32(site.visits[0]!.timeouts![0]!.lengthMs);
+    if (aim.lastsMs !== undefined && aim.nemesis !== 'packet') return 0;
+    if (this.#periods === undefined) return spec.timeLimitMs;
+    return Number(
+      !aim.isPerReceiver && spec.schedule === undefined && spec.timeLimitMs > 10 * this.#periods.lengthMsOf(spec),
+    );
   }
 
   #chooseAttempt(random: Random): Attempt | undefined {
     if (this.#recordings.length === 0 || random.chance(1, 4)) return undefined;
     const recorded = random.pick(random.pick(this.#recordings));
-    return isTimer(recorded.site) ? recorded : { ...recorded, aim: random.pick(this.#aims) };
+    if (recorded.site.kind === 'timer') return recorded;
+    const attempts = this.#attemptsAt(recorded);
+    return attempts.length === 0 ? undefined : random.pick(attempts);
   }
 }
 
-const burstsOf = (spec: TestSpec): readonly number[] => specOptions(spec).burstAt ?? [];
+/** Returns how much longer a fault must last to catch the response. */
+const responseMsOf = ({ outlastsTimeout }: Aim, { responseNs = 0 }: SiteVisit): number =>
+  outlastsTimeout ? Math.ceil(responseNs / nsPerMs) : 0;
 
-const withBursts = (spec: TestSpec, timesMs: readonly number[]): TestSpec =>
-  withOptions(spec, { burstAt: [...burstsOf(spec), ...timesMs].map((ms) => ms / 1000).join(',') });
-
-const isCold = (spec: TestSpec): boolean => specOptions(spec).coldStart === true;
-
-/** Almost all of the load comes after the last fault, so that the sites before it are those of the start. */
-const startedCold = (spec: TestSpec): TestSpec =>
-  withBursts(withOptions({ ...spec, rate: 0.01 }, { coldStart: true }), [Math.floor(0.95 * spec.timeLimitMs)]);
-
-const interruptsStart = ({ faultsAt, nemesis, recurs }: Aim): boolean =>
-  nemesis === 'lose-unfsynced' || (faultsAt === kill.faultsAt && !recurs);
-
-const canRecur = (spec: TestSpec): boolean =>
-  spec.schedule === undefined && spec.timeLimitMs >= recurrences * recurrenceMsMin;
-
-/** Each entry becomes due at a random time in the first half of its burst. */
-function withRecurringFault(
-  random: Random,
-  { spec, site, aim: { lastsMs = 0, isPerReceiver } }: Required<Attempt>,
-  [fault, inverse]: readonly [Fault, Fault],
-): TestSpec {
-  const periodMs = Math.floor(lastFaultNs(spec) / nsPerMs / (recurrences + 1));
-  const timesMs = Array.from({ length: recurrences }, (_, i) => (i + 1) * periodMs);
-  const entries = timesMs.flatMap((ms) => [
-    { at: (ms + random.below(burstMs / 2)) * nsPerMs, fault, ...(!isPerReceiver && { trigger: `io:${site.name}` }) },
-    { at: (ms + burstMs + lastsMs) * nsPerMs, fault: inverse },
-  ]);
-  return withEntries(withBursts(spec, timesMs), entries);
-}
-
-/** The last tenth of the load has no faults, so that ops can observe their effects. */
-const lastFaultNs = ({ timeLimitMs }: TestSpec): number => Math.floor(0.9 * timeLimitMs) * nsPerMs;
-
-const entriesOf = (spec: TestSpec): readonly TimedFault[] =>
-  (spec.schedule?.faults ?? []).map((text) => readTimedFault(text, nodeIdsOf(spec), spec.roles));
-
-function withFault(
-  spec: TestSpec,
-  { name }: IoSite,
-  { atNs, previousNs }: SiteVisit,
-  [fault, inverse]: readonly [Fault, Fault],
-  lastsMs = Number.POSITIVE_INFINITY,
-): TestSpec {
-  const entries = entriesOf(spec);
-  // An entry stops waiting for its trigger when the next one is due.
-  const earlier = entries.map(({ at }) => at).filter((at) => at <= atNs);
-  const added = [
-    { at: Math.max(0, atNs - leadNs, previousNs + 1, ...earlier), fault, trigger: `io:${name}` },
-    { at: Math.min(atNs + lastsMs * nsPerMs, lastFaultNs(spec)), fault: inverse },
-  ];
-  return withEntries(spec, [...entries, ...added]);
-}
-
-function withEntries(spec: TestSpec, entries: readonly TimedFault[]): TestSpec {
-  const texts = entries.toSorted((a, b) => a.at - b.at).map((each) => writeInjectedFault(each, nodeIdsOf(spec)));
-  return { ...spec, schedule: { file: 'schedule.yaml', options: [], faults: texts } };
+/** Writes come first, and an application with hundreds of reads still gets every kind of fault at its writes early. */
+function priorityOf({ site, aim }: Required<Attempt>): Priority {
+  const group = isRead(site.name) ? 'read' : 'change';
+  const rank = aim.rank[group] + (group === 'read' ? 0.1 : 0);
+  // All requests of a client share the code that handles its timeouts and reconnects, so a few of them say the most.
+  if (aim.kinds !== undefined) return { rank, group: `${group} ${site.kind}`, itemsPerRank: 2 };
+  return { rank, group, itemsPerRank: group === 'read' ? 4 : 16 };
 }

@@ -20,6 +20,8 @@ export interface Violation {
   readonly isVisible: boolean;
   /** Set if it is a known limitation of the target. Shrinking never turns a bug into a known limitation. */
   readonly isLimit?: true;
+  /** Set if the run ended with an unanswered request on a half-open connection. */
+  readonly hasHalfOpenConnection?: true;
 }
 
 /** The checkers that examine liveness or internal state. All others examine the replies that clients received. */
@@ -46,7 +48,15 @@ export function violationOf(results: Results, includeLimitations = false): Viola
   const { reason = '' } = verdict;
   const kind = (checker === 'invariants' ? brokenInvariants[0]?.name : kindOf(verdict)) ?? '';
   const isVisible = !internalCheckers.has(checker) || checker === outage;
-  return { checker, kind, reason, isVisible, ...(expected === 'limit' ? { isLimit: true } : {}) };
+  const hasHalfOpenConnection = results.halfOpenConnections?.some(({ isUnanswered }) => isUnanswered);
+  return {
+    checker,
+    kind,
+    reason,
+    isVisible,
+    ...(expected === 'limit' ? { isLimit: true } : {}),
+    ...(hasHalfOpenConnection && { hasHalfOpenConnection }),
+  };
 }
 
 /** With `--strict`, an error without a fault makes a run unknown, but it is a finding of a search. */

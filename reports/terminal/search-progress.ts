@@ -60,16 +60,11 @@ export const describeSearch = (counts: SearchCounts): string =>
 
 export function plainSearchDisplay(write: (text: string) => void): SearchDisplay {
   let printedAtMs = 0;
-  const printed = new Set<string>();
   return {
     update(snapshot) {
       if (snapshot.elapsedMs - printedAtMs < (snapshot.realTime ? realLineEveryMs : lineEveryMs)) return;
       printedAtMs = snapshot.elapsedMs;
       write(`${Math.round(printedAtMs / 1000)} s: ${describeRuns(snapshot)}; ${describeSpeed(snapshot)}\n`);
-      for (const finding of snapshot.findings) {
-        if (!printed.has(finding)) write(`violation: ${displayText(finding)}\n`);
-        printed.add(finding);
-      }
     },
     print: (line) => write(`${line}\n`),
     stop() {},

@@ -1,6 +1,8 @@
 # Bugs of npm libraries. After a change, run `npm run docs`.
 #
 # name      TARGET-REPORT. ftest.config.mjs defines the target, and TARGET.mjs is its server.
+# scenario  The name of a target and its scenario in scenarios.mjs, which replace TARGET.
+# keepGoing Set if the search must go past findings with a half-open connection, which have another cause.
 # report    The published report, if one is known.
 # affected  The release of the library, followed by any other packages that the server needs.
 # fixed     A version that has the fix, "VERSION with a patch", or "patch" for the affected release. See fixes/NAME.patch.
@@ -10,6 +12,16 @@
 
 - name: aedes-qos2
   affected: aedes@1.2.0 aedes-persistence@11.0.0 mqtt@5.17.0
+
+- name: bullmq-2464
+  scenario: bullmq-flows
+  keepGoing: true
+  report: https://github.com/taskforcesh/bullmq/issues/2464
+  affected: bullmq@5.1.1
+  fixed: 5.7.2
+  symptom: >-
+    A child job that stalls twice never fails its parent. It needs `--keep-going`, because a half-open connection has the
+    same symptom.
 
 - name: bullmq-2466
   report: https://github.com/taskforcesh/bullmq/issues/2466
@@ -30,6 +42,12 @@
   affected: drizzle-orm@0.45.2 pg@8.23.1
   fixed: patch
   symptom: Each failed `BEGIN` leaks a connection, until the pool is empty.
+
+- name: knex-3538
+  scenario: knex
+  report: https://github.com/knex/knex/issues/3538
+  affected: knex@0.95.11 pg@8.16.3
+  symptom: Two copies that start together insert two lock rows, after which no migration can run.
 
 - name: langchain-9337
   report: https://github.com/langchain-ai/langchainjs/pull/9386
@@ -81,6 +99,13 @@
   affected: proper-lockfile@4.1.2
   fixed: patch
   symptom: After a kill, two waiters take over the stale lock, and an update is lost.
+
+- name: sequelize-14902
+  scenario: sequelize
+  report: https://github.com/sequelize/sequelize/issues/14902
+  affected: sequelize@6.37.7 pg@8.16.3
+  fixed: patch
+  symptom: The `afterCommit` hooks run although `COMMIT` failed.
 
 - name: steno-11
   report: https://github.com/typicode/steno/issues/11
