@@ -81,6 +81,7 @@ export type {
   FaultDefinition,
   FaultDefinitions,
 } from './harness/systems/external-cluster.ts';
+export type { HeldRequest, Hold, HoldOptions, RequestMatch } from './harness/systems/hold.ts';
 export { type HttpAnswer, HttpClient, NoAnswer } from './harness/systems/http-client.ts';
 export type { Scenario, ScenarioContext } from './harness/systems/scenario.ts';
 export type { StackDefinition, StackSettings } from './harness/systems/stack.ts';

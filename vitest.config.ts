@@ -20,6 +20,7 @@ const systems = [
 /** Tests that run native programs in the simulator. They are CPU-bound, and would starve servers in real time. */
 const native = [
   ...testsOf('targets/real/databases'),
+  'cli/holds.test.ts',
   'cli/rules.test.ts',
   'examples/native-programs.test.ts',
   'examples/ten-bugs.test.ts',
@@ -40,6 +41,7 @@ const processes = [
   'cli/{client-command,custom-parts,explore-real,program-assertions,program-run,simulated-program}.test.ts',
   'cli/service-verdicts.test.ts',
   'workloads/scenario.test.ts',
+  'runtime/scenario/scenario-holds.test.ts',
 ];
 
 /** Those of them that need Docker, root, or a browser, or that wait for many seconds. */

@@ -18,8 +18,9 @@ export interface ScenarioError {
   /**
    * Absent for a failed expectation and for a network error. `prepare` is any error in `prepare`, and `test` is one that the
    * application cannot cause. An HTTP client throws a `reply` because of a status. A TypeError or the like is `unexpected`.
+   * `hold` replaces the outcome if a hold was not reached, or not released in time.
    */
-  readonly kind?: 'prepare' | 'test' | 'reply' | 'unexpected' | undefined;
+  readonly kind?: 'prepare' | 'test' | 'reply' | 'unexpected' | 'hold' | undefined;
   readonly errorReply?: ErrorReply;
 }
 
@@ -90,6 +91,7 @@ function checkScenario(history: History): ScenarioVerdict {
       isTestError: true,
     };
   }
+  if (kind === 'hold') return unknown(location === undefined ? String(error) : `${location}: ${error}`);
   if (kind === 'test') return { ...unknown(`the test has an error${place}: ${error}`), isTestError: true };
   if (isNetworkError && hadFault) {
     return unknown(

@@ -9,6 +9,7 @@ import { specOptions } from '../options/spec-options.ts';
 import type { Random } from '../random.ts';
 import { readTimedFault } from '../schedule/fault-syntax.ts';
 import { nodeIdsOf, type TestSpec } from '../spec.ts';
+import type { Hold, HoldOptions } from './hold.ts';
 
 /** The argument of a scenario. */
 export interface ScenarioContext {
@@ -38,6 +39,19 @@ export interface ScenarioContext {
   eventually<Result>(check: () => Result | Promise<Result>, options?: { readonly withinMs?: number }): Promise<Result>;
   /** Injects or undoes a fault, written as in a schedule but without a time, such as `kill db` or `start db`. */
   inject(fault: string): Promise<void>;
+  /**
+   * Stops the next matching PostgreSQL statement, Redis command, or HTTP request before its server receives it, until
+   * `release`, `eventually`, or the end of the scenario. Awaiting the result waits only until the hold is set.
+   *
+   * @example
+   *   const insert = await hold('INSERT INTO tickets');
+   *   const first = buy();
+   *   await insert.reached;
+   *   await buy();
+   *   insert.release();
+   *   await first;
+   */
+  hold(match: string | RegExp | HoldOptions): Hold & Promise<Hold>;
   /** A generator that the run's seed determines. */
   readonly random: Random;
   /** Aborts when the run ends. */

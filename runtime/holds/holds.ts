@@ -15,6 +15,8 @@ export class Holds implements HoldOwner {
   readonly spec: TestSpec;
   /** The first reason why the run does not have the order that the test asked for. */
   problem: string | undefined;
+  /** Set if the scenario's own verdict states the problem. */
+  isProblemReported = false;
   /** Whether the holds of the schedule ignore all requests, as they do during `prepare`. */
   isSchedulePaused = false;
   readonly #test: HoldsTest;
@@ -81,9 +83,9 @@ export class Holds implements HoldOwner {
     for (const hold of this.#holds) hold.nodeStopped(node);
   }
 
-  /** Ends all holds, and returns the verdict on them if there were any. */
+  /** Ends all holds, and returns the verdict on them unless it would add nothing. */
   conclude(): { readonly holds?: Verdict } {
-    if (this.#holds.length === 0) return {};
+    if (this.#holds.length === 0 || this.isProblemReported) return {};
     for (const hold of this.#holds) hold.end('before the run ended');
     const held = this.#holds.flatMap(({ request }) => (request === undefined ? [] : describeRequest(request)));
     const reason = this.problem;

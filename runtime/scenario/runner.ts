@@ -18,6 +18,7 @@ import {
 import { plural } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { nsPerMs } from '../../history/time-units.ts';
+import type { Holds } from '../holds/holds.ts';
 import { type NamedNode, nodesNamed, postgresOf } from '../real/real-time/addresses.ts';
 import { machineNs } from '../real/real-time/observer.ts';
 import { describeError } from '../with-timeout.ts';
@@ -25,6 +26,7 @@ import { errorStatusOf, isNetworkError, StillFailing, TestError } from './errors
 import { ignoredLimitOf, readEventuallyOptions, retry } from './eventually.ts';
 import { messageOf, type Outcome, outcomeOf } from './outcome.ts';
 import { RequestWatch } from './request-watch.ts';
+import { ScenarioHolds } from './scenario-holds.ts';
 import type { ScenarioScope } from './scope.ts';
 
 export interface RunnerOptions {
@@ -32,6 +34,7 @@ export interface RunnerOptions {
   readonly scenario: Scenario;
   readonly nodes: readonly NamedNode[];
   readonly scope: ScenarioScope;
+  readonly holds: Holds;
   /** Aborts when the run ends. */
   readonly signal: AbortSignal;
 }
@@ -56,6 +59,7 @@ const warningsMax = 10;
 export class ScenarioRunner {
   readonly #options: RunnerOptions;
   readonly #requests: RequestWatch;
+  readonly #holds: ScenarioHolds;
   readonly #warnings = new Set<string>();
   /** The reports that no op has taken yet. */
   readonly #reports: Report[] = [];
@@ -74,6 +78,7 @@ export class ScenarioRunner {
 
   constructor(options: RunnerOptions) {
     this.#options = options;
+    this.#holds = new ScenarioHolds(options.holds);
     this.#requests = new RequestWatch(
       () => this.#nowNs,
       () => !this.#hasEnded && options.scope.isCurrent(),
@@ -129,7 +134,7 @@ export class ScenarioRunner {
   }
 
   #end(outcome: Outcome): void {
-    if (!this.#hasEnded) this.#report({ outcome });
+    if (!this.#hasEnded) this.#report({ outcome: this.#holds.conclude(outcome) });
     this.#hasEnded = true;
   }
 
@@ -166,6 +171,7 @@ export class ScenarioRunner {
       },
       prepare: (work) => this.#whileOpen(() => this.#prepare(work)),
       attempt: (work) => this.#attempt(work),
+      hold: (...args) => this.#checked(() => this.#holds.add(args)),
       inject: (fault) => this.#whileOpen(() => this.#inject(fault)),
       eventually: (check, options) => this.#whileOpen(() => this.#eventually(check, options)),
     };
@@ -201,6 +207,7 @@ export class ScenarioRunner {
     this.#preparation ??= { calls: 0, begun: this.#request('prepare') };
     const preparation = this.#preparation;
     preparation.calls++;
+    this.#options.holds.isSchedulePaused = true;
     await preparation.begun;
     let result: Result;
     try {
@@ -212,6 +219,7 @@ export class ScenarioRunner {
     }
     if (--preparation.calls > 0) return result;
     this.#preparation = undefined;
+    this.#options.holds.isSchedulePaused = false;
     this.#requests.clear();
     this.#preparedNs = this.#nowNs;
     this.#eventuallyNs = undefined;
@@ -252,7 +260,11 @@ export class ScenarioRunner {
     // TCP backs off for about as long as a fault lasted.
     const faultsMs = Math.max(test.spec.timeLimitMs, Math.round((this.#eventuallyNs - this.#preparedNs) / nsPerMs));
     const withinMs = options.withinMs ?? 2 * recoveryMsOf(test.system) + faultsMs;
-    if (this.#preparation === undefined) await this.#request('heal');
+    this.#holds.releaseAll('before eventually');
+    if (this.#preparation === undefined) {
+      await this.#request('heal');
+      this.#options.holds.endSchedule('before the heal');
+    }
     try {
       const result = await retry(check, withinMs, this.#requests, signal);
       if (result === false) {
