@@ -72,7 +72,7 @@ export type {
   SystemClient,
   SystemOperation,
 } from './harness/systems/container-system.ts';
-export type { Database, PostgresDatabase, RedisDatabase } from './harness/systems/databases.ts';
+export type { Database, DatabaseOrigin, PostgresDatabase, RedisDatabase } from './harness/systems/databases.ts';
 export type {
   ClusterFaults,
   ClusterLink,

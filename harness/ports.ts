@@ -15,6 +15,7 @@ import type { ProgramStep } from './program-steps.ts';
 import type { Test } from './resolved-test.ts';
 import type { TimedStep } from './schedule/step-syntax.ts';
 import type { RuntimeName } from './spec.ts';
+import type { DatabaseOrigin } from './systems/databases.ts';
 import type { ScenarioActivity } from './systems/scenario.ts';
 import type { TestedSystem } from './systems/target-kind.ts';
 import type { Trace } from './trace.ts';
@@ -240,6 +241,10 @@ export interface Execution {
   readonly halfOpenConnections?: readonly HalfOpenConnection[];
   /** For third-party systems. A node that was upgraded appears in several entries. */
   readonly servers?: readonly Server[];
+  /** The files from which each PostgreSQL database was prepared, even if its data came from the cache. */
+  readonly databases?: readonly DatabaseOrigin[];
+  /** Unlike remarks, these do not affect `--strict`, because the application may switch to another role. */
+  readonly databaseWarnings?: readonly string[];
   /** Present only for Node.js programs in the simulator. */
   readonly code?: LoadedCode;
   /** Present only if the journal asks for them. @internal */

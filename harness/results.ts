@@ -21,6 +21,7 @@ import type { Test } from './resolved-test.ts';
 import { defaultNemesisIntervalMs, defaultSpec, type RuntimeName, type TestSpec } from './spec.ts';
 import { maskedSpec } from './spec-secrets.ts';
 import { untestedWarnings } from './systems/container-system.ts';
+import type { DatabaseOrigin } from './systems/databases.ts';
 import { expectedOutcome, guaranteesUnderDrift, reasonsNeverGuaranteed } from './systems/guarantees.ts';
 import { programDefaults } from './systems/program-system.ts';
 import { scenarioTimeLimitMs } from './systems/scenario.ts';
@@ -98,6 +99,8 @@ export interface Results {
   readonly runtime: RuntimeName;
   /** The versions of a third-party system, and their sources. Absent if neither is known. */
   readonly servers?: readonly Server[];
+  /** The files from which each PostgreSQL database was prepared, even if its data came from the cache. */
+  readonly databases?: readonly DatabaseOrigin[];
   /** The Node.js version and the files that the simulator ran. Present only for Node.js programs. */
   readonly code?: LoadedCode;
   /** The run's random seed. */
@@ -254,13 +257,19 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
   const limits = expected === 'limit' ? reasonsNeverGuaranteed(guarantees, checkers) : [];
   const valid = worst(Object.values(checkers).map((verdict) => verdict.valid));
   const halfOpenConnections = valid === true ? [] : (execution.halfOpenConnections ?? []);
-  const warnings = [...warningsOfErrors(errors), ...caveats, ...describeHalfOpen(halfOpenConnections)];
+  const warnings = [
+    ...warningsOfErrors(errors),
+    ...(execution.databaseWarnings ?? []),
+    ...caveats,
+    ...describeHalfOpen(halfOpenConnections),
+  ];
   return resultsWithBothNames({
     target: spec.target,
     workload: spec.workload,
     nemesis: spec.nemesis,
     runtime: spec.runtime,
     ...(servers.length === 0 ? {} : { servers }),
+    ...(execution.databases && { databases: execution.databases }),
     ...(execution.code === undefined ? {} : { code: execution.code }),
     seed: spec.seed,
     bug,

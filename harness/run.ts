@@ -8,6 +8,7 @@ import { type History, HistoryBuilder } from '../history/history.ts';
 import { encodeHistory } from '../history/jsonl.ts';
 import type { Op } from '../history/op.ts';
 import { checkAssertions } from './assertions.ts';
+import { broadcast } from './broadcast.ts';
 import { capabilitiesOf } from './capabilities.ts';
 import { quoteLog } from './diagnostics/log-tail.ts';
 import { ErrorsWithoutFaults } from './errors-without-faults.ts';
@@ -76,7 +77,7 @@ export async function runTest(
     nodeChanged: (change) => journal.nodeChanged?.(change),
     invariantBroken: (broken) => journal.invariantBroken?.(broken),
     messagesFromMs: journal.messagesFromMs,
-    announce: journal.announce,
+    announce: journal.announce ?? ((notice) => broadcast('notice', notice)),
     trace: journal.trace,
     programSteps: journal.programSteps,
     visited: journal.visited,
@@ -103,6 +104,7 @@ export async function runTest(
     if (sites !== undefined) journal.visited?.(sites);
     if (programSteps !== undefined) journal.programSteps?.(programSteps);
     if (transcript !== undefined) journal.transcribed?.(transcript);
+    for (const warning of rawExecution.databaseWarnings ?? []) broadcast('warning', warning);
     journal.flush();
     const history = builder.build();
     const execution = withTermsChecked(test, history, rawExecution);

@@ -3,6 +3,7 @@
 import { notDeterministic } from '../../explore/search/determinism.ts';
 import { Exploration } from '../../explore/search/exploration.ts';
 import { type Finding, isShorter } from '../../explore/search/job.ts';
+import { receiveBroadcasts } from '../../harness/broadcast.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { withBothNames } from '../../harness/former-names.ts';
@@ -55,6 +56,7 @@ export async function explore<State, Config, B extends Body, D extends Descripti
   checkStore(options.store);
   const mode = await (capabilitiesOf(spec.runtime).deterministic ? simulatedMode : realTimeMode)(prepared, session);
   let searchers = mode.workers;
+  const stopReceiving = receiveBroadcasts(quiet ? ['warning'] : ['warning', 'notice'], session.emit);
   try {
     await session.emit({ type: 'start', spec });
     const nodeSupport = nodeSupportOf();
@@ -89,6 +91,7 @@ export async function explore<State, Config, B extends Body, D extends Descripti
       ...(skipped.length > 0 && { skippedWorkloads: skipped }),
     };
   } finally {
+    stopReceiving();
     await Promise.all([...new Set([mode.workers, searchers])].map((pool) => pool.close()));
   }
 }

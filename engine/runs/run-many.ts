@@ -2,6 +2,7 @@
 
 import { availableParallelism } from 'node:os';
 import { asViolation, isSuspect } from '../../explore/search/scenario-errors.ts';
+import { receiveBroadcasts } from '../../harness/broadcast.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import { type Results, type RunsResults, reproduceCommand } from '../../harness/results.ts';
@@ -71,11 +72,14 @@ export async function runMany<State, Config, B extends Body, D extends Descripti
     session.emit({ type: 'run', results: scenarioRuns?.add(results) ?? results });
   };
   const search = capabilitiesOf(spec.runtime).deterministic ? searchSimulator : searchRealTime;
+  const stopReceiving = receiveBroadcasts(options.quiet ? [] : ['notice'], session.emit);
   const { tally, firstFailure } = await search(
     { ...subject, spec },
     { ...options, runs: seeds.runs, onOutcome, scenarioRuns },
     session,
-  ).catch((error: unknown) => Promise.reject(reportedToJunit(error, subject.spec, junit)));
+  )
+    .catch((error: unknown) => Promise.reject(reportedToJunit(error, subject.spec, junit)))
+    .finally(stopReceiving);
   for (const results of scenarioRuns?.all ?? []) count(results);
   if (firstFailure !== undefined) session.emit({ type: 'failure', run: firstFailure });
   const results = sum.results({

@@ -8,7 +8,7 @@ import type { Outcome, ServiceName, ServiceOp } from '../../node-contract/servic
 import type { Guarantee, NodeSystem, Target, TargetOption, TuningParameter } from '../../node-contract/system.ts';
 import { specOptions } from '../options/spec-options.ts';
 import type { TestSpec } from '../spec.ts';
-import type { Database } from './databases.ts';
+import type { Database, PreparedData } from './databases.ts';
 import type { ExternalCluster } from './external-cluster.ts';
 import type { Reach } from './reach.ts';
 import type { StackSettings } from './stack.ts';
@@ -218,14 +218,20 @@ export interface ContainerPlan {
 
 /** Loads data into a server that a plan's `initialize` command has started, and then stops that server. @internal */
 export interface Preparation {
-  /** Returns a text that changes whenever the result would. */
-  key(): string;
+  /** Describes the work for a notice, such as "running the migration knex migrate:latest". May be empty. */
+  readonly activity: string;
+  /**
+   * Returns a text that changes whenever the result would.
+   *
+   * @param seesReads Whether the caller tracks the files that commands read, so that the text need not cover them.
+   */
+  key(seesReads: boolean): string;
   /** @param execute Runs a command that can reach the server, with further variables. Rejects if it fails. */
   run(
     server: Pick<Endpoint, 'host' | 'ports'> & { readonly isSimulated?: boolean },
     execute: (command: readonly string[], environment: Readonly<Record<string, string>>) => Promise<void>,
     signal: AbortSignal,
-  ): Promise<void>;
+  ): Promise<PreparedData>;
 }
 
 /** The address at which ftest and its clients reach a node. */

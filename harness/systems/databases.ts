@@ -8,17 +8,23 @@ interface DatabaseSettings {
   readonly programDir?: string;
 }
 
-/** A PostgreSQL server. Its URL names the database `postgres` and the superuser `postgres`, who needs no password. */
+/** A PostgreSQL server. Its URL names the database `postgres`, and a role that needs no password. */
 export interface PostgresDatabase extends DatabaseSettings {
   readonly kind: 'postgres';
-  /** A SQL file, or a folder whose SQL files are applied in the order of their paths. */
-  readonly schema?: string;
+  /** A SQL file, a folder of migrations, or an array of these. A folder is applied in the order that its tool would use. */
+  readonly schema?: string | readonly string[];
   /** A command that runs once, after `schema`, with `DATABASE_URL` and the `PG` variables set. */
   readonly migrate?: readonly string[];
   /** Returns more variables for `migrate`, given the database's URL. */
   readonly migrateEnvironment?: (url: string) => Readonly<Record<string, string>>;
-  /** The files and folders on which the result of `migrate` depends. Default: the source files in the working directory. */
+  /** Files and folders on which the result of `migrate` depends. The simulator also sees which files it reads. */
   readonly inputs?: readonly string[];
+  /** The role as which the application and `sql` connect. Default: the superuser `postgres`. */
+  readonly role?: string;
+  /** Whether ftest creates `role`. Set it to false if `migrate` does. Default: true, unless `schema` creates it. */
+  readonly createRole?: boolean;
+  /** An installed locale such as `C.UTF-8`, or a language tag of ICU such as `en-US`. Default: `C`. */
+  readonly locale?: string;
 }
 
 /** A Redis server. By default it syncs every write to its append-only file. */
@@ -31,9 +37,33 @@ export type Database = PostgresDatabase | RedisDatabase;
 
 export const databasePorts = { postgres: 5432, redis: 6379 } as const;
 
-export function urlOf(kind: Database['kind'], host: string, ports: Ports): string {
-  const address = `${host}:${ports[databasePorts[kind]]}`;
-  return kind === 'postgres' ? `postgres://postgres:postgres@${address}/postgres` : `redis://${address}`;
+export const superuser = 'postgres';
+
+export function urlOf(database: Database, host: string, ports: Ports): string {
+  const address = `${host}:${ports[databasePorts[database.kind]]}`;
+  if (database.kind === 'redis') return `redis://${address}`;
+  return `postgres://${encodeURIComponent(database.role ?? superuser)}:postgres@${address}/postgres`;
+}
+
+/** The files and the command from which a database got its initial data. */
+export interface DatabaseOrigin {
+  /** The database's node, such as `db1`. */
+  readonly node: string;
+  /** The files of `schema`, in the order in which they were applied. */
+  readonly schemaFiles: readonly string[];
+  /** The migration tools whose order ftest followed. */
+  readonly tools: readonly string[];
+  /** The command that ran after them. */
+  readonly migrate?: readonly string[];
+  /** The files that the command opened, except those of installed packages. Present only in the simulator. */
+  readonly migrateFiles?: readonly string[];
+}
+
+/** Facts about a prepared database, which are cached with its data. @internal */
+export interface PreparedData {
+  readonly origin: Omit<DatabaseOrigin, 'node'>;
+  readonly warnings: readonly string[];
+  readonly tables: readonly { readonly name: string; readonly columns: readonly string[] }[];
 }
 
 interface HasDatabases {
@@ -56,7 +86,7 @@ export const urlsOf = (
   Object.fromEntries(
     members.flatMap(({ role, address, ports }) => {
       const database = databaseOf(system, role);
-      return database === undefined ? [] : [[role, urlOf(database.kind, address, ports)]];
+      return database === undefined ? [] : [[role, urlOf(database, address, ports)]];
     }),
   );
 

@@ -14,6 +14,7 @@ import { alignColumns, listAtMost } from '../explain/field-text.ts';
 import { nodesIn, traceOfFinding } from '../explain/finding-trace.ts';
 import { sentencesOf } from '../explain/headline.ts';
 import { eventsBetween } from '../explain/recent-events.ts';
+import { describeSchemas } from '../explain/schemas.ts';
 import { describeOutcome, describeSpan, describeWhen, type Lines, type Span, spansOf } from '../explain/spans.ts';
 import { describeValidRun } from '../explain/valid-run.ts';
 import * as explain from '../explain/verdict.ts';
@@ -147,6 +148,7 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
     `${results.target}, ${results.workload}, ${spec.nemesis.length > 0 ? 'nemesis ' : ''}${displayText(describeNemeses(spec))}${bug}, ${plural(nodeIdsOf(spec).length, 'node')}, ${plural(spec.concurrency, 'client')}, seed ${results.seed}`,
   );
   if (results.servers !== undefined) writer.field('server', explain.describeServers(results));
+  for (const line of describeSchemas(results)) writer.field('schema', line);
   writer.field(
     'time',
     capabilitiesOf(results.runtime).virtualTime

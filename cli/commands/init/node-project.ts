@@ -13,11 +13,13 @@ export interface NodeProject {
   /** A dependency that the simulator for Node.js refuses, because it loads an addon or starts a thread. */
   readonly nativePackage: string | undefined;
   /** Undefined if the application does not use PostgreSQL. */
-  readonly postgres: Pick<PostgresDatabase, 'schema' | 'migrate'> | undefined;
+  readonly postgres: Migrations | undefined;
   readonly usesRedis: boolean;
   /** The environment variables that the application reads, each with its value in a file such as `.env.example`. */
   readonly variables: ReadonlyMap<string, string | undefined>;
 }
+
+type Migrations = Pick<PostgresDatabase, 'migrate'> & { readonly schema?: string };
 
 const postgresClients = [
   'pg',
@@ -123,7 +125,7 @@ function commandOf(script: string): readonly string[] | undefined {
   return ['node', ...(isCompiledByRunner ? runner : []), ...preloads, file];
 }
 
-function migrationsIn(files: readonly string[]): Pick<PostgresDatabase, 'schema' | 'migrate'> {
+function migrationsIn(files: readonly string[]): Migrations {
   const find = (pattern: RegExp) => files.find((file) => pattern.test(file));
   const folderPattern = /^((?:.*\/)?(?:migrations?|drizzle))\/.*\.sql$/;
   const folder = find(folderPattern)?.replace(folderPattern, '$1');

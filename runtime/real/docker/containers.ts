@@ -122,18 +122,19 @@ export class Containers implements PodMaker, SystemMaker {
         current = make(next, latestImage);
         return current.sandbox;
       },
-      initialize: async (endpoint) => {
+      initialize: async (endpoint, announce) => {
         if (plan.initialize === undefined) return;
         const { container } = current.first;
         const name = this.#name(`${id}-initialize`);
         const filled = fillVolumes(plan, endpoint, {
+          announce,
           installation: (await dockerRequest(`inspect ${id}`, container.inspect())).Image,
           sandboxFor: (each) => sandboxFor(name, configurationOf(each, latestImage, labels, undefined), each),
           pack: async (folder) => buffer(await container.getArchive({ path: `${folder}/.` })),
           unpack: async (path, archive) =>
             void (await dockerRequest(`fill ${path} on ${id}`, container.putArchive(archive, { path }))),
         });
-        await unlessAborted(filled, signal);
+        return unlessAborted(filled, signal);
       },
       source: () => latestImage.source,
       openPorts: () => this.openPortsOf(id),

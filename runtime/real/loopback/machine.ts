@@ -115,9 +115,10 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     return Promise.resolve({
       sandbox,
       upgraded,
-      initialize: async (endpoint) => {
+      initialize: async (endpoint, announce) => {
         if (plan.preparation === undefined) return;
-        await fillVolumes(plan, endpoint, {
+        return fillVolumes(plan, endpoint, {
+          announce,
           installation: `process ${fingerprintOf(plan)}`,
           sandboxFor,
           pack: async (folder) => serialize(readTree(folder)),

@@ -150,10 +150,11 @@ export class Processes implements PodMaker, SystemMaker {
         [current, latest] = [make(next, true), next];
         return current.sandbox;
       },
-      initialize: async (endpoint) => {
+      initialize: async (endpoint, announce) => {
         const installation = plan.initialize && (plan.preparation || findProgram('tar')) && fingerprintOf(plan);
         if (!installation) return;
-        await fillVolumes(plan, endpoint, {
+        return fillVolumes(plan, endpoint, {
+          announce,
           installation,
           sandboxFor: ({ entrypoint: command = [], environment, user, workingFolder, files }) =>
             this.#sandbox({ id, volumes, command, environment, user, workingFolder, files, sharesFiles: true }),

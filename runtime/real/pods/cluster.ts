@@ -121,6 +121,8 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
 
   // Callbacks from the nodes.
 
+  readonly announce = (notice: string): void => this.#observer.announce(notice);
+
   log(node: Pick<PodNode, 'id'>, line: string): void {
     if (!this.#stopped) this.#observer.log(node.id, line);
     if (this.nodes.has(node.id)) this.triggers.logged(node.id, line);

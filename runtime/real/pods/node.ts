@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { NodeNotReady } from '../../../harness/diagnostics/failures.ts';
 import { LogTail } from '../../../harness/diagnostics/log-tail.ts';
 import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
+import type { Announce } from '../../../harness/ports.ts';
 import type { ClockChange } from '../../host/clock.ts';
 import { withTimeout } from '../../with-timeout.ts';
 import { RealNode } from '../real-time/real-nodes.ts';
@@ -18,6 +19,8 @@ export interface ClusterCallbacks {
   /** Whether the node's files have been damaged, in which case it may crash and stay down. */
   isDamaged(node: PodNode): boolean;
   log(node: Pick<PodNode, 'id'>, line: string): void;
+  /** Reports a slow step to the user. */
+  readonly announce?: Announce;
   /** Called when the node's role or description changes. */
   changed(node: PodNode): void;
   /** Called when the node exits without being killed. */

@@ -38,6 +38,10 @@ export class Observer {
     } else if (start > 0) this.#journal.log(node, this.now(), line.slice(0, start));
   }
 
+  announce(notice: string): void {
+    this.#journal.announce?.(notice);
+  }
+
   mark(name: string): void {
     this.#coveragePoints.set(name, (this.#coveragePoints.get(name) ?? 0) + 1);
   }

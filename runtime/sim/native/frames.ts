@@ -8,6 +8,8 @@ export const commands = [
   'begin',
   /** The seed, the rarity of stalls, and the compute limit in seconds. The payload says whether to forward file changes. */
   'configure',
+  /** Enables the event `usedPath` for the programs that start afterwards. */
+  'reportPaths',
   /** The payload has pairs of a source and a target. The supervisor replies. */
   'mount',
   /** The payload has the path of a log file. */
@@ -62,7 +64,13 @@ export const events = [
   'congested',
   /** A program and its exit code. */
   'exited',
+  /** Zero, and the index in `pathUses`. The payload has an absolute path, which need not exist. */
+  'usedPath',
 ] as const;
+
+export const pathUses = ['tested', 'opened', 'listed'] as const;
+
+export type PathUse = (typeof pathUses)[number];
 
 /** A program resets a connection by closing it with unread data. */
 export const endings = ['shutDown', 'closed', 'reset'] as const;

@@ -3,7 +3,7 @@
  * folder that must be writable is replaced by a private one, which links to the real entries if it should keep them.
  */
 import { lstatSync, mkdirSync, readdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { orUndefined } from '../../../harness/or-undefined.ts';
 
 /** The supervisor creates the first two. The real contents of the others would differ between runs. */
@@ -28,6 +28,7 @@ export class RootFolder {
   /** The private folders that do. */
   readonly #linked = new Set(['/']);
   readonly #exposed = new Set<string>();
+  readonly #written = new Set<string>();
   #sources = 0;
 
   constructor(path: string, mount: Mount) {
@@ -64,6 +65,7 @@ export class RootFolder {
   /** Creates or replaces a file, and the folders above it. */
   write(path: string, content: string | Uint8Array, mode = 0o644): void {
     const file = this.resolve(path, false);
+    this.#written.add(file);
     if (!this.#isWritable(dirname(file)) && lstatOf(this.path + file)?.isFile()) {
       this.#mount(this.writeScratch(content, mode), file);
       return;
@@ -99,6 +101,13 @@ export class RootFolder {
       }
     }
     return resolved;
+  }
+
+  /** Returns the real machine's path for an absolute path of this one, or undefined if the file is private. */
+  realPathOf(path: string): string | undefined {
+    const realPath = path.replace(/^\/\.host(?=\/)/, '');
+    const normalized = resolve('/', realPath);
+    return this.#isBlank(normalized) || this.#written.has(normalized) ? undefined : realPath;
   }
 
   /** Whether the path is in a blank folder below `limit`. */

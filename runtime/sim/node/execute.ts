@@ -5,7 +5,7 @@ import { runMaelstromProgram } from './maelstrom/run.ts';
 import { runAs } from './running.ts';
 import { freshTarget } from './servers/fresh-target.ts';
 import { runServers } from './servers/run.ts';
-import { SnapshotMissing } from './servers/snapshots.ts';
+import { checkSnapshotsAgain, SnapshotMissing } from './servers/snapshots.ts';
 import { type Supervision, simulateSession } from './simulate.ts';
 
 export interface ExecuteOptions extends Supervision {
@@ -16,14 +16,13 @@ export interface ExecuteOptions extends Supervision {
 }
 
 export async function executePrograms(session: Session, options: ExecuteOptions = {}): Promise<Execution> {
+  checkSnapshotsAgain();
   for (;;) {
     try {
       return await executeOnce(session, options);
     } catch (error) {
       if (!(error instanceof SnapshotMissing)) throw error;
-      await error.prepare(options, () =>
-        session.journal.announce?.('preparing the initial data, which later runs reuse\n'),
-      );
+      await error.prepare(options, session.journal.announce);
     }
   }
 }

@@ -1,11 +1,11 @@
 /** Finds the files from which a database is prepared, so that its cached data is rebuilt when they change. */
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import { SpecError } from '../../../harness/spec.ts';
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
+import { orUndefined } from '../../../harness/or-undefined.ts';
 import type { PostgresDatabase } from '../../../harness/systems/databases.ts';
-
-const filesMax = 20_000;
+import { filesAt } from './files.ts';
+import { schemaFilesOf } from './migrations/layouts.ts';
 
 /** The files that a migration tool may read. */
 const sourceFile =
@@ -13,41 +13,6 @@ const sourceFile =
 
 /** A new version of a library may bring other tables. */
 const lockFiles = ['package-lock.json', 'pnpm-lock.yaml', 'yarn.lock', 'bun.lock'];
-
-/** The files that mark a Python environment, and a folder of stored runs. */
-const marks = ['pyvenv.cfg', 'latest/test.json'];
-
-const isSkipped = (folder: string, name: string): boolean =>
-  /^(?:\.|node_modules$|__pycache__$)/.test(name) || marks.some((mark) => existsSync(join(folder, name, mark)));
-
-/** Returns the matching files at or below a path, with numbers in their names in numeric order. */
-export function filesAt(path: string, names: RegExp): readonly string[] {
-  const stats = statSync(path, { throwIfNoEntry: false });
-  if (stats === undefined) throw SpecError.fileAccess(`cannot prepare the database, because ${path} does not exist`);
-  if (!stats.isDirectory()) return [path];
-  const files: string[] = [];
-  const visited = new Set<string>();
-  const visit = (folder: string): void => {
-    visited.add(realpathSync(folder));
-    for (const entry of readdirSync(folder, { withFileTypes: true })) {
-      const child = join(folder, entry.name);
-      const isFolder = (entry.isSymbolicLink() ? statSync(child, { throwIfNoEntry: false }) : entry)?.isDirectory();
-      if (!isFolder && names.test(entry.name)) files.push(child);
-      else if (isFolder && !isSkipped(folder, entry.name) && !visited.has(realpathSync(child))) visit(child);
-      if (files.length > filesMax) {
-        throw SpecError.invalidDefinition(
-          `${path} has more than ${filesMax} source files: list the migrations in the database's inputs`,
-        );
-      }
-    }
-  };
-  visit(path);
-  const padded = (file: string): string => file.replace(/\d+/g, (digits) => digits.padStart(20, '0'));
-  return files.sort((a, b) => (padded(a) < padded(b) ? -1 : 1));
-}
-
-/** Scripts that undo a migration are left out. */
-export const schemaFilesAt = (path: string): readonly string[] => filesAt(path, /^(?!(?:.*[._])?down\.sql$).*\.sql$/i);
 
 /** The hash of each file, which is valid while its size and time are. */
 const hashes = new Map<string, { readonly stamp: string; readonly hash: string }>();
@@ -66,11 +31,48 @@ function hashOf(file: string): string {
   return `${file} ${hashes.get(file)?.hash}`;
 }
 
-export function inputsHashOf({ schema, migrate, inputs }: PostgresDatabase): string {
-  const migrations =
-    inputs?.flatMap((path) => filesAt(path, /./)) ?? (migrate === undefined ? [] : filesAt('.', sourceFile));
-  const isFile = (word: string): boolean => existsSync(word) && statSync(word).isFile();
-  const named = migrate === undefined ? [] : [...migrate, ...lockFiles].filter(isFile);
-  const files = [...(schema === undefined ? [] : schemaFilesAt(schema)), ...migrations, ...named];
+const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
+
+/** Whether a path is the working directory or a folder above it. */
+const containsProject = (path: string): boolean => !relative(resolve(path), '.').startsWith('..');
+
+/** Returns the paths such as `../db` in a script or a configuration file. */
+function outsidePathsIn(file: string): readonly string[] {
+  const paths = readFileSync(file, 'utf8').match(/\.\.\/[\w./@-]+/g) ?? [];
+  return paths.flatMap((path) => [path, join(dirname(file), path)]);
+}
+
+/** Guesses the files that a migration reads, for the runtimes that cannot see them. */
+function likelyInputsOf(command: readonly string[], values: readonly string[], hasInputs: boolean): readonly string[] {
+  const words = [...command, ...values].flatMap((word) => [word, ...word.split(/:\/\/|[\s=:,'"*]/)]);
+  const project = hasInputs ? [] : filesAt('.', sourceFile);
+  const scripts = [
+    ...words.filter((word) => sourceFile.test(word)),
+    ...project.filter((file) => /migrat|knexfile|^package\.json$/i.test(file)),
+  ];
+  const mentioned = hasInputs ? [] : scripts.filter(isFile).flatMap(outsidePathsIn);
+  const paths = [...new Set([...words, ...mentioned, ...lockFiles])].filter(
+    (path) => existsSync(path) && !containsProject(path),
+  );
+  // A variable such as HOME or PATH names folders that hold no migrations.
+  const isRelevant = (path: string): boolean => !path.startsWith('/') || command.some((word) => word.includes(path));
+  return [
+    ...project,
+    ...paths.filter(isRelevant).flatMap((path) => orUndefined(() => filesAt(path, sourceFile)) ?? []),
+  ];
+}
+
+/** @param seesReads Whether the runtime itself tracks the files that `migrate` reads. */
+export function inputsHashOf(
+  { schema, migrate, inputs }: PostgresDatabase,
+  variables: Readonly<Record<string, string>> | undefined,
+  seesReads: boolean,
+): string {
+  const values = Object.values(variables ?? {}).map(String);
+  const files = [
+    ...schemaFilesOf(schema).map(({ path }) => path),
+    ...(inputs ?? []).flatMap((path) => filesAt(path, /./)),
+    ...(migrate === undefined || seesReads ? [] : likelyInputsOf(migrate, values, inputs !== undefined)),
+  ];
   return createHash('sha1').update(files.map(hashOf).join('\n')).digest('hex');
 }

@@ -9,7 +9,8 @@ import { isThorough } from '../../../dev/testing/cases.ts';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
 import { usingPostgres } from '../../../harness/systems/postgres-client.ts';
 import { extendTarget, replay, run } from '../../../index.ts';
-import { applySchema } from './schema.ts';
+import { statementsToApply } from './migrations/statements.ts';
+import { applyFile } from './schema.ts';
 import { both, canSimulate, folderWith, hasServers, probed, targetWith, useService } from './testing/target.ts';
 
 useService();
@@ -47,7 +48,7 @@ describe.for(['sim', 'process'])('in the runtime %s', (runtime) => {
       const script = (name) => `psql "$DATABASE_URL" -c "CREATE TABLE t AS SELECT '${name}', clock_timestamp()"`;
       const folder = folderWith({ 'migrations/run.sh': script('first') });
       process.chdir(folder);
-      const db = { migrate: ['sh', 'migrations/run.sh'], inputs: ['migrations'] };
+      const db = { migrate: ['sh', 'migrations/run.sh'], ...(runtime !== 'sim' && { inputs: ['migrations'] }) };
       const rowAfter = async (files) => {
         folderWith(files, folder);
         return (await rowsOf(db, 'TABLE t', { runtime }))[0];
@@ -60,6 +61,32 @@ describe.for(['sim', 'process'])('in the runtime %s', (runtime) => {
 });
 
 describe.skipIf(!canSimulate)('preparation', () => {
+  const tenants = 'CREATE TABLE notes AS SELECT 1 AS tenant; ALTER TABLE notes ENABLE ROW LEVEL SECURITY;';
+
+  test('gives the application its role and locale', async () => {
+    const db = { schema: folderWith({ 'a.sql': tenants }), role: 'my "app"@', locale: 'C.UTF-8' };
+    const rows = await rowsOf(db, "SELECT current_user, lower('É'), count(*)::int FROM notes", { runtime: 'process' });
+    expect(rows).toEqual([[db.role, 'é', 0]]);
+  });
+
+  test('records the files and warns about a bypassed policy, even if the data is cached', async () => {
+    const schema = folderWith({ 'V1__a.sql': tenants, 'U1__a.sql': 'DROP TABLE notes' });
+    for (const noticeCount of [1, 0]) {
+      const events = [];
+      const target = targetWith({ db: { kind: 'postgres', schema } });
+      const { results } = await run({
+        target,
+        nodes: 1,
+        seed: 1,
+        timeLimitMs: 10,
+        onProgress: (event) => events.push(event),
+      });
+      expect(results.databases).toEqual([{ node: 'db1', schemaFiles: [join(schema, 'V1__a.sql')], tools: ['Flyway'] }]);
+      expect(results.warnings).toContainEqual(mentioning('superuser', 'notes'));
+      expect(events.filter(({ message }) => message?.includes(schema))).toHaveLength(noticeCount);
+    }
+  });
+
   test('names the file and line of an error', async () => {
     const cases = [
       ['SELECT 1;\n\nCREATE TABLE t (\n  id intt\n);', 'a.sql:4', 'intt'],
@@ -72,7 +99,9 @@ describe.skipIf(!canSimulate)('preparation', () => {
       const url = `postgres://postgres@127.0.0.1:${await probe('sql', 'SHOW port')}/postgres`;
       const errors = [];
       for (const path of paths)
-        await applySchema(path, (work) => usingPostgres(url, work)).catch((error) => errors.push(error));
+        await applyFile(path, statementsToApply({ path, isMigration: false }), (work) =>
+          usingPostgres(url, work),
+        ).catch((error) => errors.push(error));
       return errors;
     });
     expect(errors).toEqual(cases.map(([, ...values]) => errorWith('invalid-value', ...values)));

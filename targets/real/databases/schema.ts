@@ -2,38 +2,32 @@
 import type { DatabaseError } from 'pg';
 import { SpecError } from '../../../harness/spec.ts';
 import { loadPg, type PostgresClient } from '../../../harness/systems/postgres-client.ts';
-import { readSqlFile, type SqlStatement, statementsOf } from '../../../harness/systems/sql-statements.ts';
-import { schemaFilesAt } from './inputs.ts';
+import type { SqlStatement } from '../../../harness/systems/sql-statements.ts';
+import { adaptedTo, versionNoteOf } from './newer-dumps.ts';
 
-/** The comment after which a migration of dbmate, goose, sql-migrate, or node-pg-migrate undoes itself. */
-const downSection = /^(?:migrate:down|\+(?:goose|migrate) down|down migration)\b/i;
+/** Does the work in a new session. */
+export type UsingSession = <Result>(work: (client: PostgresClient) => Promise<Result>) => Promise<Result>;
 
-export async function applySchema(
-  path: string,
-  using: (work: (client: PostgresClient) => Promise<unknown>) => Promise<unknown>,
-): Promise<void> {
-  const files = schemaFilesAt(path);
-  if (files.length === 0) throw SpecError.fileAccess(`the schema folder ${path} has no SQL files`);
-  for (const file of files) {
-    await using(async (client) => {
-      for (const statement of statementsOf(readSqlFile(file), file)) {
-        if (statement.comments.some((comment) => downSection.test(comment))) break;
-        await execute(client, statement).catch((error) => {
-          throw statementError(file, statement, error);
-        });
-      }
-      // Closing the session would silently undo an open transaction.
-      const [{ id }] = (await client.query('SELECT pg_current_xact_id_if_assigned() AS id')).rows;
-      if (id !== null) throw SpecError.invalidValue(`${file} ends inside a transaction: add COMMIT`);
-    });
-  }
+export function applyFile(file: string, statements: readonly SqlStatement[], using: UsingSession): Promise<void> {
+  return using(async (client) => {
+    const majorVersion = Number.parseInt((await client.query('SHOW server_version')).rows[0].server_version, 10);
+    for (const statement of statements) {
+      await execute(client, { ...statement, text: adaptedTo(majorVersion, statement.text) }).catch((error) => {
+        const note = versionNoteOf(statements[0]?.comments ?? [], majorVersion);
+        throw statementError(file, statement, error, note);
+      });
+    }
+    // Closing the session would silently undo an open transaction.
+    const [{ id }] = (await client.query('SELECT pg_current_xact_id_if_assigned() AS id')).rows;
+    if (id !== null) throw SpecError.invalidValue(`${file} ends inside a transaction: add COMMIT`);
+  });
 }
 
-function statementError(file: string, { text, line }: SqlStatement, error: DatabaseError): SpecError {
+function statementError(file: string, { text, line }: SqlStatement, error: DatabaseError, note: string): SpecError {
   const { message, position = 1, where, code } = error;
   const linesBefore = [...text].slice(0, Number(position) - 1).filter((character) => character === '\n').length;
   const lacksRole = code === '42704' && message.startsWith('role ');
-  const advice = lacksRole ? ': create the role first, or run pg_dump with --no-owner --no-privileges' : '';
+  const advice = lacksRole ? ': create the role first, or run pg_dump with --no-owner --no-privileges' : note;
   return SpecError.invalidValue(`${file}:${line + linesBefore}: ${message}${where ? ` (${where})` : ''}${advice}`);
 }
 

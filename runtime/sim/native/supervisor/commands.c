@@ -18,6 +18,9 @@ static bool apply_general_command(const struct frame *frame, char *payload) {
     case THROTTLE:
       throttle_stream(first, second);
       return true;
+    case REPORT_PATHS:
+      reports_paths = true;
+      return true;
     case CONFIGURE:
       seed_random(first);
       stall_one_in = second;

@@ -91,6 +91,11 @@ static bool is_preempted(struct thread *thread) {
 
 static void dispatch_call(struct thread *thread) {
   handler *handle = traced_call_of(thread->call.number).handle;
+  const struct path_call *path_call = reports_paths ? path_call_of(thread->call.number) : NULL;
+  if (path_call != NULL) {
+    report_path(thread, path_call);
+    if (handle == NULL) handle = proceed;
+  }
   int yields = thread->consecutive_yields;
   // Before a call such as bind, the simulator must know of every socket that was closed.
   if (handle == NULL && !thread->is_retry) serve_streams();

@@ -94,10 +94,10 @@ struct thread {
 
 /* The values of these two enumerations are the indexes in ../frames.ts, which describes each frame. */
 enum command {
-  BEGIN, CONFIGURE, MOUNT, FOLLOW, START, KILL, PAUSE, SIGNAL, SEND, SHUT_DOWN, CLOSE, THROTTLE, RUN, END,
+  BEGIN, CONFIGURE, REPORT_PATHS, MOUNT, FOLLOW, START, KILL, PAUSE, SIGNAL, SEND, SHUT_DOWN, CLOSE, THROTTLE, RUN, END,
   READ_MEMORY, WRITE_MEMORY, SET_ARGUMENT, EXECUTE, OPEN_STREAM, CONSUME, BEGIN_CONNECTING, RETURN, PROCEED, WAIT
 };
-enum event { READY, IDLE, CALL, REPLY, FAILED, HUNG, RECEIVED, ENDED, CONGESTED, EXITED };
+enum event { READY, IDLE, CALL, REPLY, FAILED, HUNG, RECEIVED, ENDED, CONGESTED, EXITED, USED_PATH };
 
 struct frame {
   uint32_t type;
@@ -146,6 +146,16 @@ handler handle_open, handle_stat, handle_file_change, handle_pwrite;
 handler handle_flock, handle_fcntl;
 bool is_private_file(const struct stat *status);
 void write_to_file(struct thread *thread, const struct stat *status);
+
+/* paths.c */
+struct path_call {
+  int number;
+  enum { TESTED, OPENED, LISTED } use;
+  /* Whether the first argument is the descriptor of a folder. The path then is the second. */
+  bool has_descriptor;
+};
+extern bool reports_paths;
+void report_path(const struct thread *thread, const struct path_call *call);
 
 /* go.c */
 enum { GO_POLL_EVENTS = 128, MASK_BYTES = 8 };
@@ -250,6 +260,7 @@ void interrupt_call(struct thread *thread, bool may_restart);
 /* x86-64.c */
 extern const uint64_t shared_page_address;
 struct traced_call traced_call_of(long number);
+const struct path_call *path_call_of(long number);
 void install_filter(void);
 struct call call_in_registers(const struct thread *thread);
 void put_call(struct thread *thread, const struct call *call);

@@ -128,6 +128,23 @@ struct traced_call traced_call_of(long number) {
   return (size_t)number < COUNT(traced_calls) ? traced_calls[number] : (struct traced_call){NULL, false};
 }
 
+/* The calls that depend on a path. If paths are reported, even the allowed ones stop. */
+static const struct path_call path_calls[] = {
+  {SYS_open, OPENED, false},     {SYS_openat, OPENED, true},
+  {SYS_execve, TESTED, false},   {SYS_execveat, TESTED, true},
+  {SYS_stat, TESTED, false},     {SYS_lstat, TESTED, false},     {SYS_newfstatat, TESTED, true},
+  {SYS_access, TESTED, false},   {SYS_faccessat, TESTED, true},  {SYS_faccessat2, TESTED, true},
+  {SYS_readlink, TESTED, false}, {SYS_readlinkat, TESTED, true}, {SYS_chdir, TESTED, false},
+  {SYS_getdents, LISTED, true},  {SYS_getdents64, LISTED, true},
+};
+
+const struct path_call *path_call_of(long number) {
+  for (size_t i = 0; i < COUNT(path_calls); i++) {
+    if (path_calls[i].number == number) return &path_calls[i];
+  }
+  return NULL;
+}
+
 #define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
 #define IF_EQUAL(value, skip_if_true, skip_if_false) BPF_JUMP(BPF_JMP | BPF_JEQ, value, skip_if_true, skip_if_false)
 #define IF_SET(bits, skip_if_true, skip_if_false) BPF_JUMP(BPF_JMP | BPF_JSET, bits, skip_if_true, skip_if_false)
@@ -161,6 +178,9 @@ void install_filter(void) {
   static struct sock_filter rules[512];
   memcpy(rules, filter_start, sizeof filter_start);
   struct sock_filter *end = rules + COUNT(filter_start);
+  for (size_t i = 0; reports_paths && i < COUNT(path_calls); i++) {
+    end = add_rules(end, &path_calls[i].number, 1, SECCOMP_RET_TRACE);
+  }
   end = add_rules(end, allowed_calls, COUNT(allowed_calls), SECCOMP_RET_ALLOW);
   end = add_rules(end, missing_calls, COUNT(missing_calls), SECCOMP_RET_ERRNO | ENOSYS);
   end = add_rules(end, copying_calls, COUNT(copying_calls), SECCOMP_RET_ERRNO | EINVAL);

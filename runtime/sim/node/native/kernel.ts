@@ -6,7 +6,16 @@
  */
 import { ProgramHung } from '../../../../harness/diagnostics/failures.ts';
 import { stepLimitS } from '../../../../harness/step-limit.ts';
-import { type Command, type Ending, endings, type Frame, nullTerminated, type Values } from '../../native/frames.ts';
+import {
+  type Command,
+  type Ending,
+  endings,
+  type Frame,
+  nullTerminated,
+  type PathUse,
+  pathUses,
+  type Values,
+} from '../../native/frames.ts';
 import { RootFolder } from '../../native/root-folder.ts';
 import { callNames, Supervisor } from '../../native/supervisor.ts';
 import { type Channel, type Outcome, SystemCall } from '../../native/system-call.ts';
@@ -55,6 +64,7 @@ export class Kernel implements Channel {
   #nextStepAt = Number.POSITIVE_INFINITY;
   #lastId = 0;
   #isInStep = false;
+  #onPath: ((path: string, use: PathUse) => void) | undefined;
 
   /** Must be called outside the simulation. */
   constructor(machine: Machine, forwardsFileChanges: boolean) {
@@ -70,6 +80,12 @@ export class Kernel implements Channel {
     this.root = new RootFolder(this.#supervisor.root, (...paths) =>
       this.request('mount', [], nullTerminated(...paths)),
     );
+  }
+
+  /** Reports the paths of the real machine that programs use, outside the simulation. Call it before they start. */
+  watchPaths(onPath: (path: string, use: PathUse) => void): void {
+    this.#onPath = onPath;
+    this.send('reportPaths');
   }
 
   /** Returns the first of some new ids for programs and streams. */
@@ -173,10 +189,16 @@ export class Kernel implements Channel {
     this.#advanceTo(time);
     if (type === 'ended' && endings[value] !== 'shutDown') this.streams.delete(id);
     if (type === 'exited') this.programs.get(id)?.exited(value);
+    else if (type === 'usedPath') this.#reportPath(payload.toString(), pathUses[value] as PathUse);
     else if (stream?.owner.isAlive !== true) return;
     else if (type === 'received') stream.written?.(payload);
     else if (type === 'ended') stream.ended?.(endings[value] as Ending);
     else stream.congested?.(value === 1);
+  }
+
+  #reportPath(path: string, use: PathUse): void {
+    const realPath = this.root.realPathOf(path);
+    if (realPath !== undefined) this.#onPath?.(realPath, use);
   }
 
   #hangOf(callNumber: number): Error {

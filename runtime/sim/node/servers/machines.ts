@@ -104,7 +104,7 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
       },
       source: () => latest.first.file,
       async initialize() {
-        if (disk instanceof NativeDisk && plan.initialize !== undefined) restoreSnapshot(disk, plan);
+        return disk instanceof NativeDisk && plan.initialize !== undefined ? restoreSnapshot(disk, plan) : undefined;
       },
       clock: clockOf(machine),
       disk,

@@ -92,6 +92,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       halfOpenConnections: ConnectionEnd.halfOpenIn(world).filter(({ from }) => test.nodeIds.includes(from)),
       remarks: [...missingServerHints(world, system), ...imitationWarnings(world)],
       servers: hosting.servers.filter(({ version }) => version !== null),
+      ...hosting.preparedDatabases,
       thrownErrors: hosting.thrownErrors,
       exits: hosting.exits,
     };

@@ -3,8 +3,9 @@
  * fixed seed, so that a run is the same whether or not it finds them in the cache.
  */
 
+import type { Announce } from '../../../../harness/ports.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
-import { databasePorts } from '../../../../harness/systems/databases.ts';
+import { databasePorts, type PreparedData } from '../../../../harness/systems/databases.ts';
 import manifest from '../../../../package.json' with { type: 'json' };
 import { statOf, type TreeEntry } from '../../../file-tree.ts';
 import { findProgram, fingerprintOf } from '../../../installed.ts';
@@ -17,40 +18,72 @@ import { linksOf } from '../network/links.ts';
 import { runAs } from '../running.ts';
 import { type Supervision, simulate } from '../simulate.ts';
 import type { World } from '../world.ts';
+import { type Read, ReadRecorder, ReadSet } from './read-set.ts';
 import { SimulatedSandbox } from './sandbox.ts';
 
-/** The contents of each volume. */
-type Snapshot = readonly (readonly TreeEntry[])[];
+interface Snapshot {
+  /** The contents of each volume. */
+  readonly volumes: readonly (readonly TreeEntry[])[];
+  readonly prepared: PreparedData | undefined;
+  /** The snapshot is valid while these reads of its migration would have the same results. */
+  readonly reads: readonly Read[];
+}
+
+interface LoadedSnapshot extends Snapshot {
+  readonly readSet: ReadSet;
+  /** Whether it was loaded for the current run. Checking it again would never end if a file keeps changing. */
+  isFresh: boolean;
+}
 
 /** The clocks are set back by this much, so that nothing in a snapshot is from the future. */
 const ageMs = 3_600_000;
 
 const snapshotsMax = 8;
-const snapshots = new Map<string, Snapshot>();
+const snapshots = new Map<string, LoadedSnapshot>();
 
 /** The installations by their images. Reading one takes longer than a short run. */
 const installations = new Map<string, string>();
 
 /** Ends a run before any node starts. The caller prepares the snapshot, and runs the test again. */
 export class SnapshotMissing extends Error {
-  /** Calls `onStart` unless the snapshot is in the cache. */
-  readonly prepare: (supervision: Supervision, onStart: () => void) => Promise<void>;
+  readonly #plan: ContainerPlan;
+  readonly #key: string;
 
   constructor(plan: ContainerPlan, key: string) {
     super("a plan's volumes have not been prepared");
-    this.prepare = async (supervision, onStart) => {
-      const cached = await initialData.loadInitialData<Snapshot>(key);
-      if (cached === undefined) onStart();
-      const snapshot = cached ?? (await simulate(0, (world) => initialize(world, plan), supervision));
-      if (cached === undefined) await initialData.saveInitialData(key, Promise.resolve(snapshot));
-      if (snapshots.size >= snapshotsMax) snapshots.clear();
-      snapshots.set(key, snapshot);
-    };
+    this.#plan = plan;
+    this.#key = key;
+  }
+
+  /** Announces the work, unless the cache has a valid snapshot. */
+  async prepare(supervision: Supervision, announce: Announce | undefined): Promise<void> {
+    const cached = await initialData.loadInitialData<Snapshot>(this.#key);
+    let snapshot = cached && loaded(cached);
+    const changedPath = snapshot?.readSet.changedPath();
+    if (snapshot === undefined || changedPath !== undefined) {
+      announce?.(initialData.preparingNotice(this.#plan, changedPath));
+      const made = await simulate(0, (world) => initialize(world, this.#plan), supervision);
+      await initialData.saveInitialData(this.#key, Promise.resolve(made));
+      snapshot = loaded(made);
+    }
+    if (snapshots.size >= snapshotsMax) snapshots.clear();
+    snapshots.set(this.#key, snapshot);
   }
 }
 
-/** Throws a SnapshotMissing if this thread does not have the snapshot yet. */
-export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan): void {
+const loaded = (snapshot: Snapshot): LoadedSnapshot => ({
+  ...snapshot,
+  readSet: new ReadSet(snapshot.reads),
+  isFresh: true,
+});
+
+/** Called before each run, because files may have changed since the previous one. */
+export function checkSnapshotsAgain(): void {
+  for (const snapshot of snapshots.values()) snapshot.isFresh = false;
+}
+
+/** Throws a SnapshotMissing if this thread does not have a valid snapshot. */
+export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan): PreparedData | undefined {
   const key = runAs(undefined, () => {
     const image = JSON.stringify(plan.image);
     if (!installations.has(image)) installations.set(image, `sim ${fingerprintOf(plan)}`);
@@ -60,14 +93,20 @@ export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan): void {
     return initialData.initialDataKey(
       plan,
       JSON.stringify([installations.get(image), stamps, supervisorExecutable(), manifest.version]),
+      true,
     );
   });
   const snapshot = snapshots.get(key);
   if (snapshot === undefined) throw new SnapshotMissing(plan, key);
-  for (const [i, volume] of (plan.volumes ?? []).entries()) disk.unpack(volume, snapshot[i] ?? []);
+  const { volumes, prepared, readSet, isFresh } = snapshot;
+  if (!isFresh && runAs(undefined, () => readSet.changedPath()) !== undefined) throw new SnapshotMissing(plan, key);
+  for (const [i, volume] of (plan.volumes ?? []).entries()) disk.unpack(volume, volumes[i] ?? []);
+  if (prepared?.origin.migrate === undefined) return prepared;
+  return { ...prepared, origin: { ...prepared.origin, migrateFiles: readSet.openedFiles } };
 }
 
 async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> {
+  const recorder = runAs(undefined, () => new ReadRecorder());
   const diskFor = (id: string, address: string): NativeDisk => {
     const machine = new Machine(world, id, address);
     machine.clock.bump(-ageMs);
@@ -77,7 +116,9 @@ async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> 
   const disk = diskFor('initialize', '10.0.0.1');
   const execute = async (command: readonly string[], environment: ContainerPlan['environment'] = {}): Promise<void> => {
     const lines: string[] = [];
-    const sandbox = new SimulatedSandbox(diskFor('migrate', '10.0.0.2'), { command, environment });
+    const commandDisk = diskFor('migrate', '10.0.0.2');
+    commandDisk.kernel.watchPaths((path, use) => recorder.add(path, use));
+    const sandbox = new SimulatedSandbox(commandDisk, { command, environment });
     await sandbox.attach((line) => lines.push(line));
     await sandbox.start();
     const code = await withTimeout(initialData.initializeTimeoutMs, () => sandbox.wait()).catch(() => undefined);
@@ -89,11 +130,11 @@ async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> 
       );
   };
   const ports = Object.fromEntries(Object.values(databasePorts).map((port) => [port, port]));
-  await initialData.runInitializer(
+  const prepared = await initialData.runInitializer(
     plan,
     (each) => new SimulatedSandbox(disk, each),
     { host: disk.machine.address, ports, isSimulated: true },
     execute,
   );
-  return (plan.volumes ?? []).map((volume) => disk.pack(volume));
+  return { volumes: (plan.volumes ?? []).map((volume) => disk.pack(volume)), prepared, reads: recorder.reads };
 }

@@ -1,0 +1,21 @@
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { inputsHashOf } from './inputs.ts';
+import { folderWith } from './testing/target.ts';
+
+test.each([
+  [['node', 'run.js', '../db'], {}],
+  [['tool', '--source=file://../db'], {}],
+  [['node', 'run.js'], { 'api/run.js': "readdirSync('../db')" }],
+  [['npm', 'run', 'up'], { 'api/package.json': '{"scripts": {"up": "tool ../db"}}' }],
+])('in real time, %j depends on a folder outside the project', (migrate, files) => {
+  const [home, folder] = [process.cwd(), folderWith({ 'api/run.js': '', 'db/1.sql': '', ...files })];
+  const hashAfter = (added) => folderWith(added, folder) && inputsHashOf({ kind: 'postgres', migrate }, {}, false);
+  process.chdir(join(folder, 'api'));
+  try {
+    expect(hashAfter({})).toBe(hashAfter({ 'other/1.sql': '' }));
+    expect(hashAfter({})).not.toBe(hashAfter({ 'db/2.sql': '' }));
+  } finally {
+    process.chdir(home);
+  }
+});
