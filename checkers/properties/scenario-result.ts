@@ -37,7 +37,7 @@ export interface RequestCounts {
 
 export interface ScenarioVerdict extends Verdict {
   /** Set if the test itself is wrong. */
-  readonly isTestError?: true;
+  readonly isTestError?: boolean;
   /** The verdict that applies if the scenario passes in other runs. Present only after an unexpected error. */
   readonly ifOthersPass?: Verdict;
   /** Absent if the scenario uses clients whose requests ftest does not see. */

@@ -5,7 +5,7 @@ import type { ExploreFinding, ExploreResults } from '../../engine/explore/explor
 import { describeFinding } from '../../engine/explore/finding-text.ts';
 import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts';
 import type { ProgressEvent } from '../../engine/progress.ts';
-import type { InconclusiveRun } from '../../explore/search/job.ts';
+import { type InconclusiveRun, runErrorChecker } from '../../explore/search/job.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { describeError, kindOfError } from '../../harness/errors-without-faults.ts';
@@ -67,12 +67,14 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
     transcript.write(
       valid === true ? 'no violation found\n' : `no violation found, but the search is inconclusive: ${reason}\n`,
     );
+    for (const warning of results.warnings ?? []) transcript.write(`Warning: ${displayText(warning)}\n`);
     transcript.write(describeInconclusiveRuns(results));
     if (unreached.length > 0) transcript.write(describeCoveragePoints(unreached, coveragePoints));
     transcript.write(describeCodeCoverage(results.unreachedCode));
     transcript.write(describeUnusedPackages(results, options.cover));
     transcript.write(describeSites(results));
   }
+  transcript.write(describeAbortedRuns(results));
   transcript.write(describeNearMisses(results));
   transcript.write(describeErrors(results));
   if (options.json) printJson(results);
@@ -96,6 +98,15 @@ const describeCoveragePoints = (
   ]
     .map((line) => `${displayText(line)}\n`)
     .join('');
+
+function describeAbortedRuns({ abortedRuns }: ExploreResults): string {
+  if (abortedRuns === undefined) return '';
+  const rows = abortedRuns.map(
+    ({ reason, store, reproduce }) =>
+      `  ${displayText(reason)}\n    store      ${store}\n    reproduce  ${asTyped(reproduce)}\n`,
+  );
+  return `These runs ended in an error instead of a verdict:\n${rows.join('')}`;
+}
 
 function describeNearMisses({ nearMisses }: ExploreResults): string {
   if (nearMisses === undefined) return '';
@@ -155,12 +166,14 @@ function describeSites({ sites }: ExploreResults): string {
   return `${total}${limit}${missed.length === 0 ? '' : ' Sites without a fault include (--json has all):'}\n${rows.join('')}`;
 }
 
-/** One example of each kind of inconclusive run. An error or a failed recovery is preferred, because it may hide lost data. */
+/** One example of each kind of inconclusive run. An error of the test is preferred, and then a failed recovery, which may hide lost data. */
 function describeInconclusiveRuns({ progress: { unknown, limits }, doubts }: ExploreResults): string {
   const describe = (kind: InconclusiveRun['kind'], count: number, outcomeText: string): string => {
-    const runsOfKind = doubts.filter((each) => each.kind === kind);
+    const runsOfKind = doubts.filter((each) => each.kind === kind && each.checker !== runErrorChecker);
     const example =
-      ['error', 'recovery'].flatMap((name) => runsOfKind.filter(({ checker }) => checker === name))[0] ?? runsOfKind[0];
+      runsOfKind.find(({ mayBeTestError }) => mayBeTestError) ??
+      runsOfKind.find(({ checker }) => checker === 'recovery') ??
+      runsOfKind[0];
     const exampleText =
       example && `, for example ${example.checker}: ${displayText(example.reason)}\n  ${asTyped(example.reproduce)}`;
     return count === 0 ? '' : `${plural(count, 'run')} ${outcomeText}${exampleText ?? ''}\n`;

@@ -5,12 +5,12 @@ import type { UnreachedCode } from '../../explore/search/code-coverage.ts';
 import type { Progress } from '../../explore/search/exploration.ts';
 import type { InconclusiveRun } from '../../explore/search/job.ts';
 import type { NearMiss } from '../../explore/search/near-misses.ts';
-import { runErrorChecker } from '../../explore/search/real-job.ts';
 import type { SiteCoverage } from '../../explore/search/site-faults.ts';
 import type { Violation } from '../../explore/search/violation.ts';
 import type { ErrorWithoutFault } from '../../harness/errors-without-faults.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';
+import type { AbortedRun } from './aborted-runs.ts';
 import type { Search } from './search.ts';
 import type { ShrinkResults } from './shrink.ts';
 import { storedCommandOf } from './shrink-finding.ts';
@@ -49,6 +49,10 @@ export interface ExploreResults {
   readonly sites?: readonly SiteCoverage[];
   /** For each checker, the first run that was unknown or showed a known limitation. */
   readonly doubts: readonly (Omit<InconclusiveRun, 'spec'> & { readonly reproduce: string })[];
+  /** The first run that ended in each of up to five errors, instead of a verdict. Absent if there is none. */
+  readonly abortedRuns?: readonly AbortedRun[];
+  /** The ways in which the scenarios tested less than they seem to, one sentence each. Absent if there is none. */
+  readonly warnings?: readonly string[];
   /** In real time, up to three stored runs of each kind that came close to a violation. Absent if there is none. */
   readonly nearMisses?: readonly NearMiss[];
   /** For each kind of error that a client threw before any fault, the first run that had it. Absent if there is none. */
@@ -62,7 +66,7 @@ export interface ExploreResults {
 }
 
 export function resultsOf(
-  { exploration, abandoned }: Search,
+  { exploration, abandoned, aborted }: Search,
   findings: readonly ExploreFinding[],
   { spec, options }: PreparedTest<'explore'>,
   signal: AbortSignal,
@@ -76,16 +80,17 @@ export function resultsOf(
   // A user who gives the number of rounds has decided how many runs are enough.
   const isTooShort = options.rounds === undefined && runs < runsMin;
   const tooShort = `the search completed only ${runs} of the ${runsMin} runs that it needs; give it more time with --for`;
+  const { doubts, warnings } = exploration.scenarios;
   const [reason] = [
     ...(signal.aborted ? ['interrupted'] : []),
+    ...doubts,
     // A very short search also gives its last run too little time to end.
     ...(abandoned.length > 0 ? [isTooShort ? `a run did not end, and ${tooShort}` : 'a run did not end'] : []),
     ...(isTooShort ? [tooShort] : []),
     ...(progress.validWhole === 0 ? ['no complete run was valid'] : []),
-    ...(exploration.inconclusiveRuns.some(({ checker }) => checker === runErrorChecker)
-      ? ['a run ended in an error']
-      : []),
-    ...(progress.realTime && 2 * progress.unknown > progress.longRuns ? ['most runs were inconclusive'] : []),
+    ...(aborted.isEmpty ? [] : ['a run ended in an error']),
+    ...(2 * progress.unknown > runs ? ['most runs were inconclusive'] : []),
+    ...(options.strict && warnings.length > 0 ? ['--strict allows no warning about a scenario'] : []),
   ];
   return {
     ...(findings.length > 0 ? { valid: false } : reason === undefined ? { valid: true } : { valid: 'unknown', reason }),
@@ -99,6 +104,7 @@ export function resultsOf(
     ...(sites.length === 0 ? {} : { sites }),
     doubts: exploration.inconclusiveRuns.map(withCommand),
     ...(exploration.errors.length > 0 && { errorsWithoutFaults: exploration.errors.map(withCommand) }),
+    ...(warnings.length > 0 && { warnings }),
     findings,
     interrupted: signal.aborted,
   };

@@ -83,10 +83,12 @@ export async function explore<State, Config, B extends Body, D extends Descripti
       const message = `abandoned a run that did not end; to reproduce it: ${repeated}`;
       session.emit({ type: 'notice', message });
     }
+    const abortedRuns = await search.aborted.store(prepared.registry, options, session);
     const nearMisses = (await mode.storeNearMisses?.()) ?? [];
     const findings = await shrinkFindings(search, mode, options, session);
     return {
       ...resultsOf(search, findings, prepared, session.signal),
+      ...(abortedRuns.length > 0 && { abortedRuns }),
       ...(nearMisses.length > 0 && { nearMisses }),
       ...(skipped.length > 0 && { skippedWorkloads: skipped }),
     };

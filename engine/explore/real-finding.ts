@@ -1,4 +1,5 @@
 /** Stores and shrinks a violation from a run in real time. */
+
 import type { Finding } from '../../explore/search/job.ts';
 import { failureOf } from '../../explore/search/real-job.ts';
 import { isSameViolation, type Violation } from '../../explore/search/violation.ts';
@@ -9,6 +10,7 @@ import { reproduceCommand } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { plural } from '../../history/display.ts';
 import { parseHistory } from '../../history/read.ts';
+import { withHeadline } from '../../reports/explain/headline.ts';
 import type { Session } from '../progress.ts';
 import type { TestedRun } from '../runs/perform.ts';
 import { scheduledTestOf } from '../runs/run-schedule.ts';
@@ -30,7 +32,8 @@ export function storeRecording(
   const run = createStoredRun(spec, options, session);
   for (const op of history.ops()) run.record(op);
   for (const line of logs) run.log(...line);
-  return store(run, { spec, history, results: { ...results, reproduce: reproduceCommand(spec) } }, options);
+  const explained = results.headline ? results : withHeadline(results, history);
+  return store(run, { spec, history, results: { ...explained, reproduce: reproduceCommand(spec) } }, options);
 }
 
 /** Shrinks a stored run for about `forMs`. If the violation never recurs, the result refers to the original run. */

@@ -2,12 +2,17 @@
 
 import { symptomOf } from '../../explore/search/causes.ts';
 import type { Exploration } from '../../explore/search/exploration.ts';
-import { type Finding, type Job, type JobReport, startUpChecker } from '../../explore/search/job.ts';
+import type { Finding, Job, JobReport } from '../../explore/search/job.ts';
+import { failedJob } from '../../explore/search/real-job.ts';
 import { withDeadline } from '../../harness/deadline.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { WorkerEnded } from '../../harness/diagnostics/failures.ts';
+import { startUpChecker } from '../../harness/start-up.ts';
+import { packError } from '../../harness/worker-pool.ts';
 import type { SearchSnapshot } from '../../reports/terminal/search-progress.ts';
 import type { Options } from '../options/table.ts';
 import type { Session } from '../progress.ts';
+import { AbortedRuns } from './aborted-runs.ts';
 import { storedCommandOf } from './shrink-finding.ts';
 import { StallDetector } from './stall-detector.ts';
 
@@ -51,6 +56,9 @@ function throwIfNoneStarted({ progress, inconclusiveRuns, findings }: Exploratio
     throw BadInput.invalidDefinition(failed.reason);
 }
 
+const endedWorker = (error: unknown): error is Error =>
+  error instanceof WorkerEnded || (error as NodeJS.ErrnoException | undefined)?.code === 'ERR_WORKER_OUT_OF_MEMORY';
+
 /** Jobs start until a limit is reached. Ending the search early lowers the limits, and may cancel the jobs in flight. */
 export class Search {
   readonly exploration: Exploration;
@@ -58,6 +66,7 @@ export class Search {
   readonly foundAfterMs = new Map<Finding, number>();
   /** The jobs that were abandoned because they did not end. */
   readonly abandoned: Job[] = [];
+  readonly aborted = new AbortedRuns();
   readonly #workers: Searchers;
   readonly #policy: SearchPolicy;
   readonly #options: Options<'explore'>;
@@ -100,6 +109,11 @@ export class Search {
       const reports = await this.#round(jobs);
       this.#inFlight = noRound;
       this.exploration.recordRound(jobs, reports);
+      for (const report of reports) if (report !== undefined) this.aborted.record(report);
+      this.aborted.throwIfAllAborted(!this.#mayStartJob());
+      // A scenario's unexpected error becomes a finding only through other runs.
+      for (const finding of [...this.exploration.findings, ...this.exploration.findingsByCause])
+        if (!this.foundAfterMs.has(finding)) this.#noteFinding(finding);
       if (this.exploration.progress.rounds > 0 || !this.#mayStartJob()) throwIfNoneStarted(this.exploration);
       if (this.#options.keepGoing) this.#announceFurtherCauses();
       const [finding] = this.exploration.findings;
@@ -157,6 +171,8 @@ export class Search {
       feedback?.record(job, report);
       return report;
     } catch (error) {
+      if (!this.#signal.aborted && endedWorker(error))
+        return failedJob(job.spec, error.message, { error: packError(error) });
       if (!this.#signal.aborted) {
         this.#cancel.abort('unneeded');
         throw error;

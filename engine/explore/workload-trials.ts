@@ -4,7 +4,6 @@
  */
 
 import type { JobReport } from '../../explore/search/job.ts';
-import { startUpChecker } from '../../explore/search/job.ts';
 import { withoutUnusedOptions } from '../../explore/search/settings.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
@@ -16,6 +15,7 @@ import { pauseBetweenRoundsMs } from '../../harness/recovery-phases.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { reproduceCommand } from '../../harness/results.ts';
 import { defaultNemesisIntervalMs, type TestSpec } from '../../harness/spec.ts';
+import { startUpChecker } from '../../harness/start-up.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { isSearched, type Workload } from '../../harness/test-parts.ts';
@@ -103,7 +103,8 @@ async function failureOfTrial(
         { job: { spec: { ...trial, seed }, runs: 1, before: 0 } },
         signal,
       )) as JobReport;
-      if (report.inconclusiveRuns.some(({ checker }) => checker === startUpChecker)) return 'not-started';
+      const outcomes = [...report.inconclusiveRuns, ...report.findings.map(({ violation }) => violation)];
+      if (outcomes.some(({ checker }) => checker === startUpChecker)) return 'not-started';
       problem = problemOf(report);
       if (problem === undefined) return undefined;
     }

@@ -34,6 +34,7 @@ import {
 import { realTimeRotation, simulatedRotation, siteBudgets } from './presets.ts';
 import { chooseProgramRun } from './program-settings.ts';
 import { chooseRealRun, type RealSpace } from './real-settings.ts';
+import { ScenarioTally } from './scenario-tally.ts';
 import {
   chooseLongRun,
   chooseShortRun,
@@ -115,6 +116,7 @@ export class Exploration {
   readonly inconclusiveRuns: InconclusiveRun[] = [];
   /** The first error without a fault of each kind. */
   readonly errors: RunError[] = [];
+  readonly scenarios = new ScenarioTally();
   readonly #sites: SiteFaults | undefined;
   readonly #periods: FaultPeriods | undefined;
   readonly #causes = new Causes();
@@ -253,7 +255,6 @@ export class Exploration {
       this.#lines.add(report.lines);
       this.#periods?.record(spec, report);
       this.#sites?.record(spec, report);
-      if (this.#simulatesPrograms) this.#causes.record(report, this.#sites?.firedIn(spec));
       this.#inconclusive.add(spec, report.runs, report.unknown);
       const isNovel = report.coverageFeatures.some((feature) => !this.#features.has(feature));
       for (const feature of report.coverageFeatures) this.#features.add(feature);
@@ -263,14 +264,20 @@ export class Exploration {
       if (this.#corpus.length > corpusSizeMax) this.#corpus.shift();
       for (const inconclusiveRun of report.inconclusiveRuns) addInconclusiveRun(this.inconclusiveRuns, inconclusiveRun);
       for (const error of report.errors ?? []) addRunError(this.errors, error);
-      for (const finding of report.findings) {
-        const name = findingKeyOf(finding, report);
-        const known = this.#findings.get(name);
-        const isEasier = known !== undefined && this.isHardToShrink(known) && !this.isHardToShrink(finding);
-        if (isEasier || isShorter(finding, known)) this.#findings.set(name, finding);
-      }
+      this.#recordFindings(spec, report);
+      for (const run of this.scenarios.record(spec, report)) this.#recordFindings(run.spec, run.report);
     });
     this.#isStalled = this.#features.size < featuresBefore * (1 + stalledGrowthMax);
+  }
+
+  #recordFindings(spec: TestSpec, report: JobReport): void {
+    if (this.#simulatesPrograms) this.#causes.record(report, this.#sites?.firedIn(spec));
+    for (const finding of report.findings) {
+      const name = findingKeyOf(finding, report);
+      const known = this.#findings.get(name);
+      const isEasier = known !== undefined && this.isHardToShrink(known) && !this.isHardToShrink(finding);
+      if (isEasier || isShorter(finding, known)) this.#findings.set(name, finding);
+    }
   }
 
   /** Whether a finding depends on random faults, and a fault at an I/O site could replace them. */

@@ -1,6 +1,7 @@
 /** A job of `explore`: a series of runs with the same settings and consecutive seeds. */
 
 import { worst } from '../../checkers/checker.ts';
+import { type ScenarioVerdict, scenarioVerdictOf } from '../../checkers/properties/scenario-result.ts';
 import type { StatsVerdict } from '../../checkers/properties/stats.ts';
 import { isNodeFailure, ProgramNotStarted } from '../../harness/diagnostics/failures.ts';
 import { type ErrorWithoutFault, kindOfError } from '../../harness/errors-without-faults.ts';
@@ -10,6 +11,8 @@ import type { Journal, LineCoverage, NativeTranscript } from '../../harness/port
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
+import { startUpChecker } from '../../harness/start-up.ts';
+import { type PackedError, packError } from '../../harness/worker-pool.ts';
 import { displayText } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { CoveredLines } from './code-coverage.ts';
@@ -19,6 +22,7 @@ import type { Progress } from './exploration.ts';
 import type { RecordedNearMiss } from './near-misses.ts';
 import { QuickRuns } from './quick-runs.ts';
 import type { Recording } from './real-job.ts';
+import { asViolation, failingOnError, isSuspect } from './scenario-errors.ts';
 import { invariantViolationOf, isSameViolation, type Violation, violationOf } from './violation.ts';
 
 export interface Job {
@@ -56,12 +60,28 @@ export interface InconclusiveRun {
   readonly checker: string;
   /** That checker's explanation. */
   readonly reason: string;
+  /** Set if a scenario threw an error that no fault explains. */
+  readonly mayBeTestError?: true;
 }
 
 /** An error without a fault, and a run that has it. */
 export interface RunError extends ErrorWithoutFault {
   readonly spec: TestSpec;
 }
+
+/** A run that ended in an error instead of a verdict. */
+export interface Abort {
+  readonly spec: TestSpec;
+  readonly reason: string;
+  /** Whether the nodes had started. */
+  readonly hasBegun: boolean;
+  /** The error with which the search ends if no run has a verdict. */
+  readonly error?: PackedError;
+  /** Absent if the run can be repeated instead. */
+  readonly recording?: Pick<Recording, 'history' | 'logs'>;
+}
+
+export const inOneLine = (message: string): string => displayText(message.trim().replace(/\s*\n\s*/g, ' '));
 
 type Counts = Pick<Progress, 'simulatedMs' | 'unknown' | 'limits' | 'validWhole'>;
 
@@ -85,6 +105,11 @@ export interface JobReport extends Counts, Pick<Progress, 'faults' | 'versions'>
   readonly failoverMs?: number | undefined;
   readonly recoveryMs?: number | undefined;
   readonly nearMiss?: RecordedNearMiss | undefined;
+  /** The verdict on the scenario of the last complete run. */
+  readonly scenario?: ScenarioVerdict;
+  /** A run with an unexpected error, which is a finding if its scenario passes in another run. */
+  readonly suspect?: Finding | undefined;
+  readonly abort?: Abort;
   /** The first finding of each checker. */
   readonly findings: readonly Finding[];
 }
@@ -92,8 +117,8 @@ export interface JobReport extends Counts, Pick<Progress, 'faults' | 'versions'>
 /** Runs a spec in memory. Errors thrown by the target propagate. */
 export type Perform = (spec: TestSpec, journal: Journal) => Promise<Results>;
 
-/** Stands in for the checker of a run whose nodes did not start. */
-export const startUpChecker = 'start-up';
+/** Stands in for the checker of a run that ended in an error, as when a client returns an invalid result. */
+export const runErrorChecker = 'error';
 
 const determinismCheckInterval = 100;
 
@@ -124,6 +149,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
   const covered = (lines: LineCoverage): void => tally.lines.add(lines);
   const withCoverage: Perform = (each, journal) =>
     perform(each, { ...journal, covered, coveredPackages, ...(job.recordsSites && { visited }) });
+  let suspect: Finding | undefined;
   let done = 0;
   let extensions = 0;
   for (let isOver = false; done < runs && !isOver && !(isShort && tally.isMostlyUnknown(done)); done++) {
@@ -136,7 +162,9 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     }
     const outcome = await attempt(each, collectsCoverage ? withCoverage : perform, twice, wanted?.isLimit === true);
     if ('results' in outcome) tally.addFullRun(each, outcome.results, outcome.overlaps);
-    if ('notStarted' in outcome) tally.addInconclusive(each, startUpChecker, outcome.notStarted);
+    if ('results' in outcome) suspect ??= suspectOf(each, outcome.results);
+    if ('abort' in outcome) tally.addAbort(outcome.abort);
+    isOver = 'abort' in outcome && wanted === undefined;
     const broken = 'results' in outcome ? invariantViolationOf(outcome.results, wanted?.isLimit) : undefined;
     const violation = wanted?.checker === 'invariants' ? broken : outcome.violation;
     if (quickResult !== undefined && violation === undefined) quickRuns?.recordFalseAlarm();
@@ -152,7 +180,22 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     }
     isOver = isVisible || wanted !== undefined || checker === 'recovery';
   }
-  return { runs: done, ...tally.sums(), ...(sites && { sites }), findings: [...findings.values()] };
+  return {
+    runs: done,
+    ...tally.sums(),
+    ...(sites && { sites }),
+    ...(suspect && { suspect }),
+    findings: [...findings.values()],
+  };
+}
+
+/** Returns the finding that a run becomes if its scenario passes in another run. */
+export function suspectOf(spec: TestSpec, results: Results, record?: () => Recording): Finding | undefined {
+  if (!isSuspect(results)) return undefined;
+  const failed = asViolation(results, spec);
+  const violation = violationOf(failed);
+  const recording = record && { recording: { ...record(), results: failed } };
+  return violation && { spec: failingOnError(spec), violation, ...recording };
 }
 
 /**
@@ -174,7 +217,9 @@ export function isShorter(one: Finding, other: Finding | undefined): boolean {
 }
 
 export function addInconclusiveRun(runs: InconclusiveRun[], run: InconclusiveRun): void {
-  if (!runs.some(({ kind, checker }) => kind === run.kind && checker === run.checker)) runs.push(run);
+  const isAlike = ({ kind, checker, mayBeTestError }: InconclusiveRun): boolean =>
+    kind === run.kind && checker === run.checker && mayBeTestError === run.mayBeTestError;
+  if (!runs.some(isAlike)) runs.push(run);
 }
 
 const errorsMax = 20;
@@ -197,7 +242,8 @@ export class Tally {
   readonly #faults: Record<string, number> = {};
   readonly #versions = new Set<string>();
   readonly #counts = { simulatedMs: 0, unknown: 0, limits: 0, validWhole: 0 };
-  #faultPeriodMs: number | undefined;
+  #scenario: ScenarioVerdict | undefined;
+  #abort: Abort | undefined;
   #unservedOps: readonly string[] = [];
   readonly #inconclusiveRuns: InconclusiveRun[] = [];
   readonly #errors: RunError[] = [];
@@ -213,19 +259,31 @@ export class Tally {
       for (const coveragePoint of tested?.coveragePointsNotReached ?? []) this.#missedCoveragePoints.add(coveragePoint);
     const { byF = {} } = (checkers.stats ?? {}) as Partial<StatsVerdict>;
     this.#unservedOps = Object.entries(byF).flatMap(([f, { ok, refused }]) => (ok + refused === 0 ? f : []));
-    this.#faultPeriodMs = checkers.scenario?.faultPeriodMs as number | undefined;
+    this.#scenario = scenarioVerdictOf(results);
     if (valid === true) this.#counts.validWhole++;
     if (valid === true || (valid === false && expected !== 'limit')) return;
     if (valid === false) this.#counts.limits++;
     const kind = valid === false ? 'limit' : 'unknown';
     for (const [checker, verdict] of Object.entries(checkers)) {
       if (verdict.valid === valid)
-        addInconclusiveRun(this.#inconclusiveRuns, { spec, kind, checker, reason: verdict.reason ?? '' });
+        addInconclusiveRun(this.#inconclusiveRuns, {
+          spec,
+          kind,
+          checker,
+          ...((verdict.isTestError || verdict.ifOthersPass) !== undefined && { mayBeTestError: true }),
+          reason: verdict.reason ?? '',
+        });
     }
   }
 
   isMostlyUnknown(runs: number): boolean {
     return this.#counts.unknown >= 2 && 2 * this.#counts.unknown > runs;
+  }
+
+  addAbort(abort: Abort): void {
+    this.#abort ??= abort;
+    const isStart = !abort.hasBegun && abort.error === undefined;
+    this.addInconclusive(abort.spec, isStart ? startUpChecker : runErrorChecker, abort.reason);
   }
 
   addInconclusive(spec: TestSpec, checker: string, reason: string): void {
@@ -247,7 +305,9 @@ export class Tally {
       ...(this.#errors.length > 0 && { errors: this.#errors }),
       ...(this.#unservedOps.length > 0 && { unservedOps: this.#unservedOps }),
       coverageFeatures: [...this.#coverageFeatures.names],
-      ...(this.#faultPeriodMs !== undefined && { faultPeriodMs: this.#faultPeriodMs }),
+      ...(this.#scenario && { scenario: this.#scenario }),
+      ...(this.#scenario?.faultPeriodMs !== undefined && { faultPeriodMs: this.#scenario.faultPeriodMs }),
+      ...(this.#abort && { abort: this.#abort }),
       faults: this.#faults,
       missedCoveragePoints: [...this.#missedCoveragePoints],
       lines: this.lines.coverage,
@@ -259,7 +319,7 @@ export class Tally {
 type Outcome =
   | { readonly results: Results; readonly overlaps?: Iterable<string>; readonly violation: Violation | undefined }
   | { readonly violation: Violation }
-  | { readonly notStarted: string; readonly violation?: undefined };
+  | { readonly abort: Abort; readonly violation?: undefined };
 
 async function attempt(
   spec: TestSpec,
@@ -267,17 +327,25 @@ async function attempt(
   twice: boolean,
   includeLimitations: boolean,
 ): Promise<Outcome> {
+  let hasBegun = false;
   try {
     if (!twice) {
       const overlaps = new Overlaps();
-      const results = await perform(spec, { ...undigested, record: (op) => overlaps.record(op) });
+      const record = (op: Op): void => {
+        hasBegun = true;
+        overlaps.record(op);
+      };
+      const results = await perform(spec, { ...undigested, record });
       return { results, overlaps: overlaps.coverageFeatures, violation: violationOf(results, includeLimitations) };
     }
     const [first, second]: [Op[], Op[]] = [[], []];
     const transcripts: NativeTranscript[] = [];
     const recorderOf = (ops: Op[]): Journal => ({
       ...undigested,
-      record: (op) => void ops.push(op),
+      record(op) {
+        hasBegun = true;
+        ops.push(op);
+      },
       transcribed: (transcript) => void transcripts.push(transcript),
     });
     const results = await perform(spec, recorderOf(first));
@@ -285,9 +353,10 @@ async function attempt(
     const difference = transcriptDifference(transcripts[0], transcripts[1]) ?? firstDifference(first, second, spec);
     return { results, violation: difference ?? violationOf(results, includeLimitations) };
   } catch (error) {
-    if (!isNodeFailure(error) && !(error instanceof ProgramNotStarted)) throw error;
-    const reason = displayText(error.message.trim().replace(/\s*\n\s*/g, ' '));
-    if (error instanceof ProgramNotStarted) return { notStarted: reason };
-    return { violation: { checker: 'nodes', kind: 'threw', reason, isVisible: false } };
+    const packed = packError(error);
+    const reason = inOneLine(packed.message);
+    if (isNodeFailure(error)) return { violation: { checker: 'nodes', kind: 'threw', reason, isVisible: false } };
+    if (error instanceof ProgramNotStarted) return { abort: { spec, reason, hasBegun: false } };
+    return { abort: { spec, reason, hasBegun, error: packed } };
   }
 }

@@ -2,17 +2,30 @@
  * A job of `explore`, `shrink`, or `replay` in real time: one run. It cannot be repeated exactly, so a finding carries the
  * whole run.
  */
+
 import { isDefinitionFailure } from '../../harness/diagnostics/failures.ts';
 import { isSaturated, timingCheckers } from '../../harness/load.ts';
 import type { Journal } from '../../harness/ports.ts';
 import type { Results } from '../../harness/results.ts';
 import type { RunOutcome } from '../../harness/run.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import { displayText, plural } from '../../history/display.ts';
-import { encodeHistory } from '../../history/jsonl.ts';
+import { startUpChecker } from '../../harness/start-up.ts';
+import { packError } from '../../harness/worker-pool.ts';
+import { plural } from '../../history/display.ts';
+import { encodeHistory, encodeOp } from '../../history/jsonl.ts';
+import type { Op } from '../../history/op.ts';
 import { Overlaps, phraseOf, phrasePrefix } from './coverage-features.ts';
 import { failoverMsOf } from './failover-times.ts';
-import { type Finding, type Job, type JobReport, startUpChecker, Tally } from './job.ts';
+import {
+  type Abort,
+  type Finding,
+  inOneLine,
+  type Job,
+  type JobReport,
+  runErrorChecker,
+  suspectOf,
+  Tally,
+} from './job.ts';
 import { recoveryMsOf, suspicionOf } from './near-misses.ts';
 import { withRecordedFaults } from './recorded-faults.ts';
 import { type Violation, violationOf } from './violation.ts';
@@ -33,9 +46,6 @@ const featuresMax = 500;
 /** How often a failure that depends on speed is repeated before it is dismissed. */
 const confirmationsMax = 2;
 
-/** Stands in for the checker of a run that began and then ended in an error, as when a state machine throws. */
-export const runErrorChecker = 'error';
-
 /** Returns the violation of a run in real time, preferring one that does not depend on the machine's speed. */
 export function realViolationOf(results: Results, includeLimitations: boolean): Violation | undefined {
   const checkers = Object.entries(results.checkers).filter(([name]) => !timingCheckers.has(name));
@@ -46,7 +56,7 @@ export function realViolationOf(results: Results, includeLimitations: boolean): 
 /**
  * Runs a job. With `wanted`, known limitations count as violations. Without it, a violation that depends on speed counts on
  * a saturated machine, or with a lowered op timeout, only if the same faults cause a violation again. An error makes the run
- * inconclusive, unless it comes from the test's definition.
+ * inconclusive. With `wanted`, one that comes from the test's definition is thrown.
  */
 export async function runRealJob({ spec, wanted, unscaledOpTimeoutMs }: Job, perform: Perform): Promise<JobReport> {
   const tally = new Tally();
@@ -58,7 +68,11 @@ export async function runRealJob({ spec, wanted, unscaledOpTimeoutMs }: Job, per
   tally.addFullRun(spec, results, run.features);
   if (finding === undefined) {
     const suspicion = wanted === undefined ? suspicionOf(results) : undefined;
-    return { ...report(), nearMiss: suspicion && { ...suspicion, spec, recording: run.record() } };
+    return {
+      ...report(),
+      suspect: suspectOf(spec, results, run.record),
+      nearMiss: suspicion && { ...suspicion, spec, recording: run.record() },
+    };
   }
   const { checker } = finding.violation;
   const isScaled = unscaledOpTimeoutMs !== undefined;
@@ -90,15 +104,15 @@ interface Attempt extends RunOutcome {
 }
 
 /** Performs one run. Returns a report if it ended without a verdict. */
-async function attempt(spec: TestSpec, perform: Perform, includeLimitations: boolean): Promise<Attempt | JobReport> {
-  let hasBegun = false;
+async function attempt(spec: TestSpec, perform: Perform, isRepetition: boolean): Promise<Attempt | JobReport> {
+  const ops: Op[] = [];
   const logs: [string, number, string][] = [];
   const overlaps = new Overlaps();
   const features = new Set<string>();
   const addFeature = (feature: string): unknown => features.size < featuresMax && features.add(feature);
   const journal: Journal = {
     record(op) {
-      hasBegun = true;
+      ops.push(op);
       overlaps.record(op);
       if (op.error !== undefined) addFeature(`error ${op.f} ${op.type} ${JSON.stringify(op.error, withoutNumbers)}`);
     },
@@ -113,19 +127,28 @@ async function attempt(spec: TestSpec, perform: Perform, includeLimitations: boo
     const { results, history } = await perform(spec, journal);
     const record = (): Recording => ({ results, history: [...encodeHistory(history)].join(''), logs });
     const run = { results, history, record, features: [...overlaps.coverageFeatures, ...features] };
-    const violation = realViolationOf(results, includeLimitations);
+    const violation = realViolationOf(results, isRepetition);
     if (violation === undefined) return run;
     return { ...run, finding: { spec, violation, recording: record() } };
   } catch (error) {
-    if (!(error instanceof Error) || isDefinitionFailure(error)) throw error;
-    return failedJob(spec, error.message, hasBegun ? runErrorChecker : startUpChecker);
+    const hasBegun = ops.length > 0;
+    if (!(error instanceof Error) || (isDefinitionFailure(error) && (isRepetition || !hasBegun))) throw error;
+    const recording = { history: ops.map((op) => `${encodeOp(op)}\n`).join(''), logs };
+    return failedJob(spec, error.message, {
+      hasBegun,
+      recording,
+      ...(isDefinitionFailure(error) && { error: packError(error) }),
+    });
   }
 }
 
-/** The report of a run that ended without a verdict. */
-export function failedJob(spec: TestSpec, reason: string, checker: string = runErrorChecker): JobReport {
+/** The report of a run that ended without a verdict, and cannot be repeated in this process. */
+export function failedJob(spec: TestSpec, message: string, details: Partial<Abort> = {}): JobReport {
   const tally = new Tally();
-  tally.addInconclusive(spec, checker, displayText(reason.trim().replace(/\s*\n\s*/g, ' ')));
+  const abort = { spec, reason: inOneLine(message), hasBegun: true, recording: { history: '', logs: [] }, ...details };
+  // A real server may fail to start for reasons of the machine, such as a busy port.
+  if (abort.hasBegun) tally.addAbort(abort);
+  else tally.addInconclusive(spec, startUpChecker, abort.reason);
   return { runs: 1, ...tally.sums(), findings: [] };
 }
 

@@ -19,6 +19,7 @@ import {
   type ScheduleSpec,
   type TestSpec,
 } from '../../harness/spec.ts';
+import { scenarioTimeLimitMs } from '../../harness/systems/scenario.ts';
 import type { Finding } from '../search/job.ts';
 import { withoutUnusedOptions } from '../search/settings.ts';
 import { bursts } from './bursts.ts';
@@ -281,14 +282,15 @@ function smallerRuns(spec: TestSpec): readonly TestSpec[] {
       ? {}
       : { schedule: { ...schedule, faults: schedule.faults.filter((text) => isBefore(text, ms, spec)) } }),
   });
-  const usesTimeLimit = !spec.isScenario || spec.nemesis.length + (schedule?.faults.length ?? 0) > 0;
+  // A scenario's work does not depend on the time limit, so a limit below the default is not worth any runs.
+  const timeLimitMsMin = spec.isScenario ? scenarioTimeLimitMs(spec) : 100;
   // The rate must allow at least one op.
   const slower = roundedUp(Math.max(rate / 2, 1000 / timeLimitMs));
   // Also round a rate that the user gave with more digits.
   const rounded = Number.isInteger(rate) ? [] : [roundedUp(rate), Number(rate.toPrecision(2))];
   const rates = [...new Set([...(slower < rate ? [slower] : []), ...rounded])].filter((each) => each !== rate);
   return [
-    ...(timeLimitMs > 100 && usesTimeLimit
+    ...(timeLimitMs > timeLimitMsMin
       ? [shorter(roundedUp(timeLimitMs / 2)), shorter(roundedUp(timeLimitMs * 0.8))]
       : []),
     ...(spec.isScenario ? [] : rates).map((each) => ({ ...spec, rate: each })),

@@ -30,10 +30,13 @@ export const myApp = defineTarget({
   }),
 });
 
-/** Edit: send requests that could conflict, and assert what must then be true. sql('db', QUERY) returns rows. */
-export const myRule: Scenario = async ({ url, eventually }) => {
+/**
+ * Edit: send requests that could conflict, and assert what must then be true. sql('db', QUERY) returns rows.
+ * To log in or create data without faults, begin with await prepare(async () => ...).
+ */
+export const myRule: Scenario = async ({ url, attempt, eventually }) => {
   const send = () => fetch(url('app', '/'), { signal: AbortSignal.timeout(5000) });
-  await Promise.allSettled([send(), send()]);
+  await Promise.all([attempt(send), attempt(send)]);
   await eventually(async () => assert.ok((await send()).status < 500, 'the application responds with an error'));
 };
 
