@@ -25,3 +25,7 @@ test('masks the columns of a row, and the fields inside them', () => {
   });
   expect(withCredentialsMasked([row('abc')])).toEqual([row('***')]);
 });
+
+test('masks a value with thousands of nested fields', () => {
+  expect(maskCredentials(`${'a='.repeat(10_000)}token=X`)).not.toContain('X');
+});

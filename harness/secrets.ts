@@ -136,7 +136,7 @@ export function maskSecrets(text: string): string {
 const formPart =
   /(content-disposition: *form-data;[^\r\n]{0,500}?\bname="?([^"\r\n;]+)(?:[";][^\r\n]*)?\r?\n(?:[^\r\n]+\r?\n){0,10}\r?\n).*?(?=\r?\n--\S+\r?\ncontent-|\r?\n--\S+--\s*$|$)/gis;
 /** A field of a URL-encoded form or a query, such as `user%5Bpassword%5D=…`. */
-const formField = /(?<=^|[?&])([\w.%+[\]-]+)=(?!["'])[^&\s"]+/g;
+const formField = /(?<=^|[?&"])([\w.%+[\]-]+)=(?!["'])[^&\s"]+/g;
 
 const isCredentialField = (name: string): boolean =>
   /^pwd?$/i.test(name) ||
@@ -152,11 +152,17 @@ export const maskForms = (text: string): string =>
 const field =
   /(?<![\w-])([\w-]+)(\\?"?\s*[:=]\s*(?:Bearer |Basic )?|\s+(?='))('(?:[^']|'')*'?|"(?:\\.|[^"\\])*"?|\\"(?:\\{3}"|(?!\\").)*(?:\\")?|[^\s&;,'"{}[\]$]+)/g;
 
+/** A value may contain further fields. One that is nested more deeply than this is masked entirely. */
+const nestingMax = 50;
+
+const maskFields = (text: string, depth: number): string =>
+  text.replace(field, (_, name, separator, value) => {
+    const isMasked = isCredentialName(name) || depth === nestingMax;
+    return `${name}${separator}${isMasked ? secretMask : maskFields(value, depth + 1)}`;
+  });
+
 /** Like `maskSecrets`, but also masks each value that follows the name of a credential. It is meant for payloads. */
-export const maskCredentials = (text: string): string =>
-  maskForms(maskSecrets(text)).replace(field, (_, name, separator, value) =>
-    isCredentialName(name) ? `${name}${separator}${secretMask}` : `${name}${separator}${maskCredentials(value)}`,
-  );
+export const maskCredentials = (text: string): string => maskFields(maskForms(maskSecrets(text)), 0);
 
 /** Like `maskCredentials`, for parsed JSON such as a row. Nulls and booleans stay, because they are often the evidence. */
 export function withCredentialsMasked(data: unknown, name = ''): unknown {

@@ -125,9 +125,16 @@ function* readInsert(cursor: Cursor): Generator<InsertedToken> {
   }
 }
 
+/** The start of a table's definition, or of an INSERT with its column list if that is simple. */
+const statementStart = /\btable\b|\binsert\b(?:\s+into\s+[\w".]+\s*\(([\w\s",]+)\))?/gi;
+
+/** Most statements name only harmless columns, and splitting a large one into tokens is slow. */
+const needsParsing = (sql: string): boolean =>
+  [...sql.matchAll(statementStart)].some(([, columns]) => columns?.split(/\W+/).some(isCredentialName) ?? true);
+
 /** Also registers the tables that the statements define. */
 function* insertedTokensOf(sql: string): Generator<InsertedToken> {
-  if (!/\b(?:insert|table)\b/i.test(sql)) return;
+  if (!needsParsing(sql)) return;
   const cursor = new Cursor(sql);
   while (cursor.word !== undefined) {
     if (cursor.skip('insert')) yield* readInsert(cursor);

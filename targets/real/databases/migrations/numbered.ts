@@ -1,5 +1,7 @@
 /** Orders files by their paths, as golang-migrate, goose, sqlx, Diesel, and node-pg-migrate name them. */
+
 import { basename, dirname, relative } from 'node:path';
+import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { paddedNumbers, sortedBy } from '../files.ts';
 import { type MigrationFolder, refusal, refuseAny } from './layout.ts';
 
@@ -13,15 +15,16 @@ const migrationInCode = /^\d+[_-].*(?<!_test|\.(?:test|spec|d))\.(?:[cm]?[jt]s|g
 
 const numberOf = (file: string): string | undefined => /^v?\d+(?:[._-]\d+)*/i.exec(basename(file))?.[0];
 
-const hasSameNumber = (a: string, b: string): boolean => dirname(a) === dirname(b) && numberOf(a) === numberOf(b);
+/** Is equal for the files of one folder that have the same number. */
+const stepOf = (file: string): string => `${dirname(file)}/${numberOf(file)}`;
 
-/** Throws a SpecError if the names leave it open. */
-function isUndo(file: string, { path, sqlFiles }: MigrationFolder): boolean {
+/** Decides by the names of the SQL files of the same step. Throws a SpecError if they leave it open. */
+function isUndo(file: string, path: string, filesOfStep: readonly string[] = []): boolean {
   const name = basename(file);
   if (undoFolder.test(relative(path, file)) || undoName.test(name)) return true;
   if (!undoWord.test(name) || upWord.test(name)) return false;
 
-  const siblings = sqlFiles.filter((other) => other !== file && hasSameNumber(other, file));
+  const siblings = filesOfStep.filter((other) => other !== file);
   const counterparts = [...name.matchAll(new RegExp(undoWord, 'gi'))].flatMap(({ 0: word, index }) =>
     ['', `${word[0]}up`, `${word[0]}do`].map((up) =>
       (name.slice(0, index) + up + name.slice(index + word.length)).toLowerCase(),
@@ -50,15 +53,17 @@ function sortKeyOf(path: string, hasEpochTimes: boolean): string {
 
 export function orderByPath(folder: MigrationFolder): readonly string[] {
   const { path, files, sqlFiles } = folder;
-  const isStep = (file: string): boolean =>
-    sqlFiles.some((other) => dirname(other) === dirname(file)) && !sqlFiles.some((other) => hasSameNumber(other, file));
+  const steps = new Map<string, string[]>();
+  for (const file of sqlFiles) getOrInsert(steps, stepOf(file), () => []).push(file);
+  const sqlFolders = new Set(sqlFiles.map((file) => dirname(file)));
+  const isStep = (file: string): boolean => sqlFolders.has(dirname(file)) && !steps.has(stepOf(file));
   refuseAny(
     files.filter((file) => migrationInCode.test(basename(file)) && isStep(file)),
     'it is not SQL',
   );
   const hasEpochTimes = sqlFiles.some((file) => /^\d{13}_/.test(basename(file)));
   return sortedBy(
-    sqlFiles.filter((file) => !isUndo(file, folder)),
+    sqlFiles.filter((file) => !isUndo(file, path, steps.get(stepOf(file)))),
     (file) => sortKeyOf(relative(path, file), hasEpochTimes),
   );
 }
