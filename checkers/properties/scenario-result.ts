@@ -91,7 +91,10 @@ function checkScenario(history: History): ScenarioVerdict {
       isTestError: true,
     };
   }
-  if (kind === 'hold') return unknown(location === undefined ? String(error) : `${location}: ${error}`);
+  if (kind === 'hold') {
+    const note = hadFault ? '. This run had faults, which can stop or delay a request' : '';
+    return unknown(`${location === undefined ? '' : `${location}: `}${error}${note}`);
+  }
   if (kind === 'test') return { ...unknown(`the test has an error${place}: ${error}`), isTestError: true };
   if (isNetworkError && hadFault) {
     return unknown(

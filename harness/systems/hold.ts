@@ -17,7 +17,7 @@ export interface RequestMatch {
 
 /** The long form of the argument of `hold`. */
 export interface HoldOptions extends RequestMatch {
-  /** The longest wait for `reached`, and then for `release`. The run is unknown if it expires. Default: 30 s. */
+  /** The longest wait for `reached`, and then for `release`. The run is unknown if it expires. Default: 10 s and 30 s. */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -42,5 +42,4 @@ export interface Hold {
 /** The sender of the requests that come from ftest's own process. */
 export const scenarioSender = 'scenario';
 
-export const defaultHoldTimeoutMs = 30_000;
 export const holdTimeoutMsMax = 86_400_000;

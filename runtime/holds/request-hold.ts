@@ -1,7 +1,6 @@
 /** One hold, from the moment at which it is set until its request continues. */
 import type { ScheduledHold } from '../../harness/schedule/hold-syntax.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import { defaultHoldTimeoutMs } from '../../harness/systems/hold.ts';
 import { displayMs } from '../../history/display.ts';
 import type { Decision, GatedRequest, RequestId } from './gates.ts';
 import { describeRequest, Matcher } from './matcher.ts';
@@ -21,6 +20,10 @@ export interface HoldOwner {
   blindSpots(): readonly string[];
 }
 
+/** A search waits in vain whenever a fault stops the request earlier, and injects faults all that time. */
+const defaultReachMs = 10_000;
+const defaultReleaseMs = 30_000;
+
 const keyOf = ({ from, number }: RequestId): string => `${from} ${number}`;
 
 export class RequestHold {
@@ -31,7 +34,8 @@ export class RequestHold {
   readonly #matcher: Matcher;
   readonly #until: Matcher | undefined;
   readonly #forMs: number | undefined;
-  readonly #timeoutMs: number;
+  readonly #reachMs: number;
+  readonly #releaseMs: number;
   /** The requests that match `until`. The first answer to one of them ends the hold. */
   readonly #awaited = new Set<string>();
   #isAnswered = false;
@@ -41,18 +45,19 @@ export class RequestHold {
     this.#settle = resolve;
   });
 
-  constructor({ match, until, forMs, timeoutMs = defaultHoldTimeoutMs }: HoldPlan, owner: HoldOwner) {
+  constructor({ match, until, forMs, timeoutMs }: HoldPlan, owner: HoldOwner) {
     this.#owner = owner;
     this.#matcher = new Matcher(match, owner.spec);
     this.#until = until && new Matcher(until, owner.spec);
     this.#forMs = forMs;
-    this.#timeoutMs = timeoutMs;
+    this.#reachMs = timeoutMs ?? defaultReachMs;
+    this.#releaseMs = timeoutMs ?? defaultReleaseMs;
   }
 
   /** Resolves with the held request, or with undefined if there is none in time. The first call starts the timeout. */
   reached(): Promise<GatedRequest | undefined> {
     if (this.#state === 'set')
-      this.#timer ??= setTimeout(() => this.end(`within ${displayMs(this.#timeoutMs)}`), this.#timeoutMs);
+      this.#timer ??= setTimeout(() => this.end(`within its timeoutMs of ${displayMs(this.#reachMs)}`), this.#reachMs);
     return this.#reached;
   }
 
@@ -65,7 +70,7 @@ export class RequestHold {
     this.request = request;
     this.#state = 'holding';
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#expire(request), this.#forMs ?? this.#timeoutMs);
+    this.#timer = setTimeout(() => this.#expire(request), this.#forMs ?? this.#releaseMs);
     this.#settle(request);
     if (this.#isAnswered) this.#finish('pass');
   }
@@ -113,7 +118,7 @@ export class RequestHold {
   }
 
   #expire(request: GatedRequest): void {
-    const when = `within ${displayMs(this.#timeoutMs)}`;
+    const when = `within ${displayMs(this.#releaseMs)}`;
     if (this.#forMs === undefined && this.#until !== undefined) this.end(when);
     else if (this.#forMs === undefined) {
       this.#fail(
