@@ -39,7 +39,7 @@ const processes = [
   'cli/commands/{clean,check/follow-history}.test.ts',
   'cli/{cluster,config,containers,disk-full,docker-docs,interrupt,live,namespace,stack}.test.ts',
   'cli/{client-command,custom-parts,explore-real,program-assertions,program-run,simulated-program}.test.ts',
-  'cli/service-verdicts.test.ts',
+  'cli/{scenario,service}-verdicts.test.ts',
   'workloads/scenario.test.ts',
   'runtime/scenario/scenario-holds.test.ts',
 ];

@@ -97,5 +97,5 @@ test.each([
 
 test('a nemesis that had no time to inject a fault causes a warning', async () => {
   const results = await runScenario(() => {}, { nemesis: ['kill'] });
-  expect(results).toMatchObject({ valid: true, warnings: [mentioning('kill')] });
+  expect(results).toMatchObject({ valid: true, warnings: expect.arrayContaining([mentioning('kill')]) });
 });

@@ -1,0 +1,31 @@
+// A service with one route for each way in which a request can end.
+const routes = {
+  ok: (response) => response.end('{"items":[1]}'),
+  broken: (response) => response.writeHead(503).end('unavailable'),
+  graphql: (response) => response.end('{"errors":[{"message":"down"}],"data":null}'),
+  hang() {},
+  slow: (response) => setTimeout(() => response.end('{}'), 40_000),
+  reset: (response) => response.socket.resetAndDestroy(),
+  cut: (response) => response.writeHead(200, { 'content-length': 9 }).write('{', () => response.socket.end()),
+  flaky: (response) => response.end(Math.random() < 0.5 ? '{"items":[1]}' : '{}'),
+  exit: () => process.exit(3),
+  // Succeeds only once, like the creation of a table.
+  claim: (response) => response.end(String(claims++)),
+};
+let claims = 0;
+
+async function start({ PORT, STORE, ON_CONFLICT }) {
+  if (ON_CONFLICT === 'always') throw new Error('a variable is missing');
+  if (ON_CONFLICT && (await (await retried(`${STORE}/claim`)).json()) > 0) {
+    if (ON_CONFLICT === 'hang') return setInterval(() => {}, 10_000);
+    const details = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`field${i}`, [i]]));
+    throw Object.assign(new Error('the table exists'), details);
+  }
+  require('node:http')
+    .createServer(({ url }, response) => (routes[url.slice(1)] ?? (() => response.writeHead(404).end('{}')))(response))
+    .listen(PORT);
+}
+
+const retried = (url) => fetch(url).catch(() => new Promise((wake) => setTimeout(wake, 50)).then(() => retried(url)));
+
+start(process.env);
