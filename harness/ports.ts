@@ -19,6 +19,7 @@ import type { DatabaseOrigin } from './systems/databases.ts';
 import type { ScenarioActivity } from './systems/scenario.ts';
 import type { TestedSystem } from './systems/target-kind.ts';
 import type { Trace } from './trace.ts';
+import type { UnmodelledFeature } from './unmodelled.ts';
 
 /** How an invocation ended, as a runtime reports it to the interpreter. */
 export interface Completion {
@@ -239,6 +240,8 @@ export interface Execution {
   readonly sites?: readonly IoSite[];
   /** @internal */
   readonly halfOpenConnections?: readonly HalfOpenConnection[];
+  /** @internal */
+  readonly unmodelled?: readonly UnmodelledFeature[];
   /** For third-party systems. A node that was upgraded appears in several entries. */
   readonly servers?: readonly Server[];
   /** The files from which each PostgreSQL database was prepared, even if its data came from the cache. */

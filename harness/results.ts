@@ -28,6 +28,7 @@ import { scenarioTimeLimitMs } from './systems/scenario.ts';
 import { unnamedStack } from './systems/stack.ts';
 import { bugOf } from './systems/versions.ts';
 import { countClientOps, gapsOf, type Tested, testedBy } from './tested.ts';
+import { describeUnmodelled, type UnmodelledFeature } from './unmodelled.ts';
 
 /** The number of client ops, by outcome. */
 export interface OpCounts {
@@ -127,6 +128,8 @@ export interface Results {
   readonly warnings?: readonly string[];
   /** The connections of simulated programs that were half-open at the end of a run that is not valid. Absent if none. */
   readonly halfOpenConnections?: readonly HalfOpenConnection[];
+  /** The first 100 options, flags, and files that programs used and the simulator does not model. Absent if none. */
+  readonly unmodelled?: readonly UnmodelledFeature[];
   /** The errors, other than timeouts, that clients threw after the first successful op and before any fault. Absent if none. */
   readonly errorsWithoutFaults?: readonly ErrorWithoutFault[];
   /** The verdict of each checker, by name. */
@@ -232,12 +235,13 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
   const faults = countFaults(history);
   const { byType } = execution.traffic ?? {};
   const tested = testedBy(test, history, execution);
-  const { servers = [] } = execution;
+  const { servers = [], unmodelled = [] } = execution;
   const load = loadOf(spec, history, execution);
   const caveats = [
     ...untestedWarnings(test.system),
     ...(run.checkers.availability === undefined ? [] : warningsOf(test, history, run.checkers.availability)),
     ...(execution.remarks ?? []),
+    ...describeUnmodelled(unmodelled),
     ...lateBurstWarnings(spec),
     ...(scenarioVerdictOf(run)?.gaps ?? []).map(({ warning }) => warning),
     ...Object.values(run.checkers).flatMap(({ warning }) => (typeof warning === 'string' ? `${warning}.` : [])),
@@ -279,6 +283,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...(warnings.length === 0 ? {} : { warnings }),
     ...(errors.length === 0 ? {} : { errorsWithoutFaults: errors }),
     ...(halfOpenConnections.length === 0 ? {} : { halfOpenConnections }),
+    ...(unmodelled.length === 0 ? {} : { unmodelled }),
     checkers,
     tested,
     ...(byType === undefined

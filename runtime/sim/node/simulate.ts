@@ -13,6 +13,7 @@ import { isolateGlobals } from './programs/globals.ts';
 import { digestOfSources } from './programs/modules.ts';
 import { clientOutputOf } from './programs/process.ts';
 import { saveSharedObjects } from './programs/shared-objects.ts';
+import { unmodelledFeaturesOf } from './unmodelled.ts';
 import { World, type WorldObserver } from './world.ts';
 
 /** Callbacks for the thread that supervises a simulation. */
@@ -93,6 +94,7 @@ export function simulateSession(
       ...execution,
       ...(transcript && { transcript }),
       remarks,
+      unmodelled: world.stateOf(unmodelledFeaturesOf).all,
       code: { node: process.versions.node, ...digestOfSources(world) },
     };
   };

@@ -1,14 +1,16 @@
 /** An incarnation that runs an unmodified Linux program, with its threads and child processes, under the supervisor. */
+import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { FileError } from '../../../real/fuse-disk/disk.ts';
 import { nullTerminated } from '../../native/frames.ts';
-import { failure, type Outcome, type SystemCall } from '../../native/system-call.ts';
+import { type ErrorName, failure, type Outcome, type SystemCall } from '../../native/system-call.ts';
 import { refuse } from '../escapes.ts';
 import { Incarnation } from '../incarnation.ts';
 import { recorderOf } from '../network/traffic.ts';
 import type { Launch, Streams } from '../programs/program.ts';
 import { recordNativeCall } from '../protocols/file-steps.ts';
 import { runAs } from '../running.ts';
+import { unmodelledFeaturesOf } from '../unmodelled.ts';
 import type { NativeDisk } from './disk.ts';
 import { fileCalls } from './file-calls.ts';
 import type { Kernel, Supervised } from './kernel.ts';
@@ -92,6 +94,20 @@ export class NativeProgram extends Incarnation implements Supervised {
     this.kernel.programs.delete(this.#id);
     this.end();
     this.world.at(this.now, this.world.harness, () => this.#onExit(code));
+  }
+
+  /**
+   * Lists a feature, such as `the file /proc/vmstat`, in the run's results. Returns the result for the call: the error, or 0
+   * if the feature is ignored.
+   */
+  reportUnmodelled(call: SystemCall, feature: string, error?: ErrorName): number {
+    const use = { node: this.machine.id, process: this.processNameOf(call), feature, ...(error && { error }) };
+    this.world.stateOf(unmodelledFeaturesOf).add(use);
+    return error === undefined ? 0 : failure(error);
+  }
+
+  processNameOf(call: SystemCall): string {
+    return readFileSync(`${this.kernel.root.path}/proc/${call.process}/comm`, 'utf8').trimEnd();
   }
 
   handle(call: SystemCall): Outcome {

@@ -35,6 +35,7 @@ export const onMachines = (seed, main) =>
       return {
         machine,
         disk,
+        start,
         sh: (script) => start('/bin/sh', '-c', script),
         python: (script) => start(python, '-uSc', script),
       };

@@ -1,0 +1,23 @@
+/** An option, flag, or file that a simulated program used, and that is neither modelled nor known to be harmless. */
+export interface UnmodelledFeature {
+  readonly node: string;
+  /** The name of the process, such as `nginx`. */
+  readonly process: string;
+  /** A noun phrase, such as `the socket option SO_RCVLOWAT`. */
+  readonly feature: string;
+  /** The error that the program got, such as `ENOENT`. Absent if the call succeeded and the feature had no effect. */
+  readonly error?: string;
+}
+
+/** Returns one warning for each feature, which names all of its users. */
+export function describeUnmodelled(features: readonly UnmodelledFeature[] = []): readonly string[] {
+  const usersByPredicate = new Map<string, string[]>();
+  for (const { node, process, feature, error } of features) {
+    const outcome = error === undefined ? 'it had no effect' : `the call failed with ${error}`;
+    const predicate = `used ${feature}, which the simulator does not model: ${outcome}`;
+    usersByPredicate.set(predicate, [...(usersByPredicate.get(predicate) ?? []), `${process} on ${node}`]);
+  }
+  return [...usersByPredicate].map(
+    ([predicate, users]) => `${users.sort().join(', ')} ${predicate}. Use a real runtime if the test depends on it.`,
+  );
+}
