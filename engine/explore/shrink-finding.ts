@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { firstDifference } from '../../explore/search/determinism.ts';
 import type { Finding, JobReport } from '../../explore/search/job.ts';
+import { delaysPastHeal } from '../../explore/search/site-schedules.ts';
 import type { Violation } from '../../explore/search/violation.ts';
 import { violationOf } from '../../explore/search/violation.ts';
 import type { RecordedSchedule } from '../../explore/shrink/recorded-schedule.ts';
@@ -87,6 +88,7 @@ export async function shrinkFinding(
       Promise.all(
         specs.map(async (spec) => {
           if (!isSupported(spec, registry)) return undefined;
+          if (finding.spec.schedule && delaysPastHeal(spec) && !delaysPastHeal(finding.spec)) return undefined;
           const job = { spec, runs: seeds, before: 0, wanted: finding.violation };
           const report = (await runBeforeDeadline({ job })) as JobReport | undefined;
           // A half-open connection would be another cause of the same symptom.

@@ -211,11 +211,13 @@ export class Exploration {
     const preset = simulatedRotation[this.#presetJobs++ % simulatedRotation.length]!;
     const choose = (): TestSpec => {
       const spec = chooseProgramRun(this.#random, space, preset);
-      if (this.#periods === undefined || spec.nemesis.length === 0) return spec;
-      const isLong = preset.faults === undefined && this.#random.chance(1, 3);
-      return isLong ? this.#periods.prolonged(this.#random, spec) : this.#periods.scaled(spec);
+      return this.#periods?.scaled(spec) ?? spec;
     };
-    if (preset.faults === undefined) return this.#job(choose, false);
+    if (preset.faults === undefined) {
+      const job = this.#job(choose, false);
+      const isLong = this.#periods !== undefined && this.#random.chance(1, 2);
+      return isLong ? { ...job, spec: this.#periods.prolonged(this.#random, job.spec) } : job;
+    }
     return { spec: { ...choose(), seed: this.#random.below(2 ** 31) }, runs: 1, before: this.#planned++ };
   }
 
@@ -260,7 +262,7 @@ export class Exploration {
       for (const feature of report.coverageFeatures) this.#features.add(feature);
       for (const coveragePoint of report.missedCoveragePoints) this.#coveragePoints.add(coveragePoint);
       // A run with faults at sites lacks the nemeses and their options that the user may have fixed.
-      if (isNovel && !recordsSites) this.#corpus.push(spec);
+      if (isNovel && !recordsSites && !this.#periods?.isProlonged(spec)) this.#corpus.push(spec);
       if (this.#corpus.length > corpusSizeMax) this.#corpus.shift();
       for (const inconclusiveRun of report.inconclusiveRuns) addInconclusiveRun(this.inconclusiveRuns, inconclusiveRun);
       for (const error of report.errors ?? []) addRunError(this.errors, error);

@@ -5,12 +5,17 @@
 import type { Random } from '../../harness/random.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { JobReport } from './job.ts';
-import type { SearchSpace } from './settings.ts';
+import { type SearchSpace, unlessFixed } from './settings.ts';
 
 /** These outlast the common delays of retries: a few seconds, half a minute, and a minute. */
 const backgroundMs = [10_000, 45_000, 45_000, 90_000];
 /** A busy application gets less extra time, so that it visits its sites at most about this often in it. */
 const backgroundVisitsMax = 3000;
+
+/** After a long fault of these, TCP itself may wait for longer than the scenario does. */
+const nemesesWithBackoff = ['partition', 'packet'];
+/** A prolonged run has at least this many nemesis intervals, so that its outages stay short. */
+const intervalsMin = 12;
 
 /** A shorter wait after the heal is only the restart of a node. */
 const waitMsMin = 3000;
@@ -49,18 +54,24 @@ export class FaultPeriods {
     return this.#baselines.get(workload)?.lengthMs ?? this.#space.base.timeLimitMs;
   }
 
-  /** Spreads the faults of the nemeses over the whole scenario. */
+  /** Spreads the faults of the nemeses over the whole scenario. Their number stays, because restarts dominate the cost. */
   scaled(spec: TestSpec): TestSpec {
-    return this.#stretched(spec, Math.max(spec.timeLimitMs, this.lengthMsOf(spec)));
+    const timeLimitMs = Math.max(spec.timeLimitMs, this.lengthMsOf(spec));
+    return this.#withTimes(spec, timeLimitMs, (spec.nemesisIntervalMs * timeLimitMs) / spec.timeLimitMs);
   }
 
   /** Lets the fault period outlast the scenario, if its cost is known. */
   prolonged(random: Random, spec: TestSpec): TestSpec {
     const baseline = this.#baselines.get(spec.workload);
-    if (baseline === undefined) return spec;
+    if (baseline === undefined || spec.nemesis.some((name) => nemesesWithBackoff.includes(name))) return spec;
     const { lengthMs, visits } = baseline;
     const affordableMs = 1000 * Math.floor((lengthMs * backgroundVisitsMax) / Math.max(1, visits) / 1000);
-    return this.#stretched(spec, lengthMs + Math.min(affordableMs, random.pick(backgroundMs)));
+    const timeLimitMs = lengthMs + Math.min(affordableMs, random.pick(backgroundMs));
+    return this.#withTimes(spec, timeLimitMs, Math.max(spec.nemesisIntervalMs, timeLimitMs / intervalsMin));
+  }
+
+  isProlonged(spec: TestSpec): boolean {
+    return spec.timeLimitMs > this.lengthMsOf(spec);
   }
 
   /**
@@ -73,9 +84,7 @@ export class FaultPeriods {
     return restMs - usualMs < waitMsMin ? undefined : Math.min(restMs, waitMsMax);
   }
 
-  /** Keeps the number of faults, because restarts dominate the cost of a run. */
-  #stretched(spec: TestSpec, timeLimitMs: number): TestSpec {
-    const factor = this.#space.fixed.has('nemesisIntervalMs') ? 1 : timeLimitMs / spec.timeLimitMs;
-    return { ...spec, timeLimitMs, nemesisIntervalMs: Math.floor(factor * spec.nemesisIntervalMs) };
+  #withTimes(spec: TestSpec, timeLimitMs: number, intervalMs: number): TestSpec {
+    return { ...spec, timeLimitMs, ...unlessFixed({ nemesisIntervalMs: Math.floor(intervalMs) }, this.#space.fixed) };
   }
 }

@@ -3,6 +3,7 @@ import { randomStream } from '../../harness/random.ts';
 import { defaultSpec } from '../../harness/spec.ts';
 import { FaultPeriods } from './fault-periods.ts';
 import { SiteFaults } from './site-faults.ts';
+import { delaysPastHeal } from './site-schedules.ts';
 
 const base = { ...defaultSpec('app', 'set', 1, 2), simulator: 'node', timeLimitMs: 10_000, nemesis: ['kill'] };
 const visitAt = (seconds, to, fields) => ({ from: 'n1', to, atNs: seconds * 1e9, previousNs: -1, ...fields });
@@ -204,4 +205,15 @@ test('a retry for which the scenario had to wait meets a second fault', () => {
   expect(longer).toEqual({ ...runs[0], timeLimitMs: 36_000 });
   const retried = { ...hit, visits: [...take.visits, visitAt(31, 'n2', { isResumption: true })] };
   expect(record(longer, [retried], 36_000)[0].schedule.faults[2]).toBe('at 30.95 s kill n1 on io:UPDATE jobs');
+});
+
+test("a scenario's write is hit at its first visit too", () => {
+  const { runs } = scenarioSearch(['lost-response'], [siteOf('INCR', [visitAt(0.5, 'n2'), visitAt(1, 'n2')])], 2000);
+  expect(firstEntriesOf(runs).map((text) => text.split(' ')[1])).toEqual(['0.95', '0.45']);
+});
+
+test('the fault period of a scenario lasts until a late response has arrived', () => {
+  const { runs } = scenarioSearch(['packet'], [siteOf('GET', [visitAt(1, 'n2', { responseNs: 1e6 })])], 2000);
+  expect(runs.filter(delaysPastHeal)).toEqual([]);
+  expect(runs.filter((spec) => delaysPastHeal({ ...spec, timeLimitMs: 3000 }))).toHaveLength(2);
 });

@@ -242,8 +242,18 @@ export class SiteFaults {
     }
     const attempts = this.#attemptsAt({ spec, site });
     if (attempts.length > 0 || site.kind === 'step') this.#faultsAt(site.name);
-    for (const attempt of attempts) this.#queueAttempt('first', attempt);
-    if (spec.isScenario) this.#queueResumption({ spec, site });
+    for (const attempt of attempts) this.#queueAttempt('later visit', attempt);
+    if (!spec.isScenario) return;
+    this.#queueFirstWrite({ spec, site });
+    this.#queueResumption({ spec, site });
+  }
+
+  /** The first visit of a write often creates what the later ones only update. */
+  #queueFirstWrite({ spec, site }: Recorded): void {
+    if (site.visits.length < 2 || isRead(site.name)) return;
+    for (const attempt of this.#attemptsAt({ spec, site: { ...site, visits: site.visits.slice(0, 1) } })) {
+      if (!attempt.aim.isPerReceiver) this.#queueAttempt('first visit', attempt, 0.5 + attempt.aim.rank.change);
+    }
   }
 
   /** Work that resumes long after a fault gets the same fault again first, because that is how retries run out. */

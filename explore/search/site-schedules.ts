@@ -77,3 +77,16 @@ function withEntries(spec: TestSpec, entries: readonly TimedFault[]): TestSpec {
   const texts = entries.toSorted((a, b) => a.at - b.at).map((each) => writeInjectedFault(each, nodeIdsOf(spec)));
   return { ...spec, schedule: { file: 'schedule.yaml', options: [], faults: texts } };
 }
+
+/** A scenario's checks tolerate shorter delays anyway. */
+const longDelayMs = 1000;
+
+/** Whether a packet with a long delay may still be in flight after a scenario's heal, which could fail a correct service. */
+export function delaysPastHeal(spec: TestSpec): boolean {
+  const entries = spec.isScenario ? entriesOf(spec) : [];
+  return entries.some(({ fault }, i) => {
+    if (fault.f !== 'delay' || fault.timeMs < longDelayMs) return false;
+    const end = entries.slice(i).find((each) => each.fault.f === 'restore-packets');
+    return end === undefined || end.at / nsPerMs + fault.timeMs > spec.timeLimitMs;
+  });
+}
