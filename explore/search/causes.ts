@@ -83,11 +83,8 @@ export class Causes {
   /** Returns a finding for each cause. `sites` are in the order of their discovery, which is about that of the code. */
   findings(sites: readonly string[]): readonly Finding[] {
     const aimed = [...this.#hits.values()].flatMap((hits) => this.#causesAmong(hits, sites));
-    const explained = new Set(
-      aimed
-        .filter((each) => scheduledFaultsOf(each).length === 1)
-        .map((each) => `${symptomOf(each)} ${effectsOf(each)}`),
-    );
+    const singles = [...this.#hits.values()].flat().filter(isSingle);
+    const explained = new Set(singles.map(({ finding }) => `${symptomOf(finding)} ${effectsOf(finding)}`));
     const others: Finding[] = [];
     for (const { finding, effects } of [...this.#others.values()].sort((a, b) => a.effects.length - b.effects.length)) {
       const keys = effects.map((effect) => `${symptomOf(finding)} ${effect}`);
@@ -100,7 +97,10 @@ export class Causes {
 
   #causesAmong(hits: readonly Hit[], sites: readonly string[]): readonly Finding[] {
     const singles = hits.filter(isSingle);
-    const byEffect = groupBy(singles, ({ finding }) => effectsOf(finding).join());
+    // A timeout interrupts its caller.
+    const byEffect = groupBy(singles, ({ aim, finding }) =>
+      aim.outlastsTimeout ? 'interruption' : effectsOf(finding).join(),
+    );
     const separate = [...byEffect.values()].flatMap((alike) => this.#separate(alike, sites));
     const combined = hits.find((hit) => !isSingle(hit) && !singles.some(({ site }) => site === hit.site));
     return [...separate, ...(combined ? [combined] : [])].map(({ finding }) => finding);

@@ -12,7 +12,7 @@ import { burstMs } from '../../harness/generators/time.ts';
 import { type IoSite, isRead, type SiteVisit, visitsMax } from '../../harness/io-sites.ts';
 import type { Random } from '../../harness/random.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import { nsPerMs } from '../../history/time-units.ts';
+import { nsPerMs, nsPerS } from '../../history/time-units.ts';
 import { FairQueue, type Priority } from './fair-queue.ts';
 import type { FaultPeriods } from './fault-periods.ts';
 import type { JobReport } from './job.ts';
@@ -95,6 +95,8 @@ export class SiteFaults {
   /** The sites of the latest runs. */
   readonly #recordings: (readonly Recorded[])[] = [];
   readonly #planned = new WeakMap<TestSpec, PlannedFault>();
+  /** The times at which sites resume even without a fault. */
+  readonly #usualResumptionsNs = new Map<string, number[]>();
   readonly #fired = new WeakMap<TestSpec, AimedFault>();
 
   /** @param periods Absent unless the time limit may be raised. */
@@ -195,7 +197,7 @@ export class SiteFaults {
         { rank: 0, group: 'cold start', itemsPerRank: 1 },
       );
     const recording = sites.flatMap((site) => this.#usablePartsOf(spec, site));
-    for (const recorded of recording) this.#queue(recorded);
+    for (const [i, recorded] of recording.entries()) this.#queue(recorded, demotionOf(recorded, recording[i - 1]));
     if (validWhole > 0) this.#queueLongerRun(spec, report);
     if (recording.length > 0) this.#recordings.push(recording);
     if (this.#recordings.length > recordingsMax) this.#recordings.shift();
@@ -235,16 +237,16 @@ export class SiteFaults {
     return this.#periods !== undefined || atNs < lastFaultNs(spec);
   }
 
-  #queue({ spec, site }: Recorded): void {
+  #queue({ spec, site }: Recorded, demotion: number): void {
     if (site.kind === 'timer') {
       this.#pending.addOnce(site.name, { spec, site }, { rank: burstRank, group: 'burst', itemsPerRank: 8 });
       return;
     }
     const attempts = this.#attemptsAt({ spec, site });
     if (attempts.length > 0 || site.kind === 'step') this.#faultsAt(site.name);
-    for (const attempt of attempts) this.#queueAttempt('later visit', attempt);
+    for (const attempt of attempts) this.#queueAttempt('later visit', attempt, demotion);
     if (!spec.isScenario) return;
-    this.#queueFirstWrite({ spec, site });
+    if (demotion === 0) this.#queueFirstWrite({ spec, site });
     this.#queueResumption({ spec, site });
   }
 
@@ -258,18 +260,19 @@ export class SiteFaults {
 
   /** Work that resumes long after a fault gets the same fault again first, because that is how retries run out. */
   #queueResumption({ spec, site }: Recorded): void {
+    const visit = site.visits.find(({ isResumption }) => isResumption);
+    if (visit === undefined) return;
+    const usualNs = getOrInsert(this.#usualResumptionsNs, [spec.workload, site.name, visit.variant].join(), () => []);
+    if (usualNs.some((atNs) => Math.abs(atNs - visit.atNs) < nsPerS)) return;
     const planned = this.#planned.get(spec);
-    if (planned === undefined) return;
-    const quietNs = entriesOf(spec).at(-1)!.at + faultMsMin * nsPerMs;
-    const visits = site.visits.filter(({ isResumption, atNs }) => isResumption && atNs > quietNs);
-    for (const attempt of this.#attemptsAt({ spec, site: { ...site, visits } })) {
-      const [purpose, rankChange] =
-        attempt.aim !== planned.aim
-          ? ['other fault', 3]
-          : site.name === planned.site.name
-            ? ['same site', -2]
-            : ['same fault', 0];
-      this.#queueAttempt(`${purpose} after ${planned.visitsNs.length}`, attempt, rankChange);
+    if (planned === undefined) usualNs.push(visit.atNs);
+    if (planned === undefined || visit.atNs < entriesOf(spec).at(-1)!.at + nsPerS) return;
+    for (const attempt of this.#attemptsAt({ spec, site: { ...site, visits: [visit] } })) {
+      if (attempt.aim !== planned.aim) this.#queueAttempt('resumption', attempt, 3);
+      else {
+        const priority = { rank: site.name === planned.site.name ? -1 : 0, group: 'same fault', itemsPerRank: 8 };
+        this.#pending.addOnce([spec.schedule?.faults, site.name, visit.variant].join(), attempt, priority);
+      }
     }
   }
 
@@ -318,7 +321,7 @@ export class SiteFaults {
     const fault = [purpose, aims.indexOf(aim), isCold(spec)].join();
     const place = aim.isPerReceiver ? to : [site.name, spec.isScenario && [spec.workload, variant]];
     const { rank, group, itemsPerRank } = priorityOf(attempt);
-    const priority = { rank: rank + rankChange, group: `${fault} ${group}`, itemsPerRank };
+    const priority = { rank: rank + rankChange, group: `${fault} ${group} ${rankChange}`, itemsPerRank };
     this.#pending.addOnce([fault, this.#lengthClassOf(attempt), place].join(), attempt, priority);
   }
 
@@ -344,6 +347,19 @@ export class SiteFaults {
 /** Returns how much longer a fault must last to catch the response. */
 const responseMsOf = ({ outlastsTimeout }: Aim, { responseNs = 0 }: SiteVisit): number =>
   outlastsTimeout ? Math.ceil(responseNs / nsPerMs) : 0;
+
+/**
+ * Postpones the sites of a scenario that promise little. A fault at a pipelined request equals one at its predecessor, and
+ * most sites that appear only after a fault belong to a restart, which loads modules and greets the database.
+ */
+function demotionOf({ spec, site }: Recorded, predecessor: Recorded | undefined): number {
+  if (!spec.isScenario) return 0;
+  if (spec.schedule !== undefined) return isRead(site.name) ? 4 : 1;
+  const earlier = predecessor?.site.kind === site.kind && !isRead(predecessor.site.name) ? predecessor.site.visits : [];
+  const isPipelined = ({ to, atNs }: SiteVisit): boolean =>
+    to !== undefined && earlier.some((each) => each.atNs === atNs && each.to === to);
+  return site.visits.every(isPipelined) ? 3 : 0;
+}
 
 /** Writes come first, and an application with hundreds of reads still gets every kind of fault at its writes early. */
 function priorityOf({ site, aim }: Required<Attempt>): Priority {
