@@ -179,6 +179,13 @@ describe('an unexpected error', () => {
 
 test.each([
   ['a service that hangs', false, (url) => fetch(url('app', '/hang'))],
+  [
+    'endless polling',
+    false,
+    async (url) => {
+      while (await json(url('app', '/ok'))) await sleep(5000);
+    },
+  ],
   ['a slow service', true, (url) => fetch(url('app', '/slow'))],
   ['a check that waits for something else', 'unknown', () => new Promise(() => {})],
 ])('at the end of eventually, %s gives the verdict %s', async (_, valid, check) => {
@@ -204,6 +211,7 @@ describe('a scenario that tested nothing', () => {
   test.each([
     ['GET /missing got 404', ({ url }) => fetch(url('app', '/missing')), {}],
     ['sent none', () => {}, {}],
+    ['caught the failure', ({ eventually }) => Promise.allSettled([eventually(() => assert.fail())]), {}],
     ['returned false', ({ eventually }) => eventually(() => false), {}],
     ['still in flight', ({ url }) => void fetch(url('app', '/ok')), {}],
     ['still in flight', ({ url }) => void clients.axios(url('app', '/ok')), {}],
@@ -227,7 +235,10 @@ describe('a scenario that tested nothing', () => {
 
   test('makes a search unknown if most runs are', async () => {
     let runs = 0;
-    const results = await search(({ url }) => fetch(url('app', runs++ < 2 ? '/ok' : '/reset')), { nemesis: [] });
+    const results = await search(
+      (context) => afterFault(context).then(() => fetch(context.url('app', runs++ < 2 ? '/ok' : '/reset'))),
+      { nemesis: [] },
+    );
     expect(results).toMatchObject({ valid: 'unknown', reason: mentioning('most runs') });
   });
 });
@@ -309,4 +320,37 @@ test.each([
   };
   const results = await resultsOf(scenario, { target: withStore('', { mayExitWithout }) });
   expect(results).toMatchObject({ valid, checkers: { nodes: { valid } } });
+});
+
+describe('a fault that has ended', () => {
+  test.each(['/broken', '/missing'])('does not excuse the status of %s', async (path) => {
+    const results = await resultsOf(async (context) => {
+      await clients.axios(context.url('app', '/ok'));
+      await afterFault(context);
+      await sleep(6000);
+      await clients.axios(context.url('app', path));
+    });
+    expect(results.valid).toBe(false);
+  });
+
+  test('may have broken an earlier reply, so an error is neither a violation nor harmless', async () => {
+    const scenario = async (context) => {
+      await afterFault(context);
+      const { data } = await json(context.url('app', '/graphql'));
+      await json(context.url('app', '/ok'));
+      return data.order;
+    };
+    const { checkers } = await resultsOf(scenario, { failOnError: true });
+    expect(checkers.scenario).toMatchObject({ valid: 'unknown', isUnexplained: true });
+  });
+});
+
+test('a wrong path is not blamed on the service if the client throws', async () => {
+  expect(await resultsOf(({ url }) => clients.axios(url('app', '/missing')))).toMatchObject({ valid: 'unknown' });
+});
+
+test('one network error without a fault keeps a search from being valid', async () => {
+  let runs = 0;
+  const results = await search(({ url }) => fetch(url('app', runs++ === 3 ? '/reset' : '/ok')), { nemesis: [] });
+  expect(results).toMatchObject({ valid: 'unknown', unknown: 1 });
 });

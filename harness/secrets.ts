@@ -136,7 +136,7 @@ export function maskSecrets(text: string): string {
 const formPart =
   /(content-disposition: *form-data;[^\r\n]{0,500}?\bname="?([^"\r\n;]+)(?:[";][^\r\n]*)?\r?\n(?:[^\r\n]+\r?\n){0,10}\r?\n).*?(?=\r?\n--\S+\r?\ncontent-|\r?\n--\S+--\s*$|$)/gis;
 /** A field of a URL-encoded form or a query, such as `user%5Bpassword%5D=…`. */
-const formField = /(?<=^|[?&"])([\w.%+[\]-]+)=(?!["'])[^&\s"]+/g;
+const formField = /(?<=^|[?&"]|[\s'](?=\w+(?:%5B|\[)))([\w.%+[\]-]+)=(?!["'])[^&\s"]+/g;
 
 const isCredentialField = (name: string): boolean =>
   /^pwd?$/i.test(name) ||

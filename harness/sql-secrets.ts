@@ -111,6 +111,11 @@ function* readInsert(cursor: Cursor): Generator<InsertedToken> {
   const table = cursor.skip('into') ? cursor.table() : '';
   if (cursor.skip('as')) cursor.next();
   const columns = cursor.group();
+  // The parentheses may also enclose the query.
+  if (/^(?:select|with|values)$/i.test(columns?.[0]?.[0]?.text ?? '')) {
+    for (const token of columns?.flat() ?? []) yield { ...token, isSecret: undefined, hasColumnList: false };
+    return;
+  }
   const secrecy = columns?.map(([name]) => isCredentialName(nameOf(name))) ?? tables.get(table) ?? [];
   cursor.skip('overriding', 'system', 'user', 'value');
   if (cursor.skip('values')) {

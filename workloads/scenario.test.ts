@@ -76,7 +76,7 @@ test('a seed determines the random values and the faults', async () => {
 });
 
 test.each([
-  ['an uncaught network error', ({ inject, url }) => inject('kill n1').then(() => fetch(url('n1'))), 'not a bug'],
+  ['an uncaught network error', ({ inject, url }) => inject('kill n1').then(() => fetch(url('n1'))), 'Faults cause'],
   ['a bug of the scenario', () => [][0].seat, 'not a failed expectation'],
   ['a bug inside eventually', ({ eventually }) => eventually(() => [][0].seat), 'not a failed expectation'],
   ['a missing await', ({ eventually }) => void eventually(() => expect(1).toBe(2)), 'add await'],

@@ -62,7 +62,7 @@ export function defineScenario(name: string, scenario: Scenario): Workload {
       probes: [],
       watch,
       wholeRun: (faults, heal) => underFaults({ spec, faults, heal }, mayPrepare(scenario, spec)),
-      checkers: [scenarioResult(specOptions(spec).failOnError === true)],
+      checkers: [scenarioResult(nodeIdsOf(spec), specOptions(spec).failOnError === true)],
     }),
   };
 }

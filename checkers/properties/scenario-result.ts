@@ -1,15 +1,19 @@
 /** Checks how a scenario ended. harness/systems/scenario.ts describes its ops. */
 import type { History } from '../../history/history.ts';
 import type { Checker, Verdict } from '../checker.ts';
+import { faultConditions } from './fault-conditions.ts';
 import { countFaults } from './faults.ts';
+import { connectivityOf } from './majorities.ts';
 
-/** A request that failed just before the scenario threw. */
-export interface ErrorReply {
+/** A request of the scenario that failed. */
+export type FailedRequest = {
   /** A clause such as `POST /orders got 503`. */
   readonly text: string;
   /** Whether the status blames the request, as 404 does. */
   readonly isRefusal: boolean;
-}
+  /** Nanoseconds since the run began. */
+  readonly startNs: number;
+};
 
 /** The value of the last op of a scenario that threw. */
 export interface ScenarioError {
@@ -21,7 +25,12 @@ export interface ScenarioError {
    * `hold` replaces the outcome if a hold was not reached, or not released in time.
    */
   readonly kind?: 'prepare' | 'test' | 'reply' | 'unexpected' | 'hold' | undefined;
-  readonly errorReply?: ErrorReply;
+  /** A request that failed just before the error. */
+  readonly lastFailure?: FailedRequest;
+  /** The last request before `eventually` that got a server error or no reply. */
+  readonly earlierFailure?: FailedRequest;
+  /** Set if the scenario had called `eventually` since it last injected a fault. */
+  readonly isAfterHeal?: boolean;
 }
 
 /** The number of a scenario's requests to the application after `prepare`. */
@@ -38,9 +47,11 @@ export interface RequestCounts {
 export interface ScenarioVerdict extends Verdict {
   /** Set if the test itself is wrong. */
   readonly isTestError?: boolean;
+  /** Set if the run is unknown for a reason that its faults do not explain, so that it may hide a bug. */
+  readonly isUnexplained?: boolean;
   /** The verdict that applies if the scenario passes in other runs. Present only after an unexpected error. */
   readonly ifOthersPass?: Verdict;
-  /** Absent if the scenario uses clients whose requests ftest does not see. */
+  /** Absent if the scenario uses only clients whose requests ftest does not see. */
   readonly requests?: RequestCounts;
   /** The time for which the nemeses could inject faults, in milliseconds. */
   readonly faultPeriodMs?: number;
@@ -60,17 +71,21 @@ export const scenarioVerdictOf = (run: {
 }): ScenarioVerdict | undefined => run.checkers.scenario;
 
 /** @param failsOnError Whether an unexpected error is a violation, because the scenario is known to pass in other runs. */
-export const scenarioResult = (failsOnError: boolean): Checker => ({
+export const scenarioResult = (nodeIds: readonly string[], failsOnError: boolean): Checker => ({
   name: 'scenario',
   check(history) {
-    const verdict = checkScenario(history);
+    const verdict = checkScenario(history, nodeIds);
     return (failsOnError && verdict.ifOthersPass) || verdict;
   },
 });
 
 const unknown = (reason: string): ScenarioVerdict => ({ valid: 'unknown', reason });
+const unexplained = (reason: string): ScenarioVerdict => ({ ...unknown(reason), isUnexplained: true });
 
-function checkScenario(history: History): ScenarioVerdict {
+/** Pools hand out broken connections for a while after a fault. */
+const aftermathNs = 5e9;
+
+function checkScenario(history: History, nodeIds: readonly string[]): ScenarioVerdict {
   const ops = [...history.clientInvocations()];
   const line = ops.at(-1);
   const completion = line === undefined ? -1 : history.completionOf(line);
@@ -78,12 +93,14 @@ function checkScenario(history: History): ScenarioVerdict {
   if (value === 'passed') return { valid: true };
   if (error === undefined) return unknown('the scenario did not finish');
   if (error === 'timeout' && type === 'info')
-    return unknown('the scenario did not finish: give its requests a timeout, or raise --op-timeout');
+    return unexplained('the scenario did not finish: give its requests a timeout, or raise --op-timeout');
 
-  const { location, isNetworkError, kind, errorReply } = (value ?? {}) as ScenarioError;
+  const details = (value ?? {}) as ScenarioError;
+  const { location, isNetworkError, kind, lastFailure, earlierFailure, isAfterHeal } = details;
   const place = location === undefined ? '' : ` at ${location}`;
   const violation = { valid: false, reason: `Scenario failed${place}: ${error}`, location, ops };
-  const hadFault = Object.keys(countFaults(history, completion)).length > 0;
+  const faultsEndNs = endOfFaults(history, nodeIds, completion);
+  const hadFault = faultsEndNs > Number.NEGATIVE_INFINITY;
   if (kind === 'prepare') {
     const advice = hadFault ? '. Faults had begun before it, so call prepare first' : '';
     return {
@@ -96,31 +113,60 @@ function checkScenario(history: History): ScenarioVerdict {
     return unknown(`${location === undefined ? '' : `${location}: `}${error}${note}`);
   }
   if (kind === 'test') return { ...unknown(`the test has an error${place}: ${error}`), isTestError: true };
-  if (isNetworkError && hadFault) {
-    return unknown(
-      `the scenario did not catch a network error${place} (${error}). Faults cause such errors, so it is not a bug of the application: wrap the request in attempt, or in prepare or eventually`,
-    );
+  if (isNetworkError) {
+    const reason = `the scenario did not catch a network error${place} (${error})`;
+    return (lastFailure?.startNs ?? history.time(completion)) <= faultsEndNs + aftermathNs
+      ? unknown(`${reason}. Faults cause such errors, so wrap the request in attempt, prepare, or eventually`)
+      : unexplained(
+          `${reason}, although no fault was active. Wrap the request in eventually to see whether the application recovers`,
+        );
   }
-  // Broken connections can still cause server errors after the heal, but not refusals.
-  const isHealed = ops.length > 1 && history.value(history.completionOf(ops.at(-2) as number)) === 'heal';
-  const isExcused = hadFault && errorReply !== undefined && !(errorReply.isRefusal && isHealed);
-  if (type === 'fail') {
-    if (!isExcused || errorReply.isRefusal) return violation;
-    const advice = `${errorReply.text} after a fault. If the application may fail then, move the request into prepare or eventually.`;
+
+  const threwAfter = ({ text }: FailedRequest): string =>
+    `the scenario threw${place} (${error}) after ${text}. Faults can cause such failures, so check the reply before using it, or move the request into prepare or eventually`;
+  if (type !== 'fail' && lastFailure !== undefined && isDuringFault(lastFailure, details, faultsEndNs))
+    return unknown(threwAfter(lastFailure));
+  const serverError = hadFault && lastFailure?.isRefusal === false ? lastFailure : undefined;
+  if (type === 'fail' || kind === 'reply') {
+    if (serverError === undefined) return violation;
+    const advice = `${serverError.text} after a fault. If the application may fail then, move the request into prepare or eventually.`;
     return { ...violation, advice };
   }
-  if (isExcused) {
-    return unknown(
-      `the scenario threw${place} (${error}) after ${errorReply.text}. Faults cause such failures, so it is not a bug of the application: check the reply before using it, or move the request into prepare or eventually`,
-    );
-  }
-  if (kind === 'reply') return violation;
+  // The error may come from the application's state, or from the scenario's reading of a reply that a fault broke.
+  const broken = hadFault ? earlierFailure : undefined;
+  const doubt = serverError ?? (isAfterHeal ? undefined : broken);
+  if (doubt !== undefined) return unexplained(threwAfter(doubt));
+
   const reason = `the scenario ended with an error that is not a failed expectation${place}: ${error}`;
   if (kind !== 'unexpected') return unknown(reason);
+  const advice = broken && { advice: `Earlier, ${broken.text}. The scenario must allow for that under faults.` };
   return {
     ...unknown(
       `${reason}. It counts as a violation if the scenario passes in another run of --runs or explore, or with --fail-on-error`,
     ),
-    ifOthersPass: violation,
+    ifOthersPass: { ...violation, ...advice },
   };
+}
+
+/** A fault that has ended causes a refusal only by way of another request that it broke, such as a log-in. */
+function isDuringFault(
+  request: FailedRequest,
+  { earlierFailure, isAfterHeal }: ScenarioError,
+  faultsEndNs: number,
+): boolean {
+  const hasAftermath = !request.isRefusal || earlierFailure !== undefined;
+  return !isAfterHeal && request.startNs <= faultsEndNs + (hasAftermath ? aftermathNs : 0);
+}
+
+/** Returns the last time before a line at which a fault was active, or -Infinity if none had been injected. */
+function endOfFaults(history: History, nodeIds: readonly string[], line: number): number {
+  const faults = Object.keys(countFaults(history, line)) as (keyof typeof faultConditions)[];
+  if (faults.length === 0) return Number.NEGATIVE_INFINITY;
+  // Connectivity does not include clocks, whose effects also outlast their repair.
+  if (faults.some((f) => faultConditions[f] === 'skewed')) return history.time(line);
+  const intervals = connectivityOf(history, nodeIds).filter(({ from }) => from < line);
+  const last = intervals.findLastIndex(
+    ({ groups: [group] }) => group?.members.length !== nodeIds.length || !group.isFullyConnected || !group.isFaultFree,
+  );
+  return history.time(intervals[last + 1]?.from ?? line);
 }

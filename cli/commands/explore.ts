@@ -171,7 +171,7 @@ function describeInconclusiveRuns({ progress: { unknown, limits }, doubts }: Exp
   const describe = (kind: InconclusiveRun['kind'], count: number, outcomeText: string): string => {
     const runsOfKind = doubts.filter((each) => each.kind === kind && each.checker !== runErrorChecker);
     const example =
-      runsOfKind.find(({ mayBeTestError }) => mayBeTestError) ??
+      runsOfKind.find(({ isUnexplained }) => isUnexplained) ??
       runsOfKind.find(({ checker }) => checker === 'recovery') ??
       runsOfKind[0];
     const exampleText =

@@ -61,7 +61,7 @@ export interface InconclusiveRun {
   /** That checker's explanation. */
   readonly reason: string;
   /** Set if a scenario threw an error that no fault explains. */
-  readonly mayBeTestError?: true;
+  readonly isUnexplained?: true;
 }
 
 /** An error without a fault, and a run that has it. */
@@ -217,8 +217,8 @@ export function isShorter(one: Finding, other: Finding | undefined): boolean {
 }
 
 export function addInconclusiveRun(runs: InconclusiveRun[], run: InconclusiveRun): void {
-  const isAlike = ({ kind, checker, mayBeTestError }: InconclusiveRun): boolean =>
-    kind === run.kind && checker === run.checker && mayBeTestError === run.mayBeTestError;
+  const isAlike = ({ kind, checker, isUnexplained }: InconclusiveRun): boolean =>
+    kind === run.kind && checker === run.checker && isUnexplained === run.isUnexplained;
   if (!runs.some(isAlike)) runs.push(run);
 }
 
@@ -234,6 +234,9 @@ function withoutCoverageCheck(results: Results): Results {
   if (strict === undefined) return results;
   return { ...results, checkers, valid: worst(Object.values(checkers).map(({ valid }) => valid)) };
 }
+
+const needsAttention = ({ isTestError, isUnexplained, ifOthersPass }: ScenarioVerdict): boolean =>
+  isTestError === true || isUnexplained === true || ifOthersPass !== undefined;
 
 export class Tally {
   readonly lines = new CoveredLines();
@@ -270,7 +273,7 @@ export class Tally {
           spec,
           kind,
           checker,
-          ...((verdict.isTestError || verdict.ifOthersPass) !== undefined && { mayBeTestError: true }),
+          ...(needsAttention(verdict) && { isUnexplained: true }),
           reason: verdict.reason ?? '',
         });
     }

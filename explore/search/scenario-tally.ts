@@ -14,14 +14,19 @@ interface ReportedRun {
 class Runs {
   readonly errors = new ScenarioErrors<ReportedRun>();
   hasTestError = false;
+  hasUnexplainedRun = false;
   #hasRequest = false;
   #hasAnswer = false;
   readonly #firstWarnings = new Map<ScenarioGap['kind'], string>();
   /** The kinds of gap that some run has closed. */
   readonly #closed = new Set<ScenarioGap['kind']>();
 
-  add({ valid, isTestError = false, requests, gaps = [] }: ScenarioVerdict, spec: TestSpec): void {
+  add(
+    { valid, isTestError = false, isUnexplained = false, requests, gaps = [] }: ScenarioVerdict,
+    spec: TestSpec,
+  ): void {
     this.hasTestError ||= isTestError;
+    this.hasUnexplainedRun ||= isUnexplained;
     this.#hasRequest ||= requests !== undefined && requests.sent > 0;
     this.#hasAnswer ||= requests === undefined || requests.answered > 0;
     for (const { kind, warning } of gaps) getOrInsert(this.#firstWarnings, kind, () => warning);
@@ -58,9 +63,10 @@ export class ScenarioTally {
 
   /** The reasons why finding nothing is inconclusive, one clause each. */
   get doubts(): readonly string[] {
-    return [...this.#byName].flatMap(([name, { hasTestError, isUnanswered, errors }]) => [
+    return [...this.#byName].flatMap(([name, { hasTestError, hasUnexplainedRun, isUnanswered, errors }]) => [
       ...(hasTestError ? [`the scenario ${name} has an error`] : []),
       ...(isUnanswered ? [`every request of the scenario ${name} got a 404, a server error, or no reply`] : []),
+      ...(hasUnexplainedRun ? [`a run of the scenario ${name} failed in a way that its faults may not explain`] : []),
       ...(errors.hasSuspects ? [`the scenario ${name} threw an error, and no comparable run passed`] : []),
     ]);
   }

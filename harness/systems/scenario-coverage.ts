@@ -1,9 +1,11 @@
 /** Decides from a scenario's requests whether it tested anything. */
+
 import { countFaults } from '../../checkers/properties/faults.ts';
 import type { RequestCounts, ScenarioGap, ScenarioVerdict } from '../../checkers/properties/scenario-result.ts';
 import { displayMs, plural } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import { nsPerMs } from '../../history/time-units.ts';
+import { isFaultOp } from '../fault.ts';
 import type { TestSpec } from '../spec.ts';
 import { FaultPeriod } from './fault-period.ts';
 import { describeReply, type ScenarioActivity, type ScenarioRequest } from './scenario.ts';
@@ -19,16 +21,18 @@ export function withCoverage(
 ): ScenarioVerdict {
   const { startNs, endNs = startNs } = FaultPeriod.of(history.ops());
   const work = workOf(activity);
+  const isObserved = !activity.hasOtherTraffic || work.some(({ kind }) => kind === 'http');
   const gaps: ScenarioGap[] = activity.warnings.map((warning) => ({ kind: 'misuse', warning }));
   if (verdict.valid === true) {
+    const firstFaultNs = [...history.ops()].find((op) => isFaultOp(op) && op.time >= startNs)?.time;
     const hasNemeses = spec.nemesis.length + (spec.schedule?.faults.length ?? 0) > 0;
-    if (!activity.hasOtherTraffic) gaps.push(...gapsInReplies(work));
-    if (hasNemeses) gaps.push(...gapsInFaults(activity, endNs, spec));
+    if (isObserved) gaps.push(...gapsInReplies(work));
+    if (hasNemeses) gaps.push(...gapsInFaults(activity, firstFaultNs ?? endNs, endNs, spec));
   }
   return {
     ...verdict,
     faultPeriodMs: Math.round((endNs - startNs) / nsPerMs),
-    ...(!activity.hasOtherTraffic && { requests: countRequests(activity, history) }),
+    ...(isObserved && { requests: countRequests(activity, history) }),
     ...(gaps.length > 0 && { gaps }),
   };
 }
@@ -65,7 +69,12 @@ function gapsInReplies(work: readonly ScenarioRequest[]): readonly ScenarioGap[]
   return [{ kind: 'no-success', warning }];
 }
 
-function gapsInFaults(activity: ScenarioActivity, endNs: number, { timeLimitMs }: TestSpec): readonly ScenarioGap[] {
+function gapsInFaults(
+  activity: ScenarioActivity,
+  firstFaultNs: number,
+  endNs: number,
+  { timeLimitMs }: TestSpec,
+): readonly ScenarioGap[] {
   const { requests, eventuallyNs = Number.POSITIVE_INFINITY, hasOtherTraffic } = activity;
   const work = requests.filter(({ kind }) => kind !== 'sql-read');
   const early = work.filter(({ startNs }) => startNs <= eventuallyNs);
@@ -74,8 +83,14 @@ function gapsInFaults(activity: ScenarioActivity, endNs: number, { timeLimitMs }
     const warning = `${plural(late.length, 'request')} came after the time limit of ${displayMs(timeLimitMs)} and met no fault, starting with ${late[0].text}. Raise --time-limit, or add --faults-until eventually.`;
     return [{ kind: 'late-requests', warning }];
   }
-  if (work.length === 0 || work.some(({ startNs }) => startNs < endNs) || hasOtherTraffic) return [];
+  // A request that ended before the first fault may still have left work for it to hit, unless it only checked the health.
+  const hasWrites = work.some((request) => !isRead(request));
+  const isExposed = (request: ScenarioRequest): boolean =>
+    request.startNs < endNs && !(hasWrites && isRead(request) && (request.endNs ?? endNs) < firstFaultNs);
+  if (work.length === 0 || work.some(isExposed) || hasOtherTraffic) return [];
   const warning =
-    "The faults overlapped none of the scenario's requests, because eventually ended them before the first one. To wait for the application, call eventually inside prepare.";
+    "The faults overlapped none of the scenario's requests, because eventually ended them before its work began. To wait for the application, call eventually inside prepare.";
   return [{ kind: 'no-overlap', warning }];
 }
+
+const isRead = ({ text }: ScenarioRequest): boolean => /^(?:GET|HEAD) /.test(text);

@@ -136,9 +136,12 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
   );
   const { headline } = results;
   const valid = results.valid === true ? describeValidRun(results, summary.history) : undefined;
-  writer.paragraph(`${valid?.line ?? explain.describeVerdict(results)}.`, '  ', '  ', (headline ?? valid) && 'bold');
+  const line = valid?.line ?? explain.describeVerdict(results);
+  writer.paragraph(`${line}.`, '  ', '  ', (headline ?? valid) && 'bold');
   for (const sentence of valid?.untested ?? (headline ? sentencesOf(headline) : [])) writer.paragraph(sentence, '  ');
-  for (const warning of results.warnings ?? []) writer.paragraph(`Warning: ${warning}`, '  ', '  ', 'yellow');
+  // With --strict, the verdict already quotes the warnings.
+  const warnings = results.warnings?.filter((warning) => !`${line}.`.includes(warning)) ?? [];
+  for (const warning of warnings) writer.paragraph(`Warning: ${warning}`, '  ', '  ', 'yellow');
   const expected = explain.describeExpected(results);
   if (expected !== undefined) writer.paragraph(expected, '  ', '  ', 'yellow');
   writer.line();

@@ -81,7 +81,7 @@ function hangOf(requests: RequestWatch, withinMs: number): Error {
   if (stuck !== undefined) return stillFailing(`${stuck.text} hangs`, withinMs);
   const message = `the check of eventually did not return within ${displayMs(callMsMax)}`;
   const last = requests.requests.findLast(({ endNs }) => endNs !== undefined);
-  const isRetrying = last !== undefined && last.outcome !== 'ok' && requests.ageMsOf(last) < callMsMax / 2;
-  if (isRetrying || requests.hasOtherTraffic) return stillFailing(message, withinMs);
-  return new TestError(`${message}, although none of its requests hangs`);
+  const isPolling = last !== undefined && requests.ageMsOf(last) < callMsMax / 2;
+  if (isPolling || requests.hasOtherTraffic) return stillFailing(message, withinMs);
+  return new TestError(`${message}, and it was not waiting for a request`);
 }

@@ -1,6 +1,7 @@
 /** Turns the error that ended a scenario into the completion of its last op. */
+
 import { stripVTControlCharacters } from 'node:util';
-import type { ErrorReply, ScenarioError } from '../../checkers/properties/scenario-result.ts';
+import type { FailedRequest, ScenarioError } from '../../checkers/properties/scenario-result.ts';
 import { locationOf } from '../../harness/diagnostics/error-location.ts';
 import type { Completion } from '../../harness/ports.ts';
 import { maskSecrets } from '../../harness/secrets.ts';
@@ -8,39 +9,66 @@ import { describeReply, type ScenarioRequest } from '../../harness/systems/scena
 import { truncate } from '../../history/display.ts';
 import { describeError } from '../with-timeout.ts';
 import { errorStatusOf, isNetworkError, isTestError, isUnexpectedError, StillFailing } from './errors.ts';
+import type { RequestWatch } from './request-watch.ts';
 
 export type Outcome = Pick<Completion, 'type' | 'value' | 'error'>;
 
 const messageLengthMax = 500;
 
-/** @param latest The requests that ended just before the error. */
-export function outcomeOf(error: unknown, latest: readonly ScenarioRequest[], kind = kindOf(error)): Outcome {
+/** The state of a scenario when it threw. */
+export interface Circumstances {
+  readonly watch: RequestWatch;
+  readonly isPreparing: boolean;
+  /** The time at which it called `eventually`, unless it has injected a fault since. */
+  readonly healedNs: number | undefined;
+}
+
+export function outcomeOf(error: unknown, { watch, isPreparing, healedNs }: Circumstances): Outcome {
   const hasExpired = error instanceof StillFailing;
+  const kind = isPreparing ? 'prepare' : kindOf(error, watch.requests);
   const location = (hasExpired ? locationOf(error.lastError) : undefined) ?? locationOf(error);
-  const errorReply = hasExpired ? undefined : errorReplyOf(error, latest);
+  const last = hasExpired ? undefined : lastFailureOf(error, watch);
+  const earlier = watch.requests.findLast(
+    (each) => isBroken(each) && each.startNs < (healedNs ?? Number.POSITIVE_INFINITY),
+  );
   const value = {
     ...(location && { location }),
     ...(isNetworkError(error) && { isNetworkError: true }),
     ...(kind && { kind }),
-    ...(errorReply && { errorReply: { ...errorReply } }),
+    ...(last && { lastFailure: failureOf(last) }),
+    ...(earlier && kind && { earlierFailure: failureOf(earlier) }),
+    ...(healedNs !== undefined && kind && { isAfterHeal: true }),
   } satisfies ScenarioError;
   return { type: kind === undefined && !value.isNetworkError ? 'fail' : 'info', value, error: messageOf(error) };
 }
 
-function kindOf(error: unknown): ScenarioError['kind'] {
-  if (error instanceof StillFailing) return isUnexpectedError(error.lastError) ? 'unexpected' : undefined;
+function kindOf(thrown: unknown, requests: readonly ScenarioRequest[]): ScenarioError['kind'] {
+  const error = thrown instanceof StillFailing ? thrown.lastError : thrown;
+  const status = errorStatusOf(error);
   if (isTestError(error)) return 'test';
-  if (errorStatusOf(error) !== undefined) return 'reply';
+  // If nothing has succeeded, the test may simply have a wrong path or lack a log-in.
+  const hasSuccess = requests.some(({ kind, outcome }) => kind === 'http' && outcome === 'ok');
+  if (status !== undefined && status < 500 && !hasSuccess) return 'unexpected';
+  if (status !== undefined) return thrown instanceof StillFailing ? undefined : 'reply';
   return isUnexpectedError(error) ? 'unexpected' : undefined;
 }
 
-function errorReplyOf(error: unknown, latest: readonly ScenarioRequest[]): ErrorReply | undefined {
+const isBroken = ({ outcome, endNs }: ScenarioRequest): boolean =>
+  endNs !== undefined && (outcome === 'error' || outcome === 'no-reply');
+
+function lastFailureOf(error: unknown, { requests, latest }: RequestWatch): ScenarioRequest | undefined {
   const status = errorStatusOf(error);
-  if (status !== undefined) return { text: `a request got ${status}`, isRefusal: status < 500 };
-  const failed = latest.filter(({ outcome }) => outcome !== 'ok');
-  const request = failed.find(({ outcome }) => outcome !== 'refused') ?? failed[0];
-  return request && { text: maskSecrets(describeReply(request)), isRefusal: request.outcome === 'refused' };
+  if (status !== undefined) return requests.findLast((each) => each.status === status);
+  // fetch does not report a request that was aborted while it was connecting.
+  if (isNetworkError(error)) return latest.find(isBroken) ?? requests.findLast(({ endNs }) => endNs === undefined);
+  return latest.find(isBroken) ?? latest.find(({ outcome }) => outcome === 'refused');
 }
+
+const failureOf = (request: ScenarioRequest): FailedRequest => ({
+  text: maskSecrets(describeReply(request)),
+  isRefusal: request.outcome === 'refused',
+  startNs: request.startNs,
+});
 
 /** Returns the message in one line, without secrets. */
 export function messageOf(error: unknown): string {

@@ -41,7 +41,7 @@ const textLengthMax = 80;
 const connectNsMax = 100 * nsPerMs;
 
 /** GraphQL reports errors in the body, with the status 200. */
-const graphqlErrors = /"errors"\s*:\s*\[\s*\{/;
+const graphqlErrors = /^\s*\{\s*(?:"data".*)?"errors"\s*:\s*\[\s*\{.*"message"/s;
 const inspectedBytesMax = 4096;
 
 export class RequestWatch {
@@ -121,8 +121,8 @@ export class RequestWatch {
     for (const request of this.#requests) request.isAbandoned = true;
   }
 
-  clear(): void {
-    this.#requests = [];
+  forgetSince(timeNs: number): void {
+    this.#requests = this.#requests.filter(({ startNs }) => startNs < timeNs);
   }
 
   /** Records a call of `sql`. */

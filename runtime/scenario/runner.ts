@@ -70,10 +70,14 @@ export class ScenarioRunner {
   /** The end of `prepare` and the first call of `eventually` after it, in nanoseconds since the run began. */
   #preparedNs = 0;
   #eventuallyNs: number | undefined;
+  /** Like `#eventuallyNs`, but a later `inject` clears it. */
+  #healedNs: number | undefined;
+  /** The error with which `eventually` last gave up. */
+  #expired: unknown;
   /** The number of calls of `prepare`, `eventually`, and `inject` that have not returned. */
   #openCalls = 0;
   /** Set during `prepare`. Nested and concurrent calls share one period without faults. */
-  #preparation: { calls: number; readonly begun: Promise<void> } | undefined;
+  #preparation: { calls: number; readonly startNs: number; readonly begun: Promise<void> } | undefined;
   #hasEnded = false;
 
   constructor(options: RunnerOptions) {
@@ -130,6 +134,10 @@ export class ScenarioRunner {
         `The scenario returned with ${plural(inFlight.length, 'request')} still in flight (${inFlight[0].text}), so nothing checked the outcome: add await.`,
       );
     }
+    if (this.#expired !== undefined)
+      this.#warnings.add(
+        `The scenario caught the failure of eventually${at(this.#expired)}: ${messageOf(this.#expired)}.`,
+      );
     this.#end({ type: 'ok', value: 'passed' satisfies ScenarioStep });
   }
 
@@ -139,7 +147,8 @@ export class ScenarioRunner {
   }
 
   #fail(error: unknown): void {
-    this.#end(outcomeOf(error, this.#requests.latest, this.#preparation && 'prepare'));
+    const isPreparing = this.#preparation !== undefined;
+    this.#end(outcomeOf(error, { watch: this.#requests, isPreparing, healedNs: this.#healedNs }));
   }
 
   #handleUncaught(error: unknown): void {
@@ -204,7 +213,7 @@ export class ScenarioRunner {
 
   async #prepare<Result>(work: Work<Result>): Promise<Result> {
     this.#checked(() => checkFunction('prepare', work));
-    this.#preparation ??= { calls: 0, begun: this.#request('prepare') };
+    this.#preparation ??= { calls: 0, startNs: this.#nowNs, begun: this.#request('prepare') };
     const preparation = this.#preparation;
     preparation.calls++;
     this.#options.holds.isSchedulePaused = true;
@@ -220,9 +229,10 @@ export class ScenarioRunner {
     if (--preparation.calls > 0) return result;
     this.#preparation = undefined;
     this.#options.holds.isSchedulePaused = false;
-    this.#requests.clear();
+    this.#requests.forgetSince(preparation.startNs);
     this.#preparedNs = this.#nowNs;
     this.#eventuallyNs = undefined;
+    this.#healedNs = undefined;
     await this.#request('prepared');
     return result;
   }
@@ -246,6 +256,7 @@ export class ScenarioRunner {
       if (basicFaults.includes(f) || faults?.includes(f)) return;
       throw new TestError(`a scenario can inject ${f} only if one of the test's nemeses has that fault`);
     });
+    this.#healedNs = undefined;
     return this.#request({ inject: text });
   }
 
@@ -257,6 +268,7 @@ export class ScenarioRunner {
     for (const [name] of options.unknown)
       this.#warnings.add(`eventually ignored the unknown option ${name}${at(callSite)}. Its only option is withinMs.`);
     this.#eventuallyNs ??= this.#nowNs;
+    this.#healedNs ??= this.#nowNs;
     // TCP backs off for about as long as a fault lasted.
     const faultsMs = Math.max(test.spec.timeLimitMs, Math.round((this.#eventuallyNs - this.#preparedNs) / nsPerMs));
     const withinMs = options.withinMs ?? 2 * recoveryMsOf(test.system) + faultsMs;
@@ -280,7 +292,8 @@ export class ScenarioRunner {
         ignored === undefined
           ? error
           : new TestError(`eventually has no option ${ignored}, and gave up at its default limit: use withinMs`);
-      throw Object.assign(failure, { stack: callSite.stack });
+      this.#expired = Object.assign(failure, { stack: callSite.stack });
+      throw failure;
     }
   }
 }

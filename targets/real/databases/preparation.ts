@@ -29,10 +29,7 @@ const connectAttemptsMax = 2400;
 export function preparationOf(database: PostgresDatabase, settings: string): Preparation {
   const { schema = [], migrate, migrateEnvironment } = database;
   const steps = [
-    ...[schema]
-      .flat()
-      .slice(0, 1)
-      .map((path) => `applying the schema ${typeof schema === 'string' ? path : 'files'}`),
+    ...(schema.length === 0 ? [] : [`applying the schema ${typeof schema === 'string' ? schema : 'files'}`]),
     ...(migrate === undefined ? [] : [`running the migration ${migrate.map(shellWord).join(' ')}`]),
   ];
   return {

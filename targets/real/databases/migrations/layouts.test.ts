@@ -31,10 +31,11 @@ test.each([
     '20240101000000-a.js sqls/20240101000000-a-down sqls/20240202000000-orphan-up',
   ],
   ['Prisma', '10_b/migration 2_a/migration', 'migration_lock.toml 2_a/notes'],
-  ['golang-migrate', '2_a.up 10_undo_log.up', '2_a.down 10_undo_log.down embed.go old/1_a.up'],
+  ['golang-migrate', '2_a.up 10_undo_log.up', '2_a.down 10_undo_log.down embed.go'],
   ['Diesel', '20170101000000_a/up 2018-01-01-000000_b/up', '20170101000000_a/down'],
   ['node-pg-migrate', '20200101000000000_a 1700000000000_b', ''],
   ['pairs', '1-a-up 2_b 3_cool_down 4_up_d 5.e', '1-a-down 2_b_down 3_cool_down_down 4_down_d 5.e.rollback down/6_f'],
+  ['versions with underscores', '1__a 1_1__b 2__c', ''],
   ['plain files', '1_a 1.1_b 2_cool_down 3_revert_b seed', ''],
 ])('follows the order of %s', (_, applied, skipped) => {
   expect(orderOf(`${applied} ${skipped}`)).toEqual(withExtensions(applied));
@@ -44,7 +45,7 @@ test.each([
   ['migrate:up', ['10_b.sql', '2_a.sql']],
   ['+goose Up', ['2_a.sql', '10_b.sql']],
 ])('recognizes a tool by the comment %s', (marker, order) => {
-  expect(orderOf('schema old/1_a', { '2_a.sql': `-- ${marker}`, '10_b.sql': `-- ${marker}` })).toEqual(order);
+  expect(orderOf('', { '2_a.sql': `-- ${marker}`, '10_b.sql': `-- ${marker}` })).toEqual(order);
 });
 
 test('refuses a Flyway folder whose module has a migration in Java', () => {
@@ -70,6 +71,11 @@ test.each([
   ['1_a', '2_b.go'],
   ['1_create', '1_drop_down'],
   ['schema', 'tear_down'],
+  ['001_a', 'rollback_001_a'],
+  ['001_up_create', '001_down_drop'],
+  ['V1_a V2_b', 'U2_b'],
+  ['1_a.up', 'seed'],
+  ['1_a.up', 'v2/2_b.up'],
   ['deploy/a', 'sqitch.plan'],
 ])('beside %s, refuses %s by name', (others, name) => {
   expect(() => orderOf(`${others} ${name}`)).toThrow(errorWith('unsupported', name));

@@ -90,6 +90,17 @@ function numberedPartOf({ path, files }: MigrationFolder): MigrationFolder {
   return { path, files: numbered, sqlFiles: named(numbered, /\.sql$/) };
 }
 
+/** ftest only infers the tool, so it must not silently drop a file, which may hold the data that a test needs. */
+function onlyNumbered(folder: MigrationFolder): MigrationFolder {
+  const numbered = numberedPartOf(folder);
+  const applied = new Set(numbered.sqlFiles);
+  refuseAny(
+    folder.sqlFiles.filter((file) => !applied.has(file)),
+    "the other files' tool would ignore it, because it has no number or is in a subfolder",
+  );
+  return numbered;
+}
+
 /** Reads only the first and the last migration, because this happens before every run. */
 function hasMarker(folder: MigrationFolder, marker: RegExp): boolean {
   const { sqlFiles } = numberedPartOf(folder);
@@ -100,14 +111,14 @@ const dbmate: Layout = {
   tool: 'dbmate',
   hasSections: true,
   recognizes: (folder) => hasMarker(folder, /--\s*migrate:up/),
-  order: (folder) => numberedPartOf(folder).sqlFiles.toSorted(),
+  order: (folder) => onlyNumbered(folder).sqlFiles.toSorted(),
 };
 
 const goose: Layout = {
   tool: 'goose',
   hasSections: true,
   recognizes: (folder) => hasMarker(folder, /--\s*\+goose up/i),
-  order: (folder) => orderByPath(numberedPartOf(folder)),
+  order: (folder) => orderByPath(onlyNumbered(folder)),
 };
 
 const golangMigrate: Layout = {
@@ -116,7 +127,7 @@ const golangMigrate: Layout = {
     const { sqlFiles } = numberedPartOf(folder);
     return sqlFiles.length > 0 && sqlFiles.every((file) => /^\d+_.*\.(?:up|down)\.sql$/.test(basename(file)));
   },
-  order: (folder) => orderByPath(numberedPartOf(folder)),
+  order: (folder) => orderByPath(onlyNumbered(folder)),
 };
 
 const layouts = [drizzle, prisma, flyway, postgrator, dbMigrate, golangMigrate, dbmate, goose];

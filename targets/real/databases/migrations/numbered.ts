@@ -9,6 +9,9 @@ const undoFolder = /(?:^|[\\/])(?:down|undo|rollback|revert)s?[\\/]/i;
 const undoName = /(?:^|\.)(?:down|undo|rollback|revert)\.sql$/i;
 /** The word may also be part of a description, as in `add_cool_down.sql`. */
 const undoWord = /[._-](?:down|undo|rollback|revert)(?=[._-])/i;
+/** `U2_a.sql` is an undo script if Flyway has been configured for such names. */
+const undoPrefix = /^(?:(?:down|undo|rollback|revert)[._-]v?|u)\d/i;
+const undoAfterNumber = /^v?[\d._-]+(?:down|undo|rollback|revert)[._-]/i;
 const upWord = /[._-](?:up|do)(?=\.sql$)/i;
 
 const migrationInCode = /^\d+[_-].*(?<!_test|\.(?:test|spec|d))\.(?:[cm]?[jt]s|go|py|rb)$/;
@@ -22,6 +25,7 @@ const stepOf = (file: string): string => `${dirname(file)}/${numberOf(file)}`;
 function isUndo(file: string, path: string, filesOfStep: readonly string[] = []): boolean {
   const name = basename(file);
   if (undoFolder.test(relative(path, file)) || undoName.test(name)) return true;
+  if (undoPrefix.test(name)) throw mayBeUndo(file);
   if (!undoWord.test(name) || upWord.test(name)) return false;
 
   const siblings = filesOfStep.filter((other) => other !== file);
@@ -31,14 +35,18 @@ function isUndo(file: string, path: string, filesOfStep: readonly string[] = [])
     ),
   );
   if (siblings.some((other) => counterparts.includes(basename(other).toLowerCase()))) return true;
+  if (undoAfterNumber.test(name) && siblings.some((other) => !undoAfterNumber.test(basename(other))))
+    throw mayBeUndo(file);
   if (!/[_-](?:down|undo|rollback|revert)\.sql$/i.test(name)) return false;
 
   const stem = name.slice(0, -'.sql'.length);
   const hasOwnNumber = numberOf(file) !== undefined && siblings.every((other) => basename(other).startsWith(stem));
   const hasDescription = !/^[\d._-]+[a-z]+$/i.test(stem);
   if (hasOwnNumber && hasDescription) return false;
-  throw refusal(file, 'its name does not show whether it undoes another migration');
+  throw mayBeUndo(file);
 }
+
+const mayBeUndo = (file: string): Error => refusal(file, 'its name does not show whether it undoes another migration');
 
 function sortKeyOf(path: string, hasEpochTimes: boolean): string {
   // Diesel has written its dates both with and without dashes.
@@ -47,6 +55,8 @@ function sortKeyOf(path: string, hasEpochTimes: boolean): string {
   const utcTime = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(\d{3})(?!\d)/;
   if (hasEpochTimes)
     key = key.replace(utcTime, (time) => String(Date.parse(time.replace(utcTime, '$1-$2-$3T$4:$5:$6.$7Z'))));
+  // Before a double underscore, single ones separate the parts of a version.
+  key = key.replace(/\d+(?:_\d+)+(?=__)/, (version) => version.replaceAll('_', '.'));
   // The version 1.1 follows the version 1, whatever separates that from its description.
   return paddedNumbers(key.replace(/(?<=\d)\.(?=\d)/g, '~'));
 }
