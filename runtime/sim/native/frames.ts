@@ -27,6 +27,8 @@ export const commands = [
   'shutDown',
   'close',
   'throttle',
+  /** A stream, and the index in `streamStates`. */
+  'setStreamState',
   /** The time, the time of the simulator's next event, and the wall clock's offset in microseconds. */
   'run',
   /** The launcher replies once the machine has gone. */
@@ -38,7 +40,10 @@ export const commands = [
   'execute',
   'openStream',
   'consume',
-  'beginConnecting',
+  'attachStream',
+  'replaceStream',
+  'takeStreamError',
+  'isStreamOpen',
   'return',
   'proceed',
   'wait',
@@ -71,6 +76,11 @@ export const events = [
 export const pathUses = ['tested', 'opened', 'listed'] as const;
 
 export type PathUse = (typeof pathUses)[number];
+
+/** The simulator handles the reads and writes of a forwarded stream itself, and sends data only to make it readable. */
+export const streamStates = ['unconnected', 'listening', 'connecting', 'connected', 'forwarded'] as const;
+
+export type StreamState = (typeof streamStates)[number];
 
 /** A program resets a connection by closing it with unread data. */
 export const endings = ['shutDown', 'closed', 'reset'] as const;

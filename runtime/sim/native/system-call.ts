@@ -1,6 +1,6 @@
 /** A system call that the supervisor has forwarded. Its thread is stopped, and no other runs until it has an outcome. */
 import { constants } from 'node:os';
-import type { Command, Frame, Values } from './frames.ts';
+import { type Command, type Frame, type StreamState, streamStates, type Values } from './frames.ts';
 import { callNames } from './supervisor.ts';
 
 export type ErrorName = keyof typeof constants.errno;
@@ -81,14 +81,39 @@ export class SystemCall {
     this.#channel.send('setArgument', [index], Buffer.from(`${text}\0`));
   }
 
+  /** Makes `execute` use another number for an argument. */
+  replaceNumber(index: number, value: number): void {
+    this.#channel.send('setArgument', [index, value]);
+  }
+
   /** Lets the kernel execute the call, which must not block, and returns its result. */
   execute(): number {
     return this.#channel.request('execute').values[0];
   }
 
   /** Gives the program a new socket that is connected to a stream, and returns its descriptor. */
-  openStream(id: number, flags: number, forwardsData: boolean): number {
-    return this.#channel.request('openStream', [id, flags, Number(forwardsData)]).values[0];
+  openStream(id: number, flags: number, state: StreamState): number {
+    return this.#channel.request('openStream', [id, flags, streamStates.indexOf(state)]).values[0];
+  }
+
+  /** Connects the unconnected stream in the first argument to the supervisor. */
+  attachStream(id: number, state: StreamState): void {
+    this.#channel.send('attachStream', [id, streamStates.indexOf(state)]);
+  }
+
+  /** Makes the first argument refer to a new, unconnected stream. Returns 0 or a negated error number. */
+  replaceStream(id: number, flags: number): number {
+    return this.#channel.request('replaceStream', [id, flags]).values[0];
+  }
+
+  /** Returns and clears the number of the first argument's pending error, or 0. */
+  takeStreamError(): number {
+    return this.#channel.request('takeStreamError', [this.descriptor.stream]).values[0];
+  }
+
+  /** Returns whether any process of the machine still has the socket of a stream. */
+  isStreamOpen(id: number): boolean {
+    return this.#channel.request('isStreamOpen', [id]).values[0] === 1;
   }
 
   /** Removes one of the bytes that made the first argument readable. */

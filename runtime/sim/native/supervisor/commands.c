@@ -18,6 +18,9 @@ static bool apply_general_command(const struct frame *frame, char *payload) {
     case THROTTLE:
       throttle_stream(first, second);
       return true;
+    case SET_STREAM_STATE:
+      set_stream_state(first, second);
+      return true;
     case REPORT_PATHS:
       reports_paths = true;
       return true;
@@ -151,13 +154,23 @@ static bool apply_call_command(struct thread *thread, struct call *call, int cop
       reply(execute_call(thread, call), NULL, 0);
       return false;
     case OPEN_STREAM:
-      reply(open_socket_stream(thread, first, second, third), NULL, 0);
+      // Only accept(2) opens a connected stream, and its first argument is the listener.
+      reply(open_socket_stream(thread, first, second, third, third == CONNECTED ? copy : -1), NULL, 0);
       return false;
     case CONSUME:
       consume(copy);
       return false;
-    case BEGIN_CONNECTING:
-      begin_connecting(first, copy);
+    case ATTACH_STREAM:
+      attach_stream(first, copy, second);
+      return false;
+    case REPLACE_STREAM:
+      reply(replace_socket_stream(thread, first, second, copy), NULL, 0);
+      return false;
+    case TAKE_STREAM_ERROR:
+      reply(take_stream_error(first, copy), NULL, 0);
+      return false;
+    case IS_STREAM_OPEN:
+      reply(is_stream_open(first), NULL, 0);
       return false;
     case RETURN:
       finish_call(thread, first);

@@ -22,6 +22,14 @@ static bool read_pending(struct thread *thread, uint64_t *pending) {
   return true;
 }
 
+/* Returns the previous mask. */
+uint64_t swap_signal_mask(struct thread *thread, uint64_t mask) {
+  uint64_t previous = 0;
+  ptrace(PTRACE_GETSIGMASK, thread->id, sizeof previous, &previous);
+  ptrace(PTRACE_SETSIGMASK, thread->id, sizeof mask, &mask);
+  return previous;
+}
+
 static uint64_t status_field(const char *status, const char *name) {
   const char *field = strstr(status, name);
   return field == NULL ? 0 : strtoull(field + strlen(name), NULL, 16);

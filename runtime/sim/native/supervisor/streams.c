@@ -2,7 +2,8 @@
  * The streams between programs and the simulator: standard input and output, and every network socket.
  *
  * A program's network socket is really a Unix socket that is connected to the supervisor, so that the kernel implements
- * buffers and readiness. Its abstract name contains the id of its stream.
+ * buffers and readiness. Its abstract name contains the id of its stream. A new TCP socket is connected to the supervisor
+ * only when it listens or connects, so that it polls as it does on Linux.
  */
 #include "supervisor.h"
 #include <sys/epoll.h>
@@ -16,16 +17,18 @@ enum { CHUNK_BYTES = 65536, SOCKET_BUFFER_BYTES = 100000 };
 enum ending { WAS_SHUT_DOWN, WAS_CLOSED, WAS_RESET };
 
 struct stream {
-  /* The supervisor's end, or -1 once it is closed. */
+  /* The supervisor's end, or -1 if it is not open. */
   int fd;
-  /* Whether the simulator handles reads and writes itself, and sends data only to make the socket readable. */
-  bool is_forwarded;
+  enum stream_state state;
+  /* The process that last used the program's end, and its descriptor. */
+  pid_t user;
+  int user_fd;
   bool is_throttled;
   bool has_read_end;
   bool shuts_down_when_sent;
-  /* The error that the program gets once it has read all data. */
+  /* The pending error, which the program gets once. */
   int error;
-  /* The number of bytes that `begin_connecting` wrote. */
+  /* The number of bytes that `attach_stream` wrote. */
   size_t filler_length;
   char *unsent;
   size_t unsent_length;
@@ -58,11 +61,20 @@ static void update_interest(int id, int operation) {
   epoll_ctl(events_fd, operation, stream->fd, &(struct epoll_event){events, {.u32 = id}});
 }
 
-void add_stream(int id, int fd) {
+static void create_stream(int id, enum stream_state state) {
   if (id >= stream_capacity) streams = resize(streams, (stream_capacity = 2 * id) * sizeof *streams);
-  streams[id] = (struct stream){.fd = fd};
+  streams[id] = (struct stream){.fd = -1, .state = state};
+}
+
+static void set_supervisor_end(int id, int fd) {
+  streams[id].fd = fd;
   fcntl(fd, F_SETFL, O_NONBLOCK);
   update_interest(id, EPOLL_CTL_ADD);
+}
+
+void add_stream(int id, int fd) {
+  create_stream(id, CONNECTED);
+  set_supervisor_end(id, fd);
 }
 
 /* Returns the other end of a connection from the given socket. */
@@ -79,20 +91,76 @@ static int connect_to_supervisor(int copy, int type) {
   return fd;
 }
 
-/* Executes socket(2) in place of the thread's call. `flags` are SOCK_NONBLOCK and SOCK_CLOEXEC. */
-long open_socket_stream(struct thread *thread, int id, int flags, bool is_forwarded) {
+/* Connects the program's socket to the supervisor. One that listens or connects is unwritable while it is throttled. */
+void attach_stream(int id, int copy, enum stream_state state) {
+  set_supervisor_end(id, connect_to_supervisor(copy, SOCK_STREAM));
+  streams[id].state = state;
+  // The default size depends on the machine.
+  int ends[] = {copy, streams[id].fd}, size = SOCKET_BUFFER_BYTES;
+  for (size_t i = 0; i < COUNT(ends); i++) setsockopt(ends[i], SOL_SOCKET, SO_SNDBUF, &size, sizeof size);
+  if (state != CONNECTING && state != LISTENING) return;
+  ssize_t count = send(copy, chunk, sizeof chunk, MSG_DONTWAIT);
+  streams[id].filler_length = count < 0 ? 0 : count;
+  throttle_stream(id, true);
+}
+
+static void inherit_timeouts(int copy, int parent) {
+  static const int options[] = {SO_RCVTIMEO, SO_SNDTIMEO};
+  for (size_t i = 0; i < COUNT(options); i++) {
+    struct timeval timeout = {0};
+    getsockopt(parent, SOL_SOCKET, options[i], &timeout, &(socklen_t){sizeof timeout});
+    setsockopt(copy, SOL_SOCKET, options[i], &timeout, sizeof timeout);
+  }
+}
+
+/*
+ * Executes socket(2) in place of the thread's call. `flags` are SOCK_NONBLOCK and SOCK_CLOEXEC. `parent` is the socket
+ * whose timeouts the new one inherits, or -1.
+ */
+long open_socket_stream(struct thread *thread, int id, int flags, enum stream_state state, int parent) {
   long number = execute_call(thread, &(struct call){SYS_socket, {AF_UNIX, SOCK_STREAM | flags}});
   if (number < 0) return number;
   struct stream_address address = address_of(id);
   int copy = copy_descriptor(thread, number);
   check(bind(copy, (struct sockaddr *)&address, sizeof address), "name a socket");
-  add_stream(id, connect_to_supervisor(copy, SOCK_STREAM));
-  streams[id].is_forwarded = is_forwarded;
-  // The default size depends on the machine.
-  int ends[] = {copy, streams[id].fd}, size = SOCKET_BUFFER_BYTES;
-  for (size_t i = 0; i < COUNT(ends); i++) setsockopt(ends[i], SOL_SOCKET, SO_SNDBUF, &size, sizeof size);
+  create_stream(id, state);
+  note_stream_user(id, thread, number);
+  if (state != UNCONNECTED) attach_stream(id, copy, state);
+  if (parent >= 0) inherit_timeouts(copy, parent);
   close(copy);
   return number;
+}
+
+/*
+ * Replaces the socket in the call's first argument, and its `copy`, with an unconnected one, because a Unix socket can
+ * connect only once. Returns 0 or a negated error number.
+ */
+long replace_socket_stream(struct thread *thread, int id, int flags, int copy) {
+  int target = thread->call.arguments[0];
+  // A signal that was delivered between the calls would be lost.
+  uint64_t mask = swap_signal_mask(thread, UINT64_MAX);
+  long number = open_socket_stream(thread, id, flags, UNCONNECTED, copy);
+  if (number >= 0) {
+    execute_call(thread, &(struct call){SYS_dup3, {number, target, flags & SOCK_CLOEXEC}});
+    execute_call(thread, &(struct call){SYS_close, {number}});
+    note_stream_user(id, thread, target);
+    int new_copy = copy_descriptor(thread, target);
+    check(dup3(new_copy, copy, O_CLOEXEC), "replace a socket");
+    close(new_copy);
+  }
+  reenter_call(thread);
+  swap_signal_mask(thread, mask);
+  return number < 0 ? number : 0;
+}
+
+/* Whether any process still has the program's socket, which keeps its name in use. */
+bool is_stream_open(int id) {
+  struct stream_address address = address_of(id);
+  int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+  check(fd, "create a socket");
+  bool is_open = bind(fd, (struct sockaddr *)&address, sizeof address) < 0;
+  close(fd);
+  return is_open;
 }
 
 /* Returns 0 if the socket is not a stream. */
@@ -103,15 +171,57 @@ int stream_id_of(int copy) {
   return is_stream && address.id > 0 && address.id < stream_capacity ? address.id : 0;
 }
 
-bool is_forwarded_stream(int id) {
-  return id != 0 && streams[id].is_forwarded;
+void note_stream_user(int id, const struct thread *thread, int number) {
+  streams[id].user = thread->leader->id;
+  streams[id].user_fd = number;
 }
 
+/* A descriptor that is not a stream counts as connected, because the kernel handles its reads and writes. */
+enum stream_state stream_state_of(int id) {
+  return id == 0 ? CONNECTED : streams[id].state;
+}
+
+void set_stream_state(int id, enum stream_state state) {
+  streams[id].state = state;
+  if (state == CONNECTED) throttle_stream(id, false);
+}
+
+/* Also clears the error of the Unix socket, which ends POLLERR. */
 int take_stream_error(int id, int copy) {
-  int error = id == 0 ? 0 : streams[id].error, unread = 0;
-  if (error == 0 || ioctl(copy, FIONREAD, &unread) < 0 || unread > 0) return 0;
+  int error = streams[id].error;
+  if (error != 0) getsockopt(copy, SOL_SOCKET, SO_ERROR, &(int){0}, &(socklen_t){sizeof(int)});
   streams[id].error = 0;
   return error;
+}
+
+/* Returns whether a read of a TCP socket has another result than that of the Unix socket, and then sets it. */
+bool overrides_stream_read(int id, int copy, int flags, long *result) {
+  if (id == 0 || streams[id].state == FORWARDED) return false;
+  const struct stream *stream = &streams[id];
+  int unread = 0;
+  if (flags & MSG_ERRQUEUE) {
+    *result = -EAGAIN;
+  } else if (stream->state == UNCONNECTED || stream->state == LISTENING) {
+    *result = stream->error != 0 ? -take_stream_error(id, copy) : -ENOTCONN;
+  } else if (flags & MSG_OOB) {
+    // No program can send urgent data.
+    *result = -EINVAL;
+  } else if (stream->error != 0 && ioctl(copy, FIONREAD, &unread) == 0 && unread == 0) {
+    // The end of the stream hides a later error from reads.
+    *result = stream->shuts_down_when_sent ? 0 : -take_stream_error(id, copy);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+/* Returns the error with which a write fails in the stream's state, or 0. Only `is_first_part` takes a pending error. */
+int stream_write_error(int id, int copy, bool is_first_part) {
+  if (id == 0) return 0;
+  const struct stream *stream = &streams[id];
+  if (stream->error != 0) return is_first_part ? take_stream_error(id, copy) : stream->error;
+  if (stream->fd < 0 || stream->state == LISTENING) return EPIPE;
+  return stream->state == CONNECTING ? EAGAIN : 0;
 }
 
 /* Sends as much as the kernel accepts. Data for a program that has closed its end is dropped. */
@@ -145,29 +255,33 @@ void shut_down_stream(int id) {
   if (streams[id].fd >= 0 && streams[id].unsent_length == 0) shutdown(streams[id].fd, SHUT_WR);
 }
 
+/* Writes a byte from the program's end, unless that is shut down or its last user no longer has it. */
+static void leave_unread_byte(int id) {
+  const struct thread *user = find_thread(streams[id].user);
+  int copy = user == NULL ? -1 : syscall(SYS_pidfd_getfd, user->leader->pidfd, streams[id].user_fd, 0);
+  if (copy < 0) return;
+  if (stream_id_of(copy) == id) send(copy, "", 1, MSG_DONTWAIT);
+  close(copy);
+}
+
 void close_stream(int id, int error) {
   struct stream *stream = &streams[id];
   if (stream->fd < 0) return;
-  // Unread data would make the kernel report a reset of its own.
-  while (read(stream->fd, chunk, sizeof chunk) > 0) continue;
+  // The kernel reports POLLERR to the program if the supervisor's end is closed with unread data.
+  if (error != 0) leave_unread_byte(id);
+  while (error == 0 && read(stream->fd, chunk, sizeof chunk) > 0) continue;
   // A new process may still hold a copy of the descriptor.
   epoll_ctl(events_fd, EPOLL_CTL_DEL, stream->fd, NULL);
   close(stream->fd);
   free(stream->unsent);
-  *stream = (struct stream){.fd = -1, .is_forwarded = stream->is_forwarded, .error = error};
+  bool has_sent_end = stream->shuts_down_when_sent && stream->unsent_length == 0;
+  *stream = (struct stream){.fd = -1, .state = stream->state, .shuts_down_when_sent = has_sent_end, .error = error};
 }
 
 /* While a stream is throttled, the supervisor does not read it, so that the program's writes eventually wait. */
 void throttle_stream(int id, bool is_throttled) {
   streams[id].is_throttled = is_throttled;
   if (streams[id].fd >= 0) update_interest(id, EPOLL_CTL_MOD);
-}
-
-/* Makes the program's socket unwritable until the stream is no longer throttled, as during a TCP handshake. */
-void begin_connecting(int id, int copy) {
-  ssize_t count = send(copy, chunk, sizeof chunk, MSG_DONTWAIT);
-  streams[id].filler_length = count < 0 ? 0 : count;
-  throttle_stream(id, true);
 }
 
 /* Passes on everything that the program has written, and reports if it has shut down or closed its end. */

@@ -92,12 +92,15 @@ struct thread {
   struct thread *next;
 };
 
-/* The values of these two enumerations are the indexes in ../frames.ts, which describes each frame. */
+/* The values of these three enumerations are the indexes in ../frames.ts, which describes each frame. */
 enum command {
-  BEGIN, CONFIGURE, REPORT_PATHS, MOUNT, FOLLOW, START, KILL, PAUSE, SIGNAL, SEND, SHUT_DOWN, CLOSE, THROTTLE, RUN, END,
-  READ_MEMORY, WRITE_MEMORY, SET_ARGUMENT, EXECUTE, OPEN_STREAM, CONSUME, BEGIN_CONNECTING, RETURN, PROCEED, WAIT
+  BEGIN, CONFIGURE, REPORT_PATHS, MOUNT, FOLLOW, START, KILL, PAUSE, SIGNAL, SEND, SHUT_DOWN, CLOSE, THROTTLE,
+  SET_STREAM_STATE, RUN, END,
+  READ_MEMORY, WRITE_MEMORY, SET_ARGUMENT, EXECUTE, OPEN_STREAM, CONSUME, ATTACH_STREAM, REPLACE_STREAM,
+  TAKE_STREAM_ERROR, IS_STREAM_OPEN, RETURN, PROCEED, WAIT
 };
 enum event { READY, IDLE, CALL, REPLY, FAILED, HUNG, RECEIVED, ENDED, CONGESTED, EXITED, USED_PATH };
+enum stream_state { UNCONNECTED, LISTENING, CONNECTING, CONNECTED, FORWARDED };
 
 struct frame {
   uint32_t type;
@@ -133,12 +136,26 @@ _Noreturn void serve_commands(void);
 handler forward_call;
 
 /* descriptors.c */
+/* The descriptor in the first argument of a call. */
+struct descriptor {
+  int copy;
+  struct stat status;
+  /* The id of its stream, or 0. */
+  int stream;
+  int flags;
+  bool blocks;
+};
 handler wait_for_connection, handle_read, handle_readv, handle_recvfrom, handle_recvmsg, handle_accept;
 handler handle_write, handle_writev, handle_sendto, handle_sendmsg, handle_ioctl;
 int copy_descriptor(const struct thread *thread, int number);
 void watch(struct thread *thread, int number, short events);
 bool is_any_watched_ready(const struct thread *thread);
 void unwatch_all(struct thread *thread);
+bool inspect(struct thread *thread, int message_flags, struct descriptor *descriptor);
+bool is_byte_stream(const struct descriptor *descriptor);
+long write_without_waiting(int copy, const char *bytes, size_t length);
+void finish_write(struct thread *thread, const struct descriptor *descriptor, int flags, long result);
+bool refuse_write(struct thread *thread, const struct descriptor *descriptor, int flags);
 
 /* files.c */
 extern bool forwards_file_changes;
@@ -206,9 +223,13 @@ void wake(struct thread *thread);
 handler handle_yield, proceed;
 void count_idle_call(struct thread *thread);
 
+/* sendfile.c */
+handler handle_sendfile;
+
 /* signals.c */
 enum pending_signals { NO_SIGNAL, BLOCKED_SIGNAL, INTERRUPTING_SIGNAL };
 enum pending_signals check_signals(struct thread *thread, uint64_t mask_address);
+uint64_t swap_signal_mask(struct thread *thread, uint64_t mask);
 void notice_signals(pid_t leader);
 handler handle_kill, handle_pause, handle_sigtimedwait;
 
@@ -221,15 +242,21 @@ int run_to_next_stop(struct thread *thread);
 /* streams.c */
 void open_streams(void);
 void add_stream(int id, int fd);
-long open_socket_stream(struct thread *thread, int id, int type, bool is_forwarded);
+long open_socket_stream(struct thread *thread, int id, int flags, enum stream_state state, int parent);
+long replace_socket_stream(struct thread *thread, int id, int flags, int copy);
+void attach_stream(int id, int copy, enum stream_state state);
+bool is_stream_open(int id);
 int stream_id_of(int copy);
-bool is_forwarded_stream(int id);
+void note_stream_user(int id, const struct thread *thread, int number);
+enum stream_state stream_state_of(int id);
+void set_stream_state(int id, enum stream_state state);
+bool overrides_stream_read(int id, int copy, int flags, long *result);
+int stream_write_error(int id, int copy, bool is_first_part);
 int take_stream_error(int id, int copy);
 void send_to_stream(int id, const char *bytes, size_t length);
 void shut_down_stream(int id);
 void close_stream(int id, int error);
 void throttle_stream(int id, bool is_throttled);
-void begin_connecting(int id, int copy);
 void serve_streams(void);
 
 /* time.c */

@@ -21,7 +21,7 @@ static const int allowed_calls[] = {
   SYS_brk, SYS_munmap, SYS_mremap, SYS_mprotect, SYS_madvise, SYS_mlock, SYS_munlock, SYS_mlockall, SYS_munlockall,
   SYS_mlock2, SYS_membarrier, SYS_memfd_create, SYS_shmget, SYS_shmat, SYS_shmdt, SYS_shmctl,
   // Descriptors.
-  SYS_close, SYS_close_range, SYS_dup, SYS_dup2, SYS_dup3, SYS_pipe, SYS_pipe2, SYS_socketpair, SYS_shutdown,
+  SYS_close, SYS_close_range, SYS_dup, SYS_dup2, SYS_dup3, SYS_pipe, SYS_pipe2, SYS_socketpair,
   SYS_eventfd, SYS_eventfd2, SYS_signalfd, SYS_signalfd4, SYS_epoll_create, SYS_epoll_create1, SYS_epoll_ctl,
   SYS_inotify_init, SYS_inotify_init1, SYS_inotify_add_watch, SYS_inotify_rm_watch,
   // Files.
@@ -52,7 +52,7 @@ static const int missing_calls[] = {
 };
 
 /* Programs copy the data themselves if one of these does not support their descriptors. */
-static const int copying_calls[] = {SYS_sendfile, SYS_splice, SYS_copy_file_range};
+static const int copying_calls[] = {SYS_splice, SYS_copy_file_range};
 
 /* A machine has one user, so these succeed without an effect. Start-up scripts use them on their data folders. */
 static const int ignored_calls[] = {SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat};
@@ -68,6 +68,7 @@ static const struct traced_call traced_calls[] = {
   [SYS_writev] = {handle_writev, true},
   [SYS_sendto] = {handle_sendto, true},
   [SYS_sendmsg] = {handle_sendmsg, true},
+  [SYS_sendfile] = {handle_sendfile, true},
   [SYS_pwrite64] = {handle_pwrite, true},
   [SYS_pwritev] = {handle_pwrite, true},
   // PostgreSQL asks for the size of a table between taking a snapshot and scanning it.

@@ -2,7 +2,9 @@
 import { failure, type Outcome, type SystemCall } from '../../native/system-call.ts';
 import type { Machine } from '../incarnation.ts';
 import { MessageSocket } from './message-sockets.ts';
-import { encodeAddress, families, int32 } from './socket-addresses.ts';
+import type { NativeProgram } from './program.ts';
+import { protocols, socketTypes } from './socket.ts';
+import { encodeAddress, families, int32, type SocketAddress } from './socket-addresses.ts';
 
 /** The flags are IFF_UP and IFF_RUNNING, with IFF_LOOPBACK or with IFF_BROADCAST and IFF_MULTICAST. */
 const interfacesOf = ({ address }: Machine) => [
@@ -15,7 +17,8 @@ const hardwareAddressOf = (address: string): Buffer => Buffer.concat([Buffer.of(
 const uint16s = (...values: number[]): Buffer => Buffer.from(Uint16Array.from(values).buffer);
 const mtu = 1500;
 
-const messageTypes = { done: 3, newLink: 16, getLink: 18, newAddress: 20, getAddress: 22 } as const;
+const messageTypes = { done: 3, newLink: 16, getLink: 18, newAddress: 20, getAddress: 22, getRoute: 26 } as const;
+const knownRequests: readonly number[] = [messageTypes.getLink, messageTypes.getAddress, messageTypes.getRoute];
 const linkAttributes = { address: 1, name: 3, mtu: 4 } as const;
 const addressAttributes = { address: 1, local: 2, label: 3 } as const;
 const isMultipart = 2;
@@ -24,8 +27,12 @@ const headerBytes = 16;
 const attribute = (type: number, value: Buffer): Buffer =>
   Buffer.concat([uint16s(4 + value.length, type), value], 4 + Math.ceil(value.length / 4) * 4);
 
-/** Answers the requests for all links and all addresses (rtnetlink(7)). Any other list is empty. */
+/** Answers the requests for all links and all addresses (rtnetlink(7)). The list of routes is empty. */
 export class NetlinkSocket extends MessageSocket {
+  readonly type = socketTypes.raw;
+  readonly protocol = protocols.default;
+  readonly remote = undefined;
+
   bind(): Outcome {
     return 0;
   }
@@ -34,13 +41,23 @@ export class NetlinkSocket extends MessageSocket {
     return 0;
   }
 
+  disconnect(): Outcome {
+    return 0;
+  }
+
+  shutDown(): Outcome {
+    return failure('EOPNOTSUPP');
+  }
+
   /** Every socket has the port id 0, as the kernel does. */
   override encode(): Buffer {
     return Buffer.concat([uint16s(families.netlink)], 12);
   }
 
-  transmit(request: Buffer): number {
+  transmit(request: Buffer, _: SocketAddress | undefined, call: SystemCall): number {
+    if (request.length < headerBytes) return request.length;
     const [type, sequenceNumber] = [request.readUInt16LE(4), request.subarray(8, 12)];
+    if (!knownRequests.includes(type)) this.owner.reportUnmodelled(call, `the netlink request ${type}`);
     const reply = (replyType: number, ...parts: Buffer[]): void => {
       const body = Buffer.concat(parts);
       const header = [int32(headerBytes + body.length), uint16s(replyType, isMultipart), sequenceNumber, int32(0)];
@@ -75,6 +92,7 @@ export class NetlinkSocket extends MessageSocket {
 
 /** The requests of netdevice(7). */
 const requests = {
+  name: 0x8910,
   list: 0x8912,
   flags: 0x8913,
   address: 0x8915,
@@ -87,10 +105,17 @@ const requests = {
 const nameBytes = 16;
 const entryBytes = 40;
 
-export function interfaceIoctl(call: SystemCall, machine: Machine): Outcome {
+export function interfaceIoctl(call: SystemCall, program: NativeProgram): Outcome {
   const [request, argument] = [call.int(1), call.args[2]];
   const encode = (address: string): Buffer => encodeAddress({ address, port: 0 }, families.ipv4);
-  const all = interfacesOf(machine);
+  const all = interfacesOf(program.machine);
+  if (!Object.values(requests).includes(request))
+    return program.reportUnmodelled(call, `the ioctl 0x${(request >>> 0).toString(16)}`, 'ENOTTY');
+  if (request === requests.name) {
+    const wanted = call.read(argument + nameBytes, 4).readInt32LE();
+    const name = all.find(({ index }) => index === wanted)?.name;
+    return name === undefined ? failure('ENODEV') : call.write(argument, Buffer.from(`${name}\0`));
+  }
   if (request === requests.list) {
     const entries = all.map(({ name, address }) =>
       Buffer.concat([Buffer.from(name.padEnd(nameBytes, '\0')), encode(address)], entryBytes),
@@ -110,5 +135,5 @@ export function interfaceIoctl(call: SystemCall, machine: Machine): Outcome {
     [requests.hardware]: Buffer.concat([uint16s(1), hardwareAddressOf(found.address)]),
     [requests.index]: int32(found.index),
   }[request];
-  return answer === undefined ? failure('ENOTTY') : call.write(argument + nameBytes, answer);
+  return call.write(argument + nameBytes, answer as Buffer);
 }

@@ -2,7 +2,7 @@
 import type { SystemCall } from '../../native/system-call.ts';
 import type { Address } from '../network/connection.ts';
 
-export const families = { unix: 1, ipv4: 2, ipv6: 10, netlink: 16 } as const;
+export const families = { unspecified: 0, unix: 1, ipv4: 2, ipv6: 10, netlink: 16 } as const;
 
 /** The first 12 bytes of an IPv6 address that stands for an IPv4 one. */
 const mappedPrefix = Buffer.from('00000000000000000000ffff', 'hex');
@@ -20,6 +20,11 @@ export function decodeAddress(bytes: Buffer): SocketAddress {
   const text = raw.toString('hex').replace(/(.{4})(?!$)/g, '$1:');
   return { address: text.replace(/^(?:0000:){7}000(?:0|(1))$/, '::$1'), port };
 }
+
+export const addressBytesMax = 128;
+
+export const readAddress = (call: SystemCall, at: number): SocketAddress =>
+  decodeAddress(call.read(at, addressBytesMax));
 
 export function encodeAddress({ address, port }: Address, family: number): Buffer {
   const bytes = Buffer.alloc(family === families.ipv6 ? 28 : 16);

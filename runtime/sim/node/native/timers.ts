@@ -118,7 +118,7 @@ export const timerCalls: CallHandlers = {
   },
   getitimer: (call, program) => call.writeWords(call.args[1], alarmOf(call, program).encode(1000)),
   timerfd_create: (call, program) =>
-    call.openStream(new TimerDescriptor(program, call.int(0)).id, call.int(1) & descriptorFlags.all, true),
+    call.openStream(new TimerDescriptor(program, call.int(0)).id, call.int(1) & descriptorFlags.all, 'forwarded'),
   timerfd_settime: onDescriptor((call, descriptor) => descriptor.set(call)),
   timerfd_gettime: onDescriptor((call, { timer }) => call.writeWords(call.args[1], timer.encode(1))),
   read: onDescriptor((call, descriptor) => {

@@ -10,18 +10,16 @@ import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import type { World } from '../world.ts';
 import type { GatedInbox } from './gated-inbox.ts';
+import { KeepAlive, type KeepAliveSettings } from './keep-alive.ts';
 import { isLoopback, type Links, linksOf, type OneWayLink } from './links.ts';
 import { backoffNs, Outbox, type Segment, segmentBytesMax } from './outbox.ts';
-import { type BoundSocket, Ports } from './ports.ts';
+import { type BoundSocket, chooseReceiver, Ports } from './ports.ts';
 import { type Traffic, trafficOf } from './traffic.ts';
 
 /** The combined size of the send and receive buffers. */
 const bufferBytes = 1024 * 1024;
 /** One write in this many arrives in two pieces. */
 const splitOneIn = 20;
-
-/** Node's settings for keep-alive probes. */
-const probes = { count: 10, intervalNs: 1000 * nsPerMs };
 
 /** The sizes of this many first TLS writes depend on OpenSSL's random numbers, so they must not affect any timing. */
 const tlsHandshakeWrites = 4;
@@ -36,11 +34,20 @@ export interface Address {
 
 export interface Listener extends BoundSocket {
   readonly owner: Incarnation;
+  /** Whether the backlog is full, so that a SYN is discarded. */
+  readonly isFull?: boolean;
+  /** Called when a handshake completes, even if the owner is paused. `accept` follows. */
+  established?(): void;
   /** Called in an event of the owner. */
   accept(end: ConnectionEnd): void;
 }
 
 export const listenersOf = (): Ports<Listener> => new Ports();
+
+function sourceFor({ world, machine }: Incarnation, remote: Address): Address {
+  const address = isLoopback(remote.address) ? remote.address : machine.address;
+  return { address, port: typeof remote.port === 'string' ? '' : world.stateOf(listenersOf).allocate(machine) };
+}
 
 /** The calling ends of the established connections, until they close. */
 const callersOf = (): Set<ConnectionEnd> => new Set();
@@ -63,6 +70,8 @@ export class ConnectionEnd {
   isEncrypted = false;
   /** Whether even the bytes of a blocked write have left the program, so that closing does not drop them. */
   ownsBlockedWrites = false;
+  /** Whether even a close without unread data resets the connection (`SO_LINGER` with a time of 0). */
+  resetsOnClose = false;
   peer: ConnectionEnd | undefined;
   readonly #world: World;
   readonly #links: Links;
@@ -72,6 +81,7 @@ export class ConnectionEnd {
   readonly #inbound: OneWayLink;
   readonly #unregister: () => void;
   readonly #outbox: Outbox;
+  readonly #keepAlive: KeepAlive;
   #isCaller = false;
   /** Accepts this end once the handshake is complete. */
   #listener: Listener | undefined;
@@ -90,8 +100,7 @@ export class ConnectionEnd {
   #writes = 0;
   #unreadBytes = 0;
   #onWritable: ((error?: ConnectionError) => void) | undefined;
-  #keepAliveNs = 0;
-  #lastReceivedAt: number;
+  #readsOfPeer = 0;
 
   constructor(owner: Incarnation, local: Address, to: Machine, remote: Address) {
     const { world, machine } = owner;
@@ -107,21 +116,25 @@ export class ConnectionEnd {
     this.#outbox = new Outbox(world, {
       outbound: this.#outbound,
       inbound: this.#inbound,
+      isDiscarded: ({ content, arrivesAt }) =>
+        content === 'syn' && arrivesAt >= 0 && this.#findListener()?.isFull === true,
       arrived: (segment) => this.#arrive(segment),
+      acknowledged: () => this.#keepAlive.heardFromPeer(),
       timedOut: () => this.#fail('ETIMEDOUT'),
     });
-    this.#lastReceivedAt = world.now;
+    this.#keepAlive = new KeepAlive(world, {
+      isBusy: () => this.peer === undefined || this.#outbox.segments.length > 0,
+      probe: () => this.#probe(),
+      timedOut: () => this.#fail('ETIMEDOUT'),
+    });
     this.#unregister = owner.onEnd(() => {
       this.#isSilent ||= !machine.hasPower;
       this.close();
     });
   }
 
-  static connect(owner: Incarnation, to: Machine, remote: Address): ConnectionEnd {
-    const { world, machine } = owner;
-    const address = isLoopback(remote.address) ? remote.address : machine.address;
-    const port = typeof remote.port === 'string' ? '' : world.stateOf(listenersOf).allocate(machine);
-    const end = new ConnectionEnd(owner, { address, port }, to, remote);
+  static connect(owner: Incarnation, to: Machine, remote: Address, local = sourceFor(owner, remote)): ConnectionEnd {
+    const end = new ConnectionEnd(owner, local, to, remote);
     end.#isCaller = true;
     end.#traffic.recorder?.connecting(end, to);
     end.#send('syn');
@@ -137,8 +150,13 @@ export class ConnectionEnd {
   /** A segment that is still in flight would provoke a reset, and a FIN may already have announced the end. */
   get #isHalfOpen(): boolean {
     const peer = this.peer as ConnectionEnd;
-    const hasVanished = peer.#isSilent && (peer.#isClosed || peer.#error !== undefined);
-    return hasVanished && this.#error === undefined && !this.#hasReceivedFin && this.#outbox.segments.length === 0;
+    return (
+      peer.#hasVanished && this.#error === undefined && !this.#hasReceivedFin && this.#outbox.segments.length === 0
+    );
+  }
+
+  get #hasVanished(): boolean {
+    return this.#isSilent && (this.#isClosed || this.#error !== undefined);
   }
 
   /** Sends bytes, and returns false if the writer must wait for `onWritable`. */
@@ -163,6 +181,7 @@ export class ConnectionEnd {
     if (this.#unreadBytes <= bufferBytes) return true;
     this.owner.refs++;
     this.#onWritable = onWritable;
+    this.#watchFullWindow();
     return false;
   }
 
@@ -172,7 +191,7 @@ export class ConnectionEnd {
   }
 
   /** Closing with unread data resets the connection. */
-  close(resets = this.#inbox.some(({ content }) => typeof content !== 'string')): void {
+  close(resets = this.resetsOnClose || this.#inbox.some(({ content }) => typeof content !== 'string')): void {
     if (this.#isClosed) return;
     // The bytes of a blocked write have not reached the kernel.
     const { segments } = this.#outbox;
@@ -186,6 +205,7 @@ export class ConnectionEnd {
     if (this.#isSilent) this.#outbox.clear();
     if (this.#isSilent && this.peer !== undefined) this.peer.#retransmit();
     this.#isClosed = true;
+    this.#keepAlive.configure(undefined);
     this.#inbox = [];
     this.receiver = undefined;
     this.#wakeWriter('EPIPE');
@@ -194,11 +214,20 @@ export class ConnectionEnd {
     this.#unregister();
   }
 
-  /** Probes the connection whenever it has been idle for this long. 0 disables the probes. */
-  keepAlive(idleNs: number): void {
-    const wasOff = this.#keepAliveNs === 0;
-    this.#keepAliveNs = idleNs;
-    if (wasOff && idleNs > 0) this.#probe(idleNs, 0);
+  /** Undefined turns the probes off. */
+  keepAlive(settings: KeepAliveSettings | undefined): void {
+    if (!this.#isClosed && this.#error === undefined) this.#keepAlive.configure(settings);
+  }
+
+  /** Limits how long data may stay unacknowledged, or unsent because the peer does not read (`TCP_USER_TIMEOUT`). */
+  setUserTimeout(timeoutNs: number | undefined): void {
+    this.#outbox.userTimeoutNs = timeoutNs;
+    this.#keepAlive.userTimeoutNs = timeoutNs;
+  }
+
+  /** Whether this end has sent its FIN, and the peer has acknowledged it. */
+  get isFinAcknowledged(): boolean {
+    return this.#isShutDown && this.#outbox.segments.length === 0;
   }
 
   /** Passes on what has arrived, if the socket is reading. */
@@ -233,6 +262,7 @@ export class ConnectionEnd {
 
   #acknowledgeRead(sizeBytes: number): void {
     this.#unreadBytes -= sizeBytes;
+    this.#readsOfPeer++;
     if (this.#unreadBytes <= bufferBytes / 2) this.#wakeWriter();
   }
 
@@ -291,7 +321,7 @@ export class ConnectionEnd {
   #receive(segment: Segment): void {
     if (segment.content === 'reset') this.#fail('ECONNRESET');
     else {
-      this.#lastReceivedAt = this.#world.now;
+      this.#keepAlive.heardFromPeer();
       this.#hasReceivedFin ||= segment.content === 'fin';
       this.#inbox.push(segment);
       this.scheduleRead();
@@ -305,10 +335,15 @@ export class ConnectionEnd {
     else if (this.#onWritable !== undefined) this.#send(Buffer.alloc(0));
   }
 
+  #findListener(): Listener | undefined {
+    const { address, port } = this.remote;
+    const listeners = this.#world.stateOf(listenersOf).receivers(this.#to, address, port);
+    return chooseReceiver(listeners, this.#world.seed, this.local);
+  }
+
   /** Delivers this end's SYN. */
   #deliverSyn(): void {
-    const { address, port } = this.remote;
-    const [listener] = this.#world.stateOf(listenersOf).receivers(this.#to, address, port);
+    const listener = this.#findListener();
     if (listener === undefined) {
       this.#reject('ECONNREFUSED');
       return;
@@ -331,6 +366,7 @@ export class ConnectionEnd {
     this.#world.stateOf(callersOf).add(this);
     this.#outbound.resets.add(this.#reset);
     this.owner.after(0, () => this.receiver?.connected());
+    callee.#listener?.established?.();
     callee.owner.after(0, () => callee.#listener?.accept(callee));
   }
 
@@ -352,6 +388,7 @@ export class ConnectionEnd {
   #fail(error: ConnectionError): void {
     if (this.#error !== undefined) return;
     this.#error = error;
+    this.#keepAlive.configure(undefined);
     this.#outbox.clear();
     this.#isSilent = true;
     const { peer } = this;
@@ -362,17 +399,24 @@ export class ConnectionEnd {
     this.scheduleRead();
   }
 
-  #probe(delayNs: number, unanswered: number): void {
-    this.#world.at(this.#world.now + delayNs, undefined, () => {
-      const { peer } = this;
-      const idleNs = this.#world.now - this.#lastReceivedAt;
-      if (this.#isClosed || this.#error !== undefined || this.#keepAliveNs === 0) return;
-      if (idleNs < this.#keepAliveNs) this.#probe(this.#keepAliveNs - idleNs, 0);
-      else if (peer === undefined || this.#outbox.segments.length > 0) this.#probe(this.#keepAliveNs, 0);
-      else if (unanswered === probes.count) this.#fail('ETIMEDOUT');
-      else if (!this.#outbound.delivers() || !this.#inbound.delivers()) this.#probe(probes.intervalNs, unanswered + 1);
-      else if (peer.#isSilent && (peer.#isClosed || peer.#error !== undefined)) this.#fail('ECONNRESET');
-      else this.#probe(this.#keepAliveNs, 0);
+  /** Returns whether a keep-alive probe is answered. A machine that has forgotten the connection answers with a reset. */
+  #probe(): boolean {
+    if (!this.#outbound.delivers() || !this.#inbound.delivers()) return false;
+    if ((this.peer as ConnectionEnd).#hasVanished) this.#fail('ECONNRESET');
+    return true;
+  }
+
+  /** Applies the user timeout to a writer that waits because the peer reads nothing. */
+  #watchFullWindow(): void {
+    const { userTimeoutNs } = this.#outbox;
+    const readsBefore = this.#readsOfPeer;
+    if (userTimeoutNs === undefined) return;
+    const writer = this.#onWritable;
+    this.#world.at(this.#world.now + userTimeoutNs, undefined, () => {
+      if (this.#onWritable !== writer || this.#outbox.userTimeoutNs === undefined) return;
+      // Segments that are still in flight have their own timeout.
+      if (this.#readsOfPeer === readsBefore && this.#outbox.segments.length === 0) this.#fail('ETIMEDOUT');
+      else this.#watchFullWindow();
     });
   }
 }

@@ -5,7 +5,7 @@
 import type { Incarnation, Machine } from '../incarnation.ts';
 import type { Address } from './connection.ts';
 import { isLoopback, linksOf } from './links.ts';
-import { Ports } from './ports.ts';
+import { chooseReceiver, Ports } from './ports.ts';
 import { trafficOf } from './traffic.ts';
 
 const datagramBytesMax = 65_507;
@@ -29,6 +29,10 @@ export class DatagramSocket {
   address = '0.0.0.0';
   port = 0;
   remote: Address | undefined;
+  isIpv6Only: boolean | undefined;
+  reusesPort = false;
+  /** Called in an event of the owner if a datagram has reached a port on which nothing receives. */
+  onRefused: ((to: Address) => void) | undefined;
   readonly #deliver: Deliver;
   #unreadBytes = 0;
 
@@ -51,13 +55,16 @@ export class DatagramSocket {
   }
 
   /** Returns false if the datagram is too large. */
-  send(bytes: Buffer, { address, port }: Address): boolean {
+  send(
+    bytes: Buffer,
+    { address, port }: Address,
+    sender = isLoopback(address) ? address : this.owner.machine.address,
+  ): boolean {
     const { owner } = this;
-    const { world, machine } = owner;
+    const { world } = owner;
     if (bytes.length > datagramBytesMax) return false;
     const links = world.stateOf(linksOf);
     const toAll = isMulticast(address) || isBroadcast(address);
-    const sender = isLoopback(address) ? address : machine.address;
     for (const to of toAll ? links.machines : [links.resolveOrRefuse(owner, address)]) {
       if (owner.isAlive) this.#transmit(bytes, to, { address, port }, sender);
     }
@@ -72,16 +79,44 @@ export class DatagramSocket {
     if (link.idleAtNs - now > queueNsMax) return;
     world.at(link.arrivalOf(link.enqueue(now, bytes.length)), undefined, () => {
       if (!link.delivers()) return;
-      const receivers = world.stateOf(socketsOf).receivers(to, address, port);
-      const isGroup = isMulticast(address);
-      for (const each of isGroup || isBroadcast(address) ? receivers : receivers.slice(-1)) {
-        if (!isGroup || each.groups.has(address)) each.#receive(Buffer.from(bytes), from, row);
+      const receivers = world
+        .stateOf(socketsOf)
+        .receivers(to, address, port)
+        .filter((each) => each.#acceptsFrom(from));
+      if (isMulticast(address) || isBroadcast(address)) {
+        const members = receivers.filter(({ groups }) => !isMulticast(address) || groups.has(address));
+        for (const each of members) each.#receive(Buffer.from(bytes), from, row);
+        return;
       }
+      // A connected socket takes precedence, and then the one that was bound last.
+      const receiver =
+        receivers.findLast(({ remote }) => remote !== undefined) ??
+        chooseReceiver(receivers.toReversed(), world.seed, from);
+      if (receiver === undefined) this.#refuse(to, { address, port });
+      else receiver.#receive(Buffer.from(bytes), from, row);
+    });
+  }
+
+  #acceptsFrom({ address, port }: Address): boolean {
+    const { remote } = this;
+    if (remote === undefined) return true;
+    const { world, machine } = this.owner;
+    const links = world.stateOf(linksOf);
+    return remote.port === port && links.resolve(machine, remote.address) === links.resolve(machine, address);
+  }
+
+  /** Sends ICMP's "port unreachable" back to this socket. */
+  #refuse(by: Machine, to: Address): void {
+    if (this.onRefused === undefined) return;
+    const { world, machine } = this.owner;
+    const link = world.stateOf(linksOf).between(by, machine);
+    world.at(link.arrivalOf(world.now), undefined, () => {
+      if (link.delivers()) this.owner.after(0, () => this.onRefused?.(to));
     });
   }
 
   #receive(bytes: Buffer, from: Address, row: number): void {
-    if (this.#unreadBytes > bufferBytes || (this.remote !== undefined && this.remote.port !== from.port)) return;
+    if (this.#unreadBytes > bufferBytes) return;
     this.#unreadBytes += bytes.length;
     this.owner.after(0, () => {
       this.#unreadBytes -= bytes.length;

@@ -19,7 +19,7 @@ import type { World } from '../world.ts';
 import { SimulatedGates } from './gated-inbox.ts';
 import type { Segment } from './outbox.ts';
 
-const loopbackNs = 20_000;
+export const loopbackNs = 20_000;
 
 type FaultOf<F> = Extract<ConnectionFault, { readonly f: F }>;
 

@@ -14,7 +14,7 @@ const timeoutNsMax = 120_000 * nsPerMs;
 
 /** Returns the wait before the next attempt, or undefined if it is time to give up. */
 export const backoffNs = (retries: number, limits = established): number | undefined =>
-  retries === limits.retries ? undefined : Math.min(timeoutNsMax, limits.timeoutNs * 2 ** retries);
+  retries >= limits.retries ? undefined : Math.min(timeoutNsMax, limits.timeoutNs * 2 ** retries);
 
 export const segmentBytesMax = 64 * 1024;
 
@@ -33,12 +33,19 @@ export interface Segment {
 interface Route {
   readonly outbound: OneWayLink;
   readonly inbound: OneWayLink;
+  /** Whether the other machine discards a segment that reaches it. */
+  isDiscarded(segment: Segment): boolean;
   arrived(segment: Segment): void;
+  acknowledged(): void;
   timedOut(): void;
 }
 
 export class Outbox {
   readonly segments: Segment[] = [];
+  /** `TCP_USER_TIMEOUT`, which replaces the number of retries of an established connection. */
+  userTimeoutNs: number | undefined;
+  /** The time at which the first segment in line was first lost. */
+  #stalledAt = 0;
   readonly #world: World;
   readonly #route: Route;
 
@@ -75,18 +82,35 @@ export class Outbox {
         this.#transmitAt(Math.min(segment.passesAt, now + established.timeoutNs), retries);
         return;
       }
-      const isDelivered = route.outbound.delivers();
+      if (retries > 0 && now >= this.#deadline) {
+        route.timedOut();
+        return;
+      }
+      const isDelivered = route.outbound.delivers() && !route.isDiscarded(segment);
       // A copy of a segment that has already arrived only asks for the acknowledgment again.
       if (isDelivered && segment.arrivesAt >= 0) route.arrived(segment);
       if (isDelivered) segment.arrivesAt = -1;
-      if (isDelivered && !route.inbound.isBlocked) segments.shift();
-      else {
-        const isHandshake = segment.content === 'syn' || segment.content === 'syn-ack';
-        const waitNs = backoffNs(retries, isHandshake ? handshake : established);
-        if (waitNs === undefined) route.timedOut();
-        else this.#transmitAt(now + waitNs, retries + 1);
+      if (!isDelivered || route.inbound.isBlocked) {
+        this.#retry(segment, retries);
         return;
       }
+      segments.shift();
+      route.acknowledged();
     }
+  }
+
+  get #deadline(): number {
+    return this.#stalledAt + (this.userTimeoutNs ?? Number.POSITIVE_INFINITY);
+  }
+
+  #retry({ content }: Segment, retries: number): void {
+    const { now } = this.#world;
+    if (retries === 0) this.#stalledAt = now;
+    const isHandshake = content === 'syn' || content === 'syn-ack';
+    const dataRetries = this.userTimeoutNs === undefined ? established.retries : Number.POSITIVE_INFINITY;
+    const limits = isHandshake ? handshake : { ...established, retries: dataRetries };
+    const waitNs = backoffNs(retries, limits);
+    if (waitNs === undefined) this.#route.timedOut();
+    else this.#transmitAt(Math.min(now + waitNs, this.#deadline), retries + 1);
   }
 }

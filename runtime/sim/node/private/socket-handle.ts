@@ -19,6 +19,9 @@ export function writeAddress({ address, port }: Address, out: object): number {
 export const errorOf = (syscall: string, code: string): Error =>
   Object.assign(new Error(`${syscall} ${code}`), { errno: errorNumber(code), code, syscall });
 
+/** The settings of keep-alive that a Node.js program cannot change. */
+const libuvProbes = { intervalNs: 1e9, count: 10 };
+
 type HandleClass = new (owner: Incarnation, end?: ConnectionEnd) => Untyped;
 
 /** The class is created on demand, because its base is private. */
@@ -146,7 +149,7 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
     }
 
     setKeepAlive(isEnabled: boolean, idleS: number): number {
-      this.#end?.keepAlive(isEnabled ? (idleS || 7200) * 1e9 : 0);
+      this.#end?.keepAlive(isEnabled ? { idleNs: (idleS || 7200) * 1e9, ...libuvProbes } : undefined);
       return 0;
     }
 
