@@ -55,7 +55,7 @@ test.each([
 ])(
   'a search finds the bug of /%s, and prints a working command before it shrinks',
   async (workload, nemesis, fault) => {
-    const options = `--workload ${workload} --nemesis ${nemesis} --runtime sim --seed 1 --workers 1 --rounds 1 --shrink-for 0.1`;
+    const options = `--workload ${workload} --nemesis ${nemesis} --runtime sim --seed 1 --workers 1 --for 600 --shrink-for 0.1`;
     const { stdout, stderr } = await ftestHere(['explore', 'app', ...options.split(' '), '--no-report'], { cwd });
     expect(stdout, stderr).toMatch(fault);
     const [, command] = /^violation: .*\n {2}reproduce .*? (app .*)$[\s\S]*^shrinking/m.exec(stderr);

@@ -13,6 +13,8 @@ test.each([
   ],
   ["-- name: Drop :one\nDELETE FROM a /* it's: old */ WHERE id IN ($1, $2) [1, 2]", 'DELETE FROM a WHERE id IN ($*)'],
   ['INSERT INTO a VALUES (1, DEFAULT), (2, DEFAULT)', 'INSERT INTO a VALUES (*, DEFAULT)'],
+  ['INSERT INTO s3_objects SELECT 7 FROM tmp_81723', 'INSERT INTO s3_objects SELECT * FROM *'],
+  ['SAVEPOINT trx7', 'SAVEPOINT *'],
   ['set lock:0 20ca1b47-0afa-4c4f PX 200 NX', 'set lock:* PX * NX'],
   ['POST /orders/17/charge {"cents":5}', 'POST /orders/*/charge'],
   ['POST /login?next=home name=ann', 'POST /login?next=*'],

@@ -21,6 +21,10 @@ const trailingData = /(?:(?<!array) \[| \{|: ).*/;
 const quoted = /(?:'[^']*(?:'|$))+/;
 const token = new RegExp(`(${comment.source}|${trailingData.source})|${quoted.source}|[\\w-]+`, 'gis');
 
+const query = /^(?:select|insert|update|delete|merge|with)$/i;
+/** A table or a column such as `s3_objects`. Longer numbers, and the names of savepoints and keys, are usually generated. */
+const numberedIdentifier = /^[a-z_]+\d{1,3}[a-z_]*$/i;
+
 const withoutLiteral = (word: string): string => (/^'|\d/.test(word) ? '*' : word);
 const onOneLine = (text: string): string => text.replace(/[\s\p{C}]+/gu, ' ');
 
@@ -38,7 +42,13 @@ export const matchesSite = (names: SiteNames, triggerText: string): boolean =>
 /** Drops comments, parameters, and bodies, and writes `*` for strings, the values of a URL's query, and words with digits. */
 function withoutData(text: string): string {
   const head = httpRequest.exec(text)?.[0].replace(/=[^&]*/g, '=*') ?? text;
-  return onOneLine(head.replace(token, (word, dropped?: string) => (dropped ? ' ' : withoutLiteral(word)))).trim();
+  let isQuery: boolean | undefined;
+  const normalized = head.replace(token, (word, dropped?: string) => {
+    if (dropped) return ' ';
+    isQuery ??= query.test(word);
+    return isQuery && numberedIdentifier.test(word) ? word : withoutLiteral(word);
+  });
+  return onOneLine(normalized).trim();
 }
 
 /** The length of a list of values or rows is data too. */

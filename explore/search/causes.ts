@@ -102,8 +102,9 @@ export class Causes {
       aim.outlastsTimeout ? 'interruption' : effectsOf(finding).join(),
     );
     const separate = [...byEffect.values()].flatMap((alike) => this.#separate(alike, sites));
-    const combined = hits.find((hit) => !isSingle(hit) && !singles.some(({ site }) => site === hit.site));
-    return [...separate, ...(combined ? [combined] : [])].map(({ finding }) => finding);
+    const combined = hits.filter((hit) => !isSingle(hit) && !singles.some(({ site }) => site === hit.site));
+    const combinedByEffect = groupBy(combined, ({ finding }) => effectsOf(finding).join());
+    return [...separate, ...[...combinedByEffect.values()].map(([first]) => first!)].map(({ finding }) => finding);
   }
 
   /** A reset prevents a write, whereas a kill follows it, so the windows of one cause may be one write apart. */

@@ -16,6 +16,7 @@ import { errorsChecker } from '../../harness/errors-without-faults.ts';
 import { withBothNames } from '../../harness/former-names.ts';
 import { type Random, randomStream } from '../../harness/random.ts';
 import type { TestSpec } from '../../harness/spec.ts';
+import { startUpChecker } from '../../harness/start-up.ts';
 import { Causes } from './causes.ts';
 import { CoveredLines, type UnreachedCode } from './code-coverage.ts';
 import { hasCoveragePoint, phrasePrefix } from './coverage-features.ts';
@@ -283,8 +284,8 @@ export class Exploration {
   }
 
   /** Whether a finding depends on random faults, and a fault at an I/O site could replace them. */
-  isHardToShrink({ spec }: Finding): boolean {
-    return this.#sites?.hasFaults === true && spec.nemesis.length > 0;
+  isHardToShrink({ spec, violation }: Finding): boolean {
+    return this.#sites?.hasFaults === true && spec.nemesis.length > 0 && violation.checker !== startUpChecker;
   }
 
   /** The first finding of each kind, or one that is easier to shrink. Violations that clients can observe come first. */

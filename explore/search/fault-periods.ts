@@ -29,7 +29,7 @@ interface Baseline {
   readonly visits: number;
 }
 
-const hasFaults = ({ nemesis, schedule }: TestSpec): boolean => nemesis.length > 0 || schedule !== undefined;
+const plansFaults = ({ nemesis, schedule }: TestSpec): boolean => nemesis.length > 0 || schedule !== undefined;
 
 export class FaultPeriods {
   readonly #space: SearchSpace;
@@ -40,7 +40,7 @@ export class FaultPeriods {
   }
 
   record(spec: TestSpec, { faultPeriodMs, simulatedMs, sites }: JobReport): void {
-    if (faultPeriodMs === undefined || sites === undefined || hasFaults(spec) || this.#baselines.has(spec.workload))
+    if (faultPeriodMs === undefined || sites === undefined || plansFaults(spec) || this.#baselines.has(spec.workload))
       return;
     this.#baselines.set(spec.workload, {
       lengthMs: Math.max(spec.timeLimitMs, 1000 * Math.round(faultPeriodMs / 1000)),
@@ -80,7 +80,7 @@ export class FaultPeriods {
    */
   waitMsOf(spec: TestSpec, { faultPeriodMs, simulatedMs }: JobReport): number | undefined {
     const restMs = simulatedMs - (faultPeriodMs ?? simulatedMs);
-    const usualMs = hasFaults(spec) ? (this.#baselines.get(spec.workload)?.restMs ?? 0) : 0;
+    const usualMs = plansFaults(spec) ? (this.#baselines.get(spec.workload)?.restMs ?? 0) : 0;
     return restMs - usualMs < waitMsMin ? undefined : Math.min(restMs, waitMsMax);
   }
 
