@@ -68,6 +68,12 @@ describe('the phases', () => {
     expect(warnings).toEqual([mentioning('after the time limit', 'GET /ok')]);
   });
 
+  test('the faults of a long scenario become rarer', async () => {
+    const { faults } = await resultsOf(() => sleep(300_000), { nemesis: ['pause'], faultsUntil: 'eventually' });
+    expect(faults.pause).toBeGreaterThan(15);
+    expect(faults.pause).toBeLessThan(100);
+  });
+
   test('a late or second prepare heals the faults', async () => {
     const scenario = async ({ url, prepare }) => {
       for (const _ of [1, 2]) await sleep(50).then(() => prepare(() => fetch(url('app', '/ok'))));

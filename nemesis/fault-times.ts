@@ -89,6 +89,16 @@ export function scheduleFaults<State>(options: FaultPolicy<State>): Generator {
   return new FaultGenerator(options, initial, Math.floor(warmUpMs * nsPerMs) + first);
 }
 
+/** A scenario's faults keep their pace for this many time limits. */
+const denseLimits = 4;
+
+/** The faults of a scenario that waits for minutes become rarer, because each restart of an application is expensive. */
+function intervalMsAt({ isScenario, nemesisIntervalMs, timeLimitMs }: TestSpec, timeNs: number): number {
+  return isScenario
+    ? nemesisIntervalMs * (1 + Math.floor(timeNs / (denseLimits * timeLimitMs * nsPerMs)))
+    : nemesisIntervalMs;
+}
+
 /** The limit for a short wait, chosen so that all nemeses in sequence take a quarter of the run. */
 const soonMsMax = (spec: TestSpec): number => spec.timeLimitMs / (4 * Math.max(1, spec.nemesis.length));
 
@@ -134,7 +144,7 @@ class FaultGenerator<State> implements Generator {
     }
     const stream = `nemesis-${name}`;
     const random = randomStream(context.stream(stream).uint32(), stream);
-    const intervalNs = chooseTimeNs(random, 2 * spec.nemesisIntervalMs);
+    const intervalNs = chooseTimeNs(random, 2 * intervalMsAt(spec, time));
     const soonNs = chooseTimeNs(random, soonMsMax(spec));
 
     const hasNotInjected = idleNemeses.has(name);
