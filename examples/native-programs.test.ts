@@ -100,3 +100,19 @@ describe.runIf(hasPython && findProgram('etcd'))('native programs in the simulat
     expect((await simulate(`${line} --runtime sim`)).history.sha256).toBe(results.history.sha256);
   });
 });
+
+test.runIf(hasPython)('an unmodelled socket option is in the results, and makes a strict run unknown', async () => {
+  const program = join(store, 'low-water.py');
+  const source = `#!${python}
+import json, socket, sys
+socket.socket().setsockopt(socket.SOL_SOCKET, socket.SO_RCVLOWAT, 5)
+for message in map(json.loads, sys.stdin):
+    request = message['body']
+    reply = {'type': request['type'] + '_ok', 'in_reply_to': request['msg_id']}
+    if 'echo' in request: reply['echo'] = request['echo']
+    print(json.dumps({'src': message['dest'], 'dest': message['src'], 'body': reply}), flush=True)`;
+  writeFileSync(program, source, { mode: 0o755 });
+  const results = await simulate(`--bin ${program} --workload echo --nodes 1 --time-limit 1 --runtime sim --strict`);
+  expect(results.unmodelled).toMatchObject([{ process: 'low-water.py', feature: 'the socket option SO_RCVLOWAT' }]);
+  expect(results.checkers.strict).toMatchObject({ valid: 'unknown', reason: expect.stringContaining('SO_RCVLOWAT') });
+});

@@ -9,6 +9,23 @@ export interface UnmodelledFeature {
   readonly error?: string;
 }
 
+/** A program that walks through /proc must not flood the results. */
+const featuresMax = 100;
+
+/** The distinct uses in one run or in many. */
+export class UnmodelledFeatures {
+  readonly #byKey = new Map<string, UnmodelledFeature>();
+
+  add(...uses: readonly UnmodelledFeature[]): void {
+    for (const use of uses) if (this.#byKey.size < featuresMax) this.#byKey.set(JSON.stringify(use), use);
+  }
+
+  /** In the order of their first use. */
+  get all(): readonly UnmodelledFeature[] {
+    return [...this.#byKey.values()];
+  }
+}
+
 /** Returns one warning for each feature, which names all of its users. */
 export function describeUnmodelled(features: readonly UnmodelledFeature[] = []): readonly string[] {
   const usersByPredicate = new Map<string, string[]>();

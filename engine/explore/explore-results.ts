@@ -9,6 +9,7 @@ import type { SiteCoverage } from '../../explore/search/site-faults.ts';
 import type { Violation } from '../../explore/search/violation.ts';
 import type { ErrorWithoutFault } from '../../harness/errors-without-faults.ts';
 import type { TestSpec } from '../../harness/spec.ts';
+import { describeUnmodelled } from '../../harness/unmodelled.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';
 import type { AbortedRun } from './aborted-runs.ts';
 import type { Search } from './search.ts';
@@ -51,7 +52,7 @@ export interface ExploreResults {
   readonly doubts: readonly (Omit<InconclusiveRun, 'spec'> & { readonly reproduce: string })[];
   /** The first run that ended in each of up to five errors, instead of a verdict. Absent if there is none. */
   readonly abortedRuns?: readonly AbortedRun[];
-  /** The ways in which the scenarios tested less than they seem to, one sentence each. Absent if there is none. */
+  /** The ways in which the scenarios or the simulator tested less than they seem to. Absent if there is none. */
   readonly warnings?: readonly string[];
   /** In real time, up to three stored runs of each kind that came close to a violation. Absent if there is none. */
   readonly nearMisses?: readonly NearMiss[];
@@ -81,6 +82,7 @@ export function resultsOf(
   const isTooShort = options.rounds === undefined && runs < runsMin;
   const tooShort = `the search completed only ${runs} of the ${runsMin} runs that it needs; give it more time with --for`;
   const { doubts, warnings } = exploration.scenarios;
+  const unmodelled = describeUnmodelled(exploration.unmodelled.all);
   const [reason] = [
     ...(signal.aborted ? ['interrupted'] : []),
     ...doubts,
@@ -91,6 +93,7 @@ export function resultsOf(
     ...(aborted.isEmpty ? [] : ['a run ended in an error']),
     ...(2 * progress.unknown > runs ? ['most runs were inconclusive'] : []),
     ...(options.strict && warnings.length > 0 ? ['--strict allows no warning about a scenario'] : []),
+    ...(options.strict && unmodelled.length > 0 ? ['--strict allows no unmodelled feature'] : []),
   ];
   return {
     ...(findings.length > 0 ? { valid: false } : reason === undefined ? { valid: true } : { valid: 'unknown', reason }),
@@ -104,7 +107,7 @@ export function resultsOf(
     ...(sites.length === 0 ? {} : { sites }),
     doubts: exploration.inconclusiveRuns.map(withCommand),
     ...(exploration.errors.length > 0 && { errorsWithoutFaults: exploration.errors.map(withCommand) }),
-    ...(warnings.length > 0 && { warnings }),
+    ...(warnings.length + unmodelled.length > 0 && { warnings: [...warnings, ...unmodelled] }),
     findings,
     interrupted: signal.aborted,
   };

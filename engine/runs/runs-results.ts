@@ -7,7 +7,7 @@ import { warningsOfErrors } from '../../harness/errors-without-faults.ts';
 import type { FailedRun, ListedRun, Results, RunsResults, SeedRange } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { describeUnreached } from '../../harness/tested.ts';
-import { describeUnmodelled, type UnmodelledFeature } from '../../harness/unmodelled.ts';
+import { describeUnmodelled, UnmodelledFeatures } from '../../harness/unmodelled.ts';
 import { renderJunit, renderJunitError } from '../../reports/ci/junit.ts';
 import { describeVerdict } from '../../reports/explain/verdict.ts';
 
@@ -37,14 +37,14 @@ export class RunsSum {
   /** The first warnings about flaws in a scenario's code, for which another run does not make up either. */
   #misuses: readonly string[] = [];
   /** The unmodelled features that any run used. */
-  readonly #unmodelled = new Map<string, UnmodelledFeature>();
+  readonly #unmodelled = new UnmodelledFeatures();
 
   add(results: Results): void {
     const { valid, seed, expected, reproduce, tested, errorsWithoutFaults = [] } = results;
     const errors = warningsOfErrors(errorsWithoutFaults);
     const listedSeparately = [...errors, ...describeUnmodelled(results.unmodelled)];
     const warnings = results.warnings?.filter((warning) => !listedSeparately.includes(warning)) ?? [];
-    for (const use of results.unmodelled ?? []) this.#unmodelled.set(JSON.stringify(use), use);
+    this.#unmodelled.add(...(results.unmodelled ?? []));
     if (this.#errors.length === 0) this.#errors = errors.map((warning) => `With seed ${seed}, ${warning}`);
     const { gaps = [] } = scenarioVerdictOf(results) ?? {};
     if (this.#misuses.length === 0)
@@ -92,7 +92,7 @@ export class RunsSum {
   #untested(): readonly string[] {
     const coveragePoints = this.#coveragePointsNotReached ?? [];
     const unreached = coveragePoints.length === 0 ? [] : [describeUnreached('No run has', coveragePoints)];
-    const unmodelled = describeUnmodelled([...this.#unmodelled.values()]);
+    const unmodelled = describeUnmodelled(this.#unmodelled.all);
     return [...new Set([...this.#errors, ...this.#misuses, ...unmodelled, ...(this.#warnings ?? []), ...unreached])];
   }
 }

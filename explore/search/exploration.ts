@@ -17,6 +17,7 @@ import { withBothNames } from '../../harness/former-names.ts';
 import { type Random, randomStream } from '../../harness/random.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { startUpChecker } from '../../harness/start-up.ts';
+import { UnmodelledFeatures } from '../../harness/unmodelled.ts';
 import { Causes } from './causes.ts';
 import { CoveredLines, type UnreachedCode } from './code-coverage.ts';
 import { hasCoveragePoint, phrasePrefix } from './coverage-features.ts';
@@ -117,6 +118,7 @@ export class Exploration {
   readonly inconclusiveRuns: InconclusiveRun[] = [];
   /** The first error without a fault of each kind. */
   readonly errors: RunError[] = [];
+  readonly unmodelled = new UnmodelledFeatures();
   readonly scenarios = new ScenarioTally();
   readonly #sites: SiteFaults | undefined;
   readonly #periods: FaultPeriods | undefined;
@@ -267,6 +269,7 @@ export class Exploration {
       if (this.#corpus.length > corpusSizeMax) this.#corpus.shift();
       for (const inconclusiveRun of report.inconclusiveRuns) addInconclusiveRun(this.inconclusiveRuns, inconclusiveRun);
       for (const error of report.errors ?? []) addRunError(this.errors, error);
+      this.unmodelled.add(...(report.unmodelled ?? []));
       this.#recordFindings(spec, report);
       for (const run of this.scenarios.record(spec, report)) this.#recordFindings(run.spec, run.report);
     });

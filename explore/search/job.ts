@@ -12,6 +12,7 @@ import type { Registry } from '../../harness/resolved-test.ts';
 import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { startUpChecker } from '../../harness/start-up.ts';
+import { type UnmodelledFeature, UnmodelledFeatures } from '../../harness/unmodelled.ts';
 import { type PackedError, packError } from '../../harness/worker-pool.ts';
 import { displayText } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
@@ -101,6 +102,7 @@ export interface JobReport extends Counts, Pick<Progress, 'faults' | 'versions'>
   readonly sites?: readonly IoSite[];
   /** The length of a scenario's fault period in the last complete run. */
   readonly faultPeriodMs?: number;
+  readonly unmodelled?: readonly UnmodelledFeature[];
   /** These three are present only in real time. */
   readonly failoverMs?: number | undefined;
   readonly recoveryMs?: number | undefined;
@@ -250,10 +252,12 @@ export class Tally {
   #unservedOps: readonly string[] = [];
   readonly #inconclusiveRuns: InconclusiveRun[] = [];
   readonly #errors: RunError[] = [];
+  readonly #unmodelled = new UnmodelledFeatures();
 
   addFullRun(spec: TestSpec, rawResults: Results, overlaps: Iterable<string> = []): void {
     const results = withoutCoverageCheck(rawResults);
     for (const error of results.errorsWithoutFaults ?? []) addRunError(this.#errors, { ...error, spec });
+    this.#unmodelled.add(...(results.unmodelled ?? []));
     this.add(results, results.simulatedMs);
     for (const feature of overlaps) this.#coverageFeatures.names.add(feature);
     const { valid, expected, checkers, tested, servers = [], load } = results;
@@ -306,6 +310,7 @@ export class Tally {
       ...this.#counts,
       inconclusiveRuns: this.#inconclusiveRuns,
       ...(this.#errors.length > 0 && { errors: this.#errors }),
+      ...(this.#unmodelled.all.length > 0 && { unmodelled: this.#unmodelled.all }),
       ...(this.#unservedOps.length > 0 && { unservedOps: this.#unservedOps }),
       coverageFeatures: [...this.#coverageFeatures.names],
       ...(this.#scenario && { scenario: this.#scenario }),

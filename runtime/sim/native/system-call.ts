@@ -23,6 +23,21 @@ export interface Channel {
   request(command: Command, values?: Values, payload?: Uint8Array): Frame;
 }
 
+/** The entry of a descriptor in an epoll instance. */
+export interface EpollRegistration {
+  readonly epollFd: number;
+  readonly events: number;
+  readonly data: bigint;
+}
+
+function encodeRegistration({ epollFd, events, data }: EpollRegistration): Buffer {
+  const bytes = Buffer.alloc(16);
+  bytes.writeInt32LE(epollFd, 0);
+  bytes.writeUInt32LE(events, 4);
+  bytes.writeBigUInt64LE(data, 8);
+  return bytes;
+}
+
 const pathBytesMax = 4096;
 
 export class SystemCall {
@@ -102,8 +117,9 @@ export class SystemCall {
   }
 
   /** Makes the first argument refer to a new, unconnected stream. Returns 0 or a negated error number. */
-  replaceStream(id: number, flags: number): number {
-    return this.#channel.request('replaceStream', [id, flags]).values[0];
+  replaceStream(id: number, flags: number, registrations: readonly EpollRegistration[]): number {
+    const payload = Buffer.concat(registrations.map(encodeRegistration));
+    return this.#channel.request('replaceStream', [id, flags], payload).values[0];
   }
 
   /** Returns and clears the number of the first argument's pending error, or 0. */

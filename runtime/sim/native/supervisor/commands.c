@@ -164,7 +164,7 @@ static bool apply_call_command(struct thread *thread, struct call *call, int cop
       attach_stream(first, copy, second);
       return false;
     case REPLACE_STREAM:
-      reply(replace_socket_stream(thread, first, second, copy), NULL, 0);
+      reply(replace_socket_stream(thread, first, second, copy, payload, frame.length), NULL, 0);
       return false;
     case TAKE_STREAM_ERROR:
       reply(take_stream_error(first, copy), NULL, 0);

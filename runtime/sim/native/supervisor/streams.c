@@ -6,6 +6,7 @@
  * only when it listens or connects, so that it polls as it does on Linux.
  */
 #include "supervisor.h"
+#include <stddef.h>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -131,11 +132,24 @@ long open_socket_stream(struct thread *thread, int id, int flags, enum stream_st
   return number;
 }
 
+/* An entry of the payload of REPLACE_STREAM. */
+struct registration {
+  int epoll_fd;
+  struct epoll_event event;
+};
+
+static void add_to_epoll(struct thread *thread, int number, const struct registration *registration) {
+  uint64_t event_address = shared_page_address + offsetof(struct shared_page, replaced_argument);
+  memcpy(shared->replaced_argument, &registration->event, sizeof registration->event);
+  execute_call(thread, &(struct call){SYS_epoll_ctl, {registration->epoll_fd, EPOLL_CTL_ADD, number, event_address}});
+}
+
 /*
  * Replaces the socket in the call's first argument, and its `copy`, with an unconnected one, because a Unix socket can
  * connect only once. Returns 0 or a negated error number.
  */
-long replace_socket_stream(struct thread *thread, int id, int flags, int copy) {
+long replace_socket_stream(struct thread *thread, int id, int flags, int copy, const void *payload, size_t length) {
+  const struct registration *registrations = payload;
   int target = thread->call.arguments[0];
   // A signal that was delivered between the calls would be lost.
   uint64_t mask = swap_signal_mask(thread, UINT64_MAX);
@@ -143,6 +157,7 @@ long replace_socket_stream(struct thread *thread, int id, int flags, int copy) {
   if (number >= 0) {
     execute_call(thread, &(struct call){SYS_dup3, {number, target, flags & SOCK_CLOEXEC}});
     execute_call(thread, &(struct call){SYS_close, {number}});
+    for (size_t i = 0; i < length / sizeof *registrations; i++) add_to_epoll(thread, target, &registrations[i]);
     note_stream_user(id, thread, target);
     int new_copy = copy_descriptor(thread, target);
     check(dup3(new_copy, copy, O_CLOEXEC), "replace a socket");

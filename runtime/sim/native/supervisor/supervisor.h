@@ -243,7 +243,7 @@ int run_to_next_stop(struct thread *thread);
 void open_streams(void);
 void add_stream(int id, int fd);
 long open_socket_stream(struct thread *thread, int id, int flags, enum stream_state state, int parent);
-long replace_socket_stream(struct thread *thread, int id, int flags, int copy);
+long replace_socket_stream(struct thread *thread, int id, int flags, int copy, const void *payload, size_t length);
 void attach_stream(int id, int copy, enum stream_state state);
 bool is_stream_open(int id);
 int stream_id_of(int copy);

@@ -1,13 +1,14 @@
 /** Reads the details of a descriptor that the supervisor does not pass on with a call. */
-import { readdirSync, readFileSync, statSync } from 'node:fs';
-import type { SystemCall } from '../../native/system-call.ts';
+import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+import type { EpollRegistration, SystemCall } from '../../native/system-call.ts';
 import type { Kernel } from './kernel.ts';
 
 interface DescriptorInfo {
   /** Includes O_CLOEXEC. */
   readonly flags: number;
-  /** Whether the process has a duplicate of it, or has added it to an epoll instance. */
-  readonly isShared: boolean;
+  /** Whether the process has another descriptor for the same file. */
+  readonly isDuplicated: boolean;
+  readonly registrations: readonly EpollRegistration[];
 }
 
 /** Describes the call's first argument. It reads a file for each descriptor of the process, so it is slow. */
@@ -15,11 +16,16 @@ export function descriptorInfoOf(call: SystemCall, { root }: Kernel): Descriptor
   const folder = `${root.path}/proc/${call.process}`;
   const fd = String(call.int(0));
   const infoOf = (each: string): string => readFileSync(`${folder}/fdinfo/${each}`, 'latin1');
-  const { ino } = statSync(`${folder}/fd/${fd}`);
-  const reference = new RegExp(`^ino:\\t${ino}$|^tfd:.* ino:${ino.toString(16)} `, 'm');
+  const targetOf = (each: string): string => readlinkSync(`${folder}/fd/${each}`);
+  const others = readdirSync(`${folder}/fd`).filter((other) => other !== fd);
+  const inode = statSync(`${folder}/fd/${fd}`).ino.toString(16);
+  const entry = new RegExp(`^tfd: +${fd} events: +(\\w+) data: +(\\w+) .* ino:${inode} `, 'm');
+  const registrations = others.flatMap((other) => {
+    const [, events, data] = entry.exec(infoOf(other)) ?? [];
+    return events === undefined
+      ? []
+      : { epollFd: Number(other), events: Number(`0x${events}`), data: BigInt(`0x${data}`) };
+  });
   const [, flags = '0'] = /^flags:\t(\d+)/m.exec(infoOf(fd)) ?? [];
-  return {
-    flags: Number.parseInt(flags, 8),
-    isShared: readdirSync(`${folder}/fdinfo`).some((other) => other !== fd && reference.test(infoOf(other))),
-  };
+  return { flags: Number.parseInt(flags, 8), isDuplicated: others.map(targetOf).includes(targetOf(fd)), registrations };
 }

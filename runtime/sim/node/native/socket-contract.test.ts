@@ -4,9 +4,9 @@ describeContract('sockets.py', {
   knownDifferences: {
     port_in_time_wait: { simulated: 'ok', reason: 'a closed connection frees its port at once' },
     privileged_port: { simulated: 'ok', reason: 'any user may bind any port, as in a Docker container' },
-    connect_again_in_an_epoll_set: {
+    connect_again_with_a_duplicate: {
       simulated: ['ECONNREFUSED', 'ECONNABORTED'],
-      reason: 'a second connection needs a new Unix socket, which would not be in the set',
+      reason: 'a second connection needs a new Unix socket, which the duplicate would not refer to',
     },
     poll_after_connect_has_returned_a_refusal: {
       simulated: 'IN OUT HUP RDHUP',
@@ -17,10 +17,11 @@ describeContract('sockets.py', {
       reason: 'a Unix socket gets POLLERR only if it can still write',
     },
     data_after_shutdown_for_reading: { simulated: '', reason: 'a Unix socket discards such data, as POSIX allows' },
+    data_arrives_during_the_write: { simulated: false, reason: 'loopback has a latency of 20 µs' },
     unusual_flags: { simulated: ['ENOTSUP', 'ENOTSUP', 'x', 'ENOTSUP'], reason: 'these flags are only reported' },
   },
   reported: [
-    'a second connection on a socket that is duplicated or in an epoll set',
+    'a second connection on a duplicated socket',
     'the flag MSG_OOB',
     'the flag MSG_FASTOPEN',
     'the flag MSG_TRUNC on a stream',

@@ -265,13 +265,13 @@ export class TcpSocket extends Socket implements Receiver {
 
   #replaceStream(call: SystemCall): number {
     const { kernel } = this.owner;
-    const { flags, isShared } = descriptorInfoOf(call, kernel);
-    if (isShared) {
-      const feature = 'a second connection on a socket that is duplicated or in an epoll set';
+    const { flags, isDuplicated, registrations } = descriptorInfoOf(call, kernel);
+    if (isDuplicated) {
+      const feature = 'a second connection on a duplicated socket';
       return this.owner.reportUnmodelled(call, feature, 'ECONNABORTED');
     }
     const id = kernel.allocateIds();
-    const error = call.replaceStream(id, flags & descriptorFlags.all);
+    const error = call.replaceStream(id, flags & descriptorFlags.all, registrations);
     if (error !== 0) return error;
     kernel.streams.delete(this.id);
     kernel.streams.set(id, this);

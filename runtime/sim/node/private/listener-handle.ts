@@ -12,6 +12,9 @@ export class ListenerHandle implements Listener {
   readonly #port: number | string;
   readonly #ref: Ref;
   readonly #handleOf: (end: ConnectionEnd) => unknown;
+  #backlog = 0;
+  /** The connections that wait because the program is paused or busy. */
+  #waitingCount = 0;
   #unregister: (() => void) | undefined;
 
   constructor(owner: Incarnation, { address, port }: Address, handleOf: (end: ConnectionEnd) => unknown) {
@@ -22,7 +25,8 @@ export class ListenerHandle implements Listener {
     this.#handleOf = handleOf;
   }
 
-  listen(): number {
+  listen(backlog: number): number {
+    this.#backlog = backlog;
     const { world, machine, isAlive } = this.owner;
     const error = isAlive ? world.stateOf(listenersOf).bind(machine, this.#port, this) : undefined;
     if (error !== undefined) return errorNumber(error);
@@ -31,7 +35,16 @@ export class ListenerHandle implements Listener {
     return 0;
   }
 
+  get isFull(): boolean {
+    return this.#backlog >= 0 && this.#waitingCount > this.#backlog;
+  }
+
+  established(): void {
+    this.#waitingCount++;
+  }
+
   accept(end: ConnectionEnd): void {
+    this.#waitingCount--;
     if (this.#unregister === undefined) end.close(true);
     else this.onconnection?.(0, this.#handleOf(end));
   }

@@ -8,6 +8,7 @@ import { type Incarnation, Ref } from '../incarnation.ts';
 import { type Address, ConnectionEnd, type ConnectionError } from '../network/connection.ts';
 import { linksOf } from '../network/links.ts';
 import type { Untyped } from '../running.ts';
+import { reportIgnored } from '../unmodelled.ts';
 import { errorNumber } from './bindings.ts';
 import { RequestClock } from './http.ts';
 
@@ -177,12 +178,13 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
       return 0;
     }
 
-    bind(): number {
+    bind(_address: string, port = 0): number {
+      if (port !== 0) reportIgnored(this.#owner, 'the option localPort');
       return 0;
     }
 
-    bind6(): number {
-      return 0;
+    bind6(address: string, port = 0): number {
+      return this.bind(address, port);
     }
 
     // The calls of JSStream.

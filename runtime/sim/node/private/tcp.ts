@@ -1,4 +1,5 @@
 /** Puts simulated connections under Node's own `net.Socket` and `net.Server`. */
+
 import net from 'node:net';
 import tls from 'node:tls';
 import { refuse } from '../escapes.ts';
@@ -6,6 +7,7 @@ import type { Incarnation } from '../incarnation.ts';
 import type { ConnectionError } from '../network/connection.ts';
 import { linksOf } from '../network/links.ts';
 import { patch, type Untyped } from '../running.ts';
+import { reportIgnored } from '../unmodelled.ts';
 import { binding, symbolOf } from './bindings.ts';
 import { prepareServer } from './http.ts';
 import { ListenerHandle } from './listener-handle.ts';
@@ -102,6 +104,8 @@ export function installTcp(): void {
   const listen = patch(net.Server.prototype, '_listen2', function (incarnation, address, port, type, ...rest) {
     if (address === null && port === null) refuse(incarnation, 'listened on a file descriptor');
     const local = type === -1 ? { address: '::', port: address } : { address: address || '::', port };
+    const [_backlog, _fd, flags] = rest;
+    if (flags & binding('tcp_wrap').constants.UV_TCP_IPV6ONLY) reportIgnored(incarnation, 'the option ipv6Only');
     this._handle ??= new ListenerHandle(incarnation, local, (end) => new Handle(incarnation, end));
     prepareServer(this, incarnation);
     return listen.call(this, address, port, type, ...rest);

@@ -8,6 +8,7 @@ import type { Address } from '../network/connection.ts';
 import { bufferBytes, DatagramSocket, isBroadcast, isMulticast } from '../network/datagrams.ts';
 import { linksOf } from '../network/links.ts';
 import { patch, runAs, type Untyped } from '../running.ts';
+import { reportIgnored } from '../unmodelled.ts';
 import { binding, errorNumber } from './bindings.ts';
 
 const familyOf = (address: string): string => (address.includes(':') ? 'IPv6' : 'IPv4');
@@ -54,6 +55,8 @@ export function installUdp(): void {
     socket.isReceiving = socket.ref.isActive = isReceiving;
   };
   simulate('bind bind6', (socket, address, port, flags = 0) => {
+    if (flags & constants.UV_UDP_IPV6ONLY) reportIgnored(socket.owner, 'the option ipv6Only');
+    socket.reusesPort = (flags & constants.UV_UDP_REUSEPORT) !== 0;
     const error = socket.bind(address, port, (flags & ~constants.UV_UDP_IPV6ONLY) !== 0);
     return error && errorNumber(error);
   });
@@ -73,7 +76,10 @@ export function installUdp(): void {
   simulate('addMembership', (socket, group) => socket.groups.add(group));
   simulate('dropMembership', (socket, group) => socket.groups.delete(group));
   simulate('bufferSize', () => bufferBytes);
-  simulate('setBroadcast setTTL setMulticastTTL setMulticastLoopback setMulticastInterface', () => {});
+  simulate('setBroadcast setTTL setMulticastTTL setMulticastInterface', () => {});
+  simulate('setMulticastLoopback', ({ owner }, isOn) => {
+    if (!isOn) reportIgnored(owner, 'setMulticastLoopback(false)');
+  });
   for (const name of ['open', 'addSourceSpecificMembership']) {
     patch(UDP.prototype, name, (incarnation) => refuse(incarnation, `called ${name} on a UDP socket`));
   }

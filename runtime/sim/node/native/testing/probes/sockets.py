@@ -208,8 +208,16 @@ def connect_again_after_a_refusal():
 
 @probe
 def connect_again_in_an_epoll_set():
-    client, epoll = socket(), select.epoll()
-    epoll.register(client)
+    server, client, epoll = create_server(ANY_PORT), socket(), select.epoll()
+    epoll.register(client, select.EPOLLOUT)
+    attempts = [answer(client.connect, address) for address in [CLOSED_PORT, server.getsockname()]]
+    return attempts, epoll.poll() == [(client.fileno(), select.EPOLLOUT)], answer(epoll.unregister, client)
+
+
+@probe
+def connect_again_with_a_duplicate():
+    client = socket()
+    duplicate = client.dup()
     return [answer(client.connect, CLOSED_PORT) for _ in range(2)]
 
 
@@ -357,6 +365,17 @@ def addresses_in_reads_and_writes():
     sent = near.sendto(b'ab', CLOSED_PORT), near.sendmsg([b'c', b'd'], [], 0, CLOSED_PORT)
     settle()
     return sent, far.recvfrom(1, MSG_PEEK), far.recvmsg(2), far.recvfrom(2, MSG_WAITALL)
+
+
+@probe
+def data_arrives_during_the_write():
+    near, far = pair()
+    arrivals = 0
+    for _ in range(10):
+        near.send(b'x')
+        arrivals += len(select.select([far], [], [], 0)[0])
+        far.recv(1)
+    return arrivals > 5
 
 
 @probe
