@@ -21,11 +21,21 @@ test('a paused server completes only the handshakes that fit into its backlog', 
   expect(n1.timesMs.map((ms) => Math.floor(ms / 1000))).toEqual([0, 0, 1]);
 });
 
-test('each option that has no effect gets one warning, which names its users', async () => {
+test('a connection comes from its localPort', async () => {
+  const { n1 } = await inCluster(async ({ n1, until }) => {
+    n1.start(() => {
+      const net = require('node:net');
+      net.createServer(({ remotePort }) => console.log(`${remotePort}`)).listen(80);
+      net.connect({ port: 80, host: 'n1', localPort: 4000 });
+    });
+    await until(1000);
+  });
+  expect(n1.lines).toEqual(['4000']);
+});
+
+test('an option that has no effect gets one warning, which names its users', async () => {
   function program() {
-    const net = require('node:net');
-    net.createServer().listen({ port: 80, host: '::', ipv6Only: true });
-    for (const localPort of [4000, 4001]) net.connect({ port: 80, host: '::1', localPort });
+    for (const port of [80, 81]) require('node:net').createServer().listen({ port, host: '::', ipv6Only: true });
   }
   let features = [];
   await inCluster(async ({ n1, n2, until }) => {
@@ -33,9 +43,7 @@ test('each option that has no effect gets one warning, which names its users', a
     await until(1000);
     features = n1.machine.world.stateOf(unmodelledFeaturesOf).all;
   });
-  expect(describeUnmodelled(features).toSorted()).toEqual(
-    ['ipv6Only', 'localPort'].map((name) =>
-      expect.stringMatching(`^node on n1, node on n2 used the option ${name}, .* no effect`),
-    ),
-  );
+  expect(describeUnmodelled(features)).toEqual([
+    expect.stringMatching(/^node on n1, node on n2 used the option ipv6Only, .* no effect/),
+  ]);
 });

@@ -6,9 +6,8 @@ import { AsyncResource } from 'node:async_hooks';
 import type tls from 'node:tls';
 import { type Incarnation, Ref } from '../incarnation.ts';
 import { type Address, ConnectionEnd, type ConnectionError } from '../network/connection.ts';
-import { linksOf } from '../network/links.ts';
+import { isLoopback, linksOf } from '../network/links.ts';
 import type { Untyped } from '../running.ts';
-import { reportIgnored } from '../unmodelled.ts';
 import { errorNumber } from './bindings.ts';
 import { RequestClock } from './http.ts';
 
@@ -35,6 +34,8 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
     /** The requests of native writers. Node keeps each alive until it is finished. */
     readonly #unfinished = new Map<Untyped, 'finishWrite' | 'finishShutdown'>();
     #end: ConnectionEnd | undefined;
+    /** Set if the program has chosen a `localPort`. */
+    #bound: Address | undefined;
     #onConnect: ((error?: ConnectionError) => void) | undefined;
     #isClosed = false;
     #tlsSocket: tls.TLSSocket | undefined;
@@ -113,7 +114,10 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
       const isUnix = port === undefined;
       const to = isUnix ? owner.machine : owner.world.stateOf(linksOf).resolveOrRefuse(owner, address);
       if (!owner.isAlive) return 0;
-      this.#attach(ConnectionEnd.connect(owner, to, isUnix ? { address: '::', port: address } : { address, port }));
+      const local = this.#bound && { ...this.#bound, address: isLoopback(address) ? address : owner.machine.address };
+      this.#attach(
+        ConnectionEnd.connect(owner, to, isUnix ? { address: '::', port: address } : { address, port }, local),
+      );
       this.#ref.isActive = true;
       this.#onConnect = AsyncResource.bind((error?: ConnectionError) => {
         const status = error === undefined ? 0 : errorNumber(isUnix ? 'ENOENT' : error);
@@ -155,7 +159,8 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
     }
 
     getsockname(out: object): number {
-      return this.#end === undefined ? 0 : writeAddress(this.#end.local, out);
+      const local = this.#end?.local ?? this.#bound;
+      return local === undefined ? 0 : writeAddress(local, out);
     }
 
     getpeername(out: object): number {
@@ -178,8 +183,8 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
       return 0;
     }
 
-    bind(_address: string, port = 0): number {
-      if (port !== 0) reportIgnored(this.#owner, 'the option localPort');
+    bind(address: string, port = 0): number {
+      if (port !== 0) this.#bound = { address, port };
       return 0;
     }
 
