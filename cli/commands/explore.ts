@@ -28,6 +28,7 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
   const display = new LiveDisplay<SearchSnapshot>();
   let coveragePoints: Readonly<Record<string, string>> = {};
   let hasFinding = false;
+  let interrupt: AbortSignal | undefined;
   const onEvent = async (event: ProgressEvent): Promise<void> => {
     if (event.type === 'start' && !options.quiet) {
       const { queue, workers = availableParallelism() } = options;
@@ -46,7 +47,7 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
       void display.stop();
       coveragePoints = event.coveragePoints;
       transcript.write(`${describeSearch(event.progress)}\n`);
-      if (hasFinding && !options.quiet)
+      if (hasFinding && !options.quiet && !interrupt?.aborted)
         printProgress('shrinking; Ctrl-C stops this and stores the smallest run so far');
     } else if (event.type === 'shrunk') {
       const found = `\n${describeFound(event.finding!)}\n  found by  ${asTyped(event.finding!.reproduce)}\n`;
@@ -56,7 +57,10 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
   const subject = options.bin === undefined ? { target: args[0]! } : { bin: options.bin, args };
   const input = { ...libraryOptions('explore', options), ...subject, loadsDefaultConfig: true };
   const results = await inTerminal(
-    (controls) => explore({ ...input, ...controls }),
+    (controls) => {
+      interrupt = controls.signal;
+      return explore({ ...input, ...controls });
+    },
     'stopping and reporting the findings so far; press Ctrl-C again to quit immediately',
     onEvent,
     // A user namespace cannot reach the queue.
