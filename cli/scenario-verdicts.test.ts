@@ -360,3 +360,13 @@ test('one network error without a fault keeps a search from being valid', async 
   const results = await search(({ url }) => fetch(url('app', runs++ === 3 ? '/reset' : '/ok')), { nemesis: [] });
   expect(results).toMatchObject({ valid: 'unknown', unknown: 1 });
 });
+
+test('a request that the scenario interrupts at a hold has tested something', async () => {
+  const scenario = async ({ url, hold, attempt, inject }) => {
+    const claim = await hold('GET /claim');
+    const reply = attempt(() => fetch(url('app', '/forward')));
+    await inject(`kill ${(await claim.reached).from}`);
+    assert.equal(await reply, undefined);
+  };
+  expect(await resultsOf(scenario, { target: withStore(''), strict: true })).toMatchObject({ valid: true });
+});

@@ -51,7 +51,7 @@ export interface ScenarioVerdict extends Verdict {
   readonly isUnexplained?: boolean;
   /** The verdict that applies if the scenario passes in other runs. Present only after an unexpected error. */
   readonly ifOthersPass?: Verdict;
-  /** Absent if the scenario uses only clients whose requests ftest does not see. */
+  /** Absent if the scenario uses only clients whose requests ftest does not see, or if it held the application. */
   readonly requests?: RequestCounts;
   /** The time for which the nemeses could inject faults, in milliseconds. */
   readonly faultPeriodMs?: number;

@@ -22,17 +22,18 @@ export function withCoverage(
   const { startNs, endNs = startNs } = FaultPeriod.of(history.ops());
   const work = workOf(activity);
   const isObserved = !activity.hasOtherTraffic || work.some(({ kind }) => kind === 'http');
+  const needsReplies = isObserved && !activity.hasStoppedNode;
   const gaps: ScenarioGap[] = activity.warnings.map((warning) => ({ kind: 'misuse', warning }));
   if (verdict.valid === true) {
     const firstFaultNs = [...history.ops()].find((op) => isFaultOp(op) && op.time >= startNs)?.time;
     const hasNemeses = spec.nemesis.length + (spec.schedule?.faults.length ?? 0) > 0;
-    if (isObserved) gaps.push(...gapsInReplies(work));
+    if (needsReplies) gaps.push(...gapsInReplies(work));
     if (hasNemeses) gaps.push(...gapsInFaults(activity, firstFaultNs ?? endNs, endNs, spec));
   }
   return {
     ...verdict,
     faultPeriodMs: Math.round((endNs - startNs) / nsPerMs),
-    ...(isObserved && { requests: countRequests(activity, history) }),
+    ...(needsReplies && { requests: countRequests(activity, history) }),
     ...(gaps.length > 0 && { gaps }),
   };
 }
@@ -65,7 +66,7 @@ function gapsInReplies(work: readonly ScenarioRequest[]): readonly ScenarioGap[]
   const warning =
     work.length === 0
       ? 'No request succeeded, because the scenario sent none to the application outside prepare. If it catches errors, use attempt, which hides only network errors.'
-      : `No request of the scenario succeeded: ${replies.join(', ')}.`;
+      : `No request outside prepare succeeded: ${replies.join(', ')}.`;
   return [{ kind: 'no-success', warning }];
 }
 

@@ -91,6 +91,8 @@ export interface ScenarioActivity {
   readonly requests: readonly ScenarioRequest[];
   /** Whether it also used a protocol whose requests are not recorded. */
   readonly hasOtherTraffic: boolean;
+  /** Whether a hold stopped the application in the middle of its work, which the scenario may then interrupt on purpose. */
+  readonly hasStoppedNode: boolean;
   /** The time of its first call of `eventually`. */
   readonly eventuallyNs: number | undefined;
   /** Its doubtful uses of the context, one sentence each. */

@@ -74,8 +74,8 @@ export class ScenarioRunner {
   #healedNs: number | undefined;
   /** The error with which `eventually` last gave up. */
   #expired: unknown;
-  /** The number of calls of `prepare`, `eventually`, and `inject` that have not returned. */
-  #openCalls = 0;
+  /** An error for each of the calls of `prepare`, `eventually`, and `inject` that have not returned. */
+  readonly #openCalls = new Set<TestError>();
   /** Set during `prepare`. Nested and concurrent calls share one period without faults. */
   #preparation: { calls: number; readonly startNs: number; readonly begun: Promise<void> } | undefined;
   #hasEnded = false;
@@ -93,7 +93,8 @@ export class ScenarioRunner {
   get activity(): ScenarioActivity {
     const { requests, hasOtherTraffic } = this.#requests;
     const warnings = [...this.#warnings].slice(0, warningsMax);
-    return { requests, hasOtherTraffic, eventuallyNs: this.#eventuallyNs, warnings };
+    const { hasStoppedNode } = this.#holds;
+    return { requests, hasOtherTraffic, hasStoppedNode, eventuallyNs: this.#eventuallyNs, warnings };
   }
 
   /** Runs the scenario until its next report. */
@@ -125,7 +126,8 @@ export class ScenarioRunner {
 
   async #run(): Promise<void> {
     await this.#options.scenario(this.#context());
-    if (this.#openCalls > 0) throw new TestError('it returned before prepare, eventually, or inject did: add await');
+    const [unawaited] = this.#openCalls;
+    if (unawaited !== undefined) throw unawaited;
     // Requests and rejections that it did not await become visible only in the next turn.
     await nextTurn();
     const { inFlight } = this.#requests;
@@ -178,11 +180,11 @@ export class ScenarioRunner {
         // Several statements have a result each.
         return [results].flat().at(-1)?.rows ?? [];
       },
-      prepare: (work) => this.#whileOpen(() => this.#prepare(work)),
+      prepare: (work) => this.#whileOpen('prepare', () => this.#prepare(work)),
       attempt: (work) => this.#attempt(work),
       hold: (...args) => this.#checked(() => this.#holds.add(args)),
-      inject: (fault) => this.#whileOpen(() => this.#inject(fault)),
-      eventually: (check, options) => this.#whileOpen(() => this.#eventually(check, options)),
+      inject: (fault) => this.#whileOpen('inject', () => this.#inject(fault)),
+      eventually: (check, options) => this.#whileOpen('eventually', () => this.#eventually(check, options)),
     };
   }
 
@@ -197,12 +199,13 @@ export class ScenarioRunner {
     }
   }
 
-  async #whileOpen<Result>(work: () => Promise<Result>): Promise<Result> {
-    this.#openCalls++;
+  async #whileOpen<Result>(name: string, work: () => Promise<Result>): Promise<Result> {
+    const error = new TestError(`the scenario returned before ${name} did: add await`);
+    this.#openCalls.add(error);
     try {
       return await work();
     } finally {
-      this.#openCalls--;
+      this.#openCalls.delete(error);
     }
   }
 

@@ -38,6 +38,8 @@ function readOptions([match, ...others]: readonly unknown[]): HoldOptions {
 }
 
 export class ScenarioHolds {
+  /** Whether the scenario has seen a node's request reach a hold. */
+  hasStoppedNode = false;
   readonly #holds: Holds;
   readonly #own: RequestHold[] = [];
 
@@ -89,6 +91,7 @@ export class ScenarioHolds {
     const error = new Error(notReached);
     const request = await hold.reached();
     if (request === undefined) throw error;
+    this.hasStoppedNode ||= request.from !== 'scenario';
     return { from: request.from, to: request.to, text: maskCredentials(request.text) };
   }
 }

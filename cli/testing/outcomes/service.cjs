@@ -8,6 +8,7 @@ const routes = {
   reset: (response) => response.socket.resetAndDestroy(),
   cut: (response) => response.writeHead(200, { 'content-length': 9 }).write('{', () => response.socket.end()),
   flaky: (response) => response.end(Math.random() < 0.5 ? '{"items":[1]}' : '{}'),
+  forward: (response) => fetch(`${process.env.STORE}/claim`).then(() => response.end()),
   exit: () => process.exit(3),
   // Succeeds only once, like the creation of a table.
   claim: (response) => response.end(String(claims++)),
@@ -28,4 +29,4 @@ async function start({ PORT, STORE, ON_CONFLICT }) {
 
 const retried = (url) => fetch(url).catch(() => new Promise((wake) => setTimeout(wake, 50)).then(() => retried(url)));
 
-start(process.env);
+void start(process.env);
