@@ -21,7 +21,7 @@ import {
 import type { KeyFailure, Path } from './evidence.ts';
 import type { BoundedSearch } from './evidence-budget.ts';
 import { CallsPrefix, mayBeBefore } from './excerpt.ts';
-import { type Explanation, explanationFor } from './explanation.ts';
+import { Explanation } from './explanation.ts';
 
 const configurationsMax = 20;
 const stepsMax = 100;
@@ -79,7 +79,7 @@ export function explain(search: BoundedSearch, failing: FailingObject, isExplana
     (core === undefined ? undefined : traceCore(search, prefix, core)) ??
     traceAll(search, prefix, search.remaining);
 
-  const explainer = explanationFor({ history, calls, key, model, call });
+  const explainer = new Explanation({ history, calls, key, model, call });
   const contradicting =
     conflict !== undefined && conflict.length <= conflictSizeMax ? withOrigins(explainer, conflict) : undefined;
   const needsMinimal = !isExplanationEnough || contradicting === undefined || contradicting.length === 1;
@@ -136,7 +136,7 @@ export function explain(search: BoundedSearch, failing: FailingObject, isExplana
 export function unexplained({ history, key, calls, model, call, core = [] }: FailingObject): KeyFailure {
   const last = call ?? lastReturned(calls, core);
   const completion = calls.completion[last]!;
-  const explainer = explanationFor({ history, calls, key, model, call: last });
+  const explainer = new Explanation({ history, calls, key, model, call: last });
   return {
     key,
     completion,

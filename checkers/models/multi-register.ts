@@ -43,7 +43,7 @@ export function multiRegister(options: ModelOptions = {}): Model {
     infersInitial: givenValues === undefined || givenValues.some(([, value]) => isUnknown(value)),
     fs,
     words: multiRegisterWords,
-    compile: (calls, rules = allRules) => compile(calls, options, rules),
+    compile: (calls, rules = allRules) => new Compilation(calls, options, rules).problem(),
     parts: (calls) => partsOf(calls, options),
   };
 }
@@ -185,55 +185,77 @@ function partsOf(calls: Calls, options: ModelOptions): readonly (readonly number
 /** The state of a register that has not been written and whose initial value is still undetermined. */
 const UNDETERMINED = 0;
 
-function compile(calls: Calls, options: ModelOptions, rules: Rules): Problem {
-  const pairIds = new PairTable();
-  let pairCount = 0;
-  const { keys, values, transactions } = transactionsOf(calls, options);
-  const { invoked: invokedAt, returned: returns } = spansOf(calls);
-  for (const { reads } of transactions) forEachPair(reads, (key, value) => internPair(key, value));
+class Compilation {
+  private readonly calls: Calls;
+  private readonly options: ModelOptions;
+  private readonly rules: Rules;
+  private readonly keys: readonly Value[];
+  private readonly values: ValueNumbers;
+  private readonly transactions: readonly Transaction[];
+  private readonly returns: Int32Array;
   /** For each key and value, the last return of a transaction that reads it. */
-  const lastReads = new LastReturns(pairCount);
-  transactions.forEach(({ reads }, call) => {
-    forEachPair(reads, (key, value) => lastReads.observe(internPair(key, value), returns[call]!));
-  });
-  const isRead = new Uint8Array(keys.length);
-  for (const { reads } of transactions) forEachPair(reads, (key) => (isRead[key] = 1));
-  const firstOverwritten = firstOverwrites();
-  const initial = initialValues(isRead, firstOverwritten, invokedAt);
-  const unreadValue = values.placeholder('a value that nothing reads');
-  const trackedCount = rules.mergeUnobserved ? isRead.reduce((count, flag) => count + flag, 0) : keys.length;
-  const registers = new Registers(keys, values, initial, trackedCount);
-  const op = new Int32Array(calls.length).fill(UNCONSTRAINED);
-  const lastRelevant: number[] = [];
-  for (let call = 0; call < calls.length; call++) {
-    const { reads, isImpossible } = transactions[call]!;
-    const writes = simplified(transactions[call]!, isRead, unreadValue);
-    if (!isImpossible && reads.length === 0 && writes.length === 0) continue;
-    const observableUntil = lastObserved(transactions[call]!.writes);
-    if (rules.dropUnobservable && calls.fate[call] === CRASHED && observableUntil === NEVER_OBSERVED) continue;
-    const determines: number[] = [];
-    forEachPair(reads, (key) => {
-      if (initial[key] === UNDETERMINED && invokedAt[call]! < firstOverwritten[key]!) determines.push(key);
+  private readonly lastReads: LastReturns;
+  private readonly pairIds = new PairTable();
+  private pairCount = 0;
+
+  constructor(calls: Calls, options: ModelOptions, rules: Rules) {
+    this.calls = calls;
+    this.options = options;
+    this.rules = rules;
+    const { keys, values, transactions } = transactionsOf(calls, options);
+    this.keys = keys;
+    this.values = values;
+    this.transactions = transactions;
+    this.returns = spansOf(calls).returned;
+    for (const { reads } of transactions) forEachPair(reads, (key, value) => this.internPair(key, value));
+    this.lastReads = new LastReturns(this.pairCount);
+    transactions.forEach(({ reads }, call) => {
+      forEachPair(reads, (key, value) => this.lastReads.observe(this.internPair(key, value), this.returns[call]!));
     });
-    op[call] = registers.opOf({ reads, writes, determines, isImpossible });
-    lastRelevant[op[call]!] = observableUntil;
   }
-  const observableUntilByOp = new Int32Array(registers.ops).fill(ALWAYS);
-  if (rules.dropUnobservable) observableUntilByOp.set(lastRelevant);
-  return { automaton: registers, op, matters: observableUntilByOp, events: calls.events, hasManyStates: true };
+
+  problem(): Problem {
+    const { calls, rules, transactions, keys, values } = this;
+    const isRead = new Uint8Array(keys.length);
+    for (const { reads } of transactions) forEachPair(reads, (key) => (isRead[key] = 1));
+    const firstOverwritten = this.firstOverwritten();
+    const invokedAt = spansOf(calls).invoked;
+    const initial = this.initialValues(isRead, firstOverwritten, invokedAt);
+    const unreadValue = values.placeholder('a value that nothing reads');
+    const trackedCount = rules.mergeUnobserved ? isRead.reduce((count, flag) => count + flag, 0) : keys.length;
+    const registers = new Registers(keys, values, initial, trackedCount);
+    const op = new Int32Array(calls.length).fill(UNCONSTRAINED);
+    const lastRelevant: number[] = [];
+    for (let call = 0; call < calls.length; call++) {
+      const { reads, isImpossible } = transactions[call]!;
+      const writes = this.simplified(transactions[call]!, isRead, unreadValue);
+      if (!isImpossible && reads.length === 0 && writes.length === 0) continue;
+      const observableUntil = this.lastObserved(transactions[call]!.writes);
+      if (rules.dropUnobservable && calls.fate[call] === CRASHED && observableUntil === NEVER_OBSERVED) continue;
+      const determines: number[] = [];
+      forEachPair(reads, (key) => {
+        if (initial[key] === UNDETERMINED && invokedAt[call]! < firstOverwritten[key]!) determines.push(key);
+      });
+      op[call] = registers.opOf({ reads, writes, determines, isImpossible });
+      lastRelevant[op[call]!] = observableUntil;
+    }
+    const observableUntilByOp = new Int32Array(registers.ops).fill(ALWAYS);
+    if (rules.dropUnobservable) observableUntilByOp.set(lastRelevant);
+    return { automaton: registers, op, matters: observableUntilByOp, events: calls.events, hasManyStates: true };
+  }
 
   /**
    * Returns the transaction's writes without those that restore the value it read. With `mergeUnobserved`, also drops
    * keys that are never read and replaces unread values with `unreadValue`.
    */
-  function simplified({ reads, writes }: Transaction, isRead: Uint8Array, unreadValue: number): number[] {
+  private simplified({ reads, writes }: Transaction, isRead: Uint8Array, unreadValue: number): number[] {
     const readValues = new Map<number, number>();
     forEachPair(reads, (key, value) => readValues.set(key, value));
     const kept: number[] = [];
     forEachPair(writes, (key, value) => {
       if (readValues.get(key) === value) return;
-      if (!rules.mergeUnobserved) kept.push(key, value);
-      else if (isRead[key] === 1) kept.push(key, pairIds.get(key, value) === ABSENT ? unreadValue : value);
+      if (!this.rules.mergeUnobserved) kept.push(key, value);
+      else if (isRead[key] === 1) kept.push(key, this.pairIds.get(key, value) === ABSENT ? unreadValue : value);
     });
     return kept;
   }
@@ -242,11 +264,11 @@ function compile(calls: Calls, options: ModelOptions, rules: Rules): Problem {
    * Returns the last position at which any of the written values is read. A crashed transaction that is linearized
    * later can be removed, because nothing reads its registers before they are written again.
    */
-  function lastObserved(writes: readonly number[]): number {
+  private lastObserved(writes: readonly number[]): number {
     let observableUntil = NEVER_OBSERVED;
     forEachPair(writes, (key, value) => {
-      const pairId = pairIds.get(key, value);
-      if (pairId !== ABSENT) observableUntil = Math.max(observableUntil, lastReads.of(pairId));
+      const pairId = this.pairIds.get(key, value);
+      if (pairId !== ABSENT) observableUntil = Math.max(observableUntil, this.lastReads.of(pairId));
     });
     return observableUntil;
   }
@@ -255,12 +277,12 @@ function compile(calls: Calls, options: ModelOptions, rules: Rules): Problem {
    * Returns, for each key, the position by which its initial value has certainly been overwritten. This is ALWAYS if no
    * write returns, or if the rules disallow using real-time order.
    */
-  function firstOverwrites(): Int32Array {
-    const first = new Int32Array(keys.length).fill(ALWAYS);
-    if (!rules.dropUnobservable) return first;
-    transactions.forEach(({ writes }, call) => {
+  private firstOverwritten(): Int32Array {
+    const first = new Int32Array(this.keys.length).fill(ALWAYS);
+    if (!this.rules.dropUnobservable) return first;
+    this.transactions.forEach(({ writes }, call) => {
       forEachPair(writes, (key) => {
-        if (first[key]! > returns[call]!) first[key] = returns[call]!;
+        if (first[key]! > this.returns[call]!) first[key] = this.returns[call]!;
       });
     });
     return first;
@@ -274,7 +296,8 @@ function compile(calls: Calls, options: ModelOptions, rules: Rules): Problem {
    * - If they all returned the same value, it is safe to assume that one, because no read could have seen any other.
    * - Otherwise the first read to be linearized determines it.
    */
-  function initialValues(isRead: Uint8Array, firstOverwritten: Int32Array, invokedAt: Int32Array): Int32Array {
+  private initialValues(isRead: Uint8Array, firstOverwritten: Int32Array, invokedAt: Int32Array): Int32Array {
+    const { keys, values, transactions, options } = this;
     const givenValues = options.initial === undefined ? undefined : new InitialValues(options.initial);
     const firstValues = keys.map((key) => (givenValues === undefined ? unknownValue : (givenValues.of(key) ?? null)));
     const isGiven = (key: number): boolean => !isUnknown(firstValues[key]);
@@ -298,15 +321,15 @@ function compile(calls: Calls, options: ModelOptions, rules: Rules): Problem {
       if (isGiven(key)) return values.of(firstValues[key]!) + 1;
       if (hasSeveral[key] === 1 && isCertain[key] === 0) return UNDETERMINED;
       if (value !== none) return value + 1;
-      return isRead[key] === 1 || !rules.mergeUnobserved ? unknown + 1 : UNDETERMINED;
+      return isRead[key] === 1 || !this.rules.mergeUnobserved ? unknown + 1 : UNDETERMINED;
     });
   }
 
-  function internPair(key: number, value: number): number {
-    const known = pairIds.get(key, value);
+  private internPair(key: number, value: number): number {
+    const known = this.pairIds.get(key, value);
     if (known !== ABSENT) return known;
-    pairIds.set(key, value, pairCount);
-    return pairCount++;
+    this.pairIds.set(key, value, this.pairCount);
+    return this.pairCount++;
   }
 }
 

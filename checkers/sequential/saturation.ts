@@ -69,7 +69,7 @@ const roundsMax = 200;
 export function saturate(program: Program, inRealTime = false): Saturation | undefined {
   const opCount = program.chains.reduce((sum, chain) => sum + chain.length, 0);
   if (opCount * program.chains.length > tableMax) return undefined;
-  return saturateGraph(program, inRealTime ? barriersOf(program) : []);
+  return new ConstraintGraph(program, inRealTime ? barriersOf(program) : []).saturate();
 }
 
 /**
@@ -99,132 +99,158 @@ interface ChainWriters {
   readonly nodes: number[];
 }
 
-/** Builds the constraint graph and saturates it. Its nodes are ops, numbered chain by chain. */
-function saturateGraph(program: Program, barriers: readonly number[]): Saturation {
-  const { objects, object, writes, line, call, expects, values } = program;
+/** The constraint graph. Its nodes are ops, numbered chain by chain. */
+class ConstraintGraph {
+  private readonly program: Program;
+  private readonly nodes: number;
+  private readonly chainCount: number;
+  private readonly opOf: Int32Array;
+  private readonly chainOf: Int32Array;
+  private readonly firstOf: Int32Array;
 
   // Edges between chains. Each node has a linked list of incoming edges and one of outgoing edges.
-  const edgeFrom: number[] = [];
-  const edgeTo: number[] = [];
-  const edgeReason: number[] = [];
-  const edgeVia: number[] = [];
-  const nextIn: number[] = [];
-  const nextOut: number[] = [];
-  /**
-   * For each sole writer, the last node in each chain that observes its value. `initialObservers` holds the same for each
-   * object's initial value.
-   */
-  const observersOf = new Map<number, number[]>();
-  const initialObservers = new Map<number, number[]>();
-  const chains = [...program.chains, ...(barriers.length === 0 ? [] : [barriers.map(() => BARRIER)])];
-  const nodes = chains.reduce((sum, chain) => sum + chain.length, 0);
-  const chainCount = chains.length;
-  const opOf = new Int32Array(nodes);
-  const chainOf = new Int32Array(nodes);
-  const firstOf = new Int32Array(chains.length + 1);
-  const firstIn = new Int32Array(nodes).fill(-1);
-  const firstOut = new Int32Array(nodes).fill(-1);
+  private from: number[] = [];
+  private to: number[] = [];
+  private reason: number[] = [];
+  private via: number[] = [];
+  private readonly firstIn: Int32Array;
+  private readonly firstOut: Int32Array;
+  private nextIn: number[] = [];
+  private nextOut: number[] = [];
+
   /** The vector clocks, one row per node: the number of nodes in each chain that precede it. */
-  const clocks = new Int32Array(nodes * chains.length);
-  const order = new Int32Array(nodes);
-  const changedFlags = new Uint8Array(nodes);
-  const newEdgeFlags = new Uint8Array(nodes).fill(1);
+  private readonly clocks: Int32Array;
+  private readonly order: Int32Array;
+  private readonly isChanged: Uint8Array;
+  private readonly hasNewEdge: Uint8Array;
+
   /**
    * The sole writer of the value that each node observes. INITIAL_STATE for the initial value, and NO_SOURCE if there is no
    * writer or more than one.
    */
-  const sourceOf = new Int32Array(nodes).fill(NO_SOURCE);
-  const writers: ChainWriters[][] = objects.map(() => []);
-  const nodeOf = new Int32Array(program.length).fill(-1);
-  let node = 0;
-  chains.forEach((chain, index) => {
-    firstOf[index] = node;
-    for (const op of chain) {
-      opOf[node] = op;
-      chainOf[node] = index;
-      if (op !== BARRIER) nodeOf[op] = node;
-      if (op !== BARRIER && writes[op] !== NO_VALUE) {
-        const lists = writers[object[op]!]!;
-        if (lists.at(-1)?.chain !== index) lists.push({ chain: index, nodes: [] });
-        lists.at(-1)!.nodes.push(node);
-      }
-      node++;
-    }
-  });
-  firstOf[chains.length] = node;
-  for (const [first, second] of program.edges) add(nodeOf[first]!, nodeOf[second]!, FROM_INPUT, -1);
-  addBarriers(barriers);
-  addSources();
+  private readonly source: Int32Array;
+  /**
+   * For each sole writer, the last node in each chain that observes its value. `initialObservers` holds the same for each
+   * object's initial value.
+   */
+  private readonly observers = new Map<number, number[]>();
+  private readonly initialObservers = new Map<number, number[]>();
+  private readonly writers: ChainWriters[][];
 
-  for (let round = 0; round < roundsMax; round++) {
-    const sorted = sort();
-    if (sorted < nodes) return { contradiction: contradiction(sorted), edges: [] };
-    propagateClocks();
-    const edges = edgeFrom.length;
-    for (let index = 0; index < nodes; index++) {
-      const node = order[index]!;
-      if (changedFlags[node] === 0) continue;
-      applyReadRule(node);
-      applyWriteRule(node);
-    }
-    if (edgeFrom.length === edges) break;
+  constructor(program: Program, barriers: readonly number[]) {
+    const { objects, object, writes } = program;
+    const chains = [...program.chains, ...(barriers.length === 0 ? [] : [barriers.map(() => BARRIER)])];
+    const nodes = chains.reduce((sum, chain) => sum + chain.length, 0);
+    this.program = program;
+    this.nodes = nodes;
+    this.chainCount = chains.length;
+    this.opOf = new Int32Array(nodes);
+    this.chainOf = new Int32Array(nodes);
+    this.firstOf = new Int32Array(chains.length + 1);
+    this.firstIn = new Int32Array(nodes).fill(-1);
+    this.firstOut = new Int32Array(nodes).fill(-1);
+    this.clocks = new Int32Array(nodes * chains.length);
+    this.order = new Int32Array(nodes);
+    this.isChanged = new Uint8Array(nodes);
+    this.hasNewEdge = new Uint8Array(nodes).fill(1);
+    this.source = new Int32Array(nodes).fill(NO_SOURCE);
+    this.writers = objects.map(() => []);
+    const nodeOf = new Int32Array(program.length).fill(-1);
+    let node = 0;
+    chains.forEach((chain, index) => {
+      this.firstOf[index] = node;
+      for (const op of chain) {
+        this.opOf[node] = op;
+        this.chainOf[node] = index;
+        if (op !== BARRIER) nodeOf[op] = node;
+        if (op !== BARRIER && writes[op] !== NO_VALUE) {
+          const lists = this.writers[object[op]!]!;
+          if (lists.at(-1)?.chain !== index) lists.push({ chain: index, nodes: [] });
+          lists.at(-1)!.nodes.push(node);
+        }
+        node++;
+      }
+    });
+    this.firstOf[chains.length] = node;
+    for (const [first, second] of program.edges) this.add(nodeOf[first]!, nodeOf[second]!, FROM_INPUT, -1);
+    this.addBarriers(barriers);
+    this.addSources();
   }
-  return { edges: edges() };
 
   /** Orders each barrier after the ops that returned before it, and before the writes invoked after it. */
-  function addBarriers(barriers: readonly number[]): void {
-    const opCount = nodes - barriers.length;
+  private addBarriers(barriers: readonly number[]): void {
+    const { writes, line, objects, object, call } = this.program;
+    const opCount = this.nodes - barriers.length;
     for (let node = 0; node < opCount && barriers.length > 0; node++) {
-      const op = opOf[node]!;
+      const op = this.opOf[node]!;
       const { calls } = objects[object[op]!]!;
       if (writes[op] !== NO_VALUE) {
         const barrierIndex = lastUpTo(barriers, line[op]!);
-        if (barrierIndex >= 0) add(opCount + barrierIndex, node, FROM_INPUT, -1);
+        if (barrierIndex >= 0) this.add(opCount + barrierIndex, node, FROM_INPUT, -1);
       }
       if (calls.fate[call[op]!] === CRASHED) continue;
       const barrier = lastUpTo(barriers, calls.completion[call[op]!]!) + 1;
-      if (barrier < barriers.length) add(node, opCount + barrier, FROM_INPUT, -1);
+      if (barrier < barriers.length) this.add(node, opCount + barrier, FROM_INPUT, -1);
     }
   }
 
-  function addSources(): void {
-    const producers = producersOf(program);
+  private addSources(): void {
+    const { objects, object, expects, writes, values } = this.program;
+    const producers = producersOf(this.program);
     const producer = new Int32Array(values).fill(NO_SOURCE);
     for (const { initial } of objects) if (initial !== NO_VALUE) producer[initial] = INITIAL_STATE;
-    for (let node = 0; node < nodes; node++) {
-      const op = opOf[node]!;
+    for (let node = 0; node < this.nodes; node++) {
+      const op = this.opOf[node]!;
       if (op !== BARRIER && writes[op] !== NO_VALUE) producer[writes[op]!] = node;
     }
-    for (let node = 0; node < nodes; node++) {
-      const op = opOf[node]!;
+    for (let node = 0; node < this.nodes; node++) {
+      const op = this.opOf[node]!;
       if (op === BARRIER || expects[op] === NO_VALUE || producers[expects[op]!] !== 1) continue;
       const source = producer[expects[op]!]!;
-      sourceOf[node] = source;
+      this.source[node] = source;
       if (source === NO_SOURCE) continue;
-      const observers = source === INITIAL_STATE ? listOf(initialObservers, object[op]!) : listOf(observersOf, source);
+      const observers =
+        source === INITIAL_STATE ? listOf(this.initialObservers, object[op]!) : listOf(this.observers, source);
       const last = observers.at(-1);
-      if (last !== undefined && chainOf[last] === chainOf[node]) observers.pop();
+      if (last !== undefined && this.chainOf[last] === this.chainOf[node]) observers.pop();
       observers.push(node);
-      if (source >= 0) add(source, node, READS_FROM, -1);
+      if (source >= 0) this.add(source, node, READS_FROM, -1);
     }
   }
 
-  function contradiction(sorted: number): Contradiction {
+  saturate(): Saturation {
+    for (let round = 0; round < roundsMax; round++) {
+      const sorted = this.sort();
+      if (sorted < this.nodes) return { contradiction: this.contradiction(sorted), edges: [] };
+      this.propagateClocks();
+      const edges = this.from.length;
+      for (let index = 0; index < this.nodes; index++) {
+        const node = this.order[index]!;
+        if (this.isChanged[node] === 0) continue;
+        this.applyReadRule(node);
+        this.applyWriteRule(node);
+      }
+      if (this.from.length === edges) break;
+    }
+    return { edges: this.edges() };
+  }
+
+  private contradiction(sorted: number): Contradiction {
     return {
-      core: () => core(cycle(sorted)).sort((a, b) => a - b),
-      cycle: () => steps(cycle(sorted)),
+      core: () => this.core(this.cycle(sorted)).sort((a, b) => a - b),
+      cycle: () => this.steps(this.cycle(sorted)),
     };
   }
 
   /** Applies "`v` before `r` implies `v` before `w`" with `node` as `r`. */
-  function applyReadRule(node: number): void {
-    const source = sourceOf[node]!;
+  private applyReadRule(node: number): void {
+    const source = this.source[node]!;
     if (source < 0) return;
-    const object = program.object[opOf[node]!]!;
-    for (const { chain, nodes } of writers[object]!) {
-      const writer = lastBelow(nodes, firstOf[chain]! + countBefore(node, chain));
-      if (writer >= 0 && writer !== source && !isBefore(writer, source)) {
-        add(writer, source, OVERWRITTEN_BEFORE, node);
+    const object = this.program.object[this.opOf[node]!]!;
+    for (const { chain, nodes } of this.writers[object]!) {
+      const writer = lastBelow(nodes, this.firstOf[chain]! + this.countBefore(node, chain));
+      if (writer >= 0 && writer !== source && !this.isBefore(writer, source)) {
+        this.add(writer, source, OVERWRITTEN_BEFORE, node);
       }
     }
   }
@@ -233,98 +259,99 @@ function saturateGraph(program: Program, barriers: readonly number[]): Saturatio
    * Applies "`w` before `v` implies `r` before `v`" with `node` as `v`. Only the last `w` in each chain matters,
    * because it implies the edges for the earlier ones.
    */
-  function applyWriteRule(node: number): void {
-    const op = opOf[node]!;
-    if (op === BARRIER || program.writes[op] === NO_VALUE) return;
-    const object = program.object[op]!;
+  private applyWriteRule(node: number): void {
+    const op = this.opOf[node]!;
+    if (op === BARRIER || this.program.writes[op] === NO_VALUE) return;
+    const object = this.program.object[op]!;
     const orderBefore = (observers: readonly number[] | undefined, via: number): void => {
       for (const observer of observers ?? []) {
-        if (observer !== node && !isBefore(observer, node)) add(observer, node, OVERWRITES_AFTER, via);
+        if (observer !== node && !this.isBefore(observer, node)) this.add(observer, node, OVERWRITES_AFTER, via);
       }
     };
     let isFirst = true;
-    for (const { chain, nodes } of writers[object]!) {
-      const writer = lastBelow(nodes, firstOf[chain]! + countBefore(node, chain));
+    for (const { chain, nodes } of this.writers[object]!) {
+      const writer = lastBelow(nodes, this.firstOf[chain]! + this.countBefore(node, chain));
       if (writer < 0) continue;
       isFirst = false;
-      orderBefore(observersOf.get(writer), writer);
+      orderBefore(this.observers.get(writer), writer);
     }
-    if (isFirst) orderBefore(initialObservers.get(object), -1);
+    if (isFirst) orderBefore(this.initialObservers.get(object), -1);
   }
 
-  function countBefore(node: number, chain: number): number {
-    return clocks[node * chainCount + chain]!;
+  private countBefore(node: number, chain: number): number {
+    return this.clocks[node * this.chainCount + chain]!;
   }
 
-  function isBefore(first: number, second: number): boolean {
-    const chain = chainOf[first]!;
-    return countBefore(second, chain) > first - firstOf[chain]!;
+  private isBefore(first: number, second: number): boolean {
+    const chain = this.chainOf[first]!;
+    return this.countBefore(second, chain) > first - this.firstOf[chain]!;
   }
 
-  function add(from: number, to: number, reason: number, via: number): void {
-    const edge = edgeFrom.length;
-    edgeFrom.push(from);
-    edgeTo.push(to);
-    edgeReason.push(reason);
-    edgeVia.push(via);
-    nextIn.push(firstIn[to]!);
-    nextOut.push(firstOut[from]!);
-    firstIn[to] = edge;
-    firstOut[from] = edge;
-    newEdgeFlags[to] = 1;
+  private add(from: number, to: number, reason: number, via: number): void {
+    const edge = this.from.length;
+    this.from.push(from);
+    this.to.push(to);
+    this.reason.push(reason);
+    this.via.push(via);
+    this.nextIn.push(this.firstIn[to]!);
+    this.nextOut.push(this.firstOut[from]!);
+    this.firstIn[to] = edge;
+    this.firstOut[from] = edge;
+    this.hasNewEdge[to] = 1;
   }
 
   /** Returns the previous node in the chain, or -1. */
-  function previousInChain(node: number): number {
-    return node > firstOf[chainOf[node]!]! ? node - 1 : -1;
+  private previous(node: number): number {
+    return node > this.firstOf[this.chainOf[node]!]! ? node - 1 : -1;
   }
 
   /** Returns the next node in the chain, or -1. */
-  function nextInChain(node: number): number {
-    return node + 1 < firstOf[chainOf[node]! + 1]! ? node + 1 : -1;
+  private next(node: number): number {
+    return node + 1 < this.firstOf[this.chainOf[node]! + 1]! ? node + 1 : -1;
   }
 
   /** Sorts topologically into `order` (Kahn 1962) and returns the count. Unsorted nodes are on or after a cycle. */
-  function sort(): number {
-    const inDegree = new Int32Array(nodes);
-    for (const to of edgeTo) inDegree[to]!++;
+  private sort(): number {
+    const inDegree = new Int32Array(this.nodes);
+    for (const to of this.to) inDegree[to]!++;
     let sorted = 0;
-    for (let node = 0; node < nodes; node++) {
-      if (previousInChain(node) >= 0) inDegree[node]!++;
-      if (inDegree[node] === 0) order[sorted++] = node;
+    for (let node = 0; node < this.nodes; node++) {
+      if (this.previous(node) >= 0) inDegree[node]!++;
+      if (inDegree[node] === 0) this.order[sorted++] = node;
     }
     const release = (node: number): void => {
-      if (--inDegree[node]! === 0) order[sorted++] = node;
+      if (--inDegree[node]! === 0) this.order[sorted++] = node;
     };
     for (let index = 0; index < sorted; index++) {
-      const node = order[index]!;
-      const next = nextInChain(node);
+      const node = this.order[index]!;
+      const next = this.next(node);
       if (next >= 0) release(next);
-      for (let edge = firstOut[node]!; edge >= 0; edge = nextOut[edge]!) release(edgeTo[edge]!);
+      for (let edge = this.firstOut[node]!; edge >= 0; edge = this.nextOut[edge]!) release(this.to[edge]!);
     }
     return sorted;
   }
 
   /** Propagates the vector clocks and flags the nodes whose clock changed. */
-  function propagateClocks(): void {
-    changedFlags.fill(0);
-    for (let index = 0; index < nodes; index++) {
-      const node = order[index]!;
-      const hasNewEdge = newEdgeFlags[node] === 1;
-      newEdgeFlags[node] = 0;
-      let isChanged = hasNewEdge && previousInChain(node) < 0 ? 1 : 0;
-      const previous = previousInChain(node);
-      if (previous >= 0 && (hasNewEdge || changedFlags[previous] === 1)) isChanged |= mergeClock(node, previous);
-      for (let edge = firstIn[node]!; edge >= 0; edge = nextIn[edge]!) {
-        const from = edgeFrom[edge]!;
-        if (hasNewEdge || changedFlags[from] === 1) isChanged |= mergeClock(node, from);
+  private propagateClocks(): void {
+    this.isChanged.fill(0);
+    for (let index = 0; index < this.nodes; index++) {
+      const node = this.order[index]!;
+      const hasNewEdge = this.hasNewEdge[node] === 1;
+      this.hasNewEdge[node] = 0;
+      let isChanged = hasNewEdge && this.previous(node) < 0 ? 1 : 0;
+      const previous = this.previous(node);
+      if (previous >= 0 && (hasNewEdge || this.isChanged[previous] === 1)) isChanged |= this.mergeClock(node, previous);
+      for (let edge = this.firstIn[node]!; edge >= 0; edge = this.nextIn[edge]!) {
+        const from = this.from[edge]!;
+        if (hasNewEdge || this.isChanged[from] === 1) isChanged |= this.mergeClock(node, from);
       }
-      changedFlags[node] = isChanged;
+      this.isChanged[node] = isChanged;
     }
   }
 
   /** Merges `from` and its predecessors into the clock of `node`. Returns 1 if the clock changed. */
-  function mergeClock(node: number, from: number): number {
+  private mergeClock(node: number, from: number): number {
+    const { clocks, chainCount } = this;
     const target = node * chainCount;
     const origin = from * chainCount;
     let changed = 0;
@@ -334,8 +361,8 @@ function saturateGraph(program: Program, barriers: readonly number[]): Saturatio
       clocks[target + chain] = count;
       changed = 1;
     }
-    const chain = chainOf[from]!;
-    const ownCount = from - firstOf[chain]! + 1;
+    const chain = this.chainOf[from]!;
+    const ownCount = from - this.firstOf[chain]! + 1;
     if (ownCount > clocks[target + chain]!) {
       clocks[target + chain] = ownCount;
       changed = 1;
@@ -344,85 +371,85 @@ function saturateGraph(program: Program, barriers: readonly number[]): Saturatio
   }
 
   /** Returns the inferred edges that no other edges imply. */
-  function edges(): (readonly [number, number])[] {
+  private edges(): (readonly [number, number])[] {
     const edges: (readonly [number, number])[] = [];
-    for (let edge = 0; edge < edgeFrom.length; edge++) {
-      const [from, to] = [edgeFrom[edge]!, edgeTo[edge]!];
-      if (edgeReason[edge] !== FROM_INPUT && !isImplied(from, to)) edges.push([opOf[from]!, opOf[to]!]);
+    for (let edge = 0; edge < this.from.length; edge++) {
+      const [from, to] = [this.from[edge]!, this.to[edge]!];
+      if (this.reason[edge] !== FROM_INPUT && !this.isImplied(from, to)) edges.push([this.opOf[from]!, this.opOf[to]!]);
     }
     return edges;
   }
 
-  function isImplied(from: number, to: number): boolean {
-    const previous = previousInChain(to);
-    if (previous >= 0 && (previous === from || isBefore(from, previous))) return true;
-    for (let edge = firstIn[to]!; edge >= 0; edge = nextIn[edge]!) {
-      const other = edgeFrom[edge]!;
-      if (other !== from && isBefore(from, other)) return true;
+  private isImplied(from: number, to: number): boolean {
+    const previous = this.previous(to);
+    if (previous >= 0 && (previous === from || this.isBefore(from, previous))) return true;
+    for (let edge = this.firstIn[to]!; edge >= 0; edge = this.nextIn[edge]!) {
+      const other = this.from[edge]!;
+      if (other !== from && this.isBefore(from, other)) return true;
     }
     return false;
   }
 
-  function core(cycle: readonly number[]): number[] {
+  private core(cycle: readonly number[]): number[] {
     const nodes = new Set<number>();
     const justified = new Set<number>();
     const worklist: (readonly number[])[] = [cycle];
     for (let path = worklist.pop(); path !== undefined; path = worklist.pop()) {
-      for (const { from, to, edge } of merged(path)) {
+      for (const { from, to, edge } of this.merged(path)) {
         nodes.add(from).add(to);
         if (edge < 0 || justified.has(edge)) continue;
         justified.add(edge);
-        if (edgeVia[edge]! >= 0) nodes.add(edgeVia[edge]!);
-        worklist.push(reasons(edge));
+        if (this.via[edge]! >= 0) nodes.add(this.via[edge]!);
+        worklist.push(this.reasons(edge));
       }
     }
-    return Array.from(nodes, (node) => opOf[node]!);
+    return Array.from(nodes, (node) => this.opOf[node]!);
   }
 
   /** Samples cycles among the unsorted nodes and returns the one whose proof involves the fewest ops. */
-  function cycle(sorted: number): number[] {
-    const isUnsorted = new Uint8Array(nodes).fill(1);
-    for (let index = 0; index < sorted; index++) isUnsorted[order[index]!] = 0;
-    const starts = new Set([onCycle(isUnsorted)]);
-    const count = Math.max(startsMin, Math.min(startsMax, Math.floor(startsCost / (nodes - sorted))));
-    for (let edge = edgeFrom.length - 1; edge >= 0 && starts.size < count; edge--) {
-      if (edgeReason[edge]! >= OVERWRITTEN_BEFORE && isUnsorted[edgeTo[edge]!] === 1) starts.add(edgeTo[edge]!);
+  private cycle(sorted: number): number[] {
+    const isUnsorted = new Uint8Array(this.nodes).fill(1);
+    for (let index = 0; index < sorted; index++) isUnsorted[this.order[index]!] = 0;
+    const starts = new Set([this.onCycle(isUnsorted)]);
+    const count = Math.max(startsMin, Math.min(startsMax, Math.floor(startsCost / (this.nodes - sorted))));
+    for (let edge = this.from.length - 1; edge >= 0 && starts.size < count; edge--) {
+      if (this.reason[edge]! >= OVERWRITTEN_BEFORE && isUnsorted[this.to[edge]!] === 1) starts.add(this.to[edge]!);
     }
     let best: number[] = [];
     let bestSize = Number.POSITIVE_INFINITY;
     for (const start of starts) {
-      const cycle = path(start, start, edgeFrom.length, (node) => isUnsorted[node] === 1);
+      const cycle = this.path(start, start, this.from.length, (node) => isUnsorted[node] === 1);
       if (cycle === undefined) continue;
-      const size = core(cycle).length;
+      const size = this.core(cycle).length;
       if (size < bestSize) [best, bestSize] = [cycle, size];
     }
     return best;
   }
 
   /** Returns a node on a cycle. Every unsorted node has an unsorted predecessor, so walking backward must loop. */
-  function onCycle(isUnsorted: Uint8Array): number {
+  private onCycle(isUnsorted: Uint8Array): number {
     const seen = new Set<number>();
     let node = isUnsorted.indexOf(1);
     while (!seen.has(node)) {
       seen.add(node);
-      node = unsortedPredecessor(node, isUnsorted);
+      node = this.unsortedPredecessor(node, isUnsorted);
     }
     return node;
   }
 
-  function unsortedPredecessor(node: number, isUnsorted: Uint8Array): number {
-    const previous = previousInChain(node);
+  private unsortedPredecessor(node: number, isUnsorted: Uint8Array): number {
+    const previous = this.previous(node);
     if (previous >= 0 && isUnsorted[previous] === 1) return previous;
-    let edge = firstIn[node]!;
-    while (isUnsorted[edgeFrom[edge]!] === 0) edge = nextIn[edge]!;
-    return edgeFrom[edge]!;
+    let edge = this.firstIn[node]!;
+    while (isUnsorted[this.from[edge]!] === 0) edge = this.nextIn[edge]!;
+    return this.from[edge]!;
   }
 
   /**
    * Returns the non-empty path from `from` to `to` that is cheapest to explain, or undefined if there is none. Uses
    * only allowed nodes and edges added before `limit`. A step along a chain to node `n` is encoded as `-1 - n`.
    */
-  function path(from: number, to: number, limit: number, isAllowed: (node: number) => boolean): number[] | undefined {
+  private path(from: number, to: number, limit: number, isAllowed: (node: number) => boolean): number[] | undefined {
     // Search backward with a bucket queue (Dial 1969).
     const stepTo = new Map<number, number>();
     const costOf = new Map<number, number>();
@@ -435,10 +462,10 @@ function saturateGraph(program: Program, barriers: readonly number[]): Saturatio
       byCost[cost]!.push(node);
     };
     const expand = (node: number, cost: number): void => {
-      for (let edge = firstIn[node]!; edge >= 0; edge = nextIn[edge]!) {
-        if (edge < limit) relax(edgeFrom[edge]!, edge, cost + costs[edgeReason[edge]!]!);
+      for (let edge = this.firstIn[node]!; edge >= 0; edge = this.nextIn[edge]!) {
+        if (edge < limit) relax(this.from[edge]!, edge, cost + costs[this.reason[edge]!]!);
       }
-      const previous = previousInChain(node);
+      const previous = this.previous(node);
       if (previous >= 0) relax(previous, -1 - node, cost);
     };
     expand(to, 0);
@@ -453,17 +480,17 @@ function saturateGraph(program: Program, barriers: readonly number[]): Saturatio
     for (let node = from; path.length === 0 || node !== to; ) {
       const step = stepTo.get(node)!;
       path.push(step);
-      node = step < 0 ? -1 - step : edgeTo[step]!;
+      node = step < 0 ? -1 - step : this.to[step]!;
     }
     return path;
   }
 
   /** Expands a path into steps. Consecutive steps along one chain are merged into a single step with edge -1. */
-  function merged(path: readonly number[]): { from: number; to: number; edge: number }[] {
+  private merged(path: readonly number[]): { from: number; to: number; edge: number }[] {
     const steps: { from: number; to: number; edge: number }[] = [];
     for (const step of path) {
       const last = steps.at(-1);
-      if (step >= 0) steps.push({ from: edgeFrom[step]!, to: edgeTo[step]!, edge: step });
+      if (step >= 0) steps.push({ from: this.from[step]!, to: this.to[step]!, edge: step });
       else if (last?.edge === -1) last.to = -1 - step;
       else steps.push({ from: -2 - step, to: -1 - step, edge: -1 });
     }
@@ -471,31 +498,31 @@ function saturateGraph(program: Program, barriers: readonly number[]): Saturatio
   }
 
   /** Returns the path from which `edge` was inferred, or an empty path if it needs no justification. */
-  function reasons(edge: number): number[] {
-    const [from, to, reason, via] = [edgeFrom[edge]!, edgeTo[edge]!, edgeReason[edge]!, edgeVia[edge]!];
+  private reasons(edge: number): number[] {
+    const [from, to, reason, via] = [this.from[edge]!, this.to[edge]!, this.reason[edge]!, this.via[edge]!];
     if (via < 0) return [];
     const [first, last] = reason === OVERWRITTEN_BEFORE ? [from, via] : [via, to];
-    return path(first, last, edge, (node) => node === first || isBefore(first, node))!;
+    return this.path(first, last, edge, (node) => node === first || this.isBefore(first, node))!;
   }
 
   /** The steps of a path, each preceded by the steps that justify it unless those are already listed. */
-  function steps(path: readonly number[]): Step[] {
+  private steps(path: readonly number[]): Step[] {
     const steps: Step[] = [];
     const justified = new Set<number>();
-    const pending = merged(path).reverse();
+    const pending = this.merged(path).reverse();
     while (pending.length > 0) {
       const { from, to, edge } = pending.at(-1)!;
       if (edge >= 0 && !justified.has(edge)) {
         justified.add(edge);
-        for (const reason of merged(reasons(edge)).reverse()) pending.push(reason);
+        for (const reason of this.merged(this.reasons(edge)).reverse()) pending.push(reason);
         continue;
       }
       pending.pop();
-      const via = edge < 0 || edgeVia[edge]! < 0 ? -1 : opOf[edgeVia[edge]!]!;
+      const via = edge < 0 || this.via[edge]! < 0 ? -1 : this.opOf[this.via[edge]!]!;
       steps.push({
-        from: opOf[from]!,
-        to: opOf[to]!,
-        reason: edge < 0 ? IN_PROCESS : edgeReason[edge]!,
+        from: this.opOf[from]!,
+        to: this.opOf[to]!,
+        reason: edge < 0 ? IN_PROCESS : this.reason[edge]!,
         via,
       });
     }

@@ -51,9 +51,9 @@ export function findWitness(
   shouldContinue: ShouldContinue = () => true,
 ): WitnessOutcome {
   const share = program.optional.length === 0 ? 1 : narrowShare;
-  const narrow = searchWitness(program, edges, false, Math.ceil(budget * share), shouldContinue);
+  const narrow = new Witness(program, edges, false).find(Math.ceil(budget * share), shouldContinue);
   if (narrow.order !== undefined || share === 1) return narrow;
-  const wide = searchWitness(program, edges, true, budget - narrow.explored, shouldContinue);
+  const wide = new Witness(program, edges, true).find(budget - narrow.explored, shouldContinue);
   return {
     ...wide,
     explored: narrow.explored + wide.explored,
@@ -61,67 +61,79 @@ export function findWitness(
   };
 }
 
-function searchWitness(
-  program: Program,
-  edges: readonly (readonly [number, number])[],
+class Witness {
+  private readonly program: Program;
   /** Whether optional ops may be applied even if the due op does not need them. */
-  allowsAnyOptional: boolean,
-  budget: number,
-  shouldContinue: ShouldContinue,
-): WitnessOutcome {
-  const decisions: Decision[] = [];
-  let dueIndex = 0;
+  private readonly allowsAnyOptional: boolean;
+  private readonly schedule: Schedule;
+  private readonly times: Float64Array;
+  private readonly deadEnds: DeadEnds<Conflict>;
+  private readonly decisions: Decision[] = [];
+
+  /** The required ops that returned, in completion order. `due` indexes the first that has not been applied. */
+  private readonly byReturn: readonly number[];
+  private due = 0;
+  private readonly returns: Int32Array;
 
   // Ops indexed by the value that they expect and the value that they write, and the sources of each op's incoming
   // edges.
-  const expecting = new Map<number, number[]>();
-  const writersOf = new Map<number, number[]>();
-  const edgeSources = new Map<number, number[]>();
-  const schedule = new Schedule(program, edges);
-  const times = likelyTimes(program);
-  const deadEnds: DeadEnds<Conflict> = new DeadEnds(schedule);
-  const returns = Int32Array.from(program.line, (_, op) => returnLine(program, op));
-  const ops = program.chains.flat();
-  /** The required ops that returned, in completion order. `dueIndex` indexes the first that has not been applied. */
-  const byReturn: readonly number[] = ops.filter((op) => returns[op]! >= 0).sort((a, b) => returns[a]! - returns[b]!);
-  for (const op of ops) {
-    addTo(expecting, program.expects[op]!, op);
-    addTo(writersOf, program.writes[op]!, op);
-  }
-  for (const [from, to] of [...program.edges, ...edges]) addTo(edgeSources, to, from);
-  let orderedCount = 0;
-  for (let explored = 0; explored < budget; explored++) {
-    orderedCount = Math.max(orderedCount, schedule.orderedCount);
-    if (schedule.isComplete) return { explored, order: [...schedule.order], orderedCount };
-    if (explored % pollInterval === 0 && !shouldContinue(orderedCount)) return { explored, orderedCount };
-    findDue();
-    const knownConflict = deadEnds.find()?.cause;
-    const decision = knownConflict === undefined ? newDecision() : undefined;
-    if (decision?.candidates[0] !== undefined) {
-      decisions.push(decision);
-      schedule.take(decision.candidates[0]);
-    } else if (!backjump(knownConflict ?? blame())) {
-      return { explored, orderedCount };
+  private readonly expecting = new Map<number, number[]>();
+  private readonly writersOf = new Map<number, number[]>();
+  private readonly edgeSources = new Map<number, number[]>();
+
+  constructor(program: Program, edges: readonly (readonly [number, number])[], allowsAnyOptional: boolean) {
+    this.program = program;
+    this.allowsAnyOptional = allowsAnyOptional;
+    this.schedule = new Schedule(program, edges);
+    this.times = likelyTimes(program);
+    this.deadEnds = new DeadEnds(this.schedule);
+    this.returns = Int32Array.from(program.line, (_, op) => returnLine(program, op));
+    const ops = program.chains.flat();
+    this.byReturn = ops.filter((op) => this.returns[op]! >= 0).sort((a, b) => this.returns[a]! - this.returns[b]!);
+    for (const op of ops) {
+      addTo(this.expecting, program.expects[op]!, op);
+      addTo(this.writersOf, program.writes[op]!, op);
     }
-  }
-  return { explored: budget, orderedCount };
-
-  function findDue(): void {
-    const { isApplied } = schedule;
-    while (dueIndex < byReturn.length && isApplied[byReturn[dueIndex]!] === 1) dueIndex++;
+    for (const [from, to] of [...program.edges, ...edges]) addTo(this.edgeSources, to, from);
   }
 
-  function newDecision(): Decision {
-    const candidates = likelyCandidates();
+  find(budget: number, shouldContinue: ShouldContinue): WitnessOutcome {
+    const { schedule, decisions } = this;
+    let orderedCount = 0;
+    for (let explored = 0; explored < budget; explored++) {
+      orderedCount = Math.max(orderedCount, schedule.orderedCount);
+      if (schedule.isComplete) return { explored, order: [...schedule.order], orderedCount };
+      if (explored % pollInterval === 0 && !shouldContinue(orderedCount)) return { explored, orderedCount };
+      this.findDue();
+      const knownConflict = this.deadEnds.find()?.cause;
+      const decision = knownConflict === undefined ? this.decision() : undefined;
+      if (decision?.candidates[0] !== undefined) {
+        decisions.push(decision);
+        schedule.take(decision.candidates[0]);
+      } else if (!this.backjump(knownConflict ?? this.blame())) {
+        return { explored, orderedCount };
+      }
+    }
+    return { explored: budget, orderedCount };
+  }
+
+  private findDue(): void {
+    const { isApplied } = this.schedule;
+    while (this.due < this.byReturn.length && isApplied[this.byReturn[this.due]!] === 1) this.due++;
+  }
+
+  private decision(): Decision {
+    const { schedule, due } = this;
+    const candidates = this.likelyCandidates();
     const decision = {
       scheduleLength: schedule.order.length,
-      due: dueIndex,
+      due,
       candidates,
       hasAllCandidates: false,
       next: 1,
       conflict: new Set<number>(),
     };
-    if (candidates.length === 0) addRemaining(decision);
+    if (candidates.length === 0) this.addRemaining(decision);
     return decision;
   }
 
@@ -129,52 +141,56 @@ function searchWitness(
    * Returns the candidates on the due op's object that were invoked before it returned, followed by the optional ops
    * that it depends on.
    */
-  function likelyCandidates(): Candidate[] {
-    const due = byReturn[dueIndex];
+  private likelyCandidates(): Candidate[] {
+    const { program, schedule } = this;
+    const due = this.byReturn[this.due];
     if (due === undefined) return [];
     const object = program.object[due]!;
     const optional = schedule
       .optionalCandidates()
-      .filter(({ op }) => program.object[op] === object && isInvokedBeforeDue(op));
+      .filter(({ op }) => program.object[op] === object && this.isInvokedBeforeDue(op));
     const wanted = new Set([program.expects[due]!]);
     for (const value of wanted) {
       for (const { op } of optional) if (program.writes[op] === value) wanted.add(program.expects[op]!);
     }
     const useful = optional.filter(({ op }) => wanted.has(program.writes[op]!));
-    const required = schedule.candidatesOn(object).filter(({ op }) => isInvokedBeforeDue(op));
-    return [...byTime(required), ...byTime(useful)];
+    const required = schedule.candidatesOn(object).filter(({ op }) => this.isInvokedBeforeDue(op));
+    return [...this.byTime(required), ...this.byTime(useful)];
   }
 
-  function addRemaining(decision: Decision): void {
-    const due = byReturn[dueIndex];
+  private addRemaining(decision: Decision): void {
+    const { schedule } = this;
+    const due = this.byReturn[this.due];
     const listed = new Set(decision.candidates.map(({ op }) => op));
-    const isOther = ({ op }: Candidate): boolean => (due === undefined || isInvokedBeforeDue(op)) && !listed.has(op);
-    const required = byTime(schedule.candidates().filter(isOther));
-    const optional = allowsAnyOptional || due === undefined ? schedule.optionalCandidates().filter(isOther) : [];
-    for (const candidate of [...required, ...byTime(optional)]) decision.candidates.push(candidate);
+    const isOther = ({ op }: Candidate): boolean =>
+      (due === undefined || this.isInvokedBeforeDue(op)) && !listed.has(op);
+    const required = this.byTime(schedule.candidates().filter(isOther));
+    const optional = this.allowsAnyOptional || due === undefined ? schedule.optionalCandidates().filter(isOther) : [];
+    for (const candidate of [...required, ...this.byTime(optional)]) decision.candidates.push(candidate);
     decision.hasAllCandidates = true;
   }
 
   /** Whether the op was invoked before the due op returned. */
-  function isInvokedBeforeDue(op: number): boolean {
-    return program.line[op]! < returns[byReturn[dueIndex]!]!;
+  private isInvokedBeforeDue(op: number): boolean {
+    return this.program.line[op]! < this.returns[this.byReturn[this.due]!]!;
   }
 
-  function byTime(candidates: Candidate[]): Candidate[] {
-    return candidates.sort((a, b) => times[a.op]! - times[b.op]!);
+  private byTime(candidates: Candidate[]): Candidate[] {
+    return candidates.sort((a, b) => this.times[a.op]! - this.times[b.op]!);
   }
 
   /** Returns the objects that may be blocking the due op. */
-  function blame(): Conflict {
+  private blame(): Conflict {
     const conflict: Conflict = new Set();
-    const due = byReturn[dueIndex];
-    if (due === undefined) for (let object = 0; object < program.objects.length; object++) conflict.add(object);
-    else blameFor(due, conflict);
+    const due = this.byReturn[this.due];
+    if (due === undefined) for (let object = 0; object < this.program.objects.length; object++) conflict.add(object);
+    else this.blameFor(due, conflict);
     return conflict;
   }
 
-  function blameFor(due: number, conflict: Conflict): void {
-    const limit = returns[due]!;
+  private blameFor(due: number, conflict: Conflict): void {
+    const { program, schedule } = this;
+    const limit = this.returns[due]!;
     const seen = new Set<number>();
     const pending = [due];
     for (let op = pending.pop(); op !== undefined; op = pending.pop()) {
@@ -185,29 +201,30 @@ function searchWitness(
       const object = program.object[head]!;
       conflict.add(object);
       for (const earlier of schedule.lastApplied(chain, tooLateMax)) conflict.add(program.object[earlier]!);
-      if (schedule.isBlocked(head)) for (const source of edgeSources.get(head) ?? []) pending.push(source);
+      if (schedule.isBlocked(head)) for (const source of this.edgeSources.get(head) ?? []) pending.push(source);
       const current = schedule.currentValue(object);
-      if (schedule.mustKeepValue(object)) for (const other of expecting.get(current)!) pending.push(other);
+      if (schedule.mustKeepValue(object)) for (const other of this.expecting.get(current)!) pending.push(other);
       const expects = program.expects[head]!;
       if (expects === NO_VALUE || expects === current) continue;
-      for (const other of writersOf.get(expects) ?? []) if (program.line[other]! < limit) pending.push(other);
+      for (const other of this.writersOf.get(expects) ?? []) if (program.line[other]! < limit) pending.push(other);
     }
   }
 
   /** Backjumps to the last decision on a conflicting object that has an untried relevant candidate, and takes it. */
-  function backjump(conflict: Conflict): boolean {
+  private backjump(conflict: Conflict): boolean {
+    const { program, schedule, decisions } = this;
     for (let decision = decisions.at(-1); decision !== undefined; decision = decisions.at(-1)) {
       schedule.undoTo(decision.scheduleLength);
       const { candidates } = decision;
       if (conflict.has(program.object[candidates[decision.next - 1]!.op]!)) {
         for (const object of conflict) decision.conflict.add(object);
-        dueIndex = decision.due;
-        const candidate = nextCandidate(decision);
+        this.due = decision.due;
+        const candidate = this.nextCandidate(decision);
         if (candidate !== undefined) {
           schedule.take(candidate);
           return true;
         }
-        if (candidates.length > 1) deadEnds.add(decision.conflict);
+        if (candidates.length > 1) this.deadEnds.add(decision.conflict);
         conflict = decision.conflict;
       }
       decisions.pop();
@@ -216,15 +233,15 @@ function searchWitness(
   }
 
   /** Returns the decision's next candidate on an object in its conflict set. */
-  function nextCandidate(decision: Decision): Candidate | undefined {
+  private nextCandidate(decision: Decision): Candidate | undefined {
     const { candidates, conflict } = decision;
     for (;;) {
       while (decision.next < candidates.length) {
         const candidate = candidates[decision.next++]!;
-        if (conflict.has(program.object[candidate.op]!)) return candidate;
+        if (conflict.has(this.program.object[candidate.op]!)) return candidate;
       }
       if (decision.hasAllCandidates) return undefined;
-      addRemaining(decision);
+      this.addRemaining(decision);
     }
   }
 }

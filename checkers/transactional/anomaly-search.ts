@@ -1,8 +1,7 @@
-/** The shared part of the searches for anomalies that are not cycles. Its numbers are micro-op ids. */
+/** The base of the searches for anomalies that are not cycles. Its numbers are micro-op ids. */
 
 import { formatValue, toJson } from '../../history/value.ts';
 import { explainedBy } from '../explained.ts';
-import { getOrInsert } from '../group-by.ts';
 import { linesOf } from './cycle-evidence.ts';
 import type { Evidence } from './evidence.ts';
 import type { Transactions } from './transactions.ts';
@@ -13,30 +12,37 @@ const examplesMax = 8;
 /** The examples of each anomaly. */
 export type ExamplesByAnomaly = Map<string, Evidence[]>;
 
-export function anomalySearch(transactions: Transactions) {
-  const { transaction, key } = transactions.microOps;
-  const examples: ExamplesByAnomaly = new Map();
-  return { examples, report, fateOf, isSameTransaction, evidence, keyName, format };
+export class AnomalySearch {
+  readonly examples: ExamplesByAnomaly = new Map();
+  protected readonly transactions: Transactions;
 
-  /** Adds an example. `describe` takes ids, because a closure over a loop variable allocates for every micro-op. */
-  function report<Ids extends number[]>(anomaly: string, describe: (...ids: Ids) => Evidence, ...ids: Ids): void {
-    const kept = getOrInsert(examples, anomaly, () => []);
-    if (kept.length < examplesMax) kept.push(describe(...ids));
+  constructor(transactions: Transactions) {
+    this.transactions = transactions;
   }
 
-  function fateOf(microOp: number): number {
-    return transactions.fate[transactions.microOps.transaction[microOp]!]!;
+  /** Adds an example. `describe` may be a method, because a closure over a loop variable allocates for every micro-op. */
+  protected report<Ids extends number[]>(anomaly: string, describe: (...ids: Ids) => Evidence, ...ids: Ids): void {
+    const existing = this.examples.get(anomaly);
+    if (existing === undefined) this.examples.set(anomaly, [describe.apply(this, ids)]);
+    else if (existing.length < examplesMax) existing.push(describe.apply(this, ids));
   }
 
-  function isSameTransaction(one: number, other: number): boolean {
+  protected fateOf(microOp: number): number {
+    return this.transactions.fate[this.transactions.microOps.transaction[microOp]!]!;
+  }
+
+  protected isSameTransaction(one: number, other: number): boolean {
+    const { transaction } = this.transactions.microOps;
     return transaction[one] === transaction[other];
   }
 
-  function evidence(
+  protected evidence(
     microOps: readonly number[],
     explanation: readonly string[],
     witnesses: readonly number[] = [],
   ): Evidence {
+    const { transactions } = this;
+    const { transaction, key } = transactions.microOps;
     return {
       ops: microOps.map((m) => transactions.invocation[transaction[m]!]!),
       minimal: linesOf(
@@ -48,11 +54,11 @@ export function anomalySearch(transactions: Transactions) {
     };
   }
 
-  function keyName(microOp: number): string {
-    return `key ${formatValue(transactions.keys[transactions.microOps.key[microOp]!]!, 40)}`;
+  protected keyName(microOp: number): string {
+    return `key ${formatValue(this.transactions.keys[this.transactions.microOps.key[microOp]!]!, 40)}`;
   }
 
-  function format(microOp: number): string {
-    return formatValue(transactions.values[transactions.microOps.value[microOp]!]!, 40);
+  protected value(microOp: number): string {
+    return formatValue(this.transactions.values[this.transactions.microOps.value[microOp]!]!, 40);
   }
 }

@@ -2,8 +2,34 @@
 import { lastUpTo } from '../binary-search.ts';
 import { numberComponents } from '../strong-components.ts';
 import { kindFilter, type Subgraph } from './components.ts';
-import * as classes from './cycle-classes.ts';
-import * as graphs from './graph.ts';
+import {
+  ANTI,
+  type Automaton,
+  bridgingAutomaton,
+  type CycleClass,
+  classOf,
+  closingAutomaton,
+  DEAD,
+  FORWARD,
+  FROM_JUNCTION,
+  firstRoleOf,
+  ORDERED,
+  type Orders,
+  ordersOf,
+  rolesOf,
+} from './cycle-classes.ts';
+import {
+  BY_PROCESS,
+  BY_REALTIME,
+  type Graph,
+  kindsEnd,
+  NO_REASON,
+  type Order,
+  PROCESS,
+  precedes,
+  REALTIME,
+  RW,
+} from './graph.ts';
 
 /** One step of a cycle, between two transaction ids. */
 export interface CycleStep {
@@ -42,7 +68,7 @@ export interface Outcome {
 }
 
 /** An otherwise unused kind that marks an edge as removed. */
-const REMOVED = graphs.kindsEnd - 1;
+const REMOVED = kindsEnd - 1;
 
 const NOT_FOUND = -1;
 const OUT_OF_BUDGET = -2;
@@ -72,53 +98,53 @@ class SimpleCycleFilter {
   }
 }
 
-/** For each (node, state) pair: the last walk that visited it, its parent, and the edge from that parent. */
-const marksFor = (pairs: number) => ({
-  visited: new Int32Array(pairs),
-  parent: new Int32Array(pairs),
-  parentEdge: new Int32Array(pairs),
-});
-
-export type ComponentSearch = ReturnType<typeof componentSearch>;
-
 /** Node ids are local to the component, but the returned steps use the ids of the whole graph. */
-export function componentSearch(
-  { graph, originalIds }: Subgraph,
-  graphOrder: graphs.Order | undefined,
-  orders: classes.Orders,
-) {
-  let remainingBudget = 0;
-  let marks = marksFor(0);
-  let lastVisit = 0;
-  let nonadjacentComponents: Int32Array | undefined;
-  const { nodes, start, target, kind, transactions } = graph;
-  const usesOrder = orders === '-realtime' || (orders === '-process' && graphOrder?.kind === graphs.PROCESS);
-  const order = usesOrder ? graphOrder : undefined;
-  return { search };
+export class ComponentSearch {
+  private readonly graph: Graph;
+  private readonly originalIds: Int32Array;
+  private readonly order: Order | undefined;
+  private readonly orders: Orders;
+  private remainingBudget = 0;
+  /** For each (node, state) pair: the last walk that visited it, its parent, and the edge from that parent. */
+  private visited = new Int32Array(0);
+  private parent = new Int32Array(0);
+  private parentEdge = new Int32Array(0);
+  private visit = 0;
+  private queue: number[] = [];
+  private nextQueue: number[] = [];
+  private nonadjacentComponents: Int32Array | undefined;
+
+  constructor({ graph, originalIds }: Subgraph, order: Order | undefined, orders: Orders) {
+    this.graph = graph;
+    this.originalIds = originalIds;
+    const usesOrder = orders === '-realtime' || (orders === '-process' && order?.kind === PROCESS);
+    this.order = usesOrder ? order : undefined;
+    this.orders = orders;
+  }
 
   /**
    * Searches for a shortest cycle of the class, visiting at most `budget` edges. If the budget runs out, returns any
    * cycle of this or a more severe class. One must exist if there is a candidate edge, except for G-single-item.
    */
-  function search(cycleClass: classes.CycleClass, budget: number): Outcome {
-    const candidates = candidateEdges(cycleClass);
+  search(cycleClass: CycleClass, budget: number): Outcome {
+    const candidates = this.candidates(cycleClass);
     if (candidates.length === 0) return { decided: true, spent: 0 };
-    remainingBudget = budget * shallowShare;
-    const shallow = searchShallow(cycleClass, candidates);
-    remainingBudget = Math.max(remainingBudget, 0) + budget * (1 - shallowShare);
-    if (shallow !== undefined) return outcome(shallow.steps, shallow.isShortest, budget);
-    const reaching = cycleClass === 'G-single-item' ? candidatesOnCycles(candidates) : candidates;
-    if (reaching?.length === 0) return outcome(undefined, true, budget);
-    const { steps, isShortest, isComplete } = searchDeep(cycleClass, reaching ?? candidates);
-    if (steps !== undefined || isComplete) return outcome(steps, isShortest, budget);
-    const fallback = anyCycle(cycleClass, candidates);
-    remainingBudget = 0;
-    return { ...outcome(fallback, false, budget), decided: cycleClass !== 'G-single-item' };
+    this.remainingBudget = budget * shallowShare;
+    const shallow = this.searchShallow(cycleClass, candidates);
+    this.remainingBudget = Math.max(this.remainingBudget, 0) + budget * (1 - shallowShare);
+    if (shallow !== undefined) return this.outcome(shallow.steps, shallow.isShortest, budget);
+    const reaching = cycleClass === 'G-single-item' ? this.candidatesOnCycles(candidates) : candidates;
+    if (reaching?.length === 0) return this.outcome(undefined, true, budget);
+    const { steps, isShortest, isComplete } = this.searchDeep(cycleClass, reaching ?? candidates);
+    if (steps !== undefined || isComplete) return this.outcome(steps, isShortest, budget);
+    const fallback = this.anyCycle(cycleClass, candidates);
+    this.remainingBudget = 0;
+    return { ...this.outcome(fallback, false, budget), decided: cycleClass !== 'G-single-item' };
   }
 
-  function outcome(steps: readonly CycleStep[] | undefined, isShortest: boolean, budget: number): Outcome {
-    const spent = budget - Math.max(remainingBudget, 0);
-    return { decided: true, spent, ...(steps && { cycle: cycleOf(steps, isShortest) }) };
+  private outcome(steps: readonly CycleStep[] | undefined, isShortest: boolean, budget: number): Outcome {
+    const spent = budget - Math.max(this.remainingBudget, 0);
+    return { decided: true, spent, ...(steps && { cycle: this.cycleOf(steps, isShortest) }) };
   }
 
   /**
@@ -126,18 +152,18 @@ export function componentSearch(
    * are fully explored: for G2-item, all walks in which another rw follows the edge, and otherwise all walks through
    * it.
    */
-  function candidateEdges(cycleClass: classes.CycleClass, done?: Uint8Array): number[] {
-    const roles = classes.rolesOf(cycleClass, orders);
-    const first = classes.firstRoleOf(cycleClass);
+  private candidates(cycleClass: CycleClass, done?: Uint8Array): number[] {
+    const { graph } = this;
+    const roles = rolesOf(cycleClass, this.orders);
+    const first = firstRoleOf(cycleClass);
     const candidates: number[] = [];
     if (!graph.kind.some((kind) => (roles[kind]! & first) !== 0)) return candidates;
     const isNonadjacent = cycleClass === 'G-single-item' || cycleClass === 'G-nonadjacent-item';
-    const component = componentsFor(cycleClass, roles, done);
+    const component = this.componentsFor(cycleClass, roles, done);
     for (let node = 0; node < graph.transactions; node++) {
       for (let edge = graph.start[node]!; edge < graph.start[node + 1]!; edge++) {
         const role = roles[graph.kind[edge]!]!;
-        if ((role & first) === 0 || (role === (classes.FORWARD | classes.ORDERED) && isOrderStep(graph.kind[edge]!)))
-          continue;
+        if ((role & first) === 0 || (role === (FORWARD | ORDERED) && isOrderStep(graph.kind[edge]!))) continue;
         if (done?.[edge] === 1) continue;
         const to = graph.target[edge]! + (isNonadjacent ? graph.nodes : 0);
         if (component === undefined || component[node] === component[to]) candidates.push(edge);
@@ -147,19 +173,21 @@ export function componentSearch(
   }
 
   /** Returns the components that confine closed walks of the class, or undefined if that is the whole component. */
-  function componentsFor(cycleClass: classes.CycleClass, roles: Uint8Array, done?: Uint8Array): Int32Array | undefined {
+  private componentsFor(cycleClass: CycleClass, roles: Uint8Array, done?: Uint8Array): Int32Array | undefined {
     if (cycleClass === 'G0' || cycleClass === 'G1c') {
       const kind =
-        done === undefined ? graph.kind : graph.kind.map((edgeKind, edge) => (done[edge] === 1 ? REMOVED : edgeKind));
+        done === undefined
+          ? this.graph.kind
+          : this.graph.kind.map((edgeKind, edge) => (done[edge] === 1 ? REMOVED : edgeKind));
       return numberComponents(
-        { ...graph, kind },
+        { ...this.graph, kind },
         kindFilter((edgeKind) => roles[edgeKind] !== 0),
       ).of;
     }
-    if (done !== undefined) return withoutAdjacent(cycleClass === 'G2-item' ? 'allowed' : 'gone', done);
+    if (done !== undefined) return this.withoutAdjacent(cycleClass === 'G2-item' ? 'allowed' : 'gone', done);
     if (cycleClass === 'G2-item') return undefined;
-    nonadjacentComponents ??= withoutAdjacent('gone', new Uint8Array(graph.kind.length));
-    return nonadjacentComponents;
+    this.nonadjacentComponents ??= this.withoutAdjacent('gone', new Uint8Array(this.graph.kind.length));
+    return this.nonadjacentComponents;
   }
 
   /**
@@ -167,8 +195,9 @@ export function componentSearch(
    * node count, which is entered by rw. With `gone`, the edges in `isDone` are removed. With `allowed`, they are the
    * only edges that an rw may not follow.
    */
-  function withoutAdjacent(done: 'gone' | 'allowed', isDone: Uint8Array): Int32Array {
-    const roles = classes.rolesOf('G2-item', orders);
+  private withoutAdjacent(done: 'gone' | 'allowed', isDone: Uint8Array): Int32Array {
+    const { nodes, start, target, kind } = this.graph;
+    const roles = rolesOf('G2-item', this.orders);
     const productStart = new Int32Array(2 * nodes + 1);
     const edges = start[nodes]!;
     const productTarget = new Int32Array(2 * edges + nodes);
@@ -176,10 +205,10 @@ export function componentSearch(
     for (let node = 0; node < nodes; node++) {
       for (let edge = start[node]!; edge < start[node + 1]!; edge++) {
         const role = roles[kind[edge]!]!;
-        if ((role & classes.ANTI) !== 0) {
+        if ((role & ANTI) !== 0) {
           if (done === 'gone' && isDone[edge] === 1) continue;
           productTarget[count++] = target[edge]! + (done === 'gone' || isDone[edge] === 1 ? nodes : 0);
-        } else if ((role & classes.FROM_JUNCTION) !== 0) productTarget[count++] = target[edge]!;
+        } else if ((role & FROM_JUNCTION) !== 0) productTarget[count++] = target[edge]!;
       }
       productTarget[count++] = nodes + node;
       productStart[node + 1] = count;
@@ -187,12 +216,12 @@ export function componentSearch(
     for (let node = 0; node < nodes; node++) {
       for (let edge = start[node]!; edge < start[node + 1]!; edge++) {
         const role = roles[kind[edge]!]!;
-        if ((role & classes.FORWARD) !== 0) productTarget[count++] = target[edge]!;
-        else if ((role & classes.FROM_JUNCTION) !== 0) productTarget[count++] = nodes + target[edge]!;
+        if ((role & FORWARD) !== 0) productTarget[count++] = target[edge]!;
+        else if ((role & FROM_JUNCTION) !== 0) productTarget[count++] = nodes + target[edge]!;
       }
       productStart[nodes + node + 1] = count;
     }
-    const product: graphs.Graph = {
+    const product: Graph = {
       transactions: 2 * nodes,
       nodes: 2 * nodes,
       start: productStart,
@@ -210,19 +239,19 @@ export function componentSearch(
   /**
    * Finds a shortest cycle by iterative deepening. Returns undefined if there is no short one or the budget runs out.
    */
-  function searchShallow(cycleClass: classes.CycleClass, candidates: readonly number[]): FoundCycle | undefined {
-    const dataRoles = classes.rolesOf(cycleClass, orders).map((role, kind) => (isOrderStep(kind) ? 0 : role));
-    const closingAutomata = [false, true].map((ordered) => classes.closingAutomaton(cycleClass, orders, ordered));
-    const canClose =
-      orders === '' || graph.kind.some((kind) => (kind & (graphs.BY_PROCESS | graphs.BY_REALTIME)) !== 0);
-    const bridge = classes.bridgingAutomaton(cycleClass);
+  private searchShallow(cycleClass: CycleClass, candidates: readonly number[]): FoundCycle | undefined {
+    const { graph, order } = this;
+    const dataRoles = rolesOf(cycleClass, this.orders).map((role, kind) => (isOrderStep(kind) ? 0 : role));
+    const closingAutomata = [false, true].map((ordered) => closingAutomaton(cycleClass, this.orders, ordered));
+    const canClose = this.orders === '' || graph.kind.some((kind) => (kind & (BY_PROCESS | BY_REALTIME)) !== 0);
+    const bridge = bridgingAutomaton(cycleClass);
     let shortestRejected = Number.POSITIVE_INFINITY;
     for (let depth = 1; depth <= shallowDepth; depth++) {
       if (canClose) {
         for (const edge of candidates) {
-          const automaton = closingAutomata[(dataRoles[graph.kind[edge]!]! & classes.ORDERED) !== 0 ? 1 : 0]!;
-          const filter = new SimpleCycleFilter((end) => closedCycle(edge, end, automaton));
-          const end = walk(graph.target[edge]!, sourceOf(edge), dataRoles, automaton, depth, filter);
+          const automaton = closingAutomata[(dataRoles[graph.kind[edge]!]! & ORDERED) !== 0 ? 1 : 0]!;
+          const filter = new SimpleCycleFilter((end) => this.closedCycle(edge, end, automaton));
+          const end = this.walk(graph.target[edge]!, this.sourceOf(edge), dataRoles, automaton, depth, filter);
           if (end === OUT_OF_BUDGET) return undefined;
           shortestRejected = Math.min(shortestRejected, filter.shortestRejected);
           if (end >= 0) return { steps: filter.steps, isShortest: filter.steps.length <= shortestRejected };
@@ -230,8 +259,8 @@ export function componentSearch(
       }
       if (order === undefined) continue;
       for (let node = 0; node < graph.transactions; node++) {
-        const filter = new SimpleCycleFilter((end) => bridgedCycle(end, bridge));
-        const end = walk(node, NOT_FOUND, dataRoles, bridge, depth, filter);
+        const filter = new SimpleCycleFilter((end) => this.bridgedCycle(end, bridge));
+        const end = this.walk(node, NOT_FOUND, dataRoles, bridge, depth, filter);
         if (end === OUT_OF_BUDGET) return undefined;
         shortestRejected = Math.min(shortestRejected, filter.shortestRejected);
         if (end >= 0) return { steps: filter.steps, isShortest: filter.steps.length <= shortestRejected };
@@ -245,32 +274,33 @@ export function componentSearch(
    * that lie only on cycles through explored edges are pruned periodically. This pays off in components with long cycles,
    * where a few transactions lie on all of them.
    */
-  function searchDeep(
-    cycleClass: classes.CycleClass,
+  private searchDeep(
+    cycleClass: CycleClass,
     candidates: readonly number[],
   ): Partial<FoundCycle> & { isShortest: boolean; isComplete: boolean } {
-    const roles = classes.rolesOf(cycleClass, orders);
-    const closingAutomata = [false, true].map((ordered) => classes.closingAutomaton(cycleClass, orders, ordered));
+    const { graph } = this;
+    const roles = rolesOf(cycleClass, this.orders);
+    const closingAutomata = [false, true].map((ordered) => closingAutomaton(cycleClass, this.orders, ordered));
     const tried = new Uint8Array(graph.kind.length);
     const done = new Uint8Array(graph.kind.length);
     const pruningCost = 2 * (graph.kind.length + graph.nodes);
-    let pruneBelow = remainingBudget - 2 * pruningCost;
+    let pruneBelow = this.remainingBudget - 2 * pruningCost;
     let remaining = candidates;
     let steps: readonly CycleStep[] | undefined;
     let shortestRejected = Number.POSITIVE_INFINITY;
     for (let i = 0; i < remaining.length; i++) {
-      if (remainingBudget < pruneBelow) {
-        remaining = candidateEdges(cycleClass, done).filter((edge) => tried[edge] === 0);
+      if (this.remainingBudget < pruneBelow) {
+        remaining = this.candidates(cycleClass, done).filter((edge) => tried[edge] === 0);
         i = 0;
-        remainingBudget -= pruningCost;
-        pruneBelow = remainingBudget - 2 * pruningCost;
+        this.remainingBudget -= pruningCost;
+        pruneBelow = this.remainingBudget - 2 * pruningCost;
         if (remaining.length === 0) break;
       }
       const edge = remaining[i]!;
-      const automaton = closingAutomata[(roles[graph.kind[edge]!]! & classes.ORDERED) !== 0 ? 1 : 0]!;
+      const automaton = closingAutomata[(roles[graph.kind[edge]!]! & ORDERED) !== 0 ? 1 : 0]!;
       const depthMax = steps === undefined ? graph.nodes : steps.length - 2;
-      const filter = new SimpleCycleFilter((end) => closedCycle(edge, end, automaton));
-      const end = walk(graph.target[edge]!, sourceOf(edge), roles, automaton, depthMax, filter);
+      const filter = new SimpleCycleFilter((end) => this.closedCycle(edge, end, automaton));
+      const end = this.walk(graph.target[edge]!, this.sourceOf(edge), roles, automaton, depthMax, filter);
       if (end === OUT_OF_BUDGET) return { ...(steps && { steps }), isShortest: false, isComplete: false };
       tried[edge] = 1;
       if (end >= 0) steps = filter.steps;
@@ -285,16 +315,17 @@ export function componentSearch(
   }
 
   /** Finds any cycle of this or a more severe class, ignoring the budget. */
-  function anyCycle(cycleClass: classes.CycleClass, candidates: readonly number[]): CycleStep[] | undefined {
-    const roles = classes.rolesOf(cycleClass, orders);
+  private anyCycle(cycleClass: CycleClass, candidates: readonly number[]): CycleStep[] | undefined {
+    const { graph } = this;
+    const roles = rolesOf(cycleClass, this.orders);
     const isNonadjacent = cycleClass === 'G-single-item' || cycleClass === 'G-nonadjacent-item';
     const relaxed = isNonadjacent
-      ? classes.closingAutomaton('G-nonadjacent-item', '', false, false)
-      : classes.closingAutomaton('G1c', '', false);
-    remainingBudget = Number.POSITIVE_INFINITY;
+      ? closingAutomaton('G-nonadjacent-item', '', false, false)
+      : closingAutomaton('G1c', '', false);
+    this.remainingBudget = Number.POSITIVE_INFINITY;
     for (const edge of candidates.slice(0, fallbackTriesMax)) {
-      const end = walk(graph.target[edge]!, sourceOf(edge), roles, relaxed, graph.nodes * relaxed.states);
-      if (end >= 0) return toSimpleCycle(closedCycle(edge, end, relaxed));
+      const end = this.walk(graph.target[edge]!, this.sourceOf(edge), roles, relaxed, graph.nodes * relaxed.states);
+      if (end >= 0) return toSimpleCycle(this.closedCycle(edge, end, relaxed));
     }
     return undefined;
   }
@@ -303,14 +334,17 @@ export function componentSearch(
    * Returns the candidates whose target reaches their source without rw edges, or undefined if that would exceed the
    * budget. Tests 32 candidates at a time with bit masks, in the topological order of the components.
    */
-  function candidatesOnCycles(candidates: readonly number[]): number[] | undefined {
-    const roles = classes.rolesOf('G-single-item', orders);
-    const allowed = kindFilter((kind) => (roles[kind]! & (classes.FORWARD | classes.FROM_JUNCTION)) !== 0);
+  private candidatesOnCycles(candidates: readonly number[]): number[] | undefined {
+    const { graph } = this;
+    const roles = rolesOf('G-single-item', this.orders);
+    const allowed = kindFilter((kind) => (roles[kind]! & (FORWARD | FROM_JUNCTION)) !== 0);
     const { of: componentOf, count } = numberComponents(graph, allowed);
-    const undecided = candidates.filter((edge) => componentOf[graph.target[edge]!]! >= componentOf[sourceOf(edge)]!);
+    const undecided = candidates.filter(
+      (edge) => componentOf[graph.target[edge]!]! >= componentOf[this.sourceOf(edge)]!,
+    );
     const batches = Math.ceil(undecided.length / 32);
-    if (batches * (graph.kind.length + graph.nodes) > remainingBudget / 2) return undefined;
-    remainingBudget -= batches * (graph.kind.length + graph.nodes);
+    if (batches * (graph.kind.length + graph.nodes) > this.remainingBudget / 2) return undefined;
+    this.remainingBudget -= batches * (graph.kind.length + graph.nodes);
     const byComponent = Int32Array.from({ length: graph.nodes }, (_, node) => node).sort(
       (a, b) => componentOf[b]! - componentOf[a]!,
     );
@@ -330,7 +364,7 @@ export function componentSearch(
         }
       }
       edges.forEach((edge, bit) => {
-        if ((reached[componentOf[sourceOf(edge)]!]! & (1 << bit)) !== 0) result.push(edge);
+        if ((reached[componentOf[this.sourceOf(edge)]!]! & (1 << bit)) !== 0) result.push(edge);
       });
     }
     return result;
@@ -341,22 +375,30 @@ export function componentSearch(
    * accept. The walk must end at `goal` or, if `goal` is NOT_FOUND, at a transaction that precedes `from` in the order.
    * Returns the final (node, state) pair as one number, NOT_FOUND, or OUT_OF_BUDGET.
    */
-  function walk(
+  private walk(
     from: number,
     goal: number,
     roles: Uint8Array,
-    automaton: classes.Automaton,
+    automaton: Automaton,
     depthMax: number,
     filter?: SimpleCycleFilter,
   ): number {
+    const { transactions, nodes, start, target, kind } = this.graph;
     const { next, accepts, states } = automaton;
-    if (marks.visited.length < nodes * states) marks = marksFor(nodes * states);
-    const { visited, parent, parentEdge } = marks;
-    const visit = ++lastVisit;
-    let queue: number[] = [];
-    let nextQueue: number[] = [];
+    if (this.visited.length < nodes * states) {
+      this.visited = new Int32Array(nodes * states);
+      this.parent = new Int32Array(nodes * states);
+      this.parentEdge = new Int32Array(nodes * states);
+      this.visit = 0;
+    }
+    const { visited, parent, parentEdge } = this;
+    const visit = ++this.visit;
+    let queue = this.queue;
+    let nextQueue = this.nextQueue;
+    queue.length = 0;
+    nextQueue.length = 0;
     // Start past an initial junction and leave it unvisited, because another transaction may reach the goal through it.
-    for (const node of startNodes(from, goal)) {
+    for (const node of this.startNodes(from, goal)) {
       const first = node * states + automaton.initial;
       visited[first] = visit;
       parent[first] = -1;
@@ -375,17 +417,17 @@ export function componentSearch(
         const node = (index - state) / states;
         if (node >= transactions !== isOnward) continue;
         const end = start[node + 1]!;
-        remainingBudget -= end - start[node]! + 1;
-        if (remainingBudget < 0) return OUT_OF_BUDGET;
+        this.remainingBudget -= end - start[node]! + 1;
+        if (this.remainingBudget < 0) return OUT_OF_BUDGET;
         for (let edge = start[node]!; edge < end; edge++) {
           const role = roles[kind[edge]!]!;
-          const nextState = role === 0 ? classes.DEAD : next[state * 32 + role]!;
-          if (nextState === classes.DEAD) continue;
+          const nextState = role === 0 ? DEAD : next[state * 32 + role]!;
+          if (nextState === DEAD) continue;
           const to = target[edge]!;
           const reached = to * states + nextState;
           // Returning to the start does not close the cycle.
           if (visited[reached] === visit || (to === from && to < transactions)) continue;
-          const isGoal = goal >= 0 ? to === goal : to < transactions && comesBefore(to, from);
+          const isGoal = goal >= 0 ? to === goal : to < transactions && this.comesBefore(to, from);
           if (isGoal && accepts[nextState]) {
             parent[reached] = index;
             parentEdge[reached] = edge;
@@ -406,7 +448,8 @@ export function componentSearch(
   }
 
   /** Returns `from` if it is a transaction, or else the transactions that the junction leads to, except `excluded`. */
-  function startNodes(from: number, excluded: number): readonly number[] {
+  private startNodes(from: number, excluded: number): readonly number[] {
+    const { transactions, start, target } = this.graph;
     if (from < transactions) return [from];
     const reachable = new Set([from]);
     for (const node of reachable) {
@@ -414,59 +457,59 @@ export function componentSearch(
       for (let edge = start[node]!; edge < start[node + 1]!; edge++)
         if (target[edge] !== excluded) reachable.add(target[edge]!);
     }
-    remainingBudget -= reachable.size;
+    this.remainingBudget -= reachable.size;
     return [...reachable].filter((node) => node < transactions);
   }
 
-  function comesBefore(node: number, other: number): boolean {
-    return order !== undefined && graphs.precedes(order, originalIds[node]!, originalIds[other]!);
+  private comesBefore(node: number, other: number): boolean {
+    return this.order !== undefined && precedes(this.order, this.originalIds[node]!, this.originalIds[other]!);
   }
 
   /** Returns the cycle formed by the candidate edge and the walk that ended at `end`. */
-  function closedCycle(candidate: number, end: number, { states }: classes.Automaton): CycleStep[] {
-    return stepsOver([candidate, ...edgesTo(end)], Math.floor(end / states));
+  private closedCycle(candidate: number, end: number, { states }: Automaton): CycleStep[] {
+    return this.stepsOver([candidate, ...this.edgesTo(end)], Math.floor(end / states));
   }
 
   /** Returns the cycle formed by a walk and the order step back to its start. */
-  function bridgedCycle(end: number, { states }: classes.Automaton): CycleStep[] {
-    const edges = edgesTo(end);
-    const steps = stepsOver(edges, Math.floor(end / states));
-    const { kind } = order!;
-    return [...steps, { from: steps.at(-1)!.to, to: steps[0]!.from, kind, reason: graphs.NO_REASON }];
+  private bridgedCycle(end: number, { states }: Automaton): CycleStep[] {
+    const edges = this.edgesTo(end);
+    const steps = this.stepsOver(edges, Math.floor(end / states));
+    const { kind } = this.order!;
+    return [...steps, { from: steps.at(-1)!.to, to: steps[0]!.from, kind, reason: NO_REASON }];
   }
 
-  function edgesTo(end: number): number[] {
+  private edgesTo(end: number): number[] {
     const edges: number[] = [];
-    const { parent, parentEdge } = marks;
-    for (let index = end; parent[index]! >= 0; index = parent[index]!) edges.push(parentEdge[index]!);
+    for (let index = end; this.parent[index]! >= 0; index = this.parent[index]!) edges.push(this.parentEdge[index]!);
     return edges.reverse();
   }
 
   /** Converts consecutive edges into steps between transactions, collapsing junctions. */
-  function stepsOver(edges: readonly number[], last: number): CycleStep[] {
+  private stepsOver(edges: readonly number[], last: number): CycleStep[] {
+    const { graph, originalIds } = this;
     const firstEdges = edges.filter((edge) => !isOnward(graph, edge));
     return firstEdges.map((edge, i) => ({
-      from: originalIds[sourceOf(edge)]!,
-      to: originalIds[i + 1 < firstEdges.length ? sourceOf(firstEdges[i + 1]!) : last]!,
+      from: originalIds[this.sourceOf(edge)]!,
+      to: originalIds[i + 1 < firstEdges.length ? this.sourceOf(firstEdges[i + 1]!) : last]!,
       kind: graph.kind[edge]!,
       reason: graph.reason[edge]!,
     }));
   }
 
   /** Returns the edge's source node, by binary search. */
-  function sourceOf(edge: number): number {
-    return lastUpTo(graph.start, edge, 0, graph.nodes);
+  private sourceOf(edge: number): number {
+    return lastUpTo(this.graph.start, edge, 0, this.graph.nodes);
   }
 
-  function cycleOf(steps: readonly CycleStep[], shortest: boolean): Cycle {
+  private cycleOf(steps: readonly CycleStep[], shortest: boolean): Cycle {
     const kinds = steps.map(({ kind }) => kind);
-    return { anomaly: `${classes.classOf(kinds)}${classes.ordersOf(kinds)}`, steps, shortest };
+    return { anomaly: `${classOf(kinds)}${ordersOf(kinds)}`, steps, shortest };
   }
 }
 
-const isOrderStep = (kind: number): boolean => kind === graphs.PROCESS || kind === graphs.REALTIME;
+const isOrderStep = (kind: number): boolean => kind === PROCESS || kind === REALTIME;
 
-const isOnward = (graph: graphs.Graph, edge: number): boolean => graph.kind[edge] === 0;
+const isOnward = (graph: Graph, edge: number): boolean => graph.kind[edge] === 0;
 
 const isSimple = (steps: readonly CycleStep[]): boolean => new Set(steps.map(({ from }) => from)).size === steps.length;
 
@@ -486,7 +529,7 @@ function toSimpleCycle(walk: readonly CycleStep[]): CycleStep[] {
     if (repeatIndex < 0) return steps;
     const index = firstAt.get(steps[repeatIndex]!.from)!;
     const inner = steps.slice(index, repeatIndex);
-    const isAdjacent = (inner[0]!.kind & graphs.RW) !== 0 && (inner.at(-1)!.kind & graphs.RW) !== 0;
+    const isAdjacent = (inner[0]!.kind & RW) !== 0 && (inner.at(-1)!.kind & RW) !== 0;
     steps = inner.length > 1 && !isAdjacent ? inner : [...steps.slice(0, index), ...steps.slice(repeatIndex)];
   }
 }

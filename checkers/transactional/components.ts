@@ -105,10 +105,16 @@ export interface Subgraph {
 }
 
 /** Extracts subgraphs from one graph. */
-export function subgraphExtractor(graph: Graph) {
-  const localIds = int32Column(graph.nodes).fill(-1);
-  const bestKind = uint8Column(graph.nodes);
-  return { extract };
+export class SubgraphExtractor {
+  private readonly graph: Graph;
+  private readonly localIds: Int32Array;
+  private readonly bestKind: Uint8Array;
+
+  constructor(graph: Graph) {
+    this.graph = graph;
+    this.localIds = int32Column(graph.nodes).fill(-1);
+    this.bestKind = uint8Column(graph.nodes);
+  }
 
   /**
    * Returns the subgraph induced by `nodes` (in ascending order) and the allowed edges. Linear in the nodes' edges.
@@ -116,7 +122,8 @@ export function subgraphExtractor(graph: Graph) {
    * Drops parallel edges that could only give a less severe cycle: ww supersedes wr and rw, and wr supersedes rw. An
    * edge that depends on an assumption never supersedes one that does not.
    */
-  function extract(nodes: Int32Array, allowed: KindFilter): Subgraph {
+  extract(nodes: Int32Array, allowed: KindFilter): Subgraph {
+    const { graph, localIds, bestKind } = this;
     let transactions = 0;
     nodes.forEach((node, number) => {
       localIds[node] = number;

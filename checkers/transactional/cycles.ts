@@ -8,8 +8,8 @@
  * limited to the length of the best cycle so far. Both phases share a budget of edge visits. If it runs out, a reported
  * cycle may not be the shortest, and G-single-item may remain undecided.
  */
-import { type ComponentSearch, type Cycle, componentSearch } from './component-search.ts';
-import { cyclicComponents, kindFilter, nodesOnOrAfterCycles, type Subgraph, subgraphExtractor } from './components.ts';
+import { ComponentSearch, type Cycle } from './component-search.ts';
+import { cyclicComponents, kindFilter, nodesOnOrAfterCycles, type Subgraph, SubgraphExtractor } from './components.ts';
 import { atLeastAsSevere, type CycleClass, cycleClasses, type Orders, rolesOf } from './cycle-classes.ts';
 import { BY_PROCESS, BY_REALTIME, type Graph, PROCESS, REALTIME } from './graph.ts';
 
@@ -36,9 +36,9 @@ export function findCycles(graph: Graph, budget = defaultBudget, minimumShare = 
   const allKinds = kindFilter(() => true);
   const candidateNodes = nodesOnOrAfterCycles(graph);
   if (candidateNodes.length === 0) return { cycles: found, undecided: [] };
-  const cyclicPart = subgraphExtractor(graph).extract(candidateNodes, allKinds);
+  const cyclicPart = new SubgraphExtractor(graph).extract(candidateNodes, allKinds);
   const components = cyclicComponents(cyclicPart.graph, allKinds);
-  const extractor = subgraphExtractor(cyclicPart.graph);
+  const extractor = new SubgraphExtractor(cyclicPart.graph);
   const orders = ordersIn(graph);
   const total = components.reduce((sum, component) => sum + component.length, 0);
   const isWanted = (anomaly: string): boolean => (found.get(anomaly)?.length ?? 0) < examplesMax;
@@ -119,7 +119,7 @@ function searchComponent(
     if (existing === undefined || isBetter(cycle, existing)) cycles.set(cycle.anomaly, cycle);
   };
 
-  const extractor = subgraphExtractor(part.graph);
+  const extractor = new SubgraphExtractor(part.graph);
   for (const suffix of orders) {
     const roles = rolesOf('G2-item', suffix);
     const allowed = kindFilter((kind) => roles[kind] !== 0);
@@ -127,7 +127,7 @@ function searchComponent(
     const total = components.reduce((sum, component) => sum + component.length, 0);
     for (const component of components) {
       const share = (budget / orders.length / cycleClasses.length) * (component.length / total);
-      const search = componentSearch(partOf(part, extractor.extract(component, allowed)), graph.order, suffix);
+      const search = new ComponentSearch(partOf(part, extractor.extract(component, allowed)), graph.order, suffix);
       for (const cycleClass of cycleClasses) {
         if (wanted.has(cycleClass + suffix))
           runSearch({ search, cycleClass, suffix }, Math.max(Math.floor(share), minimumShare));

@@ -10,7 +10,7 @@ import { orderByVisibility, type Proof, prove } from './proof/prove.ts';
 import { orderByReplay } from './proof/replay.ts';
 import { cyclicVersions } from './rw-register/cyclic-versions.ts';
 import { registerAnomalies } from './rw-register/register-anomalies.ts';
-import { registerExplainer } from './rw-register/register-explanations.ts';
+import { RegisterExplainer } from './rw-register/register-explanations.ts';
 import { registerGraphs, type Source, type Sources } from './rw-register/register-graph.ts';
 import { observedRegisters } from './rw-register/register-observed.ts';
 import { type RegisterVersions, versionsOf } from './rw-register/register-versions.ts';
@@ -76,7 +76,7 @@ export function checkRwRegister(history: History, options: RwRegisterOptions = {
     );
   }
   const graphs = registerGraphs(transactions, versions, sources, orderOf(transactions, required));
-  const explainer = registerExplainer(transactions, versions, sources);
+  const explainer = new RegisterExplainer(transactions, versions, sources);
   const { cycles, undecided } = findCycles(graphs.transactions, options.budget);
   for (const [anomaly, found] of cycles) {
     evidence.set(

@@ -31,193 +31,217 @@ export type BottomHeuristic = 'longest' | 'last';
  * linearization. Otherwise the result is inconclusive, because other gaps might have worked. The algorithm therefore
  * prefers free gaps. If there are none, it pays for the one element that `BottomHeuristic` selects and then tries free gaps
  * again.
- *
- * Considers only the elements in `candidates`. `emptyGaps` lists gaps in which the stack must be empty.
  */
-export function stackBottoms(
-  { invoked, returned, put, take, crashedTakes }: Elements,
-  candidates: Int32Array,
-  {
-    emptyGaps = [],
-    heuristic = 'longest',
-  }: { readonly emptyGaps?: readonly number[]; readonly heuristic?: BottomHeuristic } = {},
-) {
-  /**
-   * `unreturned` minus the number of crashed pops invoked. Without crashed pops this is undefined, and the other
-   * price-related fields are unused.
-   */
-  let excessUnreturned: Counts | undefined;
-  let pricedWindows: Intervals | undefined;
+export class StackBottoms {
   /** The elements under consideration. The other fields identify an element by its index in this array. */
-  const elements = candidates.filter(
-    (element) => take[element]! < 0 || returned[put[element]!]! < invoked[take[element]!]!,
-  );
-  const size = elements.length;
-  const isReturned = Uint8Array.from(elements, (element) => (take[element]! < 0 ? 0 : 1));
-  const unreturnedCount = isReturned.reduce((count, flag) => count + 1 - flag, 0);
-  const pops = crashedTakes.subarray(0, unreturnedCount).map((call) => invoked[call]!);
-
+  private readonly elements: Int32Array;
+  private readonly size: number;
+  private readonly isReturned: Uint8Array;
   /** The events at which certain presence can change. The gaps between two consecutive ones form a *segment*. */
-  const changes = new Int32Array(2 * size - unreturnedCount + pops.length);
-  let offset = 0;
-  for (const element of elements) {
-    changes[offset++] = returned[put[element]!]!;
-    if (take[element]! >= 0) changes[offset++] = invoked[take[element]!]!;
-  }
-  changes.set(pops, offset);
-  changes.sort();
-  const segments = changes.length + 1;
-
+  private readonly changes: Int32Array;
+  private readonly segments: number;
   /** The half-open range of segments in which each element is certainly present. */
-  const presentFrom = new Int32Array(size);
-  const presentTo = new Int32Array(size).fill(segments);
-  const from = new Int32Array(2 * size);
-  const to = new Int32Array(2 * size);
-  const returnedIn = new Int32Array(segments);
-  const unreturnedIn = new Int32Array(segments);
-  const popsUntil = new Int32Array(segments);
-  elements.forEach((element, index) => {
-    const push = put[element]!;
-    const pop = take[element]!;
-    from[index] = segmentOf(invoked[push]!);
-    to[index] = segmentOf(returned[push]!);
-    presentFrom[index] = to[index]!;
-    if (pop < 0) {
-      unreturnedIn[to[index]!]!++;
-      return;
-    }
-    from[size + index] = segmentOf(invoked[pop]!);
-    to[size + index] = segmentOf(returned[pop]!) + 1;
-    presentTo[index] = from[size + index]!;
-    returnedIn[presentFrom[index]!]!++;
-    returnedIn[presentTo[index]!]!--;
-  });
-  for (const pop of pops) popsUntil[segmentOf(pop)]!++;
-  for (let segment = 1; segment < segments; segment++) {
-    returnedIn[segment]! += returnedIn[segment - 1]!;
-    unreturnedIn[segment]! += unreturnedIn[segment - 1]!;
-    popsUntil[segment]! += popsUntil[segment - 1]!;
-  }
-
+  private readonly presentFrom: Int32Array;
+  private readonly presentTo: Int32Array;
   /**
    * For each segment, the number of returned elements that are certainly present. When it reaches zero, the segment
    * becomes visible in `unreturned` and `excessUnreturned`.
    */
-  const returnedPresent = new Counts(returnedIn, true);
+  private readonly returned: Counts;
   /** For each segment, the number of never-returned elements that have been pushed. */
-  const unreturned = new Counts(unreturnedIn, false);
+  private readonly unreturned: Counts;
+  /**
+   * `unreturned` minus the number of crashed pops invoked. Without crashed pops this is undefined, and the other
+   * price-related fields are unused.
+   */
+  private readonly excessUnreturned: Counts | undefined;
+  private readonly popsUntil: Int32Array;
   /** The ranges of segments in which each element can be pushed, followed by those in which each can be popped. */
-  const windows = new Intervals(from, to, segments);
+  private readonly windows: Intervals;
+  private readonly pricedWindows: Intervals | undefined;
   /** The segment assigned to each of those pushes and pops, or -1. */
-  const assignedSegment = new Int32Array(2 * size).fill(-1);
+  private readonly assignedSegment: Int32Array;
   /**
    * The number of each element's calls that still lack a free segment, or any segment. At 0 in `unplaced`, it is removed.
    */
-  const unplaced = isReturned.map((flag) => 1 + flag);
-  /** The segments in which the stack must be empty, such as those in which a bottom element is pushed or popped. */
-  const emptySegments = new SuccessorSet(segments);
-  /** The number of deadlines in each segment. */
-  const deadlines = new Int32Array(segments + 1);
-  for (const gap of emptyGaps) emptySegments.add(segmentOf(gap));
-
-  const hasPrices = pops.length > 0;
-  if (hasPrices) {
-    excessUnreturned = new Counts(
-      unreturnedIn.map((count, segment) => count - popsUntil[segment]!),
-      false,
-    );
-    pricedWindows = new Intervals(from, to, segments);
-  }
-  const unplacedAtPrice = unplaced.slice();
+  private readonly unplaced: Uint8Array;
+  private readonly unplacedAtPrice: Uint8Array;
   /** The ranks of the elements that can be removed at a price. */
-  const removableAtPrice = new SuccessorSet(hasPrices ? size : 0);
-  const priority = (index: number): number =>
-    heuristic === 'last' ? -presentTo[index]! : presentFrom[index]! - presentTo[index]!;
-  const ranked = Int32Array.from(hasPrices ? elements.keys() : []).sort((a, b) => priority(a) - priority(b) || a - b);
-  const rankOf = new Int32Array(ranked.length);
-  ranked.forEach((index, rank) => {
-    rankOf[index] = rank;
-  });
-  return { removeAll, meetsDeadlines };
+  private readonly removableAtPrice: SuccessorSet;
+  private readonly ranked: Int32Array;
+  private readonly rank: Int32Array;
+  /** The segments in which the stack must be empty, such as those in which a bottom element is pushed or popped. */
+  private readonly emptySegments: SuccessorSet;
+  /** The number of deadlines in each segment. */
+  private readonly deadlines: Int32Array;
+
+  /** Considers only the elements in `candidates`. `emptyGaps` lists gaps in which the stack must be empty. */
+  constructor(
+    { invoked, returned, put, take, crashedTakes }: Elements,
+    candidates: Int32Array,
+    {
+      emptyGaps = [],
+      heuristic = 'longest',
+    }: { readonly emptyGaps?: readonly number[]; readonly heuristic?: BottomHeuristic } = {},
+  ) {
+    this.elements = candidates.filter(
+      (element) => take[element]! < 0 || returned[put[element]!]! < invoked[take[element]!]!,
+    );
+    const size = this.elements.length;
+    this.size = size;
+    this.isReturned = Uint8Array.from(this.elements, (element) => (take[element]! < 0 ? 0 : 1));
+    const unreturnedCount = this.isReturned.reduce((count, flag) => count + 1 - flag, 0);
+    const pops = crashedTakes.subarray(0, unreturnedCount).map((call) => invoked[call]!);
+
+    this.changes = new Int32Array(2 * size - unreturnedCount + pops.length);
+    let offset = 0;
+    for (const element of this.elements) {
+      this.changes[offset++] = returned[put[element]!]!;
+      if (take[element]! >= 0) this.changes[offset++] = invoked[take[element]!]!;
+    }
+    this.changes.set(pops, offset);
+    this.changes.sort();
+    this.segments = this.changes.length + 1;
+
+    this.presentFrom = new Int32Array(size);
+    this.presentTo = new Int32Array(size).fill(this.segments);
+    const from = new Int32Array(2 * size);
+    const to = new Int32Array(2 * size);
+    const returnedIn = new Int32Array(this.segments);
+    const unreturnedIn = new Int32Array(this.segments);
+    this.popsUntil = new Int32Array(this.segments);
+    this.elements.forEach((element, index) => {
+      const push = put[element]!;
+      const pop = take[element]!;
+      from[index] = this.segmentOf(invoked[push]!);
+      to[index] = this.segmentOf(returned[push]!);
+      this.presentFrom[index] = to[index]!;
+      if (pop < 0) {
+        unreturnedIn[to[index]!]!++;
+        return;
+      }
+      from[size + index] = this.segmentOf(invoked[pop]!);
+      to[size + index] = this.segmentOf(returned[pop]!) + 1;
+      this.presentTo[index] = from[size + index]!;
+      returnedIn[this.presentFrom[index]!]!++;
+      returnedIn[this.presentTo[index]!]!--;
+    });
+    for (const pop of pops) this.popsUntil[this.segmentOf(pop)]!++;
+    for (let segment = 1; segment < this.segments; segment++) {
+      returnedIn[segment]! += returnedIn[segment - 1]!;
+      unreturnedIn[segment]! += unreturnedIn[segment - 1]!;
+      this.popsUntil[segment]! += this.popsUntil[segment - 1]!;
+    }
+
+    this.returned = new Counts(returnedIn, true);
+    this.unreturned = new Counts(unreturnedIn, false);
+    this.windows = new Intervals(from, to, this.segments);
+    this.assignedSegment = new Int32Array(2 * size).fill(-1);
+    this.unplaced = this.isReturned.map((flag) => 1 + flag);
+    this.emptySegments = new SuccessorSet(this.segments);
+    this.deadlines = new Int32Array(this.segments + 1);
+    for (const gap of emptyGaps) this.emptySegments.add(this.segmentOf(gap));
+
+    const hasPrices = pops.length > 0;
+    if (hasPrices) {
+      this.excessUnreturned = new Counts(
+        unreturnedIn.map((count, segment) => count - this.popsUntil[segment]!),
+        false,
+      );
+      this.pricedWindows = new Intervals(from, to, this.segments);
+    }
+    this.unplacedAtPrice = this.unplaced.slice();
+    this.removableAtPrice = new SuccessorSet(hasPrices ? size : 0);
+    const priority = (index: number): number =>
+      heuristic === 'last' ? -this.presentTo[index]! : this.presentFrom[index]! - this.presentTo[index]!;
+    this.ranked = Int32Array.from(hasPrices ? this.elements.keys() : []).sort(
+      (a, b) => priority(a) - priority(b) || a - b,
+    );
+    this.rank = new Int32Array(this.ranked.length);
+    this.ranked.forEach((index, rank) => {
+      this.rank[index] = rank;
+    });
+  }
 
   /** Removes as many elements as possible, and returns the remaining ones. */
-  function removeAll(): Int32Array {
-    while (revealSegment() || assignFreeSegment() || offerPricedSegment() || removeAtPrice());
-    return elements.filter((_, index) => unplaced[index]! > 0);
+  removeAll(): Int32Array {
+    while (this.revealSegment() || this.assignFreeSegment() || this.offerPricedSegment() || this.removeAtPrice());
+    return this.elements.filter((_, index) => this.unplaced[index]! > 0);
   }
 
   /** Whether there are enough crashed pops for all deadlines. Valid once every element has been removed. */
-  function meetsDeadlines(): boolean {
+  meetsDeadlines(): boolean {
     let due = 0;
-    for (let segment = 0; segment < segments; segment++) {
-      due += deadlines[segment]!;
-      if (due > popsUntil[segment]!) return false;
+    for (let segment = 0; segment < this.segments; segment++) {
+      due += this.deadlines[segment]!;
+      if (due > this.popsUntil[segment]!) return false;
     }
     return true;
   }
 
-  function revealSegment(): boolean {
-    const segment = returnedPresent.takeLastZero();
+  private revealSegment(): boolean {
+    const segment = this.returned.takeLastZero();
     if (segment < 0) return false;
-    unreturned.reveal(segment);
-    excessUnreturned?.reveal(segment);
+    this.unreturned.reveal(segment);
+    this.excessUnreturned?.reveal(segment);
     return true;
   }
 
   /** Assigns one free segment to the calls that span it. */
-  function assignFreeSegment(): boolean {
-    const segment = unreturned.takeLastZero();
+  private assignFreeSegment(): boolean {
+    const segment = this.unreturned.takeLastZero();
     if (segment < 0) return false;
-    for (let callIndex = windows.takeAt(segment); callIndex >= 0; callIndex = windows.takeAt(segment)) {
-      const index = callIndex % size;
-      if (unplaced[index] === 0) continue;
-      assignedSegment[callIndex] = segment;
-      unplaced[index]!--;
-      if (unplaced[index] === 0) remove(index);
+    for (let callIndex = this.windows.takeAt(segment); callIndex >= 0; callIndex = this.windows.takeAt(segment)) {
+      const index = callIndex % this.size;
+      if (this.unplaced[index] === 0) continue;
+      this.assignedSegment[callIndex] = segment;
+      this.unplaced[index]!--;
+      if (this.unplaced[index] === 0) this.remove(index);
     }
     return true;
   }
 
   /** Offers one clear segment, which may have a price, to the calls that span it. */
-  function offerPricedSegment(): boolean {
-    const segment = excessUnreturned?.takeLastZero() ?? -1;
-    if (segment < 0 || pricedWindows === undefined) return false;
+  private offerPricedSegment(): boolean {
+    const segment = this.excessUnreturned?.takeLastZero() ?? -1;
+    if (segment < 0 || this.pricedWindows === undefined) return false;
+    const { pricedWindows } = this;
     for (let callIndex = pricedWindows.takeAt(segment); callIndex >= 0; callIndex = pricedWindows.takeAt(segment)) {
-      const index = callIndex % size;
-      if (assignedSegment[callIndex] === -1) assignedSegment[callIndex] = segment;
-      unplacedAtPrice[index]!--;
-      if (unplacedAtPrice[index] === 0) removableAtPrice.add(rankOf[index]!);
+      const index = callIndex % this.size;
+      if (this.assignedSegment[callIndex] === -1) this.assignedSegment[callIndex] = segment;
+      this.unplacedAtPrice[index]!--;
+      if (this.unplacedAtPrice[index] === 0) this.removableAtPrice.add(this.rank[index]!);
     }
     return true;
   }
 
-  function removeAtPrice(): boolean {
-    const rank = removableAtPrice.firstFrom(0, -1);
+  private removeAtPrice(): boolean {
+    const rank = this.removableAtPrice.firstFrom(0, -1);
     if (rank < 0) return false;
-    removableAtPrice.delete(rank);
-    const index = ranked[rank]!;
-    if (unplaced[index]! > 0) {
-      unplaced[index] = 0;
-      remove(index);
+    this.removableAtPrice.delete(rank);
+    const index = this.ranked[rank]!;
+    if (this.unplaced[index]! > 0) {
+      this.unplaced[index] = 0;
+      this.remove(index);
     }
     return true;
   }
 
-  function remove(index: number): void {
-    const from = presentFrom[index]!;
-    const to = presentTo[index]!;
-    if (isReturned[index] === 1) {
-      returnedPresent.add(from, to, -1);
-      emptySegments.add(assignedSegment[size + index]!);
+  private remove(index: number): void {
+    const from = this.presentFrom[index]!;
+    const to = this.presentTo[index]!;
+    if (this.isReturned[index] === 1) {
+      this.returned.add(from, to, -1);
+      this.emptySegments.add(this.assignedSegment[this.size + index]!);
     } else {
-      unreturned.add(from, to, -1);
-      excessUnreturned?.add(from, to, -1);
-      deadlines[emptySegments.firstFrom(from, segments)]!++;
+      this.unreturned.add(from, to, -1);
+      this.excessUnreturned?.add(from, to, -1);
+      this.deadlines[this.emptySegments.firstFrom(from, this.segments)]!++;
     }
-    emptySegments.add(assignedSegment[index]!);
+    this.emptySegments.add(this.assignedSegment[index]!);
   }
 
-  function segmentOf(gap: number): number {
-    return lastUpTo(changes, gap) + 1;
+  private segmentOf(gap: number): number {
+    return lastUpTo(this.changes, gap) + 1;
   }
 }

@@ -5,11 +5,11 @@ import { decisionOf } from './earliest.ts';
 import { type Elements, elementsOf } from './elements.ts';
 import { clearGapsUsed, findImpossibleEmpty } from './found-empty.ts';
 import { NEVER } from './spans.ts';
-import { stackBottoms } from './stack-bottoms.ts';
+import { StackBottoms } from './stack-bottoms.ts';
 
 /**
  * Decides a stack in O(n log n) time. Returns undefined if the elements are ambiguous (see `elementsOf`), and
- * occasionally if pops crashed, because the necessary and sufficient conditions then differ (see `stackBottoms`). The
+ * occasionally if pops crashed, because the necessary and sufficient conditions then differ (see `StackBottoms`). The
  * core favors a contradiction that ends early.
  */
 export function decideStack(calls: Calls): Decision | undefined {
@@ -21,7 +21,7 @@ export function decideStack(calls: Calls): Decision | undefined {
   const allElements = Int32Array.from(elements.put.keys());
   const emptyGaps = clearGapsUsed(elements);
   for (const heuristic of ['longest', 'last'] as const) {
-    const bottoms = stackBottoms(elements, allElements, { emptyGaps, heuristic });
+    const bottoms = new StackBottoms(elements, allElements, { emptyGaps, heuristic });
     const remaining = bottoms.removeAll();
     if (remaining.length > 0) return decisionOf(elements.returned, [coreOf(elements, remaining)]);
     if (bottoms.meetsDeadlines()) return { linearizable: true };
@@ -58,7 +58,7 @@ function coreOf(elements: Elements, remaining: Int32Array): number[] {
 }
 
 const unremovable = (elements: Elements, candidates: Int32Array): Int32Array =>
-  stackBottoms(elements, candidates).removeAll();
+  new StackBottoms(elements, candidates).removeAll();
 
 /** Finds the shortest prefix of the list that has unremovable elements, and returns those elements. */
 function shortestUnremovablePrefix(elements: Elements, list: Int32Array): Int32Array {

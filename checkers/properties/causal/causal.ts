@@ -23,8 +23,8 @@ import { Findings } from '../findings.ts';
 import { checkAllKeys, type KeyedVerdict, type ObjectVerdict, type Undecided, verdictFrom } from '../object-checker.ts';
 import type { Property } from '../property.ts';
 import { Accesses, type CausalOptions, causalFs, INITIAL, NONE, UNWRITTEN } from './accesses.ts';
-import { type CausalFailure, causalExplainer } from './explain.ts';
-import { type CausalOrder, sortCausally, viewsOf } from './views.ts';
+import { type CausalFailure, Explanation } from './explain.ts';
+import { type CausalOrder, sortCausally, Views } from './views.ts';
 
 interface CausalFindings extends ObjectVerdict {
   readonly readCount: number;
@@ -163,14 +163,14 @@ const explainAll = (violations: readonly Violation[]): CausalFailure[] =>
 function violationsOf(accesses: Accesses, sources: Int32Array): readonly Violation[] {
   const order: CausalOrder = { accesses, source: withoutUnobservedCas(accesses, sources) };
   const unwritten = order.source.indexOf(UNWRITTEN);
-  if (unwritten >= 0) return [() => causalExplainer(order).unwritten(unwritten)];
+  if (unwritten >= 0) return [() => new Explanation(order).unwritten(unwritten)];
   const sorted = sortCausally(order);
-  if ('onCycle' in sorted) return [() => causalExplainer(order).cycle(sorted.onCycle)];
-  const views = viewsOf(order, sorted);
+  if ('onCycle' in sorted) return [() => new Explanation(order).cycle(sorted.onCycle)];
+  const views = new Views(order, sorted);
   const violations: Violation[] = [];
   for (const reads of accesses.sessions) {
     if (views.hasView(reads)) continue;
-    if (violations.push(() => causalExplainer(order).withoutView(views, reads)) === failuresMax) break;
+    if (violations.push(() => new Explanation(order).withoutView(views, reads)) === failuresMax) break;
   }
   return violations;
 }

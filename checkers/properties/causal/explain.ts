@@ -32,40 +32,48 @@ type Past = ReadonlyMap<number, Step>;
 /** Minimization of the explanation stops once this many reads are known to be necessary. */
 const minimizedMax = 16;
 
-export function causalExplainer(order: CausalOrder) {
-  const { accesses, source } = order;
+export class Explanation {
+  readonly #order: CausalOrder;
   /** The incoming `view` steps of each write. */
-  const viewSteps = new Map<number, Step[]>();
-  return { unwritten, cycle, withoutView };
+  readonly #viewSteps = new Map<number, Step[]>();
 
-  function unwritten(read: number): CausalFailure {
-    const value = order.accesses.value[read]!;
-    const failed = failedWriteClause(order.accesses.history, keyOf(read), value);
-    const sentence = `${describeAccess(read)}, but nothing ever wrote ${formatValue(value)}${failed}.`;
-    return { ...failure(read, [], sentence), firstValue: value };
+  constructor(order: CausalOrder) {
+    this.#order = order;
   }
 
-  function cycle(access: number): CausalFailure {
-    const steps = pathIn(pastOf([access], NONE), access, (to) => to === access);
+  unwritten(read: number): CausalFailure {
+    const value = this.#order.accesses.value[read]!;
+    const failed = failedWriteClause(this.#order.accesses.history, this.#keyOf(read), value);
+    const sentence = `${this.#describeAccess(read)}, but nothing ever wrote ${formatValue(value)}${failed}.`;
+    return { ...this.#failure(read, [], sentence), firstValue: value };
+  }
+
+  cycle(access: number): CausalFailure {
+    const steps = pathIn(this.#pastOf([access], NONE), access, (to) => to === access);
     const { from, to } = steps.find(({ kind }) => kind === 'read')!;
-    return failure(to, steps, `${describeAccess(to)}, but ${describeWrite(from)} causally follows that read.`);
+    return this.#failure(
+      to,
+      steps,
+      `${this.#describeAccess(to)}, but ${this.#describeWrite(from)} causally follows that read.`,
+    );
   }
 
   /** Explains why no view explains `reads`, by the bad patterns of Bouajjani and others, POPL 2017, section 7. */
-  function withoutView(views: Views, reads: readonly number[]): CausalFailure {
+  withoutView(views: Views, reads: readonly number[]): CausalFailure {
+    const { accesses, source } = this.#order;
     // A later read can order writes that an earlier one observed, but never the reverse, so one pass suffices.
     for (const read of necessaryReads(views, reads).toReversed()) {
       const returned = source[read]!;
       if (returned === NONE) continue;
-      const past = pastOf([read], read);
+      const past = this.#pastOf([read], read);
       const otherWrites = [...past.keys()].filter(
         (other) => accesses.isWrite[other] && accesses.key[other] === accesses.key[read] && other !== returned,
       );
       if (otherWrites.length === 0) continue;
-      const pastOfOtherWrites = returned === INITIAL ? undefined : pastOf(otherWrites, read);
+      const pastOfOtherWrites = returned === INITIAL ? undefined : this.#pastOf(otherWrites, read);
       if (pastOfOtherWrites !== undefined && !pastOfOtherWrites.has(returned)) {
         const steps = otherWrites.map((from): Step => ({ from, to: returned, kind: 'view', read }));
-        viewSteps.set(returned, [...(viewSteps.get(returned) ?? []), ...steps]);
+        this.#viewSteps.set(returned, [...(this.#viewSteps.get(returned) ?? []), ...steps]);
         continue;
       }
       const otherWriteSet = new Set(otherWrites);
@@ -73,8 +81,8 @@ export function causalExplainer(order: CausalOrder) {
         pastOfOtherWrites === undefined ? [] : pathIn(pastOfOtherWrites, returned, (to) => otherWriteSet.has(to));
       const overwriter = overwriting.at(-1)?.to ?? otherWrites[0]!;
       const overwritten = returned === INITIAL ? 'the initial value' : formatValue(accesses.value[read]!);
-      const sentence = `${describeAccess(read)}, but ${describeWrite(overwriter)} precedes that read and overwrote ${overwritten}.`;
-      return failure(read, [...overwriting, ...pathIn(past, overwriter, (to) => to === read)], sentence);
+      const sentence = `${this.#describeAccess(read)}, but ${this.#describeWrite(overwriter)} precedes that read and overwrote ${overwritten}.`;
+      return this.#failure(read, [...overwriting, ...pathIn(past, overwriter, (to) => to === read)], sentence);
     }
     throw new Error('a process has no view, but none of its reads is contradicted');
   }
@@ -83,7 +91,8 @@ export function causalExplainer(order: CausalOrder) {
    * Searches backwards from `goals`, breadth first. Steps within a process are free, because a run of them becomes one
    * sentence. A step of kind `view` counts only if its read is later than `after`.
    */
-  function pastOf(goals: readonly number[], after: number): Past {
+  #pastOf(goals: readonly number[], after: number): Past {
+    const { accesses, source } = this.#order;
     const past = new Map<number, Step>();
     const queue = [...goals];
     const visit = (step: Step): void => {
@@ -99,18 +108,18 @@ export function causalExplainer(order: CausalOrder) {
         if (from !== NONE && !past.has(from)) past.set(from, { from, to: access, kind: 'process' });
         visit({ from: accesses.linked[access]!, to: access, kind: 'link' });
         visit({ from: source[access]!, to: access, kind: 'read' });
-        for (const step of viewSteps.get(access) ?? []) if (step.read! > after) visit(step);
+        for (const step of this.#viewSteps.get(access) ?? []) if (step.read! > after) visit(step);
       }
     }
     return past;
   }
 
-  function failure(read: number, path: readonly Step[], contradiction: string): CausalFailure {
+  #failure(read: number, path: readonly Step[], contradiction: string): CausalFailure {
     const justifications = new Map<Step, readonly Step[]>();
     const steps = [...path];
     for (const step of steps) {
       if (step.read === undefined || justifications.has(step)) continue;
-      const reasons = pathIn(pastOf([step.read], step.read), step.from, (to) => to === step.read);
+      const reasons = pathIn(this.#pastOf([step.read], step.read), step.from, (to) => to === step.read);
       justifications.set(step, reasons);
       for (const reason of reasons) steps.push(reason);
     }
@@ -121,69 +130,70 @@ export function causalExplainer(order: CausalOrder) {
     // A cas of unknown outcome counts only because another op read its write.
     const witnesses: Step[] = [];
     for (const access of involved) {
-      for (const to of observersOfCas(access)) {
+      for (const to of this.#observersOfCas(access)) {
         witnesses.push({ from: access + 1, to, kind: 'read' });
         involved.add(to);
       }
     }
-    const sentences = new Set([...witnesses, ...premises, ...path].map((step) => sentence(step)));
-    const lines = new Set([...involved].map((access) => order.accesses.line[access]!));
+    const sentences = new Set([...witnesses, ...premises, ...path].map((step) => this.#sentence(step)));
+    const lines = new Set([...involved].map((access) => this.#order.accesses.line[access]!));
     return {
-      key: keyOf(read),
+      key: this.#keyOf(read),
       conflict: [...lines].sort((a, b) => a - b),
       ...explainedBy([...sentences, contradiction]),
     };
   }
 
   /** If `read` belongs to a cas of unknown outcome, reads of its write that show that it happened; otherwise none. */
-  function observersOfCas(read: number): readonly number[] {
+  #observersOfCas(read: number): readonly number[] {
+    const { accesses, source } = this.#order;
     if (!accesses.conditional.has(read)) return [];
     const observers = [...source.keys()].filter((other) => source[other] === read + 1);
     const certain = observers.find((other) => !accesses.conditional.has(other));
     return certain === undefined ? observers : [certain];
   }
 
-  function sentence({ from, to, kind, read }: Step): string {
+  #sentence({ from, to, kind, read }: Step): string {
     switch (kind) {
       case 'process':
-        return `${describeAccess(from)}, and then ${action(to)}.`;
+        return `${this.#describeAccess(from)}, and then ${this.#action(to)}.`;
       case 'link':
-        return `${describeAccess(to)}, linked to the op in which process ${processOf(from)} ${action(from)}.`;
+        return `${this.#describeAccess(to)}, linked to the op in which process ${this.#processOf(from)} ${this.#action(from)}.`;
       case 'read':
-        return `${describeAccess(to)}, which is ${describeWrite(from)}.`;
+        return `${this.#describeAccess(to)}, which is ${this.#describeWrite(from)}.`;
       case 'view':
-        return `${describeAccess(read!)}, so in its view ${describeWrite(from)} precedes ${describeWrite(to)}.`;
+        return `${this.#describeAccess(read!)}, so in its view ${this.#describeWrite(from)} precedes ${this.#describeWrite(to)}.`;
     }
   }
 
-  function describeAccess(access: number): string {
-    return `Process ${processOf(access)} ${action(access)}`;
+  #describeAccess(access: number): string {
+    return `Process ${this.#processOf(access)} ${this.#action(access)}`;
   }
 
   /** `read 4 from key "x" at 12.4 s` */
-  function action(access: number): string {
-    const { isWrite, value } = order.accesses;
-    const key = keyOf(access);
+  #action(access: number): string {
+    const { isWrite, value } = this.#order.accesses;
+    const key = this.#keyOf(access);
     const keyClause = key === null ? '' : ` ${isWrite[access] ? 'to' : 'from'} key ${formatValue(key)}`;
-    return `${isWrite[access] ? 'wrote' : 'read'} ${formatValue(value[access]!)}${keyClause} ${formatTime(access)}`;
+    return `${isWrite[access] ? 'wrote' : 'read'} ${formatValue(value[access]!)}${keyClause} ${this.#formatTime(access)}`;
   }
 
   /** `the write of 4 by process 2 at 12.4 s` */
-  function describeWrite(write: number): string {
-    const value = formatValue(order.accesses.value[write]!);
-    return `the write of ${value} by process ${processOf(write)} ${formatTime(write)}`;
+  #describeWrite(write: number): string {
+    const value = formatValue(this.#order.accesses.value[write]!);
+    return `the write of ${value} by process ${this.#processOf(write)} ${this.#formatTime(write)}`;
   }
 
-  function formatTime(access: number): string {
-    return formatWhen(order.accesses.history, order.accesses.end(access));
+  #formatTime(access: number): string {
+    return formatWhen(this.#order.accesses.history, this.#order.accesses.end(access));
   }
 
-  function processOf(access: number): string | number {
-    return order.accesses.history.process(order.accesses.line[access]!);
+  #processOf(access: number): string | number {
+    return this.#order.accesses.history.process(this.#order.accesses.line[access]!);
   }
 
-  function keyOf(access: number): Value {
-    return order.accesses.history.key(order.accesses.line[access]!) ?? null;
+  #keyOf(access: number): Value {
+    return this.#order.accesses.history.key(this.#order.accesses.line[access]!) ?? null;
   }
 }
 

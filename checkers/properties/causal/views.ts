@@ -47,77 +47,90 @@ const IGNORED = 0;
 const WRITE = 1;
 const OWN_READ = 2;
 
-export type Views = ReturnType<typeof viewsOf>;
-
-/**
- * Columns are indexed by place in the topological order, except for `#positionOf` and the two that are indexed by key.
- */
-export function viewsOf(order: CausalOrder, sorted: Int32Array) {
-  let visits = 0;
-  const { length, keys, isWrite } = order.accesses;
-  const positionOf = new Int32Array(length);
-  sorted.forEach((access, position) => {
-    positionOf[access] = position;
-  });
-  const kind = Uint8Array.from(sorted, (access) => (isWrite[access] ? WRITE : IGNORED));
-  const key = sorted.map((access) => order.accesses.key[access]!);
-  const predecessors = Int32Array.from({ length: length * edgesPerAccess }, (_, i) => {
-    const earlier = predecessorOf(order, sorted[Math.floor(i / edgesPerAccess)]!, i % edgesPerAccess);
-    return earlier < 0 ? earlier : positionOf[earlier]!;
-  });
-  const firstWrite = new Int32Array(keys).fill(length);
-  const nextWrite = new Int32Array(length);
-  for (let position = length - 1; position >= 0; position--) {
-    nextWrite[position] = firstWrite[key[position]!]!;
-    if (kind[position] === WRITE) firstWrite[key[position]!] = position;
-  }
+/** Columns are indexed by place in the topological order, except for `#positionOf` and the two that are indexed by key. */
+export class Views {
+  readonly #positionOf: Int32Array;
+  readonly #kind: Uint8Array;
+  readonly #key: Int32Array;
+  readonly #predecessors: Int32Array;
   /** For each read, the first write to its key after its source, or the end of the order. */
-  const overwriter = nextWrite.map((_, position) => {
-    const source = sourceAt(position);
-    return source === NONE ? length : source === INITIAL ? firstWrite[key[position]!]! : nextWrite[source]!;
-  });
-  const successorsLeft = new Int32Array(length);
-  const visitOf = new Int32Array(length);
-  const ready = new Int32Array(length);
+  readonly #overwriter: Int32Array;
+  readonly #successorsLeft: Int32Array;
+  readonly #ready: Int32Array;
+  readonly #visitOf: Int32Array;
+  #visits = 0;
   /** For each key, the source that a placed read is waiting for, and a linked list of the writes that this blocks. */
-  const awaitedSource = new Int32Array(keys).fill(NONE);
-  const firstBlocked = new Int32Array(keys).fill(NONE);
-  const nextBlocked = new Int32Array(length);
-  return { hasView };
+  readonly #awaitedSource: Int32Array;
+  readonly #firstBlocked: Int32Array;
+  readonly #nextBlocked: Int32Array;
+
+  constructor(order: CausalOrder, sorted: Int32Array) {
+    const { length, keys, key, isWrite } = order.accesses;
+    const positionOf = new Int32Array(length);
+    sorted.forEach((access, position) => {
+      positionOf[access] = position;
+    });
+    this.#positionOf = positionOf;
+    this.#kind = Uint8Array.from(sorted, (access) => (isWrite[access] ? WRITE : IGNORED));
+    this.#key = sorted.map((access) => key[access]!);
+    this.#predecessors = Int32Array.from({ length: length * edgesPerAccess }, (_, i) => {
+      const earlier = predecessorOf(order, sorted[Math.floor(i / edgesPerAccess)]!, i % edgesPerAccess);
+      return earlier < 0 ? earlier : positionOf[earlier]!;
+    });
+    const firstWrite = new Int32Array(keys).fill(length);
+    const nextWrite = new Int32Array(length);
+    for (let position = length - 1; position >= 0; position--) {
+      nextWrite[position] = firstWrite[this.#key[position]!]!;
+      if (this.#kind[position] === WRITE) firstWrite[this.#key[position]!] = position;
+    }
+    this.#overwriter = nextWrite.map((_, position) => {
+      const source = this.#sourceAt(position);
+      return source === NONE ? length : source === INITIAL ? firstWrite[this.#key[position]!]! : nextWrite[source]!;
+    });
+    this.#successorsLeft = new Int32Array(length);
+    this.#visitOf = new Int32Array(length);
+    this.#ready = new Int32Array(length);
+    this.#awaitedSource = new Int32Array(keys).fill(NONE);
+    this.#firstBlocked = new Int32Array(keys).fill(NONE);
+    this.#nextBlocked = new Int32Array(length);
+  }
 
   /**
    * Whether some view explains `reads`, which are reads of one process in order. Only the part of the topological order
    * from the first write that one of them missed is rearranged. That part grows if it is too small, so a valid history
    * costs time linear in the process's causal past within that part, and a violation time linear in the history.
    */
-  function hasView(reads: readonly number[]): boolean {
-    const positions = reads.map((read) => positionOf[read]!).filter((position) => sourceAt(position) !== NONE);
-    const stale = positions.filter((position) => overwriter[position]! < position);
+  hasView(reads: readonly number[]): boolean {
+    const positions = reads
+      .map((read) => this.#positionOf[read]!)
+      .filter((position) => this.#sourceAt(position) !== NONE);
+    const stale = positions.filter((position) => this.#overwriter[position]! < position);
     if (stale.length === 0) return true;
     const last = positions.at(-1)!;
-    let first = stale.reduce((least, position) => Math.min(least, overwriter[position]!), last);
+    let first = stale.reduce((least, position) => Math.min(least, this.#overwriter[position]!), last);
     for (; ; first = Math.max(0, first - 3 * (last - first))) {
-      for (const position of positions) kind[position] = OWN_READ;
-      const isArranged = arrange(positions, first);
+      for (const position of positions) this.#kind[position] = OWN_READ;
+      const isArranged = this.#arrange(positions, first);
       for (const position of positions) {
-        kind[position] = IGNORED;
-        awaitedSource[key[position]!] = NONE;
-        firstBlocked[key[position]!] = NONE;
+        this.#kind[position] = IGNORED;
+        this.#awaitedSource[this.#key[position]!] = NONE;
+        this.#firstBlocked[this.#key[position]!] = NONE;
       }
       if (isArranged || first === 0) return isArranged;
     }
   }
 
-  function sourceAt(position: number): number {
-    return predecessors[position * edgesPerAccess + 2]!;
+  #sourceAt(position: number): number {
+    return this.#predecessors[position * edgesPerAccess + 2]!;
   }
 
   /**
    * Returns the reads and their causal past from `first` on, and counts each one's successors among them. All other
    * writes can follow the last read in the view, so they need no place.
    */
-  function pastOf(reads: readonly number[], first: number): number[] {
-    const visit = ++visits;
+  #pastOf(reads: readonly number[], first: number): number[] {
+    const [predecessors, successorsLeft, visitOf] = [this.#predecessors, this.#successorsLeft, this.#visitOf];
+    const visit = ++this.#visits;
     const past: number[] = [];
     const enqueue = (position: number): void => {
       if (position < first || visitOf[position] === visit) return;
@@ -139,8 +152,15 @@ export function viewsOf(order: CausalOrder, sorted: Int32Array) {
    * Builds the view from its end. Placing a read blocks all other writes to its key until its source is placed. Placing
    * anything else blocks nothing, so it is always safe to do that first, and no backtracking is needed.
    */
-  function arrange(reads: readonly number[], first: number): boolean {
-    const past = pastOf(reads, first);
+  #arrange(reads: readonly number[], first: number): boolean {
+    const [kind, key, predecessors, successorsLeft] = [this.#kind, this.#key, this.#predecessors, this.#successorsLeft];
+    const [ready, awaitedSource, firstBlocked, nextBlocked] = [
+      this.#ready,
+      this.#awaitedSource,
+      this.#firstBlocked,
+      this.#nextBlocked,
+    ];
+    const past = this.#pastOf(reads, first);
     let readyCount = 0;
     for (const position of past) if (successorsLeft[position] === 0) ready[readyCount++] = position;
     let nextRead = NONE;
@@ -167,10 +187,10 @@ export function viewsOf(order: CausalOrder, sorted: Int32Array) {
         nextRead = NONE;
         if (
           position === NONE ||
-          (awaitedSource[key[position]!] !== NONE && awaitedSource[key[position]!] !== sourceAt(position))
+          (awaitedSource[key[position]!] !== NONE && awaitedSource[key[position]!] !== this.#sourceAt(position))
         )
           return false;
-        awaitedSource[key[position]!] = sourceAt(position);
+        awaitedSource[key[position]!] = this.#sourceAt(position);
       }
       unplaced--;
       for (let i = position * edgesPerAccess; i < (position + 1) * edgesPerAccess; i++) {

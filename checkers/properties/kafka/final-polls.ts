@@ -78,42 +78,58 @@ export interface Unverified {
 }
 
 /** Adds the findings `lost-beginning` and `lost-end`. Linear in the messages, plus the keys of each empty poll. */
-export function checkFinalPolls(
+export const checkFinalPolls = (
   history: History,
   logOps: LogOps,
   findings: Findings<typeof headlines>,
   options: FinalPollsOptions,
-): readonly Unverified[] {
-  const { ops, sends, polls, messages } = logOps;
+): readonly Unverified[] => new FinalPolls(history, logOps, findings, options).check();
+
+class FinalPolls {
+  readonly #history: History;
+  readonly #logOps: LogOps;
+  readonly #findings: Findings<typeof headlines>;
+  readonly #options: FinalPollsOptions;
   /** Indexed by key. */
-  const logs = new Map<string, Log>();
-  const crashed = new Set<number>();
-  let hasOkPoll = false;
-  let hasExplicitOffsets = false;
-  const isReturned = new Uint8Array(logOps.messages.count);
+  readonly #logs = new Map<string, Log>();
+  readonly #isReturned: Uint8Array;
+  readonly #crashed = new Set<number>();
+  #hasOkPoll = false;
+  #hasExplicitOffsets = false;
 
-  collectRequired();
-  trackReaders();
-  // ftest's final polls, which name their offsets, cover every log unless time runs out. Another tool may leave out a
-  // log whose messages were all polled earlier.
-  const coversAll = hasExplicitOffsets || !hasOkPoll;
-  const heal = lineOfHeal(history);
-  const unverified: Unverified[] = [];
-  for (const [key, log] of logs) {
-    const missing = log.required.filter(({ message }) => isReturned[message] === 0);
-    checkBeginning(log);
-    if (checkEnd(log, missing)) continue;
-    // Stored runs of earlier versions never poll the log that only the recovery probes use.
-    if (!log.isRequested && log.required.every(({ op }) => op.invocation > heal)) continue;
-    const unverifiedMessages =
-      coversAll || log.isRequested
-        ? missing
-        : missing.filter(({ message, crashed }) => !crashed && !options.isPolled[message]);
-    if (unverifiedMessages.length > 0) unverified.push({ key, count: unverifiedMessages.length });
+  constructor(history: History, logOps: LogOps, findings: Findings<typeof headlines>, options: FinalPollsOptions) {
+    this.#history = history;
+    this.#logOps = logOps;
+    this.#findings = findings;
+    this.#options = options;
+    this.#isReturned = new Uint8Array(logOps.messages.count);
   }
-  return unverified;
 
-  function collectRequired(): void {
+  check(): readonly Unverified[] {
+    this.#collectRequired();
+    this.#trackReaders();
+    // ftest's final polls, which name their offsets, cover every log unless time runs out. Another tool may leave out a
+    // log whose messages were all polled earlier.
+    const coversAll = this.#hasExplicitOffsets || !this.#hasOkPoll;
+    const heal = lineOfHeal(this.#history);
+    const unverified: Unverified[] = [];
+    for (const [key, log] of this.#logs) {
+      const missing = log.required.filter(({ message }) => this.#isReturned[message] === 0);
+      this.#checkBeginning(log);
+      if (this.#checkEnd(log, missing)) continue;
+      // Stored runs of earlier versions never poll the log that only the recovery probes use.
+      if (!log.isRequested && log.required.every(({ op }) => op.invocation > heal)) continue;
+      const unverifiedMessages =
+        coversAll || log.isRequested
+          ? missing
+          : missing.filter(({ message, crashed }) => !crashed && !this.#options.isPolled[message]);
+      if (unverifiedMessages.length > 0) unverified.push({ key, count: unverifiedMessages.length });
+    }
+    return unverified;
+  }
+
+  #collectRequired(): void {
+    const { ops, sends, polls, messages } = this.#logOps;
     const requiredLevel = new Uint8Array(messages.count);
     const addRequired = (op: LogOp, verb: Witness['verb'], accesses: Accesses, access: number): void => {
       const message = accesses.message[access]!;
@@ -121,7 +137,7 @@ export function checkFinalPolls(
       // 1: known without an offset. 2: known with one.
       const level = offset === undefined ? 1 : 2;
       if (requiredLevel[message]! >= level) return;
-      const log = logOf(messages.keys[messages.keyOf[message]!]!);
+      const log = this.#logOf(messages.keys[messages.keyOf[message]!]!);
       const witness = { offset, message, op, verb };
       if (requiredLevel[message] === 0) log.required.push(witness);
       requiredLevel[message] = level;
@@ -130,7 +146,7 @@ export function checkFinalPolls(
       if (log.last === undefined || offset > log.last.offset!) log.last = witness;
     };
     for (const op of ops) {
-      if (op.outcome !== OK || op.completion > options.startLine) continue;
+      if (op.outcome !== OK || op.completion > this.#options.startLine) continue;
       for (let send = op.sendsFrom; send < op.sendsTo; send++) addRequired(op, 'sent', sends, send);
       for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) addRequired(op, 'polled', polls, poll);
     }
@@ -138,22 +154,22 @@ export function checkFinalPolls(
     const committed = new Set<LogOp>();
     for (const op of ops) {
       for (let poll = op.pollsFrom; poll < op.pollsTo && op.outcome === OK; poll++) {
-        const crashed = ops[options.writerOf(polls.message[poll]!)];
+        const crashed = ops[this.#options.writerOf(polls.message[poll]!)];
         // Any op with several sends is a transaction, because Jepsen calls one that has no poll a `send`.
         if (crashed?.outcome !== CRASHED || committed.has(crashed)) continue;
         committed.add(crashed);
         for (const message of sends.message.slice(crashed.sendsFrom, crashed.sendsTo)) {
           if (requiredLevel[message] !== 0 || message === polls.message[poll]) continue;
           requiredLevel[message] = 1;
-          const log = logOf(messages.keys[messages.keyOf[message]!]!);
+          const log = this.#logOf(messages.keys[messages.keyOf[message]!]!);
           log.required.push({ offset: undefined, message, op, verb: 'polled', crashed });
         }
       }
     }
   }
 
-  function logOf(key: string): Log {
-    return getOrInsert(logs, key, () => ({
+  #logOf(key: string): Log {
+    return getOrInsert(this.#logs, key, () => ({
       required: [],
       first: undefined,
       last: undefined,
@@ -163,35 +179,35 @@ export function checkFinalPolls(
     }));
   }
 
-  function trackReaders(): void {
+  #trackReaders(): void {
     /** For each process, the keys that it reads from the beginning. */
     const rewound = new Map<number, ReadonlySet<string>>();
-    for (const op of logOps.ops) {
-      if (op.invocation < options.startLine) continue;
+    for (const op of this.#logOps.ops) {
+      if (op.invocation < this.#options.startLine) continue;
       const { process, outcome, assignment } = op;
-      if (outcome === CRASHED) crashed.add(process);
+      if (outcome === CRASHED) this.#crashed.add(process);
       if (assignment === undefined) {
-        trackPoll(op, rewound.get(process) ?? []);
+        this.#trackPoll(op, rewound.get(process) ?? []);
         continue;
       }
-      if (assignment.fromBeginning) for (const key of assignment.keys) logOf(key).isRequested = true;
+      if (assignment.fromBeginning) for (const key of assignment.keys) this.#logOf(key).isRequested = true;
       if (outcome === OK) rewound.set(process, assignment.fromBeginning ? assignment.keys : new Set());
     }
   }
 
-  function trackPoll(op: LogOp, assigned: Iterable<string>): void {
-    const requested = offsetsRequestedBy(history, op);
-    if (requested.size > 0) hasExplicitOffsets = true;
-    for (const key of requested.keys()) logOf(key).isRequested = true;
+  #trackPoll(op: LogOp, assigned: Iterable<string>): void {
+    const requested = offsetsRequestedBy(this.#history, op);
+    if (requested.size > 0) this.#hasExplicitOffsets = true;
+    for (const key of requested.keys()) this.#logOf(key).isRequested = true;
     if (op.outcome !== OK) return;
     if (op.pollsTo > op.pollsFrom) {
-      hasOkPoll = true;
-      trackMessages(op, requested);
-    } else if (history.f(op.invocation) === 'poll') {
+      this.#hasOkPoll = true;
+      this.#trackMessages(op, requested);
+    } else if (this.#history.f(op.invocation) === 'poll') {
       // Only an empty poll counts against a log: one with messages of other logs may simply have been full.
-      hasOkPoll = true;
+      this.#hasOkPoll = true;
       for (const key of requested.size > 0 ? requested.keys() : assigned) {
-        const reader = readerOf(logOf(key), op.process);
+        const reader = readerOf(this.#logOf(key), op.process);
         reader.next = requested.get(key) ?? reader.next;
         reader.emptyPolls ??= { first: op, last: op, count: 0 };
         reader.emptyPolls.last = op;
@@ -200,14 +216,15 @@ export function checkFinalPolls(
     }
   }
 
-  function trackMessages(op: LogOp, requested: ReadonlyMap<string, Offset>): void {
+  #trackMessages(op: LogOp, requested: ReadonlyMap<string, Offset>): void {
+    const { polls, messages } = this.#logOps;
     const startedKeys = new Set<string>();
     for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) {
       const message = polls.message[poll]!;
       const key = messages.keys[messages.keyOf[message]!]!;
-      const log = logOf(key);
+      const log = this.#logOf(key);
       const reader = readerOf(log, op.process);
-      isReturned[message] = 1;
+      this.#isReturned[message] = 1;
       reader.emptyPolls = undefined;
       if (polls.slot[poll] === NONE) continue;
       const offset = messages.slotOffsets[polls.slot[poll]!]!;
@@ -220,66 +237,66 @@ export function checkFinalPolls(
     }
   }
 
-  function checkBeginning({ first, lateStart }: Log): void {
+  #checkBeginning({ first, lateStart }: Log): void {
     if (first === undefined || lateStart === undefined) return;
-    if (options.oneReaderIsEnough && isReturned[first.message] === 1) return;
+    if (this.#options.oneReaderIsEnough && this.#isReturned[first.message] === 1) return;
     const { op, from, offset } = lateStart;
-    findings.add('lost-beginning', () => ({
+    this.#findings.add('lost-beginning', () => ({
       lines: [...linesOf(first.op), ...linesOf(op)],
-      focus: logOps.messages.focusOn([first.message], op, `begins after offset ${first.offset}`),
-      sentence: `${describe(first)}, but when process ${op.process} polled from offset ${from} ${formatWhen(history, op.completion)}, the log began at ${offset}.`,
+      focus: this.#logOps.messages.focusOn([first.message], op, `begins after offset ${first.offset}`),
+      sentence: `${this.#describe(first)}, but when process ${op.process} polled from offset ${from} ${formatWhen(this.#history, op.completion)}, the log began at ${offset}.`,
     }));
   }
 
   /** Returns whether the end of the log is lost. */
-  function checkEnd({ readers, last }: Log, missing: readonly Witness[]): boolean {
+  #checkEnd({ readers, last }: Log, missing: readonly Witness[]): boolean {
     const timedOutReaders = [...readers].filter(
-      ([, { emptyPolls }]) => emptyPolls !== undefined && hasWaited(emptyPolls),
+      ([, { emptyPolls }]) => emptyPolls !== undefined && this.#hasWaited(emptyPolls),
     );
     const isWaitingFor = ({ next, emptyPolls }: Reader, { offset, op }: Witness): boolean =>
       (offset === undefined || offset >= next) &&
       // Empty polls count only once the message is known to be in the log.
-      (op.completion < emptyPolls!.first.invocation || waitOf(emptyPolls!, op) >= timeoutNs);
+      (op.completion < emptyPolls!.first.invocation || this.#waitedNs(emptyPolls!, op) >= timeoutNs);
     for (const [process, reader] of timedOutReaders) {
       const lost = missing.filter((witness) => isWaitingFor(reader, witness));
       // The successor of a crashed process may have got the message from the same node.
-      const mustSeeAll = !options.oneReaderIsEnough && !crashed.has(process);
+      const mustSeeAll = !this.#options.oneReaderIsEnough && !this.#crashed.has(process);
       const witness =
         lost.at(-1) ?? (mustSeeAll && last !== undefined && isWaitingFor(reader, last) ? last : undefined);
       if (witness === undefined) continue;
       const emptyPolls = reader.emptyPolls!;
-      const waitedNs = waitOf(emptyPolls, witness.op);
+      const waitedNs = this.#waitedNs(emptyPolls, witness.op);
       const waited = Number.isFinite(waitedNs) ? `for ${Math.floor(waitedNs / 1e9)} s` : `${emptyPolls.count} times`;
       const scope =
         lost.length === 0
           ? 'Another reader got it.'
           : `No final poll returned ${lost.length === 1 ? 'it' : `it or ${plural(lost.length - 1, 'other message')} of this key`}.`;
-      findings.add('lost-end', () => ({
+      this.#findings.add('lost-end', () => ({
         lines: [witness.crashed ?? [], witness.op, emptyPolls.last].flat().flatMap(linesOf),
-        focus: logOps.messages.focusOn([witness.message], emptyPolls.last, 'the message is missing'),
-        sentence: `${describe(witness)}, but process ${process} polled for it ${waited} and got nothing, last ${formatWhen(history, emptyPolls.last.completion)}. ${scope}`,
+        focus: this.#logOps.messages.focusOn([witness.message], emptyPolls.last, 'the message is missing'),
+        sentence: `${this.#describe(witness)}, but process ${process} polled for it ${waited} and got nothing, last ${formatWhen(this.#history, emptyPolls.last.completion)}. ${scope}`,
       }));
       return true;
     }
     return false;
   }
 
-  function hasWaited(emptyPolls: NonNullable<Reader['emptyPolls']>): boolean {
-    const waitedNs = waitOf(emptyPolls);
+  #hasWaited(emptyPolls: NonNullable<Reader['emptyPolls']>): boolean {
+    const waitedNs = this.#waitedNs(emptyPolls);
     return Number.isFinite(waitedNs) ? waitedNs >= timeoutNs : emptyPolls.count >= pollsMax;
   }
 
   /** The time that the empty polls cover. With `witness`, only the time since that op completed counts. */
-  function waitOf({ first, last }: NonNullable<Reader['emptyPolls']>, witness?: LogOp): number {
+  #waitedNs({ first, last }: NonNullable<Reader['emptyPolls']>, witness?: LogOp): number {
     const since = Math.max(first.invocation, witness?.completion ?? 0);
-    return history.time(last.invocation) - history.time(since);
+    return this.#history.time(last.invocation) - this.#history.time(since);
   }
 
-  function describe({ op, verb, message, offset, crashed }: Witness): string {
+  #describe({ op, verb, message, offset, crashed }: Witness): string {
     if (crashed !== undefined)
-      return `Process ${crashed.process} sent ${logOps.messages.describe(message)} in a transaction of unknown outcome, and process ${op.process} polled another of its messages ${formatWhen(history, op.completion)}`;
+      return `Process ${crashed.process} sent ${this.#logOps.messages.describe(message)} in a transaction of unknown outcome, and process ${op.process} polled another of its messages ${formatWhen(this.#history, op.completion)}`;
     const offsetClause = offset === undefined ? '' : ` at offset ${offset}`;
-    return `Process ${op.process} ${verb} ${logOps.messages.describe(message)}${offsetClause} ${formatWhen(history, op.completion)}`;
+    return `Process ${op.process} ${verb} ${this.#logOps.messages.describe(message)}${offsetClause} ${formatWhen(this.#history, op.completion)}`;
   }
 }
 

@@ -47,13 +47,15 @@ import {
   type Assignment,
   FAIL,
   type LogOp,
+  type LogOps,
   lastLineOf,
   linesOf,
   logOpsOf,
+  type Messages,
   NONE,
   OK,
 } from './log-ops.ts';
-import { committedOps, logsOf } from './logs.ts';
+import { committedOps, type Logs, logsOf } from './logs.ts';
 import type { Offset } from './offsets.ts';
 
 export interface KafkaOptions {
@@ -94,7 +96,7 @@ export interface KafkaVerdict extends ObjectVerdict {
  * An op's `rebalance-log` field, a list of maps with `keys`, names the keys that were reassigned during the op.
  */
 export const kafka = (options: KafkaOptions = {}): Checker =>
-  allKeysChecker('kafka', (history) => checkKafka(history, options));
+  allKeysChecker('kafka', (history) => new KafkaCheck(history).check(options));
 
 export const kafkaProperty: Property = {
   name: 'kafka',
@@ -151,73 +153,96 @@ interface Client {
   sent: Map<number, Position>;
 }
 
-function checkKafka(
-  history: History,
-  { finalPolls = false, oneReaderIsEnough = !isBuiltInWorkload(history) }: KafkaOptions,
-): KafkaVerdict {
-  const findings = new Findings<typeof headlines>();
-  const logOps = logOpsOf(history);
-  const { ops, sends, polls, messages } = logOps;
-  const committed = committedOps(logOps);
-  const { logs, indexOfSlot, firstIndex, lastIndex } = logsOf(logOps, committed);
-  /** For each log, a difference array of the ranges that some consumer definitely skipped. */
-  const skipsByKey: readonly Int32Array[] = logs.map(({ offsets }) => new Int32Array(offsets.length + 1));
-  /** For each message, 1 if any poll returned it, even in a failed or crashed op. */
-  const isPolled = new Uint8Array(messages.count);
-  for (const message of polls.message) isPolled[message] = 1;
+class KafkaCheck {
+  readonly #history: History;
+  readonly #logOps: LogOps;
+  readonly #ops: readonly LogOp[];
+  readonly #sends: Accesses;
+  readonly #polls: Accesses;
+  readonly #messages: Messages;
+  readonly #committed: Uint8Array;
+  readonly #logs: Logs;
+  readonly #findings = new Findings<typeof headlines>();
   /** For each message, the op that sent it, preferring one that did not fail, or NONE. */
-  const writers = new Int32Array(messages.count).fill(NONE);
+  readonly #writer: Int32Array;
   /** For each message, the first op that tried to send it, or NONE. */
-  const firstWriter = new Int32Array(messages.count).fill(NONE);
+  readonly #firstWriter: Int32Array;
   /** For each message, 1 if it was sent by several ops that did not fail. */
-  const hasSeveralWriters = new Uint8Array(messages.count);
-  ops.forEach(({ sendsFrom, sendsTo, outcome }, op) => {
-    for (let send = sendsFrom; send < sendsTo; send++) {
-      const message = sends.message[send]!;
-      const knownWriter = ops[writers[message]!];
-      if (knownWriter === undefined) firstWriter[message] = op;
-      if (knownWriter === undefined || (knownWriter.outcome === FAIL && outcome !== FAIL)) writers[message] = op;
-      else if (outcome !== FAIL) hasSeveralWriters[message] = 1;
-    }
-  });
+  readonly #hasSeveralWriters: Uint8Array;
+  /** For each message, 1 if any poll returned it, even in a failed or crashed op. */
+  readonly #isPolled: Uint8Array;
+  /** For each log, a difference array of the ranges that some consumer definitely skipped. */
+  readonly #skips: readonly Int32Array[];
 
-  checkOffsets();
-  checkSources();
-  const writerOf = (message: number): number => (hasSeveralWriters[message] ? NONE : writers[message]!);
-  checkCycles(history, logOps, committed, writerOf, findings);
-  checkOrder();
-  const possiblyLostCount = checkLost();
-  const startLine = lineOfFinalPolls(history, logOps);
-  const finalPollsReason =
-    startLine === undefined ? undefined : unverifiedReason({ startLine, oneReaderIsEnough, writerOf, isPolled });
-  const unseen = checkUnseen(finalPolls);
-  const prohibited = finalPolls ? [...violationKinds, 'unseen'] : violationKinds;
-  const foundKinds = [...violationKinds, ...allowedKinds, 'unseen'].filter((kind) => findings.count(kind) > 0);
-  const unknown =
-    possiblyLostCount > 0
-      ? `${possiblyLostCount} acknowledged messages were never polled, although later ones were; crashed polls may have returned them`
-      : finalPollsReason;
-  const verdict = verdictFrom(findings.reason(prohibited), { unknown });
-  const unseenCount = findings.count('unseen');
-  const cause = startLine === undefined ? ', because the history has no final polls' : ' by the final polls';
-  const caveat = `${plural(unseenCount, 'acknowledged message')} ${unseenCount === 1 ? 'was' : 'were'} never verified${cause}`;
-  return {
-    ...verdict,
-    ...(verdict.valid === true && unseenCount > 0 ? { reason: caveat } : {}),
-    keyCount: logs.length,
-    acknowledgedCount: countOk(sends, ({ sendsFrom, sendsTo }) => [sendsFrom, sendsTo]),
-    polledCount: countOk(polls, ({ pollsFrom, pollsTo }) => [pollsFrom, pollsTo]),
-    counts: Object.fromEntries(foundKinds.map((kind) => [kind, findings.count(kind)])),
-    badErrorTypes: foundKinds.filter((kind) => prohibited.includes(kind)),
-    possiblyLostCount,
-    hasFinalPolls: startLine !== undefined,
-    unseen,
-    findings: findings.reported,
-  };
+  constructor(history: History) {
+    const logOps = logOpsOf(history);
+    const { ops, sends, polls, messages } = logOps;
+    this.#history = history;
+    this.#logOps = logOps;
+    this.#ops = ops;
+    this.#sends = sends;
+    this.#polls = polls;
+    this.#messages = messages;
+    this.#committed = committedOps(logOps);
+    this.#logs = logsOf(logOps, this.#committed);
+    this.#skips = this.#logs.logs.map(({ offsets }) => new Int32Array(offsets.length + 1));
+    this.#isPolled = new Uint8Array(messages.count);
+    for (const message of polls.message) this.#isPolled[message] = 1;
+    this.#writer = new Int32Array(messages.count).fill(NONE);
+    this.#firstWriter = new Int32Array(messages.count).fill(NONE);
+    this.#hasSeveralWriters = new Uint8Array(messages.count);
+    ops.forEach(({ sendsFrom, sendsTo, outcome }, op) => {
+      for (let send = sendsFrom; send < sendsTo; send++) {
+        const message = sends.message[send]!;
+        const knownWriter = ops[this.#writer[message]!];
+        if (knownWriter === undefined) this.#firstWriter[message] = op;
+        if (knownWriter === undefined || (knownWriter.outcome === FAIL && outcome !== FAIL)) this.#writer[message] = op;
+        else if (outcome !== FAIL) this.#hasSeveralWriters[message] = 1;
+      }
+    });
+  }
+
+  check({ finalPolls = false, oneReaderIsEnough = !isBuiltInWorkload(this.#history) }: KafkaOptions): KafkaVerdict {
+    this.#checkOffsets();
+    this.#checkSources();
+    const writerOf = (message: number): number => (this.#hasSeveralWriters[message] ? NONE : this.#writer[message]!);
+    checkCycles(this.#history, this.#logOps, this.#committed, writerOf, this.#findings);
+    this.#checkOrder();
+    const possiblyLostCount = this.#checkLost();
+    const startLine = lineOfFinalPolls(this.#history, this.#logOps);
+    const finalPollsReason =
+      startLine === undefined
+        ? undefined
+        : this.#checkFinalPolls({ startLine, oneReaderIsEnough, writerOf, isPolled: this.#isPolled });
+    const unseen = this.#checkUnseen(finalPolls);
+    const prohibited = finalPolls ? [...violationKinds, 'unseen'] : violationKinds;
+    const foundKinds = [...violationKinds, ...allowedKinds, 'unseen'].filter((kind) => this.#findings.count(kind) > 0);
+    const unknown =
+      possiblyLostCount > 0
+        ? `${possiblyLostCount} acknowledged messages were never polled, although later ones were; crashed polls may have returned them`
+        : finalPollsReason;
+    const verdict = verdictFrom(this.#findings.reason(prohibited), { unknown });
+    const unseenCount = this.#findings.count('unseen');
+    const cause = startLine === undefined ? ', because the history has no final polls' : ' by the final polls';
+    const caveat = `${plural(unseenCount, 'acknowledged message')} ${unseenCount === 1 ? 'was' : 'were'} never verified${cause}`;
+    return {
+      ...verdict,
+      ...(verdict.valid === true && unseenCount > 0 ? { reason: caveat } : {}),
+      keyCount: this.#logs.logs.length,
+      acknowledgedCount: this.#countOk(this.#sends, ({ sendsFrom, sendsTo }) => [sendsFrom, sendsTo]),
+      polledCount: this.#countOk(this.#polls, ({ pollsFrom, pollsTo }) => [pollsFrom, pollsTo]),
+      counts: Object.fromEntries(foundKinds.map((kind) => [kind, this.#findings.count(kind)])),
+      badErrorTypes: foundKinds.filter((kind) => prohibited.includes(kind)),
+      possiblyLostCount,
+      hasFinalPolls: startLine !== undefined,
+      unseen,
+      findings: this.#findings.reported,
+    };
+  }
 
   /** Returns the reason if the final polls leave the verdict unknown. */
-  function unverifiedReason(options: FinalPollsOptions): string | undefined {
-    const unverified = checkFinalPolls(history, logOps, findings, options);
+  #checkFinalPolls(options: FinalPollsOptions): string | undefined {
+    const unverified = checkFinalPolls(this.#history, this.#logOps, this.#findings, options);
     if (unverified.length === 0) return undefined;
     const count = unverified.reduce((sum, log) => sum + log.count, 0);
     const keys = unverified.slice(0, namedMax).map(({ key }) => key);
@@ -226,71 +251,73 @@ function checkKafka(
   }
 
   /** Checks that offsets and messages correspond one to one. */
-  function checkOffsets(): void {
-    logs.forEach(({ offsets, messages: logged }, key) => {
-      const name = messages.keys[key]!;
+  #checkOffsets(): void {
+    const { logs, firstIndex, lastIndex } = this.#logs;
+    logs.forEach(({ offsets, messages }, key) => {
+      const name = this.#messages.keys[key]!;
       const offsetsByMessage = new Map<number, Offset[]>();
-      logged.forEach((messagesAtOffset, index) => {
+      messages.forEach((messagesAtOffset, index) => {
         const offset = offsets[index]!;
         for (const message of messagesAtOffset) {
           if (firstIndex[message] === lastIndex[message]) continue;
           addTo(offsetsByMessage, message, offset);
         }
         if (messagesAtOffset.length < 2) return;
-        findings.add('inconsistent-offsets', () => ({
-          lines: messagesAtOffset.slice(0, namedMax).flatMap((message) => witnessOf(message, index)),
-          focus: messages.focusOn(messagesAtOffset.slice(0, namedMax)),
-          sentence: `Offset ${offset} of key ${name} held ${formatMessages(messagesAtOffset, ' and also ')}.`,
+        this.#findings.add('inconsistent-offsets', () => ({
+          lines: messagesAtOffset.slice(0, namedMax).flatMap((message) => this.#witnessOf(message, index)),
+          focus: this.#messages.focusOn(messagesAtOffset.slice(0, namedMax)),
+          sentence: `Offset ${offset} of key ${name} held ${this.#formatMessages(messagesAtOffset, ' and also ')}.`,
         }));
       });
       for (const [message, position] of offsetsByMessage) {
-        findings.add('duplicate', () => ({
+        this.#findings.add('duplicate', () => ({
           lines: [
-            ...linesOfWriter(message),
-            ...position.slice(0, namedMax).flatMap((offset) => witnessOf(message, offsets.indexOf(offset))),
+            ...this.#linesOfWriter(message),
+            ...position.slice(0, namedMax).flatMap((offset) => this.#witnessOf(message, offsets.indexOf(offset))),
           ],
-          focus: messages.focusOn([message]),
-          sentence: `${formatMessage(message)} was at the offsets ${position.join(' and ')} of key ${name}.`,
+          focus: this.#messages.focusOn([message]),
+          sentence: `${this.#formatMessage(message)} was at the offsets ${position.join(' and ')} of key ${name}.`,
         }));
       }
     });
   }
 
   /** Checks that every polled message was sent earlier by another op that did not fail. */
-  function checkSources(): void {
-    ops.forEach((op, number) => {
+  #checkSources(): void {
+    this.#ops.forEach((op, number) => {
       for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) {
-        const message = polls.message[poll]!;
-        const isTooLate = (writer: number): boolean => ops[writer]!.invocation > lastLineOf(op);
-        const knownWriter = writers[message]!;
+        const message = this.#polls.message[poll]!;
+        const isTooLate = (writer: number): boolean => this.#ops[writer]!.invocation > lastLineOf(op);
+        const knownWriter = this.#writer[message]!;
         // If a failed send was retried after this poll, the poll saw the failed one.
-        const writer = knownWriter !== NONE && isTooLate(knownWriter) ? firstWriter[message]! : knownWriter;
-        const describePoll = () => `Process ${op.process} polled ${messages.describe(message)} ${endTime(op)}`;
+        const writer = knownWriter !== NONE && isTooLate(knownWriter) ? this.#firstWriter[message]! : knownWriter;
+        const describePoll = () =>
+          `Process ${op.process} polled ${this.#messages.describe(message)} ${this.#endTime(op)}`;
         if (writer === number) {
-          findings.add('precommitted-read', () => ({
+          this.#findings.add('precommitted-read', () => ({
             lines: linesOf(op),
-            focus: messages.focusOn([message]),
+            focus: this.#messages.focusOn([message]),
             sentence: `${describePoll()}, in the transaction that sent it.`,
           }));
         } else if (writer === NONE) {
-          findings.add('unexpected', () => ({
+          this.#findings.add('unexpected', () => ({
             lines: linesOf(op),
-            focus: messages.focusOn([message], op, `no client sent ${formatMessage(message)}`),
+            focus: this.#messages.focusOn([message], op, `no client sent ${this.#formatMessage(message)}`),
             sentence: `${describePoll()}, but no client sent it.`,
           }));
         } else if (isTooLate(writer)) {
-          const sender = ops[writer]!;
-          findings.add('polled-before-sent', () => ({
+          const sender = this.#ops[writer]!;
+          this.#findings.add('polled-before-sent', () => ({
             lines: [...linesOf(op), ...linesOf(sender)],
-            focus: messages.focusOn([message], op, `${formatMessage(message)} had not been sent yet`),
-            sentence: `${describePoll()}, before process ${sender.process} began to send it ${formatWhen(history, sender.invocation)}.`,
+            focus: this.#messages.focusOn([message], op, `${this.#formatMessage(message)} had not been sent yet`),
+            sentence: `${describePoll()}, before process ${sender.process} began to send it ${formatWhen(this.#history, sender.invocation)}.`,
           }));
-        } else if (ops[writer]!.outcome === FAIL && op.outcome === OK) {
-          const failed = ops[writer]!;
-          findings.add('G1a', () => ({
+        } else if (this.#ops[writer]!.outcome === FAIL && op.outcome === OK) {
+          const failed = this.#ops[writer]!;
+          this.#findings.add('G1a', () => ({
             lines: [...linesOf(failed), ...linesOf(op)],
-            focus: messages.focusOn([message], op, `the send of ${formatMessage(message)} failed`),
-            sentence: `${describePoll()}, but the op of process ${failed.process} that sent it failed ${endTime(failed)}.`,
+            focus: this.#messages.focusOn([message], op, `the send of ${this.#formatMessage(message)} failed`),
+            sentence: `${describePoll()}, but the op of process ${failed.process} that sent it failed ${this.#endTime(failed)}.`,
           }));
         }
       }
@@ -298,114 +325,118 @@ function checkKafka(
   }
 
   /** Checks that each process polls and sends in log order, and that polls skip nothing. */
-  function checkOrder(): void {
+  #checkOrder(): void {
     const clients = new Map<number, Client>();
-    ops.forEach((op, number) => {
+    this.#ops.forEach((op, number) => {
       const client = getOrInsert(clients, op.process, () => ({
         isSubscribed: false,
         polled: new Map(),
         sent: new Map(),
       }));
       if (op.assignment !== undefined) {
-        if (op.outcome !== FAIL) assign(client, op, op.assignment);
+        if (op.outcome !== FAIL) this.#assign(client, op, op.assignment);
         return;
       }
-      if (op.pollsTo > op.pollsFrom) checkPolls(client, op);
-      if (op.sendsTo > op.sendsFrom) checkSends(client, op, committed[number] === 1);
+      if (op.pollsTo > op.pollsFrom) this.#checkPolls(client, op);
+      if (op.sendsTo > op.sendsFrom) this.#checkSends(client, op, this.#committed[number] === 1);
     });
   }
 
   /** Applies an assignment. A process keeps its position in the logs that remain assigned to it. */
-  function assign(client: Client, op: LogOp, { isSubscription, keys, fromBeginning }: Assignment): void {
+  #assign(client: Client, op: LogOp, { isSubscription, keys, fromBeginning }: Assignment): void {
     const retainAssigned = (positions: Map<number, Position>) =>
-      new Map([...positions].filter(([key]) => keys.has(messages.keys[key]!)));
+      new Map([...positions].filter(([key]) => keys.has(this.#messages.keys[key]!)));
     client.isSubscribed = isSubscription;
     client.polled = retainAssigned(client.polled);
     client.sent = retainAssigned(client.sent);
     if (!fromBeginning) return;
-    for (const name of keys) client.polled.set(messages.key(name), { index: BEGINNING, message: NONE, op });
+    for (const name of keys) client.polled.set(this.#messages.key(name), { index: BEGINNING, message: NONE, op });
   }
 
-  function checkPolls(client: Client, op: LogOp): void {
+  #checkPolls(client: Client, op: LogOp): void {
     const last = new Map<number, number>();
     for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) {
-      const key = messages.keyOf[polls.message[poll]!]!;
+      const key = this.#messages.keyOf[this.#polls.message[poll]!]!;
       const before = last.get(key);
       last.set(key, poll);
       if (before === undefined) {
         const position = client.polled.get(key);
-        if (position !== undefined) comparePolls(position, op, poll, client.isSubscribed ? 'subscribed-' : '');
+        if (position !== undefined) this.#comparePolls(position, op, poll, client.isSubscribed ? 'subscribed-' : '');
         continue;
       }
-      if (pollIndex(poll) === pollIndex(before) + 1) continue;
-      if (op.rebalanced?.has(messages.keys[key]!)) continue;
+      if (this.#pollIndex(poll) === this.#pollIndex(before) + 1) continue;
+      if (op.rebalanced?.has(this.#messages.keys[key]!)) continue;
       // A subscribed consumer may be rebalanced between the polls of one op, unless the op records otherwise.
-      const isOnePoll = polls.microOp[before] === polls.microOp[poll];
+      const isOnePoll = this.#polls.microOp[before] === this.#polls.microOp[poll];
       const mayMove = client.isSubscribed && !isOnePoll && op.rebalanced === undefined;
-      comparePolls(polledUpTo(before, op), op, poll, mayMove ? 'subscribed-' : 'int-');
+      this.#comparePolls(this.#polledUpTo(before, op), op, poll, mayMove ? 'subscribed-' : 'int-');
     }
     // A failed transaction's messages are polled again, and a crashed process is replaced.
     if (op.outcome !== OK) return;
-    for (const [key, poll] of last) client.polled.set(key, polledUpTo(poll, op));
+    for (const [key, poll] of last) client.polled.set(key, this.#polledUpTo(poll, op));
   }
 
-  function comparePolls(before: Position, op: LogOp, poll: number, prefix: '' | 'int-' | 'subscribed-'): void {
-    const index = pollIndex(poll);
+  #comparePolls(before: Position, op: LogOp, poll: number, prefix: '' | 'int-' | 'subscribed-'): void {
+    const index = this.#pollIndex(poll);
     const from = before.index + 1;
     if (before.index === UNKNOWN || index === UNKNOWN || index === from) return;
-    const message = polls.message[poll]!;
+    const message = this.#polls.message[poll]!;
     const lines = () => [...linesOf(before.op), ...linesOf(op)];
     if (index > from) {
-      const skips = skipsByKey[messages.keyOf[message]!]!;
+      const skips = this.#skips[this.#messages.keyOf[message]!]!;
       if (prefix !== 'subscribed-') {
         skips[from]!++;
         skips[index]!--;
       }
-      findings.add(`${prefix}poll-skip`, () => ({
+      this.#findings.add(`${prefix}poll-skip`, () => ({
         lines: lines(),
-        focus: messages.focusOn([message, before.message], op, `skips ${describeBetween(message, from, index)}`),
-        sentence: `${describeAccess(op, message, 'polled', before)}, skipping ${describeBetween(message, from, index)}.`,
+        focus: this.#messages.focusOn(
+          [message, before.message],
+          op,
+          `skips ${this.#describeBetween(message, from, index)}`,
+        ),
+        sentence: `${this.#describeAccess(op, message, 'polled', before)}, skipping ${this.#describeBetween(message, from, index)}.`,
       }));
       return;
     }
-    findings.add(`${prefix}nonmonotonic-poll`, () => ({
+    this.#findings.add(`${prefix}nonmonotonic-poll`, () => ({
       lines: lines(),
-      focus: messages.focusOn([message, before.message], op, 'does not move forward'),
-      sentence: `${describeAccess(op, message, 'polled', before)}, which comes ${index === before.index ? 'at the same place' : 'later'} in the log.`,
+      focus: this.#messages.focusOn([message, before.message], op, 'does not move forward'),
+      sentence: `${this.#describeAccess(op, message, 'polled', before)}, which comes ${index === before.index ? 'at the same place' : 'later'} in the log.`,
     }));
   }
 
-  function checkSends(client: Client, op: LogOp, isCommitted: boolean): void {
+  #checkSends(client: Client, op: LogOp, isCommitted: boolean): void {
     const last = new Map<number, Position>();
     for (let send = op.sendsFrom; send < op.sendsTo; send++) {
-      const message = sends.message[send]!;
-      const key = messages.keyOf[message]!;
+      const message = this.#sends.message[send]!;
+      const key = this.#messages.keyOf[message]!;
       // An offset is meaningful only if the message is known to be in the log, for example because it was polled.
-      const index = indexOf(message, isCommitted ? sends.slot[send]! : NONE);
+      const index = this.#indexOf(message, isCommitted ? this.#sends.slot[send]! : NONE);
       const previousInOp = last.get(key);
       const before = previousInOp ?? (op.outcome === FAIL ? undefined : client.sent.get(key));
       const position = { index, message, op };
       last.set(key, position);
-      if (before !== undefined) compareSends(before, position, previousInOp === undefined ? '' : 'int-');
+      if (before !== undefined) this.#compareSends(before, position, previousInOp === undefined ? '' : 'int-');
     }
     if (op.outcome === FAIL) return;
     for (const [key, position] of last) client.sent.set(key, position);
   }
 
-  function compareSends(before: Position, { index, message, op }: Position, prefix: '' | 'int-'): void {
+  #compareSends(before: Position, { index, message, op }: Position, prefix: '' | 'int-'): void {
     const from = before.index + 1;
     if (before.index === UNKNOWN || index === UNKNOWN || index === from) return;
     const lines = () => [...linesOf(before.op), ...linesOf(op)];
     if (index < from) {
-      findings.add(`${prefix}nonmonotonic-send`, () => ({
+      this.#findings.add(`${prefix}nonmonotonic-send`, () => ({
         lines: lines(),
-        focus: messages.focusOn([message, before.message], op, 'is earlier in the log'),
-        sentence: `${describeAccess(op, message, 'sent', before)}, which comes later in the log.`,
+        focus: this.#messages.focusOn([message, before.message], op, 'is earlier in the log'),
+        sentence: `${this.#describeAccess(op, message, 'sent', before)}, which comes later in the log.`,
       }));
     } else if (prefix === 'int-') {
-      findings.add('int-send-skip', () => ({
+      this.#findings.add('int-send-skip', () => ({
         lines: lines(),
-        sentence: `${describeAccess(op, message, 'sent', before)}, separated from it by ${describeBetween(message, from, index)}.`,
+        sentence: `${this.#describeAccess(op, message, 'sent', before)}, separated from it by ${this.#describeBetween(message, from, index)}.`,
       }));
     }
   }
@@ -414,69 +445,74 @@ function checkKafka(
    * Every message before a polled one in its log must have been polled too. Returns the number of messages that may be
    * lost.
    */
-  function checkLost(): number {
+  #checkLost(): number {
+    const { logs, firstIndex, lastIndex } = this.#logs;
     const bounds = new Int32Array(logs.length).fill(NONE);
     const furthest: LogOp[] = [];
-    for (const op of ops) {
+    for (const op of this.#ops) {
       if (op.outcome !== OK) continue;
       for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) {
-        const message = polls.message[poll]!;
-        const key = messages.keyOf[message]!;
+        const message = this.#polls.message[poll]!;
+        const key = this.#messages.keyOf[message]!;
         if (firstIndex[message]! <= bounds[key]!) continue;
         bounds[key] = firstIndex[message]!;
         furthest[key] = op;
       }
     }
-    const isSkipped = skipsByKey.map(runningSums);
-    const hasCrashedPolls = ops.some(({ mayHavePolled }) => mayHavePolled);
+    const isSkipped = this.#skips.map(runningSums);
+    const hasCrashedPolls = this.#ops.some(({ mayHavePolled }) => mayHavePolled);
     let possiblyLostCount = 0;
-    for (let message = 0; message < messages.count; message++) {
-      const key = messages.keyOf[message]!;
+    for (let message = 0; message < this.#messages.count; message++) {
+      const key = this.#messages.keyOf[message]!;
       const index = lastIndex[message]!;
-      const writer = writers[message]!;
-      if (isPolled[message] === 1 || index === NONE || index > bounds[key]!) continue;
-      if (committed[writer] !== 1) continue;
+      const writer = this.#writer[message]!;
+      if (this.#isPolled[message] === 1 || index === NONE || index > bounds[key]!) continue;
+      if (this.#committed[writer] !== 1) continue;
       if (hasCrashedPolls && isSkipped[key]![index] === 0) {
         possiblyLostCount++;
         continue;
       }
-      const [op, reader] = [ops[writer]!, furthest[key]!];
-      findings.add('lost-write', () => ({
+      const [op, reader] = [this.#ops[writer]!, furthest[key]!];
+      this.#findings.add('lost-write', () => ({
         lines: [...linesOf(op), ...linesOf(reader)],
-        focus: messages.focusOn([message], reader, `is past ${formatMessage(message)}, which no poll returned`),
-        sentence: `Process ${op.process} sent ${messages.describe(message)} ${endTime(op)}, and it was never polled, although process ${reader.process} polled a later message of that key ${endTime(reader)}.`,
+        focus: this.#messages.focusOn(
+          [message],
+          reader,
+          `is past ${this.#formatMessage(message)}, which no poll returned`,
+        ),
+        sentence: `Process ${op.process} sent ${this.#messages.describe(message)} ${this.#endTime(op)}, and it was never polled, although process ${reader.process} polled a later message of that key ${this.#endTime(reader)}.`,
       }));
     }
     return possiblyLostCount;
   }
 
   /** Unless `isStrict`, it skips ftest's recovery probes, which only test that a send succeeds. Final polls report their loss. */
-  function checkUnseen(isStrict: boolean): KafkaVerdict['unseen'] {
-    const probesFrom = (isStrict ? undefined : lineOfPhase(history, 'recovery')) ?? history.length;
+  #checkUnseen(isStrict: boolean): KafkaVerdict['unseen'] {
+    const probesFrom = (isStrict ? undefined : lineOfPhase(this.#history, 'recovery')) ?? this.#history.length;
     const unseen = new Map<number, number[]>();
-    for (let message = 0; message < messages.count; message++) {
-      const op = ops[writers[message]!];
-      if (isPolled[message] === 1 || op?.outcome !== OK || op.invocation > probesFrom) continue;
-      const key = messages.keyOf[message]!;
+    for (let message = 0; message < this.#messages.count; message++) {
+      const op = this.#ops[this.#writer[message]!];
+      if (this.#isPolled[message] === 1 || op?.outcome !== OK || op.invocation > probesFrom) continue;
+      const key = this.#messages.keyOf[message]!;
       addTo(unseen, key, message);
-      findings.add('unseen', () => ({
+      this.#findings.add('unseen', () => ({
         lines: linesOf(op),
-        focus: messages.focusOn([message], op, 'never polled'),
-        sentence: `Process ${op.process} sent ${messages.describe(message)} ${endTime(op)}, and it was never polled.`,
+        focus: this.#messages.focusOn([message], op, 'never polled'),
+        sentence: `Process ${op.process} sent ${this.#messages.describe(message)} ${this.#endTime(op)}, and it was never polled.`,
       }));
     }
-    return [...unseen].map(([key, ofKey]) => ({
-      key: messages.keys[key]!,
-      count: ofKey.length,
-      messages: ofKey.slice(0, unseenMax).map((message) => toJson(messages.values[message]!)),
+    return [...unseen].map(([key, messages]) => ({
+      key: this.#messages.keys[key]!,
+      count: messages.length,
+      messages: messages.slice(0, unseenMax).map((message) => toJson(this.#messages.values[message]!)),
     }));
   }
 
   /** Counts the distinct messages of successful ops. */
-  function countOk({ message }: Accesses, range: (op: LogOp) => readonly [number, number]): number {
-    const isCounted = new Uint8Array(messages.count);
+  #countOk({ message }: Accesses, range: (op: LogOp) => readonly [number, number]): number {
+    const isCounted = new Uint8Array(this.#messages.count);
     let count = 0;
-    for (const op of ops) {
+    for (const op of this.#ops) {
       if (op.outcome !== OK) continue;
       const [from, to] = range(op);
       for (let access = from; access < to; access++) {
@@ -487,62 +523,63 @@ function checkKafka(
     return count;
   }
 
-  function pollIndex(poll: number): number {
-    return indexOf(polls.message[poll]!, polls.slot[poll]!);
+  #pollIndex(poll: number): number {
+    return this.#indexOf(this.#polls.message[poll]!, this.#polls.slot[poll]!);
   }
 
   /**
    * Returns a message's index in its log. Without a slot, returns UNKNOWN unless the message has exactly one position.
    */
-  function indexOf(message: number, slot: number): number {
+  #indexOf(message: number, slot: number): number {
+    const { indexOfSlot, firstIndex, lastIndex } = this.#logs;
     const first = firstIndex[message]!;
     const index = slot !== NONE ? indexOfSlot[slot]! : first === lastIndex[message] ? first : NONE;
     return index === NONE ? UNKNOWN : index;
   }
 
-  function polledUpTo(poll: number, op: LogOp): Position {
-    return { index: pollIndex(poll), message: polls.message[poll]!, op };
+  #polledUpTo(poll: number, op: LogOp): Position {
+    return { index: this.#pollIndex(poll), message: this.#polls.message[poll]!, op };
   }
 
-  function describeAccess(op: LogOp, message: number, verb: string, before: Position): string {
-    const after = before.message === NONE ? 'the start of the log' : formatMessage(before.message);
-    return `Process ${op.process} ${verb} ${messages.describe(message)} ${endTime(op)} after ${after}`;
+  #describeAccess(op: LogOp, message: number, verb: string, before: Position): string {
+    const after = before.message === NONE ? 'the start of the log' : this.#formatMessage(before.message);
+    return `Process ${op.process} ${verb} ${this.#messages.describe(message)} ${this.#endTime(op)} after ${after}`;
   }
 
-  function describeBetween(message: number, from: number, to: number): string {
-    const messagesAtOffset = logs[messages.keyOf[message]!]!.messages[from]!;
-    const first = formatMessages(messagesAtOffset, ' or ');
+  #describeBetween(message: number, from: number, to: number): string {
+    const messagesAtOffset = this.#logs.logs[this.#messages.keyOf[message]!]!.messages[from]!;
+    const first = this.#formatMessages(messagesAtOffset, ' or ');
     return to === from + 1 ? first : `${to - from} messages, starting with ${first}`;
   }
 
-  function formatMessages(listed: readonly number[], conjunction: string): string {
-    const named = listed.slice(0, namedMax).map((message) => formatMessage(message));
-    return listed.length > namedMax ? `${named.join(conjunction)}, and more` : named.join(conjunction);
+  #formatMessages(messages: readonly number[], conjunction: string): string {
+    const named = messages.slice(0, namedMax).map((message) => this.#formatMessage(message));
+    return messages.length > namedMax ? `${named.join(conjunction)}, and more` : named.join(conjunction);
   }
 
-  function formatMessage(message: number): string {
-    return formatValue(messages.values[message]!);
+  #formatMessage(message: number): string {
+    return formatValue(this.#messages.values[message]!);
   }
 
-  function endTime(op: LogOp): string {
-    return formatWhen(history, lastLineOf(op));
+  #endTime(op: LogOp): string {
+    return formatWhen(this.#history, lastLineOf(op));
   }
 
   /** Returns the lines of the first op that showed a message at an index of its log, if possible an ok op. Takes linear time. */
-  function witnessOf(wanted: number, index: number): readonly number[] {
+  #witnessOf(wanted: number, index: number): readonly number[] {
     const isAmong = ({ message, slot }: Accesses, from: number, to: number): boolean => {
       for (let position = from; position < to; position++)
-        if (message[position] === wanted && indexOfSlot[slot[position]!] === index) return true;
+        if (message[position] === wanted && this.#logs.indexOfSlot[slot[position]!] === index) return true;
       return false;
     };
     const isWitness = ({ sendsFrom, sendsTo, pollsFrom, pollsTo }: LogOp): boolean =>
-      isAmong(sends, sendsFrom, sendsTo) || isAmong(polls, pollsFrom, pollsTo);
-    const op = ops.find((one) => one.outcome === OK && isWitness(one)) ?? ops.find(isWitness);
+      isAmong(this.#sends, sendsFrom, sendsTo) || isAmong(this.#polls, pollsFrom, pollsTo);
+    const op = this.#ops.find((one) => one.outcome === OK && isWitness(one)) ?? this.#ops.find(isWitness);
     return op === undefined ? [] : linesOf(op);
   }
 
-  function linesOfWriter(message: number): readonly number[] {
-    const writer = ops[writers[message]!];
+  #linesOfWriter(message: number): readonly number[] {
+    const writer = this.#ops[this.#writer[message]!];
     return writer === undefined ? [] : linesOf(writer);
   }
 }

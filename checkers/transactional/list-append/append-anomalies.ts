@@ -4,7 +4,7 @@
  */
 import { formatValue, type Json, toJson, type Value, valueKey, valuesEqual } from '../../../history/value.ts';
 import { int32Column, uint8Column } from '../../columns.ts';
-import { anomalySearch, type ExamplesByAnomaly } from '../anomaly-search.ts';
+import { AnomalySearch, type ExamplesByAnomaly } from '../anomaly-search.ts';
 import type { Evidence } from '../evidence.ts';
 import { ABORTED, APPEND, COMMITTED, INDETERMINATE, listRead, READ, type Transactions } from '../transactions.ts';
 import { type AppendIndex, NO_WRITER } from './append-index.ts';
@@ -19,33 +19,47 @@ export function appendAnomalies(
   appends: AppendIndex,
   orders: VersionOrders,
 ): ExamplesByAnomaly {
-  const { examples, report, fateOf, isSameTransaction, evidence, keyName, format } = anomalySearch(transactions);
-  const { microOps, values, keys } = transactions;
-  const { length, kind, key, transaction, size } = transactions.microOps;
+  const search = new Search(transactions, appends, orders);
+  search.checkReads();
+  search.checkWithinTransactions();
+  search.checkAppendOrders();
+  search.checkDirtyUpdates();
+  search.checkLostUpdates();
+  return search.examples;
+}
+
+class Search extends AnomalySearch {
+  private readonly appends: AppendIndex;
+  private readonly orders: VersionOrders;
   /** Each micro-op's predecessor on the same key in the same transaction, or -1. */
-  const previous = int32Column(length).fill(-1);
+  private readonly previous: Int32Array;
   /** For each append, whether its transaction appended to the key again. */
-  const isIntermediate = uint8Column(length);
-  const last = int32Column(transactions.keys.length).fill(-1);
-  const lastAppend = int32Column(transactions.keys.length).fill(-1);
-  for (let m = 0; m < length; m++) {
-    const before = last[key[m]!]!;
-    if (before >= 0 && transaction[before] === transaction[m]) previous[m] = before;
-    last[key[m]!] = m;
-    if (kind[m] !== APPEND) continue;
-    const append = lastAppend[key[m]!]!;
-    if (append >= 0 && transaction[append] === transaction[m]) isIntermediate[append] = 1;
-    lastAppend[key[m]!] = m;
+  private readonly isIntermediate: Uint8Array;
+
+  constructor(transactions: Transactions, appends: AppendIndex, orders: VersionOrders) {
+    super(transactions);
+    this.appends = appends;
+    this.orders = orders;
+    const { length, kind, key, transaction } = transactions.microOps;
+    this.previous = int32Column(length).fill(-1);
+    this.isIntermediate = uint8Column(length);
+    const last = int32Column(transactions.keys.length).fill(-1);
+    const lastAppend = int32Column(transactions.keys.length).fill(-1);
+    for (let m = 0; m < length; m++) {
+      const before = last[key[m]!]!;
+      if (before >= 0 && transaction[before] === transaction[m]) this.previous[m] = before;
+      last[key[m]!] = m;
+      if (kind[m] !== APPEND) continue;
+      const append = lastAppend[key[m]!]!;
+      if (append >= 0 && transaction[append] === transaction[m]) this.isIntermediate[append] = 1;
+      lastAppend[key[m]!] = m;
+    }
   }
-  checkReads();
-  checkWithinTransactions();
-  checkAppendOrders();
-  checkDirtyUpdates();
-  checkLostUpdates();
-  return examples;
 
   /** Finds G1a, G1b, garbage-read, duplicate-elements, and incompatible-order. */
-  function checkReads(): void {
+  checkReads(): void {
+    const { transactions, appends, orders } = this;
+    const { microOps } = transactions;
     const reportedKeys = new Set<number>();
     for (let m = 0; m < microOps.length; m++) {
       const size = microOps.size[m]!;
@@ -54,66 +68,69 @@ export function appendAnomalies(
       const last = appends.find(k, microOps.value[m]!);
       if (
         last !== NO_WRITER &&
-        isIntermediate[last] === 1 &&
-        !isSameTransaction(last, m) &&
+        this.isIntermediate[last] === 1 &&
+        !this.isSameTransaction(last, m) &&
         !appends.ambiguous.has(k)
       ) {
-        report('G1b', () => intermediateRead(m, last));
+        this.report('G1b', () => this.intermediateRead(m, last));
       }
       if (orders.deviates?.[m] === 1) {
-        checkDivergentRead(m);
+        this.checkDivergentRead(m);
         if (!reportedKeys.has(k)) {
           reportedKeys.add(k);
-          report('incompatible-order', () => incompatible(k, m));
+          this.report('incompatible-order', () => this.incompatible(k, m));
         }
         continue;
       }
-      if (size >= orders.flaws.aborted[k]!) report('G1a', () => abortedRead(m));
-      if (size >= orders.flaws.garbage[k]!) report('garbage-read', () => garbageRead(m));
+      if (size >= orders.flaws.aborted[k]!) this.report('G1a', () => this.abortedRead(m));
+      if (size >= orders.flaws.garbage[k]!) this.report('garbage-read', () => this.garbageRead(m));
       if (size >= orders.flaws.duplicate[k]! && !appends.ambiguous.has(k)) {
-        report('duplicate-elements', () => duplicate(m));
+        this.report('duplicate-elements', () => this.duplicate(m));
       }
     }
   }
 
   /** Checks a read that is not a prefix of its key's longest read. */
-  function checkDivergentRead(m: number): void {
-    const writers = writersOf(m);
-    if (writers.some((writer) => isAborted(writer))) report('G1a', () => abortedRead(m));
-    if (writers.includes(NO_WRITER)) report('garbage-read', () => garbageRead(m));
-    const isAmbiguous = appends.ambiguous.has(transactions.microOps.key[m]!);
-    if (!isAmbiguous && repeatedIn(listRead(transactions, m)) !== undefined) {
-      report('duplicate-elements', () => duplicate(m));
+  private checkDivergentRead(m: number): void {
+    const writers = this.writersOf(m);
+    if (writers.some((writer) => this.isAborted(writer))) this.report('G1a', () => this.abortedRead(m));
+    if (writers.includes(NO_WRITER)) this.report('garbage-read', () => this.garbageRead(m));
+    const isAmbiguous = this.appends.ambiguous.has(this.transactions.microOps.key[m]!);
+    if (!isAmbiguous && repeatedIn(listRead(this.transactions, m)) !== undefined) {
+      this.report('duplicate-elements', () => this.duplicate(m));
     }
   }
 
   /** Returns the append for each element of a read, or NO_WRITER for a garbage element. */
-  function writersOf(read: number): number[] {
+  private writersOf(read: number): number[] {
+    const { transactions, appends } = this;
     const k = transactions.microOps.key[read]!;
     return listRead(transactions, read).map((element) => appends.find(k, transactions.numberOf(element)));
   }
 
-  function isAborted(writer: number): boolean {
-    return writer !== NO_WRITER && fateOf(writer) === ABORTED;
+  private isAborted(writer: number): boolean {
+    return writer !== NO_WRITER && this.fateOf(writer) === ABORTED;
   }
 
   /** Finds internal, missed-own-write, and future-read. */
-  function checkWithinTransactions(): void {
+  checkWithinTransactions(): void {
+    const { transactions, previous } = this;
+    const { microOps } = transactions;
     let lastReported = -1;
     for (let m = 0; m < microOps.length; m++) {
       if (previous[m]! < 0) continue;
       const t = microOps.transaction[m]!;
       if (microOps.kind[m] === APPEND) {
-        const earlyRead = appends.ambiguous.has(microOps.key[m]!) ? -1 : readBefore(m);
-        if (earlyRead >= 0) report('future-read', () => futureRead(earlyRead, m));
-      } else if (microOps.size[m]! >= 0 && !isInOrder(m)) {
-        const [list, expected] = [listRead(transactions, m), expectedOf(m, true)];
+        const earlyRead = this.appends.ambiguous.has(microOps.key[m]!) ? -1 : this.readBefore(m);
+        if (earlyRead >= 0) this.report('future-read', () => this.futureRead(earlyRead, m));
+      } else if (microOps.size[m]! >= 0 && !this.isInOrder(m)) {
+        const [list, expected] = [listRead(transactions, m), this.expected(m, true)];
         if (agrees(list, expected)) continue;
-        const ownAppends = expectedOf(m, false);
-        if (!agrees(list, ownAppends)) report('missed-own-write', () => internal(m, ownAppends));
+        const ownAppends = this.expected(m, false);
+        if (!agrees(list, ownAppends)) this.report('missed-own-write', () => this.internal(m, ownAppends));
         if (lastReported === t) continue;
         lastReported = t;
-        report('internal', () => internal(m, expected));
+        this.report('internal', () => this.internal(m, expected));
       }
     }
   }
@@ -122,7 +139,9 @@ export function appendAnomalies(
    * Checks internal consistency by position alone: the read must end with the transaction's appends since its previous
    * read of the key, and that read must end where those appends begin.
    */
-  function isInOrder(read: number): boolean {
+  private isInOrder(read: number): boolean {
+    const { orders, previous } = this;
+    const { kind, key, size } = this.transactions.microOps;
     const k = key[read]!;
     if (orders.repeats[k] === 1 || orders.deviates?.[read] === 1) return false;
     let position = orders.start[k]! + size[read]!;
@@ -137,7 +156,9 @@ export function appendAnomalies(
   }
 
   /** Returns the transaction's first earlier read that already contains this append's element, or -1. */
-  function readBefore(append: number): number {
+  private readBefore(append: number): number {
+    const { transactions, orders, previous } = this;
+    const { microOps, values } = transactions;
     const element = values[microOps.value[append]!]!;
     const k = microOps.key[append]!;
     const hasNoRepeats = orders.repeats[k] === 0;
@@ -156,7 +177,9 @@ export function appendAnomalies(
   }
 
   /** Returns the list, or the suffix, that a read must return given its transaction's earlier appends, and perhaps reads. */
-  function expectedOf(read: number, repeatsReads: boolean): Expected {
+  private expected(read: number, repeatsReads: boolean): Expected {
+    const { transactions, previous } = this;
+    const { microOps, values } = transactions;
     const appended: Value[] = [];
     for (let m = previous[read]!; m >= 0; m = previous[m]!) {
       if (microOps.kind[m] === APPEND) appended.push(values[microOps.value[m]!]!);
@@ -171,46 +194,51 @@ export function appendAnomalies(
    * Finds incompatible-order and G1b in which the longest read reverses a transaction's appends or omits an earlier
    * one.
    */
-  function checkAppendOrders(): void {
+  checkAppendOrders(): void {
+    const { transactions, appends, orders, previous } = this;
+    const { kind, key, length } = transactions.microOps;
     for (let m = 0; m < length; m++) {
-      if (kind[m] !== APPEND || orders.position[m] === UNPLACED || fateOf(m) === ABORTED) continue;
+      if (kind[m] !== APPEND || orders.position[m] === UNPLACED || this.fateOf(m) === ABORTED) continue;
       let before = previous[m]!;
       while (before >= 0 && kind[before] !== APPEND) before = previous[before]!;
       if (before < 0 || appends.ambiguous.has(key[m]!)) continue;
       const [first, second] = [before, m];
-      if (orders.position[first] === UNPLACED) report('G1b', () => partialRead(first, second));
+      if (orders.position[first] === UNPLACED) this.report('G1b', () => this.partialRead(first, second));
       else if (orders.position[first]! > orders.position[second]!) {
-        report('incompatible-order', () => reversed(first, second));
+        this.report('incompatible-order', () => this.reversed(first, second));
       }
     }
   }
 
   /** Finds dirty-update: a committed append on top of an aborted one. */
-  function checkDirtyUpdates(): void {
+  checkDirtyUpdates(): void {
+    const { transactions, appends, orders } = this;
     for (let k = 0; k < transactions.keys.length; k++) {
       if (orders.flaws.aborted[k] === Number.POSITIVE_INFINITY || appends.ambiguous.has(k)) continue;
       let aborted = NO_WRITER;
       for (let position = orders.start[k]!; position < orders.start[k + 1]!; position++) {
         const writer = orders.writer[position]!;
-        const outcome = writer === NO_WRITER ? INDETERMINATE : fateOf(writer);
+        const outcome = writer === NO_WRITER ? INDETERMINATE : this.fateOf(writer);
         if (outcome === ABORTED && aborted === NO_WRITER) aborted = writer;
         if (outcome !== COMMITTED) continue;
         const abortedWriter = aborted;
-        if (abortedWriter !== NO_WRITER) report('dirty-update', () => dirtyUpdate(abortedWriter, writer));
+        if (abortedWriter !== NO_WRITER) this.report('dirty-update', () => this.dirtyUpdate(abortedWriter, writer));
         aborted = NO_WRITER;
       }
     }
   }
 
   /** Finds lost-update: two committed transactions read the same version of a key and then append to it. */
-  function checkLostUpdates(): void {
+  checkLostUpdates(): void {
+    const { transactions, orders, previous } = this;
+    const { microOps, keys } = transactions;
     const firstAt = int32Column(orders.start[keys.length]! + keys.length).fill(-1);
     const firstDeviating = new Map<string, number>();
     const reported = new Set<number>();
     for (let m = 0; m < microOps.length; m++) {
       const before = previous[m]!;
-      if (microOps.kind[m] !== APPEND || before < 0 || fateOf(m) !== COMMITTED) continue;
-      const read = firstReadBefore(m);
+      if (microOps.kind[m] !== APPEND || before < 0 || this.fateOf(m) !== COMMITTED) continue;
+      const read = this.firstReadBefore(m);
       if (read < 0) continue;
       const k = microOps.key[m]!;
       let first: number;
@@ -225,7 +253,7 @@ export function appendAnomalies(
       }
       if (first < 0 || reported.has(first)) continue;
       reported.add(first);
-      report('lost-update', () => lostUpdate(first, m, read));
+      this.report('lost-update', () => this.lostUpdate(first, m, read));
     }
   }
 
@@ -233,7 +261,9 @@ export function appendAnomalies(
    * If `append` is its transaction's first append to the key, returns the first read before it. Otherwise returns -1.
    * Later reads do not matter, because this rw edge and a ww edge on the same key form Adya's G-cursor.
    */
-  function firstReadBefore(append: number): number {
+  private firstReadBefore(append: number): number {
+    const { previous } = this;
+    const { kind, size } = this.transactions.microOps;
     let first = -1;
     for (let m = previous[append]!; m >= 0; m = previous[m]!) {
       if (kind[m] === APPEND) return -1;
@@ -242,69 +272,70 @@ export function appendAnomalies(
     return first;
   }
 
-  function formatList(read: number): string {
-    return formatValue(listRead(transactions, read), 120);
+  private formatList(read: number): string {
+    return formatValue(listRead(this.transactions, read), 120);
   }
 
-  function abortedRead(read: number): Evidence {
-    const writer = writersOf(read).find((one) => isAborted(one))!;
-    return evidence(
+  private abortedRead(read: number): Evidence {
+    const writer = this.writersOf(read).find((one) => this.isAborted(one))!;
+    return this.evidence(
       [writer, read],
       [
         'T1 failed, so its appends must not be visible.',
-        `T2 read ${formatList(read)} from ${keyName(read)}, which contains T1's ${format(writer)}.`,
+        `T2 read ${this.formatList(read)} from ${this.keyName(read)}, which contains T1's ${this.value(writer)}.`,
       ],
     );
   }
 
-  function intermediateRead(read: number, writer: number): Evidence {
-    return evidence(
+  private intermediateRead(read: number, writer: number): Evidence {
+    return this.evidence(
       [writer, read],
       [
-        `T1 appended ${format(writer)} to ${keyName(read)}, and then appended to it again.`,
-        `T2 read ${formatList(read)}, which ends with ${format(writer)}: an intermediate state of T1.`,
+        `T1 appended ${this.value(writer)} to ${this.keyName(read)}, and then appended to it again.`,
+        `T2 read ${this.formatList(read)}, which ends with ${this.value(writer)}: an intermediate state of T1.`,
       ],
     );
   }
 
-  function partialRead(missing: number, observed: number): Evidence {
-    const longest = orders.longest[transactions.microOps.key[observed]!]!;
-    return evidence(
+  private partialRead(missing: number, observed: number): Evidence {
+    const longest = this.orders.longest[this.transactions.microOps.key[observed]!]!;
+    return this.evidence(
       [observed, longest],
       [
-        `T1 appended ${format(missing)} to ${keyName(observed)}, and then ${format(observed)}.`,
-        `T2 read ${formatList(longest)}, which contains ${format(observed)} but not ${format(missing)}, so it saw only part of T1.`,
+        `T1 appended ${this.value(missing)} to ${this.keyName(observed)}, and then ${this.value(observed)}.`,
+        `T2 read ${this.formatList(longest)}, which contains ${this.value(observed)} but not ${this.value(missing)}, so it saw only part of T1.`,
       ],
     );
   }
 
-  function garbageRead(read: number): Evidence {
-    const element = listRead(transactions, read)[writersOf(read).indexOf(NO_WRITER)]!;
-    return evidence(
+  private garbageRead(read: number): Evidence {
+    const element = listRead(this.transactions, read)[this.writersOf(read).indexOf(NO_WRITER)]!;
+    return this.evidence(
       [read],
       [
-        `T1 read ${formatList(read)} from ${keyName(read)}, but no transaction appended ${formatValue(element, 40)} to it.`,
+        `T1 read ${this.formatList(read)} from ${this.keyName(read)}, but no transaction appended ${formatValue(element, 40)} to it.`,
       ],
     );
   }
 
-  function duplicate(read: number): Evidence {
-    const element = repeatedIn(listRead(transactions, read))!;
-    const writer = appends.find(transactions.microOps.key[read]!, transactions.numberOf(element));
+  private duplicate(read: number): Evidence {
+    const element = repeatedIn(listRead(this.transactions, read))!;
+    const writer = this.appends.find(this.transactions.microOps.key[read]!, this.transactions.numberOf(element));
     if (writer === NO_WRITER) {
-      const sentence = `T1 read ${formatList(read)} from ${keyName(read)}, which contains ${formatValue(element, 40)} more than once.`;
-      return evidence([read], [sentence]);
+      const sentence = `T1 read ${this.formatList(read)} from ${this.keyName(read)}, which contains ${formatValue(element, 40)} more than once.`;
+      return this.evidence([read], [sentence]);
     }
-    return evidence(
+    return this.evidence(
       [writer, read],
       [
-        `T1 appended ${format(writer)} to ${keyName(read)} once.`,
-        `T2 read ${formatList(read)}, which contains ${format(writer)} more than once.`,
+        `T1 appended ${this.value(writer)} to ${this.keyName(read)} once.`,
+        `T2 read ${this.formatList(read)}, which contains ${this.value(writer)} more than once.`,
       ],
     );
   }
 
-  function incompatible(key: number, read: number): Evidence {
+  private incompatible(key: number, read: number): Evidence {
+    const { transactions, orders } = this;
     const longest = orders.longest[key]!;
     const lists = [longest, read].map((m) => listRead(transactions, m));
     const firstDifference = lists[1]!.findIndex((element, i) => !valuesEqual(element, lists[0]![i] ?? null));
@@ -314,65 +345,66 @@ export function appendAnomalies(
       value: toJson(lists[i]!.slice(from, from + elementsMax)) as Json,
       ...(lists[i]!.length > elementsMax && { from }),
     }));
-    const example = evidence(
+    const evidence = this.evidence(
       [longest, read],
       [
-        `T1 read ${formatList(longest)} from ${keyName(read)}, and T2 read ${formatList(read)}.`,
+        `T1 read ${this.formatList(longest)} from ${this.keyName(read)}, and T2 read ${this.formatList(read)}.`,
         'Neither is a prefix of the other, so no order of the appends explains both.',
       ],
     );
-    return { ...example, reads };
+    return { ...evidence, reads };
   }
 
-  function reversed(first: number, second: number): Evidence {
+  private reversed(first: number, second: number): Evidence {
+    const { orders, transactions } = this;
     const longest = orders.longest[transactions.microOps.key[first]!]!;
-    return evidence(
+    return this.evidence(
       [first, longest],
       [
-        `T1 appended ${format(first)} to ${keyName(first)} before it appended ${format(second)}.`,
-        `T2 read ${formatList(longest)}, which has them in the opposite order.`,
+        `T1 appended ${this.value(first)} to ${this.keyName(first)} before it appended ${this.value(second)}.`,
+        `T2 read ${this.formatList(longest)}, which has them in the opposite order.`,
       ],
     );
   }
 
-  function futureRead(read: number, append: number): Evidence {
-    return evidence(
+  private futureRead(read: number, append: number): Evidence {
+    return this.evidence(
       [read],
       [
-        `T1 read ${formatList(read)} from ${keyName(read)}, which contains ${format(append)}, but T1 appended that element only later.`,
+        `T1 read ${this.formatList(read)} from ${this.keyName(read)}, which contains ${this.value(append)}, but T1 appended that element only later.`,
       ],
     );
   }
 
-  function internal(read: number, { list, isWhole }: Expected): Evidence {
+  private internal(read: number, { list, isWhole }: Expected): Evidence {
     const expected = isWhole
       ? `read ${formatValue(list, 120)}`
       : `read a list that ends with ${formatValue(list, 120)}`;
-    return evidence(
+    return this.evidence(
       [read],
       [
-        `T1 read ${formatList(read)} from ${keyName(read)}, but given its earlier reads and appends it should have ${expected}.`,
+        `T1 read ${this.formatList(read)} from ${this.keyName(read)}, but given its earlier reads and appends it should have ${expected}.`,
       ],
     );
   }
 
-  function dirtyUpdate(aborted: number, committed: number): Evidence {
-    return evidence(
+  private dirtyUpdate(aborted: number, committed: number): Evidence {
+    return this.evidence(
       [aborted, committed],
       [
         'T1 failed, so its appends must not be visible.',
-        `T2 committed, and appended ${format(committed)} to ${keyName(committed)} after T1's ${format(aborted)}.`,
+        `T2 committed, and appended ${this.value(committed)} to ${this.keyName(committed)} after T1's ${this.value(aborted)}.`,
       ],
-      [orders.longest[transactions.microOps.key[aborted]!]!],
+      [this.orders.longest[this.transactions.microOps.key[aborted]!]!],
     );
   }
 
-  function lostUpdate(first: number, second: number, read: number): Evidence {
-    return evidence(
+  private lostUpdate(first: number, second: number, read: number): Evidence {
+    return this.evidence(
       [first, second],
       [
-        `T1 and T2 both read ${formatList(read)} from ${keyName(read)} before they appended to it.`,
-        `T1 then appended ${format(first)}, and T2 appended ${format(second)}.`,
+        `T1 and T2 both read ${this.formatList(read)} from ${this.keyName(read)} before they appended to it.`,
+        `T1 then appended ${this.value(first)}, and T2 appended ${this.value(second)}.`,
       ],
     );
   }

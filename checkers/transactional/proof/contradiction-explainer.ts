@@ -22,238 +22,275 @@ interface Fact {
 }
 
 /** Writes the explanation for a subset of the history from the conclusions that the search reached on it. */
-export function contradictionExplainer(
-  transactions: Transactions,
-  shape: ReadShape,
-  part: Subhistory,
-  conclusions: readonly Justification[],
-  guarantee: ModelGuarantee,
-) {
-  const { invocation, keys, process, microOps, values } = transactions;
-  const { observed, originalIds } = part;
-  const names = new Map<number, string>();
-  const explanation: string[] = [];
-  const explained = new Set<string>();
-  const verb: string = shape === 'lists' ? 'appended' : 'wrote';
-  return { evidence, summary };
+export class ContradictionExplainer {
+  private readonly transactions: Transactions;
+  private readonly shape: ReadShape;
+  private readonly part: Subhistory;
+  private readonly conclusions: readonly Justification[];
+  private readonly guarantee: ModelGuarantee;
+  private readonly names = new Map<number, string>();
+  private readonly explanation: string[] = [];
+  private readonly explained = new Set<string>();
 
-  function evidence(contradiction: Contradiction): Evidence {
+  constructor(
+    transactions: Transactions,
+    shape: ReadShape,
+    part: Subhistory,
+    conclusions: readonly Justification[],
+    guarantee: ModelGuarantee,
+  ) {
+    this.transactions = transactions;
+    this.shape = shape;
+    this.part = part;
+    this.conclusions = conclusions;
+    this.guarantee = guarantee;
+  }
+
+  evidence(contradiction: Contradiction): Evidence {
+    const { transactions, part, names, explanation } = this;
+    const { observed } = part;
     for (let t = 0; t < observed.length; t++) names.set(t, `T${t + 1}`);
-    const steps = runNested(explainContradiction(contradiction));
+    const steps = runNested(this.explainContradiction(contradiction));
     const key = steps?.find(({ key: one }) => one !== undefined)?.key;
     return {
       ops: part.originalIds.map((t) => transactions.invocation[t]!),
       minimal: linesOf(transactions, part.originalIds),
       ...explainedBy(explanation),
       ...(key === undefined ? {} : { key: toJson(transactions.keys[key]!) }),
-      ...(steps === undefined ? {} : { steps: steps.map((fact) => stepOf(fact)), length: steps.length }),
+      ...(steps === undefined ? {} : { steps: steps.map((fact) => this.stepOf(fact)), length: steps.length }),
     };
   }
 
   /** Returns one-sentence evidence, for a contradiction that is too long to spell out. */
-  function summary(): Evidence {
-    const ops = part.originalIds.map((t) => transactions.invocation[t]!);
+  summary(): Evidence {
+    const ops = this.part.originalIds.map((t) => this.transactions.invocation[t]!);
     return {
       ops,
-      minimal: linesOf(transactions, part.originalIds),
+      minimal: linesOf(this.transactions, this.part.originalIds),
       ...explainedBy([
         `No order of the versions that these ${ops.length} transactions wrote explains their reads. All orders were tried.`,
       ]),
     };
   }
 
-  function stepOf({ from, to, kind, cause, key }: Fact): StepEvidence {
+  private stepOf({ from, to, kind, cause, key }: Fact): StepEvidence {
+    const { invocation, keys } = this.transactions;
     return {
-      from: invocation[part.originalIds[from]!]!,
-      to: invocation[part.originalIds[to]!]!,
+      from: invocation[this.part.originalIds[from]!]!,
+      to: invocation[this.part.originalIds[to]!]!,
       kind,
-      because: formatFact({ from, to, kind, cause }),
+      because: this.formatFact({ from, to, kind, cause }),
       ...(key === undefined ? {} : { key: toJson(keys[key]!) }),
     };
   }
 
   /** Explains a contradiction. Returns its final cycle if that consists of orderings between transactions. */
-  function* explainContradiction({ cycleLinks, violation, known }: Contradiction): Nested<readonly Fact[] | undefined> {
-    for (const links of known) yield* explainLinks(links);
-    if (cycleLinks === undefined && guarantee.kind === 'visibility') {
-      const { saw: sawClause, missed } = describeMiss(violation!);
-      explanation.push(`${sawClause}.`, `However, ${missed}: a contradiction.`);
+  private *explainContradiction({ cycleLinks, violation, known }: Contradiction): Nested<readonly Fact[] | undefined> {
+    for (const links of known) yield* this.explainLinks(links);
+    if (cycleLinks === undefined && this.guarantee.kind === 'visibility') {
+      const { saw: sawClause, missed } = this.missed(violation!);
+      this.explanation.push(`${sawClause}.`, `However, ${missed}: a contradiction.`);
       return undefined;
     }
-    const facts = cycleLinks === undefined ? violation!.map((step) => factOf(step)) : yield* factsOf(cycleLinks);
+    const facts =
+      cycleLinks === undefined ? violation!.map((step) => this.factOf(step)) : yield* this.factsOf(cycleLinks);
     facts.forEach((fact, i) => {
-      const because = formatFact(fact);
-      explanation.push(i + 1 < facts.length ? `${because}.` : `However, ${because}: a contradiction.`);
+      const because = this.formatFact(fact);
+      this.explanation.push(i + 1 < facts.length ? `${because}.` : `However, ${because}: a contradiction.`);
     });
     return facts;
   }
 
-  function formatFact({ from, to, cause }: Fact): string {
-    return `${names.get(from)} < ${names.get(to)}, because ${cause}`;
+  private formatFact({ from, to, cause }: Fact): string {
+    return `${this.names.get(from)} < ${this.names.get(to)}, because ${cause}`;
   }
 
   /** Adds a sentence for each link that has not been explained yet. */
-  function* explainLinks(links: readonly Link[]): Nested<void> {
-    for (const fact of yield* factsOf(links)) explainFact(fact);
+  private *explainLinks(links: readonly Link[]): Nested<void> {
+    for (const fact of yield* this.factsOf(links)) this.explainFact(fact);
   }
 
-  function explainFact(fact: Fact): void {
+  private explainFact(fact: Fact): void {
     const name = `${fact.from} ${fact.to}`;
-    if (explained.has(name)) return;
-    explained.add(name);
-    explanation.push(`${formatFact(fact)}.`);
+    if (this.explained.has(name)) return;
+    this.explained.add(name);
+    this.explanation.push(`${this.formatFact(fact)}.`);
   }
 
-  function* factsOf(links: readonly Link[]): Nested<Fact[]> {
+  private *factsOf(links: readonly Link[]): Nested<Fact[]> {
     const outer = links.filter(({ kind }) => kind !== INNER);
-    const { length, reader, readOf, writer, successions } = part.observed;
+    const { length, reader, readOf, writer, successions } = this.part.observed;
     const facts: Fact[] = [];
     for (const [i, { from, to, kind, reason }] of outer.entries()) {
-      if (kind === READ_OF) facts.push(readFact(writer[readOf[reason]!]!, reader[reason]!, reason));
-      else if (kind === INFERRED) facts.push(yield* nested(explainConclusion(from, to, conclusions[reason]!)));
+      if (kind === READ_OF) facts.push(this.readFact(writer[readOf[reason]!]!, reader[reason]!, reason));
+      else if (kind === INFERRED)
+        facts.push(yield* nested(this.explainConclusion(from, to, this.conclusions[reason]!)));
       else if (kind === OBSERVED_ORDER) {
         const [first, second] = [successions[reason]!, successions[reason + 1]!];
-        const cause = `reads show ${describeVersion(first)} before ${describeVersion(second)}`;
-        facts.push({ from, to, kind: 'ww', key: keyOf(second), cause });
-      } else facts.push(timeFact(from, to < length ? to : (outer[(i + 1) % outer.length]?.from ?? to)));
+        const cause = `reads show ${this.describeVersion(first)} before ${this.describeVersion(second)}`;
+        facts.push({ from, to, kind: 'ww', key: this.keyOf(second), cause });
+      } else facts.push(this.timeFact(from, to < length ? to : (outer[(i + 1) % outer.length]?.from ?? to)));
     }
     return facts;
   }
 
-  function timeFact(from: number, to: number): Fact {
+  private timeFact(from: number, to: number): Fact {
+    const { originalIds } = this.part;
+    const { process } = this.transactions;
     const isSameProcess = process[originalIds[from]!] === process[originalIds[to]!];
-    const [earlier, later] = [names.get(from)!, names.get(to)!];
+    const [earlier, later] = [this.names.get(from)!, this.names.get(to)!];
     return {
       from,
       to,
       kind: isSameProcess ? 'process' : 'realtime',
-      cause: timeReason(transactions, originalIds[from]!, originalIds[to]!, isSameProcess, earlier, later),
+      cause: timeReason(this.transactions, originalIds[from]!, originalIds[to]!, isSameProcess, earlier, later),
     };
   }
 
-  function readFact(from: number, to: number, read: number): Fact {
-    return { from, to, kind: 'wr', key: keyOfRead(read), cause: readCause(from, to, read) };
+  private readFact(from: number, to: number, read: number): Fact {
+    return { from, to, kind: 'wr', key: this.keyOfRead(read), cause: this.readCause(from, to, read) };
   }
 
-  function readCause(from: number, to: number, read: number): string {
-    const relativeClause = shape === 'lists' ? 'whose last element' : 'which';
-    return `${names.get(to)} ${describeRead(read)}, ${relativeClause} ${names.get(from)} ${verb}`;
+  private readCause(from: number, to: number, read: number): string {
+    const relativeClause = this.shape === 'lists' ? 'whose last element' : 'which';
+    return `${this.names.get(to)} ${this.describeRead(read)}, ${relativeClause} ${this.names.get(from)} ${this.verb}`;
   }
 
-  function factOf(step: Step): Fact {
+  private factOf(step: Step): Fact {
     const { from, to, kind, reason, version, later } = step;
-    if (kind === 'wr') return readFact(from, to, reason);
-    if (kind === 'time') return timeFact(from, to);
-    const key = kind === 'rw' ? keyOfRead(reason) : keyOf(later);
-    const earlierAccess = kind === 'rw' ? describeRead(reason) : describeWrite(version);
-    const cause = `${names.get(from)} ${earlierAccess}, and ${names.get(to)} ${describeWrite(later)} later`;
-    return { from, to, kind, key, cause };
+    if (kind === 'wr') return this.readFact(from, to, reason);
+    if (kind === 'time') return this.timeFact(from, to);
+    const [earlier, next] = [this.names.get(from), this.names.get(to)];
+    if (kind === 'rw') {
+      return {
+        from,
+        to,
+        kind,
+        key: this.keyOfRead(reason),
+        cause: `${earlier} ${this.describeRead(reason)}, and ${next} ${this.describeWrite(later)} later`,
+      };
+    }
+    return {
+      from,
+      to,
+      kind,
+      key: this.keyOf(later),
+      cause: `${earlier} ${this.describeWrite(version)}, and ${next} ${this.describeWrite(later)} later`,
+    };
   }
 
   /** Explains an ordering that the search inferred by ruling out the opposite order. */
-  function* explainConclusion(
+  private *explainConclusion(
     from: number,
     to: number,
     { violation, known, refuted, antiDependency }: Justification,
   ): Nested<Fact> {
-    for (const links of known) yield* explainLinks(links);
-    if (antiDependency !== undefined) return factOf(antiDependency);
+    const { names } = this;
+    for (const links of known) yield* this.explainLinks(links);
+    if (antiDependency !== undefined) return this.factOf(antiDependency);
     if (violation === undefined) {
       if (refuted === undefined) return { from, to, kind: 'ww', cause: 'we assumed so' };
-      const explainedBefore = new Set(explained);
-      explanation.push(`Suppose that ${names.get(to)} < ${names.get(from)}.`);
-      yield* explainContradiction(refuted);
-      explained.clear();
-      for (const one of explainedBefore) explained.add(one);
+      const explainedBefore = new Set(this.explained);
+      this.explanation.push(`Suppose that ${names.get(to)} < ${names.get(from)}.`);
+      yield* this.explainContradiction(refuted);
+      this.explained.clear();
+      for (const one of explainedBefore) this.explained.add(one);
       return { from, to, kind: 'ww', cause: 'the opposite order leads to the contradiction above' };
     }
     const reversedStep = violation.find(
-      ({ version, later }) => version >= 0 && writerOf(later) === from && writerOf(version) === to,
+      ({ version, later }) => version >= 0 && this.writerOf(later) === from && this.writerOf(version) === to,
     )!;
-    const key = keyOf(reversedStep.later);
+    const key = this.keyOf(reversedStep.later);
     if (reversedStep.kind !== 'rw') {
-      const otherFacts = violation.filter((step) => step !== reversedStep).map((step) => factOf(step));
-      for (const fact of otherFacts) explainFact(fact);
+      const otherFacts = violation.filter((step) => step !== reversedStep).map((step) => this.factOf(step));
+      for (const fact of otherFacts) this.explainFact(fact);
       const cycleLinks = [names.get(from), ...otherFacts.map((fact) => names.get(fact.to))].join(' < ');
       return { from, to, kind: 'ww', key, cause: `otherwise ${names.get(to)} < ${cycleLinks}` };
     }
     const [otherStep] = violation.filter((step) => step !== reversedStep);
-    if (guarantee.kind === 'visibility' || (violation.length === 2 && otherStep?.kind !== 'rw')) {
+    if (this.guarantee.kind === 'visibility' || (violation.length === 2 && otherStep?.kind !== 'rw')) {
       const first = violation.indexOf(reversedStep);
-      const { saw: sawClause } = describeMiss([...violation.slice(first), ...violation.slice(0, first)]);
-      const readText = `${describeRead(reversedStep.reason)}, which ${names.get(to)} ${verb}, not ${value(reversedStep.later)}`;
+      const { saw: sawClause } = this.missed([...violation.slice(first), ...violation.slice(0, first)]);
+      const readText = `${this.describeRead(reversedStep.reason)}, which ${names.get(to)} ${this.verb}, not ${this.value(reversedStep.later)}`;
       return { from, to, kind: 'ww', key, cause: `${sawClause}, and ${readText}` };
     }
-    const remainingFacts = violation.filter((step) => step !== reversedStep).map((step) => factOf(step));
-    for (const fact of remainingFacts) explainFact(fact);
-    const readClause = `${names.get(reversedStep.from)} ${describeRead(reversedStep.reason)}, which ${names.get(to)} ${verb}`;
+    const remainingFacts = violation.filter((step) => step !== reversedStep).map((step) => this.factOf(step));
+    for (const fact of remainingFacts) this.explainFact(fact);
+    const readClause = `${names.get(reversedStep.from)} ${this.describeRead(reversedStep.reason)}, which ${names.get(to)} ${this.verb}`;
     return {
       from,
       to,
       kind: 'ww',
       key,
-      cause: `${readClause}, rather than the value that ${names.get(from)} ${verb}`,
+      cause: `${readClause}, rather than the value that ${names.get(from)} ${this.verb}`,
     };
+  }
+
+  private get verb(): string {
+    return this.shape === 'lists' ? 'appended' : 'wrote';
   }
 
   /**
    * Describes a missed write in two clauses, such as `T3 saw T1 (T3 read 2 from key "y", which T1 wrote)` and `T3 read
    * 1 from key "x", although T1 had written 2 to it later`.
    */
-  function describeMiss([first, ...path]: Violation): { readonly saw: string; readonly missed: string } {
+  private missed([first, ...path]: Violation): { readonly saw: string; readonly missed: string } {
+    const { names } = this;
     const { from, to, reason, later, version } = first!;
     const links = [...path].reverse().map((step): string => {
-      if (step.kind === 'wr') return readCause(step.from, step.to, step.reason);
-      if (step.kind === 'time') return timeFact(step.from, step.to).cause;
-      return `${names.get(step.to)} ${describeWrite(step.later)} after ${names.get(step.from)} did`;
+      if (step.kind === 'wr') return this.readCause(step.from, step.to, step.reason);
+      if (step.kind === 'time') return this.timeFact(step.from, step.to).cause;
+      return `${names.get(step.to)} ${this.describeWrite(step.later)} after ${names.get(step.from)} did`;
     });
-    const isInitial = version >= part.observed.writes;
-    const timeClause = guarantee.kind === 'visibility' && guarantee.isIncremental ? 'after that ' : '';
+    const isInitial = version >= this.part.observed.writes;
+    const timeClause = this.guarantee.kind === 'visibility' && this.guarantee.isIncremental ? 'after that ' : '';
     return {
       saw: `${names.get(from)} saw ${names.get(to)} (${links.join(', and ')})`,
-      missed: `${timeClause}${names.get(from)} ${describeRead(reason)}, although ${names.get(to)} had ${describeWritten(later)} to it${isInitial ? '' : ' later'}`,
+      missed: `${timeClause}${names.get(from)} ${this.describeRead(reason)}, although ${names.get(to)} had ${this.describeWritten(later)} to it${isInitial ? '' : ' later'}`,
     };
   }
 
-  function writerOf(version: number): number {
-    return part.observed.writer[version] ?? -1;
+  private writerOf(version: number): number {
+    return this.part.observed.writer[version] ?? -1;
   }
 
-  function keyOf(write: number): number {
-    return transactions.microOps.key[part.observed.writeOp[write]!]!;
+  private keyOf(write: number): number {
+    return this.transactions.microOps.key[this.part.observed.writeOp[write]!]!;
   }
 
-  function keyOfRead(read: number): number {
-    return transactions.microOps.key[part.observed.readOp[read]!]!;
+  private keyOfRead(read: number): number {
+    return this.transactions.microOps.key[this.part.observed.readOp[read]!]!;
   }
 
-  function keyName(key: number): string {
-    return `key ${formatValue(transactions.keys[key]!, 40)}`;
+  private keyName(key: number): string {
+    return `key ${formatValue(this.transactions.keys[key]!, 40)}`;
   }
 
   /** For example, `read 5 from key "x"`. */
-  function describeRead(read: number): string {
-    const m = part.observed.readOp[read]!;
-    const value = shape === 'lists' ? listRead(transactions, m) : values[microOps.value[m]!]!;
-    return `read ${formatValue(value, 60)} from ${keyName(microOps.key[m]!)}`;
+  private describeRead(read: number): string {
+    const m = this.part.observed.readOp[read]!;
+    const { microOps, values } = this.transactions;
+    const value = this.shape === 'lists' ? listRead(this.transactions, m) : values[microOps.value[m]!]!;
+    return `read ${formatValue(value, 60)} from ${this.keyName(microOps.key[m]!)}`;
   }
 
   /** For example, `written 5`. */
-  function describeWritten(write: number): string {
-    return `${shape === 'lists' ? 'appended' : 'written'} ${value(write)}`;
+  private describeWritten(write: number): string {
+    return `${this.shape === 'lists' ? 'appended' : 'written'} ${this.value(write)}`;
   }
 
-  function value(write: number): string {
-    return formatValue(values[microOps.value[part.observed.writeOp[write]!]!]!, 40);
+  private value(write: number): string {
+    const { microOps, values } = this.transactions;
+    return formatValue(values[microOps.value[this.part.observed.writeOp[write]!]!]!, 40);
   }
 
   /** For example, `wrote 5 to key "x"`. */
-  function describeWrite(write: number): string {
-    const m = part.observed.writeOp[write]!;
-    return `${verb} ${value(write)} to ${keyName(transactions.microOps.key[m]!)}`;
+  private describeWrite(write: number): string {
+    const m = this.part.observed.writeOp[write]!;
+    return `${this.verb} ${this.value(write)} to ${this.keyName(this.transactions.microOps.key[m]!)}`;
   }
 
-  function describeVersion(write: number): string {
-    return `${value(write)} of ${keyName(keyOf(write))}`;
+  private describeVersion(write: number): string {
+    return `${this.value(write)} of ${this.keyName(this.keyOf(write))}`;
   }
 }

@@ -2,7 +2,7 @@
 import { minimize } from '../../delta-debugging.ts';
 import { type Observed, partOf, type Subhistory } from './observed.ts';
 import { INFERRED, type Link } from './precedence.ts';
-import { type Contradiction, type Justification, orderSearch, type Requirements } from './search.ts';
+import { type Contradiction, type Justification, OrderSearch, type Requirements } from './search.ts';
 
 /** The budget for a search over a small subset, in edge visits. */
 const smallBudget = 2_000_000;
@@ -12,7 +12,7 @@ const shrinkableMax = 400;
 
 /** Returns whether a legal order exists, or undefined if the budget runs out. */
 export function hasLegalOrder(observed: Observed, requirements: Requirements): boolean | undefined {
-  const { found } = orderSearch(observed, requirements, smallBudget).decide();
+  const { found } = new OrderSearch(observed, requirements, smallBudget).decide();
   return found === 'nothing' ? undefined : found === 'order';
 }
 

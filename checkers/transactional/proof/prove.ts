@@ -4,12 +4,12 @@ import { defaultBudget } from '../cycles.ts';
 import type { Evidence } from '../evidence.ts';
 import type { ReadShape, Transactions } from '../transactions.ts';
 import { requiredOrder } from '../verdict.ts';
-import { contradictionExplainer } from './contradiction-explainer.ts';
+import { ContradictionExplainer } from './contradiction-explainer.ts';
 import { coreOf, hasLegalOrder } from './core.ts';
 import { guarantees } from './guarantees.ts';
 import type { Observed } from './observed.ts';
 import { orderByReplay } from './replay.ts';
-import * as ordering from './search.ts';
+import { type Contradiction, type Justification, OrderSearch, type Outcome, type Requirements } from './search.ts';
 import { decideByVisibility } from './visibility.ts';
 
 export interface Proof {
@@ -69,7 +69,7 @@ export function prove(
   let likelyOrder: Int32Array | undefined;
   const searchModel = (model: string, share: number): Decision => {
     const allowance = remainingBudget * share;
-    const search = ordering.orderSearch(observed, requirementsOf(model), allowance, likelyOrder);
+    const search = new OrderSearch(observed, requirementsOf(model), allowance, likelyOrder);
     const outcome = search.decide();
     likelyOrder = search.roots;
     remainingBudget -= allowance - search.remainingBudget;
@@ -114,9 +114,9 @@ export function prove(
 }
 
 interface Decision {
-  readonly outcome: ordering.Outcome;
+  readonly outcome: Outcome;
   /** Absent if the model was decided without a search. */
-  readonly search?: ordering.OrderSearch;
+  readonly search?: OrderSearch;
 }
 
 /** The models that `decideByVisibility` supports. None implies an earlier one. */
@@ -165,7 +165,7 @@ function supportedModels(models: readonly string[]): string[] {
   return canonical.filter((model) => guarantees[model] !== undefined);
 }
 
-function requirementsOf(model: string): ordering.Requirements {
+function requirementsOf(model: string): Requirements {
   return { guarantee: guarantees[model]!, keptOrder: requiredOrder([model]), trustsReads: !model.endsWith('PL-1') };
 }
 
@@ -174,8 +174,8 @@ function disproofOf(
   shape: ReadShape,
   observed: Observed,
   model: string,
-  contradiction: ordering.Contradiction,
-  conclusions: readonly ordering.Justification[],
+  contradiction: Contradiction,
+  conclusions: readonly Justification[],
 ): Disproof {
   const requirements = requirementsOf(model);
   let part = coreOf(observed, requirements, contradiction, conclusions);
@@ -185,7 +185,7 @@ function disproofOf(
   // If a weaker model is also violated, prefer its simpler explanation, provided that it refutes this model too.
   if (simplest !== model && !(requirements.guarantee.kind === 'visibility' && requirements.guarantee.isIncremental)) {
     const weaker = requirementsOf(simplest);
-    const weakerSearch = ordering.orderSearch(part.observed, weaker, evidenceBudget);
+    const weakerSearch = new OrderSearch(part.observed, weaker, evidenceBudget);
     const outcome = weakerSearch.decide();
     if (outcome.found === 'contradiction') {
       const inner = coreOf(part.observed, weaker, outcome.contradiction, weakerSearch.conclusions);
@@ -196,10 +196,10 @@ function disproofOf(
       }
     }
   }
-  const search = ordering.orderSearch(part.observed, explainedRequirements, evidenceBudget);
+  const search = new OrderSearch(part.observed, explainedRequirements, evidenceBudget);
   const outcome = search.search();
   if (outcome.found === 'order') throw new Error('a subset that was refuted has a legal order');
-  const explainer = contradictionExplainer(
+  const explainer = new ContradictionExplainer(
     transactions,
     shape,
     part,

@@ -13,13 +13,13 @@
 import { int32Column } from '../../columns.ts';
 import { type Nested, nested, runNested } from '../../nested.ts';
 import type { RequiredOrder } from '../verdict.ts';
-import { forcedOrders } from './forced-orders.ts';
+import { ForcedOrders } from './forced-orders.ts';
 import type { ModelGuarantee } from './guarantees.ts';
 import type { Observed } from './observed.ts';
 import { pointGraphOf, stepsOf } from './point-graph.ts';
 import { CHOSEN, INFERRED, type Link, OBSERVED_ORDER, PrecedenceGraph, READ_OF } from './precedence.ts';
 import { SatSolver } from './sat-solver.ts';
-import { timeEdgesOf } from './time-edges.ts';
+import { type TimeEdges, timeEdgesOf } from './time-edges.ts';
 import { NONE, type VersionOrders, versionOrdersIn } from './version-orders.ts';
 import { antiDependency, readFrom, type Step, type Violation, writeDependency } from './violation.ts';
 import { VisibilityCheck } from './visibility-check.ts';
@@ -69,51 +69,49 @@ const violationsMax = 20_000;
 /** The transactions that may be visited in total to count open pairs. A pair whose search is cut short is open. */
 const openPairsBudget = 20_000_000;
 
-export type OrderSearch = ReturnType<typeof orderSearch>;
-
-/** `budget` is the approximate number of edges that the search may visit. */
-export function orderSearch(observed: Observed, requirements: Requirements, budget: number, likelyOrder?: Int32Array) {
-  const { length, reader, readOf, writer, writes, successions, keys, readStart, readKey, writeStart } = observed;
-  const { writeKey } = observed;
-  const { guarantee } = requirements;
-  const conclusions: Justification[] = [];
-  let isSaturated = false;
-  /** The anti-dependencies already learned, each pair of transactions encoded as one number. */
-  const learnedAntiDependencies = new Set<number>();
+export class OrderSearch {
+  readonly conclusions: Justification[] = [];
+  private readonly observed: Observed;
+  private readonly requirements: Requirements;
+  private readonly time: TimeEdges;
+  private readonly graph: PrecedenceGraph;
+  private readonly visibility: VisibilityCheck;
   /** The remaining budget. */
-  let remainingBudget = budget;
-  const time = timeEdgesOf(observed, requirements.keptOrder);
+  remainingBudget: number;
   /** The transactions in their most likely order. */
-  let roots: Int32Array = likelyOrder ?? time.byReturn;
-  const visibility = new VisibilityCheck(observed, time.before);
-  const graph = new PrecedenceGraph(length + time.nodes);
-  time.addTo(graph, length, (t) => t);
-  if (requirements.trustsReads) {
-    for (let r = 0; r < reader.length; r++) {
-      if (readOf[r]! < writes) graph.add(writer[readOf[r]!]!, reader[r]!, READ_OF, r);
+  roots: Int32Array;
+  private isSaturated = false;
+  /** The anti-dependencies already learned, each pair of transactions encoded as one number. */
+  private readonly learnedAntiDependencies = new Set<number>();
+
+  /** `budget` is the approximate number of edges that the search may visit. */
+  constructor(observed: Observed, requirements: Requirements, budget: number, likelyOrder?: Int32Array) {
+    this.observed = observed;
+    this.requirements = requirements;
+    this.remainingBudget = budget;
+    this.time = timeEdgesOf(observed, requirements.keptOrder);
+    this.roots = likelyOrder ?? this.time.byReturn;
+    this.visibility = new VisibilityCheck(observed, this.time.before);
+    const { length, reader, readOf, writer, writes, successions } = observed;
+    this.graph = new PrecedenceGraph(length + this.time.nodes);
+    this.time.addTo(this.graph, length, (t) => t);
+    if (requirements.trustsReads) {
+      for (let r = 0; r < reader.length; r++) {
+        if (readOf[r]! < writes) this.graph.add(writer[readOf[r]!]!, reader[r]!, READ_OF, r);
+      }
     }
+    // Under read-uncommitted, an observed write may have been rolled back.
+    const known = requirements.trustsReads ? successions.length : observed.certainSuccessions;
+    for (let i = 0; i < known; i += 2) {
+      this.graph.add(writer[successions[i]!]!, writer[successions[i + 1]!]!, OBSERVED_ORDER, i);
+    }
+    this.graph.build();
   }
-  // Under read-uncommitted, an observed write may have been rolled back.
-  const known = requirements.trustsReads ? successions.length : observed.certainSuccessions;
-  for (let i = 0; i < known; i += 2) {
-    graph.add(writer[successions[i]!]!, writer[successions[i + 1]!]!, OBSERVED_ORDER, i);
-  }
-  graph.build();
-  return {
-    conclusions,
-    get remainingBudget() {
-      return remainingBudget;
-    },
-    get roots() {
-      return roots;
-    },
-    decide,
-    search,
-    openPairs,
-  };
 
   /** Decides whether a legal order exists, using the SAT solver. Each violation becomes a clause, so none recurs. */
-  function decide(): Outcome {
+  decide(): Outcome {
+    const { graph, observed } = this;
+    const { writer, writes, keys } = observed;
     const clauses = new SatSolver();
     const choiceOf = new Map<number, number>();
     const pairs: Step[] = [];
@@ -137,8 +135,8 @@ export function orderSearch(observed: Observed, requirements: Requirements, budg
       newSteps.push(step);
       return choice * 2 + 1;
     };
-    const cycleLinks = graph.cycle(roots);
-    const contradiction = cycleLinks === undefined ? prune() : { cycleLinks, known: [] };
+    const cycleLinks = graph.cycle(this.roots);
+    const contradiction = cycleLinks === undefined ? this.prune() : { cycleLinks, known: [] };
     if (contradiction !== undefined) return { found: 'contradiction', contradiction };
     const baseCheckpoint = graph.checkpoint;
     for (;;) {
@@ -150,18 +148,18 @@ export function orderSearch(observed: Observed, requirements: Requirements, budg
         graph.learn(writer[from]!, writer[to]!, CHOSEN, choice);
       }
       cycles.length = 0;
-      const isAffordable = (): boolean => graph.work - workBefore <= remainingBudget;
-      graph.sortTopologically(roots, (cycle) => cycles.push(cycle) < cyclesMax && isAffordable());
+      const isAffordable = (): boolean => graph.work - workBefore <= this.remainingBudget;
+      graph.sortTopologically(this.roots, (cycle) => cycles.push(cycle) < cyclesMax && isAffordable());
       if (cycles.length > 0) {
         const opposites = pairs.map((_, choice) => choice * 2 + (clauses.isLikely(choice) ? 1 : 0));
         for (const cycle of cycles) {
           const chosen = cycle.filter(({ kind }) => kind === CHOSEN);
           reasons.set(clauses.add(chosen.map(({ reason }) => opposites[reason]!)), { cycleLinks: cycle, known: [] });
-          remainingBudget -= stepCost * cycle.length;
+          this.remainingBudget -= stepCost * cycle.length;
         }
       } else {
         const orders = versionOrdersIn(graph.order, observed);
-        const violations = violationsIn(orders);
+        const violations = this.violations(orders);
         if (violations.length === 0) {
           return { found: 'order', order: graph.order.filter((node) => node < observed.length) };
         }
@@ -179,12 +177,12 @@ export function orderSearch(observed: Observed, requirements: Requirements, budg
           if (path !== undefined) reasons.set(clauses.add([reversed(step, newSteps) ^ 1]), { known: [path] });
         }
         for (const { violation, literals } of found) reasons.set(clauses.add(literals), { violation, known: [] });
-        remainingBudget -= stepCost * violations.reduce((sum, { length }) => sum + length, 0);
+        this.remainingBudget -= stepCost * violations.reduce((sum, { length }) => sum + length, 0);
       }
-      remainingBudget -= graph.work - workBefore + observed.writes + observed.reader.length + pairs.length;
+      this.remainingBudget -= graph.work - workBefore + observed.writes + observed.reader.length + pairs.length;
       const before = clauses.work;
-      const isSolved = remainingBudget < 0 ? undefined : clauses.solve(remainingBudget);
-      remainingBudget -= clauses.work - before;
+      const isSolved = this.remainingBudget < 0 ? undefined : clauses.solve(this.remainingBudget);
+      this.remainingBudget -= clauses.work - before;
       if (isSolved === undefined) return { found: 'nothing' };
       if (isSolved) continue;
       const parts = clauses.core().map((number) => reasons.get(number)!);
@@ -193,36 +191,39 @@ export function orderSearch(observed: Observed, requirements: Requirements, budg
   }
 
   /** Learns the write orders that need no search, and improves the likely order with them. */
-  function prune(): Contradiction | undefined {
+  private prune(): Contradiction | undefined {
+    const { graph, observed } = this;
+    const { guarantee } = this.requirements;
     if (guarantee.kind !== 'points' || guarantee.points === 'each-read') {
-      saturate();
+      this.saturate();
       return undefined;
     }
-    const forced = forcedOrders(observed, guarantee, time, conclusions);
-    const contradiction = forced.derive(remainingBudget / 2, (from, to, reason) =>
+    const forced = new ForcedOrders(observed, guarantee, this.time, this.conclusions);
+    const contradiction = forced.derive(this.remainingBudget / 2, (from, to, reason) =>
       graph.learn(from, to, INFERRED, reason),
     );
-    remainingBudget -= forced.graph.work;
+    this.remainingBudget -= forced.graph.work;
     // The estimate misplaces weakly connected transactions, so it must be clearly better than lines listed by time.
     const staleIn = (order: Int32Array): number => versionOrdersIn(order, observed).stale.length;
     const estimated = forced.estimatedOrder();
-    if (2 * staleIn(estimated) < staleIn(roots)) roots = estimated;
+    if (2 * staleIn(estimated) < staleIn(this.roots)) this.roots = estimated;
     return contradiction;
   }
 
   /** Like `decide`, but uses deduction and case analysis, so that a contradiction can be explained step by step. */
-  function search(): Outcome {
-    return runNested(deduce());
+  search(): Outcome {
+    return runNested(this.deduce());
   }
 
-  function* deduce(): Nested<Outcome> {
+  private *deduce(): Nested<Outcome> {
+    const { graph, observed } = this;
     for (;;) {
       const workBefore = graph.work;
-      const cycleLinks = graph.cycle(roots);
+      const cycleLinks = graph.cycle(this.roots);
       if (cycleLinks !== undefined) return { found: 'contradiction', contradiction: { cycleLinks, known: [] } };
       const orders = versionOrdersIn(graph.order, observed);
-      if (!isSaturated && orders.stale.length > 0 && saturate()) continue;
-      const violations = violationsIn(orders);
+      if (!this.isSaturated && orders.stale.length > 0 && this.saturate()) continue;
+      const violations = this.violations(orders);
       if (violations.length === 0) {
         return { found: 'order', order: graph.order.filter((node) => node < observed.length) };
       }
@@ -230,28 +231,29 @@ export function orderSearch(observed: Observed, requirements: Requirements, budg
       const learned = new Set<number>();
       const checkpoint = graph.checkpoint;
       for (const violation of violations) {
-        const { unknown, known } = splitByCertainty(violation);
+        const { unknown, known } = this.splitByCertainty(violation);
         if (unknown.length === 0) return { found: 'contradiction', contradiction: { violation, known } };
         if (unknown.length > 1) {
-          openSteps.push(nearest(unknown));
+          openSteps.push(this.nearest(unknown));
           continue;
         }
-        reverse(unknown[0]!, { violation, known }, learned);
+        this.reverse(unknown[0]!, { violation, known }, learned);
       }
-      remainingBudget -= graph.work - workBefore + observed.length;
-      if (remainingBudget < 0) return { found: 'nothing' };
+      this.remainingBudget -= graph.work - workBefore + observed.length;
+      if (this.remainingBudget < 0) return { found: 'nothing' };
       if (graph.checkpoint > checkpoint) continue;
       // Completion order is usually wrong in a few unrelated places, so try reversing all of them before just one.
       const outcome =
-        (openSteps.length > 1 ? yield* tryReversing(openSteps) : undefined) ??
-        (yield* tryReversing(openSteps.slice(0, 1)));
+        (openSteps.length > 1 ? yield* this.tryReversing(openSteps) : undefined) ??
+        (yield* this.tryReversing(openSteps.slice(0, 1)));
       if (outcome !== undefined) return outcome;
     }
   }
 
   /** Returns the step whose versions are closest in the current order, because it is the most likely to be reversed. */
-  function nearest(steps: readonly Step[]): Step {
-    const { position } = graph;
+  private nearest(steps: readonly Step[]): Step {
+    const { position } = this.graph;
+    const { writer } = this.observed;
     const distance = ({ version, later }: Step): number => position[writer[later]!]! - position[writer[version]!]!;
     return steps.reduce((closest, step) => (distance(step) < distance(closest) ? step : closest));
   }
@@ -261,13 +263,15 @@ export function orderSearch(observed: Observed, requirements: Requirements, budg
    * and B also wrote that key, then B's version precedes A's. Returns whether an edge was learned. Linear in the writes
    * of the transactions that each reader reads from.
    */
-  function saturate(): boolean {
-    isSaturated = true;
+  private saturate(): boolean {
+    this.isSaturated = true;
+    const { guarantee } = this.requirements;
     const isGuaranteed =
       guarantee.kind === 'visibility'
         ? !guarantee.isIncremental
         : guarantee.kind === 'points' && guarantee.points !== 'each-read';
     if (!isGuaranteed) return false;
+    const { length, keys, readStart, readKey, readOf, writer, writes, writeStart, writeKey } = this.observed;
     const readBy = int32Column(keys).fill(NONE);
     const learned = new Set<number>();
     for (let t = 0; t < length; t++) {
@@ -282,7 +286,7 @@ export function orderSearch(observed: Observed, requirements: Requirements, budg
           if (read < first || read >= end || readOf[read] === w || readOf[read]! >= writes) continue;
           const step = antiDependency(t, other, read, readOf[read]!, w);
           if (writer[step.version] === other) continue;
-          reverse(step, { violation: [step, readFrom(other, t, r)], known: [] }, learned);
+          this.reverse(step, { violation: [step, readFrom(other, t, r)], known: [] }, learned);
         }
       }
     }
@@ -290,34 +294,39 @@ export function orderSearch(observed: Observed, requirements: Requirements, budg
   }
 
   /** Tries reversing `steps`. Returns undefined on a contradiction, and learns the original order of a single step. */
-  function* tryReversing(steps: readonly Step[]): Nested<Outcome | undefined> {
+  private *tryReversing(steps: readonly Step[]): Nested<Outcome | undefined> {
+    const { graph, observed } = this;
+    const { writer } = observed;
     const before = graph.checkpoint;
     const learned = new Set<number>();
-    for (const step of steps) reverse(step, { known: [] }, learned);
-    const outcome = yield* nested(deduce());
+    for (const step of steps) this.reverse(step, { known: [] }, learned);
+    const outcome = yield* nested(this.deduce());
     if (outcome.found !== 'contradiction') return outcome;
     graph.retractTo(before);
-    learnedAntiDependencies.clear();
+    this.learnedAntiDependencies.clear();
     const [step, ...others] = steps;
     if (step === undefined || others.length > 0) return undefined;
-    const reason = conclusions.push({ known: [], refuted: outcome.contradiction }) - 1;
+    const reason = this.conclusions.push({ known: [], refuted: outcome.contradiction }) - 1;
     graph.learn(writer[step.version]!, writer[step.later]!, INFERRED, reason);
     return undefined;
   }
 
   /** Learns that a step's two versions must be in the opposite order. */
-  function reverse({ version, later }: Step, justification: Justification, learned: Set<number>): void {
+  private reverse({ version, later }: Step, justification: Justification, learned: Set<number>): void {
+    const { writer, writes, keys } = this.observed;
     const pair = later * (writes + keys) + version;
     if (learned.has(pair)) return;
     learned.add(pair);
-    graph.learn(writer[later]!, writer[version]!, INFERRED, conclusions.push(justification) - 1);
+    this.graph.learn(writer[later]!, writer[version]!, INFERRED, this.conclusions.push(justification) - 1);
   }
 
   /** Splits a violation's version orderings into the unknown ones, deduplicated, and paths that prove the rest. */
-  function splitByCertainty(violation: Violation): {
+  private splitByCertainty(violation: Violation): {
     readonly unknown: readonly Step[];
     readonly known: readonly (readonly Link[])[];
   } {
+    const { writer, writes } = this.observed;
+    const { graph } = this;
     const unknown: Step[] = [];
     const known: (readonly Link[])[] = [];
     for (const step of violation) {
@@ -328,14 +337,15 @@ export function orderSearch(observed: Observed, requirements: Requirements, budg
       if (path === undefined) unknown.push(step);
       else {
         known.push(path);
-        if (step.kind === 'rw') learnAntiDependency(step, path);
+        if (step.kind === 'rw') this.learnAntiDependency(step, path);
       }
     }
     return { unknown, known };
   }
 
   /** Counts the adjacent writes of a key, in the last order tried, whose relative order is not known. */
-  function openPairs(): number {
+  openPairs(): number {
+    const { graph, observed } = this;
     const { previous } = versionOrdersIn(graph.order, observed);
     const nodesMax = Math.ceil(openPairsBudget / observed.writes);
     let openSteps = 0;
@@ -348,52 +358,58 @@ export function orderSearch(observed: Observed, requirements: Requirements, budg
   }
 
   /** If transactions take effect at a single point, learns that a reader precedes the overwriter of its version. */
-  function learnAntiDependency(step: Step, path: readonly Link[]): void {
+  private learnAntiDependency(step: Step, path: readonly Link[]): void {
+    const { guarantee } = this.requirements;
+    const { graph, observed } = this;
     if (guarantee.kind !== 'points' || guarantee.points !== 'one') return;
     const pair = step.from * observed.length + step.to;
-    if (learnedAntiDependencies.has(pair)) return;
-    learnedAntiDependencies.add(pair);
-    graph.learn(step.from, step.to, INFERRED, conclusions.push({ antiDependency: step, known: [path] }) - 1);
+    if (this.learnedAntiDependencies.has(pair)) return;
+    this.learnedAntiDependencies.add(pair);
+    graph.learn(step.from, step.to, INFERRED, this.conclusions.push({ antiDependency: step, known: [path] }) - 1);
   }
 
-  function violationsIn(orders: VersionOrders): Violation[] {
+  private violations(orders: VersionOrders): Violation[] {
+    const { guarantee } = this.requirements;
     const found: Violation[] = [];
     if (guarantee.kind === 'order' || orders.stale.length === 0) return found;
+    const { observed, graph, visibility } = this;
     if (guarantee.kind === 'visibility') {
       visibility.work = 0;
       visibility.findViolations(guarantee, orders, graph.position, (violation) => {
         found.push(violation);
-        return found.length < violationsMax && visibility.work <= remainingBudget;
+        return found.length < violationsMax && visibility.work <= this.remainingBudget;
       });
-      remainingBudget -= visibility.work;
+      this.remainingBudget -= visibility.work;
     } else if (guarantee.kind === 'updates') {
       for (const read of orders.stale) {
         const violation = lostUpdate(read, orders, observed);
         if (violation !== undefined) found.push(violation);
       }
     } else if (guarantee.kind === 'points') {
-      const pointGraph = pointGraphOf(guarantee, observed, orders, time);
-      pointGraph.graph.sortTopologically(transactionsInOrder(), (cycle) => {
+      const pointGraph = pointGraphOf(guarantee, observed, orders, this.time);
+      pointGraph.graph.sortTopologically(this.transactionsInOrder(), (cycle) => {
         found.push(stepsOf(cycle, pointGraph, observed, orders));
-        return found.length < violationsMax && pointGraph.graph.work <= remainingBudget;
+        return found.length < violationsMax && pointGraph.graph.work <= this.remainingBudget;
       });
-      remainingBudget -= pointGraph.graph.work;
-    } else updateViolations(orders, found);
+      this.remainingBudget -= pointGraph.graph.work;
+    } else this.updateViolations(orders, found);
     return found;
   }
 
   /** Returns the transactions in the graph's order. Sorting from these roots also reaches their read points. */
-  function transactionsInOrder(): Int32Array {
-    return graph.order.filter((node) => node < observed.length);
+  private transactionsInOrder(): Int32Array {
+    return this.graph.order.filter((node) => node < this.observed.length);
   }
 
-  function updateViolations(orders: VersionOrders, found: Violation[]): void {
+  private updateViolations(orders: VersionOrders, found: Violation[]): void {
+    const { observed } = this;
+    const { writeStart, readStart, readOf, reader, writer, writes } = observed;
     const writesAny = (t: number): boolean => writeStart[t] !== writeStart[t + 1];
-    const pointGraph = pointGraphOf({ kind: 'points', points: 'one' }, observed, orders, time, writesAny);
-    const updates = transactionsInOrder().filter(writesAny);
+    const pointGraph = pointGraphOf({ kind: 'points', points: 'one' }, observed, orders, this.time, writesAny);
+    const updates = this.transactionsInOrder().filter(writesAny);
     pointGraph.graph.sortTopologically(updates, (cycle) => {
       found.push(stepsOf(cycle, pointGraph, observed, orders));
-      return found.length < violationsMax && pointGraph.graph.work <= remainingBudget;
+      return found.length < violationsMax && pointGraph.graph.work <= this.remainingBudget;
     });
     if (found.length > 0) return;
     const { position } = pointGraph.graph;

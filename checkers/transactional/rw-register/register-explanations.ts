@@ -17,51 +17,53 @@ export interface OrderReason {
   readonly witnesses: readonly number[];
 }
 
-/** The question why one version of a key precedes another. */
-interface Question {
-  readonly accesses: readonly KeyAccess[];
-  readonly before: number;
-  readonly after: number;
-  readonly nameOf: NameOf;
-}
+export class RegisterExplainer {
+  private readonly transactions: Transactions;
+  private readonly versions: RegisterVersions;
+  private readonly sources: Sources;
+  private microOpsByKey: Groups | undefined;
 
-export type RegisterExplainer = ReturnType<typeof registerExplainer>;
+  constructor(transactions: Transactions, versions: RegisterVersions, sources: Sources) {
+    this.transactions = transactions;
+    this.versions = versions;
+    this.sources = sources;
+  }
 
-export function registerExplainer(transactions: Transactions, versions: RegisterVersions, sources: Sources) {
-  const { microOps, keys, history, invocation, process, fate, completion } = transactions;
-  let microOpsByKey: Groups | undefined;
-  const explainStep: ExplainStep = ({ from, to, kind, reason }, earlier, later): StepReason => {
+  readonly explainStep: ExplainStep = ({ from, to, kind, reason }, earlier, later): StepReason => {
+    const { transactions, versions } = this;
+    const { microOps, keys } = transactions;
     const key = keys[microOps.key[reason]!]!;
     const before = versions.versionOf[reason]!;
-    const name = keyName(before);
+    const name = this.keyName(before);
     if ((kind & WR) !== 0) {
-      return { because: `${later} read ${value(before)}, which ${earlier} wrote to ${name}`, key, witnesses: [] };
+      return { because: `${later} read ${this.value(before)}, which ${earlier} wrote to ${name}`, key, witnesses: [] };
     }
-    const after = lastWritten(to, microOps.key[reason]!);
-    const action = microOps.kind[reason] === READ ? `read ${value(before)} from` : `wrote ${value(before)} to`;
-    const nameOf: NameOf = (t) => (t === from ? earlier : t === to ? later : opName(t));
+    const after = this.lastWritten(to, microOps.key[reason]!);
+    const action =
+      microOps.kind[reason] === READ ? `read ${this.value(before)} from` : `wrote ${this.value(before)} to`;
+    const nameOf: NameOf = (t) => (t === from ? earlier : t === to ? later : this.opName(t));
     // A writer-to-writer edge comes from a process that read the later version. If the process had written it, process
     // order would already provide the edge.
     const mustRead = (kind & BY_PROCESS) !== 0 && microOps.kind[reason] !== READ;
-    const { cause, witnesses } = order(before, after, kind, nameOf, mustRead);
+    const { cause, witnesses } = this.order(before, after, kind, nameOf, mustRead);
     const writer = versions.installer[before]!;
     return {
-      because: `${earlier} ${action} ${name}, and ${later} wrote ${value(after)}, a later version: ${cause}`,
+      because: `${earlier} ${action} ${name}, and ${later} wrote ${this.value(after)}, a later version: ${cause}`,
       key,
       witnesses: writer === NO_WRITER ? witnesses : [...witnesses, microOps.transaction[writer]!],
     };
   };
-  return { explainStep, value, keyName, opName, order };
 
-  function value(version: number): string {
-    return formatValue(transactions.values[versions.value[version]!]!, 40);
+  value(version: number): string {
+    return formatValue(this.transactions.values[this.versions.value[version]!]!, 40);
   }
 
-  function keyName(version: number): string {
-    return `key ${formatValue(transactions.keys[versions.key[version]!]!, 40)}`;
+  keyName(version: number): string {
+    return `key ${formatValue(this.transactions.keys[this.versions.key[version]!]!, 40)}`;
   }
 
-  function opName(transaction: number): string {
+  opName(transaction: number): string {
+    const { history, invocation } = this.transactions;
     return `the op on line ${history.line(invocation[transaction]!)}`;
   }
 
@@ -69,42 +71,56 @@ export function registerExplainer(transactions: Transactions, versions: Register
    * Explains why one version precedes another, using the assumption in `kind`. For an unconditional edge, uses any
    * order that the user asserts.
    */
-  function order(before: number, after: number, kind: number, nameOf: NameOf, mustRead = false): OrderReason {
-    const key = versions.key[before]!;
-    const initial = versions.initial[key]!;
-    if (before === initial) return { cause: `${value(before)} is the initial value`, witnesses: [] };
-    microOpsByKey ??= groupsBy(transactions.microOps.key, transactions.keys.length);
-    const accesses = keyAccessesOf(transactions, versions, microOpsByKey.of(key));
-    const question: Question = { accesses, before, after, nameOf };
+  order(before: number, after: number, kind: number, nameOf: NameOf, mustRead = false): OrderReason {
+    const key = this.versions.key[before]!;
+    const initial = this.versions.initial[key]!;
+    if (before === initial) return { cause: `${this.value(before)} is the initial value`, witnesses: [] };
+    const { transactions, versions, sources } = this;
+    this.microOpsByKey ??= groupsBy(transactions.microOps.key, transactions.keys.length);
+    const accesses = keyAccessesOf(transactions, versions, this.microOpsByKey.of(key));
     const isByOrder = (kind & (BY_PROCESS | BY_REALTIME)) !== 0;
     const isByReads = !isByOrder && (kind & RW) !== 0 && (kind & BY_COMMITTED_READS) !== 0;
     const isAsserted = !isByOrder && !isByReads;
     const mayUse = (isAssumed: boolean, source: Source): boolean => isAssumed || (isAsserted && source === 'asserted');
     const found =
-      (mayUse(isByReads, sources.writesFollowReads) ? byReads(question) : undefined) ??
-      (mayUse((kind & BY_PROCESS) !== 0, sources.process) ? byProcess(question, initial, mustRead) : undefined) ??
-      byRealTime(question, isAsserted ? initial : undefined);
+      (mayUse(isByReads, sources.writesFollowReads) ? this.byReads(accesses, before, after, nameOf) : undefined) ??
+      (mayUse((kind & BY_PROCESS) !== 0, sources.process)
+        ? this.byProcess(accesses, before, after, initial, mustRead, nameOf)
+        : undefined) ??
+      this.byRealTime(accesses, before, after, isAsserted ? initial : undefined, nameOf);
     if (found === undefined) throw new Error(`nothing shows that version ${before} precedes version ${after}`);
     return found;
   }
 
-  function byReads({ accesses, before, after, nameOf }: Question): OrderReason | undefined {
+  private byReads(
+    accesses: readonly KeyAccess[],
+    before: number,
+    after: number,
+    nameOf: NameOf,
+  ): OrderReason | undefined {
     const readThenWrite = accesses.find(({ read, written }) => read === before && written === after);
     if (readThenWrite === undefined) return undefined;
-    const cause = `${nameOf(readThenWrite.transaction)} read ${value(before)} before it wrote ${value(after)}`;
+    const cause = `${nameOf(readThenWrite.transaction)} read ${this.value(before)} before it wrote ${this.value(after)}`;
     return { cause, witnesses: [readThenWrite.transaction] };
   }
 
-  function byProcess(question: Question, initial: number, mustRead: boolean): OrderReason | undefined {
-    const { accesses, before, after, nameOf } = question;
+  private byProcess(
+    accesses: readonly KeyAccess[],
+    before: number,
+    after: number,
+    initial: number,
+    mustRead: boolean,
+    nameOf: NameOf,
+  ): OrderReason | undefined {
+    const { process, fate } = this.transactions;
     const last = new Map<number, KeyAccess>();
     for (const access of accesses) {
-      if (fate[access.transaction] !== COMMITTED && !sources.byReads) continue;
+      if (fate[access.transaction] !== COMMITTED && !this.sources.byReads) continue;
       const processId = process[access.transaction]!;
       const previous = last.get(processId);
       const isFirst = mustRead ? access.read === after : firstOf(access, initial) === after;
       if (previous !== undefined && lastOf(previous) === before && isFirst) {
-        const [action, laterAction] = [describeAccess(previous, before), describeAccess(access, after)];
+        const [action, laterAction] = [this.describeAccess(previous, before), this.describeAccess(access, after)];
         return {
           cause: `process ${processId} ${action} in ${nameOf(previous.transaction)} and then ${laterAction} in ${nameOf(access.transaction)}`,
           witnesses: [previous.transaction, access.transaction],
@@ -116,7 +132,14 @@ export function registerExplainer(transactions: Transactions, versions: Register
   }
 
   /** If `initial` is given, considers only each transaction's first and last version of the key. */
-  function byRealTime({ accesses, before, after, nameOf }: Question, initial?: number): OrderReason | undefined {
+  private byRealTime(
+    accesses: readonly KeyAccess[],
+    before: number,
+    after: number,
+    initial: number | undefined,
+    nameOf: NameOf,
+  ): OrderReason | undefined {
+    const { history, completion, invocation, fate } = this.transactions;
     let first: KeyAccess | undefined;
     let last: KeyAccess | undefined;
     for (const access of accesses) {
@@ -139,19 +162,20 @@ export function registerExplainer(transactions: Transactions, versions: Register
     if (returned > invoked) return undefined;
     return {
       cause:
-        `${nameOf(first.transaction)}, which ${describeAccess(first, before)}, completed (line ${history.line(returned)}) ` +
-        `before ${nameOf(last.transaction)}, which ${describeAccess(last, after)}, was invoked (line ${history.line(invoked)})`,
+        `${nameOf(first.transaction)}, which ${this.describeAccess(first, before)}, completed (line ${history.line(returned)}) ` +
+        `before ${nameOf(last.transaction)}, which ${this.describeAccess(last, after)}, was invoked (line ${history.line(invoked)})`,
       witnesses: [first.transaction, last.transaction],
     };
   }
 
-  function describeAccess({ written }: KeyAccess, version: number): string {
-    return `${written === version ? 'wrote' : 'read'} ${value(version)}`;
+  private describeAccess({ written }: KeyAccess, version: number): string {
+    return `${written === version ? 'wrote' : 'read'} ${this.value(version)}`;
   }
 
-  function lastWritten(transaction: number, key: number): number {
+  private lastWritten(transaction: number, key: number): number {
+    const { microOps } = this.transactions;
     for (let m = microOps.start[transaction + 1]! - 1; m >= microOps.start[transaction]!; m--) {
-      if (microOps.kind[m] === WRITE && microOps.key[m] === key) return versions.versionOf[m]!;
+      if (microOps.kind[m] === WRITE && microOps.key[m] === key) return this.versions.versionOf[m]!;
     }
     throw new Error(`transaction ${transaction} wrote nothing to key ${key}`);
   }

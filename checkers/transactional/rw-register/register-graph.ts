@@ -18,12 +18,23 @@
  *
  * If the user asserts an order, its edges are unconditional.
  */
-
 import { groupsBy, int32Column, uint8Column } from '../../columns.ts';
 import { addTo } from '../../group-by.ts';
 import { numberComponents } from '../../strong-components.ts';
 import { kindFilter, nodesOnOrAfterCycles } from '../components.ts';
-import * as graphs from '../graph.ts';
+import {
+  BY_COMMITTED_READS,
+  BY_PROCESS,
+  BY_REALTIME,
+  type Graph,
+  GraphBuilder,
+  linkReadsToWrites,
+  type Order,
+  pairsMax,
+  RW,
+  WR,
+  WW,
+} from '../graph.ts';
 import { COMMITTED, type Transactions } from '../transactions.ts';
 import { firstOf, type KeyAccess, keyAccessesOf, lastOf } from './key-accesses.ts';
 import { forEachSuccessors, type Lifetimes, NEVER } from './next-versions.ts';
@@ -43,12 +54,26 @@ export interface Sources {
 }
 
 export interface RegisterGraphs {
-  readonly transactions: graphs.Graph;
+  readonly transactions: Graph;
   /**
    * The version graph, whose ww edges come from the asserted orders. Transitive edges may be omitted. Undefined if
    * nothing is asserted.
    */
-  readonly versions: graphs.Graph | undefined;
+  readonly versions: Graph | undefined;
+}
+
+/** Builds both graphs. Linear in the micro-ops, apart from sorting versions by time. */
+export function registerGraphs(
+  transactions: Transactions,
+  versions: RegisterVersions,
+  sources: Sources,
+  order: Order | undefined,
+): RegisterGraphs {
+  const builder = new RegisterGraphBuilder(transactions, versions, sources);
+  const ordered = builder.versionOrders();
+  builder.addReadEdges();
+  builder.addVersionEdges();
+  return { transactions: builder.graph.build(order), versions: ordered };
 }
 
 /**
@@ -79,54 +104,57 @@ function certainInstallers(
   return installerOf;
 }
 
-/** Builds both graphs. Linear in the micro-ops, apart from sorting versions by time. */
-export function registerGraphs(
-  transactions: Transactions,
-  versions: RegisterVersions,
-  sources: Sources,
-  order: graphs.Order | undefined,
-): RegisterGraphs {
-  const { microOps, invocation, keys, fate, completion } = transactions;
-  const { transaction } = transactions.microOps;
-  const { length, versionOf } = versions;
+class RegisterGraphBuilder {
+  readonly graph: GraphBuilder;
   /** Set during the first pass, which collects only the asserted version order. */
-  let versionGraph: graphs.GraphBuilder | undefined;
+  private versionGraph: GraphBuilder | undefined;
   /** Each version's strongly connected component. Undefined unless the asserted version order has a cycle. */
-  let component: Int32Array | undefined;
-  let stamps = 0;
-  const graph = new graphs.GraphBuilder(transactions.length);
+  private component: Int32Array | undefined;
+  private readonly transactions: Transactions;
+  private readonly versions: RegisterVersions;
+  private readonly sources: Sources;
+  private readonly lifetimes: Lifetimes;
   /** The write that installed each version, or NO_WRITER. */
-  const installerOf = certainInstallers(transactions, versions, sources.byReads);
-  const stampOf = int32Column(length);
-  const timedCount = sources.realTime === undefined ? 0 : length;
-  const lifetimes: Lifetimes = {
-    firstReturn: int32Column(timedCount).fill(NEVER),
-    lastInvoked: int32Column(timedCount).fill(-1),
-    written: int32Column(timedCount),
-  };
-  for (let v = 0; v < timedCount; v++) {
-    const installer = versions.installer[v]!;
-    if (installer !== NO_WRITER) lifetimes.written[v] = invocation[microOps.transaction[installer]!]!;
+  private readonly installerOf: Int32Array;
+  private readonly stampOf: Int32Array;
+  private stamps = 0;
+
+  constructor(transactions: Transactions, versions: RegisterVersions, sources: Sources) {
+    this.transactions = transactions;
+    this.versions = versions;
+    this.sources = sources;
+    this.graph = new GraphBuilder(transactions.length);
+    const { length } = versions;
+    this.installerOf = certainInstallers(transactions, versions, sources.byReads);
+    this.stampOf = int32Column(length);
+    const timedCount = sources.realTime === undefined ? 0 : length;
+    this.lifetimes = {
+      firstReturn: int32Column(timedCount).fill(NEVER),
+      lastInvoked: int32Column(timedCount).fill(-1),
+      written: int32Column(timedCount),
+    };
+    if (timedCount === 0) return;
+    const { microOps, invocation } = transactions;
+    for (let v = 0; v < length; v++) {
+      const installer = versions.installer[v]!;
+      if (installer !== NO_WRITER) this.lifetimes.written[v] = invocation[microOps.transaction[installer]!]!;
+    }
   }
-  const ordered = versionOrders();
-  addReadEdges();
-  addVersionEdges();
-  return { transactions: graph.build(order), versions: ordered };
 
   /**
    * Builds the version graph from the asserted orders. Orderings between versions in the same cycle are not turned into
    * edges between transactions.
    */
-  function versionOrders(): graphs.Graph | undefined {
-    const { writesFollowReads, process, realTime } = sources;
+  versionOrders(): Graph | undefined {
+    const { writesFollowReads, process, realTime } = this.sources;
     if (![writesFollowReads, process, realTime].includes('asserted')) return undefined;
-    versionGraph = new graphs.GraphBuilder(versions.length);
-    addVersionEdges();
-    const graph = versionGraph.build();
-    versionGraph = undefined;
+    this.versionGraph = new GraphBuilder(this.versions.length);
+    this.addVersionEdges();
+    const graph = this.versionGraph.build();
+    this.versionGraph = undefined;
     const cyclic = nodesOnOrAfterCycles(graph);
     if (cyclic.length > 0) {
-      component = numberComponents(
+      this.component = numberComponents(
         graph,
         kindFilter(() => true),
       ).of;
@@ -135,54 +163,61 @@ export function registerGraphs(
   }
 
   /** Adds the wr edges. */
-  function addReadEdges(): void {
+  addReadEdges(): void {
+    const { transactions, versions, graph, installerOf } = this;
+    const { versionOf } = versions;
+    const { transaction } = transactions.microOps;
     for (const m of versions.readers) {
       const writer = installerOf[versionOf[m]!]!;
-      if (writer !== NO_WRITER) graph.add(transaction[writer]!, transaction[m]!, graphs.WR, m);
+      if (writer !== NO_WRITER) graph.add(transaction[writer]!, transaction[m]!, WR, m);
     }
   }
 
   /** Adds the edges that follow from each key's version order. */
-  function addVersionEdges(): void {
+  addVersionEdges(): void {
+    const { transactions, versions, sources } = this;
+    const { microOps, keys } = transactions;
     const microOpsByKey = groupsBy(microOps.key, keys.length);
     const versionsByKey = groupsBy(versions.key, keys.length);
     for (let k = 0; k < keys.length; k++) {
       const keyVersions = versionsByKey.of(k);
       const accesses = keyAccessesOf(transactions, versions, microOpsByKey.of(k));
-      initial(versions.initial[k]!, keyVersions);
-      if (sources.writesFollowReads !== undefined) writesFollowReads(accesses);
-      if (sources.process !== undefined) processOrder(accesses, versions.initial[k]!);
-      if (sources.realTime !== undefined) realTime(accesses, keyVersions, versions.initial[k]!);
+      this.initial(versions.initial[k]!, keyVersions);
+      if (sources.writesFollowReads !== undefined) this.writesFollowReads(accesses);
+      if (sources.process !== undefined) this.processOrder(accesses, versions.initial[k]!);
+      if (sources.realTime !== undefined) this.realTime(accesses, keyVersions, versions.initial[k]!);
     }
   }
 
-  function initial(initial: number, keyVersions: Int32Array): void {
+  private initial(initial: number, keyVersions: Int32Array): void {
+    const { versions, installerOf, versionGraph } = this;
     if (initial === NO_VERSION || versions.ambiguous.has(initial)) return;
     const later: number[] = [];
     for (const v of keyVersions) {
       if (v === initial) continue;
       if (installerOf[v] !== NO_WRITER) later.push(v);
-      versionGraph?.add(initial, v, graphs.WW);
+      versionGraph?.add(initial, v, WW);
     }
-    if (versionGraph === undefined) link(initial, later, graphs.RW);
+    if (versionGraph === undefined) this.link(initial, later, RW);
   }
 
-  function writesFollowReads(accesses: readonly KeyAccess[]): void {
-    const isAsserted = sources.writesFollowReads === 'asserted';
+  private writesFollowReads(accesses: readonly KeyAccess[]): void {
+    const isAsserted = this.sources.writesFollowReads === 'asserted';
     const pairs: Pairs = new Map();
     for (const { read, written } of accesses) {
-      if (read === NO_VERSION || written === NO_VERSION || read === written || isInitial(read)) continue;
+      if (read === NO_VERSION || written === NO_VERSION || read === written || this.isInitial(read)) continue;
       addTo(pairs, read, written);
-      if (isAsserted) versionGraph?.add(read, written, graphs.WW);
+      if (isAsserted) this.versionGraph?.add(read, written, WW);
     }
-    if (versionGraph !== undefined) return;
-    eachPair(pairs, (version, next) => {
-      if (isAsserted) linkAsserted(version, next);
-      else link(version, next, graphs.RW | graphs.BY_COMMITTED_READS);
+    if (this.versionGraph !== undefined) return;
+    this.eachPair(pairs, (version, next) => {
+      if (isAsserted) this.linkAsserted(version, next);
+      else this.link(version, next, RW | BY_COMMITTED_READS);
     });
   }
 
-  function processOrder(accesses: readonly KeyAccess[], initial: number): void {
+  private processOrder(accesses: readonly KeyAccess[], initial: number): void {
+    const { transactions, sources } = this;
     const isAsserted = sources.process === 'asserted';
     const last = new Map<number, number>();
     const readPairs: Pairs = new Map();
@@ -197,23 +232,25 @@ export function registerGraphs(
       if (version !== NO_VERSION && next !== NO_VERSION && version !== next && version !== initial) {
         addTo(allPairs, version, next);
         if (next === access.read) addTo(readPairs, version, next);
-        if (isAsserted) versionGraph?.add(version, next, graphs.WW);
+        if (isAsserted) this.versionGraph?.add(version, next, WW);
       }
       if (isCommitted) {
         const lastVersion = lastOf(access);
         if (lastVersion !== NO_VERSION) last.set(process, lastVersion);
       }
     }
-    if (versionGraph !== undefined) return;
-    eachPair(allPairs, (version, next) => {
-      if (isAsserted) linkAsserted(version, next);
-      else link(version, next, graphs.RW | graphs.BY_PROCESS);
+    if (this.versionGraph !== undefined) return;
+    this.eachPair(allPairs, (version, next) => {
+      if (isAsserted) this.linkAsserted(version, next);
+      else this.link(version, next, RW | BY_PROCESS);
     });
-    if (!isAsserted) eachPair(readPairs, (version, next) => linkWrites(version, next, graphs.RW | graphs.BY_PROCESS));
+    if (!isAsserted) this.eachPair(readPairs, (version, next) => this.linkWrites(version, next, RW | BY_PROCESS));
   }
 
-  function realTime(accesses: readonly KeyAccess[], keyVersions: Int32Array, initial: number): void {
-    const isAsserted = sources.realTime === 'asserted';
+  private realTime(accesses: readonly KeyAccess[], keyVersions: Int32Array, initial: number): void {
+    const { transactions, versions, lifetimes, installerOf } = this;
+    const { fate, invocation, completion } = transactions;
+    const isAsserted = this.sources.realTime === 'asserted';
     const { firstReturn, lastInvoked } = lifetimes;
     const recordCompletion = (v: number, t: number): void => {
       if (v !== NO_VERSION && completion[t]! < firstReturn[v]!) firstReturn[v] = completion[t]!;
@@ -234,66 +271,71 @@ export function registerGraphs(
       }
     }
     const unambiguous = Array.from(keyVersions).filter((v) => !versions.ambiguous.has(v));
+    const { versionGraph } = this;
     if (versionGraph !== undefined) {
       if (!isAsserted) return;
       const isKnown = (): boolean => true;
       forEachSuccessors(unambiguous, isKnown, lifetimes, false, (version, next) => {
-        for (const later of next) versionGraph!.add(version, later, graphs.WW);
+        for (const later of next) versionGraph.add(version, later, WW);
       });
       return;
     }
     const nonInitial = unambiguous.filter((v) => v !== initial);
     const hasInstaller = (v: number): boolean => installerOf[v] !== NO_WRITER;
     forEachSuccessors(nonInitial, hasInstaller, lifetimes, !isAsserted, (version, next) => {
-      if (isAsserted) linkAsserted(version, next);
-      else linkConcurrent(version, next);
+      if (isAsserted) this.linkAsserted(version, next);
+      else this.linkConcurrent(version, next);
     });
   }
 
-  function isInitial(version: number): boolean {
-    return versions.initial[versions.key[version]!] === version;
+  private isInitial(version: number): boolean {
+    return this.versions.initial[this.versions.key[version]!] === version;
   }
 
   /** Adds ww and rw edges, except between versions in the same cycle. */
-  function linkAsserted(version: number, later: readonly number[]): void {
-    const outsideCycle = component === undefined ? later : later.filter((v) => component![v] !== component![version]);
-    linkWrites(version, outsideCycle, graphs.WW);
-    link(version, outsideCycle, graphs.RW);
+  private linkAsserted(version: number, later: readonly number[]): void {
+    const { component } = this;
+    const outsideCycle = component === undefined ? later : later.filter((v) => component[v] !== component[version]);
+    this.linkWrites(version, outsideCycle, WW);
+    this.link(version, outsideCycle, RW);
   }
 
   /** Adds an edge from the version's writer to the writer of each later version. */
-  function linkWrites(version: number, later: readonly number[], kind: number): void {
+  private linkWrites(version: number, later: readonly number[], kind: number): void {
+    const { transactions, graph, installerOf } = this;
+    const { fate, microOps } = transactions;
+    const { transaction } = microOps;
     const writer = installerOf[version]!;
     if (writer === NO_WRITER) return;
     for (const v of later) {
       const next = installerOf[v]!;
       if (next === NO_WRITER) continue;
       const areCommitted = fate[transaction[writer]!] === COMMITTED && fate[transaction[next]!] === COMMITTED;
-      graph.add(
-        transaction[writer]!,
-        transaction[next]!,
-        areCommitted ? kind : kind | graphs.BY_COMMITTED_READS,
-        writer,
-      );
+      graph.add(transaction[writer]!, transaction[next]!, areCommitted ? kind : kind | BY_COMMITTED_READS, writer);
     }
   }
 
   /** Adds an edge from each of the version's readers to the writer of each later version. */
-  function link(version: number, later: readonly number[], kind: number): void {
+  private link(version: number, later: readonly number[], kind: number): void {
+    const { transactions, versions, graph, installerOf } = this;
+    const { transaction } = transactions.microOps;
     const { readers } = versions;
     const start = versions.readerStart[version]!;
     const end = versions.readerStart[version + 1]!;
     if (start === end) return;
     const writes = later.map((v) => installerOf[v]!).filter((write) => write !== NO_WRITER);
-    graphs.linkReadsToWrites(graph, transaction, readers.subarray(start, end), writes, kind, 'read');
+    linkReadsToWrites(graph, transaction, readers.subarray(start, end), writes, kind, 'read');
   }
 
   /**
    * Adds an edge from each transaction that touched the version to the writer of each later version. Skips pairs that
    * real-time order already connects.
    */
-  function linkConcurrent(version: number, later: readonly number[]): void {
-    const kind = graphs.RW | graphs.BY_REALTIME;
+  private linkConcurrent(version: number, later: readonly number[]): void {
+    const { transactions, versions, graph, installerOf } = this;
+    const { completion, invocation, fate, microOps } = transactions;
+    const { transaction } = microOps;
+    const kind = RW | BY_REALTIME;
     const { readers } = versions;
     const start = versions.readerStart[version]!;
     const end = versions.readerStart[version + 1]!;
@@ -309,8 +351,8 @@ export function registerGraphs(
       for (let i = start; i < end; i++) if (isConcurrent(readers[i]!, next)) concurrentCount++;
     }
     if (concurrentCount === 0) return;
-    if (concurrentCount > Math.max(graphs.pairsMax, end - start + later.length)) {
-      link(version, later, kind);
+    if (concurrentCount > Math.max(pairsMax, end - start + later.length)) {
+      this.link(version, later, kind);
       return;
     }
     for (const v of later) {
@@ -322,14 +364,14 @@ export function registerGraphs(
   }
 
   /** Calls `visit` with each version and its deduplicated successors. */
-  function eachPair(pairs: Pairs, visit: (version: number, later: readonly number[]) => void): void {
+  private eachPair(pairs: Pairs, visit: (version: number, later: readonly number[]) => void): void {
     for (const [version, later] of pairs) {
-      const stamp = ++stamps;
+      const stamp = ++this.stamps;
       visit(
         version,
         later.filter((v) => {
-          const isNew = stampOf[v] !== stamp;
-          stampOf[v] = stamp;
+          const isNew = this.stampOf[v] !== stamp;
+          this.stampOf[v] = stamp;
           return isNew;
         }),
       );

@@ -35,41 +35,47 @@ const definiteKafkaErrors: Refusals = new Map(
 
 export const topicOf = (key: string): string => `log-${key}`;
 
-export function openLog(setting: ClientSetting, refusals = definiteKafkaErrors): SystemClient {
+class LogClient implements SystemClient {
+  readonly #setting: ClientSetting;
   /** Connections by advertised address. */
-  const brokers = new Map<string, Promise<Broker>>();
+  readonly #brokers = new Map<string, Promise<Broker>>();
   /** The leader's address for each topic. */
-  const leaders = new Map<string, string>();
-  let isClosed = false;
-  return { invoke, close };
+  readonly #leaders = new Map<string, string>();
+  readonly #refusals: Refusals;
+  #isClosed = false;
 
-  async function invoke({ f, value }: ServiceOp): Promise<Outcome> {
+  constructor(setting: ClientSetting, refusals: Refusals) {
+    this.#refusals = refusals;
+    this.#setting = setting;
+  }
+
+  async invoke({ f, value }: ServiceOp): Promise<Outcome> {
     // Assignment is local to the client.
     if (f === 'assign') return { type: 'ok' };
     const [microOp] = value as readonly (readonly unknown[])[];
-    if (f === 'send') return send(microOp as readonly ['send', string, Json]);
+    if (f === 'send') return this.#send(microOp as readonly ['send', string, Json]);
     const [, , offsets] = microOp as readonly ['poll', null, Readonly<Record<string, number>>];
-    return poll(Object.entries(offsets));
+    return this.#poll(Object.entries(offsets));
   }
 
-  function close(): void {
-    isClosed = true;
-    for (const opened of brokers.values()) opened.then((broker) => broker.close()).catch(() => {});
+  close(): void {
+    this.#isClosed = true;
+    for (const opened of this.#brokers.values()) opened.then((broker) => broker.close()).catch(() => {});
   }
 
-  async function send([, key, message]: readonly ['send', string, Json]): Promise<Outcome> {
+  async #send([, key, message]: readonly ['send', string, Json]): Promise<Outcome> {
     const topic = topicOf(key);
     let leader: Broker;
     try {
-      leader = await leaderOf(topic);
+      leader = await this.#leaderOf(topic);
     } catch (error) {
       return { type: 'fail', error: (error as Error).message };
     }
-    const acks = setting.options.acks === 'all' ? -1 : 1;
+    const acks = this.#setting.options.acks === 'all' ? -1 : 1;
     const { error, offset } = await leader.produce(topic, Buffer.from(JSON.stringify(message)), acks);
     if (error === 0) return { type: 'ok', value: [['send', key, [offset, message]]] };
-    leaders.delete(topic);
-    const refusal = offset === -1 ? refusals.get(error) : undefined;
+    this.#leaders.delete(topic);
+    const refusal = offset === -1 ? this.#refusals.get(error) : undefined;
     return refusal === undefined ? { type: 'info', error: `Kafka's error ${error}` } : { type: 'fail', error: refusal };
   }
 
@@ -77,8 +83,8 @@ export function openLog(setting: ClientSetting, refusals = definiteKafkaErrors):
    * Polls several logs. A partial result is `ok` if it has any messages, but an empty result requires a response from
    * every leader.
    */
-  async function poll(positions: readonly (readonly [key: string, offset: number])[]): Promise<Outcome> {
-    const polls = positions.map(async ([key, offset]) => [key, await fetch(topicOf(key), offset)] as const);
+  async #poll(positions: readonly (readonly [key: string, offset: number])[]): Promise<Outcome> {
+    const polls = positions.map(async ([key, offset]) => [key, await this.#fetch(topicOf(key), offset)] as const);
     const results = await Promise.allSettled(polls);
     const found = results.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
     const failed = results.find((each) => each.status === 'rejected');
@@ -86,32 +92,32 @@ export function openLog(setting: ClientSetting, refusals = definiteKafkaErrors):
     return { type: 'ok', value: [['poll', Object.fromEntries(found)]] };
   }
 
-  async function fetch(topic: string, from: number): Promise<readonly Json[]> {
-    const leader = await leaderOf(topic);
-    const { error, records } = await leader.fetch(topic, from, setting.options['isolation.level']);
+  async #fetch(topic: string, from: number): Promise<readonly Json[]> {
+    const leader = await this.#leaderOf(topic);
+    const { error, records } = await leader.fetch(topic, from, this.#setting.options['isolation.level']);
     // The log was truncated, so nothing exists at this offset yet.
     if (error === errors.offsetOutOfRange) return [];
     if (error === 0) return records.map(({ offset, value }): Json => [offset, JSON.parse(value.toString())]);
-    leaders.delete(topic);
+    this.#leaders.delete(topic);
     throw new Error(`Kafka's error ${error}`);
   }
 
   /** Returns a connection to the topic's leader. Creates the topic if it is missing. */
-  async function leaderOf(topic: string): Promise<Broker> {
-    const known = leaders.get(topic);
+  async #leaderOf(topic: string): Promise<Broker> {
+    const known = this.#leaders.get(topic);
     if (known !== undefined) {
       try {
-        return await brokerAt(known);
+        return await this.#brokerAt(known);
       } catch {
-        leaders.delete(topic);
+        this.#leaders.delete(topic);
       }
     }
     for (let tries = 1; ; tries++) {
-      const { brokers, partitions } = await metadataOf(topic);
+      const { brokers, partitions } = await this.#metadataOf(topic);
       const address = brokers.get(partitions[0]?.leader ?? -1);
       if (address !== undefined) {
-        const leader = await brokerAt(address);
-        leaders.set(topic, address);
+        const leader = await this.#brokerAt(address);
+        this.#leaders.set(topic, address);
         return leader;
       }
       if (tries === leaderTries) throw new Error(errorCodes.temporarilyUnavailable.name);
@@ -120,23 +126,26 @@ export function openLog(setting: ClientSetting, refusals = definiteKafkaErrors):
   }
 
   /** Tries each node in turn, with a timeout so that a paused node cannot block the op. */
-  function metadataOf(topic: string): Promise<Metadata> {
-    return tryEach(ownNodeFirst(setting), 'the cluster has no brokers', async ({ node }) => {
-      const broker = await brokerAt(`${node}:${clientPort}`);
+  #metadataOf(topic: string): Promise<Metadata> {
+    return tryEach(ownNodeFirst(this.#setting), 'the cluster has no brokers', async ({ node }) => {
+      const broker = await this.#brokerAt(`${node}:${clientPort}`);
       const timer = setTimeout(() => broker.close(), metadataTimeoutMs);
       return broker.metadata([topic]).finally(() => clearTimeout(timer));
     });
   }
 
-  async function brokerAt(address: string): Promise<Broker> {
-    const existing = brokers.get(address);
+  async #brokerAt(address: string): Promise<Broker> {
+    const existing = this.#brokers.get(address);
     const broker = await existing?.catch(() => undefined);
     if (broker?.isOpen) return broker;
     // An op uses several topics concurrently, so another one may have reconnected in the meantime.
-    if (brokers.get(address) !== existing) return brokerAt(address);
-    if (isClosed) throw new Error('the client is closed');
-    const opened = Broker.open(setting.reach(address));
-    brokers.set(address, opened);
+    if (this.#brokers.get(address) !== existing) return this.#brokerAt(address);
+    if (this.#isClosed) throw new Error('the client is closed');
+    const opened = Broker.open(this.#setting.reach(address));
+    this.#brokers.set(address, opened);
     return opened;
   }
 }
+
+export const openLog = (setting: ClientSetting, refusals = definiteKafkaErrors): SystemClient =>
+  new LogClient(setting, refusals);

@@ -11,7 +11,7 @@ import { deliver, type Handlers } from '../../shared/handlers.ts';
 import type { Request } from '../../shared/machines/machine.ts';
 import type { ChunkStoreConfig } from './config.ts';
 import { DataNode } from './data-node.ts';
-import { createFileClient, type FileClient } from './file-client.ts';
+import { FileClient } from './file-client.ts';
 import type { ChunkStoreBody, ChunkStoreMessage } from './messages.ts';
 import { NameNode } from './name-node.ts';
 
@@ -40,7 +40,7 @@ export class ChunkStore implements ChunkStoreDescription {
     const nameNode = nodeIds[0] as string;
     const dataNodes = nodeIds.length === 1 ? nodeIds : nodeIds.slice(1);
     this.#config = config;
-    this.#client = createFileClient(config, this.#out, nameNode);
+    this.#client = new FileClient(config, this.#out, nameNode);
     if (id === nameNode) this.#nameNode = new NameNode(config, this.#out, dataNodes);
     if (dataNodes.includes(id)) this.#dataNode = new DataNode(id, config, this.#out, nameNode);
   }

@@ -6,12 +6,10 @@
  * primary deduplicates records. Once the block is closed, the library reads it and appends again only if the record is
  * missing. GFS skips that check, so it can duplicate records.
  */
-
 import type { Body, Json } from '../../../node-contract/message.ts';
 import type { Outbox } from '../../../node-contract/outbox.ts';
 import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
 import { classifierOf, isScalar } from '../../shared/machines/requests.ts';
-import { getOrInsert } from '../../shared/maps.ts';
 import type { ChunkStoreConfig } from './config.ts';
 import type { ChunkStoreBody, FileRecord, Key, LocatedBlock, Messages, Reading } from './messages.ts';
 
@@ -48,21 +46,27 @@ interface Outstanding {
   };
 }
 
-export type FileClient = ReturnType<typeof createFileClient>;
-
-export function createFileClient(config: ChunkStoreConfig, out: Outbox<ChunkStoreBody>, nameNode: string) {
+export class FileClient {
+  readonly #config: ChunkStoreConfig;
+  readonly #out: Outbox<ChunkStoreBody>;
+  readonly #nameNode: string;
   /** Keyed by client. Each client has at most one outstanding request. */
-  const byClient = new Map<string, Outstanding>();
+  readonly #outstanding = new Map<string, Outstanding>();
   /** Each file's last block, as last reported by the name node. */
-  const lastBlocks = new Map<Key, Messages['opened']>();
-  return { onRequest, onOpened, onAppended, onRefused, onLocated, onContent, onTick };
+  readonly #opened = new Map<Key, Messages['opened']>();
 
-  function onRequest(client: string, request: Request): void {
+  constructor(config: ChunkStoreConfig, out: Outbox<ChunkStoreBody>, nameNode: string) {
+    this.#config = config;
+    this.#out = out;
+    this.#nameNode = nameNode;
+  }
+
+  onRequest(client: string, request: Request): void {
     const { msg_id: id, key, value } = request;
     if (typeof id !== 'number') return;
     const kind = classify(request as Body);
     if (typeof kind === 'object') {
-      out.send(client, inReplyTo(id, kind));
+      this.#out.send(client, inReplyTo(id, kind));
       return;
     }
     const outstanding: Outstanding = {
@@ -71,91 +75,91 @@ export function createFileClient(config: ChunkStoreConfig, out: Outbox<ChunkStor
       key: key as Key,
       value: kind === 'command' ? value : undefined,
       age: 0,
-      retryAge: config.retryTicks,
+      retryAge: this.#config.retryTicks,
       isOpening: false,
       block: undefined,
       search: { round: 0, blocks: [], found: new Map() },
     };
-    byClient.set(client, outstanding);
-    attempt(outstanding);
+    this.#outstanding.set(client, outstanding);
+    this.#attempt(outstanding);
   }
 
-  function attempt(outstanding: Outstanding, refused: number | null = null): void {
+  #attempt(outstanding: Outstanding, refused: number | null = null): void {
     const { key, value } = outstanding;
-    const opened = lastBlocks.get(key);
-    if (value === undefined) read(outstanding);
-    else if (opened !== undefined) append(outstanding, opened);
+    const opened = this.#opened.get(key);
+    if (value === undefined) this.#read(outstanding);
+    else if (opened !== undefined) this.#append(outstanding, opened);
     else {
       outstanding.isOpening = true;
-      out.send(nameNode, { type: 'open', key, refused });
+      this.#out.send(this.#nameNode, { type: 'open', key, refused });
     }
   }
 
-  function answer({ client, id }: Outstanding, reply: Reply): void {
-    byClient.delete(client);
-    out.send(client, inReplyTo(id, reply));
+  #answer({ client, id }: Outstanding, reply: Reply): void {
+    this.#outstanding.delete(client);
+    this.#out.send(client, inReplyTo(id, reply));
   }
 
   /** Returns undefined if the request was answered, was superseded, or belongs to an earlier incarnation. */
-  function outstandingFor({ client, id }: { readonly client: string; readonly id: number }): Outstanding | undefined {
-    const outstanding = byClient.get(client);
+  #outstandingFor({ client, id }: { readonly client: string; readonly id: number }): Outstanding | undefined {
+    const outstanding = this.#outstanding.get(client);
     return outstanding?.id === id ? outstanding : undefined;
   }
 
   // Appends.
 
-  function onOpened(opened: Messages['opened']): void {
+  onOpened(opened: Messages['opened']): void {
     const { key, block } = opened;
-    if (block < (lastBlocks.get(key)?.block ?? 0)) return;
-    lastBlocks.set(key, opened);
-    for (const outstanding of byClient.values()) {
-      if (outstanding.key === key && outstanding.isOpening) append(outstanding, opened);
+    if (block < (this.#opened.get(key)?.block ?? 0)) return;
+    this.#opened.set(key, opened);
+    for (const outstanding of this.#outstanding.values()) {
+      if (outstanding.key === key && outstanding.isOpening) this.#append(outstanding, opened);
     }
   }
 
-  function append(outstanding: Outstanding, { block, pipeline }: Messages['opened']): void {
+  #append(outstanding: Outstanding, { block, pipeline }: Messages['opened']): void {
     const { client, id, value = null } = outstanding;
     outstanding.isOpening = false;
     const mayBeElsewhere = outstanding.block !== undefined && outstanding.block !== block;
-    if (mayBeElsewhere && config.bug !== 'appends-blindly') {
-      read(outstanding);
+    if (mayBeElsewhere && this.#config.bug !== 'appends-blindly') {
+      this.#read(outstanding);
       return;
     }
     outstanding.block = block;
     const record: FileRecord = { client, id, value };
-    out.send(pipeline[0] as string, { type: 'append-record', block, pipeline, record });
+    this.#out.send(pipeline[0] as string, { type: 'append-record', block, pipeline, record });
   }
 
-  function onAppended({ origin }: Messages['appended']): void {
-    const outstanding = outstandingFor(origin);
-    if (outstanding !== undefined) answer(outstanding, { type: 'append_ok' });
+  onAppended({ origin }: Messages['appended']): void {
+    const outstanding = this.#outstandingFor(origin);
+    if (outstanding !== undefined) this.#answer(outstanding, { type: 'append_ok' });
   }
 
   /** Retries an append that was refused because the block is closed or its primary restarted. */
-  function onRefused({ block, origin }: Messages['refused']): void {
-    const outstanding = outstandingFor(origin);
+  onRefused({ block, origin }: Messages['refused']): void {
+    const outstanding = this.#outstandingFor(origin);
     if (outstanding === undefined) return;
-    if (lastBlocks.get(outstanding.key)?.block === block) lastBlocks.delete(outstanding.key);
-    attempt(outstanding, block);
+    if (this.#opened.get(outstanding.key)?.block === block) this.#opened.delete(outstanding.key);
+    this.#attempt(outstanding, block);
   }
 
   // Reads, including the check for an unacknowledged append.
 
-  function read(outstanding: Outstanding): void {
+  #read(outstanding: Outstanding): void {
     const { client, id, key, block, search } = outstanding;
     const round = search.round + 1;
     outstanding.search = { round, blocks: [], found: new Map() };
     const locate = { type: 'locate', key, reading: { client, id, round } } as const;
-    out.send(nameNode, block === undefined ? locate : { ...locate, block });
+    this.#out.send(this.#nameNode, block === undefined ? locate : { ...locate, block });
   }
 
-  function outstandingForRead(reading: Reading): Outstanding | undefined {
-    const outstanding = outstandingFor(reading);
+  #outstandingForRead(reading: Reading): Outstanding | undefined {
+    const outstanding = this.#outstandingFor(reading);
     return outstanding?.search.round === reading.round ? outstanding : undefined;
   }
 
-  function onLocated({ reading, blocks }: Messages['located']): void {
-    const outstanding = outstandingForRead(reading);
+  onLocated({ reading, blocks }: Messages['located']): void {
+    const outstanding = this.#outstandingForRead(reading);
     // A second reply in the same round may list other blocks, which would not match the contents collected so far.
     if (outstanding === undefined || outstanding.search.blocks.length > 0) return;
     outstanding.search.blocks = blocks;
@@ -164,50 +168,52 @@ export function createFileClient(config: ChunkStoreConfig, out: Outbox<ChunkStor
       // Rotate through the replicas, because one may be unreachable.
       const node = nodes[(reading.id + reading.round) % nodes.length];
       if (node === undefined) continue;
-      getOrInsert(blocksByNode, node, () => []).push([block, length]);
+      if (!blocksByNode.has(node)) blocksByNode.set(node, []);
+      blocksByNode.get(node)?.push([block, length]);
     }
-    for (const [node, nodeBlocks] of blocksByNode) out.send(node, { type: 'read-blocks', blocks: nodeBlocks, reading });
-    if (blocks.length === 0) finishRead(outstanding);
+    for (const [node, nodeBlocks] of blocksByNode)
+      this.#out.send(node, { type: 'read-blocks', blocks: nodeBlocks, reading });
+    if (blocks.length === 0) this.#finishRead(outstanding);
   }
 
-  function onContent({ reading, blocks: contents }: Messages['content']): void {
-    const outstanding = outstandingForRead(reading);
+  onContent({ reading, blocks: contents }: Messages['content']): void {
+    const outstanding = this.#outstandingForRead(reading);
     if (outstanding === undefined) return;
     const { blocks, found } = outstanding.search;
     for (const [block, records] of contents) found.set(block, records);
-    if (found.size === blocks.length) finishRead(outstanding);
+    if (found.size === blocks.length) this.#finishRead(outstanding);
   }
 
-  function finishRead(outstanding: Outstanding): void {
+  #finishRead(outstanding: Outstanding): void {
     const { client, id, value, block, search } = outstanding;
     const records = search.blocks.flatMap((each) => search.found.get(each.block) ?? []);
     // Start a new round, so that duplicate replies are ignored.
     outstanding.search = { round: search.round + 1, blocks: [], found: new Map() };
     if (value === undefined) {
-      answer(outstanding, { type: 'read_ok', values: records.map((record) => record.value) });
+      this.#answer(outstanding, { type: 'read_ok', values: records.map((record) => record.value) });
     } else if (records.some((record) => record.id === id && record.client === client)) {
-      out.cover('append-found');
-      answer(outstanding, { type: 'append_ok' });
+      this.#out.cover('append-found');
+      this.#answer(outstanding, { type: 'append_ok' });
     } else if (!search.blocks.some((each) => each.block === block && each.length === null)) {
       // The block is closed, so it will never contain the record.
       outstanding.block = undefined;
-      attempt(outstanding);
+      this.#attempt(outstanding);
     }
   }
 
-  function onTick(): void {
-    const { unavailableTicks, forgottenTicks } = config;
-    for (const outstanding of byClient.values()) {
+  onTick(): void {
+    const { unavailableTicks, forgottenTicks } = this.#config;
+    for (const outstanding of this.#outstanding.values()) {
       const { client, key, value, block } = outstanding;
       const age = ++outstanding.age;
       if (age >= unavailableTicks && (value === undefined || block === undefined)) {
-        out.cover('unavailable');
-        answer(outstanding, errorReply('temporarilyUnavailable', 'the name node or a block is out of reach'));
-      } else if (age >= forgottenTicks) byClient.delete(client);
+        this.#out.cover('unavailable');
+        this.#answer(outstanding, errorReply('temporarilyUnavailable', 'the name node or a block is out of reach'));
+      } else if (age >= forgottenTicks) this.#outstanding.delete(client);
       else if (age >= outstanding.retryAge) {
         outstanding.retryAge *= 2;
-        lastBlocks.delete(key);
-        attempt(outstanding);
+        this.#opened.delete(key);
+        this.#attempt(outstanding);
       }
     }
   }

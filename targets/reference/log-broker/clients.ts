@@ -29,36 +29,38 @@ interface Outstanding {
   isSubmitted: boolean;
 }
 
-export type BrokerClients = ReturnType<typeof createBrokerClients>;
+export class BrokerClients {
+  readonly #context: BrokerContext;
+  readonly #producers = new Map<string, Producer>();
+  #producerCount = 0;
+  readonly #outstanding = new Map<string, Outstanding>();
 
-export function createBrokerClients(context: BrokerContext) {
-  const producers = new Map<string, Producer>();
-  let producerCount = 0;
-  const byClient = new Map<string, Outstanding>();
-  return { onRequest, submitAll, onProduceReply, onConsumeReply, onTick };
+  constructor(context: BrokerContext) {
+    this.#context = context;
+  }
 
-  function onRequest(client: string, request: Request): void {
+  onRequest(client: string, request: Request): void {
     const id = request.msg_id;
     if (typeof id !== 'number') return;
     const kind = logMachine.classify(request as Body);
     if (typeof kind === 'object') {
-      context.out.send(client, inReplyTo(id, kind));
+      this.#context.out.send(client, inReplyTo(id, kind));
       return;
     }
     // The abandoned send may still take effect, so switch to a new producer instead of reusing its sequence number.
-    if (byClient.get(client)?.isSend) producers.delete(client);
+    if (this.#outstanding.get(client)?.isSend) this.#producers.delete(client);
     const isSend = kind === 'command';
-    const requests = isSend ? produce(client, id, request) : consume(client, id, request);
+    const requests = isSend ? this.#produce(client, id, request) : this.#consume(client, id, request);
     const outstanding = { id, requests, isSend, msgs: {}, age: 0, isSubmitted: false };
-    byClient.set(client, outstanding);
-    if (requests.size === 0) answer(client, outstanding, { type: 'poll_ok', msgs: {} });
-    else submit(outstanding);
+    this.#outstanding.set(client, outstanding);
+    if (requests.size === 0) this.#answer(client, outstanding, { type: 'poll_ok', msgs: {} });
+    else this.#submit(outstanding);
   }
 
-  function produce(client: string, id: number, { key, msg }: Request): Outstanding['requests'] {
-    const { id: broker, epoch, config } = context;
-    const producer = getOrInsert(producers, client, () => ({
-      name: `${broker}.${epoch}.${++producerCount}`,
+  #produce(client: string, id: number, { key, msg }: Request): Outstanding['requests'] {
+    const { id: broker, epoch, config } = this.#context;
+    const producer = getOrInsert(this.#producers, client, () => ({
+      name: `${broker}.${epoch}.${++this.#producerCount}`,
       sequences: new Map(),
     }));
     const partition = partitionOf(key as string, config.partitions);
@@ -73,74 +75,74 @@ export function createBrokerClients(context: BrokerContext) {
     return new Map([[partition, { type: 'produce', client, id, partition, record }]]);
   }
 
-  function consume(client: string, id: number, request: Request): Outstanding['requests'] {
+  #consume(client: string, id: number, request: Request): Outstanding['requests'] {
     const requests = new Map<number, Messages['consume']>();
     for (const [key, offset] of Object.entries(request.offsets as Messages['consume']['offsets'])) {
-      const partition = partitionOf(key, context.config.partitions);
+      const partition = partitionOf(key, this.#context.config.partitions);
       const offsets = { ...requests.get(partition)?.offsets, [key]: offset };
       requests.set(partition, { type: 'consume', client, id, partition, offsets });
     }
     return requests;
   }
 
-  function submit(outstanding: Outstanding): void {
+  #submit(outstanding: Outstanding): void {
     for (const [partition, request] of outstanding.requests) {
-      const leader = context.metadata.partition(partition).leader;
+      const leader = this.#context.metadata.partition(partition).leader;
       if (leader === null) continue;
       outstanding.isSubmitted = true;
-      context.out.send(leader, request);
+      this.#context.out.send(leader, request);
     }
   }
 
   /** Resends all outstanding requests, after a possible leader change. */
-  function submitAll(): void {
-    for (const outstanding of byClient.values()) submit(outstanding);
+  submitAll(): void {
+    for (const outstanding of this.#outstanding.values()) this.#submit(outstanding);
   }
 
-  function onProduceReply({ client, id, offset }: Messages['produce-reply']): void {
-    const outstanding = byClient.get(client);
+  onProduceReply({ client, id, offset }: Messages['produce-reply']): void {
+    const outstanding = this.#outstanding.get(client);
     if (outstanding?.id !== id) return;
     for (const { partition, record } of outstanding.requests.values() as Iterable<Messages['produce']>)
-      producers.get(client)?.sequences.set(partition, record.sequence + 1);
-    answer(client, outstanding, { type: 'send_ok', offset });
+      this.#producers.get(client)?.sequences.set(partition, record.sequence + 1);
+    this.#answer(client, outstanding, { type: 'send_ok', offset });
   }
 
-  function onConsumeReply({ client, id, partition, msgs }: Messages['consume-reply']): void {
-    const outstanding = byClient.get(client);
+  onConsumeReply({ client, id, partition, msgs }: Messages['consume-reply']): void {
+    const outstanding = this.#outstanding.get(client);
     if (outstanding?.id !== id || !outstanding.requests.delete(partition)) return;
     outstanding.msgs = { ...outstanding.msgs, ...msgs };
-    if (outstanding.requests.size === 0) answerPoll(client, outstanding);
+    if (outstanding.requests.size === 0) this.#answerPoll(client, outstanding);
   }
 
-  function answerPoll(client: string, outstanding: Outstanding): void {
-    answer(client, outstanding, { type: 'poll_ok', msgs: outstanding.msgs });
+  #answerPoll(client: string, outstanding: Outstanding): void {
+    this.#answer(client, outstanding, { type: 'poll_ok', msgs: outstanding.msgs });
   }
 
-  function answer(client: string, { id }: Outstanding, reply: Reply): void {
-    byClient.delete(client);
-    context.out.send(client, inReplyTo(id, reply));
+  #answer(client: string, { id }: Outstanding, reply: Reply): void {
+    this.#outstanding.delete(client);
+    this.#context.out.send(client, inReplyTo(id, reply));
   }
 
-  function onTick(): void {
-    for (const [client, outstanding] of byClient) checkTimeout(client, outstanding);
+  onTick(): void {
+    for (const [client, outstanding] of this.#outstanding) this.#checkTimeout(client, outstanding);
   }
 
-  function checkTimeout(client: string, outstanding: Outstanding): void {
-    const { unavailableTicks, forgottenTicks, retryTicks } = context.config;
+  #checkTimeout(client: string, outstanding: Outstanding): void {
+    const { unavailableTicks, forgottenTicks, retryTicks } = this.#context.config;
     const { isSend, isSubmitted, msgs } = outstanding;
     const age = ++outstanding.age;
     // A definite failure is safe only for a poll, or for a send that was never submitted to a leader.
     if (age >= unavailableTicks && !(isSend && isSubmitted)) {
-      context.out.cover('unavailable');
+      this.#context.out.cover('unavailable');
       // A poll can succeed with the results of only some partitions.
-      if (Object.keys(msgs).length > 0) answerPoll(client, outstanding);
-      else answer(client, outstanding, errorReply('temporarilyUnavailable', 'a partition has no leader'));
+      if (Object.keys(msgs).length > 0) this.#answerPoll(client, outstanding);
+      else this.#answer(client, outstanding, errorReply('temporarilyUnavailable', 'a partition has no leader'));
     } else if (age >= forgottenTicks) {
-      byClient.delete(client);
-      producers.delete(client);
+      this.#outstanding.delete(client);
+      this.#producers.delete(client);
     } else if (age % retryTicks === 0) {
-      context.out.cover('request-retried');
-      submit(outstanding);
+      this.#context.out.cover('request-retried');
+      this.#submit(outstanding);
     }
   }
 }

@@ -44,57 +44,63 @@ interface Transaction {
   readonly sinceTick: number;
 }
 
-export type Coordinator = ReturnType<typeof createCoordinator>;
-
-export function createCoordinator(context: BrokerContext, replica: Replica, leader: PartitionLeader) {
+export class Coordinator {
+  readonly #context: BrokerContext;
+  readonly #replica: Replica;
+  readonly #leader: PartitionLeader;
   /** The result of each command, indexed by offset. */
-  const results: Json[] = [];
+  readonly #results: Json[] = [];
   /** Incremented on each membership change, which reassigns the partitions. */
-  let groupGeneration = 0;
+  #generation = 0;
   /** The tick of each member's last transaction. */
-  const memberTicks = new Map<string, number>();
-  const groupOffsets = new Map<number, number>();
-  const transactions = new Map<string, Transaction>();
-  return { resultAt, onMarked, onTick };
+  readonly #members = new Map<string, number>();
+  readonly #offsets = new Map<number, number>();
+  readonly #transactions = new Map<string, Transaction>();
 
-  /** Applies commands up to `offset`, which must be committed, and returns that command's result. */
-  function resultAt(offset: number): Json {
-    while (results.length <= offset) {
-      const command = replica.at(results.length)?.value as unknown as Command;
-      results.push(apply(command));
-    }
-    return results[offset] as Json;
+  constructor(context: BrokerContext, replica: Replica, leader: PartitionLeader) {
+    this.#context = context;
+    this.#replica = replica;
+    this.#leader = leader;
   }
 
-  function apply(command: Command): Json {
+  /** Applies commands up to `offset`, which must be committed, and returns that command's result. */
+  resultAt(offset: number): Json {
+    while (this.#results.length <= offset) {
+      const command = this.#replica.at(this.#results.length)?.value as unknown as Command;
+      this.#results.push(this.#apply(command));
+    }
+    return this.#results[offset] as Json;
+  }
+
+  #apply(command: Command): Json {
     switch (command.does) {
       case 'begin': {
         const { member, transaction, partitions } = command;
-        if (!memberTicks.has(member)) groupGeneration++;
-        memberTicks.set(member, context.tick);
-        const open = { partitions: new Set(partitions), commits: null, sinceTick: context.tick };
-        transactions.set(transaction, open);
-        return assignmentOf(member);
+        if (!this.#members.has(member)) this.#generation++;
+        this.#members.set(member, this.#context.tick);
+        const open = { partitions: new Set(partitions), commits: null, sinceTick: this.#context.tick };
+        this.#transactions.set(transaction, open);
+        return this.#assignmentOf(member);
       }
       case 'end':
-        return end(command);
+        return this.#end(command);
       case 'leave':
-        if (memberTicks.delete(command.member)) groupGeneration++;
+        if (this.#members.delete(command.member)) this.#generation++;
         return null;
       case 'forget':
-        transactions.delete(command.transaction);
+        this.#transactions.delete(command.transaction);
         return null;
     }
   }
 
-  function assignmentOf(member: string): Assignment {
-    const members = [...memberTicks.keys()];
-    const assigned = Array.from({ length: context.config.partitions }, (_, partition) => partition).filter(
+  #assignmentOf(member: string): Assignment {
+    const members = [...this.#members.keys()];
+    const assigned = Array.from({ length: this.#context.config.partitions }, (_, partition) => partition).filter(
       (partition) => members[partition % members.length] === member,
     );
     return {
-      generation: groupGeneration,
-      offsets: Object.fromEntries(assigned.map((partition) => [partition, groupOffsets.get(partition) ?? 0])),
+      generation: this.#generation,
+      offsets: Object.fromEntries(assigned.map((partition) => [partition, this.#offsets.get(partition) ?? 0])),
     };
   }
 
@@ -102,57 +108,57 @@ export function createCoordinator(context: BrokerContext, replica: Replica, lead
    * Returns whether the transaction commits. A stale generation aborts it, because its partitions may have been
    * reassigned.
    */
-  function end({ transaction: name, commits, generation, offsets }: Extract<Command, { does: 'end' }>): boolean {
-    const transaction = transactions.get(name);
+  #end({ transaction: name, commits, generation, offsets }: Extract<Command, { does: 'end' }>): boolean {
+    const transaction = this.#transactions.get(name);
     if (transaction === undefined) return false;
     if (transaction.commits !== null) return transaction.commits;
-    const isCurrent = generation === groupGeneration || context.config.bug === 'ignores-generation';
+    const isCurrent = generation === this.#generation || this.#context.config.bug === 'ignores-generation';
     transaction.commits = commits && isCurrent;
-    if (transaction.commits || context.config.bug === 'keeps-aborted-offsets') {
-      for (const partition in offsets) groupOffsets.set(Number(partition), offsets[partition] as number);
+    if (transaction.commits || this.#context.config.bug === 'keeps-aborted-offsets') {
+      for (const partition in offsets) this.#offsets.set(Number(partition), offsets[partition] as number);
     }
     return transaction.commits;
   }
 
   /** Records that a partition has committed a transaction's marker. */
-  function onMarked(name: string, partition: number): void {
-    transactions.get(name)?.partitions.delete(partition);
+  onMarked(name: string, partition: number): void {
+    this.#transactions.get(name)?.partitions.delete(partition);
   }
 
   /** Aborts timed-out transactions, removes idle members, and sends transaction markers. */
-  function onTick(): void {
-    const { config, tick } = context;
-    if (replica.highWatermark > 0) resultAt(replica.highWatermark - 1);
-    for (const [transaction, { commits, partitions, sinceTick }] of transactions) {
+  onTick(): void {
+    const { config, tick } = this.#context;
+    if (this.#replica.highWatermark > 0) this.resultAt(this.#replica.highWatermark - 1);
+    for (const [transaction, { commits, partitions, sinceTick }] of this.#transactions) {
       if (commits !== null) {
-        if (partitions.size === 0) decide({ does: 'forget', transaction });
-        else sendMarkers(transaction, commits, partitions);
+        if (partitions.size === 0) this.#decide({ does: 'forget', transaction });
+        else this.#sendMarkers(transaction, commits, partitions);
       } else if (tick - sinceTick > config.transactionTicks) {
-        context.out.cover('transaction-timed-out');
-        decide({ does: 'end', transaction, commits: false, generation: 0, offsets: {} });
+        this.#context.out.cover('transaction-timed-out');
+        this.#decide({ does: 'end', transaction, commits: false, generation: 0, offsets: {} });
       }
     }
-    for (const [member, lastTick] of memberTicks)
-      if (tick - lastTick > config.transactionTicks) decide({ does: 'leave', member });
+    for (const [member, lastTick] of this.#members)
+      if (tick - lastTick > config.transactionTicks) this.#decide({ does: 'leave', member });
   }
 
-  function sendMarkers(transaction: string, commits: boolean, partitions: ReadonlySet<number>): void {
+  #sendMarkers(transaction: string, commits: boolean, partitions: ReadonlySet<number>): void {
     for (const partition of partitions) {
-      const { leader } = context.metadata.partition(partition);
-      if (leader !== null) context.out.send(leader, { type: 'mark', partition, transaction, commits });
+      const { leader } = this.#context.metadata.partition(partition);
+      if (leader !== null) this.#context.out.send(leader, { type: 'mark', partition, transaction, commits });
     }
   }
 
   /** Appends a decision at most once, even if it is repeated or made by several leaders. */
-  function decide(command: Exclude<Command, { does: 'begin' }>): void {
-    const subject = command.does === 'leave' ? `${command.member} ${groupGeneration}` : command.transaction;
+  #decide(command: Exclude<Command, { does: 'begin' }>): void {
+    const subject = command.does === 'leave' ? `${command.member} ${this.#generation}` : command.transaction;
     const producer = `${command.does} ${subject}`;
-    if (leader.hasProducer(producer)) return;
-    leader.onProduce(context.id, {
+    if (this.#leader.hasProducer(producer)) return;
+    this.#leader.onProduce(this.#context.id, {
       type: 'produce',
       client: 'coordinator',
       id: 0,
-      partition: replica.partition,
+      partition: this.#replica.partition,
       record: { producer, sequence: 0, key: '', value: command, transaction: null },
     });
   }

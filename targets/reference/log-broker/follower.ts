@@ -6,39 +6,43 @@ import type { Replica } from './replica.ts';
 /** An upper bound on the fetches of one incarnation. */
 export const fetchesPerIncarnation = 2 ** 32;
 
-export type Follower = ReturnType<typeof createFollower>;
-
-export function createFollower(context: BrokerContext, replicas: readonly (Replica | undefined)[]) {
-  let fetches = 0;
+export class Follower {
+  readonly #context: BrokerContext;
+  readonly #replicas: readonly (Replica | undefined)[];
+  #fetches = 0;
   /** The in-flight fetch to each leader. */
-  const inFlight = new Map<string, { readonly id: number; readonly tick: number }>();
-  return { fetchFrom, onFetchReply, onTick };
+  readonly #inFlight = new Map<string, { readonly id: number; readonly tick: number }>();
+
+  constructor(context: BrokerContext, replicas: readonly (Replica | undefined)[]) {
+    this.#context = context;
+    this.#replicas = replicas;
+  }
 
   /** Fetches all partitions for which this broker follows `leader`. Replies to earlier fetches are then ignored. */
-  function fetchFrom(leader: string): void {
-    const { id: self, epoch: brokerEpoch, metadata, out, tick } = context;
-    const followed = replicas.filter(
+  fetchFrom(leader: string): void {
+    const { id: self, epoch: brokerEpoch, metadata, out, tick } = this.#context;
+    const followed = this.#replicas.filter(
       (replica) => replica !== undefined && metadata.partitions[replica.partition]?.leader === leader,
     ) as readonly Replica[];
     if (leader === self || followed.length === 0) {
-      inFlight.delete(leader);
+      this.#inFlight.delete(leader);
       return;
     }
-    const id = brokerEpoch * fetchesPerIncarnation + ++fetches;
-    inFlight.set(leader, { id, tick });
+    const id = brokerEpoch * fetchesPerIncarnation + ++this.#fetches;
+    this.#inFlight.set(leader, { id, tick });
     out.send(leader, { type: 'fetch', id, brokerEpoch, positions: followed.map(({ position }) => position) });
   }
 
-  function onFetchReply(leader: string, { id, partitions }: Messages['fetch-reply']): void {
-    if (inFlight.get(leader)?.id !== id) return;
-    for (const fetched of partitions) applyFetched(replicas[fetched.partition] as Replica, fetched);
+  onFetchReply(leader: string, { id, partitions }: Messages['fetch-reply']): void {
+    if (this.#inFlight.get(leader)?.id !== id) return;
+    for (const fetched of partitions) this.#applyFetched(this.#replicas[fetched.partition] as Replica, fetched);
     // The next fetch is sent once the records are durable, so it doubles as their acknowledgement.
-    fetchFrom(leader);
+    this.fetchFrom(leader);
   }
 
-  function applyFetched(replica: Replica, { records, highWatermark, diverging }: Fetched): void {
+  #applyFetched(replica: Replica, { records, highWatermark, diverging }: Fetched): void {
     if (diverging !== null) {
-      truncate(replica, diverging);
+      this.#truncate(replica, diverging);
       return;
     }
     if (records.length > 0) replica.append(records);
@@ -49,15 +53,15 @@ export function createFollower(context: BrokerContext, replicas: readonly (Repli
    * Truncates to the last offset at which the logs may agree. If this replica has no records of that epoch, the next
    * fetch checks the epoch before it (KIP-279).
    */
-  function truncate(replica: Replica, { epoch, endOffset }: EpochEnd): void {
+  #truncate(replica: Replica, { epoch, endOffset }: EpochEnd): void {
     const localEnd = replica.endOfEpoch(epoch);
-    context.out.cover('log-truncated');
+    this.#context.out.cover('log-truncated');
     replica.truncate(localEnd.epoch === epoch ? Math.min(localEnd.endOffset, endOffset) : localEnd.endOffset);
   }
 
   /** Retries fetches that have timed out. */
-  function onTick(): void {
-    const { tick, config } = context;
-    for (const [leader, open] of inFlight) if (tick - open.tick >= config.retryTicks) fetchFrom(leader);
+  onTick(): void {
+    const { tick, config } = this.#context;
+    for (const [leader, open] of this.#inFlight) if (tick - open.tick >= config.retryTicks) this.fetchFrom(leader);
   }
 }

@@ -34,40 +34,42 @@ interface Transaction {
   readonly requests: Map<number, Messages['produce'] | Messages['process']>;
 }
 
-export type GroupMember = ReturnType<typeof createGroupMember>;
-
-export function createGroupMember(context: BrokerContext) {
-  const waiting: Job[] = [];
-  let active: Transaction | undefined;
-  let count = 0;
+export class GroupMember {
+  readonly #context: BrokerContext;
+  readonly #waiting: Job[] = [];
+  #current: Transaction | undefined;
+  #count = 0;
   /**
    * A suffix of the member id. It changes after a transaction with an unknown outcome, so that the new generation
    * fences a late commit.
    */
-  let memberSuffix = 0;
-  return { onRequest, submitAll, onProduceReply, onProcessReply, onTick };
+  #memberSuffix = 0;
 
-  function onRequest(client: string, request: Request): void {
+  constructor(context: BrokerContext) {
+    this.#context = context;
+  }
+
+  onRequest(client: string, request: Request): void {
     const { msg_id: id, sends } = request;
     if (typeof id !== 'number') return;
     const isValid = Array.isArray(sends) && sends.every((send) => Array.isArray(send) && typeof send[0] === 'string');
     if (!isValid) {
       const reply = errorReply('malformedRequest', 'process needs sends, pairs of a key and a message');
-      context.out.send(client, inReplyTo(id, reply));
+      this.#context.out.send(client, inReplyTo(id, reply));
       return;
     }
-    waiting.push({ client, id, sends: sends as unknown as Job['sends'], age: 0 });
-    if (active === undefined) beginNextJob();
+    this.#waiting.push({ client, id, sends: sends as unknown as Job['sends'], age: 0 });
+    if (this.#current === undefined) this.#beginNextJob();
   }
 
-  function beginNextJob(): void {
-    const job = waiting.shift();
-    active = undefined;
+  #beginNextJob(): void {
+    const job = this.#waiting.shift();
+    this.#current = undefined;
     if (job === undefined) return;
-    const { id, epoch, config } = context;
-    const member = `${id}.${epoch}.${memberSuffix}`;
-    const name = `${member}.${++count}`;
-    active = {
+    const { id, epoch, config } = this.#context;
+    const member = `${id}.${epoch}.${this.#memberSuffix}`;
+    const name = `${member}.${++this.#count}`;
+    this.#current = {
       name,
       job,
       stage: 'begin',
@@ -78,119 +80,120 @@ export function createGroupMember(context: BrokerContext) {
       requests: new Map(),
     };
     const partitions = [...new Set(job.sends.map(([key]) => partitionOf(key, config.partitions)))];
-    sendCommand({ does: 'begin', member, transaction: name, partitions }, 0);
+    this.#sendCommand({ does: 'begin', member, transaction: name, partitions }, 0);
   }
 
   /** Sends a command to the coordinator. `sequence` is 0 for a transaction's first command. */
-  function sendCommand(command: Command, sequence: number): void {
-    const { name } = active as Transaction;
+  #sendCommand(command: Command, sequence: number): void {
+    const { name } = this.#current as Transaction;
     const record = { producer: `${name} coordinated`, sequence, key: '', value: command, transaction: null };
-    produce(context.config.partitions, record);
+    this.#produce(this.#context.config.partitions, record);
   }
 
-  function produce(partition: number, record: Omit<Record, 'epoch'>): void {
-    sendRequest({ type: 'produce', client: '', id: nextId(), partition, record });
+  #produce(partition: number, record: Omit<Record, 'epoch'>): void {
+    this.#sendRequest({ type: 'produce', client: '', id: this.#nextId(), partition, record });
   }
 
   /** Returns an id that is unique across incarnations, because replies to an earlier one may arrive late. */
-  function nextId(): number {
-    return context.epoch * fetchesPerIncarnation + ++count;
+  #nextId(): number {
+    return this.#context.epoch * fetchesPerIncarnation + ++this.#count;
   }
 
-  function sendRequest(request: Messages['produce'] | Messages['process']): void {
-    active?.requests.set(request.id, request);
-    submit(request);
+  #sendRequest(request: Messages['produce'] | Messages['process']): void {
+    this.#current?.requests.set(request.id, request);
+    this.#submit(request);
   }
 
-  function submit(request: Messages['produce'] | Messages['process']): void {
-    const { leader } = context.metadata.partition(request.partition);
-    if (leader !== null) context.out.send(leader, request);
+  #submit(request: Messages['produce'] | Messages['process']): void {
+    const { leader } = this.#context.metadata.partition(request.partition);
+    if (leader !== null) this.#context.out.send(leader, request);
   }
 
   /** Resends all outstanding requests, after a possible leader change. */
-  function submitAll(): void {
-    for (const request of active?.requests.values() ?? []) submit(request);
+  submitAll(): void {
+    for (const request of this.#current?.requests.values() ?? []) this.#submit(request);
   }
 
-  function onProduceReply({ id, offset, result }: Messages['produce-reply']): void {
-    const current = active;
+  onProduceReply({ id, offset, result }: Messages['produce-reply']): void {
+    const current = this.#current;
     if (!current?.requests.delete(id)) return;
-    if (current.stage === 'begin') poll(current, result as Assignment);
+    if (current.stage === 'begin') this.#poll(current, result as Assignment);
     else if (current.stage === 'send') {
       current.sent.push(offset);
-      send(current);
-    } else answer(current, result === true);
+      this.#send(current);
+    } else this.#answer(current, result === true);
   }
 
-  function poll(current: Transaction, { generation, offsets }: Assignment): void {
+  #poll(current: Transaction, { generation, offsets }: Assignment): void {
     current.stage = 'poll';
     current.generation = generation;
     for (const partition in offsets) {
       const offset = offsets[partition] as number;
-      sendRequest({ type: 'process', id: nextId(), partition: Number(partition), offset });
+      this.#sendRequest({ type: 'process', id: this.#nextId(), partition: Number(partition), offset });
     }
-    if (current.requests.size === 0) send(current);
+    if (current.requests.size === 0) this.#send(current);
   }
 
-  function onProcessReply({ id, partition, records, next }: Messages['process-reply']): void {
-    const current = active;
+  onProcessReply({ id, partition, records, next }: Messages['process-reply']): void {
+    const current = this.#current;
     if (!current?.requests.delete(id)) return;
     current.offsets[partition] = next;
     for (const [offset, key, msg] of records) {
       current.polled[key] ??= [];
       current.polled[key].push([offset, msg]);
     }
-    if (current.requests.size === 0) send(current);
+    if (current.requests.size === 0) this.#send(current);
   }
 
   /** Sends the next message, or commits. Sends are sequential, because a partition must receive them in order. */
-  function send(current: Transaction): void {
+  #send(current: Transaction): void {
     const { job, sent, name, generation, offsets } = current;
     const next = job.sends[sent.length];
     if (next === undefined) {
       current.stage = 'end';
-      sendCommand({ does: 'end', transaction: name, commits: true, generation, offsets }, 1);
+      this.#sendCommand({ does: 'end', transaction: name, commits: true, generation, offsets }, 1);
       return;
     }
     current.stage = 'send';
     const [key, value] = next;
-    const partitionAt = (at: number): number => partitionOf(job.sends[at]?.[0] as string, context.config.partitions);
+    const partitionAt = (at: number): number =>
+      partitionOf(job.sends[at]?.[0] as string, this.#context.config.partitions);
     const partition = partitionAt(sent.length);
     const sequence = sent.filter((_, at) => partitionAt(at) === partition).length;
-    produce(partition, { producer: name, sequence, key, value, transaction: 'open' });
+    this.#produce(partition, { producer: name, sequence, key, value, transaction: 'open' });
   }
 
-  function answer({ job, polled, sent }: Transaction, isCommitted: boolean): void {
-    if (!isCommitted) context.out.cover('transaction-aborted');
-    reply(
+  #answer({ job, polled, sent }: Transaction, isCommitted: boolean): void {
+    if (!isCommitted) this.#context.out.cover('transaction-aborted');
+    this.#reply(
       job,
       isCommitted
         ? { type: 'process_ok', polled, offsets: sent }
         : errorReply('abort', 'the group has other members now, or the transaction took too long'),
     );
-    beginNextJob();
+    this.#beginNextJob();
   }
 
-  function reply({ client, id }: Job, reply: Reply): void {
-    context.out.send(client, inReplyTo(id, reply));
+  #reply({ client, id }: Job, reply: Reply): void {
+    this.#context.out.send(client, inReplyTo(id, reply));
   }
 
-  function onTick(): void {
-    const { unavailableTicks, forgottenTicks, retryTicks } = context.config;
-    for (const job of waiting) job.age++;
-    while ((waiting[0]?.age ?? 0) >= unavailableTicks) {
-      const job = waiting.shift() as Job;
-      reply(job, errorReply('temporarilyUnavailable', 'the transaction before it has not ended'));
+  onTick(): void {
+    const { unavailableTicks, forgottenTicks, retryTicks } = this.#context.config;
+    for (const job of this.#waiting) job.age++;
+    while ((this.#waiting[0]?.age ?? 0) >= unavailableTicks) {
+      const job = this.#waiting.shift() as Job;
+      this.#reply(job, errorReply('temporarilyUnavailable', 'the transaction before it has not ended'));
     }
-    const current = active;
+    const current = this.#current;
     if (current === undefined) return;
     const age = ++current.job.age;
     if (current.stage !== 'end' && age >= 2 * unavailableTicks) {
       // Only this member can commit the transaction, so the coordinator will eventually abort it.
-      answer(current, false);
+      this.#answer(current, false);
     } else if (age >= forgottenTicks) {
-      memberSuffix++;
-      beginNextJob();
-    } else if (age % retryTicks === 0) submitAll();
+      this.#memberSuffix++;
+      this.#beginNextJob();
+    } else if (age % retryTicks === 0) this.submitAll();
   }
 }

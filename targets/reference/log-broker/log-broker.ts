@@ -18,12 +18,12 @@ import { correct as correctRaft } from '../raft/config.ts';
 import type { RaftBody } from '../raft/messages.ts';
 import { Raft } from '../raft/raft.ts';
 import type { BrokerContext } from './broker-context.ts';
-import { type BrokerClients, createBrokerClients } from './clients.ts';
+import { BrokerClients } from './clients.ts';
 import type { BrokerConfig } from './config.ts';
-import { type Controller, createController } from './controller.ts';
+import { Controller } from './controller.ts';
 import type { Coordinator } from './coordinator.ts';
-import { createFollower, type Follower } from './follower.ts';
-import { createGroupMember, type GroupMember } from './group-member.ts';
+import { Follower } from './follower.ts';
+import { GroupMember } from './group-member.ts';
 import type { BrokerBody, BrokerMessage, Fetched, Messages } from './messages.ts';
 import { type AlterPartition, type ChangeBroker, Metadata, metadataMachine, type PartitionState } from './metadata.ts';
 import { PartitionLeader } from './partition-leader.ts';
@@ -74,13 +74,13 @@ export class LogBroker implements BrokerDescription {
     // Metadata changes are too rare to batch.
     const raftConfig = { ...correctRaft(metadataMachine(metadata) as StateMachine), batchMs: 0 };
     this.#raft = new Raft({ id, nodeIds, config: raftConfig });
-    this.#controller = createController(context, nodeIds);
+    this.#controller = new Controller(context, nodeIds);
     this.replicas = metadata.partitions.map(({ replicas }, partition) =>
       replicas.includes(id) ? new Replica(partition, context) : undefined,
     );
-    this.#follower = createFollower(context, this.replicas);
-    this.#clients = createBrokerClients(context);
-    this.#member = createGroupMember(context);
+    this.#follower = new Follower(context, this.replicas);
+    this.#clients = new BrokerClients(context);
+    this.#member = new GroupMember(context);
   }
 
   // The description.

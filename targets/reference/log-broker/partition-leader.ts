@@ -4,7 +4,7 @@
  */
 
 import type { BrokerContext } from './broker-context.ts';
-import { type Coordinator, createCoordinator } from './coordinator.ts';
+import { Coordinator } from './coordinator.ts';
 import type { Fetched, FetchPosition, Messages, Polled, Record } from './messages.ts';
 import type { AlterPartition, PartitionState } from './metadata.ts';
 import { PartitionTransactions } from './partition-transactions.ts';
@@ -60,7 +60,7 @@ export class PartitionLeader {
     // Rebuild the producer state, because a retried record may have been appended in an earlier epoch.
     for (let offset = 0; offset < replica.endOffset; offset++) this.#indexRecord(replica.at(offset) as Record, offset);
     if (context.config.bug === 'forgets-sequences') this.#producers.clear();
-    if (replica.partition === context.config.partitions) this.coordinator = createCoordinator(context, replica, this);
+    if (replica.partition === context.config.partitions) this.coordinator = new Coordinator(context, replica, this);
   }
 
   #indexRecord(record: Record, offset: number): void {

@@ -14,7 +14,7 @@ import type { MapReduceConfig } from './config.ts';
 import { functionNames } from './functions.ts';
 import { logName, Master } from './master.ts';
 import type { MapReduceBody, MapReduceMessage } from './messages.ts';
-import { createWorker, type Worker } from './worker.ts';
+import { Worker } from './worker.ts';
 
 export interface MapReduceDescription extends Description {
   readonly role: 'master' | 'worker';
@@ -57,7 +57,7 @@ export class MapReduce implements MapReduceDescription {
     this.#masterId = nodeIds[0] as string;
     this.primary = id === this.#masterId;
     this.#master = new Master(config, this.#out, nodeIds.length === 1 ? nodeIds : nodeIds.slice(1));
-    this.#worker = createWorker(config, this.#out);
+    this.#worker = new Worker(config, this.#out);
     this.#outstanding = new OutstandingRequests(this.#out, {
       isQuery: ({ type }) => type === 'result',
       submit: (origin, request) => this.#out.send(this.#masterId, { type: 'ask', origin, request }),

@@ -26,127 +26,131 @@ interface Output {
   readonly partitions: readonly (readonly Pair[])[];
 }
 
-export type Worker = ReturnType<typeof createWorker>;
-
-export function createWorker(config: MapReduceConfig, out: Outbox<MapReduceBody>) {
-  const attempts = new Map<number, Attempt>();
+export class Worker {
+  readonly #config: MapReduceConfig;
+  readonly #out: Outbox<MapReduceBody>;
+  readonly #attempts = new Map<number, Attempt>();
   /** Keyed by attempt. */
-  const outputs = new Map<number, Output>();
-  let isWorking = false;
-  return { onAssign, onFetch, onPart, onGone, work, onEnded };
+  readonly #outputs = new Map<number, Output>();
+  #isWorking = false;
 
-  function onAssign(src: string, task: Messages['assign']): void {
+  constructor(config: MapReduceConfig, out: Outbox<MapReduceBody>) {
+    this.#config = config;
+    this.#out = out;
+  }
+
+  onAssign(src: string, task: Messages['assign']): void {
     const { attempt: number } = task;
-    const output = outputs.get(number);
+    const output = this.#outputs.get(number);
     if (output !== undefined) {
-      report(src, output);
+      this.#report(src, output);
       return;
     }
-    const existing = attempts.get(number);
+    const existing = this.#attempts.get(number);
     const attempt = existing ?? { task, master: src, inputs: new Map(), fetches: 0, isReady: false };
-    if (existing === undefined) attempts.set(number, attempt);
-    else out.send(src, { type: 'running', attempt: number });
-    fetch(attempt);
+    if (existing === undefined) this.#attempts.set(number, attempt);
+    else this.#out.send(src, { type: 'running', attempt: number });
+    this.#fetch(attempt);
   }
 
   // The shuffle.
 
-  function fetch(attempt: Attempt): void {
+  #fetch(attempt: Attempt): void {
     const { task, fetches } = attempt;
-    const missing = task.sources.filter((source) => !isFetched(attempt, source));
-    if (missing.length === 0) begin(attempt);
-    else if (fetches === config.fetchesMax) reportLostInput(attempt, missing[0]!);
+    const missing = task.sources.filter((source) => !this.#isFetched(attempt, source));
+    if (missing.length === 0) this.#begin(attempt);
+    else if (fetches === this.#config.fetchesMax) this.#reportLostInput(attempt, missing[0]!);
     else {
       attempt.fetches++;
       for (const { worker, attempt: number } of missing) {
-        out.send(worker, { type: 'fetch', attempt: number, partition: task.task, reader: task.attempt });
+        this.#out.send(worker, { type: 'fetch', attempt: number, partition: task.task, reader: task.attempt });
       }
     }
   }
 
-  function isFetched({ inputs }: Attempt, { attempt }: Location): boolean {
+  #isFetched({ inputs }: Attempt, { attempt }: Location): boolean {
     const parts = inputs.get(attempt);
     if (parts === undefined) return false;
-    return config.bug === 'ends-at-last-part' ? parts.at(-1) !== undefined : !parts.includes(undefined);
+    return this.#config.bug === 'ends-at-last-part' ? parts.at(-1) !== undefined : !parts.includes(undefined);
   }
 
-  function onFetch(src: string, { attempt, partition, reader }: Messages['fetch']): void {
-    const output = outputs.get(attempt);
-    if (output === undefined && config.bug !== 'lost-is-empty') {
-      out.send(src, { type: 'gone', attempt, reader });
+  onFetch(src: string, { attempt, partition, reader }: Messages['fetch']): void {
+    const output = this.#outputs.get(attempt);
+    if (output === undefined && this.#config.bug !== 'lost-is-empty') {
+      this.#out.send(src, { type: 'gone', attempt, reader });
       return;
     }
     const pairs = output?.partitions[partition] ?? [];
-    const { pairsPerPart } = config;
+    const { pairsPerPart } = this.#config;
     const parts = Math.max(1, Math.ceil(pairs.length / pairsPerPart));
     for (let part = 0; part < parts; part++) {
       const partPairs = pairs.slice(part * pairsPerPart, (part + 1) * pairsPerPart);
-      out.send(src, { type: 'part', attempt, reader, part, parts, pairs: partPairs });
+      this.#out.send(src, { type: 'part', attempt, reader, part, parts, pairs: partPairs });
     }
   }
 
-  function onPart({ attempt: source, reader, part, parts, pairs }: Messages['part']): void {
-    const attempt = attempts.get(reader);
+  onPart({ attempt: source, reader, part, parts, pairs }: Messages['part']): void {
+    const attempt = this.#attempts.get(reader);
     if (attempt === undefined || attempt.isReady) return;
     const input = getOrInsert(attempt.inputs, source, () => Array.from({ length: parts }, () => undefined));
     input[part] = pairs;
-    if (attempt.task.sources.every((each) => isFetched(attempt, each))) begin(attempt);
+    if (attempt.task.sources.every((each) => this.#isFetched(attempt, each))) this.#begin(attempt);
   }
 
-  function onGone({ attempt: source, reader }: Messages['gone']): void {
-    const attempt = attempts.get(reader);
+  onGone({ attempt: source, reader }: Messages['gone']): void {
+    const attempt = this.#attempts.get(reader);
     const lost = attempt?.task.sources.find((each) => each.attempt === source);
-    if (attempt !== undefined && lost !== undefined && !attempt.isReady) reportLostInput(attempt, lost);
+    if (attempt !== undefined && lost !== undefined && !attempt.isReady) this.#reportLostInput(attempt, lost);
   }
 
-  function reportLostInput({ task, master }: Attempt, source: Location): void {
+  #reportLostInput({ task, master }: Attempt, source: Location): void {
     const { attempt, job, stage, task: number } = task;
-    attempts.delete(attempt);
-    out.cover('input-lost');
-    out.send(master, { type: 'unfetched', attempt, job, stage, task: number, source });
+    this.#attempts.delete(attempt);
+    this.#out.cover('input-lost');
+    this.#out.send(master, { type: 'unfetched', attempt, job, stage, task: number, source });
   }
 
   // Execution.
 
-  function begin(attempt: Attempt): void {
+  #begin(attempt: Attempt): void {
     attempt.isReady = true;
-    if (isWorking) return;
-    isWorking = true;
-    out.setTimer('work', 1, config.taskMsMax);
+    if (this.#isWorking) return;
+    this.#isWorking = true;
+    this.#out.setTimer('work', 1, this.#config.taskMsMax);
   }
 
   /** Completes every attempt whose input has arrived. */
-  function work(): void {
-    isWorking = false;
-    for (const [number, attempt] of attempts) {
+  work(): void {
+    this.#isWorking = false;
+    for (const [number, attempt] of this.#attempts) {
       if (!attempt.isReady) continue;
-      attempts.delete(number);
-      const output = { task: attempt.task, partitions: execute(attempt) };
-      outputs.set(number, output);
-      report(attempt.master, output);
+      this.#attempts.delete(number);
+      const output = { task: attempt.task, partitions: this.#execute(attempt) };
+      this.#outputs.set(number, output);
+      this.#report(attempt.master, output);
     }
   }
 
   /** Discards the attempts and output of a job that has ended. */
-  function onEnded({ job }: Messages['ended']): void {
-    for (const tasks of [attempts, outputs]) {
+  onEnded({ job }: Messages['ended']): void {
+    for (const tasks of [this.#attempts, this.#outputs]) {
       for (const [number, { task }] of tasks) if (task.job === job) tasks.delete(number);
     }
   }
 
-  function execute({ task, inputs }: Attempt): readonly (readonly Pair[])[] {
+  #execute({ task, inputs }: Attempt): readonly (readonly Pair[])[] {
     const { function: name, stage, split, sources, isLast } = task;
     const input = sources.flatMap(({ attempt }) => (inputs.get(attempt) ?? []).flatMap((pairs) => pairs ?? []));
     const pairs = split === null ? reducePairs(name, stage, input) : functionByName(name).map(split, task.task);
     if (isLast) return [pairs];
-    const partitions: Pair[][] = Array.from({ length: config.partitions }, () => []);
+    const partitions: Pair[][] = Array.from({ length: this.#config.partitions }, () => []);
     for (const pair of pairs) partitions[partitionOf(pair, partitions.length)]!.push(pair);
     return partitions;
   }
 
-  function report(master: string, { task, partitions }: Output): void {
+  #report(master: string, { task, partitions }: Output): void {
     const { attempt, job, stage, task: number, isLast } = task;
     const output = isLast ? partitions[0]! : null;
-    out.send(master, { type: 'completed', attempt, job, stage, task: number, output });
+    this.#out.send(master, { type: 'completed', attempt, job, stage, task: number, output });
   }
 }
