@@ -3,8 +3,25 @@ import fc from 'fast-check';
 import type { History } from '../history/history.ts';
 import { unbiasedArray } from './lists.ts';
 import { Database, type Isolation } from './simulated-database.ts';
-import * as timeline from './timeline.ts';
-import * as transactions from './transactions.ts';
+import {
+  chance,
+  chronologically,
+  delay,
+  type Ending,
+  endings,
+  historyOf,
+  intervalsOf,
+  type OpInterval,
+  type PlanStep,
+} from './timeline.ts';
+import {
+  assignKeysAndValues,
+  type MicroOpShape,
+  microOpsOf,
+  type Transaction,
+  type TransactionShape,
+  transactionsMaxDefault,
+} from './transactions.ts';
 
 /** The ordering guarantee that a level adds to its isolation: none, per-process order, or real-time order. */
 type OrderGuarantee = 'none' | 'process' | 'realtime';
@@ -35,7 +52,7 @@ export const isolationLevels = Object.keys(levels) as readonly IsolationLevel[];
 type OutOfTime = 'all' | 'stale-reads' | 'none';
 
 /** Options for `databaseHistories`. */
-export interface DatabaseOptions extends transactions.TransactionShape {
+export interface DatabaseOptions extends TransactionShape {
   /** The isolation level that the database implements. */
   readonly level: IsolationLevel;
   /** The number of concurrent clients. Defaults to 4. */
@@ -62,11 +79,11 @@ export interface DatabaseOptions extends transactions.TransactionShape {
 interface Plan {
   readonly client: number;
   readonly wait: number;
-  readonly microOps: readonly (transactions.MicroOpShape & { readonly delay: number; readonly staleness: number })[];
+  readonly microOps: readonly (MicroOpShape & { readonly delay: number; readonly staleness: number })[];
   readonly commitDelay: number;
   readonly responseDelay: number;
   readonly aborts: boolean;
-  readonly ending: timeline.Ending;
+  readonly ending: Ending;
   /** Ticks that the client waits before it times out, if it gets no response. */
   readonly timeout: number;
   /** Extra ticks before the transaction takes effect, if it gets no response. */
@@ -96,7 +113,7 @@ const stalenessMax = 3;
  */
 export function databaseHistories(options: DatabaseOptions): fc.Arbitrary<History> {
   const clients = options.clients ?? 4;
-  const { transactionsMax = transactions.transactionsMaxDefault } = options;
+  const { transactionsMax = transactionsMaxDefault } = options;
   return unbiasedArray(planArbitrary(options, clients), transactionsMax).map((allPlans) =>
     execute(allPlans, options, clients),
   );
@@ -104,20 +121,20 @@ export function databaseHistories(options: DatabaseOptions): fc.Arbitrary<Histor
 
 function planArbitrary(options: DatabaseOptions, clients: number): fc.Arbitrary<Plan> {
   const { abortPercent = 10, crashPercent = 10 } = options;
-  const microOpTiming = fc.record({ delay: timeline.delay(delayMax), staleness: timeline.delay(stalenessMax) });
+  const microOpTiming = fc.record({ delay: delay(delayMax), staleness: delay(stalenessMax) });
   return fc
     .record({
       client: fc.nat({ max: clients - 1 }),
-      wait: timeline.delay(waitMax),
-      microOps: transactions.microOpsOf(options),
+      wait: delay(waitMax),
+      microOps: microOpsOf(options),
       timings: fc.array(microOpTiming, { minLength: 1, maxLength: 4, size: 'max' }),
-      commitDelay: timeline.delay(delayMax),
-      responseDelay: timeline.delay(delayMax),
-      aborts: timeline.chance(abortPercent),
-      ending: timeline.endings(crashPercent),
+      commitDelay: delay(delayMax),
+      responseDelay: delay(delayMax),
+      aborts: chance(abortPercent),
+      ending: endings(crashPercent),
       timeout: fc.nat({ max: timeoutMax }),
-      lateTicks: timeline.delay(lateTicksMax),
-      shift: fc.tuple(timeline.delay(shiftMax), fc.boolean()).map(([ticks, isLater]) => (isLater ? ticks : -ticks)),
+      lateTicks: delay(lateTicksMax),
+      shift: fc.tuple(delay(shiftMax), fc.boolean()).map(([ticks, isLater]) => (isLater ? ticks : -ticks)),
     })
     .map(({ microOps, timings, ...plan }) => ({
       ...plan,
@@ -128,24 +145,22 @@ function planArbitrary(options: DatabaseOptions, clients: number): fc.Arbitrary<
 function execute(allPlans: readonly Plan[], options: DatabaseOptions, clients: number): History {
   const [isolation, orderGuarantee] = levels[options.level];
   const outOfTime = options.outOfTime ?? 'all';
-  const requests = transactions.assignKeysAndValues(
+  const requests = assignKeysAndValues(
     allPlans.map(({ microOps }) => microOps),
     options,
   );
   const timings = allPlans.map((plan) => ({ ...plan, duration: durationOf(plan) }));
-  const intervals = timeline.intervalsOf(timings, clients);
+  const intervals = intervalsOf(timings, clients);
   const database = new Database(isolation, options.workload, requests);
-  const outcomes: (transactions.Transaction | undefined)[] = [];
-  for (const { plan, part } of timeline.chronologically(
-    scheduleSteps(allPlans, intervals, orderGuarantee, outOfTime),
-  )) {
+  const outcomes: (Transaction | undefined)[] = [];
+  for (const { plan, part } of chronologically(scheduleSteps(allPlans, intervals, orderGuarantee, outOfTime))) {
     const { microOps, aborts } = allPlans[plan]!;
     const microOp = microOps[part - 1];
     if (part === 0) database.begin(plan);
     else if (microOp === undefined) outcomes[plan] = database.end(plan, !aborts);
     else database.perform(plan, part - 1, outOfTime === 'none' ? 0 : microOp.staleness);
   }
-  return timeline.historyOf(
+  return historyOf(
     timings,
     intervals,
     requests.map((transaction, plan) => {
@@ -172,10 +187,10 @@ const durationOf = (plan: Plan): number =>
  */
 function scheduleSteps(
   allPlans: readonly Plan[],
-  intervals: readonly timeline.OpInterval[],
+  intervals: readonly OpInterval[],
   orderGuarantee: OrderGuarantee,
   outOfTime: OutOfTime,
-): timeline.PlanStep[] {
+): PlanStep[] {
   const sessionEnd = new Map<number, number>();
   return allPlans.flatMap((plan, planIndex) => {
     const { process, invoked } = intervals[planIndex]!;

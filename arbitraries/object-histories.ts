@@ -4,7 +4,16 @@ import type { History } from '../history/history.ts';
 import type { Value } from '../history/value.ts';
 import { unbiasedArray } from './lists.ts';
 import { type Asked, type ObjectName, type SequentialObject, sequentialObjects } from './objects.ts';
-import * as timeline from './timeline.ts';
+import {
+  chance,
+  chronologically,
+  delay,
+  type Ending,
+  endings,
+  historyOf,
+  intervalsOf,
+  type OpContents,
+} from './timeline.ts';
 
 /** Options for `objectHistories`. */
 export interface ObjectOptions {
@@ -31,7 +40,7 @@ interface Plan {
   readonly effectDelay: number;
   readonly responseDelay: number;
   readonly fails: boolean;
-  readonly ending: timeline.Ending;
+  readonly ending: Ending;
   readonly timeout: number;
   /** Extra ticks before the op takes effect, if it gets no response. */
   readonly lateTicks: number;
@@ -71,19 +80,19 @@ function planArbitrary(
 ): fc.Arbitrary<Plan> {
   return fc.record({
     client: fc.nat({ max: clients - 1 }),
-    wait: timeline.delay(waitMax),
+    wait: delay(waitMax),
     key: fc.nat({ max: keyCount - 1 }),
     input: asks,
-    effectDelay: timeline.delay(delayMax),
-    responseDelay: timeline.delay(delayMax),
-    fails: timeline.chance(failPercent),
-    ending: timeline.endings(crashPercent),
+    effectDelay: delay(delayMax),
+    responseDelay: delay(delayMax),
+    fails: chance(failPercent),
+    ending: endings(crashPercent),
     timeout: fc.nat({ max: timeoutMax }),
-    lateTicks: timeline.delay(lateTicksMax),
+    lateTicks: delay(lateTicksMax),
   });
 }
 
-type Completion = timeline.OpContents['completion'];
+type Completion = OpContents['completion'];
 
 function execute(
   allPlans: readonly Plan[],
@@ -95,23 +104,23 @@ function execute(
     const { ending, effectDelay, responseDelay, timeout } = plan;
     return { ...plan, duration: ending === 'answer' ? effectDelay + responseDelay : timeout };
   });
-  const intervals = timeline.intervalsOf(timings, clients);
+  const intervals = intervalsOf(timings, clients);
   const effects = allPlans.map(({ ending, effectDelay, lateTicks }, plan) => {
     return { tick: intervals[plan]!.invoked + effectDelay + (ending === 'answer' ? 0 : lateTicks), plan, part: 0 };
   });
   const states = new Map<number, unknown>();
   const completions: Completion[] = [];
-  for (const { plan } of timeline.chronologically(effects)) {
+  for (const { plan } of chronologically(effects)) {
     const { input, key, fails } = allPlans[plan]!;
     const state = states.has(key) ? states.get(key) : object.initial;
     const result = fails ? undefined : object.apply(state, input, intervals[plan]!.process);
     if (result !== undefined) states.set(key, result.state);
     completions[plan] = result === undefined ? failure(input.value, fails) : { type: 'ok', value: result.value };
   }
-  return timeline.historyOf(
+  return historyOf(
     timings,
     intervals,
-    allPlans.map(({ input, key }, plan): timeline.OpContents => {
+    allPlans.map(({ input, key }, plan): OpContents => {
       const contents = { f: input.f, input: input.value, completion: completions[plan]! };
       return keyCount === undefined ? contents : { ...contents, key };
     }),

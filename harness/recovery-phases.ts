@@ -7,7 +7,13 @@ import { capabilitiesOf } from './capabilities.ts';
 import * as gen from './generators/combinators.ts';
 import type { Generator } from './generators/generator.ts';
 import { specOptions } from './options/spec-options.ts';
-import * as settle from './settling.ts';
+import {
+  type BacklogLimits,
+  keepingEvents,
+  untilConverged,
+  untilRoundsAgree,
+  whileBacklogShrinks,
+} from './settling.ts';
 import { nodeIdsOf, type TestSpec } from './spec.ts';
 import { recoveryMsOf } from './systems/container-system.ts';
 import type { RegisteredSystem, TestedSystem } from './systems/target-kind.ts';
@@ -53,7 +59,7 @@ export function withRecovery(
     const run = afterLoad(gen.phases(...before, gen.phase('recovery')), (load) =>
       gen.phases(...ending(limitsAfter(spec, system)(load))),
     );
-    return firstPauseMs(spec, system) === undefined ? run : settle.keepingEvents(run);
+    return firstPauseMs(spec, system) === undefined ? run : keepingEvents(run);
   }
   // Simulated time does not depend on the size of the data.
   const [recoveryMs, timeoutMs] = [recoveryMsOf(system), spec.opTimeoutMs];
@@ -93,19 +99,15 @@ function recoveryPhases(
     if (finalReads === undefined) return gen.nothing;
     const round = gen.timeLimit(scanRecoveryMs + probeTimeoutMs, gen.clients(withTimeout(scanTimeoutMs, finalReads)));
     if (backlog !== undefined)
-      return gen.sequence(
-        gen.phase('final-reads'),
-        settle.whileBacklogShrinks(round, backlog, backlogLimitsOf(spec, system)),
-      );
-    const rounds =
-      betweenRoundsMs === undefined ? round : settle.untilRoundsAgree(round, withinMs, betweenRoundsMs, haste);
+      return gen.sequence(gen.phase('final-reads'), whileBacklogShrinks(round, backlog, backlogLimitsOf(spec, system)));
+    const rounds = betweenRoundsMs === undefined ? round : untilRoundsAgree(round, withinMs, betweenRoundsMs, haste);
     return gen.sequence(gen.phase('final-reads'), rounds);
   };
   const probePhase = gen.timeLimit((hasScans ? scanRecoveryMs : recoveryMs) + probeTimeoutMs, gen.clients(probing));
   const settling =
     system.kind === 'state-machine' && system.convergesWithinMs !== undefined && hasFixedLimits(spec, system)
       ? gen.nemesis(gen.sleep(system.convergesWithinMs))
-      : settle.untilConverged(settleWithinMs);
+      : untilConverged(settleWithinMs);
   if (system.kind === 'state-machine' || pauseMs !== undefined)
     return [probePhase, settling, finalReadsPhase(settleWithinMs, pauseMs)];
   // If the system has not settled, a second round shows whether it is still working through a backlog.
@@ -115,7 +117,7 @@ function recoveryPhases(
 }
 
 /** By default, a stall may last a minute, because queues commonly redeliver a task after 30 s. */
-export function backlogLimitsOf(spec: TestSpec, system: TestedSystem): settle.BacklogLimits {
+export function backlogLimitsOf(spec: TestSpec, system: TestedSystem): BacklogLimits {
   const { settleMs = recoveryMsOf(system) / 2, settleTimeoutMs = 600_000 } = specOptions(spec);
   return { quietMs: settleMs, stallMs: 4 * settleMs, withinMs: settleTimeoutMs };
 }

@@ -12,7 +12,16 @@ import { nemesisPartsWithBothNames, triggerWithBothNames, withBothNames } from '
 import type { Generator } from './generators/generator.ts';
 import { observed } from './generators/ops.ts';
 import type { Announce, Runtime } from './ports.ts';
-import * as runCheckers from './run-checkers.ts';
+import {
+  asWarning,
+  availabilityOf,
+  faultCheckers,
+  faultObstacles,
+  hasNodesFor,
+  recoveryOf,
+  requestedNemesis,
+  thresholdsOf,
+} from './run-checkers.ts';
 import { healPhase, scheduledRun, wholeRun } from './run-generator.ts';
 import { type ScheduledHold, scheduledHoldsOf } from './schedule/hold-syntax.ts';
 import { scheduledOps } from './schedule/op-syntax.ts';
@@ -129,7 +138,7 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
       `the ${workload.name} workload can check only complete runs: remove the ops from the schedule`,
     );
   }
-  const obstacles = runCheckers.faultObstacles(spec, nemeses);
+  const obstacles = faultObstacles(spec, nemeses);
   return {
     ...setting,
     triggers: [...new Set([...nemesisParts.flatMap((each) => each.triggers ?? []), ...requestedTriggers])],
@@ -146,25 +155,20 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
         : scheduledRun(parts.adapted?.(ops) ?? ops, faultSources, heal),
     interrupted: heal,
     faults,
-    nemeses: nemeses.filter((each) => runCheckers.hasNodesFor(each, spec)),
+    nemeses: nemeses.filter((each) => hasNodesFor(each, spec)),
     faultObstacles: obstacles,
     checkers: [
       ...parts.checkers,
       ...(version.guarantees.some(({ property }) => property === convergence.name) ? [convergence] : []),
-      ...(ops === undefined && parts.wholeRun === undefined ? runCheckers.recoveryOf(spec, system, parts.probes) : []),
+      ...(ops === undefined && parts.wholeRun === undefined ? recoveryOf(spec, system, parts.probes) : []),
       ...(parts.wholeRun === undefined
-        ? [stats({ mustSucceed: system.kind === 'program' }), runCheckers.availabilityOf(spec, system)]
+        ? [stats({ mustSucceed: system.kind === 'program' }), availabilityOf(spec, system)]
         : []),
-      ...runCheckers.thresholdsOf(spec),
-      ...runCheckers
-        .faultCheckers(
-          [
-            ...nemeses.map((each, i) => runCheckers.requestedNemesis(each, nemesisParts[i]!)),
-            ...(scheduled?.requestedNemeses ?? []),
-          ],
-          obstacles,
-        )
-        .map((checker) => (spec.isScenario ? runCheckers.asWarning(checker) : checker)),
+      ...thresholdsOf(spec),
+      ...faultCheckers(
+        [...nemeses.map((each, i) => requestedNemesis(each, nemesisParts[i]!)), ...(scheduled?.requestedNemeses ?? [])],
+        obstacles,
+      ).map((checker) => (spec.isScenario ? asWarning(checker) : checker)),
     ],
   };
 }

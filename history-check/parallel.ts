@@ -4,7 +4,16 @@
 
 import { checkBySearch, type ObjectResult } from '../checkers/linearizable/check-object.ts';
 import type { LinearizableVerdict } from '../checkers/linearizable/evidence.ts';
-import * as linearizable from '../checkers/linearizable/linearizable.ts';
+import {
+  budgetFor,
+  checkLinearizable,
+  checkPiece,
+  type LinearizableOptions,
+  objectsToCheck,
+  type Piece,
+  piecesOf,
+  verdictBuilder,
+} from '../checkers/linearizable/linearizable.ts';
 import { Search } from '../checkers/linearizable/search.ts';
 import { noCalls } from '../checkers/models/calls.ts';
 import { createModel } from '../checkers/models/index.ts';
@@ -49,37 +58,37 @@ const deadlinePollMs = 50;
  */
 export async function checkLinearizableInParallel(
   history: History,
-  options: linearizable.LinearizableOptions & { readonly workers: number },
+  options: LinearizableOptions & { readonly workers: number },
 ): Promise<LinearizableVerdict> {
   const { model, workers } = options;
   if (workers < 2 || createModel(model.name, model.options ?? {}) === undefined) {
     const progress = trackProgress(0, options);
-    return linearizable.checkLinearizable(history, {
+    return checkLinearizable(history, {
       ...options,
       onProgress: (done, total) => progress.report(done, total),
     });
   }
-  const objects = linearizable.objectsToCheck(history, options);
+  const objects = objectsToCheck(history, options);
   const modelOf = modelByKey(model, objects.keys);
   const search = new Search();
   const progress = trackProgress(objects.events, options);
-  const findings = linearizable.verdictBuilder(history, options);
+  const findings = verdictBuilder(history, options);
   const queue: QueuedPiece[] = [];
   let pieceIndex = 0;
   let explored = 0;
-  const record = (index: number, piece: linearizable.Piece, result: ObjectResult): void => {
+  const record = (index: number, piece: Piece, result: ObjectResult): void => {
     findings.add(index, piece, result);
     progress.finishObject(piece.calls.events.length);
   };
   for (let object = 0; object < objects.keys.length; object++) {
     if (objects.hasNoCalls(object)) continue;
-    const pieces = linearizable.piecesOf(objects, object, modelOf);
+    const pieces = piecesOf(objects, object, modelOf);
     const isSinglePiece = pieces.length === 1;
     const isOnlyPiece = isSinglePiece && objects.keys.length === 1;
     for (const piece of pieces) {
       const index = pieceIndex++;
       const { calls, decision } = piece;
-      const budget = options.budget ?? linearizable.budgetFor(calls);
+      const budget = options.budget ?? budgetFor(calls);
       const isSmall = calls.events.length <= smallEventsMax;
       const inlineLimit = isOnlyPiece
         ? budget
@@ -87,7 +96,7 @@ export async function checkLinearizableInParallel(
       // A piece that its model has already decided needs no search.
       const result =
         decision !== undefined || explored <= inlineBudget || isSmall
-          ? linearizable.checkPiece(search, piece, inlineLimit, progress.shouldContinue)
+          ? checkPiece(search, piece, inlineLimit, progress.shouldContinue)
           : undefined;
       explored += result?.explored ?? 0;
       const needsWorker =
@@ -95,7 +104,7 @@ export async function checkLinearizableInParallel(
       if (!needsWorker) record(index, piece, result);
       else {
         // Rebuild a single-piece object on demand, because keeping all of them would take too much memory.
-        const build = isSinglePiece ? () => linearizable.piecesOf(objects, object, modelOf)[0]! : () => piece;
+        const build = isSinglePiece ? () => piecesOf(objects, object, modelOf)[0]! : () => piece;
         queue.push({ pieceIndex: index, key: piece.key, calls: calls.length, build });
       }
     }
@@ -109,14 +118,14 @@ interface QueuedPiece {
   readonly pieceIndex: number;
   readonly key: Value;
   readonly calls: number;
-  build(): linearizable.Piece;
+  build(): Piece;
 }
 
 async function checkOnWorkers(
   queue: QueuedPiece[],
-  { model, budget, workers }: linearizable.LinearizableOptions & { readonly workers: number },
+  { model, budget, workers }: LinearizableOptions & { readonly workers: number },
   progress: Progress,
-  record: (pieceIndex: number, piece: linearizable.Piece, result: ObjectResult) => void,
+  record: (pieceIndex: number, piece: Piece, result: ObjectResult) => void,
 ): Promise<void> {
   if (queue.length === 0) return;
   // Workers pop the largest pieces first, so that no large piece runs alone at the end.
@@ -133,7 +142,7 @@ async function checkOnWorkers(
       inFlight.add(next);
       const piece = next.build();
       const { model: pieceModel, calls } = piece;
-      const pieceBudget = budget ?? linearizable.budgetFor(calls);
+      const pieceBudget = budget ?? budgetFor(calls);
       const options = packOptions(pieceModel.options ?? {});
       const reply = await pool.run({ model: pieceModel.name, options, calls: packCalls(calls), budget: pieceBudget });
       const order = (search: Search) => checkBySearch(search, pieceModel, calls, pieceBudget).order?.(search);
@@ -156,7 +165,7 @@ async function checkOnWorkers(
 type Progress = ReturnType<typeof trackProgress>;
 
 /** Tracks the number of events checked. Throws GivenUp if memory runs low. */
-function trackProgress(total: number, options: linearizable.LinearizableOptions) {
+function trackProgress(total: number, options: LinearizableOptions) {
   let done = 0;
   let objects = 0;
   const shouldContinue = (eventsChecked: number): boolean => {

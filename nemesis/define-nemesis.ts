@@ -1,6 +1,12 @@
 /** Custom nemeses. */
 
-import * as definitions from '../harness/diagnostics/definition-checks.ts';
+import {
+  checkFieldNames,
+  checkFieldTypes,
+  checkName,
+  errorsOf,
+  type Fields,
+} from '../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { attributedTo } from '../harness/diagnostics/failures.ts';
 import { beginsFault, type Fault, type FaultName, faultNames } from '../harness/fault.ts';
@@ -41,7 +47,7 @@ export interface NemesisDefinition {
   next(turn: FaultTurn): Fault;
 }
 
-const knownFields: definitions.Fields<NemesisDefinition> = {
+const knownFields: Fields<NemesisDefinition> = {
   name: true,
   summary: true,
   faults: true,
@@ -77,15 +83,15 @@ interface State {
  */
 export function defineNemesis(definition: NemesisDefinition): Nemesis {
   const { name, summary = '', faults, nodesMin, next } = definition;
-  definitions.checkName('nemesis', name);
-  definitions.checkFieldNames(`the nemesis ${name}`, definition, knownFields);
-  const definitionError = definitions.errorsOf(`the nemesis ${name}`);
+  checkName('nemesis', name);
+  checkFieldNames(`the nemesis ${name}`, definition, knownFields);
+  const definitionError = errorsOf(`the nemesis ${name}`);
   if (!Array.isArray(faults) || faults.length === 0)
     throw definitionError("must list the faults that it injects, such as faults: ['kill']");
   const unknownFault = faults.find((fault) => !faultNames.includes(fault));
   if (unknownFault !== undefined) throw definitionError(`has an ${unknownName('fault', unknownFault, faultNames)}`);
   if (typeof next !== 'function') throw definitionError('must have a next function that returns the next fault');
-  definitions.checkFieldTypes(definition, knownFields, definitionError);
+  checkFieldTypes(definition, knownFields, definitionError);
   const inverseNames = inversesOf(faults);
   const allFaults = [...faults, ...inverseNames];
   const nextFault = attributedTo(`the nemesis ${name}`, next);

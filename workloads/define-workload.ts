@@ -3,7 +3,13 @@
 import type { Checker, Verdict } from '../checkers/checker.ts';
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import type { Model } from '../checkers/models/model.ts';
-import * as definitions from '../harness/diagnostics/definition-checks.ts';
+import {
+  checkFieldNames,
+  checkFieldTypes,
+  checkName,
+  errorsOf,
+  type Fields,
+} from '../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { attributedTo } from '../harness/diagnostics/failures.ts';
 import { definitionWithBothNames } from '../harness/former-names.ts';
@@ -77,7 +83,7 @@ export interface WorkloadDefinition {
   check?(calls: readonly Call[], history: History): Verdict;
 }
 
-const knownFields: definitions.Fields<WorkloadDefinition> = {
+const knownFields: Fields<WorkloadDefinition> = {
   name: true,
   summary: true,
   service: true,
@@ -105,9 +111,9 @@ const knownFields: definitions.Fields<WorkloadDefinition> = {
  */
 export function defineWorkload(definition: WorkloadDefinition): Workload {
   const { name, summary = '', service = name, reads = [], probes, model, check } = definition;
-  definitions.checkName('workload', name);
-  definitions.checkFieldNames(`the workload ${name}`, definition, knownFields);
-  const definitionError = definitions.errorsOf(`the workload ${name}`);
+  checkName('workload', name);
+  checkFieldNames(`the workload ${name}`, definition, knownFields);
+  const definitionError = errorsOf(`the workload ${name}`);
   if (definition.service !== undefined && !services.has(service)) {
     throw SpecError.invalidDefinition(
       `the workload ${name} has an ${unknownName('service', service, services.keys())} (omit service to define a new one)`,
@@ -123,7 +129,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
   }
   if (model === undefined && check === undefined)
     throw definitionError('must have a model or a check function to verify its history');
-  definitions.checkFieldTypes(definition, knownFields, definitionError);
+  checkFieldTypes(definition, knownFields, definitionError);
   if (model !== undefined && typeof model?.compile !== 'function') {
     throw definitionError('has an invalid model: create it with defineModel or createModel');
   }

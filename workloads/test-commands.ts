@@ -8,7 +8,13 @@ import { commandExits } from '../checkers/properties/command-exits.ts';
 import * as gen from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft, TestCommand } from '../harness/generators/generator.ts';
 import type { TestSpec } from '../harness/spec.ts';
-import * as selecting from '../harness/systems/command-selection.ts';
+import {
+  isDriver,
+  onRunningNodes,
+  type Selection,
+  selectCommands,
+  soloTimeoutMs,
+} from '../harness/systems/command-selection.ts';
 import { testCommands } from '../harness/systems/stack.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import { displayList } from '../history/display.ts';
@@ -24,7 +30,7 @@ class Scheduler {
   readonly #running = new Map<Op['process'], TestCommand>();
   /** The reason why the selected last commands could not run. */
   skipped: string | undefined;
-  #selection: selecting.Selection | undefined;
+  #selection: Selection | undefined;
   #hasDriverStarted = false;
   #wasAnyKilled = false;
   #hasFirstFailed = false;
@@ -46,7 +52,7 @@ class Scheduler {
     this.#running.delete(process);
     this.#hasFirstFailed ||= command.kind === 'first' && type !== 'ok';
     this.#wasAnyKilled ||= type === 'info';
-    if (!selecting.isDriver(command) || error === 'not-started' || error === 'connection-refused') return;
+    if (!isDriver(command) || error === 'not-started' || error === 'connection-refused') return;
     this.#hasDriverStarted = true;
     if (command.kind === 'parallel_driver')
       this.#isSerialNext ||= context.stream('commands').chance(1, 2 * this.#spec.concurrency);
@@ -69,19 +75,17 @@ class Scheduler {
       gen.phase('recovery'),
       gen.deferred((context) => {
         const isRunning = (node: string): boolean => context.view.stateOf(node) === 'running';
-        return gen.phases(
-          ...selecting.onRunningNodes(this.#lastCommands(this.#selected(context)), isRunning).map(runAlone),
-        );
+        return gen.phases(...onRunningNodes(this.#lastCommands(this.#selected(context)), isRunning).map(runAlone));
       }),
     );
   }
 
-  #selected({ view }: Context): selecting.Selection {
-    this.#selection ??= selecting.selectCommands(view.testCommands ?? [], this.#spec.seed);
+  #selected({ view }: Context): Selection {
+    this.#selection ??= selectCommands(view.testCommands ?? [], this.#spec.seed);
     return this.#selection;
   }
 
-  #lastCommands({ last, fallback, drivers }: selecting.Selection): readonly TestCommand[] {
+  #lastCommands({ last, fallback, drivers }: Selection): readonly TestCommand[] {
     const hasNoDriver = drivers.length > 0 && !this.#hasDriverStarted;
     const obstacle = this.#hasFirstFailed
       ? 'the first_ command failed'
@@ -104,9 +108,9 @@ class Scheduler {
     });
   }
 
-  #startable({ drivers, anytime }: selecting.Selection): readonly TestCommand[] {
+  #startable({ drivers, anytime }: Selection): readonly TestCommand[] {
     const running = [...this.#running.values()];
-    const runningDrivers = running.filter(selecting.isDriver);
+    const runningDrivers = running.filter(isDriver);
     const exclusive = drivers.filter(({ kind }) => kind !== 'parallel_driver');
     const parallel = drivers.filter(({ kind }) => kind === 'parallel_driver');
     const idle = anytime.filter((command) => !running.includes(command));
@@ -125,7 +129,7 @@ const draftOf = ({ name, node }: TestCommand, timeoutMs: number): OpDraft => ({
 });
 
 const runAlone = (command: TestCommand | undefined): Generator =>
-  command === undefined ? gen.nothing : gen.clients(gen.once(draftOf(command, selecting.soloTimeoutMs)));
+  command === undefined ? gen.nothing : gen.clients(gen.once(draftOf(command, soloTimeoutMs)));
 
 export const testCommandsWorkload: Workload = {
   name: testCommands,

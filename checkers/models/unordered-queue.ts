@@ -1,12 +1,19 @@
 /** Unordered queue, or bag: a dequeue may return any element. */
 import { addTo } from '../group-by.ts';
 import { ILLEGAL } from './automaton.ts';
-import * as collections from './collection.ts';
+import {
+  type CollectionNames,
+  type CollectionStates,
+  collectionCallsOf,
+  collectionModel,
+  FOUND_EMPTY,
+  TAKE,
+} from './collection.ts';
 import type { Model } from './model.ts';
 import { decideUnorderedQueue } from './polynomial/queue.ts';
 import { VectorStates, Vectors } from './vectors.ts';
 
-export const unorderedQueueNames: collections.CollectionNames = {
+export const unorderedQueueNames: CollectionNames = {
   model: 'unordered-queue',
   collection: 'queue',
   put: 'enqueue',
@@ -24,7 +31,7 @@ export const unorderedQueueNames: collections.CollectionNames = {
 export function unorderedQueue(): Model {
   const summary = 'A queue whose elements may be dequeued in any order (a bag).';
   const names = unorderedQueueNames;
-  const model = collections.collectionModel({
+  const model = collectionModel({
     names,
     summary,
     ordered: false,
@@ -34,10 +41,10 @@ export function unorderedQueue(): Model {
   return {
     ...model,
     parts(calls) {
-      const { kind, element, elements } = collections.collectionCallsOf(calls, names);
-      if (kind.includes(collections.FOUND_EMPTY)) return undefined;
+      const { kind, element, elements } = collectionCallsOf(calls, names);
+      if (kind.includes(FOUND_EMPTY)) return undefined;
       const isTaken = new Uint8Array(elements.count);
-      for (let call = 0; call < calls.length; call++) if (kind[call] === collections.TAKE) isTaken[element[call]!] = 1;
+      for (let call = 0; call < calls.length; call++) if (kind[call] === TAKE) isTaken[element[call]!] = 1;
       const parts = new Map<number, number[]>();
       for (let call = 0; call < calls.length; call++) {
         const elementId = element[call]!;
@@ -50,7 +57,7 @@ export function unorderedQueue(): Model {
 }
 
 /** Interned bags, stored as vectors of element counts. */
-class BagStates implements collections.CollectionStates {
+class BagStates implements CollectionStates {
   private readonly counts: Vectors;
   private readonly states = new VectorStates();
 

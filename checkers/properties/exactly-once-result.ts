@@ -21,13 +21,20 @@ import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
-import * as objects from './object-checker.ts';
+import {
+  checkObjects,
+  linesOfCalls,
+  type ObjectCalls,
+  type ObjectsVerdict,
+  type ObjectVerdict,
+  verdictFrom,
+} from './object-checker.ts';
 import { lineOfPhase } from './phases.ts';
 import type { Property } from './property.ts';
 import { functionNames, runSequentially } from './sequential-jobs.ts';
 import { expectCalls, unexpectedInput, unexpectedResult } from './uncheckable-ops.ts';
 
-export interface ExactlyOnceResultVerdict extends objects.ObjectVerdict {
+export interface ExactlyOnceResultVerdict extends ObjectVerdict {
   readonly state: JobState;
 }
 
@@ -47,10 +54,10 @@ const runtimeMsMax = 10_000;
  *
  * Takes linear time, plus one sequential execution per crashed submission of a job that has no acknowledged one.
  */
-export function checkExactlyOnceResult(history: History): objects.ObjectsVerdict<ExactlyOnceResultVerdict> {
+export function checkExactlyOnceResult(history: History): ObjectsVerdict<ExactlyOnceResultVerdict> {
   const recovery = lineOfPhase(history, 'recovery') ?? history.length;
   const [loadStates, recoveryStates] = [new Set<JobState>(), new Set<JobState>()];
-  const verdict = objects.checkObjects(history, (job) => {
+  const verdict = checkObjects(history, (job) => {
     const jobVerdict = checkJob(job);
     (job.calls.invocation[0]! > recovery ? recoveryStates : loadStates).add(jobVerdict.state);
     return jobVerdict;
@@ -94,7 +101,7 @@ interface Read {
 
 const kinds = ['wrong-result', 'accepted-twice', 'changed', 'undone', 'forgotten', 'not-submitted', 'unfinished'];
 
-function checkJob({ history, key, calls }: objects.ObjectCalls): ExactlyOnceResultVerdict {
+function checkJob({ history, key, calls }: ObjectCalls): ExactlyOnceResultVerdict {
   expectCalls(calls, 'exactly-once-result', ['submit', 'result']);
   const findings = new Findings<typeof headlines>();
   const explainer = explainerFor(history, key, calls);
@@ -113,7 +120,7 @@ function checkJob({ history, key, calls }: objects.ObjectCalls): ExactlyOnceResu
   }
   const isDone = ended.some(({ state }) => state === 'done');
   return {
-    ...objects.verdictFrom(findings.reason(kinds), {
+    ...verdictFrom(findings.reason(kinds), {
       untested: isDone ? undefined : 'no read returned the job result',
     }),
     state: first?.state ?? (last === undefined ? 'none' : 'running'),
@@ -288,7 +295,7 @@ function explainerFor(history: History, key: Value, calls: Calls) {
   }
 
   function finding(involved: readonly number[], sentence: string) {
-    return { lines: objects.linesOfCalls(calls, involved), sentence };
+    return { lines: linesOfCalls(calls, involved), sentence };
   }
 
   function job(): string {

@@ -21,7 +21,13 @@ import { ValueNumbers } from '../models/value-numbers.ts';
 import { listedElements, originOf } from './elements.ts';
 import { finalRound, readerOf, unknownIfUnread, withFailedReadersNote } from './final-round.ts';
 import { Findings } from './findings.ts';
-import * as objects from './object-checker.ts';
+import {
+  checkObjects,
+  type ObjectCalls,
+  type ObjectsVerdict,
+  type ObjectVerdict,
+  verdictFrom,
+} from './object-checker.ts';
 import type { Property } from './property.ts';
 import { type Quantiles, quantilesOf } from './quantiles.ts';
 import { isStillGrowing, pendingElementsReason } from './still-growing.ts';
@@ -35,7 +41,7 @@ export interface SetFullOptions {
 }
 
 /** Lists of elements are truncated to 100 entries. */
-export interface SetFullVerdict extends objects.ObjectVerdict {
+export interface SetFullVerdict extends ObjectVerdict {
   /** Distinct elements whose add did not fail. */
   readonly attemptCount: number;
   readonly stableCount: number;
@@ -74,11 +80,11 @@ export interface StaleElement {
 }
 
 /** The verdict is unknown if no element is stable or lost. Takes linear time, except for sorting the latencies. */
-export function checkSetFull(history: History, options: SetFullOptions = {}): objects.ObjectsVerdict<SetFullVerdict> {
+export function checkSetFull(history: History, options: SetFullOptions = {}): ObjectsVerdict<SetFullVerdict> {
   const round = finalRound(history, 'ordinary');
   const finalReadLines = new Set(round);
   const isGrowing = isStillGrowing(history);
-  const verdict = objects.checkObjects(history, (object) => check(object, finalReadLines, isGrowing, options));
+  const verdict = checkObjects(history, (object) => check(object, finalReadLines, isGrowing, options));
   const unread = verdict.valid === true ? unknownIfUnread(history, round) : undefined;
   return withFailedReadersNote(history, round, { ...verdict, ...unread });
 }
@@ -119,7 +125,7 @@ interface Element {
 }
 
 function check(
-  object: objects.ObjectCalls,
+  object: ObjectCalls,
   finalReadLines: ReadonlySet<number>,
   isGrowing: boolean,
   options: SetFullOptions,
@@ -284,7 +290,7 @@ function check(
   const stableLatencyNs = quantilesOf(stableLatencies);
   const lostLatencyNs = quantilesOf(lostLatencies);
   return {
-    ...objects.verdictFrom(violation, { unknown: pendingElementsReason(pendingCount), untested }),
+    ...verdictFrom(violation, { unknown: pendingElementsReason(pendingCount), untested }),
     attemptCount: elements.length,
     stableCount,
     lostCount: lost.length,

@@ -13,7 +13,18 @@
  * directly or as a dependency inferred from that order. A ww edge that assumes committed reads counts as wr. `-item`
  * means that the reads are of single items. closed-predicate.ts derives the classes without that suffix from these.
  */
-import * as edges from './graph.ts';
+import {
+  BY_COMMITTED_READS,
+  BY_PROCESS,
+  BY_REALTIME,
+  JUNCTION_EDGE,
+  kindsEnd,
+  PROCESS,
+  REALTIME,
+  RW,
+  WR,
+  WW,
+} from './graph.ts';
 
 export type CycleClass = 'G0' | 'G1c' | 'G-single-item' | 'G-nonadjacent-item' | 'G2-item';
 
@@ -47,23 +58,21 @@ const rolesEnd = 32;
 
 /** Returns the role flags for each edge kind, or 0 for kinds that the class does not allow. */
 export function rolesOf(cycleClass: CycleClass, orders: Orders): Uint8Array {
-  const kinds =
-    cycleClass === 'G0' ? edges.WW : cycleClass === 'G1c' ? edges.WW | edges.WR : edges.WW | edges.WR | edges.RW;
-  const allowedAssumptions =
-    orders === '' ? 0 : orders === '-process' ? edges.BY_PROCESS : edges.BY_PROCESS | edges.BY_REALTIME;
-  const steps = orders === '' ? 0 : orders === '-process' ? edges.PROCESS : edges.PROCESS | edges.REALTIME;
-  const roles = new Uint8Array(edges.kindsEnd);
-  for (let kind = 0; kind < edges.kindsEnd; kind++) {
-    const assumptions = kind & (edges.BY_PROCESS | edges.BY_REALTIME);
-    const assumesCommittedReads = (kind & edges.BY_COMMITTED_READS) !== 0;
-    const step = kind & (edges.WW | edges.WR | edges.RW | edges.PROCESS | edges.REALTIME);
+  const kinds = cycleClass === 'G0' ? WW : cycleClass === 'G1c' ? WW | WR : WW | WR | RW;
+  const allowedAssumptions = orders === '' ? 0 : orders === '-process' ? BY_PROCESS : BY_PROCESS | BY_REALTIME;
+  const steps = orders === '' ? 0 : orders === '-process' ? PROCESS : PROCESS | REALTIME;
+  const roles = new Uint8Array(kindsEnd);
+  for (let kind = 0; kind < kindsEnd; kind++) {
+    const assumptions = kind & (BY_PROCESS | BY_REALTIME);
+    const assumesCommittedReads = (kind & BY_COMMITTED_READS) !== 0;
+    const step = kind & (WW | WR | RW | PROCESS | REALTIME);
     if ((assumptions & ~allowedAssumptions) !== 0 || (assumesCommittedReads && cycleClass === 'G0')) continue;
-    if (kind === edges.JUNCTION_EDGE) roles[kind] = FROM_JUNCTION;
-    else if (kind === edges.PROCESS || kind === edges.REALTIME) {
+    if (kind === JUNCTION_EDGE) roles[kind] = FROM_JUNCTION;
+    else if (kind === PROCESS || kind === REALTIME) {
       if ((step & steps) !== 0) roles[kind] = FORWARD | ORDERED;
-    } else if ((step === edges.WW || step === edges.WR || step === edges.RW) && (step & kinds) !== 0) {
-      const reads = step === edges.WR || (step === edges.WW && assumesCommittedReads) ? READS : 0;
-      roles[kind] = (step === edges.RW ? ANTI : FORWARD) | reads | (assumptions === 0 ? 0 : ORDERED);
+    } else if ((step === WW || step === WR || step === RW) && (step & kinds) !== 0) {
+      const reads = step === WR || (step === WW && assumesCommittedReads) ? READS : 0;
+      roles[kind] = (step === RW ? ANTI : FORWARD) | reads | (assumptions === 0 ? 0 : ORDERED);
     }
   }
   return roles;
@@ -204,18 +213,18 @@ export function bridgingAutomaton(cycleClass: CycleClass): Automaton {
 
 /** Classifies a cycle by the kinds of its steps. Returns undefined if it contains no data dependency. */
 export function classOf(kinds: readonly number[]): CycleClass | undefined {
-  const isAnti = kinds.map((kind) => (kind & edges.RW) !== 0);
+  const isAnti = kinds.map((kind) => (kind & RW) !== 0);
   const rwCount = isAnti.filter((isRw) => isRw).length;
   if (rwCount === 1) return 'G-single-item';
   if (rwCount > 1) {
     return isAnti.some((isRw, i) => isRw && isAnti[(i + 1) % isAnti.length]) ? 'G2-item' : 'G-nonadjacent-item';
   }
-  if (kinds.some((kind) => (kind & (edges.WR | edges.BY_COMMITTED_READS)) !== 0)) return 'G1c';
-  return kinds.some((kind) => (kind & edges.WW) !== 0) ? 'G0' : undefined;
+  if (kinds.some((kind) => (kind & (WR | BY_COMMITTED_READS)) !== 0)) return 'G1c';
+  return kinds.some((kind) => (kind & WW) !== 0) ? 'G0' : undefined;
 }
 
 /** Returns the strongest order that a cycle's steps depend on. */
 export function ordersOf(kinds: readonly number[]): Orders {
-  if (kinds.some((kind) => (kind & (edges.REALTIME | edges.BY_REALTIME)) !== 0)) return '-realtime';
-  return kinds.some((kind) => (kind & (edges.PROCESS | edges.BY_PROCESS)) !== 0) ? '-process' : '';
+  if (kinds.some((kind) => (kind & (REALTIME | BY_REALTIME)) !== 0)) return '-realtime';
+  return kinds.some((kind) => (kind & (PROCESS | BY_PROCESS)) !== 0) ? '-process' : '';
 }

@@ -15,9 +15,16 @@ import { registerGraphs, type Source, type Sources } from './rw-register/registe
 import { observedRegisters } from './rw-register/register-observed.ts';
 import { type RegisterVersions, versionsOf } from './rw-register/register-versions.ts';
 import { READ, type Transactions, transactionsOf } from './transactions.ts';
-import * as verdicts from './verdict.ts';
+import {
+  buildVerdict,
+  defaultModels,
+  hasProhibited,
+  type RequiredOrder,
+  requiredOrder,
+  type TransactionalOptions,
+} from './verdict.ts';
 
-export interface RwRegisterOptions extends verdicts.TransactionalOptions {
+export interface RwRegisterOptions extends TransactionalOptions {
   /** The initial value of every register. Default: nil. */
   readonly initial?: Value;
   /** Asserts that each process sees each key's versions in order. Default: false. */
@@ -49,8 +56,8 @@ export function rwRegister(options: RwRegisterOptions = {}): Checker {
  * @throws RangeError if a consistency model is unknown
  */
 export function checkRwRegister(history: History, options: RwRegisterOptions = {}): TransactionalVerdict {
-  const models = options.consistencyModels ?? verdicts.defaultModels;
-  const required = verdicts.requiredOrder(models);
+  const models = options.consistencyModels ?? defaultModels;
+  const required = requiredOrder(models);
   const sources = sourcesOf(options, required);
   const transactions = transactionsOf(history, 'registers', undefined, options.initial);
   const versions = versionsOf(transactions);
@@ -64,12 +71,12 @@ export function checkRwRegister(history: History, options: RwRegisterOptions = {
   const isDefinite = !isAsserted && versions.ambiguous.size === 0 && isConnected(observed);
   const mayReplay = isDefinite && evidence.size === 0;
   const mayDecide =
-    isDefinite && sources.byReads && !verdicts.hasProhibited(evidence, models) && hasDependency(observed, versions);
+    isDefinite && sources.byReads && !hasProhibited(evidence, models) && hasDependency(observed, versions);
   const order =
     (mayDecide ? orderByVisibility(observed, models) : undefined) ??
     (mayReplay ? orderByReplay(observed, models) : undefined);
   if (order !== undefined) {
-    return verdicts.buildVerdict(
+    return buildVerdict(
       { ...commonFindings, undecided: [], isEmpty: false },
       () => ({ order, openPairs: 0 }),
       options.order,
@@ -93,11 +100,7 @@ export function checkRwRegister(history: History, options: RwRegisterOptions = {
       findsViolations: options.inference,
       isReplayed: mayReplay,
     });
-  return verdicts.buildVerdict(
-    { ...commonFindings, undecided, isEmpty: !hasSteps(graphs.transactions) },
-    search,
-    options.order,
-  );
+  return buildVerdict({ ...commonFindings, undecided, isEmpty: !hasSteps(graphs.transactions) }, search, options.order);
 }
 
 /** Whether any transaction read another's write. */
@@ -108,7 +111,7 @@ const hasDependency = ({ readOf, readOp, writes }: Observed, { previous }: Regis
   readOf.some((version, read) => version < writes && previous[readOp[read]!]! < 0);
 
 /** Selects the sources of version order. An order is inferred only if a requested model guarantees it. */
-function sourcesOf(options: RwRegisterOptions, required: verdicts.RequiredOrder): Sources {
+function sourcesOf(options: RwRegisterOptions, required: RequiredOrder): Sources {
   const byReads = options.inference ?? true;
   const source = (isAsserted: boolean | undefined, isGuaranteed: boolean): Source =>
     isAsserted === true ? 'asserted' : byReads && isGuaranteed ? 'inferred' : undefined;

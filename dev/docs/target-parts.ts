@@ -4,7 +4,13 @@ import type { Registry } from '../../harness/resolved-test.ts';
 import { guaranteesByOption } from '../../harness/systems/guarantees.ts';
 import type { RegisteredSystem } from '../../harness/systems/target-kind.ts';
 import { runtimesFor } from '../../harness/systems/validate-target.ts';
-import * as contract from '../../node-contract/system.ts';
+import {
+  type Guarantee,
+  type NodeSystem,
+  type TargetOption,
+  type TuningParameter,
+  tuningParametersOf,
+} from '../../node-contract/system.ts';
 import { readSafeRuns } from '../bench/measured.ts';
 import { type RevealingTest, revealingTests } from '../bench/named-bugs.ts';
 import { code, markdownTable } from './markdown.ts';
@@ -48,7 +54,7 @@ function targetSections(system: RegisteredSystem): string {
     ...(stateMachine === undefined ? [] : guaranteesByOptionTable(stateMachine)),
     ...section('Invariants', invariants, invariantsTable),
     ...section('Options', options, optionsTable),
-    ...section('Tuning parameters', contract.tuningParametersOf(system), parametersTable),
+    ...section('Tuning parameters', tuningParametersOf(system), parametersTable),
     ...section(
       'Operations',
       system.kind === 'server' ? (system.operations ?? []) : [],
@@ -67,7 +73,7 @@ function section<Item>(title: string, items: readonly Item[], table: (items: rea
 const guaranteeColumns = ['property', 'guaranteed under', 'exceptions'];
 
 /** Lists the guarantees that options change. Returns nothing if no option changes one. */
-function guaranteesByOptionTable(system: contract.NodeSystem): readonly string[] {
+function guaranteesByOptionTable(system: NodeSystem): readonly string[] {
   const rows = [...guaranteesByOption(system)].flatMap(([choice, guarantees]) =>
     guaranteeRows(guarantees).map((row) => [code(choice), ...row]),
   );
@@ -86,7 +92,7 @@ const invariantsTable = (invariants: RegisteredSystem['invariants']): string =>
   ]);
 
 /** Groups the properties that hold under the same faults and exceptions into one row. */
-function guaranteeRows(guarantees: readonly contract.Guarantee[]): readonly (readonly string[])[] {
+function guaranteeRows(guarantees: readonly Guarantee[]): readonly (readonly string[])[] {
   const rows = new Map<string, { readonly names: string[]; readonly under: string; readonly except: string }>();
   for (const { property, under, except: exception = '', still } of guarantees) {
     const except = still === undefined ? exception : `${exception}; ${code(still.model)} must hold`;
@@ -106,13 +112,13 @@ function guaranteeRows(guarantees: readonly contract.Guarantee[]): readonly (rea
   return [...rows.values()].map(({ names, under, except }) => [names.join(', '), under, except]);
 }
 
-const optionsTable = (options: readonly contract.TargetOption[]): string =>
+const optionsTable = (options: readonly TargetOption[]): string =>
   markdownTable([
     ['`--target-option` (default first)', 'effect'],
     ...options.map(({ name, values, summary }) => [code(`${name}=${values.join('|')}`), summary]),
   ]);
 
-const parametersTable = (parameters: readonly contract.TuningParameter[]): string =>
+const parametersTable = (parameters: readonly TuningParameter[]): string =>
   markdownTable(
     [
       ['`--target-option`', 'meaning', 'default', 'range'],

@@ -4,7 +4,14 @@ import { worst } from '../../checkers/checker.ts';
 import { firstDifference, repeatOneIn, transcriptDifference } from '../../explore/search/determinism.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { locationOf } from '../../harness/diagnostics/error-location.ts';
-import * as failures from '../../harness/diagnostics/failures.ts';
+import {
+  definitionThrew,
+  ProgramFailed,
+  ProgramNotStarted,
+  RuntimeFailed,
+  TargetFailed,
+  withLocation,
+} from '../../harness/diagnostics/failures.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import type { Journal, Runtime } from '../../harness/ports.ts';
 import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
@@ -93,15 +100,13 @@ function classifyError(error: unknown, { simulator, config, program }: TestSpec)
   if (!(error instanceof Error)) return error;
   const isPlain = error.constructor === Error && error.name === Error.name;
   const options = { cause: error };
-  if (simulator !== undefined && error instanceof failures.RuntimeFailed)
-    return new failures.ProgramNotStarted(error.message, options);
-  if (simulator !== undefined && isPlain)
-    return new failures.ProgramFailed(failures.withLocation(error.message, error), options);
+  if (simulator !== undefined && error instanceof RuntimeFailed) return new ProgramNotStarted(error.message, options);
+  if (simulator !== undefined && isPlain) return new ProgramFailed(withLocation(error.message, error), options);
   if (isPlain && (config ?? program) !== undefined)
-    return new failures.TargetFailed(failures.withLocation(error.message, error.cause ?? error), options);
+    return new TargetFailed(withLocation(error.message, error.cause ?? error), options);
   // A function that no wrapper covers, such as a target's `describe`, can be recognized only by its stack.
   const isUnattributed = [TypeError, RangeError, ReferenceError].some((kind) => error instanceof kind);
   return isUnattributed && config !== undefined && locationOf(error) !== undefined
-    ? failures.definitionThrew(`the code in ${config}`, error)
+    ? definitionThrew(`the code in ${config}`, error)
     : error;
 }

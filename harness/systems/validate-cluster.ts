@@ -5,19 +5,33 @@ import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { type Defined, targetWithBothNames } from '../former-names.ts';
 import { SpecError } from '../spec.ts';
 import type { Endpoint } from './container-system.ts';
-import * as clusters from './external-cluster.ts';
+import {
+  type ClusterFaults,
+  clusterFaultNames,
+  type ExternalCluster,
+  type FaultControl,
+  type FaultDefinition,
+  type FaultDefinitions,
+} from './external-cluster.ts';
 import { parseAddress } from './reach.ts';
-import * as validation from './validate-target.ts';
+import {
+  checkCommonFields,
+  checkFields,
+  type DefaultedField,
+  defaultsFor,
+  isPort,
+  thirdPartyFields,
+} from './validate-target.ts';
 
 /**
  * The argument of `defineCluster`. By default, the cluster offers the services that it has clients for, declares no
  * guarantees, and is not disposable.
  */
-export type ClusterDefinition<Faults extends clusters.FaultDefinitions = clusters.ClusterFaults> = Omit<
-  clusters.ExternalCluster,
-  validation.DefaultedField | 'disposable' | 'nodes' | 'faults'
+export type ClusterDefinition<Faults extends FaultDefinitions = ClusterFaults> = Omit<
+  ExternalCluster,
+  DefaultedField | 'disposable' | 'nodes' | 'faults'
 > &
-  Partial<Pick<clusters.ExternalCluster, validation.DefaultedField | 'disposable'>> & {
+  Partial<Pick<ExternalCluster, DefaultedField | 'disposable'>> & {
     /** The faults that the cluster supports. */
     readonly faults: Faults;
     /**
@@ -30,8 +44,8 @@ export type ClusterDefinition<Faults extends clusters.FaultDefinitions = cluster
     )[];
   };
 
-const clusterFields: Fields<clusters.ExternalCluster> = {
-  ...validation.thirdPartyFields,
+const clusterFields: Fields<ExternalCluster> = {
+  ...thirdPartyFields,
   nodes: true,
   faults: true,
   disposable: true,
@@ -39,13 +53,11 @@ const clusterFields: Fields<clusters.ExternalCluster> = {
 };
 
 /** Fills in the defaults and validates the definition. Throws a `SpecError` if it is invalid. */
-export function completeCluster(
-  definition: ClusterDefinition<clusters.FaultDefinitions>,
-): Defined<clusters.ExternalCluster> {
+export function completeCluster(definition: ClusterDefinition<FaultDefinitions>): Defined<ExternalCluster> {
   const { name, clients, nodes, faults, removeData } = definition;
   checkName('target', name);
   const invalid = errorsOf(`the target ${name}`);
-  validation.checkFields(definition, clusterFields);
+  checkFields(definition, clusterFields);
   if (!Array.isArray(nodes) || nodes.length === 0 || nodes.length > 99) {
     throw invalid("must list 1 to 99 nodes, each as 'host:port'");
   }
@@ -55,11 +67,11 @@ export function completeCluster(
   if (typeof faults !== 'object' || faults === null) {
     throw invalid('must have faults, with inject, undo, and isActive for each fault: use {} for none');
   }
-  const controls = Object.entries(faults).map(([fault, faultDefinition]): [string, clusters.FaultControl<never>] => {
-    if (!clusters.clusterFaultNames.some((each) => each === fault)) {
-      throw invalid(`has an ${unknownName('fault', fault, clusters.clusterFaultNames)}`);
+  const controls = Object.entries(faults).map(([fault, faultDefinition]): [string, FaultControl<never>] => {
+    if (!clusterFaultNames.some((each) => each === fault)) {
+      throw invalid(`has an ${unknownName('fault', fault, clusterFaultNames)}`);
     }
-    const control = faultDefinition as clusters.FaultControl<never> & clusters.FaultDefinition<never>;
+    const control = faultDefinition as FaultControl<never> & FaultDefinition<never>;
     const parts = { inject: control?.inject, undo: control?.undo, isActive: control?.isActive ?? control?.isThere };
     const [missing] = Object.entries(parts).find(([, part]) => typeof part !== 'function') ?? [];
     if (missing !== undefined) throw invalid(`must have the function ${missing} for the fault ${fault}`);
@@ -67,15 +79,15 @@ export function completeCluster(
     const { inject, undo, isActive } = parts;
     return [fault, { inject: inject.bind(control), undo: undo.bind(control), isThere: isActive.bind(control) }];
   });
-  const cluster: Defined<clusters.ExternalCluster> = {
-    ...validation.defaultsFor(clients),
+  const cluster: Defined<ExternalCluster> = {
+    ...defaultsFor(clients),
     disposable: false,
     ...targetWithBothNames(definition),
     faults: Object.fromEntries(controls),
     nodes: nodes.map((node, index) => endpointOf(name, node, index)),
   };
   if (typeof cluster.disposable !== 'boolean') throw invalid('must set disposable to true or false');
-  validation.checkCommonFields(cluster);
+  checkCommonFields(cluster);
   const addresses = cluster.nodes.map(({ address }) => address);
   const duplicate = addresses.find((address, index) => addresses.indexOf(address) !== index);
   if (duplicate !== undefined) throw invalid(`lists the node ${duplicate} twice`);
@@ -90,13 +102,12 @@ function endpointOf(name: string, node: ClusterDefinition['nodes'][number], inde
   const id = `n${index + 1}`;
   if (typeof node === 'string') {
     const parts = parseAddress(node);
-    if (parts === undefined || !validation.isPort(parts.port)) throw invalid();
+    if (parts === undefined || !isPort(parts.port)) throw invalid();
     const { host, port } = parts;
     return { node: id, host, ports: { [port]: port }, address: node };
   }
   const ports = Object.values(node?.ports ?? {});
-  if (typeof node?.host !== 'string' || node.host === '' || ports.length === 0 || !ports.every(validation.isPort))
-    throw invalid();
+  if (typeof node?.host !== 'string' || node.host === '' || ports.length === 0 || !ports.every(isPort)) throw invalid();
   const { host, inside } = node;
   if (!['string', 'undefined'].includes(typeof inside)) throw invalid();
   const { address = `${host.includes(':') ? `[${host}]` : host}:${ports[0]}` } = node as Partial<Endpoint>;

@@ -3,7 +3,19 @@
 import type { HistoryBuilder } from '../history-builder.ts';
 import { readShape } from '../shape.ts';
 import { fieldOf, type Value } from '../value.ts';
-import * as messages from './etcd/messages.ts';
+import {
+  branchOf,
+  type Exchange,
+  etcdFs,
+  firstResponseOf,
+  firstRevisionOf,
+  isRead,
+  operationsOf,
+  refusalOf,
+  requestShape,
+  responseShape,
+  unknownOperationIn,
+} from './etcd/messages.ts';
 import type { Dialect, Span, TranslatedOp } from './porcupine.ts';
 
 export const isEtcdRequest = (input: Value): boolean =>
@@ -13,7 +25,7 @@ export const isEtcdRequest = (input: Value): boolean =>
 export class EtcdDialect implements Dialect {
   readonly #builder: HistoryBuilder;
   readonly #ops: TranslatedOp[] = [];
-  readonly #exchanges: messages.Exchange[] = [];
+  readonly #exchanges: Exchange[] = [];
 
   /** The builder receives the gaps and notes. */
   constructor(builder: HistoryBuilder) {
@@ -24,19 +36,18 @@ export class EtcdDialect implements Dialect {
     if (!isEtcdRequest(input)) return false;
     const { gaps } = this.#builder;
     const onUnknown = (path: string): void => gaps.addField(path, span.line);
-    const request = readShape(input, messages.requestShape, 'Input', onUnknown);
+    const request = readShape(input, requestShape, 'Input', onUnknown);
     // Defragmentation changes no key, and etcd does not check it either.
     if (request.Type === 'defragment') return true;
-    const f = messages.etcdFs.get(request.Type ?? '');
-    const unsupported = f === undefined ? request : messages.unknownOperationIn(request);
+    const f = etcdFs.get(request.Type ?? '');
+    const unsupported = f === undefined ? request : unknownOperationIn(request);
     if (f === undefined || unsupported !== undefined) {
       gaps.add('both', `the request type "${unsupported?.Type ?? ''}" is not supported`, span.line);
       return true;
     }
-    const response = readShape(output, messages.responseShape, 'Output', onUnknown);
+    const response = readShape(output, responseShape, 'Output', onUnknown);
     const isUnchecked =
-      response.Persisted === true ||
-      (response.ClientError !== undefined && messages.refusalOf(request, response) === undefined);
+      response.Persisted === true || (response.ClientError !== undefined && refusalOf(request, response) === undefined);
     if (isUnchecked) {
       const feature = response.Persisted ? 'Output.Persisted' : `the ClientError "${response.ClientError}"`;
       gaps.add('valid', `${feature} is not supported`, span.line);
@@ -51,7 +62,7 @@ export class EtcdDialect implements Dialect {
   }
 
   finish(): readonly TranslatedOp[] {
-    const firstRevision = messages.firstRevisionOf(this.#exchanges);
+    const firstRevision = firstRevisionOf(this.#exchanges);
     if (firstRevision === 1) return this.#ops;
     const description = `the requests start at revision ${firstRevision} instead of 1`;
     this.#builder.notes.push(`${description}; the store was assumed to be empty at that revision`);
@@ -66,27 +77,25 @@ export class EtcdDialect implements Dialect {
  * The model starts with an empty store. Returns whether keys, leases, or compactions from before the report could
  * explain a response that the model rejects. Errs on the side of true.
  */
-function mayDependOnEarlierData(exchanges: readonly messages.Exchange[], firstRevision: number): boolean {
-  const firstResponse = messages.firstResponseOf(exchanges);
+function mayDependOnEarlierData(exchanges: readonly Exchange[], firstRevision: number): boolean {
+  const firstResponse = firstResponseOf(exchanges);
   const overwrittenAt = new Map<string, number>();
   for (const { request, response, end } of exchanges) {
-    for (const { Type, Put: { Key = '' } = {} } of response ? messages.branchOf(request, response.Txn?.Failure) : []) {
+    for (const { Type, Put: { Key = '' } = {} } of response ? branchOf(request, response.Txn?.Failure) : []) {
       if (Type === 'put-operation') overwrittenAt.set(Key, Math.min(end, overwrittenAt.get(Key) ?? end));
     }
   }
   return exchanges.some(({ request, response, start }) => {
-    if (response === undefined && messages.isRead(request)) return false;
+    if (response === undefined && isRead(request)) return false;
     if (response === undefined && start <= firstResponse) return true;
     if ((request.Type !== 'range' && request.Type !== 'txn') || request.Range?.Revision !== undefined) return true;
     const isOld = (key = ''): boolean => start <= (overwrittenAt.get(key) ?? start);
     const results = [response?.Range ?? {}, ...(response?.Txn?.Results ?? [])];
     return (
       request.Txn?.Conditions?.some(({ Key, ExpectedVersion }) => isOld(Key) || ExpectedVersion !== undefined) ||
-      messages
-        .operationsOf(request)
-        .some(
-          ({ Type, Put, Delete }) => Put?.LeaseID !== undefined || (Type === 'delete-operation' && isOld(Delete?.Key)),
-        ) ||
+      operationsOf(request).some(
+        ({ Type, Put, Delete }) => Put?.LeaseID !== undefined || (Type === 'delete-operation' && isOld(Delete?.Key)),
+      ) ||
       results.some(
         ({ KVs = [], Count = KVs.length }) =>
           Count !== KVs.length ||

@@ -15,7 +15,16 @@ import type { TestSpec } from '../../harness/spec.ts';
 import { maskedSpec } from '../../harness/spec-secrets.ts';
 import { displayValue } from '../../history/display.ts';
 import { sentencesOf } from '../explain/headline.ts';
-import * as explain from '../explain/verdict.ts';
+import {
+  describeCost,
+  describeCoverage,
+  describeExpected,
+  describeRun,
+  describeServers,
+  summarizeVerdict,
+  violationsOf,
+  worstAnomaly,
+} from '../explain/verdict.ts';
 import { escapeHtml } from '../html/markup.ts';
 
 /** Escapes text for XML 1.0. Characters that XML forbids even as references become U+FFFD. */
@@ -37,28 +46,27 @@ const attribute = (text: string): string => escapeXml(text).replace(/\n/g, '&#10
 const sentencesMax = 20;
 
 function evidence(name: string, verdict: Verdict, results: Results, spec: TestSpec): string {
-  const explanations = explain
-    .violationsOf(results)
+  const explanations = violationsOf(results)
     .filter(({ checker }) => checker === name)
     .map(({ failure }) => {
       const title = failure.key === null ? [] : [`key ${displayValue(failure.key)}:`];
       return [...title, ...explanationOf(failure)].join('\n');
     });
-  const anomaly = explain.worstAnomaly(verdict);
+  const anomaly = worstAnomaly(verdict);
   if (anomaly !== undefined) {
     const sentences = explanationOf(anomaly.evidence).slice(0, sentencesMax);
     explanations.push(
       [`${anomaly.anomaly}:`, ...sentences, `Ruled out: ${anomaly.verdict.not.join(', ')}.`].join('\n'),
     );
   }
-  const expected = explain.describeExpected(results);
+  const expected = describeExpected(results);
   const { headline } = results;
   const headlineText = headline?.checker === name ? [[`${headline.line}.`, ...sentencesOf(headline)].join('\n')] : [];
   return [
     ...headlineText,
-    sentence(explain.summarizeVerdict(verdict)),
+    sentence(summarizeVerdict(verdict)),
     ...explanations,
-    `${explain.describeRun(results, spec)}.`,
+    `${describeRun(results, spec)}.`,
     ...(expected === undefined ? [] : [expected]),
     `Reproduce: ${asTyped(results.reproduce)}`,
     ...(results.report === null ? [] : [`Report: ${results.report}`]),
@@ -79,7 +87,7 @@ const describeOptions = (spec: TestSpec): string =>
 
 /** Returns the run's headline if it came from this checker, or otherwise the checker's summary. */
 const messageOf = (checker: string, verdict: Verdict, { headline }: Results): string =>
-  headline?.checker === checker ? headline.line : explain.summarizeVerdict(verdict);
+  headline?.checker === checker ? headline.line : summarizeVerdict(verdict);
 
 function testcase(checker: string, verdict: Verdict, results: Results, spec: TestSpec, ms: number): string {
   const classname = `ftest.${results.target}.${results.workload}`;
@@ -109,10 +117,10 @@ function testsuite(results: Results, spec: TestSpec): string {
   const properties = {
     seed: results.seed,
     runtime: results.runtime,
-    ...(results.servers === undefined ? {} : { server: explain.describeServers(results) }),
+    ...(results.servers === undefined ? {} : { server: describeServers(results) }),
     bug: results.bug ?? '',
-    tested: explain.describeCoverage(results),
-    cost: explain.describeCost(results),
+    tested: describeCoverage(results),
+    cost: describeCost(results),
     reproduce: asTyped(results.reproduce),
   };
   return [

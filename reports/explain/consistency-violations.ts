@@ -16,7 +16,19 @@ import { missedWrite } from './missed-write.ts';
 import { certainUntilNs, instantNs, primariesAt, titlesOf } from './roles.ts';
 import { invocationOf, type Lines, linesOfSpans, readSpans, type Span, spansOf } from './spans.ts';
 import { casesOf, isTransactional, violationsOf } from './verdict.ts';
-import * as kinds from './violation-kinds.ts';
+import {
+  failedWriteSeen,
+  lostUpdate,
+  lostWrite,
+  missingAfterRestart,
+  noCausalOrder,
+  notLinearizable,
+  phantomRead,
+  rankOfAnomaly,
+  staleRead,
+  tooOld,
+  violationKindOfAnomaly,
+} from './violation-kinds.ts';
 
 /** Picks the simplest anomaly that the requested models prohibit. */
 export function fromTransactions(
@@ -36,7 +48,7 @@ export function fromTransactions(
   // A missed write that had already completed explains most other anomalies, so it outranks all but the simplest.
   const rankOf = ({ anomaly, missed }: (typeof candidates)[number]): number => {
     const { base, order } = partsOf(anomaly);
-    const rank = kinds.rankOfAnomaly(base) + 100 * order;
+    const rank = rankOfAnomaly(base) + 100 * order;
     return missed === undefined ? rank : Math.min(rank, missed.isLost ? 0.5 : 1.5);
   };
   const [simplest] = candidates.sort((a, b) => rankOf(a) - rankOf(b));
@@ -47,7 +59,7 @@ export function fromTransactions(
     const nodes = [reader.node].filter((node) => node !== undefined);
     const proofLines = [writer.completion ?? writer.index, reader.completion ?? reader.index];
     const isMissingAfterRestart = isUnseen && isRestartBetween(writer, reader, results, lines);
-    const violation = isLost ? kinds.lostWrite : isMissingAfterRestart ? kinds.missingAfterRestart : kinds.staleRead;
+    const violation = isLost ? lostWrite : isMissingAfterRestart ? missingAfterRestart : staleRead;
     return { violationKind: violation, checker, code: anomaly, evidence, lines: proofLines, nodes };
   }
   const { base } = partsOf(anomaly);
@@ -55,12 +67,12 @@ export function fromTransactions(
   const key = shown.key === undefined ? '' : `Key ${displayValue(shown.key as never, 40)}: `;
   // A transactional model may also check single register ops, which need different wording.
   if (shown.ops.every((line) => ['read', 'write', 'cas'].includes(lines.op(line).f)) && base !== 'garbage-read') {
-    const [violation, sentence] = registerAnomalies[base] ?? [kinds.noCausalOrder, noOrderSentence];
+    const [violation, sentence] = registerAnomalies[base] ?? [noCausalOrder, noOrderSentence];
     const evidence = `${key}${sentence}`;
     return { violationKind: violation, checker, code: anomaly, evidence, lines: opLines, needsRest: true };
   }
   const evidence = `${key}${describeAnomaly(anomaly)?.replace(/^[^:.]+: (\w)/, (_, letter) => letter.toUpperCase()) ?? explanationOf(shown).at(-1) ?? anomaly}`;
-  const violation = kinds.violationKindOfAnomaly(base, shown.steps);
+  const violation = violationKindOfAnomaly(base, shown.steps);
   // The version order may have been inferred from any later read.
   return { violationKind: violation, checker, code: anomaly, evidence, lines: opLines, needsRest: true };
 }
@@ -69,9 +81,9 @@ const noOrderSentence = 'No order of the writes respects causality and explains 
 
 /** The register anomalies that have a specific headline, with their evidence sentences. */
 const registerAnomalies: Readonly<Record<string, readonly [ViolationKind, string]>> = {
-  G1a: [kinds.failedWriteSeen, 'A read returned the value of a write that failed.'],
+  G1a: [failedWriteSeen, 'A read returned the value of a write that failed.'],
   'causality-violation': [
-    kinds.violationKindOfAnomaly('causality-violation'),
+    violationKindOfAnomaly('causality-violation'),
     'A read missed a write that causally precedes it.',
   ],
 };
@@ -90,11 +102,11 @@ export function fromLinearizability(results: CheckedResults, lines: Lines): Cand
   const evidence = `${keyPrefix}${explanationOf(failure).at(-1)}`;
   const node = completion < 0 ? undefined : (lines.op(completion).node ?? lines.op(clash?.op ?? completion).node);
   const nodes = node === undefined ? [] : [node];
-  if (clash === undefined) return { ...common, violationKind: kinds.notLinearizable, evidence, nodes };
-  if (clash.kind === 'never-written') return { ...common, violationKind: kinds.phantomRead, evidence, nodes };
-  if (clash.kind === 'failed-write') return { ...common, violationKind: kinds.failedWriteSeen, evidence, nodes };
+  if (clash === undefined) return { ...common, violationKind: notLinearizable, evidence, nodes };
+  if (clash.kind === 'never-written') return { ...common, violationKind: phantomRead, evidence, nodes };
+  if (clash.kind === 'failed-write') return { ...common, violationKind: failedWriteSeen, evidence, nodes };
   const violation = kindOfOverwritten(clash, failure, results, lines);
-  const splitBrain = violation === kinds.staleRead ? describeSplitBrain(nodeChanges, lines, completion) : '';
+  const splitBrain = violation === staleRead ? describeSplitBrain(nodeChanges, lines, completion) : '';
   return { ...common, violationKind: violation, evidence: `${evidence}${splitBrain}`, nodes };
 }
 
@@ -126,11 +138,11 @@ function kindOfOverwritten(
   const spans = readSpans(lines, (line) => valuesEqual(line.key ?? null, key));
   const overwriter = spans.find(({ index }) => index === by);
   const impossible = spans.find(({ index }) => index === op);
-  if (overwriter?.completion === undefined || impossible === undefined) return kinds.staleRead;
+  if (overwriter?.completion === undefined || impossible === undefined) return staleRead;
   const [seen, newer] = [valueSeenBy(impossible), valueAfter(overwriter)];
   const buildsOnOldValue = ({ f, input, type }: Span): boolean =>
     type === 'ok' && f === 'cas' && isArray(input) && valuesEqual(input[0]!, seen);
-  if (buildsOnOldValue(impossible)) return buildsOnOldValue(overwriter) ? kinds.lostUpdate : kinds.lostWrite;
+  if (buildsOnOldValue(impossible)) return buildsOnOldValue(overwriter) ? lostUpdate : lostWrite;
   // If the old value is written again, later ops may legitimately observe it.
   const rewrite = spans.find(
     ({ index, f, input, type }) =>
@@ -141,18 +153,16 @@ function kindOfOverwritten(
   );
   const end = rewrite?.index ?? Number.POSITIVE_INFINITY;
   const later = spans.filter(({ index, type }) => index > overwriter.completion! && index < end && type === 'ok');
-  if (later.some(buildsOnOldValue)) return kinds.lostWrite;
+  if (later.some(buildsOnOldValue)) return lostWrite;
   const reads = later.filter(({ input }) => input === null);
   const isNewerSeen = reads.some(({ output }) => valuesEqual(output, newer));
   // The nodes have converged by the final reads, so one of those is conclusive.
   const readsNeeded = op > finalReadsIn(lines) ? 1 : 2;
   const isOldToTheEnd =
     reads.length >= readsNeeded && reads.slice(-readsNeeded).every(({ output }) => valuesEqual(output, seen));
-  if (!isNewerSeen && isOldToTheEnd) return kinds.lostWrite;
+  if (!isNewerSeen && isOldToTheEnd) return lostWrite;
   const isSeenLater = reads.some(({ index, output }) => index > op && valuesEqual(output, newer));
-  return !isSeenLater && isRestartBetween(overwriter, impossible, results, lines)
-    ? kinds.missingAfterRestart
-    : kinds.staleRead;
+  return !isSeenLater && isRestartBetween(overwriter, impossible, results, lines) ? missingAfterRestart : staleRead;
 }
 
 /**
@@ -202,7 +212,7 @@ export function fromStaleness(
   );
   if (write?.endNs === undefined) {
     const evidence = asSentence(verdict.reason ?? '');
-    return { ...common, violationKind: kinds.tooOld, evidence, lines: [read.index, completion] };
+    return { ...common, violationKind: tooOld, evidence, lines: [read.index, completion] };
   }
   const keyPrefix = key === null ? '' : `Key ${displayValue(key, 40)}: `;
   const [old, newer] = [read.output, write.input].map((value) => displayValue(value, 60));
@@ -211,8 +221,7 @@ export function fromStaleness(
   const isSeenLater = spans.some(
     ({ index, f, output }) => index > read.index && f === 'read' && valuesEqual(output, write.input),
   );
-  const violation =
-    !isSeenLater && isRestartBetween(write, read, results, lines) ? kinds.missingAfterRestart : kinds.tooOld;
+  const violation = !isSeenLater && isRestartBetween(write, read, results, lines) ? missingAfterRestart : tooOld;
   return { ...common, violationKind: violation, evidence, lines: [write.index, completion] };
 }
 

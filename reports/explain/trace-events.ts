@@ -15,7 +15,16 @@ import { distanceFrom, programEvents } from './program-events.ts';
 import { anyPrimary, describePromotion, promotionsIn, titlesOf } from './roles.ts';
 import { type Lines, readSpans, type Span } from './spans.ts';
 import { isWrite, type LogEntry, type NodeStep } from './step-log.ts';
-import * as stepText from './step-text.ts';
+import {
+  describeChanges,
+  describeEffects,
+  describeEvent,
+  describeFault,
+  describeLoss,
+  describeWrite,
+  isFromEarlierTerm,
+  isTimer,
+} from './step-text.ts';
 import { type TraceEvent, weights } from './trace-event.ts';
 
 export interface TracedRun {
@@ -129,7 +138,7 @@ function faultEvents(nemesis: readonly Op[], { nodeIds, programSteps }: TracedRu
       position: invocation.index,
       atNs: invocation.time,
       // The headline counts a kill as ended only once the node is ready.
-      lines: () => [op.f === 'start' ? `Restart of ${nodesOf(op)?.join(' ')}.` : stepText.describeFault(op, nodeIds)],
+      lines: () => [op.f === 'start' ? `Restart of ${nodesOf(op)?.join(' ')}.` : describeFault(op, nodeIds)],
       weight: weights.always,
     };
   });
@@ -172,7 +181,7 @@ function clusterEvents({ log, past, programSteps }: TracedRun): readonly TraceEv
       if (fate !== 'lost' && fate !== 'delayed') continue;
       const kind = `${fate} ${message.body.type}`;
       const article = fate === 'lost' && received.has(message) ? 'A copy of the' : 'The';
-      add(`${article} ${stepText.describeLoss(message, fate)}.`, { weight: weights.notable, kind });
+      add(`${article} ${describeLoss(message, fate)}.`, { weight: weights.notable, kind });
     }
     // A pause does not change the role that a node believes it has.
     if (entry.is !== 'change' || entry.change.role === 'paused') continue;
@@ -181,7 +190,7 @@ function clusterEvents({ log, past, programSteps }: TracedRun): readonly TraceEv
     last.set(node, entry.change);
     if (role === 'down') {
       const lost = (scale: number): string =>
-        truncate(entry.unsynced.map((write) => stepText.describeWrite(write, scale)).join('; '), scale * 400);
+        truncate(entry.unsynced.map((write) => describeWrite(write, scale)).join('; '), scale * 400);
       const previous = log[entry.place - 1];
       const isInStep = previous?.is === 'step' && previous.node === node && previous.atNs === entry.atNs;
       const crashes = `${node} crashes${isInStep ? ', possibly before the last effects of that step' : ''}`;
@@ -237,27 +246,25 @@ function stepEvents(
     };
     if (anchors.includes(step)) return { ...common, weight: weights.always };
     if (step.event.type === 'start') return { ...common, weight: weights.notable, kind: 'start' };
-    if (step.event.type === 'timer' && step.changes.length === 0 && step.effects.every(stepText.isTimer)) return [];
+    if (step.event.type === 'timer' && step.changes.length === 0 && step.effects.every(isTimer)) return [];
     if (near.has(step) || receivesEvidence(step)) return { ...common, weight: weights.near };
     return { ...common, ...classify(step, end < Number.POSITIVE_INFINITY) };
   });
 }
 
 function describeStep(step: NodeStep, receipts: readonly Receipt[], scale: number): readonly string[] {
-  const changes = step.previous === undefined ? '' : stepText.describeChanges(step.changes, scale);
+  const changes = step.previous === undefined ? '' : describeChanges(step.changes, scale);
   const since = step.event.type === 'start' && changes !== '' ? 'since the crash: ' : '';
-  return [
-    stepText.describeEvent(step, scale),
-    `${since}${changes}`,
-    stepText.describeEffects(step.effects, receipts, scale),
-  ].filter((line) => line !== '');
+  return [describeEvent(step, scale), `${since}${changes}`, describeEffects(step.effects, receipts, scale)].filter(
+    (line) => line !== '',
+  );
 }
 
 /** Steps are of one kind if nodes in one role handle the same type of event in the same way. */
 function classify(step: NodeStep, isSafetyViolation: boolean): Pick<TraceEvent, 'weight' | 'kind'> {
   const { event, effects, changes, role, arrival } = step;
   const hasEffect = changes.length > 0 || effects.some(isWrite);
-  const isUnusual = arrival === 'duplicate' || stepText.isFromEarlierTerm(step) || (arrival === 'late' && hasEffect);
+  const isUnusual = arrival === 'duplicate' || isFromEarlierTerm(step) || (arrival === 'late' && hasEffect);
   const coveragePoints = effects.flatMap((effect) => (effect.type === 'mark' ? effect.name : []));
   const name = event.type === 'message' ? event.message.body.type : event.type === 'timer' ? event.name : '';
   // A step that changes nothing can explain why the cluster is stuck, but rarely a wrong state.

@@ -6,7 +6,15 @@ import { displayTime } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { type Value, valueKey } from '../../history/value.ts';
 import type { FaultWindow } from '../explain/fault-windows.ts';
-import * as opSpans from '../explain/spans.ts';
+import {
+  describeOutcome,
+  describeSpan,
+  describeWhen,
+  type Lines,
+  linesOfSpans,
+  readSpans,
+  type Span,
+} from '../explain/spans.ts';
 import { type Bars, placeBars } from './bars.ts';
 import type { Drawing, DrawnOp, DrawnOrder } from './drawing-data.ts';
 import type { Backdrop } from './evidence-picture.ts';
@@ -57,7 +65,7 @@ export interface Drawn {
 }
 
 /** Specifies the drawing of a counterexample. Evidence stored by earlier versions has no `window` or `paths`. */
-export function subjectOf(id: string, lines: opSpans.Lines, failure: KeyFailure): DrawingSpec {
+export function subjectOf(id: string, lines: Lines, failure: KeyFailure): DrawingSpec {
   const conflictingOps = new Set(failure.conflict ?? failure.minimal);
   const everyKey = failure.key === null && [...conflictingOps].some((line) => lines.op(line).key !== undefined);
   const paths = failure.paths ?? [];
@@ -108,7 +116,7 @@ export function subjectOfOrder(id: string, { key, order, states }: Linearization
 }
 
 /** Returns the index of the matching invocation `contextOps` ops before `line`, or of the earliest one found. */
-function contextBefore(lines: opSpans.Lines, isOfKey: (op: Op) => boolean, line: number): number {
+function contextBefore(lines: Lines, isOfKey: (op: Op) => boolean, line: number): number {
   let from = line;
   for (let at = line - 1, ops = 0; at >= 0 && line - at < contextLines && ops < contextOps; at--) {
     const op = lines.op(at);
@@ -125,34 +133,29 @@ function keyMatcher(key: Value, everyKey: boolean): (op: Op) => boolean {
 }
 
 /** Lays out all drawings of a history in one pass over it. `faults` covers the whole history. */
-function drawAll(lines: opSpans.Lines, specs: readonly DrawingSpec[], faults: readonly FaultWindow[]): Drawn[] {
+function drawAll(lines: Lines, specs: readonly DrawingSpec[], faults: readonly FaultWindow[]): Drawn[] {
   const matchers = specs.map(({ key, everyKey, from, to, requiredOps }) => {
     const isOfKey = keyMatcher(key, everyKey);
     const set = new Set(requiredOps.slice(0, drawnMax));
     return (op: Op): boolean => set.has(op.index) || (from <= op.index && op.index <= to && isOfKey(op));
   });
-  const spans = specs.length === 0 ? [] : opSpans.readSpans(lines, (op) => matchers.some((matches) => matches(op)));
-  const asOp = (span: opSpans.Span): Op => ({ ...span, time: span.startNs, type: 'invoke', value: span.input });
+  const spans = specs.length === 0 ? [] : readSpans(lines, (op) => matchers.some((matches) => matches(op)));
+  const asOp = (span: Span): Op => ({ ...span, time: span.startNs, type: 'invoke', value: span.input });
   return specs.map((spec, i) => {
     const all = spans.filter((span) => matchers[i]!(asOp(span)));
     return draw(lines, spec, all, faults);
   });
 }
 
-function draw(
-  lines: opSpans.Lines,
-  spec: DrawingSpec,
-  all: readonly opSpans.Span[],
-  faults: readonly FaultWindow[],
-): Drawn {
+function draw(lines: Lines, spec: DrawingSpec, all: readonly Span[], faults: readonly FaultWindow[]): Drawn {
   const ranks = new Map(spec.requiredOps.slice(0, drawnMax).map((line, rank) => [line, rank]));
-  const rankOf = ({ index }: opSpans.Span): number => ranks.get(index) ?? ranks.size + (spec.to - index);
+  const rankOf = ({ index }: Span): number => ranks.get(index) ?? ranks.size + (spec.to - index);
   const spans = [...all]
     .sort((a, b) => rankOf(a) - rankOf(b))
     .slice(0, drawnMax)
     .sort((a, b) => a.index - b.index);
   const opIndexOf = new Map(spans.map(({ index }, place) => [index, place]));
-  const eventLines = opSpans.linesOfSpans(spans);
+  const eventLines = linesOfSpans(spans);
   const slots = spec.orders.map(({ steps }) => slotsOf(steps, eventLines, opIndexOf));
   const layout = placeBars(spans, spaceNeeded(slots, eventLines));
   const from = spans.find(({ index }) => index >= spec.from)?.index;
@@ -256,11 +259,11 @@ function pointsOf(slots: readonly Slot[], lines: readonly number[], layout: Bars
   });
 }
 
-function detailsOf(span: opSpans.Span, lines: opSpans.Lines, { impossible, contradiction }: DrawingSpec): string {
+function detailsOf(span: Span, lines: Lines, { impossible, contradiction }: DrawingSpec): string {
   return [
-    opSpans.describeSpan(span),
+    describeSpan(span),
     `process ${span.process}${span.node === undefined ? '' : ` on ${span.node}`}`,
-    `${opSpans.describeWhen(span, lines)}, ${opSpans.describeOutcome(span)}`,
+    `${describeWhen(span, lines)}, ${describeOutcome(span)}`,
     ...(span.completion === impossible ? [`No valid order explains this op. ${contradiction}`] : []),
   ].join('\n');
 }

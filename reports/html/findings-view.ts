@@ -10,7 +10,14 @@ import { eventsBetween } from '../explain/recent-events.ts';
 import type { Outcome } from '../explain/spans.ts';
 import type { Measurements } from '../explain/throughput.ts';
 import { describeValidRun } from '../explain/valid-run.ts';
-import * as explain from '../explain/verdict.ts';
+import {
+  checkerSummary,
+  describeExpected,
+  describeFaults,
+  describeVerdict,
+  isTransactional,
+  violationsOf,
+} from '../explain/verdict.ts';
 import { renderCounterexamples, titleOf } from './counterexample.ts';
 import { hasDetails, renderDetails } from './details.ts';
 import type { Drawn } from './drawing.ts';
@@ -86,14 +93,14 @@ function summary(
 ): Markup {
   const { valid, warnings = [] } = results;
   const validRun = valid === true ? describeValidRun(results, timeline.lines) : undefined;
-  const expected = explain.describeExpected(results);
+  const expected = describeExpected(results);
   const [worst] = worstCheckersFirst(results);
   const hasProblems = timeline.problems.length > 0;
   const untested = validRun?.untested ?? [];
   const caveats = warnings
     .filter((warning) => !untested.includes(warning))
     .map((warning) => markup`<p class="warning">Warning: ${warning}</p>`);
-  return markup`${renderHeadline('headline', validRun?.line ?? explain.describeVerdict(results), results)}${valid === false ? null : [renderOverview(timeline), caveats]}${
+  return markup`${renderHeadline('headline', validRun?.line ?? describeVerdict(results), results)}${valid === false ? null : [renderOverview(timeline), caveats]}${
     untested.length === 0
       ? null
       : markup`<div class="untested"><h3>Limits of this verdict</h3><ul>${untested.map((gap) => markup`<li>${displayText(gap)}</li>`)}</ul></div>`
@@ -137,14 +144,14 @@ function checkers(results: Results, details: ReadonlyMap<string, Pane>): Markup 
   const rows = worstCheckersFirst(results).map(([name, verdict]) => [
     details.has(name) ? markup`<a href="#${details.get(name)!.id}">${name}</a>` : name,
     verdictLabel(verdict.valid),
-    explain.checkerSummary(name, verdict, results) || summaryWithoutCounts(name, results),
+    checkerSummary(name, verdict, results) || summaryWithoutCounts(name, results),
   ]);
   return section('checkers', 'Checkers', table('Checkers', ['Checker', 'Verdict', 'Findings'], rows));
 }
 
 /** Summarizes the `faults` and `invariants` checkers, whose verdicts have no counts. */
 function summaryWithoutCounts(name: string, { faults, checkers }: Results): string {
-  if (name === 'faults') return `${explain.describeFaults(faults)} injected`;
+  if (name === 'faults') return `${describeFaults(faults)} injected`;
   const watched = checkers[name]?.watched;
   return Array.isArray(watched) && watched.length > 0 ? `${displayText(displayList(watched.map(String)))} held` : '';
 }
@@ -155,7 +162,7 @@ function counterexamples(
   timeline: Timeline,
   drawn: readonly (Drawn | undefined)[],
 ): Markup | undefined {
-  const examples = explain.violationsOf(results).flatMap(({ checker, failure }, i) => {
+  const examples = violationsOf(results).flatMap(({ checker, failure }, i) => {
     if (checker !== name) return [];
     const between = eventsBetween(failure, timeline.faults, results.nodeChanges, timeline.lines);
     return [{ name: `${i + 1}`, title: titleOf(checker, failure), failure, between, drawn: drawn[i] }];
@@ -182,7 +189,7 @@ function checkerDetails(
   budget: ByteBudget,
 ): Markup | null {
   const verdict = checkers[name]!;
-  if (explain.isTransactional(verdict)) {
+  if (isTransactional(verdict)) {
     const anomalies = renderTransactional(id, verdict, timeline.lines, budget, headline?.code);
     return section(id, `Transactions: ${name}`, anomalies);
   }

@@ -19,7 +19,16 @@ import { hasDetails, hasFindings, renderDetails } from './details.ts';
 import { DrawingBudget, type Drawn, drawnMax, subjectOf, subjectOfOrder } from './drawing.ts';
 import type { Backdrop } from './evidence-picture.ts';
 import { type Markup, markup, type Part } from './markup.ts';
-import * as pages from './page.ts';
+import {
+  builtAssets,
+  omissionHint,
+  type PageAssets,
+  renderPage,
+  section,
+  table,
+  truncationHint,
+  wordOf,
+} from './page.ts';
 import type { ExplainedResults } from './problems.ts';
 import { facts, type Pane, panes, renderShell, signed, verdictLabel } from './shell.ts';
 import { actions, figures, renderEvidence, renderHeadline } from './summary.ts';
@@ -66,7 +75,7 @@ interface FileSections {
 }
 
 /** Renders the report, by default with the built assets. Linear in the total length of the histories. */
-export function historyReport(files: readonly CheckedFile[], assets: pages.PageAssets = pages.builtAssets()): string {
+export function historyReport(files: readonly CheckedFile[], assets: PageAssets = builtAssets()): string {
   const onlyFile = files.length === 1 ? files[0] : undefined;
   const timeline = onlyFile && importedTimelineOf(onlyFile.history, explained(onlyFile));
   let examplesLeft = counterexamplesMax;
@@ -136,12 +145,12 @@ export function historyReport(files: readonly CheckedFile[], assets: pages.PageA
     ...(timeline === undefined
       ? []
       : [timelineView(timeline, false), { id: 'coverage', label: 'Coverage', content: statistics(timeline.measured) }]),
-    { id: 'setup', label: 'Setup', content: pages.section('check', 'Check', setup) },
+    { id: 'setup', label: 'Setup', content: section('check', 'Check', setup) },
   ];
   const data = new Map([['drawings', drawings.encode()]]);
   if (timeline !== undefined) data.set('data', encodeTimeline(timeline, embeddedOps(timeline)));
   const shell = renderShell({ valid, identity: [name, workloads, models], views });
-  return pages.renderPage({ title: `${pages.wordOf[`${valid}`]}: ${name}`, ...shell, data }, assets);
+  return renderPage({ title: `${wordOf[`${valid}`]}: ${name}`, ...shell, data }, assets);
 }
 
 const distinct = (files: readonly CheckedFile[], field: 'workload' | 'model'): string =>
@@ -236,11 +245,11 @@ function fileList(files: readonly CheckedFile[], details: ReadonlyMap<CheckedFil
       displayMs(checkMs),
     ];
   });
-  return pages.section(
+  return section(
     'files',
     'Histories',
-    pages.table('Histories', ['History', 'Verdict', 'Workload', 'Model', 'Findings', 'Time'], rows, 5),
-    pages.truncationHint(filesMax, files.length),
+    table('Histories', ['History', 'Verdict', 'Workload', 'Model', 'Findings', 'Time'], rows, 5),
+    truncationHint(filesMax, files.length),
     undrawn > 0
       ? markup`<p class="hint">Only the first invalid histories are drawn. The table lists ${displayCount(undrawn)} more; check one on its own to see its counterexample.</p>`
       : null,
@@ -256,11 +265,11 @@ function renderFile(
   const { found, sections } = findings;
   if (examples.length + orders.length + undecided.length === 0 && found === null)
     return sections.length === 0 ? null : sections;
-  const fileSection = pages.section(
+  const fileSection = section(
     `file-${number}`,
     onlyFile ? sectionTitle(failures.length, orders.length, found !== null) : nameOf(file),
     renderCounterexamples(examples, backdrop),
-    pages.omissionHint(failures.length - examples.length, 'counterexample'),
+    omissionHint(failures.length - examples.length, 'counterexample'),
     ...orders.map(({ name, of, drawn }) => renderOrder(name, of, drawn)),
     linearizations.length > orders.length
       ? markup`<p class="hint">The orders of ${plural(linearizations.length - orders.length, 'more key')} are omitted.</p>`
@@ -312,9 +321,9 @@ function findingsOf(
     const part = `${id}-${place + 1}`;
     const title = `${displayText(checker)}: ${nameOf({ name })}`;
     if (isTransactional(one)) {
-      sections.push(pages.section(part, title, renderTransactional(part, one, history, budget, headline?.code)));
+      sections.push(section(part, title, renderTransactional(part, one, history, budget, headline?.code)));
     } else if (hasDetails(one)) {
-      const fits = budget.fit(pages.section(part, title, renderDetails(part, one, backdrop)));
+      const fits = budget.fit(section(part, title, renderDetails(part, one, backdrop)));
       if (fits !== null) sections.push(fits);
     }
   }
@@ -340,5 +349,5 @@ function renderUndecided(undecided: Undecided): Markup {
       key === null ? 'the object' : displayValue(key, 60),
       truncate(displayText(reason), reasonMax),
     ]);
-  return markup`<h3>Undecided</h3>${pages.table('Undecided', ['Key', 'Reason'], rows)}${pages.truncationHint(undecidedMax, undecided.length)}`;
+  return markup`<h3>Undecided</h3>${table('Undecided', ['Key', 'Reason'], rows)}${truncationHint(undecidedMax, undecided.length)}`;
 }

@@ -5,7 +5,18 @@
  */
 
 import { createHash } from 'node:crypto';
-import * as fs from 'node:fs';
+import {
+  closeSync,
+  ftruncateSync,
+  mkdirSync,
+  openSync,
+  readSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { getOrInsert } from '../../checkers/group-by.ts';
@@ -41,7 +52,7 @@ export class DiskFull extends StoreFailed {
 /** The signature of `fs.writeSync` for bytes. Tests replace it to simulate a full disk. */
 export type WriteBytes = (fd: number, bytes: Uint8Array, offset: number) => number;
 
-const writeBytes: WriteBytes = (fd, bytes, offset) => fs.writeSync(fd, bytes, offset);
+const writeBytes: WriteBytes = (fd, bytes, offset) => writeSync(fd, bytes, offset);
 
 const errorCode = (error: unknown): string =>
   error instanceof Error && 'code' in error ? String(error.code) : String(error);
@@ -73,7 +84,7 @@ class LineFile {
   constructor(path: string, write: WriteBytes) {
     this.path = path;
     this.#write = write;
-    this.#fd = fs.openSync(path, 'wx');
+    this.#fd = openSync(path, 'wx');
   }
 
   /** Buffers `line`, which must end with a newline. A write failure is thrown once, and later lines are discarded. */
@@ -99,7 +110,7 @@ class LineFile {
       this.#hash.update(completeLines);
       this.bytes += completeLines.length;
       this.lines += completeLines.reduce((sum, byte) => (byte === 0x0a ? sum + 1 : sum), 0);
-      fs.ftruncateSync(this.#fd, this.bytes);
+      ftruncateSync(this.#fd, this.bytes);
       throw storeErrorOf(this.path, error);
     }
     this.#hash.update(bytes);
@@ -117,7 +128,7 @@ class LineFile {
   close(): string {
     if (this.#sha256 !== undefined) return this.#sha256;
     this.flush();
-    fs.closeSync(this.#fd);
+    closeSync(this.#fd);
     this.#sha256 = this.#hash.digest('hex');
     return this.#sha256;
   }
@@ -126,23 +137,23 @@ class LineFile {
 /** Compresses a file as a series of gzip members, so that it never has to fit in memory. Uses level 1 for speed. */
 function gzipFile(path: string): void {
   const temporary = `${path}.gz.partial`;
-  const source = fs.openSync(path, 'r');
-  const target = fs.openSync(temporary, 'w');
+  const source = openSync(path, 'r');
+  const target = openSync(temporary, 'w');
   try {
     const chunk = Buffer.allocUnsafe(gzipChunkBytes);
-    for (let size = fs.readSync(source, chunk); size > 0; size = fs.readSync(source, chunk)) {
+    for (let size = readSync(source, chunk); size > 0; size = readSync(source, chunk)) {
       const compressed = gzipSync(chunk.subarray(0, size), { level: 1 });
-      for (let offset = 0; offset < compressed.length; ) offset += fs.writeSync(target, compressed, offset);
+      for (let offset = 0; offset < compressed.length; ) offset += writeSync(target, compressed, offset);
     }
-    fs.renameSync(temporary, `${path}.gz`);
-    fs.rmSync(path);
+    renameSync(temporary, `${path}.gz`);
+    rmSync(path);
   } catch (error) {
     // Compression is optional, and the uncompressed history is still complete.
-    fs.rmSync(temporary, { force: true });
+    rmSync(temporary, { force: true });
     if (!(error instanceof Error && 'code' in error)) throw error;
   } finally {
-    fs.closeSync(source);
-    fs.closeSync(target);
+    closeSync(source);
+    closeSync(target);
   }
 }
 
@@ -169,8 +180,8 @@ export class StoredRun implements Journal {
   constructor(path: string, origin: RunOrigin, write: WriteBytes) {
     this.path = path;
     this.#write = write;
-    fs.writeFileSync(join(path, 'test.json'), `${JSON.stringify(origin, null, 2)}\n`);
-    fs.mkdirSync(join(path, 'nodes'));
+    writeFileSync(join(path, 'test.json'), `${JSON.stringify(origin, null, 2)}\n`);
+    mkdirSync(join(path, 'nodes'));
     this.#history = new LineFile(join(path, 'history.jsonl'), write);
   }
 
@@ -236,16 +247,16 @@ export class StoredRun implements Journal {
 function replaceFile(path: string, content: string, write: WriteBytes = writeBytes): void {
   const temporary = `${path}.partial`;
   try {
-    const fd = fs.openSync(temporary, 'w');
+    const fd = openSync(temporary, 'w');
     try {
       const bytes = Buffer.from(content, 'utf8');
       for (let offset = 0; offset < bytes.length; ) offset += write(fd, bytes, offset);
     } finally {
-      fs.closeSync(fd);
+      closeSync(fd);
     }
-    fs.renameSync(temporary, path);
+    renameSync(temporary, path);
   } catch (error) {
-    fs.rmSync(temporary, { force: true });
+    rmSync(temporary, { force: true });
     throw storeErrorOf(path, error);
   }
 }
@@ -257,7 +268,7 @@ function makeRunFolder(parent: string, name: string): string {
   for (let attempt = 1; ; attempt++) {
     const folder = attempt === 1 ? name : `${name}-${attempt}`;
     try {
-      fs.mkdirSync(join(parent, folder));
+      mkdirSync(join(parent, folder));
       return folder;
     } catch (error) {
       if (errorCode(error) !== 'EEXIST') throw error;
@@ -268,12 +279,12 @@ function makeRunFolder(parent: string, name: string): string {
 /** Replaces the `latest` symlink atomically, so that it stays valid while other processes write to the store. */
 function updateLatestLink(storeDir: string, target: string): void {
   const temporary = join(storeDir, `.latest-${process.pid}-${fileName(target)}`);
-  fs.rmSync(temporary, { force: true });
+  rmSync(temporary, { force: true });
   try {
-    fs.symlinkSync(target, temporary, 'dir');
-    fs.renameSync(temporary, join(storeDir, 'latest'));
+    symlinkSync(target, temporary, 'dir');
+    renameSync(temporary, join(storeDir, 'latest'));
   } catch (error) {
-    fs.rmSync(temporary, { force: true });
+    rmSync(temporary, { force: true });
     // Windows and some file systems do not allow symlinks. The link is only a convenience.
     if (!['EPERM', 'ENOTSUP', 'ENOSYS'].includes(errorCode(error) ?? '')) throw error;
   }
@@ -285,7 +296,7 @@ export function createRun(storeDir: string, origin: RunOrigin, write: WriteBytes
   const nemesis = [...spec.nemesis, ...(spec.schedule === undefined ? [] : ['schedule'])].join('+') || 'none';
   const series = fileName(`${spec.target}-${spec.workload}-${nemesis}`);
   try {
-    fs.mkdirSync(join(storeDir, series), { recursive: true });
+    mkdirSync(join(storeDir, series), { recursive: true });
     const folder = makeRunFolder(join(storeDir, series), `${folderTime(origin.startedAt)}-${spec.seed}`);
     const run = new StoredRun(join(storeDir, series, folder), origin, write);
     updateLatestLink(storeDir, join(series, folder));

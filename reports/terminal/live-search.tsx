@@ -2,15 +2,22 @@
 import { Box, Text } from 'ink';
 import { displayText } from '../../history/display.ts';
 import { liveDisplay, progressBar, Row } from './live.tsx';
-import * as progress from './search-progress.ts';
+import {
+  describeCoverageFeatures,
+  describeFaultKinds,
+  describeRuns,
+  describeSpeed,
+  type SearchDisplay,
+  type SearchSnapshot,
+} from './search-progress.ts';
 
-function SearchView({ snapshot, columns }: { readonly snapshot: progress.SearchSnapshot; readonly columns: number }) {
+function SearchView({ snapshot, columns }: { readonly snapshot: SearchSnapshot; readonly columns: number }) {
   const { done, elapsedMs, unreached, findings } = snapshot;
   const rows = {
-    progress: progress.describeRuns(snapshot),
-    speed: progress.describeSpeed(snapshot),
-    faults: progress.describeFaultKinds(snapshot) || 'none',
-    coverage: `${progress.describeCoverageFeatures(snapshot)}${unreached.length === 0 ? '' : `; not yet reached: ${unreached.join(', ')}`}`,
+    progress: describeRuns(snapshot),
+    speed: describeSpeed(snapshot),
+    faults: describeFaultKinds(snapshot) || 'none',
+    coverage: `${describeCoverageFeatures(snapshot)}${unreached.length === 0 ? '' : `; not yet reached: ${unreached.join(', ')}`}`,
     ...(findings.length === 0 ? { found: 'no violations yet' } : {}),
   };
   return (
@@ -35,7 +42,7 @@ function SearchView({ snapshot, columns }: { readonly snapshot: progress.SearchS
   );
 }
 
-export const startLiveSearch = (stream: NodeJS.WriteStream): progress.SearchDisplay =>
-  liveDisplay(stream, 'starting …', (snapshot: progress.SearchSnapshot, columns) => (
+export const startLiveSearch = (stream: NodeJS.WriteStream): SearchDisplay =>
+  liveDisplay(stream, 'starting …', (snapshot: SearchSnapshot, columns) => (
     <SearchView snapshot={snapshot} columns={columns} />
   ));

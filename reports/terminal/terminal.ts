@@ -17,7 +17,25 @@ import { eventsBetween } from '../explain/recent-events.ts';
 import { describeSchemas } from '../explain/schemas.ts';
 import { describeOutcome, describeSpan, describeWhen, type Lines, type Span, spansOf } from '../explain/spans.ts';
 import { describeValidRun } from '../explain/valid-run.ts';
-import * as explain from '../explain/verdict.ts';
+import {
+  casesOf,
+  checkerSummary,
+  describeCost,
+  describeCounts,
+  describeCoverage,
+  describeExpected,
+  describeFaults,
+  describeMessages,
+  describePropagation,
+  describeServers,
+  describeVerdict,
+  isTransactional,
+  verdictSign,
+  verdictWord,
+  violationsOf,
+  whyNotLinearizable,
+  worstAnomaly,
+} from '../explain/verdict.ts';
 import { type Style, SummaryWriter, styleOf, type Terminal } from './summary-writer.ts';
 
 export interface Summary {
@@ -48,10 +66,10 @@ function writeOps(writer: SummaryWriter, spans: readonly Span[], impossibleCompl
 }
 
 function writeViolations(writer: SummaryWriter, { results, history }: Summary, columns: number): void {
-  const [first, ...others] = explain.violationsOf(results);
+  const [first, ...others] = violationsOf(results);
   if (first === undefined) return;
   const { failure } = first;
-  writer.heading(explain.whyNotLinearizable(failure));
+  writer.heading(whyNotLinearizable(failure));
   writer.numbered(explanationOf(failure));
   const between = eventsBetween(failure, readFaults(history, nodesIn(history)).windows, results.nodeChanges, history);
   if (between.length > 0) writer.heading('Faults and node events during these ops');
@@ -75,18 +93,18 @@ const modelsMax = 8;
 function writeEvidence(writer: SummaryWriter, { results, history }: Summary, columns: number): void {
   const { checker = '', ops = [] } = results.headline ?? {};
   const verdict = results.checkers[checker];
-  if (verdict === undefined || ops.length === 0 || explain.isTransactional(verdict)) return;
-  if (explain.violationsOf(results).some((each) => each.checker === checker)) return;
+  if (verdict === undefined || ops.length === 0 || isTransactional(verdict)) return;
+  if (violationsOf(results).some((each) => each.checker === checker)) return;
   writeOps(writer, spansOf(history, ops.slice(0, opsMax)), -1, columns);
   if (ops.length > opsMax) writer.line(`    ${plural(ops.length - opsMax, 'more op')} in the report.`);
 }
 
 /** Explains the anomaly that the headline names, or otherwise the worst one. */
 function writeAnomaly(writer: SummaryWriter, { results, history }: Summary): void {
-  const [worst] = Object.values(results.checkers).flatMap((verdict) => explain.worstAnomaly(verdict) ?? []);
+  const [worst] = Object.values(results.checkers).flatMap((verdict) => worstAnomaly(verdict) ?? []);
   if (worst === undefined) return;
   const { code = '' } = results.headline ?? {};
-  const [headlineExample] = worst.verdict.anomalies.includes(code) ? explain.casesOf(worst.verdict, code) : [];
+  const [headlineExample] = worst.verdict.anomalies.includes(code) ? casesOf(worst.verdict, code) : [];
   const first = headlineExample === undefined ? worst : { ...worst, anomaly: code, evidence: headlineExample };
   const { verdict, anomaly } = first;
   const meaning = describeAnomaly(anomaly);
@@ -129,20 +147,17 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
   const writer = new SummaryWriter(terminal);
   const style = styleOf(results.valid);
   writer.line(
-    writer.styled(
-      [style, 'bold'].flat() as Style,
-      `${explain.verdictWord(results.valid)} ${explain.verdictSign(results.valid)}`,
-    ),
+    writer.styled([style, 'bold'].flat() as Style, `${verdictWord(results.valid)} ${verdictSign(results.valid)}`),
   );
   const { headline } = results;
   const valid = results.valid === true ? describeValidRun(results, summary.history) : undefined;
-  const line = valid?.line ?? explain.describeVerdict(results);
+  const line = valid?.line ?? describeVerdict(results);
   writer.paragraph(`${line}.`, '  ', '  ', (headline ?? valid) && 'bold');
   for (const sentence of valid?.untested ?? (headline ? sentencesOf(headline) : [])) writer.paragraph(sentence, '  ');
   // With --strict, the verdict already quotes the warnings.
   const warnings = results.warnings?.filter((warning) => !`${line}.`.includes(warning)) ?? [];
   for (const warning of warnings) writer.paragraph(`Warning: ${warning}`, '  ', '  ', 'yellow');
-  const expected = explain.describeExpected(results);
+  const expected = describeExpected(results);
   if (expected !== undefined) writer.paragraph(expected, '  ', '  ', 'yellow');
   writer.line();
   const bug = results.bug === null ? '' : `, bug ${results.bug}`;
@@ -150,7 +165,7 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
     'test',
     `${results.target}, ${results.workload}, ${spec.nemesis.length > 0 ? 'nemesis ' : ''}${displayText(describeNemeses(spec))}${bug}, ${plural(nodeIdsOf(spec).length, 'node')}, ${plural(spec.concurrency, 'client')}, seed ${results.seed}`,
   );
-  if (results.servers !== undefined) writer.field('server', explain.describeServers(results));
+  if (results.servers !== undefined) writer.field('server', describeServers(results));
   for (const line of describeSchemas(results)) writer.field('schema', line);
   writer.field(
     'time',
@@ -158,14 +173,14 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
       ? `${displayMs(results.simulatedMs)} simulated in ${displayMs(results.wallMs)}`
       : `${displayMs(results.wallMs)}, ${results.runtime} runtime`,
   );
-  writer.field('ops', explain.describeCounts(results.stats));
-  writer.field('faults', explain.describeFaults(results.faults));
+  writer.field('ops', describeCounts(results.stats));
+  writer.field('faults', describeFaults(results.faults));
   for (const [label, text] of [
     ['load', results.load === undefined ? '' : describeLoad(results.load)],
-    ['coverage', explain.describeCoverage(results)],
-    ['cost', explain.describeCost(results)],
-    ['messages', explain.describeMessages(results)],
-    ['elements', explain.describePropagation(results)],
+    ['coverage', describeCoverage(results)],
+    ['cost', describeCost(results)],
+    ['messages', describeMessages(results)],
+    ['elements', describePropagation(results)],
   ] as const) {
     if (text !== '') writer.field(label, text);
   }
@@ -179,8 +194,8 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
   writer.line();
   const width = Math.max(0, ...Object.keys(results.checkers).map((name) => name.length));
   for (const [name, verdict] of Object.entries(results.checkers)) {
-    const sign = writer.styled(styleOf(verdict.valid), explain.verdictSign(verdict.valid));
-    writer.hanging(`  ${sign} ${name.padEnd(width)}  `, width + 6, explain.checkerSummary(name, verdict, results));
+    const sign = writer.styled(styleOf(verdict.valid), verdictSign(verdict.valid));
+    writer.hanging(`  ${sign} ${name.padEnd(width)}  `, width + 6, checkerSummary(name, verdict, results));
   }
   writeViolations(writer, summary, terminal.columns);
   writeEvidence(writer, summary, terminal.columns);

@@ -4,7 +4,16 @@ import type { Body, Message } from '../../node-contract/message.ts';
 import { NodeClock } from './clock.ts';
 import { DiskFaults } from './disk-faults.ts';
 import { type HostCallbacks, type HostOptions, NodeHost } from './host.ts';
-import * as wire from './wire.ts';
+import {
+  type ClockBody,
+  type DescribeBody,
+  type DiskBody,
+  harnessId,
+  type InitBody,
+  type MarkBody,
+  parseMessage,
+  readLines,
+} from './wire.ts';
 
 /**
  * The environment variable that names the service that clients will use. Its presence also shows that the harness is
@@ -19,10 +28,10 @@ export type NodeProgram = Pick<HostOptions, 'system' | 'config' | 'directory'>;
 export function hostNode(program: NodeProgram): void {
   const isUnderFtest = process.env[serviceVariable] !== undefined;
   const node = new HostedNode(program, (dest, line) => {
-    if (dest !== wire.harnessId || isUnderFtest) process.stdout.write(`${line}\n`);
+    if (dest !== harnessId || isUnderFtest) process.stdout.write(`${line}\n`);
   });
-  wire.readLines(process.stdin, (line) => {
-    const message = wire.parseMessage(line);
+  readLines(process.stdin, (line) => {
+    const message = parseMessage(line);
     if (message === undefined) node.fail(`expected one JSON message per line on stdin, got: ${line}`);
     else node.receive(message);
   });
@@ -49,16 +58,15 @@ export class HostedNode {
   }
 
   receive(message: Message): void {
-    if (message.src === wire.harnessId && message.body.type === 'disk') {
-      this.#diskFaults.inject((message.body as wire.DiskBody).fault);
-    } else if (message.src === wire.harnessId) this.#setClock(message.body as wire.ClockBody);
+    if (message.src === harnessId && message.body.type === 'disk') {
+      this.#diskFaults.inject((message.body as DiskBody).fault);
+    } else if (message.src === harnessId) this.#setClock(message.body as ClockBody);
     else if (this.#host !== undefined) this.#host.receive(message);
-    else if (message.body.type === 'init')
-      this.#init(message as Message<wire.InitBody>).catch((error) => this.fail(error));
+    else if (message.body.type === 'init') this.#init(message as Message<InitBody>).catch((error) => this.fail(error));
     else this.#earlyMessages.push(message);
   }
 
-  async #init(message: Message<wire.InitBody>): Promise<void> {
+  async #init(message: Message<InitBody>): Promise<void> {
     const { msg_id, node_id, node_ids } = message.body;
     this.#id = node_id;
     this.#host = await NodeHost.start({
@@ -77,14 +85,14 @@ export class HostedNode {
     return {
       send: (to, body) => this.#send(to, body),
       log: (text) => process.stderr.write(`${text}\n`),
-      mark: (name) => this.#send<wire.MarkBody>(wire.harnessId, { type: 'mark', name }),
+      mark: (name) => this.#send<MarkBody>(harnessId, { type: 'mark', name }),
       described: ({ role, term, primary }, members) =>
-        this.#send<wire.DescribeBody>(wire.harnessId, { type: 'describe', role, term, primary, members }),
+        this.#send<DescribeBody>(harnessId, { type: 'describe', role, term, primary, members }),
       failed: (error) => this.fail(error),
     };
   }
 
-  #setClock({ skew_ms, drift_ppm, strobe }: wire.ClockBody): void {
+  #setClock({ skew_ms, drift_ppm, strobe }: ClockBody): void {
     this.#clock.set(skew_ms, drift_ppm);
     this.#clock.strobe(strobe, strobe?.elapsed_ms);
     this.#host?.rescheduleTimers();

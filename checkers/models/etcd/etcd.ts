@@ -6,7 +6,13 @@
  * There are two differences. The store starts empty, but at the revision that the first response implies. And a read of
  * an earlier revision is checked against the linearization, whereas etcd checks it against the write-ahead log.
  */
-import * as messages from '../../../history/formats/etcd/messages.ts';
+import {
+  createsRevision,
+  type Exchange,
+  etcdFs,
+  firstRevisionOf,
+  isRead,
+} from '../../../history/formats/etcd/messages.ts';
 import { addTo } from '../../group-by.ts';
 import { type Problem, UNCONSTRAINED } from '../automaton.ts';
 import type { Calls } from '../calls.ts';
@@ -35,7 +41,7 @@ export function etcdStore(): Model {
     summary: "The store of etcd's robustness tests: revisions, ranges, transactions, and leases.",
     options: {},
     infersInitial: true,
-    fs: [...messages.etcdFs.values()],
+    fs: [...etcdFs.values()],
     words: etcdWords,
     compile,
   };
@@ -65,7 +71,7 @@ function compile(calls: Calls): Problem {
   const isUncertainWrite = exchanges.map(
     ({ request: { Type }, response }) => response === undefined && (Type === 'txn' || Type === 'leaseRevoke'),
   );
-  const store = emptyStore(messages.firstRevisionOf(exchanges));
+  const store = emptyStore(firstRevisionOf(exchanges));
   const refuted = [...readsAt.keys()].flatMap((read) => (read <= store.revision ? refutedBy(store, read) : []));
   const automaton = new MemoizedAutomaton<State>(
     {
@@ -74,13 +80,13 @@ function compile(calls: Calls): Problem {
       successors,
       prunes: ({ store }, call) => isUncertainWrite[call] === true && isTaken(store.revision + 1),
       bytesOf: ({ store }) => stateBytes + 8 * (store.entries.length + store.leases.length),
-      readOnly: (call) => messages.isRead(exchanges[call]!.request),
+      readOnly: (call) => isRead(exchanges[call]!.request),
       describe: (state) => describeStore(state.store),
     },
     new HashedStates(hashOf, isSame),
   );
   const op = Int32Array.from(exchanges, ({ request, response }, call) =>
-    response === undefined && messages.isRead(request) ? UNCONSTRAINED : call,
+    response === undefined && isRead(request) ? UNCONSTRAINED : call,
   );
   return { automaton, op, matters: relevanceOf(calls, exchanges), events: calls.events, hasManyStates: true };
 }
@@ -93,7 +99,7 @@ function compile(calls: Calls): Problem {
  * A write that was invoked after its revision had been seen does not count. It is a violation itself, and counting it
  * would put the blame on an earlier op.
  */
-function takenRevisions({ events }: Calls, exchanges: readonly messages.Exchange[]): (revision: number) => boolean {
+function takenRevisions({ events }: Calls, exchanges: readonly Exchange[]): (revision: number) => boolean {
   const taken = new Set<number>();
   let [highestSeen, highestMentioned] = [0, 0];
   for (const event of events) {
@@ -105,13 +111,13 @@ function takenRevisions({ events }: Calls, exchanges: readonly messages.Exchange
     highestMentioned = Math.max(highestMentioned, revision ?? Number.POSITIVE_INFINITY);
     if (revision === undefined) continue;
     if ((event & 1) === 1) highestSeen = Math.max(highestSeen, revision);
-    else if (revision > highestSeen && messages.createsRevision(exchange)) taken.add(revision);
+    else if (revision > highestSeen && createsRevision(exchange)) taken.add(revision);
   }
   return (revision) => revision > highestMentioned || taken.has(revision);
 }
 
 /** The successful ranges that name a revision, by that revision. */
-function readsByRevision(exchanges: readonly messages.Exchange[]): ReadonlyMap<number, readonly number[]> {
+function readsByRevision(exchanges: readonly Exchange[]): ReadonlyMap<number, readonly number[]> {
   const reads = new Map<number, number[]>();
   for (const [call, { request, response }] of exchanges.entries()) {
     const revision = request.Type === 'range' ? (request.Range?.Revision ?? 0) : 0;

@@ -1,5 +1,14 @@
 /** The state of an etcd store, and the effect of each request on it. */
-import * as etcd from '../../../history/formats/etcd/messages.ts';
+import {
+  branchOf,
+  type EtcdOperation,
+  type EtcdRange,
+  type EtcdRequest,
+  type EtcdResponse,
+  type EtcdResult,
+  refusalOf,
+  valueText,
+} from '../../../history/formats/etcd/messages.ts';
 import { firstWhere } from '../../binary-search.ts';
 
 export interface Entry {
@@ -29,13 +38,9 @@ export const emptyStore = (revision: number): Store => ({ revision, compacted: -
  * Executes a request. Returns the next state, or undefined if etcd would not have sent `response`. Without a response
  * every request is legal. The caller checks the contents of a read at an earlier revision. Linear in the keys.
  */
-export function execute(
-  store: Store,
-  request: etcd.EtcdRequest,
-  response: etcd.EtcdResponse | undefined,
-): Store | undefined {
+export function execute(store: Store, request: EtcdRequest, response: EtcdResponse | undefined): Store | undefined {
   const refusal = refusalAt(store, request);
-  if (response !== undefined && refusal !== etcd.refusalOf(request, response)) return undefined;
+  if (response !== undefined && refusal !== refusalOf(request, response)) return undefined;
   if (refusal !== undefined) return store;
   // The revision in the response to a compaction is not linearizable.
   if (request.Type === 'compact') return { ...store, compacted: request.Compact?.Revision ?? 0 };
@@ -45,8 +50,8 @@ export function execute(
 
 function refusalAt(
   { revision, compacted }: Store,
-  { Type, Range, Compact }: etcd.EtcdRequest,
-): ReturnType<typeof etcd.refusalOf> {
+  { Type, Range, Compact }: EtcdRequest,
+): ReturnType<typeof refusalOf> {
   if (Type !== 'compact' && Type !== 'range') return undefined;
   const requested = Type === 'compact' ? (Compact?.Revision ?? 0) : Range?.Revision;
   // A range with a revision of 0 or less reads the latest one.
@@ -55,7 +60,7 @@ function refusalAt(
   return requested > revision ? 'future' : undefined;
 }
 
-function effectOf(store: Store, request: etcd.EtcdRequest, response: etcd.EtcdResponse | undefined): Store | undefined {
+function effectOf(store: Store, request: EtcdRequest, response: EtcdResponse | undefined): Store | undefined {
   switch (request.Type) {
     case 'range': {
       const isChecked = response !== undefined && (request.Range?.Revision ?? 0) <= 0;
@@ -76,12 +81,12 @@ function effectOf(store: Store, request: etcd.EtcdRequest, response: etcd.EtcdRe
   }
 }
 
-function transact(store: Store, request: etcd.EtcdRequest, response: etcd.EtcdResponse | undefined): Store | undefined {
+function transact(store: Store, request: EtcdRequest, response: EtcdResponse | undefined): Store | undefined {
   const hasFailed = (request.Txn?.Conditions ?? []).some(({ Key = '', ExpectedVersion = 0, ExpectedRevision = 0 }) => {
     const entry = find(store.entries, Key);
     return ExpectedVersion > 0 ? entry?.version !== ExpectedVersion : (entry?.modRevision ?? 0) !== ExpectedRevision;
   });
-  const operations = etcd.branchOf(request, hasFailed);
+  const operations = branchOf(request, hasFailed);
   const results = response?.Txn?.Results ?? [];
   if (response !== undefined && hasFailed !== (response.Txn?.Failure === true)) return undefined;
   if (results.length > 0 && results.length !== operations.length) return undefined;
@@ -105,7 +110,7 @@ function transact(store: Store, request: etcd.EtcdRequest, response: etcd.EtcdRe
 function applyOperation(
   store: Store,
   entries: readonly Entry[],
-  { Type, Put, Delete }: etcd.EtcdOperation,
+  { Type, Put, Delete }: EtcdOperation,
 ): readonly Entry[] {
   if (Type === 'range-operation') return entries;
   const key = (Type === 'put-operation' ? Put?.Key : Delete?.Key) ?? '';
@@ -114,7 +119,7 @@ function applyOperation(
   if (Type === 'delete-operation') return existing === undefined ? entries : entries.toSpliced(index, 1);
   const lease = Put?.LeaseID;
   const version = (existing?.version ?? 0) + 1;
-  const [value, modRevision] = [etcd.valueText(Put?.Value), store.revision + 1];
+  const [value, modRevision] = [valueText(Put?.Value), store.revision + 1];
   const entry = { key, value, modRevision, version, lease, hash: hashOf(`${key} ${value} ${modRevision} ${version}`) };
   return entries.toSpliced(index, existing === undefined ? 0 : 1, entry);
 }
@@ -122,8 +127,8 @@ function applyOperation(
 /** Whether a range over these entries has this result. */
 export function rangeReturns(
   entries: readonly Entry[],
-  range: etcd.EtcdRange = {},
-  { KVs = [], Count }: etcd.EtcdResult = {},
+  range: EtcdRange = {},
+  { KVs = [], Count }: EtcdResult = {},
 ): boolean {
   const { Start = '', End = `${Start}\0`, Limit = 0, KeysOnly } = range;
   const from = positionOf(entries, Start);
@@ -132,7 +137,7 @@ export function rangeReturns(
   if (!agrees(Count, count) || KVs.length !== (Limit > 0 ? Math.min(Limit, count) : count)) return false;
   return KVs.every(({ Key = '', Value, ModRevision, Version }, i) => {
     const { key, value, modRevision, version } = entries[from + i]!;
-    const hasValue = (KeysOnly === true && Value === undefined) || etcd.valueText(Value) === value;
+    const hasValue = (KeysOnly === true && Value === undefined) || valueText(Value) === value;
     return Key === key && hasValue && agrees(ModRevision, modRevision) && agrees(Version, version);
   });
 }

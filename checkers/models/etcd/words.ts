@@ -1,5 +1,13 @@
 /** Describes the requests and states of etcd in explanations. */
-import * as messages from '../../../history/formats/etcd/messages.ts';
+import {
+  branchOf,
+  type EtcdOperation,
+  type EtcdRange,
+  type EtcdRequest,
+  type EtcdResponse,
+  type EtcdResult,
+  valueText,
+} from '../../../history/formats/etcd/messages.ts';
 import type { Calls } from '../calls.ts';
 import type { Words } from '../model.ts';
 import { exchangeOf } from './exchanges.ts';
@@ -19,17 +27,14 @@ export function describeStore({ revision, compacted, entries }: Store): string {
   return `revision ${revision}${compacted < 0 ? '' : `, compacted at ${compacted},`} {${formatList(keys)}}`;
 }
 
-const rangeText = ({ Start, End, Limit }: messages.EtcdRange = {}): string =>
+const rangeText = ({ Start, End, Limit }: EtcdRange = {}): string =>
   `${End === undefined ? quoted(Start) : `[${quoted(Start)}, ${quoted(End)})`}${Limit === undefined ? '' : ` limit ${Limit}`}`;
 
-function resultText(
-  { KeysOnly }: messages.EtcdRange = {},
-  { KVs = [], Count = KVs.length }: messages.EtcdResult = {},
-): string {
+function resultText({ KeysOnly }: EtcdRange = {}, { KVs = [], Count = KVs.length }: EtcdResult = {}): string {
   const keys = KVs.map(({ Key, Value, ModRevision, Version }) => {
     const parts = [
       quoted(Key),
-      !KeysOnly && `= ${messages.valueText(Value)}`,
+      !KeysOnly && `= ${valueText(Value)}`,
       ModRevision && `@${ModRevision}`,
       Version && `v${Version}`,
     ];
@@ -38,21 +43,21 @@ function resultText(
   return `{${formatList(keys)}}${Count === KVs.length ? '' : ` of ${Count} keys`}`;
 }
 
-function operationText({ Type, Range, Put, Delete }: messages.EtcdOperation, result?: messages.EtcdResult): string {
+function operationText({ Type, Range, Put, Delete }: EtcdOperation, result?: EtcdResult): string {
   if (Type === 'range-operation') return `get ${rangeText(Range)}${result ? ` → ${resultText(Range, result)}` : ''}`;
   if (Type === 'delete-operation')
     return `delete ${quoted(Delete?.Key)}${result ? ` → ${result.Deleted ?? 0} deleted` : ''}`;
-  return `put ${quoted(Put?.Key)} = ${messages.valueText(Put?.Value)}${Put?.LeaseID === undefined ? '' : ` with lease ${Put.LeaseID}`}`;
+  return `put ${quoted(Put?.Key)} = ${valueText(Put?.Value)}${Put?.LeaseID === undefined ? '' : ` with lease ${Put.LeaseID}`}`;
 }
 
-function transactionText(request: messages.EtcdRequest, response: messages.EtcdResponse | undefined): string {
+function transactionText(request: EtcdRequest, response: EtcdResponse | undefined): string {
   const conditions = (request.Txn?.Conditions ?? []).map(({ Key, ExpectedVersion, ExpectedRevision = 0 }) =>
     ExpectedVersion === undefined ? `${quoted(Key)} @${ExpectedRevision}` : `${quoted(Key)} v${ExpectedVersion}`,
   );
   const hasFailed = response?.Txn?.Failure;
-  const operations = messages
-    .branchOf(request, hasFailed)
-    .map((operation, i) => operationText(operation, response && (response.Txn?.Results?.[i] ?? {})));
+  const operations = branchOf(request, hasFailed).map((operation, i) =>
+    operationText(operation, response && (response.Txn?.Results?.[i] ?? {})),
+  );
   const guard =
     conditions.length === 0 && !hasFailed
       ? ''
@@ -60,7 +65,7 @@ function transactionText(request: messages.EtcdRequest, response: messages.EtcdR
   return `transaction (${guard}${formatList(operations) || 'nothing'})`;
 }
 
-function requestText(request: messages.EtcdRequest, response?: messages.EtcdResponse): string {
+function requestText(request: EtcdRequest, response?: EtcdResponse): string {
   const { Type, Range, LeaseGrant, LeaseRevoke, Compact } = request;
   switch (Type) {
     case 'range': {

@@ -9,7 +9,15 @@ import type { Property } from '../property.ts';
 import { UncheckableOp, unknownCall } from '../uncheckable-ops.ts';
 import { headlines } from './headlines.ts';
 import { checkWatchLogs } from './logs.ts';
-import * as watching from './streams.ts';
+import {
+  checkStreams,
+  keyTopic,
+  type Watch,
+  type WatchResponse,
+  type WatchVerdict,
+  type Write,
+  watchVerdict,
+} from './streams.ts';
 
 /** Also checks the watch test of Jepsen, whose `watch` ops have no argument. */
 export const watch: Checker = {
@@ -31,11 +39,11 @@ export const watchProperty: Property = {
   headlines,
 };
 
-function checkWatches(history: History): watching.WatchVerdict {
-  const writes: watching.Write[] = [];
-  const watches: watching.Watch[] = [];
+function checkWatches(history: History): WatchVerdict {
+  const writes: Write[] = [];
+  const watches: Watch[] = [];
   /** The responses of each open watch, by process and id. */
-  const openWatches = new Map<string, watching.WatchResponse[]>();
+  const openWatches = new Map<string, WatchResponse[]>();
   let stallReason: string | undefined;
   for (const invocation of history.clientInvocations()) {
     const completion = history.completionOf(invocation);
@@ -63,7 +71,7 @@ function checkWatches(history: History): watching.WatchVerdict {
       const start = request.get('from') === null ? undefined : request.revision('from');
       // etcd 3.6 reads its revision after it has registered the watch, so the first events may precede that revision.
       const startMax = result.revision('revision') + 1;
-      const responses: watching.WatchResponse[] = [];
+      const responses: WatchResponse[] = [];
       openWatches.set(id, responses);
       watches.push({
         line,
@@ -71,18 +79,18 @@ function checkWatches(history: History): watching.WatchVerdict {
         start,
         startMax,
         responses,
-        topic: key === null ? 'all' : watching.keyTopic(key),
+        topic: key === null ? 'all' : keyTopic(key),
       });
     } else {
       for (const response of result.list('responses'))
         openWatches.get(id)?.push(responseOf(new Fields(history, line, response)));
     }
   }
-  const streams = { writes, watches, topicsOf: (key: Value) => ['all', watching.keyTopic(key)] };
-  return watching.watchVerdict(streams, watching.checkStreams(history, streams).findings, stallReason);
+  const streams = { writes, watches, topicsOf: (key: Value) => ['all', keyTopic(key)] };
+  return watchVerdict(streams, checkStreams(history, streams).findings, stallReason);
 }
 
-function responseOf(fields: Fields): watching.WatchResponse {
+function responseOf(fields: Fields): WatchResponse {
   const { line } = fields;
   if (fields.get('progress') !== null) return { line, progress: fields.revision('progress') };
   if (fields.get('compacted') !== null) return { line, compacted: fields.revision('compacted') };

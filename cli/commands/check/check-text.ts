@@ -7,7 +7,15 @@ import type { AvailabilityVerdict } from '../../../checkers/properties/availabil
 import type { PerfVerdict } from '../../../checkers/properties/perf.ts';
 import type { TransactionalVerdict } from '../../../checkers/transactional/evidence.ts';
 import type { CheckedHistory } from '../../../engine/check/checked-history.ts';
-import * as display from '../../../history/display.ts';
+import {
+  displayCount,
+  displayMs,
+  displayText,
+  displayValue,
+  plural,
+  truncate,
+  withArticle,
+} from '../../../history/display.ts';
 import { type History, okCode } from '../../../history/history.ts';
 import { mapOf, type Value } from '../../../history/value.ts';
 import type { HistoryChecker } from '../../../history-check/history-checker.ts';
@@ -27,9 +35,9 @@ const anomaliesMax = 4;
 const transactionsMax = 6;
 const transactionLength = 100;
 
-const onKey = (key: Value | undefined): string => (key === undefined ? '' : ` on key ${display.displayValue(key)}`);
+const onKey = (key: Value | undefined): string => (key === undefined ? '' : ` on key ${displayValue(key)}`);
 
-const nameOf = (key: Value): string => (key === null ? 'the object' : `key ${display.displayValue(key)}`);
+const nameOf = (key: Value): string => (key === null ? 'the object' : `key ${displayValue(key)}`);
 
 /** Formats a verdict, followed by its evidence unless `quiet` is set. */
 export function describeChecked(
@@ -42,12 +50,12 @@ export function describeChecked(
   const isDetected = checked.workloadFrom === 'ops';
   // If a workload has no model, its name is already the name of the checked property.
   const isObject = workload !== null && (isDetected || wording.model !== null);
-  const objectPhrase = isObject ? ` on ${display.withArticle(workload)}${isDetected ? ' (detected)' : ''}` : '';
+  const objectPhrase = isObject ? ` on ${withArticle(workload)}${isDetected ? ' (detected)' : ''}` : '';
   const checkPhrase = workload === null ? '' : `, checked for ${wording.property} in ${checked.checkMs} ms`;
   const times = `read in ${checked.parseMs} ms${checkPhrase}`;
-  const lines = [`${file}: ${verdictWord(valid)}, ${display.plural(ops, 'op')}${objectPhrase}, ${times}`];
+  const lines = [`${file}: ${verdictWord(valid)}, ${plural(ops, 'op')}${objectPhrase}, ${times}`];
   const headlineLines = headline === undefined ? [] : [`  ${headline.line}.`];
-  if (quiet) return display.displayText(valid === true && reason !== undefined ? `${lines[0]}: ${reason}` : lines[0]!);
+  if (quiet) return displayText(valid === true && reason !== undefined ? `${lines[0]}: ${reason}` : lines[0]!);
   if (recorded !== undefined && recorded !== valid) {
     lines.push(
       `  Only the history was checked again. The verdict of the whole run was ${verdictWord(recorded)} (see results.json).`,
@@ -68,7 +76,7 @@ export function describeChecked(
   const toleratedLosses = valid === true ? describeToleratedLosses(evidence) : '';
   if (toleratedLosses !== '') lines.push(`  ${toleratedLosses}.`);
   lines.push(...measurementLines(evidence, history));
-  return lines.map(display.displayText).join('\n');
+  return lines.map(displayText).join('\n');
 }
 
 /** Explains a violation, or returns nothing if the checker gave no explanation. */
@@ -89,10 +97,10 @@ function failureLinesOf({ evidence }: CheckedHistory, history: History, violatio
 /** Suggests `--initial` if a value that was never written could have been the initial value. */
 function initialValueHint({ firstValue, key = null }: Partial<Pick<KeyFailure, 'firstValue' | 'key'>>): string[] {
   if (firstValue === undefined) return [];
-  const value = display.displayValue(key === null ? firstValue : mapOf([[key, firstValue]]));
+  const value = displayValue(key === null ? firstValue : mapOf([[key, firstValue]]));
   const option = /^[\w.-]+$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`;
   return [
-    `  If the initial value was ${display.displayValue(firstValue)}, pass --initial ${option}. If it is not known, pass --initial unknown.`,
+    `  If the initial value was ${displayValue(firstValue)}, pass --initial ${option}. If it is not known, pass --initial unknown.`,
   ];
 }
 
@@ -113,7 +121,7 @@ function anomaliesOf({ anomalies, not, evidence }: CheckedHistory, history: Hist
   const shown = anomalies.filter((anomaly) => cases[anomaly] !== undefined);
   const lines = shown.slice(0, anomaliesMax).flatMap((anomaly) => {
     const [first, ...more] = cases[anomaly]!;
-    const others = more.length === 0 ? '' : ` (and ${display.plural(more.length, 'other case')})`;
+    const others = more.length === 0 ? '' : ` (and ${plural(more.length, 'other case')})`;
     return [
       `  ${anomaly}${others}:`,
       ...first!.ops
@@ -144,10 +152,10 @@ function ordersOf({ linearizations, order }: CheckedHistory['evidence'], history
       const stateText = states === undefined ? '' : ` → ${states[step]}`;
       return `    ${describeOp(history, line)}${stateText}`;
     }),
-    ...(steps.length > stepsMax ? [`    … and ${display.plural(steps.length - stepsMax, 'op')} more; see --json`] : []),
+    ...(steps.length > stepsMax ? [`    … and ${plural(steps.length - stepsMax, 'op')} more; see --json`] : []),
   ]);
   const omitted = orders.length - ordersMax;
-  return omitted > 0 ? [...lines, `  … and ${display.plural(omitted, 'key')} more; see --json`] : lines;
+  return omitted > 0 ? [...lines, `  … and ${plural(omitted, 'key')} more; see --json`] : lines;
 }
 
 /** Formats an op as `line 12, process 3: cas [1 2]`, using its result if it has one. */
@@ -155,7 +163,7 @@ function describeOp(history: History, line: number, length = 60): string {
   const completion = history.completionOf(line);
   const returned = completion >= 0 && history.types[completion] === okCode ? history.value(completion) : null;
   const value = returned ?? history.value(line);
-  return `line ${history.line(line)}, process ${history.process(line)}: ${history.f(line)} ${display.displayValue(value, length)}`;
+  return `line ${history.line(line)}, process ${history.process(line)}: ${history.f(line)} ${displayValue(value, length)}`;
 }
 
 /** Formats the totals for several histories. */
@@ -182,28 +190,28 @@ export function measurementLines(evidence: object, history: History): string[] {
 const percent = (share: number | null): string =>
   share === null ? '–' : `${(Math.floor(share * 1000) / 10).toFixed(1)} %`;
 
-const duration = (ns: number | undefined): string => (ns === undefined ? '–' : display.displayMs(ns / 1e6));
+const duration = (ns: number | undefined): string => (ns === undefined ? '–' : displayMs(ns / 1e6));
 
 function availabilityLines({ share, ok, phases, longestOutage }: AvailabilityVerdict, history: History): string[] {
-  const lines = [`  ${percent(share)} of ops succeeded (${display.displayCount(ok)}).`];
+  const lines = [`  ${percent(share)} of ops succeeded (${displayCount(ok)}).`];
   if (longestOutage !== undefined) {
     const { from, to, durationNs } = longestOutage;
     const durationText = durationNs === undefined ? '' : `${duration(durationNs)}, `;
     lines.push(`  Longest outage: ${durationText}lines ${history.line(from)} to ${history.line(to)}.`);
   }
   const rows = phases.map((phase) => [
-    phase.after === null ? 'the start' : display.truncate(display.displayText(phase.after), 30),
+    phase.after === null ? 'the start' : truncate(displayText(phase.after), 30),
     duration(phase.durationNs),
     percent(phase.share),
-    ...[phase.ok, phase.fail, phase.info].map(display.displayCount),
+    ...[phase.ok, phase.fail, phase.info].map(displayCount),
   ]);
   return [...lines, ...aligned(['after', 'duration', 'share', 'ok', 'fail', 'info'], rows, phasesMax)];
 }
 
 function perfLines({ byF }: PerfVerdict): string[] {
   const rows = Object.entries(byF).map(([f, { ok, fail, info, okPerSecond, latencyNs }]) => [
-    display.truncate(display.displayText(f), 30),
-    ...[ok, fail, info].map(display.displayCount),
+    truncate(displayText(f), 30),
+    ...[ok, fail, info].map(displayCount),
     okPerSecond === undefined ? '–' : String(Number(okPerSecond.toPrecision(3))),
     ...[latencyNs?.p50, latencyNs?.p95, latencyNs?.p99, latencyNs?.max].map(duration),
   ]);

@@ -4,15 +4,24 @@
  */
 
 import { type History, okCode } from '../../history.ts';
-import * as messages from './messages.ts';
+import {
+  branchOf,
+  type EtcdRequest,
+  type EtcdResponse,
+  type EtcdValue,
+  type EtcdWatch,
+  eventsOf,
+  operationsOf,
+  valueText,
+} from './messages.ts';
 
 export interface InferredCompletion {
   readonly invocation: number;
-  readonly response: messages.EtcdResponse;
+  readonly response: EtcdResponse;
 }
 
-const idOf = (put: { readonly Key?: string; readonly Value?: messages.EtcdValue } = {}): string =>
-  JSON.stringify([put.Key, messages.valueText(put.Value)]);
+const idOf = (put: { readonly Key?: string; readonly Value?: EtcdValue } = {}): string =>
+  JSON.stringify([put.Key, valueText(put.Value)]);
 
 /**
  * Returns the completions to insert, by the line that they precede. That line is the first response with the write's
@@ -21,17 +30,17 @@ const idOf = (put: { readonly Key?: string; readonly Value?: messages.EtcdValue 
  */
 export function inferredCompletions(
   history: History,
-  watches: readonly messages.EtcdWatch[],
+  watches: readonly EtcdWatch[],
 ): ReadonlyMap<number, readonly InferredCompletion[]> {
   const invocations = [...history.clientInvocations()].filter((line) => history.f(line) === 'etcd-txn');
-  const requestAt = (line: number): messages.EtcdRequest => history.value(line) as messages.EtcdRequest;
+  const requestAt = (line: number): EtcdRequest => history.value(line) as EtcdRequest;
   const puts = invocations.flatMap((line) =>
-    messages.operationsOf(requestAt(line)).flatMap(({ Put }) => (Put ? [idOf(Put)] : [])),
+    operationsOf(requestAt(line)).flatMap(({ Put }) => (Put ? [idOf(Put)] : [])),
   );
   const counts = new Map<string, number>();
   for (const id of puts) counts.set(id, (counts.get(id) ?? 0) + 1);
   const revisions = new Map<string, number>();
-  for (const event of watches.flatMap(messages.eventsOf)) {
+  for (const event of watches.flatMap(eventsOf)) {
     const id = idOf(event);
     if (event.Type === 'put-operation' && counts.get(id) === 1 && !revisions.has(id))
       revisions.set(id, event.Revision ?? 0);
@@ -39,7 +48,7 @@ export function inferredCompletions(
 
   const waiting = invocations.flatMap((invocation) =>
     [false, true].flatMap((hasFailed) => {
-      const branch = messages.branchOf(requestAt(invocation), hasFailed);
+      const branch = branchOf(requestAt(invocation), hasFailed);
       const isInferable = history.completionOf(invocation) < 0 && branch.every(({ Type }) => Type === 'put-operation');
       const Revision = isInferable && branch.length > 0 ? revisions.get(idOf(branch[0]!.Put)) : undefined;
       return Revision ? [{ invocation, response: { Revision, Txn: hasFailed ? { Failure: true as const } : {} } }] : [];
@@ -50,7 +59,7 @@ export function inferredCompletions(
   const completed = new Set<number>();
   for (let line = 0; line < history.length; line++) {
     if (history.types[line] !== okCode || !['etcd-txn', 'etcd-range'].includes(history.f(line))) continue;
-    const revision = (history.value(line) as messages.EtcdResponse | null)?.Revision ?? 0;
+    const revision = (history.value(line) as EtcdResponse | null)?.Revision ?? 0;
     while (waiting.length > 0 && waiting.at(-1)!.response.Revision <= revision) {
       const completion = waiting.pop()!;
       // Anything else is a violation, which the checkers explain better without a completion.

@@ -35,7 +35,15 @@ import { FinalChecks } from './final-checks.ts';
 import { postgresUrlOf, restartsAfter } from './project.ts';
 import { hasPod, podSettingsOf } from './run-project.ts';
 import { RunningStack } from './running-stack.ts';
-import * as stacks from './stack.ts';
+import {
+  containerIn,
+  hostNamesOf,
+  peerPortsOf,
+  type StackContainer,
+  type StackSystem,
+  withImagePorts,
+  withResolvedStack,
+} from './stack.ts';
 import { prepareImages } from './stack-images.ts';
 
 /** The time limit for services that crash at first to come up. */
@@ -50,7 +58,7 @@ class ServiceSandbox extends ExistingContainer {
   beforeFirstKill: (() => Promise<void>) | undefined;
   readonly #stack: RunningStack;
 
-  constructor({ id, service }: stacks.StackContainer, stack: RunningStack) {
+  constructor({ id, service }: StackContainer, stack: RunningStack) {
     const folders = (service.volumes ?? []).filter(({ type }) => type === 'volume').map(({ target }) => target);
     super(stack.options.docker, id, folders);
     this.#stack = stack;
@@ -86,15 +94,15 @@ export async function prepareStack(
   observer: Observer,
   signal: AbortSignal,
 ): Promise<Prepared> {
-  const declared = test.system as TestedSystem & stacks.StackSystem;
+  const declared = test.system as TestedSystem & StackSystem;
   const exposed = await prepareImages(declared.resolved, options, signal);
-  const resolved = stacks.withImagePorts(declared.resolved, exposed);
-  const system = stacks.withResolvedStack(declared, resolved);
+  const resolved = withImagePorts(declared.resolved, exposed);
+  const system = withResolvedStack(declared, resolved);
   const stack = new RunningStack(resolved, { ...options, observer });
   const missing = describeMissingVariables(system, test.spec);
   if (missing !== undefined) stack.remarks.push(`${missing.replace(/^t/, 'T')}.`);
   const peerPorts = [...new Set([...system.peerPorts, ...[...exposed.values()].flat()])];
-  const podSettings = (id: string) => podSettingsOf(stacks.containerIn(resolved, id).service);
+  const podSettings = (id: string) => podSettingsOf(containerIn(resolved, id).service);
   const containers = new Containers({ ...options, podSettings });
   return { containers, hosting: new StackNodes({ ...system, peerPorts }, test, stack, containers, exposed, signal) };
 }
@@ -117,7 +125,7 @@ class StackNodes extends SystemNodes {
   #nodes: readonly SystemNode[] = [];
 
   constructor(
-    system: stacks.StackSystem,
+    system: StackSystem,
     test: Test,
     stack: RunningStack,
     containers: Containers,
@@ -126,7 +134,7 @@ class StackNodes extends SystemNodes {
   ) {
     const sandboxes = new Map(stack.stack.containers.map((each) => [each.id, new ServiceSandbox(each, stack)]));
     const sandboxOf = async (id: string): Promise<SystemSandbox> => {
-      const { ports } = stacks.containerIn(stack.stack, id);
+      const { ports } = containerIn(stack.stack, id);
       return {
         sandbox: sandboxes.get(id)!,
         hasNoClients: ports.length === 0,
@@ -154,8 +162,8 @@ class StackNodes extends SystemNodes {
   /** Returns the ports of a node's service, the main one first. */
   furtherPortsOf(id: string): readonly number[] {
     if (this.#exposed === undefined) return [];
-    const { name, ports } = stacks.containerIn(this.#stack.stack, id);
-    return [...ports, ...stacks.peerPortsOf(this.#stack.stack.project, [name]), ...(this.#exposed.get(name) ?? [])];
+    const { name, ports } = containerIn(this.#stack.stack, id);
+    return [...ports, ...peerPortsOf(this.#stack.stack.project, [name]), ...(this.#exposed.get(name) ?? [])];
   }
 
   override get namedNodes(): readonly NamedNode[] {
@@ -164,7 +172,7 @@ class StackNodes extends SystemNodes {
       const addressOf = (port: number): string => `${endpoint.host}:${endpoint.ports[port]}`;
       const { postgres } = databasePorts;
       const url = ports.includes(postgres)
-        ? postgresUrlOf(stacks.containerIn(this.#stack.stack, id).service, addressOf(postgres))
+        ? postgresUrlOf(containerIn(this.#stack.stack, id).service, addressOf(postgres))
         : undefined;
       return ports[0] === undefined ? [] : { ...endpoint, address: addressOf(ports[0]), url };
     });
@@ -183,14 +191,13 @@ class StackNodes extends SystemNodes {
     const auxiliary = stack.containers.filter(({ isNode }) => !isNode);
     const auxiliaryPods = auxiliary
       .filter(({ service }) => hasPod(service))
-      .map(async ({ id }) => [id, await parts.auxiliaryPod(id, [], stacks.hostNamesOf(stack, id))] as const);
+      .map(async ({ id }) => [id, await parts.auxiliaryPod(id, [], hostNamesOf(stack, id))] as const);
     const pods = new Map([...parts.pods, ...(await settleAll(auxiliaryPods))]);
     if (!stack.allowsNetwork) await this.#stack.fence.applyTo(pods);
     this.#nodes = (await super.create(parts)) as readonly SystemNode[];
     await this.#stack.up((id) => this.#containers.podOf(id), signal);
     for (const node of this.#nodes) {
-      const isAwaited =
-        stacks.containerIn(this.#stack.stack, node.id).isCalled || this.#stack.withHealthCheck.has(node.id);
+      const isAwaited = containerIn(this.#stack.stack, node.id).isCalled || this.#stack.withHealthCheck.has(node.id);
       if (!isAwaited) this.#sandboxes.get(node.id)!.beforeFirstKill = () => this.#earlyKills.beforeKill(node);
     }
     for (const { id } of auxiliary)
@@ -203,7 +210,7 @@ class StackNodes extends SystemNodes {
     const { signal } = this.#closing;
     const deadlineMs = performance.now() + upTimeoutMs;
     for (;;) {
-      const down = this.#nodes.find(({ id, up }) => !up && stacks.containerIn(this.#stack.stack, id).ports.length > 0);
+      const down = this.#nodes.find(({ id, up }) => !up && containerIn(this.#stack.stack, id).ports.length > 0);
       if (down === undefined) break;
       if (performance.now() > deadlineMs) {
         const blocked = await this.#stack.fence.describeBlocked([down.id]);
@@ -228,7 +235,7 @@ class StackNodes extends SystemNodes {
    * with 0 and no client calls it.
    */
   handlesExit(node: PodNode, code: number): boolean {
-    const { service, ports } = stacks.containerIn(this.#stack.stack, node.id);
+    const { service, ports } = containerIn(this.#stack.stack, node.id);
     const time = this.#stack.options.observer.now();
     const mayLackDependencies = this.#sandboxes.get(node.id)!.starts > 1 && service.depends_on !== undefined;
     if (restartsAfter(service, code) || (mayLackDependencies && code !== 0)) {

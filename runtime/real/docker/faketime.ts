@@ -12,7 +12,16 @@ import type Docker from 'dockerode';
 import { faketimeLibrary, findProgram } from '../../installed.ts';
 import type { Labels } from '../os/labels.ts';
 import { ReplyQueue } from '../os/reply-queue.ts';
-import * as fakeClock from '../third-party/fake-clock.ts';
+import {
+  type ClockedProgram,
+  clockEnvironment,
+  clockFolder,
+  FakeClock,
+  neutralSetting,
+  requireLibfaketime,
+  settingFile,
+  settingText,
+} from '../third-party/fake-clock.ts';
 import { attach, createHelper } from './attached.ts';
 import { DockerFailed, dockerRequest } from './engine.ts';
 import { bashIn } from './images.ts';
@@ -29,7 +38,7 @@ export interface FakeClockOptions {
 
 /** A fake clock and the mount that the node's container needs for it. */
 export interface MountedClock {
-  readonly clock: fakeClock.FakeClock;
+  readonly clock: FakeClock;
   readonly mount: Docker.MountSettings;
 }
 
@@ -38,28 +47,25 @@ export async function mountClock({ docker, image, name, labels }: FakeClockOptio
   await dockerRequest(`create the volume ${name}`, docker.createVolume({ Name: name, Labels: labels }));
   const container = await createHelper(docker, name, labels, {
     ...bashIn(image, '-c', script),
-    HostConfig: { Mounts: [{ Type: 'volume', Source: name, Target: fakeClock.clockFolder }] },
+    HostConfig: { Mounts: [{ Type: 'volume', Source: name, Target: clockFolder }] },
   });
-  await dockerRequest(
-    `copy libfaketime to ${name}`,
-    container.putArchive(await archive(), { path: fakeClock.clockFolder }),
-  );
+  await dockerRequest(`copy libfaketime to ${name}`, container.putArchive(await archive(), { path: clockFolder }));
   const replies = new ReplyQueue(name);
   const writer = await attach(docker, container, () => replies.deliver());
   await dockerRequest(`start the container ${name}`, container.start());
-  const clock = new fakeClock.FakeClock((setting) => {
-    writer.write(fakeClock.settingText(setting));
+  const clock = new FakeClock((setting) => {
+    writer.write(settingText(setting));
     return dockerRequest('set a clock', replies.expect());
   });
-  return { clock, mount: { Type: 'volume', Source: name, Target: fakeClock.clockFolder, ReadOnly: true } };
+  return { clock, mount: { Type: 'volume', Source: name, Target: clockFolder, ReadOnly: true } };
 }
 
 /** Adds the variables that make a node's programs use the fake clock. */
 export const environmentWithClock = (environment: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
-  fakeClock.clockEnvironment(join(fakeClock.clockFolder, faketimeLibrary), environment);
+  clockEnvironment(join(clockFolder, faketimeLibrary), environment);
 
 /** Returns the container's main program, for clock verification. `name` is the node's id. */
-export function programOf(container: Docker.Container, name: string): fakeClock.ClockedProgram {
+export function programOf(container: Docker.Container, name: string): ClockedProgram {
   const inspect = () => dockerRequest('inspect a container', container.inspect());
   return {
     name,
@@ -75,7 +81,7 @@ export function programOf(container: Docker.Container, name: string): fakeClock.
 }
 
 async function readClock(container: Docker.Container): Promise<string> {
-  const command = { Cmd: [`${fakeClock.clockFolder}/date`, '+%s.%N'], AttachStdout: true, AttachStderr: true };
+  const command = { Cmd: [`${clockFolder}/date`, '+%s.%N'], AttachStdout: true, AttachStderr: true };
   const exec = await dockerRequest('read a clock', container.exec(command));
   const stream = await dockerRequest('read a clock', exec.start({}));
   const output = new PassThrough();
@@ -85,15 +91,15 @@ async function readClock(container: Docker.Container): Promise<string> {
 }
 
 async function archive(): Promise<Buffer> {
-  const [library, date] = [fakeClock.requireLibfaketime(), findProgram('date')];
+  const [library, date] = [requireLibfaketime(), findProgram('date')];
   if (date === undefined)
     throw new DockerFailed('clock faults on third-party systems need date: apt-get install coreutils');
   return tarOf([
     { path: faketimeLibrary, content: await readFile(library), executable: true },
     { path: 'date', content: await readFile(date), executable: true },
-    { path: fakeClock.settingFile, content: Buffer.from(fakeClock.settingText(fakeClock.neutralSetting)) },
+    { path: settingFile, content: Buffer.from(settingText(neutralSetting)) },
   ]);
 }
 
 /** `1<>` opens the file for reading and writing, which does not truncate it. */
-const script = `while IFS= read -r setting; do echo "$setting" 1<> ${fakeClock.clockFolder}/${fakeClock.settingFile} && echo; done`;
+const script = `while IFS= read -r setting; do echo "$setting" 1<> ${clockFolder}/${settingFile} && echo; done`;

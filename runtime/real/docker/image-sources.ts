@@ -2,12 +2,25 @@ import { existsSync, realpathSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import type Docker from 'dockerode';
 import type { Announce } from '../../../harness/ports.ts';
-import * as servers from '../../../harness/systems/container-system.ts';
+import {
+  type ImageSource,
+  type Installation,
+  installInstructions,
+  type MachineProgram,
+} from '../../../harness/systems/container-system.ts';
 import { findProgram, pathOf, whyTooOld } from '../../installed.ts';
 import { type BuildContext, readBuildContext } from './build-context.ts';
 import { openBuildSession } from './build-session.ts';
 import { DockerFailed, dockerRequest, reasonOf } from './engine.ts';
-import * as images from './images.ts';
+import {
+  awaitProgress,
+  digestOf,
+  ensureImageWith,
+  ensureMachineImage,
+  exists,
+  type ImageFile,
+  withNotice,
+} from './images.ts';
 import { registryCredentials, registryOf } from './logins.ts';
 import { machineFiles } from './machine-files.ts';
 import { runOnce } from './run-once.ts';
@@ -30,11 +43,7 @@ export interface PreparedImage {
 }
 
 /** Makes an image available locally. Throws a DockerFailed that says what to do if that is impossible. */
-export async function ensureImageOf(
-  docker: Docker,
-  source: servers.ImageSource,
-  announce: Announce,
-): Promise<PreparedImage> {
+export async function ensureImageOf(docker: Docker, source: ImageSource, announce: Announce): Promise<PreparedImage> {
   if ('programs' in source) return machineOrOfficialImage(docker, source, announce);
   if ('image' in source) return registryImage(await pullIfMissing(docker, source.image, announce));
   const name = await buildDockerfile(docker, source.dockerfile, source.context, announce);
@@ -43,7 +52,7 @@ export async function ensureImageOf(
 
 const registryImage = (name: string): PreparedImage => ({ name, isMachineImage: false, source: `the image ${name}` });
 
-type MachineSource = Extract<servers.ImageSource, { readonly programs: unknown }>;
+type MachineSource = Extract<ImageSource, { readonly programs: unknown }>;
 
 async function machineOrOfficialImage(
   docker: Docker,
@@ -62,7 +71,7 @@ async function machineOrOfficialImage(
   };
   const missing = programs.filter(({ name }) => findProgram(name) === undefined);
   if (missing.length > 0 || (!installation?.isSelected && (await hasImage(docker, official)))) {
-    return useOfficial(`to run without the image: ${missing.map(servers.installInstructions).join(', ')}`);
+    return useOfficial(`to run without the image: ${missing.map(installInstructions).join(', ')}`);
   }
   try {
     const image = await buildMachineImage(docker, source);
@@ -87,8 +96,8 @@ async function buildMachineImage(
   if (installation !== undefined && absent !== undefined) {
     throw new DockerFailed(`${pathOf(installation)} has an unsupported layout, because ${absent} is missing`);
   }
-  const base = await images.ensureMachineImage(docker, 'ftest/machine', placed);
-  const name = files.length === 0 ? base : await images.ensureImageWith(docker, base, await machineFiles(files));
+  const base = await ensureMachineImage(docker, 'ftest/machine', placed);
+  const name = files.length === 0 ? base : await ensureImageWith(docker, base, await machineFiles(files));
   if (installation !== undefined) await checkInImage(docker, name, installation);
   return {
     name,
@@ -102,12 +111,12 @@ async function buildMachineImage(
  * Returns a program's paths in the image. A program outside the system folders also keeps its original path, because it
  * may locate its libraries relative to it.
  */
-function imagePathsOf(program: servers.MachineProgram): readonly images.ImageFile[] {
+function imagePathsOf(program: MachineProgram): readonly ImageFile[] {
   const { name } = program;
   const from = findProgram(name);
   if (from === undefined) {
     throw new DockerFailed(
-      `cannot build the image because ${name} is not installed: ${servers.installInstructions(program)}, or name an image with --image`,
+      `cannot build the image because ${name} is not installed: ${installInstructions(program)}, or name an image with --image`,
     );
   }
   const [real, to] = [realpathSync(from), `/bin/${name}`];
@@ -119,7 +128,7 @@ function imagePathsOf(program: servers.MachineProgram): readonly images.ImageFil
 }
 
 /** Runs the version command inside the image, where a wrapper script or a shim fails. */
-async function checkInImage(docker: Docker, image: string, installation: servers.Installation): Promise<void> {
+async function checkInImage(docker: Docker, image: string, installation: Installation): Promise<void> {
   if (installation.version === undefined) return;
   const { command } = installation.version;
   const { code, lines } = await runOnce(docker, { Image: image, Cmd: [...command] }).catch((error) => ({
@@ -134,14 +143,14 @@ async function checkInImage(docker: Docker, image: string, installation: servers
 }
 
 const hasImage = (docker: Docker, name: string): Promise<boolean> =>
-  dockerRequest(`look for the image ${name}`, images.exists(docker, name));
+  dockerRequest(`look for the image ${name}`, exists(docker, name));
 
 /** Pulls the image unless it is present locally. */
 async function pullIfMissing(docker: Docker, name: string, announce: Announce): Promise<string> {
   if (await hasImage(docker, name)) return name;
   try {
     const pulling = dockerRequest(`pull the image ${name}`, pull(docker, name), pullTimeoutMs);
-    await images.withNotice(announce, `pulling the image ${name}, which is not present locally`, pulling);
+    await withNotice(announce, `pulling the image ${name}, which is not present locally`, pulling);
   } catch (error) {
     throw new DockerFailed(
       `the image ${name} is not present locally, and Docker could not pull it: ${reasonOf(error).replace(/^Docker could not .*?: /, '')}`,
@@ -152,7 +161,7 @@ async function pullIfMissing(docker: Docker, name: string, announce: Announce): 
 
 async function pull(docker: Docker, name: string): Promise<void> {
   const authconfig = await registryCredentials(registryOf(name));
-  await images.awaitProgress(docker, await docker.pull(name, authconfig === undefined ? {} : { authconfig }));
+  await awaitProgress(docker, await docker.pull(name, authconfig === undefined ? {} : { authconfig }));
 }
 
 /** Builds a Dockerfile. The tag is a digest of the context, so an unchanged context is not rebuilt. */
@@ -169,11 +178,11 @@ async function buildDockerfile(
   if (path.startsWith('..'))
     throw new DockerFailed(`the Dockerfile ${dockerfile} must be inside its context ${folder}`);
   const context = await readBuildContext(folder, path);
-  const image = `ftest/built:${images.digestOf(`${path}\0${context.digest}`)}`;
+  const image = `ftest/built:${digestOf(`${path}\0${context.digest}`)}`;
   if (await hasImage(docker, image)) return image;
   const options = { t: image, dockerfile: path, forcerm: true };
   const building = dockerRequest(`build an image from ${dockerfile}`, build(docker, context, options), buildTimeoutMs);
-  await images.withNotice(announce, `building an image from ${dockerfile}`, building);
+  await withNotice(announce, `building an image from ${dockerfile}`, building);
   return image;
 }
 
@@ -184,7 +193,7 @@ async function build(docker: Docker, context: BuildContext, options: Docker.Imag
     // The version must be a number, because dockerode opens its own session for the string '2'.
     const byBuildKit = session === undefined ? {} : { version: 2, session: session.id };
     const progress = await docker.buildImage(context.archive(), { ...options, ...byBuildKit } as typeof options);
-    await images.awaitProgress(docker, progress);
+    await awaitProgress(docker, progress);
   } finally {
     session?.close();
   }

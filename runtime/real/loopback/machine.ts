@@ -5,7 +5,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { deserialize, serialize } from 'node:v8';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { SpecError } from '../../../harness/spec.ts';
-import * as servers from '../../../harness/systems/container-system.ts';
+import {
+  type ContainerPlan,
+  type ContainerSystem,
+  type Member,
+  type Placement,
+  type Ports,
+  portsOf,
+} from '../../../harness/systems/container-system.ts';
 import { unprivilegedUser } from '../../../harness/systems/databases.ts';
 import { readTree, writeTree } from '../../file-tree.ts';
 import { checkPrograms, fingerprintOf } from '../../installed.ts';
@@ -35,7 +42,7 @@ function noPod(): never {
 }
 
 export interface LoopbackMachineOptions {
-  readonly system: servers.ContainerSystem;
+  readonly system: ContainerSystem;
   readonly nodeIds: readonly string[];
   /** The parent of the nodes' folders. */
   readonly folder: string;
@@ -56,9 +63,9 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
 
   async makeNetwork(): Promise<void> {
     const { system, nodeIds, fail } = this.#options;
-    const ports = servers.portsOf(system);
+    const ports = portsOf(system);
     const free = await freePorts(nodeIds.length * ports.length);
-    const portsOfNode = (node: number): servers.Ports =>
+    const portsOfNode = (node: number): Ports =>
       Object.fromEntries(ports.map((port, index) => [port, free[node * ports.length + index] as number]));
     this.network = await new LoopbackNetwork({
       listening: new Map(nodeIds.map((id, index) => [id, portsOfNode(index)])),
@@ -86,7 +93,7 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     };
   }
 
-  placeOf(id: string, members: readonly servers.Member[]): Pick<servers.Placement, 'ports' | 'folder' | 'members'> {
+  placeOf(id: string, members: readonly Member[]): Pick<Placement, 'ports' | 'folder' | 'members'> {
     const network = this.network as LoopbackNetwork;
     return {
       ports: network.portsFor(id, id),
@@ -95,7 +102,7 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     };
   }
 
-  sandboxOf(id: string, plan: servers.ContainerPlan): Promise<SystemSandbox> {
+  sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
     if (plan.user !== undefined && plan.user !== unprivilegedUser)
       throw SpecError.unsupported(
         `the plan of ${id} sets a user, but the process runtime runs all nodes as the current user`,
@@ -105,13 +112,13 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     const checkNoneEscaped = (): Promise<void> => this.#checkNoneEscaped(id);
     const sandboxes: LoopbackSandbox[] = [];
     this.#sandboxes.set(id, sandboxes);
-    const sandboxFor = ({ image, entrypoint = [], command = [], ...plan }: servers.ContainerPlan): LoopbackSandbox => {
+    const sandboxFor = ({ image, entrypoint = [], command = [], ...plan }: ContainerPlan): LoopbackSandbox => {
       const created = new LoopbackSandbox({ id, command: [...entrypoint, ...command], plan, reaper, checkNoneEscaped });
       sandboxes.push(created);
       return created;
     };
     const { sandbox, first } = sandboxForPlan(plan, sandboxFor);
-    const upgraded = async (next: servers.ContainerPlan): Promise<Sandbox> => (await this.sandboxOf(id, next)).sandbox;
+    const upgraded = async (next: ContainerPlan): Promise<Sandbox> => (await this.sandboxOf(id, next)).sandbox;
     return Promise.resolve({
       sandbox,
       upgraded,

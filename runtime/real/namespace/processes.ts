@@ -14,7 +14,15 @@ import type { Pod, PodMaker, PodSpec } from '../pods/pod.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
 import { dataFolder } from '../pods/state-machine-node.ts';
 import { proxyGroupId } from '../third-party/delay-proxies.ts';
-import * as fakeClock from '../third-party/fake-clock.ts';
+import {
+  clockEnvironment,
+  clockFolder,
+  FakeClock,
+  neutralSetting,
+  requireLibfaketime,
+  settingFile,
+  settingText,
+} from '../third-party/fake-clock.ts';
 import { fillVolumes } from '../third-party/initial-data.ts';
 import { type PlanSandbox, sandboxForPlan } from '../third-party/several-programs.ts';
 import type { SystemClock, SystemSandbox } from '../third-party/system-node.ts';
@@ -226,14 +234,14 @@ async function makeClock(
   namespaces: Namespaces,
   currentSandbox: () => ProcessSandbox,
 ): Promise<ProcessClock> {
-  const library = fakeClock.requireLibfaketime();
-  const file = join(folder, fakeClock.settingFile);
+  const library = requireLibfaketime();
+  const file = join(folder, settingFile);
   await mkdir(folder, { recursive: true });
-  await writeFile(file, fakeClock.settingText(fakeClock.neutralSetting));
-  const variables = Object.entries(fakeClock.clockEnvironment(library, {})).map(([name, value]) => `${name}=${value}`);
+  await writeFile(file, settingText(neutralSetting));
+  const variables = Object.entries(clockEnvironment(library, {})).map(([name, value]) => `${name}=${value}`);
 
   // The setting is overwritten in place with one write, so that it is never missing or partial.
-  const clock = new fakeClock.FakeClock((setting) => writeFile(file, fakeClock.settingText(setting), { flag: 'r+' }));
+  const clock = new FakeClock((setting) => writeFile(file, settingText(setting), { flag: 'r+' }));
   const program = {
     name: id,
     isRunning: async () => (await currentSandbox().state()).running,
@@ -243,8 +251,8 @@ async function makeClock(
   const started = (): Promise<void> => clock.started(Date.now());
 
   return {
-    mount: { source: folder, folder: fakeClock.clockFolder },
-    environment: (environment = {}) => fakeClock.clockEnvironment(library, environment),
+    mount: { source: folder, folder: clockFolder },
+    environment: (environment = {}) => clockEnvironment(library, environment),
     change: (change) => clock.change(change),
     starting: started,
     started,

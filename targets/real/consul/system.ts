@@ -1,6 +1,12 @@
 /** Consul, with a server on each node. */
 
-import * as servers from '../../../harness/systems/container-system.ts';
+import {
+  type ContainerPlan,
+  type Endpoint,
+  installationOnPath,
+  type Placement,
+  recoveryAfter,
+} from '../../../harness/systems/container-system.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
@@ -66,7 +72,7 @@ export const consul = defineServer({
   clientPorts: [httpPort],
   peerPorts: [rpcPort, serfPort],
   // Serf contacts a failed member only once per interval. Autopilot then delays the server's promotion to a voter.
-  recoveryMs: servers.recoveryAfter({ ReconnectInterval: 30_000, TCPTimeout: 10_000, ServerStabilizationTime: 10_000 }),
+  recoveryMs: recoveryAfter({ ReconnectInterval: 30_000, TCPTimeout: 10_000, ServerStabilizationTime: 10_000 }),
   plan,
   version: async (endpoint, signal) => (await selfOf(endpoint, signal)).Config.Version,
   setUp: (endpoints) => until(() => settled(endpoints), setUpTimeoutMs, 'the servers did not elect a leader'),
@@ -86,13 +92,13 @@ interface Self {
   readonly Stats: { readonly raft: { readonly state: string; readonly term: string; readonly applied_index: string } };
 }
 
-const raftOf = async (endpoint: servers.Endpoint, signal?: AbortSignal) => (await selfOf(endpoint, signal)).Stats.raft;
+const raftOf = async (endpoint: Endpoint, signal?: AbortSignal) => (await selfOf(endpoint, signal)).Stats.raft;
 
-const selfOf = (endpoint: servers.Endpoint, signal?: AbortSignal): Promise<Self> =>
+const selfOf = (endpoint: Endpoint, signal?: AbortSignal): Promise<Self> =>
   using(new Agent(endpoint), (agent) => agent.get<Self>('agent/self', signal)) as Promise<Self>;
 
 /** Whether there is exactly one leader, and all servers have the same term and applied index. */
-async function settled(endpoints: readonly servers.Endpoint[], signal?: AbortSignal): Promise<boolean> {
+async function settled(endpoints: readonly Endpoint[], signal?: AbortSignal): Promise<boolean> {
   const all = await Promise.all(endpoints.map((endpoint) => raftOf(endpoint, signal)));
   return (
     all.filter(({ state }) => state === 'Leader').length === 1 &&
@@ -107,13 +113,13 @@ const tlsSettings = ({ caFile, certFile, keyFile }: TlsFiles): readonly string[]
   '-hcl=verify_incoming = true verify_outgoing = true',
 ];
 
-function plan({ id, address, members, tls }: servers.Placement): servers.ContainerPlan {
+function plan({ id, address, members, tls }: Placement): ContainerPlan {
   const toHaveIt = 'micromamba create --prefix ~/consul --channel conda-forge consul, then add --program-dir ~/consul';
   return {
     image: {
       programs: [{ name: 'consul', toHaveIt }],
       official: 'hashicorp/consul:1.20',
-      installation: servers.installationOnPath('consul', '1.7'),
+      installation: installationOnPath('consul', '1.7'),
     },
     entrypoint: ['consul'],
     command: [

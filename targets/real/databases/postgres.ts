@@ -2,7 +2,12 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import * as servers from '../../../harness/systems/container-system.ts';
+import {
+  type ContainerPlan,
+  defaultDataFolder,
+  type Endpoint,
+  type Placement,
+} from '../../../harness/systems/container-system.ts';
 import { databasePorts, type PostgresDatabase, unprivilegedUser, urlOf } from '../../../harness/systems/databases.ts';
 import { usingPostgres } from '../../../harness/systems/postgres-client.ts';
 import { addToPath, machineImage } from '../postgres/installation.ts';
@@ -47,8 +52,7 @@ const isWords = (value: unknown): boolean =>
 const isRoleName = (value: unknown): boolean =>
   typeof value === 'string' && Buffer.byteLength(value) <= 63 && !/^(?:pg_.*|public|none|)$|\p{C}/u.test(value);
 
-const urlAt = ({ host, ports }: Pick<servers.Endpoint, 'host' | 'ports'>): string =>
-  urlOf({ kind: 'postgres' }, host, ports);
+const urlAt = ({ host, ports }: Pick<Endpoint, 'host' | 'ports'>): string => urlOf({ kind: 'postgres' }, host, ports);
 
 export const postgresKind: DatabaseKind<PostgresDatabase> = {
   fields: {
@@ -86,14 +90,14 @@ function installationOf({ programDir, locale }: PostgresDatabase) {
   return installations.get(key)!;
 }
 
-function plan(database: PostgresDatabase, { ports, folder }: servers.Placement): servers.ContainerPlan {
+function plan(database: PostgresDatabase, { ports, folder }: Placement): ContainerPlan {
   const { image, path } = installationOf(database);
   const data = shellWord(`${folder}/postgres`);
   const settings = { ...defaults, ...database.settings };
   // On the machine's own network, a server that trusts everyone must not be reachable from outside.
   const place = {
     port: ports[databasePorts.postgres],
-    ...(folder !== servers.defaultDataFolder && { listen_addresses: '127.0.0.1' }),
+    ...(folder !== defaultDataFolder && { listen_addresses: '127.0.0.1' }),
   };
   const flags = Object.entries({ ...settings, ...place }).map(([name, value]) => `-c ${shellWord(`${name}=${value}`)}`);
   const serve = `exec postgres -D ${data} ${flags.join(' ')}`;
@@ -101,7 +105,7 @@ function plan(database: PostgresDatabase, { ports, folder }: servers.Placement):
   return {
     image,
     user: unprivilegedUser,
-    ...(folder === servers.defaultDataFolder && {
+    ...(folder === defaultDataFolder && {
       files: { '/etc/passwd': `nobody:x:${unprivilegedUser}::/:/bin/sh\n` },
     }),
     workingFolder: '/',

@@ -3,7 +3,13 @@
 import { asJson } from '../../../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../../harness/spec.ts';
-import type * as servers from '../../../harness/systems/container-system.ts';
+import type {
+  ContainerPlan,
+  ContainerSystem,
+  Endpoint,
+  Placement,
+  Roles,
+} from '../../../harness/systems/container-system.ts';
 import { type Database, databaseOf, databaseOfNode, databasePorts } from '../../../harness/systems/databases.ts';
 import { postgresKind } from './postgres.ts';
 import { redisKind } from './redis.ts';
@@ -14,9 +20,9 @@ export interface DatabaseKind<Definition> {
   readonly fields: Readonly<Record<string, readonly [type: string, isValid: (value: unknown) => boolean]>>;
   /** Returns the reason why a setting is not allowed, if it is not. */
   refusalOf(setting: string, value: string): string | undefined;
-  plan(database: Definition, placement: servers.Placement): servers.ContainerPlan;
+  plan(database: Definition, placement: Placement): ContainerPlan;
   /** Resolves with the server's version once it serves requests. */
-  version(endpoint: servers.Endpoint, signal: AbortSignal): Promise<string | undefined>;
+  version(endpoint: Endpoint, signal: AbortSignal): Promise<string | undefined>;
 }
 
 const kinds = { postgres: postgresKind, redis: redisKind } as Readonly<Record<string, DatabaseKind<Database>>>;
@@ -61,7 +67,7 @@ function checkDatabase(name: string, database: Database): void {
 }
 
 /** Expanding a target twice, as `extendTarget` does, has the same result as expanding it once. */
-export function withDatabases<System extends servers.ContainerSystem>(system: System): System {
+export function withDatabases<System extends ContainerSystem>(system: System): System {
   const { databases, roles, clientPorts, peerPorts } = system;
   if (databases === undefined) return system;
   if (typeof databases !== 'object' || databases === null || Array.isArray(databases)) {
@@ -72,9 +78,7 @@ export function withDatabases<System extends servers.ContainerSystem>(system: Sy
   for (const [name, database] of Object.entries(databases)) checkDatabase(name, database);
   const ports: readonly number[] = Object.values(databases).map(({ kind }) => databasePorts[kind]);
   const ownPorts = clientPorts.filter((port) => !ports.includes(port));
-  const withRoles = (
-    given: servers.Roles = { app: { nodes: system.sizes?.[0] ?? appNodesDefault, quorum: false } },
-  ): servers.Roles => {
+  const withRoles = (given: Roles = { app: { nodes: system.sizes?.[0] ?? appNodesDefault, quorum: false } }): Roles => {
     // An earlier expansion has added the roles that have a watcher.
     const own = Object.fromEntries(Object.entries(given).filter(([role]) => system.watcherOf?.(role) === undefined));
     const taken = Object.keys(databases).find((name) => Object.hasOwn(own, name));
@@ -106,7 +110,7 @@ export function withDatabases<System extends servers.ContainerSystem>(system: Sy
       if (database === undefined) return undefined;
       // Each connection to PostgreSQL starts a process, so the readiness check also fetches the version.
       let version: string | undefined;
-      const ready = async (endpoint: servers.Endpoint, signal: AbortSignal): Promise<boolean> => {
+      const ready = async (endpoint: Endpoint, signal: AbortSignal): Promise<boolean> => {
         version = await kindOf(database).version(endpoint, signal);
         return true;
       };

@@ -1,6 +1,11 @@
 /** etcd: a key-value store replicated by Raft. */
 
-import * as servers from '../../../harness/systems/container-system.ts';
+import {
+  type ContainerPlan,
+  type Endpoint,
+  installationOnPath,
+  type Placement,
+} from '../../../harness/systems/container-system.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { defineServer } from '../define-server.ts';
@@ -91,7 +96,7 @@ export const etcd = defineServer({
       () => false,
     ),
   async setUp(endpoints) {
-    const waitForLeader = (endpoint: servers.Endpoint): Promise<void> =>
+    const waitForLeader = (endpoint: Endpoint): Promise<void> =>
       until(
         async (signal) => (await fetchStatus(endpoint, signal)).leader !== '0',
         firstElectionMs,
@@ -117,7 +122,7 @@ export const etcd = defineServer({
  * Plans a member. The heartbeat interval and election timeout are etcd's defaults, set explicitly because results
  * depend on them.
  */
-function plan(placement: servers.Placement): servers.ContainerPlan {
+function plan(placement: Placement): ContainerPlan {
   const { joined, tls, options } = placement;
   const flags = {
     // A subfolder, because etcd wants to create it with private permissions. A rejoining member needs an empty one.
@@ -133,7 +138,7 @@ function plan(placement: servers.Placement): servers.ContainerPlan {
     image: {
       programs: [{ name: 'etcd', debianPackage: 'etcd-server' }],
       official: 'quay.io/coreos/etcd:v3.5.21',
-      installation: servers.installationOnPath('etcd', '3.4'),
+      installation: installationOnPath('etcd', '3.4'),
     },
     // No path, because it differs between images.
     entrypoint: ['etcd'],

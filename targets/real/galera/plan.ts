@@ -5,7 +5,12 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import * as servers from '../../../harness/systems/container-system.ts';
+import {
+  type ContainerPlan,
+  type ImageSource,
+  installationOnPath,
+  type Placement,
+} from '../../../harness/systems/container-system.ts';
 import { programIn } from '../../../harness/systems/program-dir.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { mariadbPort } from './connection.ts';
@@ -61,7 +66,7 @@ ssl-mode=VERIFY_CA
 const groupTlsOptions = ({ caFile, certFile, keyFile }: TlsFiles): string =>
   `;socket.ssl=YES;socket.ssl_ca=${caFile};socket.ssl_cert=${certFile};socket.ssl_key=${keyFile}`;
 
-export function plan({ id, address, members, options, tls, programDir }: servers.Placement): servers.ContainerPlan {
+export function plan({ id, address, members, options, tls, programDir }: Placement): ContainerPlan {
   const base = programDir === undefined ? '/usr' : dirname(dirname(programIn(programDir, 'mariadbd')));
   const flags: Readonly<Record<string, string | undefined>> = {
     user: 'root',
@@ -136,7 +141,7 @@ const providerOf = (base: string): string =>
   ['lib/galera', 'lib'].map((folder) => join(base, folder, 'libgalera_smm.so')).find((path) => existsSync(path)) ??
   '/usr/lib/galera/libgalera_smm.so';
 
-const image = (base: string): servers.ImageSource => ({
+const image = (base: string): ImageSource => ({
   programs: [
     { name: 'mariadbd', debianPackage: 'mariadb-server' },
     { name: 'mariabackup', debianPackage: 'mariadb-backup' },
@@ -158,7 +163,7 @@ const image = (base: string): servers.ImageSource => ({
   official: 'mariadb:10.11',
   installation: {
     // innodb_snapshot_isolation exists since 10.6.18.
-    ...servers.installationOnPath('mariadbd', '10.6.18'),
+    ...installationOnPath('mariadbd', '10.6.18'),
     layout: [...(base === '/usr' ? ['/usr/sbin/mariadbd', '/usr/bin/mariadb-install-db'] : []), providerOf(base)],
   },
 });

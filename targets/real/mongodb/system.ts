@@ -1,7 +1,13 @@
 /** MongoDB: a replica set with one member per node. */
 
 import type { Document } from 'mongodb';
-import * as servers from '../../../harness/systems/container-system.ts';
+import {
+  type ContainerPlan,
+  type Endpoint,
+  installationOnPath,
+  type Placement,
+  recoveryAfter,
+} from '../../../harness/systems/container-system.ts';
 import { defineServer } from '../define-server.ts';
 import { initialBalances } from '../ops.ts';
 import { until } from '../until.ts';
@@ -52,11 +58,11 @@ export const mongodb = defineServer({
   peerPorts: [mongodPort],
   clientRouting: 'cluster',
   // A secondary may wait this long for a sync source that became unreachable.
-  recoveryMs: servers.recoveryAfter({ oplogInitialFindMaxSeconds: 60_000 }),
+  recoveryMs: recoveryAfter({ oplogInitialFindMaxSeconds: 60_000 }),
   plan,
   version: async (endpoint) => (await runCommand(endpoint, { buildInfo: 1 })).version,
   async setUp(endpoints) {
-    const [first] = endpoints as [servers.Endpoint];
+    const [first] = endpoints as [Endpoint];
     await runCommand(first, { replSetInitiate: configurationOf(endpoints) });
     const reason = 'the members did not elect a primary';
     await until(() => settled(endpoints), firstElectionMs, reason);
@@ -85,14 +91,14 @@ const states = { primary: 1, secondary: 2 } as const;
  * Configures the replica set so that a failover takes about 6 s instead of 20 and fits in a run. The heartbeat timeout
  * matters because a new primary waits for every member's heartbeat, to catch up from the old primary if that responds.
  */
-const configurationOf = (endpoints: readonly servers.Endpoint[]): Document => ({
+const configurationOf = (endpoints: readonly Endpoint[]): Document => ({
   _id: replicaSet,
   members: endpoints.map(({ inside, host }, i) => ({ _id: i, host: `${inside ?? host}:${mongodPort}` })),
   settings: { electionTimeoutMillis: 3000, heartbeatTimeoutSecs: 3 },
 });
 
 /** Whether there is exactly one primary and all members have applied the same operations. */
-async function settled(endpoints: readonly servers.Endpoint[]): Promise<boolean> {
+async function settled(endpoints: readonly Endpoint[]): Promise<boolean> {
   const all = await Promise.all(endpoints.map((endpoint) => runCommand(endpoint, { replSetGetStatus: 1 })));
   const applied = all.map(({ optimes }) => String(optimes.appliedOpTime.ts));
   return (
@@ -103,8 +109,8 @@ async function settled(endpoints: readonly servers.Endpoint[]): Promise<boolean>
 }
 
 /** Creates the collections in advance, because transactions that create one concurrently would conflict. */
-async function makeCollections(endpoints: readonly servers.Endpoint[]): Promise<void> {
-  const mongo = await connectPrimary({ endpoint: endpoints[0] as servers.Endpoint, endpoints });
+async function makeCollections(endpoints: readonly Endpoint[]): Promise<void> {
+  const mongo = await connectPrimary({ endpoint: endpoints[0] as Endpoint, endpoints });
   try {
     const db = mongo.db(database, { writeConcern: { w: 'majority' } });
     // Remove the remains of a failed attempt.
@@ -117,14 +123,14 @@ async function makeCollections(endpoints: readonly servers.Endpoint[]): Promise<
   }
 }
 
-function plan({ tls }: servers.Placement): servers.ContainerPlan {
+function plan({ tls }: Placement): ContainerPlan {
   const toHaveIt =
     'micromamba create --prefix ~/mongodb --channel conda-forge mongodb, then add --program-dir ~/mongodb';
   return {
     image: {
       programs: [{ name: 'mongod', toHaveIt }],
       official: 'mongo:8.0',
-      installation: servers.installationOnPath('mongod', '4.2'),
+      installation: installationOnPath('mongod', '4.2'),
     },
     entrypoint: ['mongod'],
     command: [

@@ -1,6 +1,12 @@
 /** NATS JetStream: one stream with a replica on each node. */
 
-import * as servers from '../../../harness/systems/container-system.ts';
+import {
+  type ContainerPlan,
+  type Endpoint,
+  installationOnPath,
+  type Placement,
+  recoveryAfter,
+} from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { defineServer } from '../define-server.ts';
 import { getJson } from '../get-json.ts';
@@ -48,13 +54,13 @@ export const nats = defineServer({
   clientPorts: [clientPort, monitoringPort],
   peerPorts: [clusterPort],
   // Routes usually outlast a partition, so most of the wait is TCP backoff, which the harness adds.
-  recoveryMs: servers.recoveryAfter({ maxElectionTimeout: 9000 }),
+  recoveryMs: recoveryAfter({ maxElectionTimeout: 9000 }),
   plan,
   version: async (endpoint, signal) =>
     (await getJson<{ version: string }>(endpoint, monitoringPort, '/varz', signal)).version,
   setUp: (endpoints) =>
     until(
-      () => makeStream(endpoints[0] as servers.Endpoint, endpoints.length).then(() => true),
+      () => makeStream(endpoints[0] as Endpoint, endpoints.length).then(() => true),
       firstElectionMs,
       'could not create the stream',
     ),
@@ -90,7 +96,7 @@ interface Account {
 type Details = { readonly account_details?: readonly Account[] };
 
 /** @see https://docs.nats.io/running-a-nats-service/nats_admin/monitoring */
-async function streamOf(endpoint: servers.Endpoint, signal: AbortSignal): Promise<Stream> {
+async function streamOf(endpoint: Endpoint, signal: AbortSignal): Promise<Stream> {
   const details = await getJson<Details>(endpoint, monitoringPort, '/jsz?streams=true', signal);
   const streams = (details.account_details ?? []).flatMap((account) => account.stream_detail ?? []);
   const stream = streams.find(({ name }) => name === streamName);
@@ -98,7 +104,7 @@ async function streamOf(endpoint: servers.Endpoint, signal: AbortSignal): Promis
   return stream;
 }
 
-function plan({ id, members, options, tls }: servers.Placement): servers.ContainerPlan {
+function plan({ id, members, options, tls }: Placement): ContainerPlan {
   const certificates = tls && { ca_file: tls.caFile, cert_file: tls.certFile, key_file: tls.keyFile, verify: true };
   const secure = certificates === undefined ? '' : `tls: ${JSON.stringify(certificates, null, 2)}\n`;
   const routes = members.map((member) => `nats://${member.address}:${clusterPort}`);
@@ -121,7 +127,7 @@ ${members.length === 1 ? '' : cluster}`;
     image: {
       programs: [{ name: 'nats-server', debianPackage: 'nats-server' }],
       official: 'nats:2.12',
-      installation: servers.installationOnPath('nats-server', '2.2'),
+      installation: installationOnPath('nats-server', '2.2'),
     },
     entrypoint: ['nats-server', '--config', configuration],
     files: { [configuration]: settings },

@@ -3,7 +3,12 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import * as servers from '../../../harness/systems/container-system.ts';
+import {
+  type ContainerPlan,
+  type ImageSource,
+  installationOnPath,
+  type MachineProgram,
+} from '../../../harness/systems/container-system.ts';
 import { programIn } from '../../../harness/systems/program-dir.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { onPath } from '../on-path.ts';
@@ -18,7 +23,7 @@ const userId = 999;
 export const asPostgres = {
   user: `${userId}:${userId}`,
   files: { '/etc/passwd': `postgres:x:${userId}:${userId}::/:/bin/sh\n` },
-} as const satisfies Partial<servers.ContainerPlan>;
+} as const satisfies Partial<ContainerPlan>;
 
 /** Non-default settings for every server. */
 export const serverSettings = {
@@ -76,10 +81,10 @@ const basicModules = /^(plpgsql|dict_snowball|libpqwalreceiver|\w+_and_\w+|euc\w
 export function machineImage(
   from: string,
   programDir?: string,
-  others: readonly servers.MachineProgram[] = [],
+  others: readonly MachineProgram[] = [],
   files: readonly string[] = [],
   modules = basicModules,
-): Extract<servers.ImageSource, { readonly programs: unknown }> {
+): Extract<ImageSource, { readonly programs: unknown }> {
   const server = findServer(programDir);
   // Naming the missing program produces an error with installation instructions.
   if (server === undefined) return { programs: [{ name: 'postgres', debianPackage: 'postgresql' }] };
@@ -103,7 +108,7 @@ export function machineImage(
     programs: [{ name: 'sh', debianPackage: 'dash' }, ...others],
     files: [...serverFiles.filter((path) => existsSync(path)), ...files],
     installation: {
-      ...servers.installationOnPath(server, from),
+      ...installationOnPath(server, from),
       layout: [join(dirname(server), 'initdb'), catalog, language],
       // Debian keeps its servers off the PATH, so one that is on it was put there on purpose.
       isSelected: onPath('postgres') !== undefined,

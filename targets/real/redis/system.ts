@@ -1,6 +1,13 @@
 /** Redis with Sentinel. Each node runs both, unless the Sentinels have separate nodes. */
 
-import * as servers from '../../../harness/systems/container-system.ts';
+import {
+  type ContainerPlan,
+  type ContainerSystem,
+  type Endpoint,
+  installationOnPath,
+  type Placement,
+  recoveryAfter,
+} from '../../../harness/systems/container-system.ts';
 import { reachPort } from '../../../harness/systems/reach.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import type { TuningParameter } from '../../../node-contract/system.ts';
@@ -21,7 +28,7 @@ const replicated = withoutFaults('replication is asynchronous, so a failover los
 const unsynced: Terms = { under: withoutCrashes, except: 'writes are acknowledged before they are on disk' };
 
 /** A single Redis has no failover, so its guarantees depend only on syncing. */
-const guaranteesWith: NonNullable<servers.ContainerSystem['guaranteesWith']> = (
+const guaranteesWith: NonNullable<ContainerSystem['guaranteesWith']> = (
   { appendfsync },
   _service,
   _isBalanced,
@@ -79,7 +86,7 @@ export const redis = defineServer({
   peerPorts: [redisPort, sentinelPort],
   clientRouting: 'cluster',
   // A Sentinel that was paused starts no failover during TILT mode, and retries one after twice its timeout.
-  recoveryMs: servers.recoveryAfter({ tiltPeriod: 30_000, failoverRetry: 12_000 }),
+  recoveryMs: recoveryAfter({ tiltPeriod: 30_000, failoverRetry: 12_000 }),
   plan,
   async version(endpoint) {
     const port = hasRedis(endpoint) ? redisPort : sentinelPort;
@@ -108,13 +115,12 @@ export const redis = defineServer({
   clients: { register: openRegister, set: openSet },
 });
 
-const askSentinel = (endpoint: servers.Endpoint, command: string): Promise<readonly string[]> =>
+const askSentinel = (endpoint: Endpoint, command: string): Promise<readonly string[]> =>
   runCommand(reachPort(endpoint, sentinelPort), 'SENTINEL', command, groupName);
-const askRole = (endpoint: servers.Endpoint): Promise<readonly string[]> =>
-  runCommand(reachPort(endpoint, redisPort), 'ROLE');
+const askRole = (endpoint: Endpoint): Promise<readonly string[]> => runCommand(reachPort(endpoint, redisPort), 'ROLE');
 
 /** Whether every Sentinel knows all other Sentinels and all replicas. */
-async function isClusterFormed(endpoints: readonly servers.Endpoint[]): Promise<boolean> {
+async function isClusterFormed(endpoints: readonly Endpoint[]): Promise<boolean> {
   const sentinels = endpoints.filter(hasSentinel);
   const replicas = endpoints.filter(hasRedis).length - 1;
   const known = await Promise.all(
@@ -135,7 +141,7 @@ function listening(port: number, tls: TlsFiles | undefined): readonly string[] {
 }
 
 /** Redis and Sentinel persist state by rewriting their configuration files, so the plan writes them only once. */
-function plan({ role, address, members, options, tls }: servers.Placement): servers.ContainerPlan {
+function plan({ role, address, members, options, tls }: Placement): ContainerPlan {
   const master = members[0]?.address as string;
   const quorum = Math.floor(members.filter(hasSentinel).length / 2) + 1;
   const commonLines = ['bind * -::*', 'protected-mode no', `dir ${volume}`];
@@ -167,7 +173,7 @@ function plan({ role, address, members, options, tls }: servers.Placement): serv
     image: {
       programs: [{ name: 'redis-server', debianPackage: 'redis-server' }],
       official: 'redis:7.4',
-      installation: servers.installationOnPath('redis-server', '6.2'),
+      installation: installationOnPath('redis-server', '6.2'),
     },
     entrypoint: ['redis-server'],
     ...(role === undefined ? { processes } : processes[role as keyof typeof processes]),

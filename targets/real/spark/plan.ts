@@ -5,7 +5,16 @@
 import { dirname } from 'node:path';
 import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
 import { nodePlan } from '../hadoop/node.ts';
-import * as jvm from '../hadoop/program.ts';
+import {
+  commandOf,
+  configuration,
+  jarsFor,
+  jvmFlags,
+  keyStore,
+  type Program,
+  type Settings,
+  volume,
+} from '../hadoop/program.ts';
 import { dataNodePorts, nameNodePort, properties, siteFiles } from '../hadoop/site.ts';
 
 const ports = { master: 7077, worker: 7078, driver: 7079, blocks: 7080 };
@@ -17,10 +26,10 @@ export const committer = 'mapreduce.fileoutputcommitter.algorithm.version';
 
 const driverId = 'driver1';
 const master = `spark://${driverId}:${ports.master}`;
-const executorLog = `${jvm.volume}/executor.log`;
+const executorLog = `${volume}/executor.log`;
 
 /** The defaults are one or two minutes, so most faults would end before Spark reacted to them. */
-const timeouts: jvm.Settings = {
+const timeouts: Settings = {
   'spark.worker.timeout': 8,
   'spark.executor.heartbeatInterval': '2s',
   'spark.storage.blockManagerHeartbeatTimeoutMs': '8s',
@@ -32,7 +41,7 @@ const timeouts: jvm.Settings = {
   'spark.shuffle.io.retryWait': '1s',
 };
 
-const clusterSettings: jvm.Settings = {
+const clusterSettings: Settings = {
   ...timeouts,
   'spark.master.rest.enabled': false,
   // By default the application ends after ten consecutive executor failures, and workers back off when registering.
@@ -42,17 +51,11 @@ const clusterSettings: jvm.Settings = {
 };
 
 const executorFlags = [
-  ...[
-    '-XX:+UseSerialGC',
-    '-XX:TieredStopAtLevel=1',
-    '-XX:-UsePerfData',
-    `-Djava.io.tmpdir=${jvm.volume}`,
-    jvm.jvmFlags,
-  ],
-  `-Dlog4j2.configurationFile=${jvm.configuration}/executor-log4j2.properties`,
+  ...['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-XX:-UsePerfData', `-Djava.io.tmpdir=${volume}`, jvmFlags],
+  `-Dlog4j2.configurationFile=${configuration}/executor-log4j2.properties`,
 ];
 
-const applicationSettings = (options: Placement['options']): jvm.Settings => ({
+const applicationSettings = (options: Placement['options']): Settings => ({
   'spark.master': master,
   'spark.app.name': 'ftest',
   'spark.ui.enabled': false,
@@ -84,21 +87,21 @@ const openedPackages = [
   'sun.nio.ch',
 ];
 
-const encrypted: jvm.Settings = {
+const encrypted: Settings = {
   'spark.ssl.rpc.enabled': true,
   'spark.ssl.rpc.protocol': 'TLSv1.3',
-  'spark.ssl.rpc.keyStore': jvm.keyStore.path,
-  'spark.ssl.rpc.keyStorePassword': jvm.keyStore.password,
-  'spark.ssl.rpc.trustStore': jvm.keyStore.path,
-  'spark.ssl.rpc.trustStorePassword': jvm.keyStore.password,
+  'spark.ssl.rpc.keyStore': keyStore.path,
+  'spark.ssl.rpc.keyStorePassword': keyStore.password,
+  'spark.ssl.rpc.trustStore': keyStore.path,
+  'spark.ssl.rpc.trustStorePassword': keyStore.password,
 };
 
 const sparkProgram = (
   { tls, programDir }: Placement,
   main: string,
-  settings: jvm.Settings = {},
+  settings: Settings = {},
   sources: readonly string[] = [],
-): jvm.Program => ({
+): Program => ({
   system: 'spark',
   programDir,
   heapMb: 768,
@@ -109,7 +112,7 @@ const sparkProgram = (
 });
 
 /** Logs warnings, plus the messages that show which attempts ran and were committed. */
-const logging = (appender: jvm.Settings): string =>
+const logging = (appender: Settings): string =>
   properties({
     rootLogger: 'WARN,out',
     ...Object.fromEntries(
@@ -135,10 +138,10 @@ const files = {
   'executor-log4j2.properties': logging({ 'appender.out.type': 'File', 'appender.out.fileName': executorLog }),
 };
 
-function programsOf(placement: Placement): Readonly<Record<string, jvm.Program>> {
+function programsOf(placement: Placement): Readonly<Record<string, Program>> {
   const { role, options } = placement;
   if (role === 'worker') {
-    const flags = `--port ${ports.worker} --webui-port ${workerWebPort} --cores 2 --memory 512m --work-dir ${jvm.volume}/work`;
+    const flags = `--port ${ports.worker} --webui-port ${workerWebPort} --cores 2 --memory 512m --work-dir ${volume}/work`;
     return { worker: sparkProgram(placement, `org.apache.spark.deploy.worker.Worker ${flags} ${master}`) };
   }
   const sources = [
@@ -161,11 +164,11 @@ export function plan(placement: Placement): ContainerPlan {
   return {
     ...nodePlan({ systems: ['spark', 'hdfs'], programs: Object.values(programs), members, files }),
     processes: Object.fromEntries(
-      Object.entries(programs).map(([name, each]) => [name, { command: [jvm.commandOf(each)] }]),
+      Object.entries(programs).map(([name, each]) => [name, { command: [commandOf(each)] }]),
     ),
     environment: {
-      SPARK_HOME: dirname(jvm.jarsFor({ system: 'spark', programDir })),
-      SPARK_CONF_DIR: jvm.configuration,
+      SPARK_HOME: dirname(jarsFor({ system: 'spark', programDir })),
+      SPARK_CONF_DIR: configuration,
       SPARK_SCALA_VERSION: '2.13',
       SPARK_LOCAL_HOSTNAME: id,
     },

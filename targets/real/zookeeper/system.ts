@@ -3,7 +3,13 @@
 import { existsSync } from 'node:fs';
 import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import * as servers from '../../../harness/systems/container-system.ts';
+import {
+  type ContainerPlan,
+  type Endpoint,
+  type ImageSource,
+  type Placement,
+  recoveryAfter,
+} from '../../../harness/systems/container-system.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
 import type { Guarantee, TuningParameter } from '../../../node-contract/system.ts';
@@ -95,7 +101,7 @@ export const zookeeper = defineServer({
   clientPorts: [clientPort],
   peerPorts: [quorumPort, electionPort],
   // A server that is looking for a leader backs off between its notifications.
-  recoveryMs: servers.recoveryAfter({ maxNotificationInterval: 60_000 }),
+  recoveryMs: recoveryAfter({ maxNotificationInterval: 60_000 }),
   plan,
   version: async (endpoint, signal) => (await statusOf(endpoint, signal)).version,
   ready: async (endpoint, signal) => (await statusOf(endpoint, signal)).role !== 'looking',
@@ -112,11 +118,11 @@ export const zookeeper = defineServer({
 });
 
 /** Resolves when a server has caught up with its leader. Opening the session also proves that there is a quorum. */
-const catchUp = (endpoint: servers.Endpoint): Promise<void> =>
+const catchUp = (endpoint: Endpoint): Promise<void> =>
   using(Session.open(addressOf(endpoint)), (session) => session.sync('/'));
 
 /** Queries a server with the four-letter command `srvr`. */
-async function statusOf(endpoint: servers.Endpoint, signal: AbortSignal) {
+async function statusOf(endpoint: Endpoint, signal: AbortSignal) {
   const socket = addAbortSignal(signal, await openSocket(addressOf(endpoint)));
   socket.write('srvr');
   const answer = await text(socket);
@@ -144,7 +150,7 @@ const tlsSettings = ({ caFile, keyAndCertFile }: TlsFiles): readonly string[] =>
   ]),
 ];
 
-function plan({ id, members, tls, options, programDir }: servers.Placement): servers.ContainerPlan {
+function plan({ id, members, tls, options, programDir }: Placement): ContainerPlan {
   const transactions = Number(options[snapCount.name] ?? snapCount.default);
   const settings = [
     // The timeouts from the documentation's example and the official image.
@@ -172,7 +178,7 @@ function plan({ id, members, tls, options, programDir }: servers.Placement): ser
   };
 }
 
-function image(): servers.ImageSource {
+function image(): ImageSource {
   const java = javaFiles();
   if (java === undefined || !existsSync(neededJars[0] as string))
     return { programs: [{ name: 'zookeeper', debianPackage: 'zookeeper' }], official };

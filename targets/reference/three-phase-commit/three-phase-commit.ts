@@ -24,10 +24,19 @@ import { RecordLog } from '../two-phase-commit/record-log.ts';
 import { shardedServices } from '../two-phase-commit/sharded-services.ts';
 import type { ThreePhaseConfig } from './config.ts';
 import { Decisions } from './decisions.ts';
-import type * as protocol from './messages.ts';
+import type {
+  Checkpoint,
+  DecisionRecord,
+  LogRecord,
+  Messages,
+  StateRecord,
+  ThreePhaseBody,
+  ThreePhaseMessage,
+  Undecided,
+} from './messages.ts';
 
 /** A site's state in a transaction (see Skeen's diagram of the nonblocking protocol). */
-export type SiteState = 'initial' | protocol.Undecided | 'committed' | 'aborted';
+export type SiteState = 'initial' | Undecided | 'committed' | 'aborted';
 
 /** A node's observable state. `role` is the first listed role that applies to any of its transactions. */
 export interface ThreePhaseDescription extends TracedNode {
@@ -51,7 +60,7 @@ interface Coordinated {
   readonly client: { readonly id: string; readonly msgId: number } | null;
   phase: 'voting' | 'polling' | 'precommitting';
   /** The sites that have voted yes, reported their state, or acknowledged in the current phase. */
-  readonly answers: Map<string, protocol.Undecided>;
+  readonly answers: Map<string, Undecided>;
   /** The sites that must acknowledge the precommit. */
   expected: readonly string[];
   /** Ticks since the phase began. */
@@ -62,10 +71,10 @@ interface Coordinated {
 interface OpenTransaction {
   readonly tx: string;
   readonly name: Scalar | null;
-  state: protocol.Undecided;
+  state: Undecided;
   readonly isRecovering: boolean;
   /** The states reported by other recovering sites. */
-  readonly recoveringStates: Map<string, protocol.Undecided>;
+  readonly recoveringStates: Map<string, Undecided>;
   /** Ticks until this site takes over or, if it is recovering, inquires again. */
   ticksLeft: number;
 }
@@ -79,8 +88,8 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
   readonly #nodeIds: readonly string[];
   readonly #others: readonly string[];
   readonly #config: ThreePhaseConfig;
-  readonly #out = new Outbox<protocol.ThreePhaseBody>();
-  readonly #log: RecordLog<protocol.LogRecord, protocol.Checkpoint>;
+  readonly #out = new Outbox<ThreePhaseBody>();
+  readonly #log: RecordLog<LogRecord, Checkpoint>;
   #incarnation = 0;
   #transactions = 0;
 
@@ -128,7 +137,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     return this.#open.get(tx)?.isRecovering ?? false;
   }
 
-  step(event: Event<protocol.ThreePhaseBody>): readonly Effect<protocol.ThreePhaseBody>[] {
+  step(event: Event<ThreePhaseBody>): readonly Effect<ThreePhaseBody>[] {
     if (event.type === 'message') this.#receive(event.message);
     else if (event.type === 'start') this.#start(event);
     else this.#onTick();
@@ -140,12 +149,12 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     return this.#out.take();
   }
 
-  #receive({ src, body }: Message<protocol.ThreePhaseBody>): void {
+  #receive({ src, body }: Message<ThreePhaseBody>): void {
     if (isClientId(src)) this.#onClientRequest(src, body as Request);
     else deliver(this.#handlers, src, body);
   }
 
-  readonly #handlers: Handlers<protocol.ThreePhaseMessage> = {
+  readonly #handlers: Handlers<ThreePhaseMessage> = {
     'vote-request': (src, body) => this.#onVoteRequest(src, body),
     vote: (src, { tx, vote }) => this.#onVote(src, tx, vote),
     precommit: (src, { tx }) => this.#onPrecommit(src, tx),
@@ -160,7 +169,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     forgettable: (src, { batch }) => this.#decisions.onForgettable(src, batch),
   };
 
-  #sendAll(to: readonly string[], body: protocol.ThreePhaseMessage): void {
+  #sendAll(to: readonly string[], body: ThreePhaseMessage): void {
     for (const id of to) this.#out.send(id, body);
   }
 
@@ -236,7 +245,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
 
   // Participant.
 
-  #onVoteRequest(src: string, { tx, name, against }: protocol.Messages['vote-request']): void {
+  #onVoteRequest(src: string, { tx, name, against }: Messages['vote-request']): void {
     if (this.#open.has(tx)) return;
     if (this.#decisions.get(tx) !== undefined || this.#decisions.isForgotten(tx)) {
       this.#out.send(src, { type: 'vote', tx, vote: 'no' });
@@ -253,7 +262,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     }
   }
 
-  #trackUndecided({ tx, name, state }: protocol.StateRecord, isRecovering: boolean, ticksLeft: number): void {
+  #trackUndecided({ tx, name, state }: StateRecord, isRecovering: boolean, ticksLeft: number): void {
     const open: OpenTransaction = { tx, name, state, isRecovering, recoveringStates: new Map(), ticksLeft };
     this.#open.set(tx, open);
   }
@@ -296,7 +305,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     this.#logDecision({ tx, name: open?.name ?? null, vote: open === undefined ? null : 'yes', decision });
   }
 
-  #logDecision(record: protocol.DecisionRecord): void {
+  #logDecision(record: DecisionRecord): void {
     const { tx, decision } = record;
     this.#log.force(record);
     // Report the decision to the invariants only once it is durable. Until then a crash may undo it, and no other site
@@ -357,7 +366,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     this.#out.send(src, { type: 'decide', tx, decision: 'abort' });
   }
 
-  #onState(src: string, tx: string, state: protocol.Undecided): void {
+  #onState(src: string, tx: string, state: Undecided): void {
     const coordinated = this.#coordinated.get(tx);
     if (coordinated?.phase !== 'polling') return;
     coordinated.answers.set(src, state);
@@ -404,7 +413,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     }
   }
 
-  #replay(record: protocol.LogRecord): void {
+  #replay(record: LogRecord): void {
     if ('decision' in record) {
       this.#open.delete(record.tx);
       this.#decisions.add(record);
@@ -428,7 +437,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     // Otherwise this site is operational and will decide soon. The sender will inquire again.
   }
 
-  #onStanding(src: string, tx: string, state: protocol.Undecided): void {
+  #onStanding(src: string, tx: string, state: Undecided): void {
     const open = this.#open.get(tx);
     if (open === undefined || !open.isRecovering) return;
     open.recoveringStates.set(src, state);

@@ -22,7 +22,18 @@ import { getOrInsert } from '../../shared/maps.ts';
 import { CommitTrace, type TracedNode } from './commit-trace.ts';
 import type { CommitConfig } from './config.ts';
 import { type LockOwner, Locks } from './locks.ts';
-import type * as protocol from './messages.ts';
+import type {
+  Age,
+  Checkpoint,
+  CommitBody,
+  CommitMessage,
+  Committing,
+  Decision,
+  LogRecord,
+  Messages,
+  Prepared,
+  Verdict,
+} from './messages.ts';
 import { RecordLog } from './record-log.ts';
 import { isInspection } from './sharded-services.ts';
 import { executeSteps, type Step, shardOf } from './steps.ts';
@@ -54,7 +65,7 @@ interface Part {
 
 interface Coordinated {
   readonly tx: string;
-  readonly age: protocol.Age;
+  readonly age: Age;
   readonly attempt: number;
   /** Null after a restart, because the client's connection is gone. */
   readonly client: { readonly id: string; readonly msgId: number; readonly request: Request } | null;
@@ -87,7 +98,7 @@ export class TwoPhaseCommit implements CommitDescription {
   readonly #id: string;
   readonly #nodeIds: readonly string[];
   readonly #config: CommitConfig;
-  readonly #out = new Outbox<protocol.CommitBody>();
+  readonly #out = new Outbox<CommitBody>();
   #incarnation = 0;
   #transactions = 0;
   #executions = 0;
@@ -102,14 +113,14 @@ export class TwoPhaseCommit implements CommitDescription {
   readonly #cohorts = new Map<string, Cohort>();
   readonly #locks = new Locks<Cohort>((younger) => this.#wound(younger));
   /** Finished transactions in completion order, indexed by transaction ID and by the client's name. */
-  readonly #verdicts = new Map<string, protocol.Verdict>();
-  readonly #named = new Map<Scalar, protocol.Verdict>();
+  readonly #verdicts = new Map<string, Verdict>();
+  readonly #named = new Map<Scalar, Verdict>();
 
   /** Transactions whose abort arrived before their steps. */
   readonly #earlyAborts = new Set<string>();
 
   // The log, and the transactions that have a record in it (possibly not yet synced).
-  readonly #log: RecordLog<protocol.LogRecord, protocol.Checkpoint>;
+  readonly #log: RecordLog<LogRecord, Checkpoint>;
   readonly #logged = new Set<string>();
 
   // Observable state.
@@ -152,7 +163,7 @@ export class TwoPhaseCommit implements CommitDescription {
     return this.#contents.get(key);
   }
 
-  step(event: Event<protocol.CommitBody>): readonly Effect<protocol.CommitBody>[] {
+  step(event: Event<CommitBody>): readonly Effect<CommitBody>[] {
     if (event.type === 'message') this.#receive(event.message);
     else if (event.type === 'start') this.#start(event);
     else this.#onTick();
@@ -165,12 +176,12 @@ export class TwoPhaseCommit implements CommitDescription {
     return this.#out.take();
   }
 
-  #receive({ src, body }: Message<protocol.CommitBody>): void {
+  #receive({ src, body }: Message<CommitBody>): void {
     if (isClientId(src)) this.#onClientRequest(src, body as Request);
     else deliver(this.#handlers, src, body);
   }
 
-  readonly #handlers: Handlers<protocol.CommitMessage> = {
+  readonly #handlers: Handlers<CommitMessage> = {
     execute: (src, body) => this.#onExecute(src, body),
     executed: (src, body) => this.#onExecuted(src, body),
     refused: (_, { tx, reply }) => this.#onRefused(tx, reply),
@@ -187,7 +198,7 @@ export class TwoPhaseCommit implements CommitDescription {
   }
 
   /** Logs a record that must be durable before later messages are sent. */
-  #force(record: protocol.LogRecord): void {
+  #force(record: LogRecord): void {
     this.#log.force(record);
     this.#logged.add(record.tx);
   }
@@ -223,14 +234,14 @@ export class TwoPhaseCommit implements CommitDescription {
     }
   }
 
-  #restore(checkpoint: protocol.Checkpoint): void {
+  #restore(checkpoint: Checkpoint): void {
     this.#contents = new Map(checkpoint.contents);
     for (const verdict of checkpoint.verdicts) this.#remember(verdict);
     for (const record of checkpoint.prepared) this.#replay(record);
     for (const record of checkpoint.committing) this.#replay(record);
   }
 
-  #replay(record: protocol.LogRecord): void {
+  #replay(record: LogRecord): void {
     if (record.type !== 'ended') this.#logged.add(record.tx);
     switch (record.type) {
       case 'prepared':
@@ -269,11 +280,11 @@ export class TwoPhaseCommit implements CommitDescription {
    * Remembers a finished transaction and evicts the oldest if there are too many. Eviction is safe: a participant never
    * inquires after it has applied the decision, and is never asked to vote on an execution caused by a late duplicate.
    */
-  #remember(verdict: protocol.Verdict): void {
+  #remember(verdict: Verdict): void {
     this.#verdicts.set(verdict.tx, verdict);
     if (verdict.name !== null) this.#named.set(verdict.name, verdict);
     if (this.#verdicts.size <= this.#config.verdictsMax) return;
-    const [[tx, { name }]] = this.#verdicts as unknown as [[string, protocol.Verdict]];
+    const [[tx, { name }]] = this.#verdicts as unknown as [[string, Verdict]];
     this.#verdicts.delete(tx);
     if (name !== null && this.#named.get(name)?.tx === tx) this.#named.delete(name);
   }
@@ -290,7 +301,7 @@ export class TwoPhaseCommit implements CommitDescription {
   }
 
   /** Starts an attempt. Each attempt is a new transaction that inherits the original age. */
-  #begin(client: NonNullable<Coordinated['client']>, attempt: number, oldAge?: protocol.Age): void {
+  #begin(client: NonNullable<Coordinated['client']>, attempt: number, oldAge?: Age): void {
     const { offer } = this.#config;
     const tx = `${this.#id}.${this.#incarnation}.${++this.#transactions}`;
     const age = oldAge ?? { clock: ++this.#clock, id: tx };
@@ -338,7 +349,7 @@ export class TwoPhaseCommit implements CommitDescription {
     return offer.ownerOf?.(key) ?? this.#nodeIds[shardOf(key, this.#nodeIds.length)]!;
   }
 
-  #onExecuted(src: string, { tx, execution, results }: protocol.Messages['executed']): void {
+  #onExecuted(src: string, { tx, execution, results }: Messages['executed']): void {
     const coordinated = this.#coordinated.get(tx);
     if (coordinated?.phase !== 'executing') return;
     const part = partOf(coordinated, src);
@@ -479,7 +490,7 @@ export class TwoPhaseCommit implements CommitDescription {
 
   // Participant.
 
-  #onExecute(src: string, { tx, age, name, steps, isWhole }: protocol.Messages['execute']): void {
+  #onExecute(src: string, { tx, age, name, steps, isWhole }: Messages['execute']): void {
     // Ignore duplicates. One that arrives after the transaction was dropped or lost in a crash cannot be recognized,
     // and starts a new execution.
     if (this.#cohorts.has(tx) || this.#verdicts.has(tx) || this.#earlyAborts.has(tx)) return;
@@ -594,7 +605,7 @@ export class TwoPhaseCommit implements CommitDescription {
     this.#grant();
   }
 
-  #onDecide(src: string, tx: string, decision: protocol.Decision): void {
+  #onDecide(src: string, tx: string, decision: Decision): void {
     const cohort = this.#cohorts.get(tx);
     if (cohort === undefined) {
       // Either the decision was already applied, or the steps never arrived and may still be in flight.
@@ -618,7 +629,7 @@ export class TwoPhaseCommit implements CommitDescription {
     this.#earlyAborts.delete(oldest!);
   }
 
-  #applyDecision(cohort: Cohort, decision: protocol.Decision): void {
+  #applyDecision(cohort: Cohort, decision: Decision): void {
     const { tx } = cohort;
     if (!this.#logged.has(tx)) this.#log.write(preparedRecord(cohort));
     // A commit must be durable before the coordinator forgets it. A lost abort record is harmless: it is presumed
@@ -631,7 +642,7 @@ export class TwoPhaseCommit implements CommitDescription {
     this.#conclude(cohort, decision);
   }
 
-  #conclude({ tx, name, changes, ticksWaited }: Cohort, decision: protocol.Decision): void {
+  #conclude({ tx, name, changes, ticksWaited }: Cohort, decision: Decision): void {
     this.#cohorts.delete(tx);
     if (ticksWaited >= this.#config.repeatTicks) this.#blockedCount--;
     if (decision === 'commit') for (const [key, value] of changes) this.#contents.set(key, value);
@@ -700,7 +711,7 @@ function partOf({ tx, parts }: Coordinated, node: string): Part {
   return part;
 }
 
-const preparedRecord = ({ tx, coordinator, age, name, reads, changes, writes }: Cohort): protocol.Prepared => ({
+const preparedRecord = ({ tx, coordinator, age, name, reads, changes, writes }: Cohort): Prepared => ({
   type: 'prepared',
   tx,
   coordinator,
@@ -711,7 +722,7 @@ const preparedRecord = ({ tx, coordinator, age, name, reads, changes, writes }: 
   locked: writes,
 });
 
-const restoredCohort = ({ tx, coordinator, age, name, reads, writes, locked }: protocol.Prepared): Cohort => ({
+const restoredCohort = ({ tx, coordinator, age, name, reads, writes, locked }: Prepared): Cohort => ({
   tx,
   coordinator,
   age,
@@ -727,13 +738,13 @@ const restoredCohort = ({ tx, coordinator, age, name, reads, writes, locked }: p
   ticksWaited: 0,
 });
 
-const committingRecord = ({ tx, parts }: Coordinated): protocol.Committing => ({
+const committingRecord = ({ tx, parts }: Coordinated): Committing => ({
   type: 'committing',
   tx,
   participants: parts.map(({ node }) => node),
 });
 
-const restoredCoordinated = ({ tx, participants }: protocol.Committing): Coordinated => ({
+const restoredCoordinated = ({ tx, participants }: Committing): Coordinated => ({
   tx,
   age: { clock: 0, id: tx },
   attempt: 1,

@@ -14,12 +14,21 @@ import { type Module, moduleClassOf } from './module-class.ts';
 import { runnerOfHook } from './node-options.ts';
 import { isOptional, packageOf } from './packages.ts';
 import { withSimulatedImport } from './rewriting.ts';
-import * as sourceFiles from './sources.ts';
+import {
+  compile,
+  type Evaluate,
+  forgetStaleSources,
+  isInModulePackage,
+  keyOfSource,
+  resolveFile,
+  type Source,
+  sourceOf,
+} from './sources.ts';
 import type { Runner } from './typescript.ts';
 
 /** The files of a run. Each is checked for changes only once, so that all incarnations run the same code. */
-function sourcesOf(): Map<string, sourceFiles.Source> {
-  runAs(undefined, sourceFiles.forgetStaleSources);
+function sourcesOf(): Map<string, Source> {
+  runAs(undefined, forgetStaleSources);
   return new Map();
 }
 
@@ -60,7 +69,7 @@ export class Modules {
     cache: this.cache,
     load: (id, parent) => this.#require(id, parent),
     evaluate: (module, text) => {
-      const source = this.#compiling(() => sourceFiles.compile(module.filename, text, this.#runner));
+      const source = this.#compiling(() => compile(module.filename, text, this.#runner));
       return this.#call(source.evaluate, module, source);
     },
     evaluateFile: (module, file) => {
@@ -144,9 +153,7 @@ export class Modules {
   }
 
   #resolve(id: string, from: string, isImport: boolean): string {
-    return runAs(undefined, () =>
-      sourceFiles.resolveFile(id, from, isImport, packageOf(from) ? undefined : this.#runner.tsconfig),
-    );
+    return runAs(undefined, () => resolveFile(id, from, isImport, packageOf(from) ? undefined : this.#runner.tsconfig));
   }
 
   /** If a module is a hook that compiles TypeScript, the simulator compiles as that hook would from now on. */
@@ -170,19 +177,19 @@ export class Modules {
   #handlerOf(file: string): Untyped {
     if (/\.(?:[cm]?ts|mjs|tsx|json|node)$/.test(file)) return undefined;
     const handler = this.Module._extensions[extname(file)];
-    return handler === this.#defaultHandler || (file.endsWith('.js') && sourceFiles.isInModulePackage(dirname(file)))
+    return handler === this.#defaultHandler || (file.endsWith('.js') && isInModulePackage(dirname(file)))
       ? undefined
       : handler;
   }
 
-  #sourceOf(file: string): sourceFiles.Source {
+  #sourceOf(file: string): Source {
     const owner = this.#owner;
     if (file.endsWith('.node')) this.#refuseAddon(file);
     const sources = owner.world.stateOf(sourcesOf);
-    const key = sourceFiles.keyOfSource(file, this.#runner);
+    const key = keyOfSource(file, this.#runner);
     const source = getOrInsert(sources, key, () => {
       owner.world.observer.progressed(owner);
-      return this.#compiling(() => sourceFiles.sourceOf(file, this.#runner));
+      return this.#compiling(() => sourceOf(file, this.#runner));
     });
     owner.stateOf(loadedFiles).add(file);
     if (this.main !== undefined && [undefined, packageOf(this.main.filename)].includes(packageOf(file)))
@@ -232,7 +239,7 @@ export class Modules {
   }
 
   /** Starts in a later microtask, so that the importer can first record what it is waiting for. */
-  #evaluateAsync(module: Module, source: sourceFiles.Source, evaluate: sourceFiles.Evaluate): Promise<unknown> {
+  #evaluateAsync(module: Module, source: Source, evaluate: Evaluate): Promise<unknown> {
     const done = Promise.resolve().then(async () => {
       await this.#call(evaluate, module, source);
       module.loaded = true;
@@ -242,9 +249,9 @@ export class Modules {
   }
 
   #call(
-    evaluate: sourceFiles.Evaluate,
+    evaluate: Evaluate,
     module: Module,
-    { isModule, lacksInterop, evaluateAsync }: Omit<sourceFiles.Source, 'sha256'>,
+    { isModule, lacksInterop, evaluateAsync }: Omit<Source, 'sha256'>,
   ): unknown {
     const { filename, path, exports } = module;
     // ES modules test `typeof require` and `typeof module` to find out what they are.

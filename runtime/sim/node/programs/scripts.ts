@@ -1,7 +1,12 @@
 /** Turns a script of `package.json` into the command that a shell would run for it. */
 import { readFileSync } from 'node:fs';
 import { SpecError } from '../../../../harness/spec.ts';
-import * as commands from '../../../../harness/systems/node-command.ts';
+import {
+  type NodeCommand,
+  nodeCommandOf,
+  type ScriptCommand,
+  scriptCommandOf,
+} from '../../../../harness/systems/node-command.ts';
 
 export type Environment = Readonly<Record<string, string>>;
 
@@ -23,11 +28,11 @@ export function wordsOf(line: string, env: Environment): string[] | undefined {
 
 /** Throws a SpecError unless the script is one Node.js program. It may set variables first, or call another script. */
 export function commandOfScript(
-  { manager, name, args }: commands.ScriptCommand,
+  { manager, name, args }: ScriptCommand,
   manifest: string,
   inherited: Environment,
   callers: readonly string[] = [],
-): { readonly command: commands.NodeCommand; readonly env: Environment } {
+): { readonly command: NodeCommand; readonly env: Environment } {
   const { scripts = {}, ...fields } = JSON.parse(readFileSync(manifest, 'utf8'));
   const line: string | undefined = scripts[name] ?? (name === 'start' ? 'node server.js' : undefined);
   const refuse = (reason: string): never => {
@@ -52,8 +57,8 @@ export function commandOfScript(
     const [key, value] = (words.shift() as string).split(/=(.*)/s);
     if (value !== undefined) env[key as string] = value;
   }
-  const command = commands.nodeCommandOf([...words, ...args]);
+  const command = nodeCommandOf([...words, ...args]);
   if (command !== undefined) return { command, env };
-  const next = commands.scriptCommandOf([...words, ...args]) ?? refuse(`it is not node FILE (${line})`);
+  const next = scriptCommandOf([...words, ...args]) ?? refuse(`it is not node FILE (${line})`);
   return commandOfScript(next, manifest, env, [...callers, name]);
 }

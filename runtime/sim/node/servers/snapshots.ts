@@ -9,7 +9,15 @@ import { databasePorts, type PreparedData } from '../../../../harness/systems/da
 import manifest from '../../../../package.json' with { type: 'json' };
 import { statOf, type TreeEntry } from '../../../file-tree.ts';
 import { findProgram, fingerprintOf } from '../../../installed.ts';
-import * as initialData from '../../../real/third-party/initial-data.ts';
+import {
+  commandFailed,
+  initialDataKey,
+  initializeTimeoutMs,
+  loadInitialData,
+  preparingNotice,
+  runInitializer,
+  saveInitialData,
+} from '../../../real/third-party/initial-data.ts';
 import { withTimeout } from '../../../with-timeout.ts';
 import { supervisorExecutable } from '../../native/executable.ts';
 import { Machine } from '../incarnation.ts';
@@ -57,13 +65,13 @@ export class SnapshotMissing extends Error {
 
   /** Announces the work, unless the cache has a valid snapshot. */
   async prepare(supervision: Supervision, announce: Announce | undefined): Promise<void> {
-    const cached = await initialData.loadInitialData<Snapshot>(this.#key);
+    const cached = await loadInitialData<Snapshot>(this.#key);
     let snapshot = cached && loaded(cached);
     const changedPath = snapshot?.readSet.changedPath();
     if (snapshot === undefined || changedPath !== undefined) {
-      announce?.(initialData.preparingNotice(this.#plan, changedPath));
+      announce?.(preparingNotice(this.#plan, changedPath));
       const made = await simulate(0, (world) => initialize(world, this.#plan), supervision);
-      await initialData.saveInitialData(this.#key, Promise.resolve(made));
+      await saveInitialData(this.#key, Promise.resolve(made));
       snapshot = loaded(made);
     }
     if (snapshots.size >= snapshotsMax) snapshots.clear();
@@ -90,7 +98,7 @@ export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan): Prepared
     // A plan need not list its programs, and the simulator decides the order of the command's work.
     const files = (plan.initialize ?? []).flatMap((word) => [word, findProgram(word) ?? word]).map(statOf);
     const stamps = files.map((stats) => stats?.isFile() && [stats.size, stats.mtimeMs]);
-    return initialData.initialDataKey(
+    return initialDataKey(
       plan,
       JSON.stringify([installations.get(image), stamps, supervisorExecutable(), manifest.version]),
       true,
@@ -121,16 +129,12 @@ async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> 
     const sandbox = new SimulatedSandbox(commandDisk, { command, environment });
     await sandbox.attach((line) => lines.push(line));
     await sandbox.start();
-    const code = await withTimeout(initialData.initializeTimeoutMs, () => sandbox.wait()).catch(() => undefined);
+    const code = await withTimeout(initializeTimeoutMs, () => sandbox.wait()).catch(() => undefined);
     if (code !== 0)
-      throw initialData.commandFailed(
-        command,
-        code === undefined ? 'did not end' : `exited with code ${code}`,
-        lines.join('\n'),
-      );
+      throw commandFailed(command, code === undefined ? 'did not end' : `exited with code ${code}`, lines.join('\n'));
   };
   const ports = Object.fromEntries(Object.values(databasePorts).map((port) => [port, port]));
-  const prepared = await initialData.runInitializer(
+  const prepared = await runInitializer(
     plan,
     (each) => new SimulatedSandbox(disk, each),
     { host: disk.machine.address, ports, isSimulated: true },
