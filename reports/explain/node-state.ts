@@ -107,7 +107,7 @@ export class StateReader {
       const fields = object as Record<string, unknown>;
       for (const name of [...Object.keys(object), ...this.#gettersOf(Object.getPrototypeOf(object))]) {
         // A getter may throw in a state in which the invariants never call it.
-        yield [name, orUndefined(() => fields[name])];
+        yield [name, orUndefined(() => fields[name], 'any')];
       }
       if (typeof fields.appliedState === 'function') yield [appliedName, this.#appliedOf(object as Description)];
     }
@@ -117,7 +117,7 @@ export class StateReader {
     const { progress } = description;
     const cached = this.#applied.get(description);
     if (cached !== undefined && cached.progress === progress) return cached.state;
-    const state = orUndefined(() => description.appliedState?.());
+    const state = orUndefined(() => description.appliedState?.(), 'any');
     this.#applied.set(description, { progress, state });
     return state;
   }
@@ -138,7 +138,7 @@ function summaryOf(value: unknown, isDeepest: boolean): string | undefined {
   const isCollection = Symbol.iterator in (value as object);
   if (isCollection && !(typeof length === 'number' && length <= itemsMax)) return `${length ?? 'many'} items`;
   const isFlat = isCollection && !(value instanceof Map) && [...(value as Iterable<unknown>)].every(isScalar);
-  return isFlat || isDeepest ? (orUndefined(() => compactText(value, valueMax)) ?? '?') : undefined;
+  return isFlat || isDeepest ? (orUndefined(() => compactText(value, valueMax), 'any') ?? '?') : undefined;
 }
 
 /** Returns the paths whose values differ, the shallowest first. */

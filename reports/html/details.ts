@@ -265,4 +265,4 @@ function renderKeys(id: string, results: readonly unknown[], backdrop: Backdrop)
 const isListOfScalars = (field: unknown): field is readonly Scalar[] => Array.isArray(field) && field.every(isScalar);
 
 const plainText = (field: unknown): string =>
-  orUndefined(() => displayJson(fromJson(field) as Json, 2 * elementLengthMax)) ?? '…';
+  orUndefined(() => displayJson(fromJson(field) as Json, 2 * elementLengthMax), 'any') ?? '…';

@@ -49,7 +49,7 @@ export class FollowedRun {
       this.#partialLine = bytes.subarray(end);
       // A malformed line carries no progress information.
       for (const line of bytes.toString('utf8', 0, end).split('\n'))
-        orUndefined(() => this.#tracker.onOp(JSON.parse(line)));
+        orUndefined(() => this.#tracker.onOp(JSON.parse(line)), 'any');
     }
   }
 }

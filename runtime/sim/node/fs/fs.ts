@@ -189,7 +189,7 @@ export function fsOf(incarnation: Incarnation): typeof realFs {
   fs.Dir = Dir;
   for (const name of ['realpath', 'realpathSync']) fs[name].native = fs[name];
   fs.existsSync = (path: unknown): boolean => {
-    return orUndefined(() => fs.accessSync(path) === undefined) ?? false;
+    return orUndefined(() => fs.accessSync(path) === undefined, 'any') ?? false;
   };
   fs.exists = (path: unknown, callback: (exists: boolean) => void) =>
     fs.access(path, (error: unknown) => callback(!error));

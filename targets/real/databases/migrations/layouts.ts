@@ -61,8 +61,10 @@ const drizzle: Layout = {
   recognizes: ({ path }) => existsSync(join(path, drizzleJournal)),
   order({ path }) {
     const journal = join(path, drizzleJournal);
-    const files = orUndefined((): string[] =>
-      JSON.parse(readSqlFile(journal)).entries.map(({ tag }: { tag: string }) => join(path, `${tag}.sql`)),
+    const files = orUndefined(
+      (): string[] =>
+        JSON.parse(readSqlFile(journal)).entries.map(({ tag }: { tag: string }) => join(path, `${tag}.sql`)),
+      'any',
     );
     if (files === undefined) throw refusal(journal, 'it is not JSON with a list of entries');
     refuseAny(
