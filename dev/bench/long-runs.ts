@@ -17,7 +17,7 @@ import { execa } from 'execa';
 import type { Verdict } from '../../checkers/checker.ts';
 import { exitCodes } from '../../cli/exit.ts';
 import type { Results } from '../../harness/results.ts';
-import { readSafeRuns, writeSafeRuns } from './measured.ts';
+import { measured, writeMeasured } from './measured.ts';
 
 /** The options that each target needs, beyond its defaults, to be safe. */
 const safeOptions: Readonly<Record<string, string>> = {
@@ -38,8 +38,6 @@ const safeOptions: Readonly<Record<string, string>> = {
   spark: '',
   antietcd: '',
 };
-
-const allTargets = Object.keys(safeOptions);
 
 /** These systems may serve stale reads, which can hide a lost write in a register but not in a set. */
 const alsoWithSets = ['zookeeper', 'patroni'];
@@ -71,6 +69,9 @@ async function ftest(args: readonly string[]): Promise<CommandResult> {
 const commit = spawnSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).stdout.trim();
 const stamp = `${new Date().toISOString().slice(0, 10)}, ${commit}`;
 
+const inOrder = <Row extends { target: string }>(rows: readonly Row[], order: readonly string[]): Row[] =>
+  rows.toSorted((a, b) => order.indexOf(a.target) - order.indexOf(b.target));
+
 async function runSafeTests(target: string): Promise<boolean> {
   const options = safeOptions[target] ?? '';
   const isAsExpected = await runSafeTestsWith(target, options);
@@ -96,9 +97,10 @@ async function runSafeTestsWith(target: string, options: string): Promise<boolea
     verdicts.push(describeVerdict(results));
     console.log(target, seed, verdicts.at(-1), results.store);
   }
-  const otherRows = readSafeRuns().filter((row) => row.target !== target || row.options !== options);
-  const rows = [...otherRows, { target, options, verdicts, measured: stamp }];
-  writeSafeRuns(rows.sort((a, b) => allTargets.indexOf(a.target) - allTargets.indexOf(b.target)));
+  const otherRows = measured().safe.filter((row) => row.target !== target || row.options !== options);
+  writeMeasured({
+    safe: inOrder([...otherRows, { target, options, verdicts, measured: stamp }], Object.keys(safeOptions)),
+  });
   return isAsExpected;
 }
 
@@ -136,12 +138,13 @@ async function main(): Promise<number> {
     ['safe', runSafeTests],
     ['findings', reproduceFindings],
   ]).get(part);
-  if (runPart === undefined || !selectedTargets.every((name) => allTargets.includes(name))) {
+  const all = Object.keys(safeOptions);
+  if (runPart === undefined || !selectedTargets.every((name) => all.includes(name))) {
     console.error(`expected safe or findings, optionally followed by targets, got "${positionals.join(' ')}"`);
     return exitCodes.badInput;
   }
   let isAsExpected = true;
-  for (const name of selectedTargets.length === 0 ? allTargets : selectedTargets)
+  for (const name of selectedTargets.length === 0 ? all : selectedTargets)
     isAsExpected = (await runPart(name)) && isAsExpected;
   return isAsExpected ? exitCodes.valid : exitCodes.invalid;
 }

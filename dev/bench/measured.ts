@@ -3,14 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { CampaignSummary } from './campaign-tables.ts';
+import type { SafeRuns } from './long-run-tables.ts';
 
-/** The results of `npm run long -- safe` for one third-party system with safe settings. */
-export interface SafeRuns {
-  readonly target: string;
-  readonly options: string;
-  /** For each run, `valid`, or the verdict followed by the checkers that gave it. */
-  readonly verdicts: readonly string[];
-  readonly measured: string;
+export interface Measured {
+  readonly campaigns: readonly CampaignSummary[];
+  readonly safe: readonly SafeRuns[];
 }
 
 /** The repository root, whether this module runs from source or from dist/. */
@@ -18,12 +16,21 @@ export const root = resolve(
   fileURLToPath(import.meta.url),
   import.meta.url.endsWith('.ts') ? '../../..' : '../../../..',
 );
-const path = join(root, 'dev/bench/testdata/safe.json');
+const fileOf = {
+  campaigns: 'campaigns.json',
+  safe: 'safe.json',
+} as const;
+const pathOf = (part: keyof Measured): string => join(root, 'dev/bench/testdata', fileOf[part]);
 
-export const readSafeRuns = (): readonly SafeRuns[] => JSON.parse(readFileSync(path, 'utf8'));
+export const measured = (): Measured => ({
+  campaigns: JSON.parse(readFileSync(pathOf('campaigns'), 'utf8')),
+  safe: JSON.parse(readFileSync(pathOf('safe'), 'utf8')),
+});
 
-/** Replaces the measurements and regenerates the manual. */
-export function writeSafeRuns(rows: readonly SafeRuns[]): void {
-  writeFileSync(path, `${JSON.stringify(rows, null, 2)}\n`);
+/** Replaces the given measurements and regenerates the manual. */
+export function writeMeasured(parts: Partial<Measured>): void {
+  for (const part of Object.keys(parts) as (keyof Measured)[]) {
+    writeFileSync(pathOf(part), `${JSON.stringify(parts[part], null, 2)}\n`);
+  }
   execFileSync('npm', ['run', '--silent', 'docs'], { cwd: root, stdio: 'inherit' });
 }

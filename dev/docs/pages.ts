@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createRegistry } from '../../engine/registry.ts';
-import { root } from '../bench/measured.ts';
+import { measured, root } from '../bench/measured.ts';
 import { trackRecordPart } from '../track-record/page.ts';
 import { apiPart } from './api-parts.ts';
 import { referencePart } from './reference-parts.ts';
@@ -37,6 +37,7 @@ export function regeneratePage(page: string): string {
 const withParts = (page: string): string =>
   readPage(page).replace(/(<!-- generated: (\S+) -->\n)[\s\S]*?(<!-- end -->)/g, (_, begin, name, end) => {
     const registry = createRegistry();
-    const part = apiPart(name) ?? trackRecordPart(name) ?? referencePart(name, registry) ?? targetPart(name, registry);
+    const part =
+      apiPart(name) ?? trackRecordPart(name) ?? referencePart(name, registry) ?? targetPart(name, registry, measured());
     return [begin, part, '', end].join('\n');
   });

@@ -11,28 +11,26 @@ import {
   type TuningParameter,
   tuningParametersOf,
 } from '../../node-contract/system.ts';
-import { readSafeRuns } from '../bench/measured.ts';
+import { campaignsTable } from '../bench/campaign-tables.ts';
+import { safeTable } from '../bench/long-run-tables.ts';
+import type { Measured } from '../bench/measured.ts';
 import { type RevealingTest, revealingTests } from '../bench/named-bugs.ts';
 import { code, markdownTable } from './markdown.ts';
 
 const isUntested = (system: RegisteredSystem): boolean => system.kind !== 'state-machine' && system.untested === true;
 
 /** Returns the generated part called `name`. Throws if the name is unknown. */
-export function targetPart(name: string, registry: Registry): string {
+export function targetPart(name: string, registry: Registry, measured: Measured): string {
+  const { campaigns, safe } = measured;
   const systems = [...registry.targets.values()];
   if (name === 'overview') return overview(systems.filter((system) => !isUntested(system)));
   if (name === 'untested') return overview(systems.filter(isUntested));
-  if (name === 'safe') return safeTable();
+  if (name === 'campaigns') return campaignsTable(campaigns);
+  if (name === 'safe') return safeTable(safe);
   const system = registry.targets.get(name);
   if (system === undefined) throw new Error(`a page refers to the unknown generated part ${name}`);
   return targetSections(system);
 }
-
-const safeTable = (): string =>
-  markdownTable([
-    ['system', 'verdicts', 'extra options'],
-    ...readSafeRuns().map(({ target, options, verdicts }) => [target, verdicts.join('; '), options && code(options)]),
-  ]);
 
 function overview(systems: readonly RegisteredSystem[]): string {
   const rows = systems.map((system) => [

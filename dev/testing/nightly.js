@@ -42,14 +42,6 @@ const referenceTargets = () =>
     .found.targets.filter(({ runtimes }) => runtimes[0] === 'sim')
     .map(({ name }) => name);
 
-/** Returns each reference target with each of its workloads. */
-function referencePairs() {
-  const names = referenceTargets();
-  return ftest('list', 'workloads').found.workloads.flatMap(({ name, targets }) =>
-    targets.filter((target) => names.includes(target)).map((target) => [target, name]),
-  );
-}
-
 const outcomeOf = (exitCode) => ['valid', 'invalid', 'unknown'][exitCode] ?? 'failed';
 
 /** Runs a program of dev/bench/. */
@@ -66,14 +58,37 @@ const parts = {
       return { isRight: status === 0, result: status === 0 ? 'passed' : 'a test failed' };
     },
   },
-  seeds: {
-    what: '100 new seeds of each reference target and workload, under partitions, kills, pauses, and clock faults',
+  campaigns: {
+    what: '`npm run campaign` with 500 runs of each target, all workloads',
     run() {
-      const options = ['--nemesis', 'partition,kill,pause,clock', '--runs', '100', '--keep-going', '--store', store];
-      const outcomes = referencePairs().map(([target, workload]) => {
-        const { status, found } = ftest(target, '--workload', workload, ...options);
-        const isLimit = status === 1 && found.failedRuns.every(({ expected }) => expected === 'limit');
-        return [isLimit ? 'with a known limitation' : outcomeOf(status), `${target} ${workload}`];
+      const seed = String(Math.floor(Date.now() / 1000));
+      const outcomes = referenceTargets().map((name) => {
+        const args = ['dist/dev/bench/campaign.js', name, '--runs', '500', '--workload', 'all', '--seed', seed];
+        const { status } = run(process.execPath, args);
+        return [outcomeOf(status), name];
+      });
+      return { isRight: outcomes.every(([outcome]) => outcome === 'valid'), result: summarize(outcomes) };
+    },
+  },
+  alarms: {
+    what: '`npm run campaign` with 2,000 runs of each target, all tolerated faults, 3 to 7 nodes, and varied op timeouts',
+    run() {
+      const seed = String(Math.floor(Date.now() / 1000));
+      const drawn = ['--nemesis', 'promised', '--nodes', '3,4,5,6,7', '--op-timeout', '1,5,10', '--time-limit', '30'];
+      const outcomes = referenceTargets().map((name) => {
+        const args = [
+          'dist/dev/bench/campaign.js',
+          name,
+          '--runs',
+          '2000',
+          '--workload',
+          'all',
+          '--seed',
+          seed,
+          ...drawn,
+        ];
+        const { status } = run(process.execPath, args);
+        return [outcomeOf(status), name];
       });
       return {
         isRight: outcomes.every(([outcome]) => outcome !== 'invalid' && outcome !== 'failed'),
@@ -109,7 +124,12 @@ const parts = {
     what: 'each reference target and workload in Docker, under all faults, for 20 s',
     run() {
       const stores = mkdtempSync(join(tmpdir(), 'ftest-nightly-'));
-      const outcomes = referencePairs().map(([target, workload]) => {
+      const { workloads } = ftest('list', 'workloads').found;
+      const own = referenceTargets();
+      const pairs = workloads.flatMap(({ name, targets }) =>
+        targets.filter((target) => own.includes(target)).map((target) => [target, name]),
+      );
+      const outcomes = pairs.map(([target, workload]) => {
         const options = ['--runtime', 'docker', '--nemesis', 'all', '--nemesis-interval', '2', '--time-limit', '20'];
         const { found } = ftest(target, '--workload', workload, ...options, '--store', stores);
         const outcome = found.valid === true ? 'valid' : found.valid === false ? 'invalid' : (found.valid ?? 'failed');
