@@ -7,6 +7,25 @@ import { type Consume, type Decoder, type Exchanges, valueText } from './decoder
 const sslRequestCode = 80_877_103;
 const rowsShownMax = 3;
 
+/** The type bytes of the messages that matter here. The two directions use the same letters for different messages. */
+const frontend = { query: 'Q', parse: 'P', bind: 'B', execute: 'E', sync: 'S' } as const;
+const backend = {
+  backendKeyData: 'K',
+  rowDescription: 'T',
+  parameterDescription: 't',
+  dataRow: 'D',
+  commandComplete: 'C',
+  emptyQueryResponse: 'I',
+  portalSuspended: 's',
+  errorResponse: 'E',
+  readyForQuery: 'Z',
+} as const;
+
+/** The status in ReadyForQuery outside a transaction. */
+const idleStatus = 'I';
+/** The type of the field of an ErrorResponse that has its message. */
+const messageField = 'M';
+
 /** Whether the first bytes of a connection are a start-up message or a request for TLS. */
 export const isPostgres = (bytes: Buffer): boolean =>
   bytes.length >= 8 &&
@@ -62,73 +81,141 @@ const typed =
     return end;
   };
 
-export function postgresDecoder(exchanges: Exchanges): Decoder {
-  const statements = new Map<string, string>();
-  const portals = new Map<string, string>();
-  /** Requests in flight: simple queries, executions, and syncs. */
-  const pending: string[] = [];
-  /** The SQL of the requests in flight. */
-  const running: string[] = [];
-  /** The server's descriptions of each SQL text. */
-  const [columns, parameterFields] = [new Map<string, Field[]>(), new Map<string, Field[]>()];
-  let latestSql = '';
-  let rows: string[] = [];
-  let results: string[] = [];
-  let awaitsSslAnswer = false;
+/** Matches the messages of one connection with its statements. */
+class PostgresSession {
+  readonly #exchanges: Exchanges;
+  /** The SQL of each prepared statement, and the text of each portal with its parameters, by name. */
+  readonly #statements = new Map<string, string>();
+  readonly #portals = new Map<string, string>();
+  /** The descriptions of each SQL text. */
+  readonly #columns = new Map<string, Field[]>();
+  readonly #parameters = new Map<string, Field[]>();
+  /** The messages that await a response, and the SQL of those that are not syncs. */
+  readonly #pending: ('query' | 'execute' | 'sync')[] = [];
+  readonly #running: string[] = [];
+  #latestSql = '';
+  #rows: string[] = [];
+  #results: string[] = [];
 
-  const request = typed((type, body) => {
-    const [name = '', second = ''] = stringsOf(body);
-    if (type === 'P') {
-      statements.set(name, second);
-      // Drivers such as psycopg state the types, instead of asking the server for them.
-      const stated = parametersOf(body.subarray(body.indexOf(0, body.indexOf(0) + 1) + 1));
-      if (stated.some((field) => field.type !== 0)) parameterFields.set(second, stated);
-    } else if (type === 'B') {
-      const formatsAt = Buffer.byteLength(name + second) + 2;
-      const sql = statements.get(second) ?? second;
-      const parameters = valuesAt(body, formatsAt + 2 + 2 * body.readUInt16BE(formatsAt), parameterFields.get(sql));
-      portals.set(name, statementText(sql, parameters));
-    } else if (type === 'Q' || type === 'E')
-      exchanges.request(type === 'Q' ? statementText(name) : (portals.get(name) as string));
-    if ('PBQ'.includes(type)) latestSql = type === 'Q' ? name : (statements.get(type === 'P' ? name : second) ?? '');
-    if ('QE'.includes(type)) running.push(latestSql);
-    if ('QES'.includes(type)) pending.push(type);
-  });
+  constructor(exchanges: Exchanges) {
+    this.#exchanges = exchanges;
+  }
 
-  const finish = (): void => {
-    running.shift();
-    exchanges.respond(results.join('; ') || 'skipped after an error');
-    results = [];
-  };
-  const response = typed((type, body) => {
-    // A driver may have a prepared statement described only once, before it runs.
-    const sql = running[0] ?? latestSql;
-    if (type === 'K') exchanges.servedBy(body.readInt32BE(0));
-    else if (type === 'T') columns.set(sql, columnsOf(body));
-    else if (type === 't') parameterFields.set(sql, parametersOf(body));
-    else if (type === 'D' && rows.length <= rowsShownMax)
-      rows.push(rows.length < rowsShownMax ? `(${valuesAt(body, 0, columns.get(sql)).join(', ')})` : '…');
-    // A command is complete, empty, suspended, or has failed.
-    if ('CIsE'.includes(type)) {
-      const fields = stringsOf(body);
-      const message = `error: ${fields.find((field) => field.startsWith('M'))?.slice(1)}`;
-      results.push(type === 'E' ? message : rows.join(' ') || fields[0]?.replace(/^SELECT 0$/, 'no rows') || 'ok');
-      rows = [];
-      // A sync commits the last statement, which can still fail then, as with a deferred constraint.
-      if (pending[0] === 'E' && (type === 'E' || pending[1] !== 'S') && pending.shift()) finish();
+  fromFrontend(type: string, body: Buffer): void {
+    switch (type) {
+      case frontend.query:
+        this.#latestSql = stringsOf(body)[0] ?? '';
+        this.#begin('query', statementText(this.#latestSql));
+        break;
+      case frontend.parse:
+        this.#parse(body);
+        break;
+      case frontend.bind:
+        this.#bind(body);
+        break;
+      case frontend.execute:
+        this.#begin('execute', this.#portals.get(stringsOf(body)[0] ?? '') as string);
+        break;
+      case frontend.sync:
+        this.#pending.push('sync');
     }
-    if (type !== 'Z') return;
-    // The server is ready again, after a simple query or a sync.
-    for (
-      let kind = pending.shift();
-      kind !== undefined && kind !== 'S';
-      kind = kind === 'Q' ? undefined : pending.shift()
-    )
-      finish();
-    results = [];
-    exchanges.ready(body.toString('latin1') !== 'I');
-  });
+  }
 
+  fromBackend(type: string, body: Buffer): void {
+    // A driver may have a prepared statement described only once, before it runs.
+    const sql = this.#running[0] ?? this.#latestSql;
+    switch (type) {
+      case backend.backendKeyData:
+        this.#exchanges.servedBy(body.readInt32BE(0));
+        break;
+      case backend.rowDescription:
+        this.#columns.set(sql, columnsOf(body));
+        break;
+      case backend.parameterDescription:
+        this.#parameters.set(sql, parametersOf(body));
+        break;
+      case backend.dataRow:
+        this.#addRow(body, sql);
+        break;
+      case backend.commandComplete:
+      case backend.emptyQueryResponse:
+      case backend.portalSuspended:
+        this.#complete(this.#rows.join(' ') || stringsOf(body)[0]?.replace(/^SELECT 0$/, 'no rows') || 'ok', false);
+        break;
+      case backend.errorResponse:
+        this.#complete(`error: ${errorMessageOf(body)}`, true);
+        break;
+      case backend.readyForQuery:
+        this.#becomeReady(body.toString('latin1'));
+    }
+  }
+
+  #parse(body: Buffer): void {
+    const [name = '', sql = ''] = stringsOf(body);
+    this.#statements.set(name, sql);
+    this.#latestSql = sql;
+    // Drivers such as psycopg state the types, instead of asking the server for them.
+    const stated = parametersOf(body.subarray(body.indexOf(0, body.indexOf(0) + 1) + 1));
+    if (stated.some((field) => field.type !== 0)) this.#parameters.set(sql, stated);
+  }
+
+  #bind(body: Buffer): void {
+    const [portal = '', statement = ''] = stringsOf(body);
+    const formatsAt = Buffer.byteLength(portal + statement) + 2;
+    const sql = this.#statements.get(statement) ?? statement;
+    const values = valuesAt(body, formatsAt + 2 + 2 * body.readUInt16BE(formatsAt), this.#parameters.get(sql));
+    this.#portals.set(portal, statementText(sql, values));
+    this.#latestSql = this.#statements.get(statement) ?? '';
+  }
+
+  #begin(kind: 'query' | 'execute', text: string): void {
+    this.#exchanges.request(text);
+    this.#running.push(this.#latestSql);
+    this.#pending.push(kind);
+  }
+
+  #addRow(body: Buffer, sql: string): void {
+    if (this.#rows.length < rowsShownMax) this.#rows.push(`(${valuesAt(body, 0, this.#columns.get(sql)).join(', ')})`);
+    else if (this.#rows.length === rowsShownMax) this.#rows.push('…');
+  }
+
+  /** Records the result of one command. A simple query may have several. */
+  #complete(result: string, isError: boolean): void {
+    this.#results.push(result);
+    this.#rows = [];
+    const [current, next] = this.#pending;
+    // A sync commits the last statement, which can still fail then, as with a deferred constraint.
+    if (current !== 'execute' || (next === 'sync' && !isError)) return;
+    this.#pending.shift();
+    this.#respond();
+  }
+
+  /** Ends everything up to the simple query or the sync that the server has now answered. */
+  #becomeReady(status: string): void {
+    let kind = this.#pending.shift();
+    for (; kind === 'execute'; kind = this.#pending.shift()) this.#respond();
+    if (kind === 'query') this.#respond();
+    this.#results = [];
+    this.#exchanges.ready(status !== idleStatus);
+  }
+
+  #respond(): void {
+    this.#running.shift();
+    this.#exchanges.respond(this.#results.join('; ') || 'skipped after an error');
+    this.#results = [];
+  }
+}
+
+const errorMessageOf = (body: Buffer): string | undefined =>
+  stringsOf(body)
+    .find((field) => field.startsWith(messageField))
+    ?.slice(1);
+
+export function postgresDecoder(exchanges: Exchanges): Decoder {
+  const session = new PostgresSession(exchanges);
+  const request = typed((type, body) => session.fromFrontend(type, body));
+  const response = typed((type, body) => session.fromBackend(type, body));
+  let awaitsSslAnswer = false;
   return {
     fromClient(bytes) {
       // Only the first messages have no type, and their length starts with a zero byte.
