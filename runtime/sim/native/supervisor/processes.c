@@ -156,9 +156,9 @@ void start_program(int program, int first_stream, int argument_count, char *text
   pid_t id = fork();
   check(id, "start a process");
   if (id == 0) become_program(split_words(text, length, argument_count), argument_count, pipes);
-  check(ptrace(PTRACE_SEIZE, id, 0, options), "trace a process");
+  check(TRACE(PTRACE_SEIZE, id, 0, options), "trace a process");
   add_thread(id, program, NULL)->is_first_process = true;
-  ptrace(PTRACE_INTERRUPT, id, 0, 0);
+  TRACE(PTRACE_INTERRUPT, id, 0, 0);
   await_stop(id);
   check(write(pipes[0][1], "", 1), "release a new process");
   for (int fd = 0; fd < 3; fd++) {
@@ -169,8 +169,8 @@ void start_program(int program, int first_stream, int argument_count, char *text
 
 /* Called when a thread has created another thread or a process. */
 void adopt_child(struct thread *parent, int event) {
-  unsigned long id;
-  ptrace(PTRACE_GETEVENTMSG, parent->id, 0, &id);
+  unsigned long id = 0;
+  check(TRACE(PTRACE_GETEVENTMSG, parent->id, 0, &id), "identify a new thread");
   bool is_sibling = syscall(SYS_tgkill, parent->leader->id, id, 0) == 0;
   add_thread(id, parent->program, is_sibling ? parent->leader : NULL);
   await_first_stop(id);

@@ -14,7 +14,7 @@ static bool read_pending(struct thread *thread, uint64_t *pending) {
       uint64_t offset;
       uint32_t flags, count;
     } request = {0, is_shared, COUNT(queued)};
-    long count = ptrace(PTRACE_PEEKSIGINFO, thread->id, &request, queued);
+    long count = TRACE(PTRACE_PEEKSIGINFO, thread->id, &request, queued);
     if (count < 0) return false;
     for (long i = 0; i < count; i++) *pending |= bit_of(queued[i].si_signo);
   }
@@ -25,8 +25,8 @@ static bool read_pending(struct thread *thread, uint64_t *pending) {
 /* Returns the previous mask. */
 uint64_t swap_signal_mask(struct thread *thread, uint64_t mask) {
   uint64_t previous = 0;
-  ptrace(PTRACE_GETSIGMASK, thread->id, sizeof previous, &previous);
-  ptrace(PTRACE_SETSIGMASK, thread->id, sizeof mask, &mask);
+  TRACE(PTRACE_GETSIGMASK, thread->id, sizeof previous, &previous);
+  TRACE(PTRACE_SETSIGMASK, thread->id, sizeof mask, &mask);
   return previous;
 }
 
@@ -49,9 +49,9 @@ static uint64_t ignored_signals(const struct thread *thread) {
 
 /* Classifies the pending signals of a thread at the entry of a call, which may install the mask at `mask_address`. */
 enum pending_signals check_signals(struct thread *thread, uint64_t mask_address) {
-  uint64_t pending, blocked;
+  uint64_t pending, blocked = 0;
   if (thread->has_no_signal || !read_pending(thread, &pending) || pending == 0) return NO_SIGNAL;
-  ptrace(PTRACE_GETSIGMASK, thread->id, sizeof blocked, &blocked);
+  TRACE(PTRACE_GETSIGMASK, thread->id, sizeof blocked, &blocked);
   uint64_t mask = blocked;
   if (mask_address != 0) read_memory(thread, mask_address, &mask, sizeof mask);
   if ((pending & ~mask) == 0) return BLOCKED_SIGNAL;

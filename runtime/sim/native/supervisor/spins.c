@@ -145,17 +145,17 @@ static int find_spin(struct thread *thread, int length_max) {
 
 /* Stepping while SIGTRAP is blocked would reset the program's handler. */
 static int probe(struct thread *thread, int length_max) {
-  uint64_t blocked;
-  ptrace(PTRACE_GETSIGMASK, thread->id, sizeof blocked, &blocked);
-  ptrace(PTRACE_SETSIGMASK, thread->id, sizeof blocked, &(uint64_t){blocked & ~(1UL << (SIGTRAP - 1))});
+  uint64_t blocked = 0;
+  TRACE(PTRACE_GETSIGMASK, thread->id, sizeof blocked, &blocked);
+  TRACE(PTRACE_SETSIGMASK, thread->id, sizeof blocked, &(uint64_t){blocked & ~(1UL << (SIGTRAP - 1))});
   int status = find_spin(thread, length_max);
-  if (status != GONE) ptrace(PTRACE_SETSIGMASK, thread->id, sizeof blocked, &blocked);
+  if (status != GONE) TRACE(PTRACE_SETSIGMASK, thread->id, sizeof blocked, &blocked);
   return status;
 }
 
 /* Stops a running thread and probes it. */
 static int interrupt(struct thread *thread, int length_max) {
-  ptrace(PTRACE_INTERRUPT, thread->id, 0, 0);
+  TRACE(PTRACE_INTERRUPT, thread->id, 0, 0);
   int status = await_stop(thread->id);
   if (status == GONE) return GONE;
   load_registers(thread);

@@ -272,6 +272,9 @@ void wake_changed_futexes(const struct thread *leader);
 
 /* tracing.c */
 enum { GONE = -1, TIMER_TICK = -3 };
+long trace_request(int request, pid_t id, uintptr_t address, uintptr_t data, const char *action);
+#define TRACE(request, id, address, data) \
+  trace_request(request, id, (uintptr_t)(address), (uintptr_t)(data), "trace a process with " #request)
 long read_memory(const struct thread *thread, uint64_t address, void *bytes, size_t length);
 long write_memory(const struct thread *thread, uint64_t address, const void *bytes, size_t length);
 void load_registers(struct thread *thread);

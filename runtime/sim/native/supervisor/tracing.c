@@ -6,6 +6,16 @@
 /* A new thread can stop before its parent reports it. Only one thread runs, so there is at most one such stop. */
 static pid_t stopped_early;
 
+/*
+ * Makes every ptrace request. Returns -1 if the thread has been killed, which can happen at any time and which the next wait
+ * reports. Any other error ends the run. This is the raw system call, so PTRACE_PEEKTEXT stores its word at `data`.
+ */
+long trace_request(int request, pid_t id, uintptr_t address, uintptr_t data, const char *action) {
+  long result = syscall(SYS_ptrace, (long)request, (long)id, address, data);
+  if (result < 0 && errno != ESRCH) fail(action);
+  return result;
+}
+
 /* Returns the number of bytes that were copied, or a negated error number. */
 long read_memory(const struct thread *thread, uint64_t address, void *bytes, size_t length) {
   struct iovec local = {bytes, length}, remote = {(void *)address, length};
@@ -21,13 +31,13 @@ long write_memory(const struct thread *thread, uint64_t address, const void *byt
 
 void load_registers(struct thread *thread) {
   struct iovec registers = {&thread->registers, sizeof thread->registers};
-  ptrace(PTRACE_GETREGSET, thread->id, NT_PRSTATUS, &registers);
+  TRACE(PTRACE_GETREGSET, thread->id, NT_PRSTATUS, &registers);
 }
 
 void resume(struct thread *thread, int request) {
   struct iovec registers = {&thread->registers, sizeof thread->registers};
-  if (thread->has_changed_registers) ptrace(PTRACE_SETREGSET, thread->id, NT_PRSTATUS, &registers);
-  ptrace(request, thread->id, 0, thread->signal_to_deliver);
+  if (thread->has_changed_registers) TRACE(PTRACE_SETREGSET, thread->id, NT_PRSTATUS, &registers);
+  trace_request(request, thread->id, 0, thread->signal_to_deliver, "resume a thread");
   thread->has_changed_registers = false;
   thread->signal_to_deliver = 0;
 }

@@ -147,27 +147,88 @@ const struct path_call *path_call_of(long number) {
 }
 
 #define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
-#define IF_EQUAL(value, skip_if_true, skip_if_false) BPF_JUMP(BPF_JMP | BPF_JEQ, value, skip_if_true, skip_if_false)
-#define IF_SET(bits, skip_if_true, skip_if_false) BPF_JUMP(BPF_JMP | BPF_JSET, bits, skip_if_true, skip_if_false)
+#define IF_EQUAL(value, if_true, if_false) BPF_JUMP(BPF_JMP | BPF_JEQ, value, if_true, if_false)
+#define IF_GREATER(value, if_true, if_false) BPF_JUMP(BPF_JMP | BPF_JGT, value, if_true, if_false)
+#define IF_SET(bits, if_true, if_false) BPF_JUMP(BPF_JMP | BPF_JSET, bits, if_true, if_false)
 #define DECIDE(action) BPF_STMT(BPF_RET, action)
 
 /* The last call of Linux 6.1, which programs are told that they run on. */
 enum { LAST_CALL = 450 };
 
+/* The targets of the jumps in `filter_start`. BPF jumps only forward. */
+enum label { NEXT, CHECK_NUMBER, CHECK_EPOLL, CHECK_MMAP, CHECK_FCNTL, TRACE_CALL, ALLOW_CALL, CHECK_LISTS };
+
+/* Marks the place of a label. It is not an instruction, and `assemble` removes it. */
+enum { LABEL_CODE = 0xffff };
+#define LABEL(label) BPF_STMT(LABEL_CODE, label)
+
 static const struct sock_filter filter_start[] = {
-  LOAD(arch), IF_EQUAL(AUDIT_ARCH_X86_64, 1, 0), DECIDE(SECCOMP_RET_KILL_PROCESS),
-  LOAD(nr), BPF_JUMP(BPF_JMP | BPF_JGT, LAST_CALL, 0, 1), DECIDE(SECCOMP_RET_ERRNO | ENOSYS),
+  LOAD(arch),
+  IF_EQUAL(AUDIT_ARCH_X86_64, CHECK_NUMBER, NEXT),
+  DECIDE(SECCOMP_RET_KILL_PROCESS),
+
+  LABEL(CHECK_NUMBER),
+  LOAD(nr),
+  IF_GREATER(LAST_CALL, NEXT, CHECK_EPOLL),
+  DECIDE(SECCOMP_RET_ERRNO | ENOSYS),
+
   // Go's scheduler often polls without a timeout, but never in a loop. See `is_go_poller`.
-  IF_EQUAL(SYS_epoll_pwait, 0, 6), LOAD(args[2]), IF_EQUAL(GO_POLL_EVENTS, 0, 13),
-  LOAD(args[3]), IF_EQUAL(0, 0, 11), LOAD(args[5]), IF_EQUAL(MASK_BYTES, 9, 10),
-  // mmap stops only if it may share changes with a file, and fcntl only if it waits for a lock.
-  IF_EQUAL(SYS_mmap, 0, 4),
-  LOAD(args[2]), IF_SET(PROT_WRITE, 0, 7), LOAD(args[3]), IF_SET(MAP_SHARED, 4, 5),
-  IF_EQUAL(SYS_fcntl, 0, 5),
-  LOAD(args[1]), IF_EQUAL(F_SETLKW, 1, 0), IF_EQUAL(F_OFD_SETLKW, 0, 1),
-  DECIDE(SECCOMP_RET_TRACE), DECIDE(SECCOMP_RET_ALLOW),
+  LABEL(CHECK_EPOLL),
+  IF_EQUAL(SYS_epoll_pwait, NEXT, CHECK_MMAP),
+  LOAD(args[2]),
+  IF_EQUAL(GO_POLL_EVENTS, NEXT, TRACE_CALL),
+  LOAD(args[3]),
+  IF_EQUAL(0, NEXT, TRACE_CALL),
+  LOAD(args[5]),
+  IF_EQUAL(MASK_BYTES, TRACE_CALL, ALLOW_CALL),
+
+  // mmap stops only if it may share changes with a file.
+  LABEL(CHECK_MMAP),
+  IF_EQUAL(SYS_mmap, NEXT, CHECK_FCNTL),
+  LOAD(args[2]),
+  IF_SET(PROT_WRITE, NEXT, ALLOW_CALL),
+  LOAD(args[3]),
+  IF_SET(MAP_SHARED, TRACE_CALL, ALLOW_CALL),
+
+  // fcntl stops only if it waits for a lock.
+  LABEL(CHECK_FCNTL),
+  IF_EQUAL(SYS_fcntl, NEXT, CHECK_LISTS),
+  LOAD(args[1]),
+  IF_EQUAL(F_SETLKW, TRACE_CALL, NEXT),
+  IF_EQUAL(F_OFD_SETLKW, TRACE_CALL, ALLOW_CALL),
+
+  LABEL(TRACE_CALL),
+  DECIDE(SECCOMP_RET_TRACE),
+
+  LABEL(ALLOW_CALL),
+  DECIDE(SECCOMP_RET_ALLOW),
+
+  LABEL(CHECK_LISTS),
 };
 
+/* Returns the number of instructions between the jump at an index of `filter_start` and a label. */
+static uint8_t distance_to(enum label label, size_t jump) {
+  uint8_t distance = 0;
+  for (size_t i = jump + 1; label != NEXT && i < COUNT(filter_start); i++) {
+    if (filter_start[i].code != LABEL_CODE) distance++;
+    else if (filter_start[i].k == label) break;
+  }
+  return distance;
+}
+
+/* Writes `filter_start` with distances in place of its labels, and returns its end. */
+static struct sock_filter *assemble(struct sock_filter *rule) {
+  for (size_t i = 0; i < COUNT(filter_start); i++) {
+    struct sock_filter line = filter_start[i];
+    if (line.code == LABEL_CODE) continue;
+    line.jt = distance_to(line.jt, i);
+    line.jf = distance_to(line.jf, i);
+    *rule++ = line;
+  }
+  return rule;
+}
+
+/* Decides on a list of calls. A match skips to the decision, and the last mismatch skips over it. */
 static struct sock_filter *add_rules(struct sock_filter *rule, const int *numbers, size_t count, uint32_t action) {
   for (size_t i = 0; i < count; i++) *rule++ = (struct sock_filter)IF_EQUAL(numbers[i], count - 1 - i, i == count - 1);
   *rule++ = (struct sock_filter)DECIDE(action);
@@ -177,8 +238,7 @@ static struct sock_filter *add_rules(struct sock_filter *rule, const int *number
 /* Also makes the instructions that read the processor's time stamp counter fault. */
 void install_filter(void) {
   static struct sock_filter rules[512];
-  memcpy(rules, filter_start, sizeof filter_start);
-  struct sock_filter *end = rules + COUNT(filter_start);
+  struct sock_filter *end = assemble(rules);
   for (size_t i = 0; reports_paths && i < COUNT(path_calls); i++) {
     end = add_rules(end, &path_calls[i].number, 1, SECCOMP_RET_TRACE);
   }
@@ -256,7 +316,7 @@ uint64_t hash_vector_registers(const struct thread *thread) {
   const size_t state_bitmap_index = 64;
   static uint64_t state[2048];
   struct iovec area = {state, sizeof state};
-  check(ptrace(PTRACE_GETREGSET, thread->id, NT_X86_XSTATE, &area), "read the vector registers");
+  check(TRACE(PTRACE_GETREGSET, thread->id, NT_X86_XSTATE, &area), "read the vector registers");
   state[state_bitmap_index] = 0;
   return hash_bytes(1, state, area.iov_len);
 }
@@ -359,9 +419,10 @@ static const char *replacement_of(const char *name) {
 
 /* Overwrites the start of an instruction sequence, even in read-only memory. Returns the word that was there. */
 static uint64_t patch_code(const struct thread *thread, uint64_t address, uint64_t code, int length) {
-  uint64_t original = ptrace(PTRACE_PEEKTEXT, thread->id, address, 0);
+  uint64_t original = 0;
+  check(TRACE(PTRACE_PEEKTEXT, thread->id, address, &original), "read the code of a process");
   uint64_t kept = length == sizeof original ? 0 : original >> 8 * length << 8 * length;
-  check(ptrace(PTRACE_POKETEXT, thread->id, address, kept | code), "change the code of a process");
+  check(TRACE(PTRACE_POKETEXT, thread->id, address, kept | code), "change the code of a process");
   return original;
 }
 
