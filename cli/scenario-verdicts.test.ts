@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import axios from 'axios';
@@ -7,12 +7,13 @@ import got from 'got';
 import supertest from 'supertest';
 import { describe, expect, test } from 'vitest';
 import { errorWith, mentioning } from '../dev/testing/error-with.ts';
-import { checkFiles, defineScenario, defineTarget, explore, run, runMany, shrink } from '../index.ts';
+import { checkFiles, defineScenario, defineTarget, explore, replay, run, runMany, shrink } from '../index.ts';
 import { scenarioTest } from '../vitest.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { servicePlan } from './testing/outcomes/target.ts';
 
-const stored = { store: join(temporaryFolder(), 'store'), report: false };
+const folder = temporaryFolder();
+const stored = { store: join(folder, 'store'), report: false };
 const definition = { name: 'service', sizes: [1], clientPorts: [80], plan: ({ ports }) => servicePlan(ports[80]) };
 const target = defineTarget(definition);
 
@@ -369,4 +370,12 @@ test('a request that the scenario interrupts at a hold has tested something', as
     assert.equal(await reply, undefined);
   };
   expect(await resultsOf(scenario, { target: withStore(''), strict: true })).toMatchObject({ valid: true });
+});
+
+test('a schedule whose trigger no longer fires is not evidence of a fix', async () => {
+  const file = join(folder, 'finding.yaml');
+  const options = '{ target: service, workload: test, runtime: sim, seed: 1 }';
+  writeFileSync(file, `ftest-schedule: 1\ntest: ${options}\nfaults:\n  - at 0 s kill n1 on io:UPDATE gone\n`);
+  const results = await replay({ run: file, target, workload: defineScenario('test', () => {}) });
+  expect(results).toMatchObject({ valid: 'unknown', findings: [{ runs: 101 }] });
 });

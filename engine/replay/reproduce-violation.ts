@@ -3,11 +3,13 @@
 import { availableParallelism } from 'node:os';
 import type { Validity } from '../../checkers/checker.ts';
 import { failureOf } from '../../explore/search/real-job.ts';
+import { entriesOf } from '../../explore/search/site-schedules.ts';
 import { type Violation, violationOf } from '../../explore/search/violation.ts';
 import { hitRateRuns } from '../../explore/shrink/shrink-by-repetition.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { isNodeFailure } from '../../harness/diagnostics/failures.ts';
+import { beginsFault } from '../../harness/fault.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { Results } from '../../harness/results.ts';
@@ -84,6 +86,8 @@ async function runTwice(spec: TestSpec, registry: Registry, signal: AbortSignal)
 async function attempt(spec: TestSpec, run: () => Promise<Results>): Promise<Attempt> {
   try {
     const results = await run();
+    if (results.valid === true && missedTrigger(spec, results))
+      return { valid: 'unknown', violation: undefined, sha256: results.history.sha256 };
     const valid =
       results.valid === 'unknown' && (testsInvariantsOnly(spec, results) || testsStartOnly(spec, results))
         ? true
@@ -94,6 +98,11 @@ async function attempt(spec: TestSpec, run: () => Promise<Results>): Promise<Att
     return { valid: false, violation: { checker: 'nodes', kind: 'threw', reason: error.message, isVisible: false } };
   }
 }
+
+/** A scenario only warns about a fault that never fired. After a change to its statement, that would look like a fix. */
+const missedTrigger = (spec: TestSpec, { faults }: Results): boolean =>
+  spec.isScenario === true &&
+  entriesOf(spec).some(({ trigger, fault: { f } }) => trigger !== undefined && beginsFault(f) && !faults[f]);
 
 /** Matches the name under which `storeSchedule` saves a broken invariant. The file does not record its checker. */
 const invariantScheduleName = /-invariants-\d+(?:-\d+)?\.yaml$/;

@@ -8,7 +8,17 @@ import { basename } from 'node:path';
 import { getSystemErrorName } from 'node:util';
 import { SpecError } from '../../../harness/spec.ts';
 import { supervisorExecutable } from './executable.ts';
-import * as frames from './frames.ts';
+import {
+  type Command,
+  type Frame,
+  FrameBuffer,
+  frameBytes,
+  headerBytes,
+  payloadBytesAt,
+  readFrame,
+  type Values,
+  writeFrame,
+} from './frames.ts';
 
 const startTimeoutMs = 60_000;
 
@@ -28,9 +38,9 @@ export class Supervisor {
   root = '';
   readonly #commands: number;
   readonly #events: number;
-  readonly #outgoing = new frames.FrameBuffer();
+  readonly #outgoing = new FrameBuffer();
   #outgoingEnd = 0;
-  readonly #incoming = new frames.FrameBuffer();
+  readonly #incoming = new FrameBuffer();
   #incomingStart = 0;
   #incomingEnd = 0;
   #isReady = false;
@@ -73,18 +83,18 @@ export class Supervisor {
   }
 
   /** Queues a command, which is sent at the next `flush`. */
-  send(command: frames.Command, values: frames.Values = [], payload?: Uint8Array): void {
-    this.#outgoing.reserve(this.#outgoingEnd + frames.frameBytes(payload?.length ?? 0));
-    this.#outgoingEnd += frames.writeFrame(this.#outgoing, this.#outgoingEnd, command, values, payload);
+  send(command: Command, values: Values = [], payload?: Uint8Array): void {
+    this.#outgoing.reserve(this.#outgoingEnd + frameBytes(payload?.length ?? 0));
+    this.#outgoingEnd += writeFrame(this.#outgoing, this.#outgoingEnd, command, values, payload);
   }
 
   /** Waits for the next event. */
-  receive(): frames.Frame {
+  receive(): Frame {
     if (this.#incomingStart === this.#incomingEnd) this.#incomingStart = this.#incomingEnd = 0;
-    this.#fill(frames.headerBytes);
-    const length = frames.frameBytes(frames.payloadBytesAt(this.#incoming, this.#incomingStart));
+    this.#fill(headerBytes);
+    const length = frameBytes(payloadBytesAt(this.#incoming, this.#incomingStart));
     this.#fill(length);
-    const frame = frames.readFrame(this.#incoming, this.#incomingStart);
+    const frame = readFrame(this.#incoming, this.#incomingStart);
     this.#incomingStart += length;
     if (frame.type !== 'failed') return frame;
     const failure = `${frame.payload} (${getSystemErrorName(-frame.values[0] || -1)})`;
