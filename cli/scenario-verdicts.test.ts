@@ -379,3 +379,13 @@ test('a schedule whose trigger no longer fires is not evidence of a fix', async 
   const results = await replay({ run: file, target, workload: defineScenario('test', () => {}) });
   expect(results).toMatchObject({ valid: 'unknown', findings: [{ runs: 101 }] });
 });
+
+test('eventually allows for an expiry that was set while a clock was ahead', async () => {
+  const scenario = async ({ url, eventually }) => {
+    const expiry = (await json(url('app', '/time'))) + 10_000;
+    await eventually(async () => assert.ok((await json(url('app', '/time'))) > expiry));
+  };
+  const { valid, simulatedMs } = await resultsOf(scenario, scheduled('at 0 s bump n1 +200 s'));
+  expect(valid).toBe(true);
+  expect(simulatedMs).toBeGreaterThan(200_000);
+});

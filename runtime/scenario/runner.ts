@@ -1,4 +1,5 @@
 /** Executes a scenario, and turns its requests to the nemesis and its end into the completions of its ops. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { locationOf } from '../../harness/diagnostics/error-location.ts';
 import type { FaultName } from '../../harness/fault.ts';
@@ -22,6 +23,7 @@ import type { Holds } from '../holds/holds.ts';
 import { type NamedNode, nodesNamed, postgresOf } from '../real/real-time/addresses.ts';
 import { machineNs } from '../real/real-time/observer.ts';
 import { describeError } from '../with-timeout.ts';
+import type { ClockJumps } from './clock-jumps.ts';
 import { errorStatusOf, isNetworkError, StillFailing, TestError } from './errors.ts';
 import { ignoredLimitOf, readEventuallyOptions, retry } from './eventually.ts';
 import { messageOf, type Outcome, outcomeOf } from './outcome.ts';
@@ -33,6 +35,7 @@ export interface RunnerOptions {
   readonly test: Test;
   readonly scenario: Scenario;
   readonly nodes: readonly NamedNode[];
+  readonly clockJumps: ClockJumps;
   readonly scope: ScenarioScope;
   readonly holds: Holds;
   /** Aborts when the run ends. */
@@ -264,7 +267,7 @@ export class ScenarioRunner {
   }
 
   async #eventually<Result>(check: Work<Result>, givenOptions: unknown): Promise<Result> {
-    const { test, signal } = this.#options;
+    const { test, signal, clockJumps } = this.#options;
     const callSite = new Error();
     checkFunction('eventually', check);
     const options = readEventuallyOptions(givenOptions);
@@ -281,7 +284,7 @@ export class ScenarioRunner {
       this.#options.holds.endSchedule('before the heal');
     }
     try {
-      const result = await retry(check, withinMs, this.#requests, signal);
+      const result = await retry(check, withinMs + clockJumps.aheadMsMax, this.#requests, signal);
       if (result === false) {
         this.#warnings.add(
           `The check of eventually returned false${at(callSite)}, but only a check that throws is retried or fails: use an assertion.`,

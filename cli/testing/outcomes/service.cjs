@@ -9,6 +9,7 @@ const routes = {
   cut: (response) => response.writeHead(200, { 'content-length': 9 }).write('{', () => response.socket.end()),
   flaky: (response) => response.end(Math.random() < 0.5 ? '{"items":[1]}' : '{}'),
   forward: (response) => fetch(`${process.env.STORE}/claim`).then(() => response.end()),
+  time: (response) => response.end(String(Date.now())),
   exit: () => process.exit(3),
   // Succeeds only once, like the creation of a table.
   claim: (response) => response.end(String(claims++)),

@@ -107,7 +107,7 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
       return Promise.race([settle(op, this.#hosting.settled, isOver), this.failure]);
     }
     if (isFaultOp(op)) {
-      this.#hosting.faultBegins?.();
+      this.#hosting.faultBegins?.(op.value);
       const triggers = this.triggers.of(op.value);
       const done = await Promise.race([this.#inject(op.value), this.failure]);
       return { process, type: 'info', value: { ...done, ...triggers } };

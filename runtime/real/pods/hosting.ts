@@ -1,4 +1,11 @@
-import type { ConnectionFault, ConnectionHits, Link, OperateFault, OperationCalls } from '../../../harness/fault.ts';
+import type {
+  ConnectionFault,
+  ConnectionHits,
+  Fault,
+  Link,
+  OperateFault,
+  OperationCalls,
+} from '../../../harness/fault.ts';
 import type { ClusterView } from '../../../harness/generators/generator.ts';
 import type { Completion, Execution, NodeExit, Server } from '../../../harness/ports.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
@@ -55,7 +62,7 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
   /** Sends an op to a node and resolves with its completion. May never settle. */
   request(op: Op, node: PodNode): Promise<Completion>;
   /** Called before each fault is injected or undone. */
-  faultBegins?(): void;
+  faultBegins?(fault: Fault): void;
   /** Absent unless the nodes are servers. */
   readonly holds?: Holds;
   /** Injects delays and connection faults. Absent if the test has none. */
