@@ -126,9 +126,10 @@ test('the README starts with the two commands', () => {
 });
 
 test('the schedules in the reference are valid', () => {
-  const [schedule, , ...withSteps] = blocksIn('docs/reference/schedule-format.md', 'yaml');
+  const [schedule, ...others] = blocksIn('docs/reference/schedule-format.md', 'yaml');
   expect(schedule.text).toBe(readPage('docs/examples/old-leader.yaml'));
-  const steps = withSteps.flatMap(({ text }) => parse(text).steps);
+  const steps = others.flatMap(({ text }) => parse(text).steps ?? []);
+  expect(steps).not.toEqual([]);
   expect(steps.map((step) => writeTimedStep(readTimedStep(step, ['n1', 'n2', 'n3'])))).toEqual(steps);
 });
 

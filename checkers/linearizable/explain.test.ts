@@ -56,7 +56,7 @@ import { BoundedSearch } from './evidence-budget.ts';
 import { CallsPrefix } from './excerpt.ts';
 import { explain } from './explain.ts';
 import { checkLinearizable } from './linearizable.ts';
-import { QueryTable } from './query-table.ts';
+import { queryTable } from './query-table.ts';
 import { Search } from './search.ts';
 
 const search = new Search();
@@ -207,7 +207,7 @@ describe.each(objects)('explaining a %s', (_, model, specification, player) => {
     fc.assert(
       fc.property(playedHistories(player), fc.integer({ min: 1, max: 8 }), (calls, size) => {
         const prefix = new CallsPrefix(model, calls);
-        if (!prefix.canSummarize(new QueryTable(new BoundedSearch(search, allowance), model, calls))) return;
+        if (!prefix.canSummarize(queryTable(new BoundedSearch(search, allowance), model, calls))) return;
         const excerpt = prefix.excerpt(size);
         const begun = excerpt === undefined ? undefined : prefix.problemOf(excerpt);
         if (begun === undefined) return;

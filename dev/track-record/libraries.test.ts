@@ -8,8 +8,11 @@ test.each(libraryBugs)('$name has a server, and a patch only if it names one', (
   expect(existsSync(join(librariesFolder, `fixes/${name}.patch`))).toBe(/patch$/.test(fixed));
 });
 
-test('each published bug has a fix and a symptom', () => {
-  expect(libraryBugs.filter(({ report, fixed, symptom }) => report && !(fixed && symptom))).toEqual([]);
+test('each published bug has a symptom, and a fix if one is known', () => {
+  const published = libraryBugs.filter(({ report }) => report);
+  expect(published.filter(({ symptom }) => !symptom)).toEqual([]);
+  // Knex 3.1.0 still inserts two lock rows.
+  expect(published.filter(({ fixed }) => !fixed).map(({ name }) => name)).toEqual(['knex-3538']);
 });
 
 test('another version of a scoped library keeps the additional packages', () => {
