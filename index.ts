@@ -55,11 +55,15 @@ export type { ShardResults } from './engine/runs/shard.ts';
 export type { NearMiss } from './explore/search/near-misses.ts';
 export type { HitRate } from './explore/shrink/shrink-by-repetition.ts';
 export { BadInput, type BadInputCode } from './harness/diagnostics/bad-input.ts';
-export type { Fault, FaultName } from './harness/fault.ts';
-export type { Load } from './harness/load.ts';
-export type { Results, RunsResults } from './harness/results.ts';
-export type { RunOutcome } from './harness/run.ts';
-export { SpecError, type TestSpec } from './harness/spec.ts';
+export type { Load } from './harness/results/load.ts';
+export type { Results, RunsResults } from './harness/results/results.ts';
+export type { RunOutcome } from './harness/run/run.ts';
+export type { HeldRequest, Hold, HoldOptions, RequestMatch } from './harness/scenarios/hold.ts';
+export type { Scenario, ScenarioContext } from './harness/scenarios/scenario.ts';
+export { defineScenario } from './harness/scenarios/workload.ts';
+export type { Fault, FaultName } from './harness/spec/fault.ts';
+export { SpecError, type TestSpec } from './harness/spec/spec.ts';
+export type { Nemesis, Workload } from './harness/spec/test-parts.ts';
 export type {
   ClientSetting,
   ContainerPlan,
@@ -82,14 +86,11 @@ export type {
   FaultDefinition,
   FaultDefinitions,
 } from './harness/systems/external-cluster.ts';
-export type { HeldRequest, Hold, HoldOptions, RequestMatch } from './harness/systems/hold.ts';
 export { type HttpAnswer, HttpClient, NoAnswer } from './harness/systems/http-client.ts';
-export type { Scenario, ScenarioContext } from './harness/systems/scenario.ts';
 export type { StackDefinition, StackSettings } from './harness/systems/stack.ts';
 export type { Credentials, TlsFiles } from './harness/systems/tls.ts';
 export type { ClusterDefinition } from './harness/systems/validate-cluster.ts';
 export type { TargetDefinition } from './harness/systems/validate-target.ts';
-export type { Nemesis, Workload } from './harness/test-parts.ts';
 export type { Call } from './history/calls.ts';
 export type { Gap } from './history/gaps.ts';
 export { History } from './history/history.ts';
@@ -126,4 +127,3 @@ export type { Scorecard } from './reports/html/scorecard.ts';
 export { type ComposeOptions, fromCompose } from './runtime/real/docker/compose.ts';
 export { thirdPartyTargets } from './targets/real/index.ts';
 export { type AskedOp, defineWorkload, type Turn, type WorkloadDefinition } from './workloads/define-workload.ts';
-export { defineScenario } from './workloads/scenario.ts';

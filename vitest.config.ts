@@ -31,7 +31,7 @@ const clientPrograms = ['examples/examples.test.ts'];
 
 /** Tests that mostly wait for processes, containers, or browsers. All other tests are CPU-bound. */
 const processes = [
-  ...testsOf('runtime/real', 'runtime/sim/node'),
+  ...testsOf('runtime/{cluster,disk,os,pods,real,servers,stdio-cluster}', 'runtime/sim/{hosting,linux,machine,nodejs}'),
   'runtime/*.test.ts',
   'reports/html/browser.test.ts',
   'engine/runs/replica-checks.test.ts',
@@ -40,14 +40,14 @@ const processes = [
   'cli/{cluster,config,containers,disk-full,docker-docs,interrupt,live,namespace,stack}.test.ts',
   'cli/{client-command,custom-parts,explore-real,program-assertions,program-run,simulated-program}.test.ts',
   'cli/{scenario,service}-verdicts.test.ts',
-  'workloads/scenario.test.ts',
-  'runtime/scenario/scenario-holds.test.ts',
+  'harness/scenarios/workload.test.ts',
+  'runtime/scenarios/scenario-holds.test.ts',
 ];
 
 /** Those of them that need Docker, root, or a browser, or that wait for many seconds. */
 const realTime = [
-  ...testsOf('runtime/real/{docker,namespace,fuse-disk,pods}'),
-  'runtime/{contract,real/loopback/run,real/process/raft,real/third-party/system-faults,sim/node/conformance}.test.ts',
+  ...testsOf('runtime/real/{docker,namespace,fuse-disk,kernel-pods}', 'runtime/{disk,pods}'),
+  'runtime/{contract,real/loopback/run,real/process/raft,servers/system-faults,sim/nodejs/conformance}.test.ts',
   'reports/html/browser.test.ts',
   'cli/commands/{clean,playground,check/follow-history}.test.ts',
   'cli/{cluster,config,containers,docker-docs,interrupt,namespace,stack}.test.ts',

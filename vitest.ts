@@ -14,13 +14,13 @@ import { type CheckHistoryOptions, type CheckTransactionsOptions, check } from '
 import { describeFailure } from './engine/fault-test.ts';
 import type { TestedRun } from './engine/runs/perform.ts';
 import type { RunOptions, RunSpec } from './engine/runs/run.ts';
-import type { Scenario, ScenarioContext } from './harness/systems/scenario.ts';
+import type { Scenario, ScenarioContext } from './harness/scenarios/scenario.ts';
+import { defineScenario } from './harness/scenarios/workload.ts';
 import { History } from './history/history.ts';
 import type { Body } from './node-contract/message.ts';
 import type { Description } from './node-contract/node.ts';
 import { evidenceOf } from './reports/explain/verdict.ts';
 import { renderSummary } from './reports/terminal/terminal.ts';
-import { defineScenario } from './workloads/scenario.ts';
 
 export { casRegister, register } from './checkers/models/register.ts';
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { numRuns } from '../dev/testing/cases.ts';
-import { type Fault, inverses } from '../harness/fault.ts';
+import { type Fault, inverses } from '../harness/spec/fault.ts';
 import { beginningFaults, faultSchedules, type ScheduledFault } from './fault-schedules.ts';
 
 const nodesOf = (fault: Fault): readonly string[] =>

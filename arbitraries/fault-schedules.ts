@@ -1,6 +1,7 @@
 /** Generates fault schedules. */
 
 import fc from 'fast-check';
+import { inverseOn } from '../harness/generators/undo-all.ts';
 import {
   type DisruptionName,
   type Fault,
@@ -10,9 +11,8 @@ import {
   faultWording,
   inverses,
   type Link,
-} from '../harness/fault.ts';
-import { inverseOn } from '../harness/generators/undo-all.ts';
-import { randomStream } from '../harness/random.ts';
+} from '../harness/spec/fault.ts';
+import { randomStream } from '../harness/support/random.ts';
 import { partition, shapesFor } from '../nemesis/partition.ts';
 import { boundedArray } from './lists.ts';
 import { withToString } from './readable.ts';

@@ -6,7 +6,7 @@
  * Built-in modules come from `getBuiltinModule`, because importing one evaluates all of its lazy exports.
  */
 import type { Stats } from 'node:fs';
-import { orUndefined } from '../harness/or-undefined.ts';
+import { orUndefined } from '../harness/support/or-undefined.ts';
 
 export interface CachedScript<Exports> {
   readonly exports: Exports;

@@ -1,6 +1,6 @@
 /** Tests the container options without starting any container. */
 import { describe, expect, test } from 'vitest';
-import { reproduceCommand } from '../harness/results.ts';
+import { reproduceCommand } from '../harness/results/results.ts';
 import { ftest } from './testing/ftest.ts';
 import { ftestHere, rejection } from './testing/here.ts';
 import { specOfCommand } from './testing/spec-of.ts';

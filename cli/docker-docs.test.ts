@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { sampled } from '../dev/testing/cases.ts';
-import type { Results } from '../harness/results.ts';
+import type { Results } from '../harness/results/results.ts';
 import { runsOf, whyNoDocker } from '../runtime/testing/docker.ts';
 import { namespaceRunsOf, whyNoNamespaces } from '../runtime/testing/namespaces.ts';
 import { ftest, temporaryFolder } from './testing/ftest.ts';

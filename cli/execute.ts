@@ -7,7 +7,7 @@ import { version } from '../engine/version.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { failureClasses } from '../harness/diagnostics/failures.ts';
-import { maskSecrets } from '../harness/secrets.ts';
+import { maskSecrets } from '../harness/secrets/secrets.ts';
 import { displayText } from '../history/display.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
 import { createProgram, type Dispatch, expandShortForm, hasBinFlag } from './parsing/program.ts';

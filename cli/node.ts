@@ -8,7 +8,7 @@ import { readTargetOptions } from '../harness/systems/target-options.ts';
 import type { ServiceName } from '../node-contract/service.ts';
 import { configured } from '../node-contract/system.ts';
 import { hostNode } from '../runtime/host/stdio.ts';
-import { hostNodeOnTcp } from '../runtime/real/pods/tcp.ts';
+import { hostNodeOnTcp } from '../runtime/real/kernel-pods/tcp.ts';
 import { parseNodeArguments } from '../runtime/real/real-time/command-line.ts';
 import { targets } from '../targets/reference/index.ts';
 import { exitCodes } from './exit.ts';

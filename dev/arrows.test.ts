@@ -116,9 +116,9 @@ const realTimeModule = 'targets/real';
 
 /** Files in deterministic modules that may use specific forbidden names. */
 const realTimeAllowed: Readonly<Record<string, readonly string[]>> = {
-  'harness/real-time-driver.ts': ['setTimeout', 'clearTimeout', 'performance'],
-  'harness/deadline.ts': ['setTimeout'],
-  'harness/run.ts': ['performance', 'Date'],
+  'harness/run/real-time-driver.ts': ['setTimeout', 'clearTimeout', 'performance'],
+  'harness/support/deadline.ts': ['setTimeout'],
+  'harness/run/run.ts': ['performance', 'Date'],
   // Date.UTC does not read the clock.
   'history/dates.ts': ['Date'],
 };
@@ -329,6 +329,19 @@ describe('imports between modules', () => {
       { path: 'runtime/x.ts', text: `import type { X } from './a/x.ts';` },
     ];
     expect(runtimeCycle(cyclic)).toEqual(['runtime/a/', 'runtime/b/', 'runtime/', 'runtime/a/']);
+  });
+
+  test.each([
+    ['only the real runtimes import runtime/real/', /^runtime\/(?!real\/)/, 'runtime/real/'],
+    ['the front end for Linux does not import the one for Node.js', /^runtime\/sim\/linux\//, 'runtime/sim/nodejs/'],
+    ['the front end for Node.js does not import the one for Linux', /^runtime\/sim\/nodejs\//, 'runtime/sim/linux/'],
+  ])('%s', (_, importers, forbidden) => {
+    const files = sourceFiles().filter(({ path }) => importers.test(path));
+    const imported = files.flatMap(({ path, text }) =>
+      importsOf(text).map((each) => join(dirname(path), each.specifier)),
+    );
+    expect(imported.length).toBeGreaterThan(20);
+    expect(imported.filter((path) => path.startsWith(forbidden))).toEqual([]);
   });
 
   test('a folder that is missing from the table is rejected', () => {

@@ -2,11 +2,11 @@
 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { capabilitiesOf } from '../harness/capabilities.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
-import type { ListedRun } from '../harness/results.ts';
-import type { TestSpec } from '../harness/spec.ts';
+import type { ListedRun } from '../harness/results/results.ts';
+import { capabilitiesOf } from '../harness/spec/capabilities.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
 import type { Body } from '../node-contract/message.ts';
 import type { Description } from '../node-contract/node.ts';
 import { describeVerdict } from '../reports/explain/verdict.ts';

@@ -2,22 +2,22 @@
 
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
-import type { FaultName } from '../harness/fault.ts';
-import type { Registry } from '../harness/resolved-test.ts';
-import { defaultSpec, nodeIdsOf, type RuntimeName, runtimeNames } from '../harness/spec.ts';
+import type { FaultName } from '../harness/spec/fault.ts';
+import type { Registry } from '../harness/spec/resolved-test.ts';
+import { defaultSpec, nodeIdsOf, type RuntimeName, runtimeNames } from '../harness/spec/spec.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import { canBeInjected } from '../harness/systems/external-cluster.ts';
 import { guaranteesByOption } from '../harness/systems/guarantees.ts';
 import type { RegisteredSystem } from '../harness/systems/target-kind.ts';
 import { describeOptions } from '../harness/systems/target-options.ts';
 import { runtimesFor } from '../harness/systems/validate-target.ts';
-import type { Workload } from '../harness/test-parts.ts';
 import { customCheckableWorkloads } from '../history-check/custom-workloads.ts';
 import type { CheckableWorkload } from '../history-check/history-checker.ts';
 import { consistencyModels } from '../history-check/object-workloads.ts';
 import { transactionModelsByName, transactionWorkloads } from '../history-check/transaction-workloads.ts';
 import { checkableWorkloads } from '../history-check/workloads.ts';
 import type { Guarantee, Trigger } from '../node-contract/system.ts';
-import { impossibleFaults } from '../runtime/real/pods/impossible-faults.ts';
+import { impossibleFaults } from '../runtime/real/kernel-pods/impossible-faults.ts';
 import { needsProxy, operationRefusals } from '../runtime/refusals.ts';
 import { type ListKind, listKinds } from './command-names.ts';
 import { findConfig } from './config/config.ts';

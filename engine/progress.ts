@@ -2,8 +2,8 @@
 
 import type { Progress } from '../explore/search/exploration.ts';
 import type { Finding } from '../explore/search/job.ts';
-import type { Results } from '../harness/results.ts';
-import { SpecError, type TestSpec } from '../harness/spec.ts';
+import type { Results } from '../harness/results/results.ts';
+import { SpecError, type TestSpec } from '../harness/spec/spec.ts';
 import type { ScorecardRow } from '../reports/html/scorecard.ts';
 import type { ProgressSnapshot } from '../reports/terminal/progress.ts';
 import type { SearchSnapshot } from '../reports/terminal/search-progress.ts';

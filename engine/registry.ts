@@ -2,11 +2,11 @@
 
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { type CustomParts, withCustomParts } from '../harness/custom-parts.ts';
-import type { Announce } from '../harness/ports.ts';
-import type { Registry } from '../harness/resolved-test.ts';
-import { maskSecrets } from '../harness/secrets.ts';
-import type { TestSpec } from '../harness/spec.ts';
+import type { Announce } from '../harness/run/interfaces.ts';
+import { maskSecrets } from '../harness/secrets/secrets.ts';
+import { type CustomParts, withCustomParts } from '../harness/spec/custom-parts.ts';
+import type { Registry } from '../harness/spec/resolved-test.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
 import { indexTargets, type RegisteredSystem } from '../harness/systems/target-kind.ts';
 import { nemeses } from '../nemesis/index.ts';
 import { services } from '../node-contract/services/index.ts';

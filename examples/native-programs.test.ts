@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../cli/testing/ftest.ts';
 import { ftestHere } from '../cli/testing/here.ts';
 import { findProgram } from '../runtime/installed.ts';
-import { hasPython, hasSupervisor, python } from '../runtime/sim/node/native/testing/machines.ts';
+import { hasPython, hasSupervisor, python } from '../runtime/sim/linux/testing/machines.ts';
 import { machineImage } from '../targets/real/postgres/installation.ts';
 
 const cwd = fileURLToPath(new URL('..', import.meta.url));

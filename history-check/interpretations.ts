@@ -3,7 +3,7 @@
  * default interpretation's verdict.
  */
 import type { Validity } from '../checkers/checker.ts';
-import { orUndefined } from '../harness/or-undefined.ts';
+import { orUndefined } from '../harness/support/or-undefined.ts';
 import { inTimeOrder, type TimeOrder } from '../history/by-time.ts';
 import { isConcatenated } from '../history/concatenated.ts';
 import { KeyFields, namesObject, withKeysFrom } from '../history/keys.ts';

@@ -3,10 +3,10 @@
 import { describe, expect, test } from 'vitest';
 import { errorWith } from '../dev/testing/error-with.ts';
 import { limit, nemesis as onNemesis } from '../harness/generators/combinators.ts';
-import { availabilityOf, faultObstacles } from '../harness/run-checkers.ts';
+import { availabilityOf, faultObstacles } from '../harness/results/run-checkers.ts';
 import { resolveSelectors } from '../harness/schedule/fault-selectors.ts';
 import { readTimedFault, writeInjectedFault } from '../harness/schedule/fault-syntax.ts';
-import { defaultSpec } from '../harness/spec.ts';
+import { defaultSpec } from '../harness/spec/spec.ts';
 import { rolesOf } from '../harness/systems/roles.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { History } from '../history/history.ts';

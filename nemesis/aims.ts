@@ -2,9 +2,9 @@
 
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { flagOf, type ListOption, specOptions } from '../harness/options/spec-options.ts';
-import { SpecError } from '../harness/spec.ts';
+import { SpecError } from '../harness/spec/spec.ts';
+import type { Setting } from '../harness/spec/test-parts.ts';
 import { bareName, namedNodesOf } from '../harness/systems/roles.ts';
-import type { Setting } from '../harness/test-parts.ts';
 
 /** Two different nodes, whose links a fault affects. */
 export type Pair = readonly [string, string];

@@ -1,10 +1,11 @@
 /** Builds nemeses that alternate between one fault and its inverse. */
-import { type DisruptionName, inverseOf } from '../harness/fault.ts';
+
 import { nothing } from '../harness/generators/combinators.ts';
 import type { ClusterView } from '../harness/generators/generator.ts';
 import { inverseOn } from '../harness/generators/undo-all.ts';
-import type { Random } from '../harness/random.ts';
-import type { Nemesis, Setting } from '../harness/test-parts.ts';
+import { type DisruptionName, inverseOf } from '../harness/spec/fault.ts';
+import type { Nemesis, Setting } from '../harness/spec/test-parts.ts';
+import type { Random } from '../harness/support/random.ts';
 import { type FaultChoice, inject, scheduleFaults } from './fault-times.ts';
 import { runningNodes } from './node-selectors.ts';
 

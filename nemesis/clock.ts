@@ -8,8 +8,8 @@
  *   drift.
  * - `strobe`, a separate nemesis, flips wall clocks back and forth with the parameters of Jepsen's strobe.
  */
-import type { Fault } from '../harness/fault.ts';
-import type { Random } from '../harness/random.ts';
+import type { Fault } from '../harness/spec/fault.ts';
+import type { Random } from '../harness/support/random.ts';
 import { layered } from './layered.ts';
 
 const bumpMsMin = 4;

@@ -4,10 +4,10 @@
  * links of some random nodes, whichever end opened the connection.
  */
 
-import type { DisruptionName, Fault, Link } from '../harness/fault.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
-import type { Random } from '../harness/random.ts';
-import type { Nemesis } from '../harness/test-parts.ts';
+import type { DisruptionName, Fault, Link } from '../harness/spec/fault.ts';
+import type { Nemesis } from '../harness/spec/test-parts.ts';
+import type { Random } from '../harness/support/random.ts';
 import { type Pair, pairsBetween, readLinkAims } from './aims.ts';
 import { alternating } from './alternating.ts';
 import { readFaultTargets } from './fault-targets.ts';

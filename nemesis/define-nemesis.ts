@@ -9,10 +9,10 @@ import {
 } from '../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { attributedTo } from '../harness/diagnostics/failures.ts';
-import { beginsFault, type Fault, type FaultName, faultNames } from '../harness/fault.ts';
 import { inversesOf, undoAll } from '../harness/generators/undo-all.ts';
-import type { Random } from '../harness/random.ts';
-import type { Nemesis } from '../harness/test-parts.ts';
+import { beginsFault, type Fault, type FaultName, faultNames } from '../harness/spec/fault.ts';
+import type { Nemesis } from '../harness/spec/test-parts.ts';
+import type { Random } from '../harness/support/random.ts';
 import { scheduleFaults } from './fault-times.ts';
 import { runningNodes } from './node-selectors.ts';
 

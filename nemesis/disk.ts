@@ -8,12 +8,12 @@
  * With `none`, any disk may be damaged in any way.
  */
 
-import type { DisruptionName, Fault } from '../harness/fault.ts';
 import { sequence } from '../harness/generators/combinators.ts';
 import type { ClusterView } from '../harness/generators/generator.ts';
 import { budgetOf } from '../harness/options/spec-options.ts';
-import type { Random } from '../harness/random.ts';
-import type { Nemesis } from '../harness/test-parts.ts';
+import type { DisruptionName, Fault } from '../harness/spec/fault.ts';
+import type { Nemesis } from '../harness/spec/test-parts.ts';
+import type { Random } from '../harness/support/random.ts';
 import { alternating } from './alternating.ts';
 import { inject, scheduleFaults } from './fault-times.ts';
 import { processNemesis } from './kill-and-pause.ts';

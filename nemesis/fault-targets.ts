@@ -5,10 +5,10 @@
 
 import type { ClusterView } from '../harness/generators/generator.ts';
 import type { ListOption } from '../harness/options/spec-options.ts';
-import type { Random } from '../harness/random.ts';
-import { SpecError } from '../harness/spec.ts';
+import { SpecError } from '../harness/spec/spec.ts';
+import type { Setting } from '../harness/spec/test-parts.ts';
+import type { Random } from '../harness/support/random.ts';
 import { peerGroupsOf } from '../harness/systems/roles.ts';
-import type { Setting } from '../harness/test-parts.ts';
 import type { Trigger } from '../node-contract/system.ts';
 import { readNodeAims, valuesOf } from './aims.ts';
 import { type Selector, selectAtRandom, selectNodes, selectors, sizeOf, withinGroup } from './node-selectors.ts';

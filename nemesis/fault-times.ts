@@ -14,12 +14,12 @@
  * In a paced run, pace.ts decides when faults begin and how long they last.
  */
 
-import { type Fault, faultDescriptors } from '../harness/fault.ts';
 import { once } from '../harness/generators/combinators.ts';
 import type { ClusterView, Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { askAgainAt, faultDraft } from '../harness/generators/undo-all.ts';
-import { type Random, randomStream } from '../harness/random.ts';
-import type { TestSpec } from '../harness/spec.ts';
+import { type Fault, faultDescriptors } from '../harness/spec/fault.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
+import { type Random, randomStream } from '../harness/support/random.ts';
 import type { Op } from '../history/op.ts';
 import { nsPerMs } from '../history/time-units.ts';
 import { hasMajority } from './node-selectors.ts';

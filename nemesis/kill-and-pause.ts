@@ -4,10 +4,10 @@
  * are already down are neither killed nor paused. Nodes that the cluster spares are hit only if they are named.
  */
 
-import type { Fault } from '../harness/fault.ts';
 import type { ClusterView, NodeState } from '../harness/generators/generator.ts';
-import type { Random } from '../harness/random.ts';
-import type { Nemesis } from '../harness/test-parts.ts';
+import type { Fault } from '../harness/spec/fault.ts';
+import type { Nemesis } from '../harness/spec/test-parts.ts';
+import type { Random } from '../harness/support/random.ts';
 import { readFaultTargets } from './fault-targets.ts';
 import { type FaultChoice, inject, scheduleFaults } from './fault-times.ts';
 import { chooseSoonMs } from './magnitude.ts';

@@ -1,4 +1,4 @@
-import type { Random } from '../harness/random.ts';
+import type { Random } from '../harness/support/random.ts';
 
 /**
  * Returns 1 to 2^log2Max - 1. It chooses a power of two uniformly, and then a value uniformly between it and the next.

@@ -3,9 +3,10 @@
  * node keeps running without hearing from the others. A majority of all nodes always remains, because the budget for
  * disk damage is based on the full cluster size.
  */
-import type { FaultName } from '../harness/fault.ts';
+
 import { nothing } from '../harness/generators/combinators.ts';
-import type { Nemesis } from '../harness/test-parts.ts';
+import type { FaultName } from '../harness/spec/fault.ts';
+import type { Nemesis } from '../harness/spec/test-parts.ts';
 import { inject, scheduleFaults } from './fault-times.ts';
 import { damageableNodes, majorityOf } from './node-selectors.ts';
 

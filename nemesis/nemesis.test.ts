@@ -4,7 +4,6 @@ import { describe, expect, test } from 'vitest';
 import { faultsHappened } from '../checkers/properties/faults.ts';
 import { numRuns as usualRuns } from '../dev/testing/cases.ts';
 import { errorWith } from '../dev/testing/error-with.ts';
-import { type Fault, type FaultName, inverses } from '../harness/fault.ts';
 import {
   any,
   anyInOrder,
@@ -14,9 +13,10 @@ import {
   timeLimit,
 } from '../harness/generators/combinators.ts';
 import type { NodeState } from '../harness/generators/generator.ts';
-import { hasNodesFor } from '../harness/run-checkers.ts';
-import { defaultSpec, SpecError, type TestSpec } from '../harness/spec.ts';
-import type { Setting } from '../harness/test-parts.ts';
+import { hasNodesFor } from '../harness/results/run-checkers.ts';
+import { type Fault, type FaultName, inverses } from '../harness/spec/fault.ts';
+import { defaultSpec, SpecError, type TestSpec } from '../harness/spec/spec.ts';
+import type { Setting } from '../harness/spec/test-parts.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { ClusterView } from '../harness/generators/generator.ts';
-import { randomStream } from '../harness/random.ts';
+import { randomStream } from '../harness/support/random.ts';
 import {
   damageableNodes,
   majorityOf,

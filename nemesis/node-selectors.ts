@@ -1,7 +1,7 @@
 /** Selectors, which choose the nodes that a fault hits. They are defined like db-nodes in Jepsen's nemesis.combined. */
 import type { ClusterView } from '../harness/generators/generator.ts';
-import { type Random, randomStream } from '../harness/random.ts';
-import type { Setting } from '../harness/test-parts.ts';
+import type { Setting } from '../harness/spec/test-parts.ts';
+import { type Random, randomStream } from '../harness/support/random.ts';
 
 export const selectors = ['one', 'minority', 'minority-third', 'majority', 'primaries', 'all', 'random'] as const;
 export type Selector = (typeof selectors)[number];

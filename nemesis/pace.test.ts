@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { beginsFault, inverses } from '../harness/fault.ts';
 import { anyInOrder, clients, nemesis, repeat, stagger, timeLimit } from '../harness/generators/combinators.ts';
-import { defaultNemesisIntervalMs, defaultSpec, nodeIdsOf } from '../harness/spec.ts';
+import { beginsFault, inverses } from '../harness/spec/fault.ts';
+import { defaultNemesisIntervalMs, defaultSpec, nodeIdsOf } from '../harness/spec/spec.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { nemeses } from './index.ts';
 

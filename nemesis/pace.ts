@@ -7,8 +7,8 @@
  */
 import type { Context } from '../harness/generators/generator.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
-import type { Random } from '../harness/random.ts';
-import type { TestSpec } from '../harness/spec.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
+import type { Random } from '../harness/support/random.ts';
 import { nsPerMs } from '../history/time-units.ts';
 import { hasMajority } from './node-selectors.ts';
 

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type Direction, type Fault, type PartitionShape, partitionShapes } from '../harness/fault.ts';
 import type { ClusterView } from '../harness/generators/generator.ts';
-import { randomStream } from '../harness/random.ts';
+import { type Direction, type Fault, type PartitionShape, partitionShapes } from '../harness/spec/fault.ts';
+import { randomStream } from '../harness/support/random.ts';
 import { majorityOf } from './node-selectors.ts';
 import { partition, shapesFor } from './partition.ts';
 

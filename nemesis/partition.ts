@@ -22,12 +22,12 @@
  * Client links are never blocked, and a single-node cluster has no partitions.
  */
 
-import { type Direction, type Fault, type Link, type PartitionShape, partitionShapes } from '../harness/fault.ts';
 import { nothing } from '../harness/generators/combinators.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
-import type { Random } from '../harness/random.ts';
+import { type Direction, type Fault, type Link, type PartitionShape, partitionShapes } from '../harness/spec/fault.ts';
+import type { Nemesis, Setting } from '../harness/spec/test-parts.ts';
+import type { Random } from '../harness/support/random.ts';
 import { type PeerGroup, peerGroupsOf } from '../harness/systems/roles.ts';
-import type { Nemesis, Setting } from '../harness/test-parts.ts';
 import type { Trigger } from '../node-contract/system.ts';
 import { type LinkAim, type Pair, pairsBetween, readLinkAims, valuesOf } from './aims.ts';
 import { type FaultChoice, inject, scheduleFaults } from './fault-times.ts';

@@ -1,8 +1,8 @@
 /** Tests faults in a cluster with roles: three databases and five watchers. */
 import { expect, test } from 'vitest';
-import type { Fault } from '../harness/fault.ts';
 import { limit, nemesis as onNemesis } from '../harness/generators/combinators.ts';
-import { defaultSpec } from '../harness/spec.ts';
+import type { Fault } from '../harness/spec/fault.ts';
+import { defaultSpec } from '../harness/spec/spec.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { nemeses } from './index.ts';
 

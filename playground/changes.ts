@@ -1,5 +1,5 @@
 /** The user's edits to a run. Each edit is a schedule entry, so the edited run can be saved as a schedule file. */
-import type { TestSpec } from '../harness/spec.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
 import { canCheckPrefix } from './first-violation.ts';
 import type { Tape } from './tape.ts';
 

@@ -1,7 +1,7 @@
 /** Reconstructs the cluster's state at any position of a tape. */
 
-import { isFaultOp, type Link } from '../harness/fault.ts';
 import type { MessageAt } from '../harness/schedule/step-syntax.ts';
+import { isFaultOp, type Link } from '../harness/spec/fault.ts';
 import type { Durable } from '../node-contract/node.ts';
 import { isWrite, type NodeStatus, type NodeStep } from '../reports/explain/step-log.ts';
 import { DurableImage } from '../runtime/host/durable.ts';

@@ -1,5 +1,5 @@
 /** Describes events in the sentences of a trace. They may contain user data, so they must never be rendered as HTML. */
-import { isFaultOp } from '../harness/fault.ts';
+import { isFaultOp } from '../harness/spec/fault.ts';
 import { displayText } from '../history/display.ts';
 import type { Op } from '../history/op.ts';
 import { describeCompletion, describeInvocation } from '../reports/explain/op-text.ts';

@@ -1,5 +1,5 @@
 /** Finds the point in a run at which the evidence of its headline is complete. */
-import type { Headline } from '../harness/results.ts';
+import type { Headline } from '../harness/results/results.ts';
 import { evidenceExtent, headlineOf } from '../reports/explain/headline.ts';
 import { registry } from './parts.ts';
 import type { Tape } from './tape.ts';

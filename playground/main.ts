@@ -1,6 +1,6 @@
 /** The playground's entry point. Steps through a simulated run, and reruns it with the user's changes. */
 
-import type { TestSpec } from '../harness/spec.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
 import { displayText } from '../history/display.ts';
 import { element } from '../reports/client/elements.ts';
 import { inflate } from '../reports/client/run.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { defaultSpec } from '../harness/spec.ts';
+import { defaultSpec } from '../harness/spec/spec.ts';
 import { ClusterReader } from './cluster.ts';
 import { describeTapeEvent } from './event-text.ts';
 import { Play } from './play.ts';

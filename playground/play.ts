@@ -1,9 +1,10 @@
 /** The playground's model: a recorded run, the user's position in it, and the changes applied to it. */
-import type { Fault, Link } from '../harness/fault.ts';
+
 import { secondsOf, writeFault } from '../harness/schedule/fault-syntax.ts';
 import { scheduleOf } from '../harness/schedule/schedule-of.ts';
 import { type Step, writeStep } from '../harness/schedule/step-syntax.ts';
-import type { TestSpec } from '../harness/spec.ts';
+import type { Fault, Link } from '../harness/spec/fault.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
 import { type Change, editableSpec, isAnyOrder, withChanges } from './changes.ts';
 import { ClusterReader, type ClusterView, hasLink } from './cluster.ts';
 import { firstViolation, type ViolationPoint } from './first-violation.ts';

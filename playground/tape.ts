@@ -1,10 +1,10 @@
 /** Records every event of a simulated run, so that the playground can step through it in both directions. */
 
 import { type RecordedSchedule, ScheduleRecorder } from '../explore/shrink/recorded-schedule.ts';
-import { resolveTest, type Test } from '../harness/resolved-test.ts';
-import { type RunOutcome, runTest } from '../harness/run.ts';
-import type { TestSpec } from '../harness/spec.ts';
-import type { Delivery } from '../harness/trace.ts';
+import type { Delivery } from '../harness/recording/trace.ts';
+import { type RunOutcome, runTest } from '../harness/run/run.ts';
+import { resolveTest, type Test } from '../harness/spec/resolved-test.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
 import type { Op } from '../history/op.ts';
 import type { Message } from '../node-contract/message.ts';
 import type { NodeState } from '../reports/explain/node-state.ts';

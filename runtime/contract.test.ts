@@ -5,8 +5,8 @@
 
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { type Fault, type FaultName, type FileDamageDone, faultNames, type Link } from '../harness/fault.ts';
-import type { Runtime } from '../harness/ports.ts';
+import type { Runtime } from '../harness/run/interfaces.ts';
+import { type Fault, type FaultName, type FileDamageDone, faultNames, type Link } from '../harness/spec/fault.ts';
 import { withKind } from '../harness/systems/target-kind.ts';
 import type { Effect } from '../node-contract/node.ts';
 import { dockerRuntime } from './real/docker/runtime.ts';

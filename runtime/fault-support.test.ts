@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { createRegistry } from '../engine/registry.ts';
-import { faultDescriptors, faultNames } from '../harness/fault.ts';
+import { faultDescriptors, faultNames } from '../harness/spec/fault.ts';
 import { withKind } from '../harness/systems/target-kind.ts';
 import { completeTarget } from '../harness/systems/validate-target.ts';
-import { refusalOf } from './real/pods/refusals.ts';
+import { refusalOf } from './real/kernel-pods/refusals.ts';
 import { faultsOf, hosts } from './testing/fault-support.ts';
 import { puppet } from './testing/puppet.ts';
 

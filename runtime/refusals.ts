@@ -1,5 +1,5 @@
 /** The reasons for refusing a fault that several runtimes share. */
-import { type FaultName, faultsWhere } from '../harness/fault.ts';
+import { type FaultName, faultsWhere } from '../harness/spec/fault.ts';
 import type { TestedSystem } from '../harness/systems/target-kind.ts';
 import { firstPlan } from '../harness/systems/validate-target.ts';
 

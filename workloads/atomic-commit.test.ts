@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Verdict } from '../checkers/checker.ts';
 import type { AtomicCommitmentVerdict } from '../checkers/properties/atomic-commitment.ts';
 import { sampled } from '../dev/testing/cases.ts';
-import type { Results } from '../harness/results.ts';
+import type { Results } from '../harness/results/results.ts';
 import { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';
 import type { NodeSystem } from '../node-contract/system.ts';

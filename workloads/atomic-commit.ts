@@ -8,10 +8,10 @@ import { getOrInsert } from '../checkers/group-by.ts';
 import { atomicCommitment } from '../checkers/properties/atomic-commitment.ts';
 import { each, eachThread, observed, sequence, sleep } from '../harness/generators/combinators.ts';
 import type { Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { runMemory, stream } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import { runMemory, stream } from './run-memory.ts';
 
 /** The number of recent transactions that are inspected during the load. */
 const recentMax = 10;

@@ -5,9 +5,9 @@
 import { bank } from '../checkers/properties/bank.ts';
 import { each, eachThread, once } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { stream } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import { bankAccounts, bankTotal } from '../node-contract/services/bank.ts';
-import { stream } from './run-memory.ts';
 
 const amountMax = 5;
 

@@ -5,10 +5,10 @@
 import { boundedStaleness } from '../checkers/linearizable/bounded-staleness.ts';
 import { each, phases, sleep } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { freshNumbers, stream } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import { staleMsMax } from '../node-contract/services/cache.ts';
 import { finalReads } from './final-reads.ts';
-import { freshNumbers, stream } from './run-memory.ts';
 
 const keyCount = 5;
 const writePercent = 10;

@@ -3,9 +3,9 @@
  * value is written once and reads return all values, so each key is used only for a while.
  */
 import { causalReverse } from '../checkers/properties/causal-reverse.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { freshNumbers } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import { updatesAndReads } from './independent-objects.ts';
-import { freshNumbers } from './run-memory.ts';
 
 const freshValue = freshNumbers();
 

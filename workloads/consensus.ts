@@ -6,9 +6,9 @@
 import { consensus } from '../checkers/properties/consensus.ts';
 import { each, eachThread, ignoringEvents, observed } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
-import { freshNumbers, runMemory, stream } from './run-memory.ts';
 
 /** Each key gets at least this many concurrent proposals, plus a random number below twice the cluster size. */
 const proposalsMin = 2;

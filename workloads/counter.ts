@@ -5,9 +5,9 @@
  */
 import { counter } from '../checkers/properties/counter.ts';
 import type { Context } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { stream } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import { updatesAndReads } from './independent-objects.ts';
-import { stream } from './run-memory.ts';
 
 const deltaMax = 5;
 

@@ -12,12 +12,13 @@ import {
 } from '../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { attributedTo } from '../harness/diagnostics/failures.ts';
-import { definitionWithBothNames } from '../harness/former-names.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Random } from '../harness/random.ts';
-import { SpecError } from '../harness/spec.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { runMemory, stream } from '../harness/generators/run-memory.ts';
+import { definitionWithBothNames } from '../harness/spec/former-names.ts';
+import { SpecError } from '../harness/spec/spec.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Random } from '../harness/support/random.ts';
 import { type Call, callsOf } from '../history/calls.ts';
 import type { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';
@@ -26,7 +27,6 @@ import type { KnownServiceName } from '../node-contract/service.ts';
 import { customService } from '../node-contract/services/custom-service.ts';
 import { services } from '../node-contract/services/index.ts';
 import { finalReads } from './final-reads.ts';
-import { runMemory, stream } from './run-memory.ts';
 
 /** An op that a custom workload generates. */
 export interface AskedOp {

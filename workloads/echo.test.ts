@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { clients, limit } from '../harness/generators/combinators.ts';
-import { defaultSpec } from '../harness/spec.ts';
+import { defaultSpec } from '../harness/spec/spec.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { History } from '../history/history.ts';
 import { echoWorkload } from './echo.ts';

@@ -6,9 +6,9 @@
 import { exclusionByLease, exclusionBySequencer } from '../checkers/properties/lock-exclusion.ts';
 import { each, eachThread } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { freshNumbers, stream } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import type { Op } from '../history/op.ts';
-import { freshNumbers, stream } from './run-memory.ts';
 
 /** One in this many of a holder's ops is the release, so that a lock is held for longer than a lease. */
 const opsPerHold = 20;

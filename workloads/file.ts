@@ -3,9 +3,9 @@
  * because every read returns all of it.
  */
 import { prefix } from '../checkers/properties/prefix.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { freshNumbers } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import { updatesAndReads } from './independent-objects.ts';
-import { freshNumbers } from './run-memory.ts';
 
 const freshRecord = freshNumbers();
 

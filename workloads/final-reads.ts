@@ -1,7 +1,7 @@
 /** Final reads by several clients. Thread i talks to node i mod n, so the first threads are on different nodes. */
 import { eachThread, ignoringEvents } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { TestSpec } from '../harness/spec.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
 import { isUnsupported } from '../history/refusal.ts';
 
 const readersMax = 3;

@@ -4,11 +4,11 @@
  */
 import { concurrent, each, eachThread, ignoringEvents, limit, map } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { TestSpec } from '../harness/spec.ts';
-import type { WorkloadParts } from '../harness/test-parts.ts';
+import { runMemory, stream } from '../harness/generators/run-memory.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
+import type { WorkloadParts } from '../harness/spec/test-parts.ts';
 import type { Value } from '../history/value.ts';
 import { retried } from './final-reads.ts';
-import { runMemory, stream } from './run-memory.ts';
 
 /** The maximum number of ops per key, which bounds the cost of checking it. */
 const opsPerKey = 200;

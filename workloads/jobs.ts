@@ -5,10 +5,10 @@
 import { exactlyOnceResult } from '../checkers/properties/exactly-once-result.ts';
 import { each, eachThread, observed } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import { freshNumbers, runMemory, stream } from './run-memory.ts';
 
 const functions = ['word-count', 'inverted-index', 'histogram'];
 const words = ['a', 'b', 'c', 'd', 'e', 'f'];

@@ -10,13 +10,13 @@ import { keyName } from '../checkers/properties/kafka/log-ops.ts';
 import { isOffset, nextOffset, type Offset } from '../checkers/properties/kafka/offsets.ts';
 import { each, eachThread, map, observed } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { TestSpec } from '../harness/spec.ts';
-import type { Workload, WorkloadParts } from '../harness/test-parts.ts';
+import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
+import type { Workload, WorkloadParts } from '../harness/spec/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import { entriesOf, isArray, type Value } from '../history/value.ts';
 import { probeKey } from './independent-objects.ts';
 import { integerOption } from './integer-option.ts';
-import { freshNumbers, runMemory, stream } from './run-memory.ts';
 
 /** The default number of active logs. */
 const logsInUse = 4;

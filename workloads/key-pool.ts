@@ -5,15 +5,15 @@
  */
 import { each, ignoringEvents } from '../harness/generators/combinators.ts';
 import type { Generator } from '../harness/generators/generator.ts';
+import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
-import type { Random } from '../harness/random.ts';
-import { SpecError, type TestSpec } from '../harness/spec.ts';
-import type { WorkloadParts } from '../harness/test-parts.ts';
+import { SpecError, type TestSpec } from '../harness/spec/spec.ts';
+import type { WorkloadParts } from '../harness/spec/test-parts.ts';
+import type { Random } from '../harness/support/random.ts';
 import type { Value } from '../history/value.ts';
 import { finalReads } from './final-reads.ts';
 import { probeKey } from './independent-objects.ts';
 import { integerOption } from './integer-option.ts';
-import { freshNumbers, runMemory, stream } from './run-memory.ts';
 
 interface KeyPoolOptions {
   /** The cumulative weights of the positions in the pool. */

@@ -13,10 +13,10 @@ import { fencedMutex } from '../checkers/models/mutex.ts';
 import { lockOwnership } from '../checkers/properties/lock-ownership.ts';
 import { each, eachThread } from '../harness/generators/combinators.ts';
 import type { Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { freshNumbers } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import type { Op } from '../history/op.ts';
 import { independentOps } from './independent-objects.ts';
-import { freshNumbers } from './run-memory.ts';
 
 const lockOp = (f: string, client: string): OpDraft => ({ f, value: { client } });
 

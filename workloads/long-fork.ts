@@ -6,12 +6,12 @@
 import { longFork } from '../checkers/properties/long-fork.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Random } from '../harness/random.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
+import type { Random } from '../harness/support/random.ts';
 import type { Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
 import { finalReads } from './final-reads.ts';
-import { freshNumbers, runMemory, stream } from './run-memory.ts';
 
 /** The number of keys that are read together. */
 const groupSize = 10;

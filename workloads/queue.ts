@@ -8,8 +8,8 @@ import { fifoQueue } from '../checkers/models/fifo-queue.ts';
 import { totalQueue } from '../checkers/properties/total-queue.ts';
 import { each, eachThread, nothing } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/test-parts.ts';
-import { freshNumbers, stream } from './run-memory.ts';
+import { freshNumbers, stream } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 
 const freshElement = freshNumbers();
 

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { errorWith } from '../dev/testing/error-with.ts';
 import { clients, limit, phase, phases, stagger } from '../harness/generators/combinators.ts';
-import { defaultSpec, type TestSpec } from '../harness/spec.ts';
+import { defaultSpec, type TestSpec } from '../harness/spec/spec.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { History } from '../history/history.ts';
 import type { Op, Process } from '../history/op.ts';

@@ -10,15 +10,15 @@ import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import { casRegister } from '../checkers/models/register.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Generator, OpDraft } from '../harness/generators/generator.ts';
+import { runMemory, stream } from '../harness/generators/run-memory.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
-import type { Random } from '../harness/random.ts';
-import { SpecError, type TestSpec } from '../harness/spec.ts';
-import type { Probe, Workload } from '../harness/test-parts.ts';
+import { SpecError, type TestSpec } from '../harness/spec/spec.ts';
+import type { Probe, Workload } from '../harness/spec/test-parts.ts';
+import type { Random } from '../harness/support/random.ts';
 import type { Op, Process } from '../history/op.ts';
 import { isUnsupported } from '../history/refusal.ts';
 import type { Value } from '../history/value.ts';
 import { independentObjects, oneObject, onlyKey, probeKey } from './independent-objects.ts';
-import { runMemory, stream } from './run-memory.ts';
 
 const smallValueCount = 5;
 

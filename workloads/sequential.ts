@@ -6,11 +6,11 @@
 import { sequential } from '../checkers/properties/sequential.ts';
 import { each, map, observed } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import { isArray, type Value } from '../history/value.ts';
 import { finalReads } from './final-reads.ts';
-import { freshNumbers, runMemory, stream } from './run-memory.ts';
 
 const rowsPerKey = 5;
 

@@ -5,9 +5,9 @@
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import { set } from '../checkers/models/set.ts';
 import { setFull } from '../checkers/properties/set-full.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { freshNumbers } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import { updatesAndReads } from './independent-objects.ts';
-import { freshNumbers } from './run-memory.ts';
 
 const freshElement = freshNumbers();
 

@@ -1,12 +1,12 @@
 /** Jepsen's `set`. Unique elements are added to one set, which clients on every node read at the end. */
 import { set } from '../checkers/properties/set.ts';
-import { capabilitiesOf } from '../harness/capabilities.ts';
 import { each, eachThread, nothing, once, reserve } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
-import { scannersOf } from '../harness/recovery-phases.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { freshNumbers } from '../harness/generators/run-memory.ts';
+import { scannersOf } from '../harness/run/recovery-phases.ts';
+import { capabilitiesOf } from '../harness/spec/capabilities.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import { retried } from './final-reads.ts';
-import { freshNumbers } from './run-memory.ts';
 
 const freshElement = freshNumbers();
 

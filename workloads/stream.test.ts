@@ -42,7 +42,7 @@ test('each process subscribes before its first transaction', () => {
 
 test('a correct service gives a valid history', async () => {
   const { streamWorkload } = await import('./stream.ts');
-  const { defaultSpec } = await import('../harness/spec.ts');
+  const { defaultSpec } = await import('../harness/spec/spec.ts');
   const { checkers } = streamWorkload.create({ spec: defaultSpec('log-broker', 'stream', 1), nodeIds: ['n1'] });
   const history = History.from([...load, ...final]);
   expect(checkers.map((checker) => [checker.name, checker.check(history).valid])).toEqual([

@@ -6,11 +6,11 @@ import { kafka } from '../checkers/properties/kafka/kafka.ts';
 import { processedOnce } from '../checkers/properties/kafka/processed-once.ts';
 import { each, eachThread, map, observed, sequence, sleep } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { runMemory, stream } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
 import { finalPolls, kafkaParts, messageTo, readersOf, withPositions } from './kafka.ts';
-import { runMemory, stream } from './run-memory.ts';
 
 /** The number of logs. */
 const logCount = 4;

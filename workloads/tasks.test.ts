@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { observed, phase } from '../harness/generators/combinators.ts';
 import { withOptions } from '../harness/options/spec-options.ts';
-import { wholeRun } from '../harness/run-generator.ts';
-import { defaultSpec } from '../harness/spec.ts';
+import { wholeRun } from '../harness/run/run-generator.ts';
+import { defaultSpec } from '../harness/spec/spec.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { History } from '../history/history.ts';
 import { tasksWorkload } from './tasks.ts';

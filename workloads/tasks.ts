@@ -1,9 +1,9 @@
 /** Submits tasks with the ops of `set`, and waits for the system to work off its backlog. */
 import { tasks } from '../checkers/properties/tasks.ts';
+import { runMemory } from '../harness/generators/run-memory.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import { elementsIn, type Value } from '../history/value.ts';
-import { runMemory } from './run-memory.ts';
 import { setWorkload } from './set.ts';
 
 const memory = runMemory(() => ({

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { nemesis, observed, phase } from '../harness/generators/combinators.ts';
 import { commandKinds } from '../harness/generators/generator.ts';
-import { Interpreter } from '../harness/interpreter.ts';
-import { defaultSpec } from '../harness/spec.ts';
+import { Interpreter } from '../harness/run/interpreter.ts';
+import { defaultSpec } from '../harness/spec/spec.ts';
 import { History } from '../history/history.ts';
 import { testCommandsWorkload } from './test-commands.ts';
 

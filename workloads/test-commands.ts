@@ -7,7 +7,8 @@
 import { commandExits } from '../checkers/properties/command-exits.ts';
 import * as gen from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft, TestCommand } from '../harness/generators/generator.ts';
-import type { TestSpec } from '../harness/spec.ts';
+import type { TestSpec } from '../harness/spec/spec.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import {
   isDriver,
   onRunningNodes,
@@ -16,7 +17,6 @@ import {
   soloTimeoutMs,
 } from '../harness/systems/command-selection.ts';
 import { testCommands } from '../harness/systems/stack.ts';
-import type { Workload } from '../harness/test-parts.ts';
 import { displayList } from '../history/display.ts';
 import type { Op } from '../history/op.ts';
 import { customService } from '../node-contract/services/custom-service.ts';

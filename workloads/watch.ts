@@ -8,10 +8,10 @@
 import { watch } from '../checkers/properties/watch/watch.ts';
 import * as gen from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { freshNumbers, runMemory, stream } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Change, ChangeRequest, Polled, WatchRequest } from '../node-contract/services/watch.ts';
-import { freshNumbers, runMemory, stream } from './run-memory.ts';
 
 const keys = [0, 1, 2, 3, 4];
 

@@ -6,10 +6,10 @@
 import { writeSkew } from '../checkers/properties/write-skew.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/test-parts.ts';
+import { freshNumbers } from '../harness/generators/run-memory.ts';
+import type { Workload } from '../harness/spec/test-parts.ts';
 import type { Value } from '../history/value.ts';
 import { numberedOps } from './numbered-ops.ts';
-import { freshNumbers } from './run-memory.ts';
 
 const insertOp = (key: Value, id: number, table: number): OpDraft => ({
   f: 'insert',

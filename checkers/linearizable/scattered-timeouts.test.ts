@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { seeds, sized } from '../../dev/testing/cases.ts';
-import { randomStream } from '../../harness/random.ts';
+import { randomStream } from '../../harness/support/random.ts';
 import { parseHistory } from '../../history/read.ts';
 import { etcdStore } from '../models/etcd/etcd.ts';
 import { multiRegister } from '../models/multi-register.ts';

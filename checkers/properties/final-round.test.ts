@@ -1,7 +1,7 @@
 /** Tests the final-read checkers on simulated converging replicas, with one mutation per anomaly. */
 import { describe, expect, test } from 'vitest';
 import { seeds } from '../../dev/testing/cases.ts';
-import { randomStream } from '../../harness/random.ts';
+import { randomStream } from '../../harness/support/random.ts';
 import { parseHistory } from '../../history/read.ts';
 import { eventualCounter } from './eventual-counter.ts';
 import { finalReads } from './final-reads.ts';

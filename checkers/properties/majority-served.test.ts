@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
-import { durabilityFaults, inverses } from '../../harness/fault.ts';
+import { durabilityFaults, inverses } from '../../harness/spec/fault.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';

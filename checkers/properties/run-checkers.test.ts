@@ -1,7 +1,7 @@
 /** Compares the checkers that apply to every run with their definitions, on generated runs. */
 import { expect, test } from 'vitest';
 import { seeds } from '../../dev/testing/cases.ts';
-import { randomStream } from '../../harness/random.ts';
+import { randomStream } from '../../harness/support/random.ts';
 import { History } from '../../history/history.ts';
 import { checkAvailability } from './availability.ts';
 import { faultsHappened } from './faults.ts';

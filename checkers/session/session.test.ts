@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { numRuns } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
-import { randomStream } from '../../harness/random.ts';
+import { randomStream } from '../../harness/support/random.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';

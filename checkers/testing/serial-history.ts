@@ -1,5 +1,5 @@
 /** Large histories that are valid under every consistency model, for tests. */
-import { randomStream } from '../../harness/random.ts';
+import { randomStream } from '../../harness/support/random.ts';
 import type { History } from '../../history/history.ts';
 import { HistoryBuilder } from '../../history/history-builder.ts';
 import type { Value } from '../../history/value.ts';

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { inspectMachine } from '../../engine/machine/inspect-machine.ts';
-import { nodeSupportOf } from '../../runtime/sim/node/node-support.ts';
+import { nodeSupportOf } from '../../runtime/sim/nodejs/node-support.ts';
 import { describeMachine } from './doctor.ts';
 
 const systems = Array.from({ length: 30 }, (_, i) => `store-${i}`);

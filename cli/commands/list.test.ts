@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { createRegistry } from '../../engine/registry.ts';
-import { defaultSpec, nodeIdsOf } from '../../harness/spec.ts';
+import { defaultSpec, nodeIdsOf } from '../../harness/spec/spec.ts';
 import { defaultNodeCountOf, untestedWarnings } from '../../harness/systems/container-system.ts';
 import { guaranteesOf } from '../../harness/systems/guarantees.ts';
 import { ftestHere } from '../testing/here.ts';

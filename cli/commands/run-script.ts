@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { defaultConfigNames } from '../../engine/config/config.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';
 import { fullTargetName } from '../../engine/registry.ts';
-import { withOptimizer } from '../../harness/optimizer.ts';
+import { withOptimizer } from '../../harness/support/optimizer.ts';
 import { targets } from '../../targets/reference/index.ts';
 import { runCommand as runHere } from './run.ts';
 

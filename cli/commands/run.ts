@@ -6,7 +6,7 @@ import { type ProgramRunSpec, run } from '../../engine/runs/run.ts';
 import { runMany } from '../../engine/runs/run-many.ts';
 import { checkStore } from '../../engine/runs/writable.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { describeNemeses, type TestSpec } from '../../harness/spec.ts';
+import { describeNemeses, type TestSpec } from '../../harness/spec/spec.ts';
 import { displayMs, displayText, plural } from '../../history/display.ts';
 import { type ProgressSnapshot, startProgress } from '../../reports/terminal/progress.ts';
 import { renderSummary } from '../../reports/terminal/terminal.ts';

@@ -1,7 +1,7 @@
 /** Implements `--expect`, which turns a violation into the successful result. */
 import type { Validity } from '../../checkers/checker.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';
-import type { Results } from '../../harness/results.ts';
+import type { Results } from '../../harness/results/results.ts';
 import { type ExitCode, exitCodeOf, exitCodes } from '../exit.ts';
 import { annotate } from './annotations.ts';
 

@@ -1,5 +1,5 @@
 /** Output helpers. Results go to stdout, and everything else goes to stderr. */
-import { maskSecrets } from '../../harness/secrets.ts';
+import { maskSecrets } from '../../harness/secrets/secrets.ts';
 
 export function printProgress(text: string): void {
   process.stderr.write(`${maskSecrets(text)}\n`);

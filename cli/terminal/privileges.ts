@@ -6,5 +6,5 @@ export async function obtainPrivileges({ spec }: StartEvent): Promise<void> {
   if (spec.runtime !== 'namespace') return;
   const code = await (await import('../../runtime/real/namespace/user-namespace.ts')).reexecInUserNamespace();
   if (code !== undefined) throw Object.assign(new Error('another process ran the command'), { delegatedCode: code });
-  (await import('../../runtime/real/os/root.ts')).actAsCaller();
+  (await import('../../runtime/os/root.ts')).actAsCaller();
 }

@@ -3,7 +3,7 @@
 import type { Validity } from '../../checkers/checker.ts';
 import type { GivenOptions } from '../../engine/options/table.ts';
 import type { ProgressEvent, StartEvent } from '../../engine/progress.ts';
-import type { ListedRun, Results, RunsResults } from '../../harness/results.ts';
+import type { ListedRun, Results, RunsResults } from '../../harness/results/results.ts';
 import { describeVerdict, verdictSign, verdictWord } from '../../reports/explain/verdict.ts';
 import { describeMissing, renderSeeds } from '../../reports/terminal/seeds-summary.ts';
 import type { Terminal } from '../../reports/terminal/summary-writer.ts';

@@ -1,6 +1,6 @@
 import { libraryOptions } from '../../engine/options/table.ts';
 import { prepareTest } from '../../engine/spec/prepare-test.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { createProgram, type Dispatch } from '../parsing/program.ts';
 
 /** The spec that `ftest TARGET …` would run, without running it. */

@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { orUndefined } from '../../harness/or-undefined.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 
 /** Returns the CPU time of all threads of this process. It depends less on machine load than wall time does. */
 export function cpuSeconds(): number {

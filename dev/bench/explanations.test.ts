@@ -9,7 +9,7 @@ import { createRegistry } from '../../engine/registry.ts';
 import { perform } from '../../engine/runs/perform.ts';
 import { violationOf } from '../../explore/search/violation.ts';
 import { isNodeFailure } from '../../harness/diagnostics/failures.ts';
-import { unrecorded } from '../../harness/memory-journal.ts';
+import { unrecorded } from '../../harness/run/memory-journal.ts';
 import { displayMs, displayTime } from '../../history/display.ts';
 import { causalPastOf } from '../../reports/explain/causal-past.ts';
 import { eventsBetween } from '../../reports/explain/recent-events.ts';

@@ -7,9 +7,9 @@
 import { findConfig } from '../../engine/config/config.ts';
 import { createRegistry } from '../../engine/registry.ts';
 import { performUnwatched } from '../../engine/runs/perform.ts';
-import { unrecorded } from '../../harness/memory-journal.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
-import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
+import { unrecorded } from '../../harness/run/memory-journal.ts';
+import { defaultSpec, type TestSpec } from '../../harness/spec/spec.ts';
 import { withNodeNames } from '../../harness/systems/roles.ts';
 import { raftUnderPartitions } from './raft-under-partitions.ts';
 

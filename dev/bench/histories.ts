@@ -1,6 +1,6 @@
 /** Generates single-register histories for benchmarks. */
 import { play, type SimulatedObject } from '../../checkers/properties/testing/simulated-histories.ts';
-import { type Random, randomStream } from '../../harness/random.ts';
+import { type Random, randomStream } from '../../harness/support/random.ts';
 import type { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
 

@@ -16,7 +16,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import type { Verdict } from '../../checkers/checker.ts';
 import { exitCodes } from '../../cli/exit.ts';
-import type { Results } from '../../harness/results.ts';
+import type { Results } from '../../harness/results/results.ts';
 import { measured, writeMeasured } from './measured.ts';
 
 /** The options that each target needs, beyond its defaults, to be safe. */

@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { createRegistry } from '../../engine/registry.ts';
 import { perform } from '../../engine/runs/perform.ts';
-import { unrecorded } from '../../harness/memory-journal.ts';
-import type { Results } from '../../harness/results.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { Results } from '../../harness/results/results.ts';
+import { unrecorded } from '../../harness/run/memory-journal.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { callsOf } from '../../history/calls.ts';
 import type { History } from '../../history/history.ts';
 import { readFaults } from '../../reports/explain/fault-windows.ts';

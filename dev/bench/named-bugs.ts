@@ -1,7 +1,7 @@
 /** Reads testdata/named-bugs.tsv, which has the settings of a test that reveals each named bug. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
+import { defaultSpec, type TestSpec } from '../../harness/spec/spec.ts';
 import { targets } from '../../targets/reference/index.ts';
 import { root } from './measured.ts';
 

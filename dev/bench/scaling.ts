@@ -12,7 +12,7 @@ import { etcdText, multiRegisterText } from '../../checkers/testing/timeout-hist
 import { denselyCyclicHistory } from '../../checkers/transactional/testing/cyclic-history.ts';
 import type { CheckFilesOptions } from '../../engine/check/check-files.ts';
 import { run } from '../../engine/runs/run.ts';
-import { randomStream } from '../../harness/random.ts';
+import { randomStream } from '../../harness/support/random.ts';
 import { HistoryBuilder } from '../../history/history-builder.ts';
 import type { Value } from '../../history/value.ts';
 import { consistencyModels } from '../../history-check/object-workloads.ts';

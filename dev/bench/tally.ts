@@ -1,7 +1,7 @@
 /** Aggregates the results of many runs of one target, independently of their order. */
 import { type Quantiles, quantilesOf } from '../../checkers/properties/quantiles.ts';
 import type { RecoveryVerdict } from '../../checkers/properties/recovery.ts';
-import type { Results } from '../../harness/results.ts';
+import type { Results } from '../../harness/results/results.ts';
 
 /** The total count of an event, and the number of runs in which it occurred. */
 export interface Frequency {

@@ -6,11 +6,11 @@ const topics: Readonly<Record<string, RegExp>> = {
   vitest: /^vitest/,
   assert: /^assert/,
   arbitraries: /^arbitraries/,
-  checking: /^(checkers|history-check|engine\/check)/,
+  checking: /^(checkers|harness\/scenarios\/scenario-result|history-check|engine\/check)/,
   histories: /^history/,
   'state-machines': /^node-contract(?!\/fault)|run-node/,
   defining:
-    /^(node-contract|harness\/(systems|fault|resolved-test|test-parts|generators|random)|engine\/config|nemesis|workloads|runtime|targets)/,
+    /^(node-contract|harness\/(systems|sql|scenarios|spec\/(fault|resolved-test|test-parts)|generators|support\/random)|engine\/config|nemesis|workloads|runtime|targets)/,
   running: /^/,
 };
 

@@ -2,10 +2,10 @@
 
 import { list } from '../../engine/list.ts';
 import { errorCodeMeanings } from '../../harness/diagnostics/bad-input.ts';
-import { type FieldSyntax, faultDescriptors, faultWording } from '../../harness/fault.ts';
-import type { Registry } from '../../harness/resolved-test.ts';
-import { defaultSpec, nodeIdsOf } from '../../harness/spec.ts';
-import type { Workload } from '../../harness/test-parts.ts';
+import { type FieldSyntax, faultDescriptors, faultWording } from '../../harness/spec/fault.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
+import { defaultSpec, nodeIdsOf } from '../../harness/spec/spec.ts';
+import type { Workload } from '../../harness/spec/test-parts.ts';
 import { consistencyModels } from '../../history-check/object-workloads.ts';
 import { transactionModelsByName } from '../../history-check/transaction-workloads.ts';
 import { checkableWorkloads } from '../../history-check/workloads.ts';

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-const folder = 'runtime/sim/native/supervisor';
+const folder = 'runtime/sim/linux/supervisor';
 
 export const supervisorSources = (root) => readdirSync(join(root, folder)).map((name) => `${folder}/${name}`);
 

@@ -1,6 +1,6 @@
 /** Assertions on the verdict of a run that explain themselves when they fail. */
 import { expect } from 'vitest';
-import type { Results } from '../../harness/results.ts';
+import type { Results } from '../../harness/results/results.ts';
 
 /** Lists the checkers that did not pass, each with its reason. Pass it to `expect` as the message. */
 export const reasonsOf = ({ checkers = {} }: Partial<Pick<Results, 'checkers'>>): string =>

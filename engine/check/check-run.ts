@@ -2,15 +2,15 @@
 
 import { type Checker, checkSafely, type Validity, type Verdict, worst } from '../../checkers/checker.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { availabilityOf, thresholdsOf } from '../../harness/run-checkers.ts';
-import { nodeIdsOf } from '../../harness/spec.ts';
-import { startUpChecker } from '../../harness/start-up.ts';
-import type { Workload } from '../../harness/test-parts.ts';
+import { availabilityOf, thresholdsOf } from '../../harness/results/run-checkers.ts';
+import { startUpChecker } from '../../harness/run/start-up.ts';
+import { defineScenario } from '../../harness/scenarios/workload.ts';
+import { nodeIdsOf } from '../../harness/spec/spec.ts';
+import type { Workload } from '../../harness/spec/test-parts.ts';
 import type { History } from '../../history/history.ts';
 import { limitToProven } from '../../history-check/run-checkers.ts';
 import type { RecordedRun } from '../../reports/store/recorded-run.ts';
 import { workloads } from '../../workloads/index.ts';
-import { defineScenario } from '../../workloads/scenario.ts';
 import { registryOf } from '../config/config.ts';
 import { createRegistry } from '../registry.ts';
 

@@ -2,7 +2,7 @@
 import type { Validity, Verdict } from '../../checkers/checker.ts';
 import { checkConvergence } from '../../checkers/properties/convergence.ts';
 import type { TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
-import type { Headline } from '../../harness/results.ts';
+import type { Headline } from '../../harness/results/results.ts';
 import type { History } from '../../history/history.ts';
 import type { HistoryChecker } from '../../history-check/history-checker.ts';
 import { type ProofKind, proofOf } from '../../history-check/proof.ts';

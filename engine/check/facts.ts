@@ -5,7 +5,7 @@ import type { ModelOptions } from '../../checkers/models/model.ts';
 import { fixedPointOf } from '../../checkers/properties/numbers.ts';
 import type { PropertyOptions } from '../../checkers/properties/property.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { orUndefined } from '../../harness/or-undefined.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { parseEdn } from '../../history/formats/edn.ts';
 import { parseJson } from '../../history/formats/json.ts';
 import { MalformedHistory } from '../../history/malformed.ts';

@@ -10,7 +10,7 @@ import {
 } from '../../checkers/linearizable/incremental-registers.ts';
 import { isUnknown } from '../../checkers/models/initial-values.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { orUndefined } from '../../harness/or-undefined.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { plural } from '../../history/display.ts';
 import { entriesOf } from '../../history/value.ts';
 import { limitedByGaps } from '../../history-check/gaps.ts';

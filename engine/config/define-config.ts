@@ -3,12 +3,12 @@
 import type { Model } from '../../checkers/models/model.ts';
 import { asJson, isRecord, namePattern } from '../../harness/diagnostics/definition-checks.ts';
 import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
-import { targetWithBothNames } from '../../harness/former-names.ts';
-import { SpecError } from '../../harness/spec.ts';
+import { targetWithBothNames } from '../../harness/spec/former-names.ts';
+import { SpecError } from '../../harness/spec/spec.ts';
+import type { Nemesis, Workload } from '../../harness/spec/test-parts.ts';
 import type { AnySystem } from '../../harness/systems/container-system.ts';
 import type { ClusterDefinition } from '../../harness/systems/validate-cluster.ts';
 import type { TargetDefinition } from '../../harness/systems/validate-target.ts';
-import type { Nemesis, Workload } from '../../harness/test-parts.ts';
 import { checkableWorkloads } from '../../history-check/workloads.ts';
 import { nemeses as knownNemeses } from '../../nemesis/index.ts';
 import { services } from '../../node-contract/services/index.ts';

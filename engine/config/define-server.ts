@@ -1,4 +1,4 @@
-import type { Defined } from '../../harness/former-names.ts';
+import type { Defined } from '../../harness/spec/former-names.ts';
 import type { ContainerSystem, PlanInput } from '../../harness/systems/container-system.ts';
 import { completeTarget, type TargetDefinition } from '../../harness/systems/validate-target.ts';
 import { withDatabases } from '../../targets/real/databases/with-databases.ts';

@@ -1,15 +1,15 @@
 /** The `define` functions for targets, which validate names against the known workloads, checkers, and faults. */
 
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
-import { faultNames } from '../../harness/fault.ts';
-import { type Defined, targetWithBothNames } from '../../harness/former-names.ts';
-import { defaultSpec, nodeIdsOf, SpecError } from '../../harness/spec.ts';
+import { scenarioService } from '../../harness/scenarios/scenario.ts';
+import { faultNames } from '../../harness/spec/fault.ts';
+import { type Defined, targetWithBothNames } from '../../harness/spec/former-names.ts';
+import { defaultSpec, nodeIdsOf, SpecError } from '../../harness/spec/spec.ts';
+import type { Workload } from '../../harness/spec/test-parts.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import type { ExternalCluster, FaultDefinitions } from '../../harness/systems/external-cluster.ts';
-import { scenarioService } from '../../harness/systems/scenario.ts';
 import { completeStack, type StackDefinition } from '../../harness/systems/stack.ts';
 import { type ClusterDefinition, completeCluster } from '../../harness/systems/validate-cluster.ts';
-import type { Workload } from '../../harness/test-parts.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { NodeSystem, Target } from '../../node-contract/system.ts';

@@ -1,8 +1,8 @@
 /** Derives a custom target from another one, usually a built-in one. */
 
 import { resolve } from 'node:path';
-import { type Defined, targetWithBothNames, withBothNames } from '../../harness/former-names.ts';
-import { SpecError } from '../../harness/spec.ts';
+import { type Defined, targetWithBothNames, withBothNames } from '../../harness/spec/former-names.ts';
+import { SpecError } from '../../harness/spec/spec.ts';
 import type { ContainerPlan, ContainerSystem, Placement, PlanInput } from '../../harness/systems/container-system.ts';
 import { withProgramDir } from '../../harness/systems/program-dir.ts';
 import type { TargetDefinition } from '../../harness/systems/validate-target.ts';

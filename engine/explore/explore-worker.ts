@@ -1,7 +1,7 @@
 /** The worker thread of `explore` and `shrink`. */
 
-import type { Registry } from '../../harness/resolved-test.ts';
-import { serveJobs } from '../../harness/worker-pool.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
+import { serveJobs } from '../../harness/support/worker-pool.ts';
 import { registryOf } from '../config/config.ts';
 import { answer, type WorkerRequest } from './worker-requests.ts';
 

@@ -3,13 +3,13 @@
 import { notDeterministic } from '../../explore/search/determinism.ts';
 import { Exploration } from '../../explore/search/exploration.ts';
 import { type Finding, isShorter } from '../../explore/search/job.ts';
-import { receiveBroadcasts } from '../../harness/broadcast.ts';
-import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import { withBothNames } from '../../harness/former-names.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import { withBothNames } from '../../harness/spec/former-names.ts';
+import { receiveBroadcasts } from '../../harness/support/broadcast.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
-import { nodeSupportOf } from '../../runtime/sim/node/node-support.ts';
+import { nodeSupportOf } from '../../runtime/sim/nodejs/node-support.ts';
 import type { LibraryOptions, Options } from '../options/table.ts';
 import { type Controls, type Session, splitControls } from '../progress.ts';
 import { checkQueueable } from '../runs/run-many.ts';

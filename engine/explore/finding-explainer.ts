@@ -1,9 +1,9 @@
 /** Records the steps of a shrunk run, and derives its trace and the additions to its headline. */
 
-import type { Journal } from '../../harness/ports.ts';
-import type { ProgramStep } from '../../harness/program-steps.ts';
+import type { ProgramStep } from '../../harness/recording/program-steps.ts';
+import type { Journal } from '../../harness/run/interfaces.ts';
 import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
-import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { plural } from '../../history/display.ts';
 import { causalPastOf } from '../../reports/explain/causal-past.ts';
 import { type CheckedResults, evidenceExtent } from '../../reports/explain/headline.ts';

@@ -3,10 +3,10 @@
 import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
-import { describeHalfOpen } from '../../harness/half-open.ts';
 import { diskModelOf, specOptions } from '../../harness/options/spec-options.ts';
-import type { Results } from '../../harness/results.ts';
-import { maskSecrets } from '../../harness/secrets.ts';
+import { describeHalfOpen } from '../../harness/results/half-open.ts';
+import type { Results } from '../../harness/results/results.ts';
+import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import { displayText, plural } from '../../history/display.ts';
 import type { Terminal } from '../../reports/terminal/summary-writer.ts';
 import { renderSummary } from '../../reports/terminal/terminal.ts';

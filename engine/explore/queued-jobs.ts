@@ -1,5 +1,5 @@
 /** Sends the jobs of a search to the workers of a queue. */
-import type { TestSpec } from '../../harness/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { Session } from '../progress.ts';
 import type { Searchers } from './search.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { RealRuns } from './real-runs.ts';
 
 test('an explicit width admits that many runs at once, however busy the machine is', async () => {

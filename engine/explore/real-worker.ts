@@ -2,7 +2,7 @@
 
 import type { Job, JobReport } from '../../explore/search/job.ts';
 import { failedJob, runRealJob } from '../../explore/search/real-job.ts';
-import { replyFor, type WorkerReply } from '../../harness/worker-pool.ts';
+import { replyFor, type WorkerReply } from '../../harness/support/worker-pool.ts';
 import { registryOf } from '../config/config.ts';
 import { performUnwatched } from '../runs/perform.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
-import { unrecorded } from '../../harness/memory-journal.ts';
-import { defaultSpec, type ScheduleSpec, type TestSpec } from '../../harness/spec.ts';
+import { unrecorded } from '../../harness/run/memory-journal.ts';
+import { defaultSpec, type ScheduleSpec, type TestSpec } from '../../harness/spec/spec.ts';
 import { indexTargets } from '../../harness/systems/target-kind.ts';
 import { History } from '../../history/history.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';

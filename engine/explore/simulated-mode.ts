@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { hasKnownCause } from '../../explore/search/causes.ts';
 import { type SearchSpace, spaceOf } from '../../explore/search/settings.ts';
-import { stepLimitS } from '../../harness/step-limit.ts';
+import { stepLimitS } from '../../harness/run/step-limit.ts';
 import { canStartCold } from '../../harness/systems/container-system.ts';
 import type { Session } from '../progress.ts';
 import { builtInTargets } from '../registry.ts';

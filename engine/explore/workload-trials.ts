@@ -5,20 +5,20 @@
 
 import type { JobReport } from '../../explore/search/job.ts';
 import { withoutUnusedOptions } from '../../explore/search/settings.ts';
-import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { orList } from '../../harness/diagnostics/did-you-mean.ts';
 import { isDefinitionFailure } from '../../harness/diagnostics/failures.ts';
-import { describeError } from '../../harness/errors-without-faults.ts';
 import { specOptions, withDefaultOptions, withOptions } from '../../harness/options/spec-options.ts';
-import { pauseBetweenRoundsMs } from '../../harness/recovery-phases.ts';
-import { resolveTest } from '../../harness/resolved-test.ts';
-import { reproduceCommand } from '../../harness/results.ts';
-import { defaultNemesisIntervalMs, type TestSpec } from '../../harness/spec.ts';
-import { startUpChecker } from '../../harness/start-up.ts';
+import { describeError } from '../../harness/results/errors-without-faults.ts';
+import { reproduceCommand } from '../../harness/results/results.ts';
+import { pauseBetweenRoundsMs } from '../../harness/run/recovery-phases.ts';
+import { startUpChecker } from '../../harness/run/start-up.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import { defaultNemesisIntervalMs, type TestSpec } from '../../harness/spec/spec.ts';
+import { isSearched, type Workload } from '../../harness/spec/test-parts.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
-import { isSearched, type Workload } from '../../harness/test-parts.ts';
 import { displayText, truncate } from '../../history/display.ts';
 import { builtInTargets } from '../registry.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';

@@ -5,12 +5,12 @@
 
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { Job, JobReport } from '../../explore/search/job.ts';
-import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { flagOf, specOptions, withOptions } from '../../harness/options/spec-options.ts';
-import type { Registry } from '../../harness/resolved-test.ts';
-import type { Results } from '../../harness/results.ts';
-import type { TestSpec } from '../../harness/spec.ts';
-import type { WorkerReply } from '../../harness/worker-pool.ts';
+import type { Results } from '../../harness/results/results.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import type { WorkerReply } from '../../harness/support/worker-pool.ts';
 import { optionsOf } from '../options/table.ts';
 import { build, version } from '../version.ts';
 

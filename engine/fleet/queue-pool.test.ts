@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { closedPort } from '../../dev/testing/closed-port.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { findProgram } from '../../runtime/installed.ts';
 import { startQueuePool } from './queue-pool.ts';
 import { connectRedis } from './redis.ts';

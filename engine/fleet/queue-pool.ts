@@ -6,7 +6,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
-import { type Pool, unpackError } from '../../harness/worker-pool.ts';
+import { type Pool, unpackError } from '../../harness/support/worker-pool.ts';
 import { type Answers, type Block, blockOf, type TaskName, type Tasks, unpack } from './block.ts';
 import { connectRedis, queueName } from './redis.ts';
 

@@ -1,9 +1,9 @@
 /** Takes blocks of work from a queue and runs them on this machine's threads. */
 import { once } from 'node:events';
 import { availableParallelism, hostname } from 'node:os';
-import { capabilitiesOf } from '../../harness/capabilities.ts';
-import type { Registry } from '../../harness/resolved-test.ts';
-import type { WorkerReply } from '../../harness/worker-pool.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
+import type { WorkerReply } from '../../harness/support/worker-pool.ts';
 import { plural } from '../../history/display.ts';
 import { findConfig } from '../config/config.ts';
 import { RealRuns } from '../explore/real-runs.ts';

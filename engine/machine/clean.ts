@@ -4,14 +4,14 @@ import type Docker from 'dockerode';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { indexTargets } from '../../harness/systems/target-kind.ts';
 import { findProgram } from '../../runtime/installed.ts';
+import { isOrphan, runLabel } from '../../runtime/os/labels.ts';
 import { connectEngine, DockerForbidden } from '../../runtime/real/docker/engine.ts';
 import { belongsToRun, everything, type Removed, remove, removeImages } from '../../runtime/real/docker/leftovers.ts';
 import { describeLeftovers, undoRun } from '../../runtime/real/external/leftovers.ts';
 import { listRecords, pathOf, type RunRecord } from '../../runtime/real/external/record.ts';
 import { removeDisks } from '../../runtime/real/fuse-disk/leftovers.ts';
 import { removeOrphans, removeRun } from '../../runtime/real/namespace/leftovers.ts';
-import { isOrphan, runLabel } from '../../runtime/real/os/labels.ts';
-import { removeInitialData } from '../../runtime/real/third-party/initial-data.ts';
+import { removeInitialData } from '../../runtime/servers/initial-data.ts';
 import { findConfig } from '../config/config.ts';
 
 export interface RemovedCounts extends Removed {

@@ -1,7 +1,7 @@
 /** The rows of the option table that control a command: seeds, limits of a search, and output. */
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import * as types from '../../harness/options/value-types.ts';
-import { seedMax } from '../../harness/spec.ts';
+import { seedMax } from '../../harness/spec/spec.ts';
 import type { OptionTable } from './definition.ts';
 
 /** The most runs that one command performs. */

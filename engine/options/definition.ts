@@ -1,7 +1,7 @@
 /** The shape of one row in the table of options. */
 
 import type { ValueType } from '../../harness/options/value-types.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import type { CommandName } from '../command-names.ts';
 

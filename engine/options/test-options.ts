@@ -1,12 +1,12 @@
 /** The rows of the option table that describe a test. The key of each row is its field in the library. */
 
-import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { orList } from '../../harness/diagnostics/did-you-mean.ts';
 import { balancePolicies, type OptionField, specOptions, specOptionTypes } from '../../harness/options/spec-options.ts';
 import * as types from '../../harness/options/value-types.ts';
-import { pauseBetweenRoundsMs } from '../../harness/recovery-phases.ts';
-import { defaultSpec, runtimeNames, type TestSpec } from '../../harness/spec.ts';
+import { pauseBetweenRoundsMs } from '../../harness/run/recovery-phases.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import { defaultSpec, runtimeNames, type TestSpec } from '../../harness/spec/spec.ts';
 import { canStartCold } from '../../harness/systems/container-system.ts';
 import { selectors } from '../../nemesis/node-selectors.ts';
 import { partitionNames, restarts } from '../../nemesis/options.ts';

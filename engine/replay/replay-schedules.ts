@@ -5,9 +5,9 @@
 import { availableParallelism } from 'node:os';
 import { type Validity, worst } from '../../checkers/checker.ts';
 import type { Violation } from '../../explore/search/violation.ts';
-import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { reproduceCommand } from '../../harness/results.ts';
+import { reproduceCommand } from '../../harness/results/results.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { describeMissingVariables } from '../../harness/systems/stack.ts';
 import type { Session } from '../progress.ts';
 import { type RunPool, startRunPool } from '../runs/run-pool.ts';

@@ -2,7 +2,6 @@
 
 import { worst } from '../../checkers/checker.ts';
 import { firstDifference, repeatOneIn, transcriptDifference } from '../../explore/search/determinism.ts';
-import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { locationOf } from '../../harness/diagnostics/error-location.ts';
 import {
   definitionThrew,
@@ -12,13 +11,14 @@ import {
   TargetFailed,
   withLocation,
 } from '../../harness/diagnostics/failures.ts';
-import { unrecorded } from '../../harness/memory-journal.ts';
-import type { Journal, Runtime } from '../../harness/ports.ts';
-import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
-import type { Results } from '../../harness/results.ts';
-import { type RunOutcome, runTest } from '../../harness/run.ts';
-import { maskSecrets, withSecretsMasked } from '../../harness/secrets.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { Results } from '../../harness/results/results.ts';
+import type { Journal, Runtime } from '../../harness/run/interfaces.ts';
+import { unrecorded } from '../../harness/run/memory-journal.ts';
+import { type RunOutcome, runTest } from '../../harness/run/run.ts';
+import { maskSecrets, withSecretsMasked } from '../../harness/secrets/secrets.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import { type Registry, resolveTest } from '../../harness/spec/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
 import { withCpuWatch } from '../../runtime/real/real-time/cpu-watch.ts';
 import { withWatchdog } from './step-watchdog.ts';

@@ -1,12 +1,13 @@
 /** `runMany`: one test with many seeds. The first run that fails is stored with a report; runs that pass are not. */
 
 import { availableParallelism } from 'node:os';
-import { asViolation, isSuspect } from '../../explore/search/scenario-errors.ts';
-import { receiveBroadcasts } from '../../harness/broadcast.ts';
-import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
-import { type Results, type RunsResults, reproduceCommand } from '../../harness/results.ts';
-import { SpecError, type TestSpec } from '../../harness/spec.ts';
+import { type Results, type RunsResults, reproduceCommand } from '../../harness/results/results.ts';
+import { asViolation, isSuspect } from '../../harness/scenarios/scenario-errors.ts';
+import { ScenarioRuns } from '../../harness/scenarios/scenario-runs.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
+import { receiveBroadcasts } from '../../harness/support/broadcast.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { LibraryOptions, Options } from '../options/table.ts';
@@ -17,7 +18,6 @@ import type { TestedRun } from './perform.ts';
 import { emitWarnings, type ManyRunsField, type ProgramRunSpec, type RunOptions } from './run.ts';
 import { type RunPool, startRunPool } from './run-pool.ts';
 import { RunsSum, reportedToJunit, writeRunsJunit } from './runs-results.ts';
-import { ScenarioRuns } from './scenario-runs.ts';
 import { inSeedOrder, type SeedRunner, type SeedTally, searchSeeds, TimeBox } from './seed-search.ts';
 import { readShard, type ShardResults, storeShard } from './shard.ts';
 import { type InMemoryRun, performInMemory, rerunStored } from './stored-run.ts';

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { startRunPool } from './run-pool.ts';
 
 const brief = { ...defaultSpec('echo', 'echo', 1), timeLimitMs: 1000 };

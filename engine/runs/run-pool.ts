@@ -1,9 +1,9 @@
 /** A pool that runs specs on worker threads, which it starts only if there is enough work. */
 
-import type { Registry } from '../../harness/resolved-test.ts';
-import type { Results } from '../../harness/results.ts';
-import type { TestSpec } from '../../harness/spec.ts';
-import { type Pool, startLocalPool, startPool } from '../../harness/worker-pool.ts';
+import type { Results } from '../../harness/results/results.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import { type Pool, startLocalPool, startPool } from '../../harness/support/worker-pool.ts';
 import { builtFile } from '../built-file.ts';
 import { runUnstored } from './unstored-run.ts';
 

@@ -1,7 +1,7 @@
 /** The schedule that repeats the faults of a real-time run. */
 import { withRecordedFaults } from '../../explore/search/recorded-faults.ts';
-import type { Results } from '../../harness/results.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { Results } from '../../harness/results/results.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { History } from '../../history/history.ts';
 import { optionsOf } from '../options/table.ts';
 

@@ -3,11 +3,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { StaleReadDetector } from '../../checkers/linearizable/stale-reads.ts';
-import { unrecorded } from '../../harness/memory-journal.ts';
-import type { Journal } from '../../harness/ports.ts';
-import { pauseBetweenRoundsMs } from '../../harness/recovery-phases.ts';
-import type { Test } from '../../harness/resolved-test.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { Journal } from '../../harness/run/interfaces.ts';
+import { unrecorded } from '../../harness/run/memory-journal.ts';
+import { pauseBetweenRoundsMs } from '../../harness/run/recovery-phases.ts';
+import type { Test } from '../../harness/spec/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { untestedWarnings } from '../../harness/systems/container-system.ts';
 import type { Op } from '../../history/op.ts';
 import type { Body } from '../../node-contract/message.ts';

@@ -2,12 +2,12 @@
 
 import { writeFileSync } from 'node:fs';
 import { worst } from '../../checkers/checker.ts';
-import { scenarioVerdictOf } from '../../checkers/properties/scenario-result.ts';
-import { warningsOfErrors } from '../../harness/errors-without-faults.ts';
-import type { FailedRun, ListedRun, Results, RunsResults, SeedRange } from '../../harness/results.ts';
-import type { TestSpec } from '../../harness/spec.ts';
-import { describeUnreached } from '../../harness/tested.ts';
-import { describeUnmodelled, UnmodelledFeatures } from '../../harness/unmodelled.ts';
+import { warningsOfErrors } from '../../harness/results/errors-without-faults.ts';
+import type { FailedRun, ListedRun, Results, RunsResults, SeedRange } from '../../harness/results/results.ts';
+import { describeUnreached } from '../../harness/results/tested.ts';
+import { describeUnmodelled, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
+import { scenarioVerdictOf } from '../../harness/scenarios/scenario-result.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { renderJunit, renderJunitError } from '../../reports/ci/junit.ts';
 import { describeVerdict } from '../../reports/explain/verdict.ts';
 

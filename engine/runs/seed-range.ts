@@ -1,5 +1,5 @@
 /** The seeds that a command runs, according to `seed`, `runs`, `forMs`, and `shard`. */
-import { SpecError, seedMax } from '../../harness/spec.ts';
+import { SpecError, seedMax } from '../../harness/spec/spec.ts';
 import { runsMax } from '../options/command-options.ts';
 import type { GivenOptions } from '../options/table.ts';
 import { partOf, readShard } from './shard.ts';

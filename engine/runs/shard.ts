@@ -6,8 +6,8 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { type Results, type RunsResults, resultsWithBothNames } from '../../harness/results.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import { type Results, type RunsResults, resultsWithBothNames } from '../../harness/results/results.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { displayList } from '../../history/display.ts';
 import { filesBelow } from './files-below.ts';
 

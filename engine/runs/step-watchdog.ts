@@ -4,7 +4,7 @@
  */
 
 import { Worker } from 'node:worker_threads';
-import { stepLimitS } from '../../harness/step-limit.ts';
+import { stepLimitS } from '../../harness/run/step-limit.ts';
 
 const beatEveryMs = 1000;
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { unrecorded } from '../../harness/memory-journal.ts';
-import { defaultSpec } from '../../harness/spec.ts';
+import { unrecorded } from '../../harness/run/memory-journal.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { timeOfInterest } from '../../reports/html/html.ts';
 import { createRegistry } from '../registry.ts';
 import { perform } from './perform.ts';

@@ -1,13 +1,13 @@
 /** Stores a run: its history while it runs, and then its results and reports. */
 
-import { capabilitiesOf } from '../../harness/capabilities.ts';
-import { MemoryJournal, unrecorded } from '../../harness/memory-journal.ts';
-import type { Journal } from '../../harness/ports.ts';
-import type { Registry } from '../../harness/resolved-test.ts';
-import { type Results, reproduceCommand } from '../../harness/results.ts';
-import { maskSecrets } from '../../harness/secrets.ts';
-import type { TestSpec } from '../../harness/spec.ts';
-import { maskedSpec } from '../../harness/spec-secrets.ts';
+import { type Results, reproduceCommand } from '../../harness/results/results.ts';
+import type { Journal } from '../../harness/run/interfaces.ts';
+import { MemoryJournal, unrecorded } from '../../harness/run/memory-journal.ts';
+import { maskSecrets } from '../../harness/secrets/secrets.ts';
+import { maskedSpec } from '../../harness/secrets/spec-secrets.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { renderJunit } from '../../reports/ci/junit.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
 import { createRun, type StoredRun } from '../../reports/store/store.ts';

@@ -1,9 +1,10 @@
 /** Performs a run in memory, without the data that only reports need. */
-import { undigested } from '../../harness/memory-journal.ts';
-import type { Registry } from '../../harness/resolved-test.ts';
-import type { Results } from '../../harness/results.ts';
-import type { TestSpec } from '../../harness/spec.ts';
-import { packError, unpackError } from '../../harness/worker-pool.ts';
+
+import type { Results } from '../../harness/results/results.ts';
+import { undigested } from '../../harness/run/memory-journal.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import { packError, unpackError } from '../../harness/support/worker-pool.ts';
 import { cachedRegistryOf } from '../config/config.ts';
 import { perform } from './perform.ts';
 

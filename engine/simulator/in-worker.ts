@@ -6,10 +6,10 @@
 import { statSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import { ProgramHung } from '../../harness/diagnostics/failures.ts';
-import type { Execution, Session } from '../../harness/ports.ts';
-import { maskSecrets, registerSecret } from '../../harness/secrets.ts';
-import { stepLimitS } from '../../harness/step-limit.ts';
-import { unpackError, workerLimits } from '../../harness/worker-pool.ts';
+import type { Execution, Session } from '../../harness/run/interfaces.ts';
+import { stepLimitS } from '../../harness/run/step-limit.ts';
+import { maskSecrets, registerSecret } from '../../harness/secrets/secrets.ts';
+import { unpackError, workerLimits } from '../../harness/support/worker-pool.ts';
 import { builtFile } from '../built-file.ts';
 import { progressSlots, type Reply, type Request } from './messages.ts';
 import { checkEveryMs, cpuMsOf, stepTimer } from './stall.ts';

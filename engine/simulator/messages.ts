@@ -1,8 +1,8 @@
 /** The messages between a thread and the worker that simulates Node.js programs for it. */
 
-import type { Execution, LineCoverage, NodeChange, Session } from '../../harness/ports.ts';
-import type { TestSpec } from '../../harness/spec.ts';
-import type { PackedError } from '../../harness/worker-pool.ts';
+import type { Execution, LineCoverage, NodeChange, Session } from '../../harness/run/interfaces.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import type { PackedError } from '../../harness/support/worker-pool.ts';
 import type { Op } from '../../history/op.ts';
 
 export type Request =

@@ -1,7 +1,7 @@
 /** The runtime `sim`, which passes each test to the simulator for its kind of target. */
-import type { Runtime } from '../../harness/ports.ts';
+import type { Runtime } from '../../harness/run/interfaces.ts';
 import { withAnyOrder } from '../../runtime/sim/any-order/any-order.ts';
-import { programRefusalOf } from '../../runtime/sim/node/refusals.ts';
+import { programRefusalOf } from '../../runtime/sim/hosting/refusals.ts';
 import { simRuntime } from '../../runtime/sim/timed/runtime.ts';
 
 /** @param isLocal Whether some parts were passed by value. A worker cannot get them, so programs run on this thread. */
@@ -17,7 +17,7 @@ export function createSimRuntime(isLocal: boolean): Runtime {
       if (session.test.system.kind === 'state-machine') return stateMachineRuntime.execute(session);
       if (!isLocal) return (await import('./in-worker.ts')).executeInWorker(session);
       const [{ executePrograms }, { withWatchdog: watched }] = await Promise.all([
-        import('../../runtime/sim/node/execute.ts'),
+        import('../../runtime/sim/hosting/execute.ts'),
         import('../runs/step-watchdog.ts'),
       ]);
       return watched(() => executePrograms(session, { announce: (line) => void process.stderr.write(`${line}\n`) }));

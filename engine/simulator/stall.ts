@@ -1,6 +1,6 @@
 /** Detects a worker that does not return to its event loop. It measures CPU time, so a busy machine is not a stall. */
 import { readFileSync, readlinkSync } from 'node:fs';
-import { orUndefined } from '../../harness/or-undefined.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 
 export const checkEveryMs = 500;
 

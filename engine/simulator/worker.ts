@@ -1,13 +1,13 @@
 /** The worker thread that simulates Node.js programs. It resolves each spec itself and streams the journal back. */
 
 import { parentPort, workerData } from 'node:worker_threads';
-import type { Execution, Journal } from '../../harness/ports.ts';
-import { resolveTest } from '../../harness/resolved-test.ts';
-import { interpret } from '../../harness/run.ts';
-import { registeredSecrets } from '../../harness/secrets.ts';
-import { packError } from '../../harness/worker-pool.ts';
-import { CodeCoverage } from '../../runtime/sim/node/code-coverage.ts';
-import { executePrograms } from '../../runtime/sim/node/execute.ts';
+import type { Execution, Journal } from '../../harness/run/interfaces.ts';
+import { interpret } from '../../harness/run/run.ts';
+import { registeredSecrets } from '../../harness/secrets/secrets.ts';
+import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import { packError } from '../../harness/support/worker-pool.ts';
+import { executePrograms } from '../../runtime/sim/hosting/execute.ts';
+import { CodeCoverage } from '../../runtime/sim/nodejs/code-coverage.ts';
 import { cachedRegistryOf, publicModule } from '../config/config.ts';
 import { type Entry, progressSlots, type Reply, type Request } from './messages.ts';
 import { currentThreadId } from './stall.ts';

@@ -5,7 +5,8 @@ import { resolve } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { specOptionTypes, withOptions } from '../../harness/options/spec-options.ts';
-import type { Registry } from '../../harness/resolved-test.ts';
+import { scenarioService } from '../../harness/scenarios/scenario.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
 import {
   defaultNemesisIntervalMs,
   defaultSpec,
@@ -13,11 +14,10 @@ import {
   type RuntimeName,
   SpecError,
   type TestSpec,
-} from '../../harness/spec.ts';
+} from '../../harness/spec/spec.ts';
 import { defaultNodeCountOf } from '../../harness/systems/container-system.ts';
 import { programDefaults, programSystem } from '../../harness/systems/program-system.ts';
 import { withNodeNames } from '../../harness/systems/roles.ts';
-import { scenarioService } from '../../harness/systems/scenario.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { runtimesFor } from '../../harness/systems/validate-target.ts';

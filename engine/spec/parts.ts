@@ -1,16 +1,16 @@
 /** Targets, workloads, and nemeses, which a program may pass by name or by value. */
 
-import type { CustomParts } from '../../harness/custom-parts.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
-import type { Registry } from '../../harness/resolved-test.ts';
-import { SpecError, type TestSpec } from '../../harness/spec.ts';
+import type { CustomParts } from '../../harness/spec/custom-parts.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
+import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
+import type { Nemesis, Workload } from '../../harness/spec/test-parts.ts';
 import type { AnySystem, ContainerSystem } from '../../harness/systems/container-system.ts';
 import type { ExternalCluster } from '../../harness/systems/external-cluster.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 import { completeCluster } from '../../harness/systems/validate-cluster.ts';
 import { checkSystem } from '../../harness/systems/validate-target.ts';
-import type { Nemesis, Workload } from '../../harness/test-parts.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';

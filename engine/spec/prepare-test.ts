@@ -1,22 +1,22 @@
 /** Turns the input of any command into a test that is ready to run, and fails early if it cannot be. */
 
 import { basename } from 'node:path';
-import { capabilitiesOf } from '../../harness/capabilities.ts';
-import type { CustomParts } from '../../harness/custom-parts.ts';
 import { withDefaultOptions } from '../../harness/options/spec-options.ts';
-import { type Registry, resolveTest, type Test } from '../../harness/resolved-test.ts';
+import { readAudit } from '../../harness/scenarios/audit-file.ts';
+import { scenarioTimeLimitMs } from '../../harness/scenarios/scenario.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import type { CustomParts } from '../../harness/spec/custom-parts.ts';
+import { type Registry, resolveTest, type Test } from '../../harness/spec/resolved-test.ts';
 import {
   defaultNemesisIntervalMs,
   type ProgramSpec,
   type ScheduleSpec,
   SpecError,
   type TestSpec,
-} from '../../harness/spec.ts';
-import { readAudit } from '../../harness/systems/audit-file.ts';
+} from '../../harness/spec/spec.ts';
 import { defaultNodeCountOf } from '../../harness/systems/container-system.ts';
 import { runsOnlyNode, runsScript } from '../../harness/systems/node-command.ts';
 import { checkProgramDir } from '../../harness/systems/program-dir.ts';
-import { scenarioTimeLimitMs } from '../../harness/systems/scenario.ts';
 import { recordedVariables, unnamedStack } from '../../harness/systems/stack.ts';
 import { type RegisteredSystem, type TestedSystem, withKind } from '../../harness/systems/target-kind.ts';
 import { firstPlan, runtimesFor } from '../../harness/systems/validate-target.ts';

@@ -2,11 +2,11 @@
 import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { orUndefined } from '../../harness/or-undefined.ts';
-import { type ProgramSpec, type RuntimeName, SpecError, type TestSpec } from '../../harness/spec.ts';
+import { type ProgramSpec, type RuntimeName, SpecError, type TestSpec } from '../../harness/spec/spec.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { nodeCommandOf } from '../../harness/systems/node-command.ts';
-import { programCommand } from '../../runtime/real/process/program.ts';
-import { isWebAssembly, simulatedCommandOf } from '../../runtime/sim/node/maelstrom/command.ts';
+import { isWebAssembly, simulatedCommandOf } from '../../runtime/sim/hosting/maelstrom/command.ts';
+import { programCommand } from '../../runtime/stdio-cluster/program.ts';
 import type { GivenOptions } from '../options/table.ts';
 
 export const defaultRuntimeOf = (program: ProgramSpec): RuntimeName => (isWebAssembly(program) ? 'sim' : 'process');

@@ -15,7 +15,7 @@ import {
 } from '../../harness/schedule/schedule-file.ts';
 import { readScheduled } from '../../harness/schedule/scheduled-faults.ts';
 import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
-import { nodeIdsOf, type ProgramSpec, type TestSpec } from '../../harness/spec.ts';
+import { nodeIdsOf, type ProgramSpec, type TestSpec } from '../../harness/spec/spec.ts';
 import { displayText } from '../../history/display.ts';
 import type { CommandName } from '../command-names.ts';
 import { exampleHint } from '../example-hint.ts';

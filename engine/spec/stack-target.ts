@@ -1,8 +1,8 @@
 /** Resolves the Compose stack of a test, which `--compose` or `defineStack` names. */
 
 import { firstFlagSet } from '../../harness/options/spec-options.ts';
-import type { Registry } from '../../harness/resolved-test.ts';
-import { SpecError, type TestSpec } from '../../harness/spec.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
+import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
 import { completeStack, stackSettingsIn, unnamedStack } from '../../harness/systems/stack.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { Causes, hasKnownCause } from './causes.ts';
 
 const base = { ...defaultSpec('app', 'rule', 1, 2), simulator: 'node', nemesis: [] };

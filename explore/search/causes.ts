@@ -4,9 +4,9 @@
  * therefore count as one unless they need another kind or number of faults, or a fault between their sites is harmless.
  */
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
-import { errorsChecker } from '../../harness/errors-without-faults.ts';
-import { beginsFault, type FaultName, isClockFault } from '../../harness/fault.ts';
-import { isRead } from '../../harness/io-sites.ts';
+import { isRead } from '../../harness/recording/io-sites.ts';
+import { errorsChecker } from '../../harness/results/errors-without-faults.ts';
+import { beginsFault, type FaultName, isClockFault } from '../../harness/spec/fault.ts';
 import type { Finding, JobReport } from './job.ts';
 import type { Aim } from './site-aims.ts';
 import type { AimedFault } from './site-faults.ts';

@@ -1,5 +1,5 @@
 /** Combines the line coverage of many runs. */
-import type { LineCoverage } from '../../harness/ports.ts';
+import type { LineCoverage } from '../../harness/run/interfaces.ts';
 
 /** The lines of one file that no run executed. */
 export interface UnreachedCode {

@@ -1,8 +1,9 @@
 /** Coverage features: strings that describe what a run reached. Runs with the same features count as equivalent. */
-import { beginsFault } from '../../harness/fault.ts';
-import type { NodeChange } from '../../harness/ports.ts';
-import { randomStream } from '../../harness/random.ts';
-import type { Results } from '../../harness/results.ts';
+
+import type { Results } from '../../harness/results/results.ts';
+import type { NodeChange } from '../../harness/run/interfaces.ts';
+import { beginsFault } from '../../harness/spec/fault.ts';
+import { randomStream } from '../../harness/support/random.ts';
 import type { Op, Process } from '../../history/op.ts';
 
 /** Only this many role changes at the start of a run are examined. */

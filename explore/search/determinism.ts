@@ -1,6 +1,6 @@
 /** Detects nondeterministic nodes. A run can be replayed only if the seed determines everything that the nodes do. */
-import type { NativeTranscript } from '../../harness/ports.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { NativeTranscript } from '../../harness/run/interfaces.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { displayTime, displayValue } from '../../history/display.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';

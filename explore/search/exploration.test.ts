@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { createRegistry } from '../../engine/registry.ts';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { Exploration } from './exploration.ts';
 import { runJob, Tally } from './job.ts';
 import { spaceOf } from './settings.ts';

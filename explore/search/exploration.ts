@@ -12,12 +12,12 @@
  * Runs in real time follow the same scheme, but their results and therefore the later rounds vary.
  */
 
-import { errorsChecker } from '../../harness/errors-without-faults.ts';
-import { withBothNames } from '../../harness/former-names.ts';
-import { type Random, randomStream } from '../../harness/random.ts';
-import type { TestSpec } from '../../harness/spec.ts';
-import { startUpChecker } from '../../harness/start-up.ts';
-import { UnmodelledFeatures } from '../../harness/unmodelled.ts';
+import { errorsChecker } from '../../harness/results/errors-without-faults.ts';
+import { UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
+import { startUpChecker } from '../../harness/run/start-up.ts';
+import { withBothNames } from '../../harness/spec/former-names.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import { type Random, randomStream } from '../../harness/support/random.ts';
 import { Causes } from './causes.ts';
 import { CoveredLines, type UnreachedCode } from './code-coverage.ts';
 import { hasCoveragePoint, phrasePrefix } from './coverage-features.ts';

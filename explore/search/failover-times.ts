@@ -1,10 +1,10 @@
 /** Measures how long a real cluster needs to fail over, and scales the times of later runs to that. */
 import { lineOfHeal } from '../../checkers/properties/phases.ts';
 import { quantilesOf } from '../../checkers/properties/quantiles.ts';
-import { beginsFault, isFaultOp } from '../../harness/fault.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
-import type { NodeChange } from '../../harness/ports.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { NodeChange } from '../../harness/run/interfaces.ts';
+import { beginsFault, isFaultOp } from '../../harness/spec/fault.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
 import { type History, okCode } from '../../history/history.ts';
 import { nsPerMs } from '../../history/time-units.ts';

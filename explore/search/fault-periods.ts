@@ -2,8 +2,9 @@
  * Chooses how long the faults of a scenario continue. They cover the scenario's own work in any case. A higher time limit
  * also covers the work that the application does later, such as a retry, but costs as much as its polling does.
  */
-import type { Random } from '../../harness/random.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import type { Random } from '../../harness/support/random.ts';
 import type { JobReport } from './job.ts';
 import { type SearchSpace, unlessFixed } from './settings.ts';
 

@@ -2,8 +2,9 @@
  * Learns which settings tend to end as unknown, such as runs too short for a workload to finish an op, so that the search
  * spends less time on them. No setting is ruled out, because it may also be the only one that reveals a bug.
  */
-import type { Random } from '../../harness/random.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import type { Random } from '../../harness/support/random.ts';
 
 /** Every setting counts as having had this many conclusive runs, so that a few unlucky ones do not condemn it. */
 const priorRuns = 4;

@@ -1,19 +1,20 @@
 /** A job of `explore`: a series of runs with the same settings and consecutive seeds. */
 
 import { worst } from '../../checkers/checker.ts';
-import { type ScenarioVerdict, scenarioVerdictOf } from '../../checkers/properties/scenario-result.ts';
 import type { StatsVerdict } from '../../checkers/properties/stats.ts';
 import { isNodeFailure, ProgramNotStarted } from '../../harness/diagnostics/failures.ts';
-import { type ErrorWithoutFault, kindOfError } from '../../harness/errors-without-faults.ts';
-import type { IoSite } from '../../harness/io-sites.ts';
-import { undigested } from '../../harness/memory-journal.ts';
-import type { Journal, LineCoverage, NativeTranscript } from '../../harness/ports.ts';
-import type { Registry } from '../../harness/resolved-test.ts';
-import type { Results } from '../../harness/results.ts';
-import type { TestSpec } from '../../harness/spec.ts';
-import { startUpChecker } from '../../harness/start-up.ts';
-import { type UnmodelledFeature, UnmodelledFeatures } from '../../harness/unmodelled.ts';
-import { type PackedError, packError } from '../../harness/worker-pool.ts';
+import type { IoSite } from '../../harness/recording/io-sites.ts';
+import { type ErrorWithoutFault, kindOfError } from '../../harness/results/errors-without-faults.ts';
+import type { Results } from '../../harness/results/results.ts';
+import { type UnmodelledFeature, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
+import type { Journal, LineCoverage, NativeTranscript } from '../../harness/run/interfaces.ts';
+import { undigested } from '../../harness/run/memory-journal.ts';
+import { startUpChecker } from '../../harness/run/start-up.ts';
+import { asViolation, failingOnError, isSuspect } from '../../harness/scenarios/scenario-errors.ts';
+import { type ScenarioVerdict, scenarioVerdictOf } from '../../harness/scenarios/scenario-result.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import { type PackedError, packError } from '../../harness/support/worker-pool.ts';
 import { displayText } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { CoveredLines } from './code-coverage.ts';
@@ -23,7 +24,6 @@ import type { Progress } from './exploration.ts';
 import type { RecordedNearMiss } from './near-misses.ts';
 import { QuickRuns } from './quick-runs.ts';
 import type { Recording } from './real-job.ts';
-import { asViolation, failingOnError, isSuspect } from './scenario-errors.ts';
 import { invariantViolationOf, isSameViolation, type Violation, violationOf } from './violation.ts';
 
 export interface Job {

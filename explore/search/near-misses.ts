@@ -1,8 +1,8 @@
 /** Selects the runs in real time that are not findings, but deserve a look. They cannot be repeated, so they are kept whole. */
 import { quantilesOf } from '../../checkers/properties/quantiles.ts';
 import type { RecoveryVerdict } from '../../checkers/properties/recovery.ts';
-import type { Results } from '../../harness/results.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { Results } from '../../harness/results/results.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { msAsSeconds } from '../../history/time-units.ts';
 import type { JobReport } from './job.ts';
 import type { Recording } from './real-job.ts';

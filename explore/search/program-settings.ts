@@ -1,7 +1,7 @@
 /** Chooses the settings of a run of Node.js programs from a preset. An op costs a hundred times as much as in a state machine. */
 
-import type { Random } from '../../harness/random.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import type { Random } from '../../harness/support/random.ts';
 import type { SimulatedBudget } from './presets.ts';
 import {
   chooseFaults,

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { seeds } from '../../dev/testing/cases.ts';
 import { createRegistry } from '../../engine/registry.ts';
-import { unrecorded } from '../../harness/memory-journal.ts';
-import { resolveTest } from '../../harness/resolved-test.ts';
-import { runTest } from '../../harness/run.ts';
-import { defaultSpec } from '../../harness/spec.ts';
+import { unrecorded } from '../../harness/run/memory-journal.ts';
+import { runTest } from '../../harness/run/run.ts';
+import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { runJob } from './job.ts';
 import { QuickRuns, runUntilTimeLimit } from './quick-runs.ts';
 

@@ -4,11 +4,11 @@
  * be confirmed by a full run with the same seed, which begins with exactly the same steps and ops.
  */
 import { checkSafely, type Validity, worst } from '../../checkers/checker.ts';
-import type { Execution, Journal } from '../../harness/ports.ts';
-import { type Registry, resolveTest, type Test } from '../../harness/resolved-test.ts';
-import type { Results } from '../../harness/results.ts';
-import { interpret } from '../../harness/run.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { Results } from '../../harness/results/results.ts';
+import type { Execution, Journal } from '../../harness/run/interfaces.ts';
+import { interpret } from '../../harness/run/run.ts';
+import { type Registry, resolveTest, type Test } from '../../harness/spec/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { type History, HistoryBuilder } from '../../history/history.ts';
 import { executeUntil } from '../../runtime/sim/any-order/any-order.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { loadOf } from '../../harness/load.ts';
+import { loadOf } from '../../harness/results/load.ts';
 import { readTimedFault } from '../../harness/schedule/fault-syntax.ts';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { History } from '../../history/history.ts';
 import { phraseOf } from './coverage-features.ts';
 import { FailoverTimes, failoverMsOf } from './failover-times.ts';

@@ -4,13 +4,13 @@
  */
 
 import { isDefinitionFailure } from '../../harness/diagnostics/failures.ts';
-import { isSaturated, timingCheckers } from '../../harness/load.ts';
-import type { Journal } from '../../harness/ports.ts';
-import type { Results } from '../../harness/results.ts';
-import type { RunOutcome } from '../../harness/run.ts';
-import type { TestSpec } from '../../harness/spec.ts';
-import { startUpChecker } from '../../harness/start-up.ts';
-import { packError } from '../../harness/worker-pool.ts';
+import { isSaturated, timingCheckers } from '../../harness/results/load.ts';
+import type { Results } from '../../harness/results/results.ts';
+import type { Journal } from '../../harness/run/interfaces.ts';
+import type { RunOutcome } from '../../harness/run/run.ts';
+import { startUpChecker } from '../../harness/run/start-up.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import { packError } from '../../harness/support/worker-pool.ts';
 import { plural } from '../../history/display.ts';
 import { encodeHistory, encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';

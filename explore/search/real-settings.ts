@@ -3,15 +3,15 @@
  * everything that the run checks.
  */
 
-import { faultNames } from '../../harness/fault.ts';
 import { type OptionField, type OptionValues, specOptions } from '../../harness/options/spec-options.ts';
-import type { Runtime } from '../../harness/ports.ts';
-import type { Random } from '../../harness/random.ts';
-import { type Registry, resolveTest, type Test } from '../../harness/resolved-test.ts';
-import { defaultNemesisIntervalMs, type TestSpec, unlessRejected } from '../../harness/spec.ts';
+import type { Runtime } from '../../harness/run/interfaces.ts';
+import { faultNames } from '../../harness/spec/fault.ts';
+import { type Registry, resolveTest, type Test } from '../../harness/spec/resolved-test.ts';
+import { defaultNemesisIntervalMs, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
+import { isSearched } from '../../harness/spec/test-parts.ts';
+import type { Random } from '../../harness/support/random.ts';
 import { hasTriggerOn } from '../../harness/systems/server-triggers.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
-import { isSearched } from '../../harness/test-parts.ts';
 import { type Guarantee, type TuningParameter, tuningParametersOf, valueSizeName } from '../../node-contract/system.ts';
 import { type OptionChoices, presets, type RealTimeBudget, realTimeRotation } from './presets.ts';
 import {

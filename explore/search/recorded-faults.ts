@@ -3,12 +3,12 @@
  * hit only the leader, or the node at a trigger, is written with a selector.
  */
 
-import { type Fault, faultsWhere, inverses, isFaultOp } from '../../harness/fault.ts';
-import type { NodeChange } from '../../harness/ports.ts';
+import type { NodeChange } from '../../harness/run/interfaces.ts';
+import { FaultPeriod } from '../../harness/scenarios/fault-period.ts';
+import { isScenarioFault, outlastsTimeLimit } from '../../harness/scenarios/scenario.ts';
 import { writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
-import { defaultNemesisIntervalMs, nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
-import { FaultPeriod } from '../../harness/systems/fault-period.ts';
-import { isScenarioFault, outlastsTimeLimit } from '../../harness/systems/scenario.ts';
+import { type Fault, faultsWhere, inverses, isFaultOp } from '../../harness/spec/fault.ts';
+import { defaultNemesisIntervalMs, nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import type { History } from '../../history/history.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 

@@ -1,9 +1,9 @@
 /** Combines the verdicts of a search's scenarios, because some conclusions need more than one run. */
 import { getOrInsert } from '../../checkers/group-by.ts';
-import type { ScenarioGap, ScenarioVerdict } from '../../checkers/properties/scenario-result.ts';
-import { hasFaults, type TestSpec } from '../../harness/spec.ts';
+import { ScenarioErrors } from '../../harness/scenarios/scenario-errors.ts';
+import type { ScenarioGap, ScenarioVerdict } from '../../harness/scenarios/scenario-result.ts';
+import { hasFaults, type TestSpec } from '../../harness/spec/spec.ts';
 import type { JobReport } from './job.ts';
-import { ScenarioErrors } from './scenario-errors.ts';
 
 interface ReportedRun {
   readonly spec: TestSpec;

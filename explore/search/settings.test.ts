@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { seeds } from '../../dev/testing/cases.ts';
 import { createRegistry } from '../../engine/registry.ts';
-import { randomStream } from '../../harness/random.ts';
-import { resolveTest } from '../../harness/resolved-test.ts';
-import { defaultSpec } from '../../harness/spec.ts';
+import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
+import { randomStream } from '../../harness/support/random.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 import { targets } from '../../targets/reference/index.ts';
 import { chooseLongRun, chooseShortRun, crossover, spaceOf } from './settings.ts';

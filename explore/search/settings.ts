@@ -11,14 +11,14 @@ import {
   withDefaultOptions,
   withOptions,
 } from '../../harness/options/spec-options.ts';
-import type { Random } from '../../harness/random.ts';
-import type { Registry } from '../../harness/resolved-test.ts';
-import { nodeIdsOf, type TestSpec, unlessRejected } from '../../harness/spec.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
+import { nodeIdsOf, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
+import { isSearched, type Nemesis, type Setting, type Workload } from '../../harness/spec/test-parts.ts';
+import type { Random } from '../../harness/support/random.ts';
 import { operationsOf } from '../../harness/systems/container-system.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { processesOf } from '../../harness/systems/validate-target.ts';
 import { versionOf } from '../../harness/systems/versions.ts';
-import { isSearched, type Nemesis, type Setting, type Workload } from '../../harness/test-parts.ts';
 import { type Guarantee, type TuningParameter, tuningParametersOf } from '../../node-contract/system.ts';
 import { everyRestart } from './presets.ts';
 import { isServerNemesis, tolerates } from './tolerance.ts';

@@ -1,8 +1,9 @@
 /** The faults that a search aims at I/O sites. */
-import type { Fault } from '../../harness/fault.ts';
-import type { SiteKind, SiteVisit } from '../../harness/io-sites.ts';
+
 import type { OptionField } from '../../harness/options/spec-options.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { SiteKind, SiteVisit } from '../../harness/recording/io-sites.ts';
+import type { Fault } from '../../harness/spec/fault.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 
 export interface Aim {
   readonly nemesis: string;

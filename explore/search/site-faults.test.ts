@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { randomStream } from '../../harness/random.ts';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
+import { randomStream } from '../../harness/support/random.ts';
 import { FaultPeriods } from './fault-periods.ts';
 import { SiteFaults } from './site-faults.ts';
 import { delaysPastHeal } from './site-schedules.ts';

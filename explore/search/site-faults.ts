@@ -9,9 +9,9 @@
  */
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { burstMs } from '../../harness/generators/time.ts';
-import { type IoSite, isRead, type SiteVisit, visitsMax } from '../../harness/io-sites.ts';
-import type { Random } from '../../harness/random.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import { type IoSite, isRead, type SiteVisit, visitsMax } from '../../harness/recording/io-sites.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import type { Random } from '../../harness/support/random.ts';
 import { nsPerMs, nsPerS } from '../../history/time-units.ts';
 import { FairQueue, type Priority } from './fair-queue.ts';
 import type { FaultPeriods } from './fault-periods.ts';

@@ -1,11 +1,12 @@
 /** Adds faults at I/O sites, and bursts of ops, to the spec of a run. */
-import type { Fault } from '../../harness/fault.ts';
+
 import { burstMs } from '../../harness/generators/time.ts';
-import { type IoSite, type SiteVisit, triggerLeadNs } from '../../harness/io-sites.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
-import type { Random } from '../../harness/random.ts';
+import { type IoSite, type SiteVisit, triggerLeadNs } from '../../harness/recording/io-sites.ts';
 import { readTimedFault, type TimedFault, writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
-import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import type { Fault } from '../../harness/spec/fault.ts';
+import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
+import type { Random } from '../../harness/support/random.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import type { Aim } from './site-aims.ts';
 

@@ -1,8 +1,8 @@
 /** Decides which faults a search may inject, so that a violation is a bug and not a known limitation. */
-import { beginsFault } from '../../harness/fault.ts';
+import { beginsFault } from '../../harness/spec/fault.ts';
+import type { Nemesis } from '../../harness/spec/test-parts.ts';
 import { isKnownLimitation } from '../../harness/systems/guarantees.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
-import type { Nemesis } from '../../harness/test-parts.ts';
 import type { Guarantee } from '../../node-contract/system.ts';
 
 /** Faults that any server should survive, besides the default ones. A kill alone cannot reveal a missing fsync. */

@@ -3,10 +3,10 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
 import type { RecoveryVerdict } from '../../checkers/properties/recovery.ts';
-import type { AssertionsVerdict } from '../../harness/assertions.ts';
-import { errorsChecker, kindOfError } from '../../harness/errors-without-faults.ts';
-import type { NodeExit } from '../../harness/ports.ts';
-import type { Results } from '../../harness/results.ts';
+import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
+import { errorsChecker, kindOfError } from '../../harness/results/errors-without-faults.ts';
+import type { Results } from '../../harness/results/results.ts';
+import type { NodeExit } from '../../harness/run/interfaces.ts';
 
 /** A violation that `explore` found. */
 export interface Violation {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { readTimedOp } from '../../harness/schedule/op-syntax.ts';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { bursts } from './bursts.ts';
 
 const specWith = (ops) => ({

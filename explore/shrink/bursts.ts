@@ -3,7 +3,7 @@
  * the latencies of the others, so a race between spread ops is soon lost, whereas one in a burst recurs with most seeds.
  */
 import { readTimedOp, type TimedOp, writeTimedOp } from '../../harness/schedule/op-syntax.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { nsPerS } from '../../history/time-units.ts';
 import { valueKey } from '../../history/value.ts';
 

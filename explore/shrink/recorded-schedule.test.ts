@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { seeds } from '../../dev/testing/cases.ts';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import { createRegistry } from '../../engine/registry.ts';
-import { unrecorded } from '../../harness/memory-journal.ts';
-import { randomStream } from '../../harness/random.ts';
-import { resolveTest } from '../../harness/resolved-test.ts';
-import { runTest } from '../../harness/run.ts';
-import { defaultSpec } from '../../harness/spec.ts';
+import { unrecorded } from '../../harness/run/memory-journal.ts';
+import { runTest } from '../../harness/run/run.ts';
+import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
+import { randomStream } from '../../harness/support/random.ts';
 import { indexTargets } from '../../harness/systems/target-kind.ts';
 import { ScheduleRecorder } from './recorded-schedule.ts';
 

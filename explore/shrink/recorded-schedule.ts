@@ -1,8 +1,9 @@
 /** Records a run as a schedule: the injected faults and the invoked ops, each with its time. */
 
-import { isFaultOp } from '../../harness/fault.ts';
-import { undigested } from '../../harness/memory-journal.ts';
-import type { Journal } from '../../harness/ports.ts';
+import type { Journal } from '../../harness/run/interfaces.ts';
+import { undigested } from '../../harness/run/memory-journal.ts';
+import { FaultPeriod } from '../../harness/scenarios/fault-period.ts';
+import { isScenarioFault } from '../../harness/scenarios/scenario.ts';
 import {
   isTriggerName,
   readTimedFault,
@@ -11,9 +12,8 @@ import {
 } from '../../harness/schedule/fault-syntax.ts';
 import { timedOpOf, writeTimedOp } from '../../harness/schedule/op-syntax.ts';
 import { isAskStep, type TimedStep, writeTimedStep } from '../../harness/schedule/step-syntax.ts';
-import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec.ts';
-import { FaultPeriod } from '../../harness/systems/fault-period.ts';
-import { isScenarioFault } from '../../harness/systems/scenario.ts';
+import { isFaultOp } from '../../harness/spec/fault.ts';
+import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec/spec.ts';
 import type { Op } from '../../history/op.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { shorterSchedules } from './shorter-schedule.ts';
 
 const faults = ['at 5 s kill n1', 'at 20 s start n1'];

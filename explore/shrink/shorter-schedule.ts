@@ -1,6 +1,6 @@
 /** Shrinks a schedule with explicit ops by dropping its end or its beginning. */
 import { secondsOf } from '../../harness/schedule/fault-syntax.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 
 /** The timestamp at the start of every fault, op, and step. */
 const timestampPattern = /^(?:at )?(\d+(?:\.\d+)?) ?s /;

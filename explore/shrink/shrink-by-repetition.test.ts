@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { randomStream } from '../../harness/random.ts';
 import { scheduledFaults } from '../../harness/schedule/scheduled-faults.ts';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
+import { randomStream } from '../../harness/support/random.ts';
 import { candidatesOf, lacksTime, shrinkByRepetition } from './shrink-by-repetition.ts';
 
 const specWith = (faults: readonly string[]) => ({

@@ -5,10 +5,10 @@
  */
 
 import { deltaDebugging } from '../../checkers/delta-debugging.ts';
-import { beginsFault, type FaultName, inverses } from '../../harness/fault.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import { readTimedFault, secondsOf } from '../../harness/schedule/fault-syntax.ts';
-import { defaultNemesisIntervalMs, nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec.ts';
+import { beginsFault, type FaultName, inverses } from '../../harness/spec/fault.ts';
+import { defaultNemesisIntervalMs, nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec/spec.ts';
 import { nsPerMs, nsPerS } from '../../history/time-units.ts';
 import type { Finding } from '../search/job.ts';
 

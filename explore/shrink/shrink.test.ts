@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { shrink } from './shrink.ts';
 
 const violation = { checker: 'linearizable', kind: '', reason: '', isVisible: true };

@@ -9,6 +9,7 @@
 
 import { deltaDebugging } from '../../checkers/delta-debugging.ts';
 import { flagOf, specOptions } from '../../harness/options/spec-options.ts';
+import { scenarioTimeLimitMs } from '../../harness/scenarios/scenario.ts';
 import { readTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { readTimedOp } from '../../harness/schedule/op-syntax.ts';
 import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
@@ -18,8 +19,7 @@ import {
   nodeIdsOf,
   type ScheduleSpec,
   type TestSpec,
-} from '../../harness/spec.ts';
-import { scenarioTimeLimitMs } from '../../harness/systems/scenario.ts';
+} from '../../harness/spec/spec.ts';
 import type { Finding } from '../search/job.ts';
 import { withoutUnusedOptions } from '../search/settings.ts';
 import { bursts } from './bursts.ts';

@@ -2,10 +2,11 @@
  * Shrinks a schedule by replacing entries with milder ones. Removal alone would leave a duplicate where a delivery is
  * enough, or a kill of three nodes where one is, and the trace would then blame too much.
  */
-import { beginsFault, type Fault } from '../../harness/fault.ts';
+
 import { readTimedFault, type TimedFault, writeTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { readTimedStep, type Step, type TimedStep, writeTimedStep } from '../../harness/schedule/step-syntax.ts';
-import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec.ts';
+import { beginsFault, type Fault } from '../../harness/spec/fault.ts';
+import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec/spec.ts';
 
 /** Returns the milder forms of an entry of `faults` or `steps`. Ops have none. */
 export function milderEntries(list: 'ops' | 'faults' | 'steps', text: string, spec: TestSpec): readonly string[] {

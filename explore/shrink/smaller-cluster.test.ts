@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { smallerClusters } from './smaller-cluster.ts';
 
 const specOf = (nodes, schedule) => ({

@@ -1,11 +1,11 @@
 /** Shrinks a schedule with explicit ops to fewer clients and fewer nodes. */
 
-import type { Fault, Link } from '../../harness/fault.ts';
 import { nodeSelectors } from '../../harness/schedule/fault-selectors.ts';
 import { readTimedFault, writeTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { readTimedOp, type TimedOp, writeTimedOp } from '../../harness/schedule/op-syntax.ts';
 import { readTimedStep, type Step, writeTimedStep } from '../../harness/schedule/step-syntax.ts';
-import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec.ts';
+import type { Fault, Link } from '../../harness/spec/fault.ts';
+import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec/spec.ts';
 
 /** A smaller cluster has no majority after one fault, so its failures would be different bugs. */
 const nodesMin = 3;

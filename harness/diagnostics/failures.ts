@@ -2,7 +2,7 @@
  * The errors that end a run without a verdict. Each class says whose failure it is. Only a node's failure may become a
  * finding, and any error of another class, except a BadInput, is ftest's own.
  */
-import { SpecError } from '../spec.ts';
+import { SpecError } from '../spec/spec.ts';
 import { BadInput } from './bad-input.ts';
 import { locationOf, reasonOf } from './error-location.ts';
 

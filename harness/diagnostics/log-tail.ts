@@ -1,7 +1,7 @@
 /** Selects the lines of a node's log that a verdict quotes. */
 
-import { isAssertionLine } from '../assertions.ts';
-import { maskSecrets } from '../secrets.ts';
+import { isAssertionLine } from '../results/assertions.ts';
+import { maskSecrets } from '../secrets/secrets.ts';
 
 /** The first line of a crash report in Go, Rust, or Java. The stack that follows can be thousands of lines long. */
 const crashLine = /^(?:panic: |fatal error: |thread '.*panicked at |Exception in thread )/;

@@ -5,8 +5,8 @@
 
 import { characteristicFaults, type RequestedNemesis } from '../../checkers/properties/faults.ts';
 import type { Process } from '../../history/op.ts';
-import type { InterpreterOptions } from '../interpreter.ts';
-import { type Random, randomStream } from '../random.ts';
+import type { InterpreterOptions } from '../run/interpreter.ts';
+import { type Random, randomStream } from '../support/random.ts';
 import type { ClusterView, Context, OpDraft, Thread } from './generator.ts';
 
 export class RunContext implements Context {

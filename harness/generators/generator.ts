@@ -4,7 +4,7 @@
  */
 import type { Op, Process } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import type { Random } from '../random.ts';
+import type { Random } from '../support/random.ts';
 
 /** A client thread, numbered from 0, or the nemesis. Client thread i talks to node i mod n. */
 export type Thread = number | 'nemesis';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Interpreter } from '../interpreter.ts';
+import { Interpreter } from '../run/interpreter.ts';
 import { simulate, timetable } from '../testing/simulate.ts';
 import {
   any,

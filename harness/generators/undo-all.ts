@@ -1,5 +1,5 @@
 /** Generators that undo faults on all nodes. */
-import { type Fault, type FaultName, faultWording, inverses } from '../fault.ts';
+import { type Fault, type FaultName, faultWording, inverses } from '../spec/fault.ts';
 import { once, sequence } from './combinators.ts';
 import type { Generator, OpDraft } from './generator.ts';
 

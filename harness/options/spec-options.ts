@@ -15,7 +15,7 @@ export type BalancePolicy = (typeof balancePolicies)[number];
 export const nemesisBudgets = ['recoverable', 'none'] as const;
 export type NemesisBudget = (typeof nemesisBudgets)[number];
 
-/** The rules for what a server's files keep in a power failure. runtime/real/fuse-disk/disk.ts describes them. */
+/** The rules for what a server's files keep in a power failure. runtime/disk/disk.ts describes them. */
 export const diskModels = ['ext4', 'xfs', 'posix'] as const;
 export type DiskModel = (typeof diskModels)[number];
 

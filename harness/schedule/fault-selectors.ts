@@ -1,6 +1,7 @@
 /** The words that a scheduled fault may have in place of a node name. They are resolved when the fault fires. */
-import type { Fault, Link } from '../fault.ts';
+
 import type { ClusterView } from '../generators/generator.ts';
+import type { Fault, Link } from '../spec/fault.ts';
 import { bareName } from '../systems/roles.ts';
 
 /** The selectors that may replace a node name. `leader` is the primary with the highest term. */

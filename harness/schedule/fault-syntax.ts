@@ -10,8 +10,8 @@
 
 import { nsPerS } from '../../history/time-units.ts';
 import { orList, unknownName } from '../diagnostics/did-you-mean.ts';
-import { type Fault, type FaultName, type FieldSyntax, faultWording, type Link, type Unit } from '../fault.ts';
-import { SpecError } from '../spec.ts';
+import { type Fault, type FaultName, type FieldSyntax, faultWording, type Link, type Unit } from '../spec/fault.ts';
+import { SpecError } from '../spec/spec.ts';
 import { bareName, namedNodesOf, type RoleNodes, rolePrefix } from '../systems/roles.ts';
 import { isSelector, nodeSelectors } from './fault-selectors.ts';
 

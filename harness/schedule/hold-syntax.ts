@@ -2,10 +2,11 @@
  * Parses the holds of a schedule, such as `hold "UPDATE accounts" from app1 until "COMMIT" from app2 for 1 s`. They have no
  * time, so that they mean the same with every seed.
  */
-import { capabilitiesOf } from '../capabilities.ts';
+
 import { unknownName } from '../diagnostics/did-you-mean.ts';
-import { nodeIdsOf, SpecError, type TestSpec } from '../spec.ts';
-import { holdTimeoutMsMax, type RequestMatch, scenarioSender } from '../systems/hold.ts';
+import { holdTimeoutMsMax, type RequestMatch, scenarioSender } from '../scenarios/hold.ts';
+import { capabilitiesOf } from '../spec/capabilities.ts';
+import { nodeIdsOf, SpecError, type TestSpec } from '../spec/spec.ts';
 import { namedNodesOf } from '../systems/roles.ts';
 import type { TestedSystem } from '../systems/target-kind.ts';
 import { readEntries, ScheduleSyntaxError } from './fault-syntax.ts';

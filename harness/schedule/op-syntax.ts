@@ -6,8 +6,8 @@ import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import type { Generator, OpDraft } from '../generators/generator.ts';
 import { ignoringEvents } from '../generators/ops.ts';
-import { orUndefined } from '../or-undefined.ts';
-import type { TestSpec } from '../spec.ts';
+import type { TestSpec } from '../spec/spec.ts';
+import { orUndefined } from '../support/or-undefined.ts';
 import { readEntries, ScheduleSyntaxError, secondsOf } from './fault-syntax.ts';
 
 export interface TimedOp {

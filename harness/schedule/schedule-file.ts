@@ -16,7 +16,7 @@
 
 import { Document, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from 'yaml';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
-import type { ScheduleSpec } from '../spec.ts';
+import type { ScheduleSpec } from '../spec/spec.ts';
 
 const formatVersion = 1;
 

@@ -1,7 +1,7 @@
-import { optionsOf } from '../results.ts';
-import { maskSecrets } from '../secrets.ts';
-import type { TestSpec } from '../spec.ts';
-import { maskedSpec } from '../spec-secrets.ts';
+import { optionsOf } from '../results/results.ts';
+import { maskSecrets } from '../secrets/secrets.ts';
+import { maskedSpec } from '../secrets/spec-secrets.ts';
+import type { TestSpec } from '../spec/spec.ts';
 import { writeSchedule } from './schedule-file.ts';
 
 /** Serializes a test as a schedule file, omitting default options. Secrets are masked, except in ops. */

@@ -2,12 +2,12 @@
 
 import type { RequestedNemesis } from '../../checkers/properties/faults.ts';
 import { nsPerMs } from '../../history/time-units.ts';
-import { beginsFault, durabilityFaults, type FaultName } from '../fault.ts';
 import { ignoringEvents, nothing } from '../generators/combinators.ts';
 import type { Generator } from '../generators/generator.ts';
 import { askAgainAt, faultDraft, inversesOf, undoAll } from '../generators/undo-all.ts';
-import { nodeIdsOf, type TestSpec } from '../spec.ts';
-import { outlastsTimeLimit } from '../systems/scenario.ts';
+import { outlastsTimeLimit } from '../scenarios/scenario.ts';
+import { beginsFault, durabilityFaults, type FaultName } from '../spec/fault.ts';
+import { nodeIdsOf, type TestSpec } from '../spec/spec.ts';
 import { resolveSelectors } from './fault-selectors.ts';
 import { readEntries, readTimedFault, ScheduleSyntaxError, type TimedFault } from './fault-syntax.ts';
 import { readTimedOp } from './op-syntax.ts';

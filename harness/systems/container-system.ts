@@ -7,7 +7,7 @@ import type { ReplicaDigest } from '../../checkers/properties/convergence.ts';
 import type { Outcome, ServiceName, ServiceOp } from '../../node-contract/service.ts';
 import type { Guarantee, NodeSystem, Target, TargetOption, TuningParameter } from '../../node-contract/system.ts';
 import { specOptions } from '../options/spec-options.ts';
-import type { TestSpec } from '../spec.ts';
+import type { TestSpec } from '../spec/spec.ts';
 import type { Database, PreparedData } from './databases.ts';
 import type { ExternalCluster } from './external-cluster.ts';
 import type { Reach } from './reach.ts';

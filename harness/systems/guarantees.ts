@@ -2,10 +2,10 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import type { History } from '../../history/history.ts';
 import type { Guarantee, NodeSystem } from '../../node-contract/system.ts';
-import { durabilityFaults, faultOpsOf, faultsWhere } from '../fault.ts';
 import { budgetOf } from '../options/spec-options.ts';
 import { scheduledFaults } from '../schedule/scheduled-faults.ts';
-import type { TestSpec } from '../spec.ts';
+import { durabilityFaults, faultOpsOf, faultsWhere } from '../spec/fault.ts';
+import type { TestSpec } from '../spec/spec.ts';
 
 /** A guarantee of a system that may lose an unacknowledged transaction after others have read it. */
 export interface LossyGuarantee extends Guarantee {

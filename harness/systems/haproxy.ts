@@ -1,6 +1,6 @@
 /** Decides which targets support `--balance haproxy`, and on which ports. */
 
-import { SpecError, type TestSpec } from '../spec.ts';
+import { SpecError, type TestSpec } from '../spec/spec.ts';
 import { type BalancedPorts, type ContainerSystem, clientsFindNodes } from './container-system.ts';
 import type { TestedSystem } from './target-kind.ts';
 

@@ -4,7 +4,7 @@
  */
 import { Agent, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
-import { orUndefined } from '../or-undefined.ts';
+import { orUndefined } from '../support/or-undefined.ts';
 import type { Endpoint } from './container-system.ts';
 import { parseAddress } from './reach.ts';
 import { secureOptions } from './secure-context.ts';

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import { createRegistry } from '../../engine/registry.ts';
 import { simRuntime } from '../../runtime/sim/timed/runtime.ts';
-import { unrecorded } from '../memory-journal.ts';
-import { resolveTest } from '../resolved-test.ts';
-import { runTest } from '../run.ts';
-import { defaultSpec } from '../spec.ts';
+import { unrecorded } from '../run/memory-journal.ts';
+import { runTest } from '../run/run.ts';
+import { resolveTest } from '../spec/resolved-test.ts';
+import { defaultSpec } from '../spec/spec.ts';
 import { Balancer } from './load-balancing.ts';
 
 const nodeIds = ['n1', 'n2', 'n3'];

@@ -8,8 +8,8 @@ import { isOutage } from '../../checkers/properties/majority-served.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import { type BalancePolicy, balanceOf } from '../options/spec-options.ts';
-import { randomStream } from '../random.ts';
-import type { TestSpec } from '../spec.ts';
+import type { TestSpec } from '../spec/spec.ts';
+import { randomStream } from '../support/random.ts';
 import { haproxyId } from './haproxy.ts';
 
 /** How long a node is skipped after it fails to serve an op. */

@@ -3,8 +3,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import manifest from '../../package.json' with { type: 'json' };
-import { orUndefined } from '../or-undefined.ts';
-import { SpecError } from '../spec.ts';
+import { SpecError } from '../spec/spec.ts';
+import { orUndefined } from '../support/or-undefined.ts';
 import { isOlder } from './version-numbers.ts';
 
 type Peer = keyof typeof manifest.peerDependencies;

@@ -7,7 +7,7 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
 import { orList } from '../diagnostics/did-you-mean.ts';
 import { firstFlagSet } from '../options/spec-options.ts';
-import { SpecError, type TestSpec } from '../spec.ts';
+import { SpecError, type TestSpec } from '../spec/spec.ts';
 import { type ContainerPlan, type ImageSource, type Placement, programDirOf } from './container-system.ts';
 import { databaseOfNode } from './databases.ts';
 import type { TestedSystem } from './target-kind.ts';

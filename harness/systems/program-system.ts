@@ -6,7 +6,7 @@
 import type { ServiceName } from '../../node-contract/service.ts';
 import type { Target } from '../../node-contract/system.ts';
 import { specOptions } from '../options/spec-options.ts';
-import { defaultSpec, type ProgramSpec, type TestSpec } from '../spec.ts';
+import { defaultSpec, type ProgramSpec, type TestSpec } from '../spec/spec.ts';
 
 export interface ProgramSystem extends Target {
   readonly kind: 'program';

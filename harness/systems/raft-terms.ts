@@ -9,8 +9,8 @@
 import { displayTime } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import type { Guarantee } from '../../node-contract/system.ts';
-import { durabilityFaults, faultsWhere } from '../fault.ts';
-import type { BrokenInvariant, TermPoll } from '../ports.ts';
+import type { BrokenInvariant, TermPoll } from '../run/interfaces.ts';
+import { durabilityFaults, faultsWhere } from '../spec/fault.ts';
 import { isKnownLimitation } from './guarantees.ts';
 
 const rules = {

@@ -1,7 +1,7 @@
 /** Names and groups the nodes of clusters that have several roles, such as databases and their watchers. */
 
 import { specOptions } from '../options/spec-options.ts';
-import type { RoleNodes, TestSpec } from '../spec.ts';
+import type { RoleNodes, TestSpec } from '../spec/spec.ts';
 import type { Roles } from './container-system.ts';
 import type { TestedSystem } from './target-kind.ts';
 import { readTargetOptions } from './target-options.ts';

@@ -5,7 +5,7 @@
 
 import type { Trigger } from '../../node-contract/system.ts';
 import { specOptions } from '../options/spec-options.ts';
-import { SpecError, type TestSpec } from '../spec.ts';
+import { SpecError, type TestSpec } from '../spec/spec.ts';
 import type { TestedSystem } from './target-kind.ts';
 
 export type ServerTrigger =

@@ -3,9 +3,9 @@
 import { displayList } from '../../history/display.ts';
 import type { ServiceName } from '../../node-contract/service.ts';
 import { asJson, checkName, type Fields } from '../diagnostics/definition-checks.ts';
-import { type Defined, targetWithBothNames } from '../former-names.ts';
 import { balanceOf, firstFlagSet, specOptions } from '../options/spec-options.ts';
-import { SpecError, type TestSpec } from '../spec.ts';
+import { type Defined, targetWithBothNames } from '../spec/former-names.ts';
+import { SpecError, type TestSpec } from '../spec/spec.ts';
 import type { ContainerSystem, ThirdPartySystem } from './container-system.ts';
 import { checkCommonFields, checkFields, defaultsFor, thirdPartyFields } from './validate-target.ts';
 

@@ -1,7 +1,7 @@
 /** The kinds of target. Authors do not write `kind`: it is derived from a definition when the target is registered. */
 
 import type { NodeSystem } from '../../node-contract/system.ts';
-import { type Defined, targetWithBothNames } from '../former-names.ts';
+import { type Defined, targetWithBothNames } from '../spec/former-names.ts';
 import type { AnySystem, ContainerSystem } from './container-system.ts';
 import type { ExternalCluster } from './external-cluster.ts';
 import type { ProgramSystem } from './program-system.ts';

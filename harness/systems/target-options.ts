@@ -1,7 +1,7 @@
 /** Parses `--target-option`, which sets a target's options and tuning parameters. */
 import { type TargetOption, type TuningParameter, tuningParametersOf } from '../../node-contract/system.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
-import { SpecError } from '../spec.ts';
+import { SpecError } from '../spec/spec.ts';
 import type { RegisteredSystem } from './target-kind.ts';
 
 type Option = TargetOption | TuningParameter;

@@ -1,6 +1,6 @@
 /** The certificates that `--tls` generates for a run. Everything is PEM-encoded, and keys are in PKCS #8. */
 import { specOptions } from '../options/spec-options.ts';
-import type { TestSpec } from '../spec.ts';
+import type { TestSpec } from '../spec/spec.ts';
 
 /** A client's TLS credentials as PEM text, with the field names of `tls.connect`. */
 export interface Credentials {

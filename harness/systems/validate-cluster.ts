@@ -2,8 +2,8 @@
 
 import { asJson, checkName, errorsOf, type Fields } from '../diagnostics/definition-checks.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
-import { type Defined, targetWithBothNames } from '../former-names.ts';
-import { SpecError } from '../spec.ts';
+import { type Defined, targetWithBothNames } from '../spec/former-names.ts';
+import { SpecError } from '../spec/spec.ts';
 import type { Endpoint } from './container-system.ts';
 import {
   type ClusterFaults,

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import { createRegistry } from '../../engine/registry.ts';
-import { resolveTest } from '../resolved-test.ts';
-import { defaultSpec } from '../spec.ts';
+import { resolveTest } from '../spec/resolved-test.ts';
+import { defaultSpec } from '../spec/spec.ts';
 import { bugOf, withVersion } from './versions.ts';
 
 const testOf = (target, changes = {}) =>

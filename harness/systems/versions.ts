@@ -7,7 +7,7 @@ import type { Service, ServiceName } from '../../node-contract/service.ts';
 import { configured, type Guarantee, type Target } from '../../node-contract/system.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { balanceOf, specOptions, withOptions } from '../options/spec-options.ts';
-import { SpecError, type TestSpec } from '../spec.ts';
+import { SpecError, type TestSpec } from '../spec/spec.ts';
 import { guaranteesFor } from './guarantees.ts';
 import type { TestedSystem } from './target-kind.ts';
 import { defaultValue, readTargetOptions } from './target-options.ts';

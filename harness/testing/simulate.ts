@@ -4,8 +4,8 @@ import type { Op, Process } from '../../history/op.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import type { Value } from '../../history/value.ts';
 import type { ClusterView, Generator } from '../generators/generator.ts';
-import { Interpreter } from '../interpreter.ts';
-import type { Completion } from '../ports.ts';
+import type { Completion } from '../run/interfaces.ts';
+import { Interpreter } from '../run/interpreter.ts';
 
 interface Response {
   readonly type: Completion['type'];

@@ -1,7 +1,7 @@
 /** One card per node, with its state, its storage, and buttons that inject faults. */
 
-import type { Fault, Link } from '../../harness/fault.ts';
 import { readTimedFault } from '../../harness/schedule/fault-syntax.ts';
+import type { Fault, Link } from '../../harness/spec/fault.ts';
 import { displayText } from '../../history/display.ts';
 import type { Durable, DurableLog } from '../../node-contract/node.ts';
 import { element } from '../../reports/client/elements.ts';

@@ -1,6 +1,6 @@
 /** Draws the cluster: nodes on a circle, one lane per direction between each pair, and the in-flight messages. */
 
-import type { Link } from '../../harness/fault.ts';
+import type { Link } from '../../harness/spec/fault.ts';
 import { displayText, truncate as shortened } from '../../history/display.ts';
 import type { Message } from '../../node-contract/message.ts';
 import { svg } from '../../reports/client/elements.ts';

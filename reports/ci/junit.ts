@@ -9,10 +9,10 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import { explanationOf } from '../../checkers/explained.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import { optionsOf, type Results } from '../../harness/results.ts';
-import { maskSecrets } from '../../harness/secrets.ts';
-import type { TestSpec } from '../../harness/spec.ts';
-import { maskedSpec } from '../../harness/spec-secrets.ts';
+import { optionsOf, type Results } from '../../harness/results/results.ts';
+import { maskSecrets } from '../../harness/secrets/secrets.ts';
+import { maskedSpec } from '../../harness/secrets/spec-secrets.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { displayValue } from '../../history/display.ts';
 import { sentencesOf } from '../explain/headline.ts';
 import {

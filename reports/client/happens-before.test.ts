@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { MessageLog } from '../../harness/message-log.ts';
+import { MessageLog } from '../../harness/recording/message-log.ts';
 import { messagesAround } from '../html/html.ts';
 import { HappensBefore } from './happens-before.ts';
 

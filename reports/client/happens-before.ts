@@ -5,7 +5,7 @@
  *
  * @see Lamport 1978, "Time, Clocks, and the Ordering of Events in a Distributed System"
  */
-import type { RecordedMessages } from '../../harness/message-log.ts';
+import type { RecordedMessages } from '../../harness/recording/message-log.ts';
 
 export type MessageColumns = Pick<RecordedMessages, 'places' | 'from' | 'to' | 'tookUs' | 'sentMeanwhile' | 'process'>;
 

@@ -1,5 +1,5 @@
 /** A space-time diagram with one row per node and an arrow for each message. */
-import type { RecordedMessages } from '../../harness/message-log.ts';
+import type { RecordedMessages } from '../../harness/recording/message-log.ts';
 import { LabelSpace } from './label-space.ts';
 import { gutterPx, type Lane, type Pen, saveAndClip } from './lanes.ts';
 import { palette } from './palette.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { RecordedMessages } from '../../harness/message-log.ts';
+import type { RecordedMessages } from '../../harness/recording/message-log.ts';
 import { arrivalOf, messageOfProblem } from './message-order.ts';
 
 const messages = {

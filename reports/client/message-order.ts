@@ -1,5 +1,5 @@
 /** Finds messages in the log by their order, which is known even if they all have the same timestamp. */
-import type { RecordedMessages } from '../../harness/message-log.ts';
+import type { RecordedMessages } from '../../harness/recording/message-log.ts';
 import type { PageProblem } from '../html/page-data.ts';
 
 /**

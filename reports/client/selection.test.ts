@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { MessageLog } from '../../harness/message-log.ts';
+import { MessageLog } from '../../harness/recording/message-log.ts';
 import { CausalSelection } from './selection.ts';
 
 /** Sets up a write on n1 followed by a read on n2. If `isTold`, n1 sends n2 a message in between. */

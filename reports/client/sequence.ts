@@ -2,7 +2,7 @@
  * The message diagram: a column for each node and a row for each message, in the order of sending. Rows follow the order
  * of events instead of time, and each has its own label, so neither latency nor the number of nodes crowds them.
  */
-import type { RecordedMessages } from '../../harness/message-log.ts';
+import type { RecordedMessages } from '../../harness/recording/message-log.ts';
 import { button, element, svg } from './elements.ts';
 import { messageDetails } from './message-lane.ts';
 import { arrivalOf, messageOfProblem } from './message-order.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Fault } from '../../harness/fault.ts';
+import type { Fault } from '../../harness/spec/fault.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import { linesOf } from '../testing/sample.ts';

@@ -1,6 +1,6 @@
 /** Derives the time intervals of faults and phases from a history's nemesis entries. */
 
-import { inverses, type Link } from '../../harness/fault.ts';
+import { inverses, type Link } from '../../harness/spec/fault.ts';
 import { displayList, displayMs } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { type Fields, isRecord } from './field-text.ts';

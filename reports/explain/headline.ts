@@ -1,6 +1,6 @@
 import type { ViolationKind } from '../../checkers/properties/headlines.ts';
-import { errorsChecker } from '../../harness/errors-without-faults.ts';
-import type { Headline, Results } from '../../harness/results.ts';
+import { errorsChecker } from '../../harness/results/errors-without-faults.ts';
+import type { Headline, Results } from '../../harness/results/results.ts';
 import { haproxyId } from '../../harness/systems/haproxy.ts';
 import { displayList, displayText, truncate } from '../../history/display.ts';
 import { readFaults } from './fault-windows.ts';

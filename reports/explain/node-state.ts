@@ -1,6 +1,6 @@
 /** A node's description as a flat map from paths to short texts, so that any two states can be compared. */
 import { getOrInsert } from '../../checkers/group-by.ts';
-import { orUndefined } from '../../harness/or-undefined.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { truncate } from '../../history/display.ts';
 import type { Description } from '../../node-contract/node.ts';
 

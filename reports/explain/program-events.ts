@@ -1,8 +1,8 @@
 /** Turns the steps of programs into events of a trace, and ranks them by their distance from the evidence. */
 import { firstWhere } from '../../checkers/binary-search.ts';
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
-import { isFaultOp } from '../../harness/fault.ts';
-import { type ProgramStep, shortened } from '../../harness/program-steps.ts';
+import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
+import { isFaultOp } from '../../harness/spec/fault.ts';
 import { displayTime, truncate } from '../../history/display.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { type Lines, lastLineAt, type Span } from './spans.ts';

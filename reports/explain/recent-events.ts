@@ -1,8 +1,8 @@
 /** Describes the faults, restarts, and leader changes during a violation and immediately before it. */
 
 import type { KeyFailure } from '../../checkers/linearizable/evidence.ts';
-import { inverses } from '../../harness/fault.ts';
-import type { NodeChange } from '../../harness/ports.ts';
+import type { NodeChange } from '../../harness/run/interfaces.ts';
+import { inverses } from '../../harness/spec/fault.ts';
 import { displayList, displayMs, displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import type { FaultWindow } from './fault-windows.ts';
 import { anyPrimary, certainUntilNs, describePromotion, instantNs, promotionsIn, titlesOf } from './roles.ts';

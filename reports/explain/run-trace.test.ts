@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { checkLinearizable } from '../../checkers/linearizable/linearizable.ts';
 import { register } from '../../checkers/models/register.ts';
-import { unrecorded } from '../../harness/memory-journal.ts';
-import type { NodeChange } from '../../harness/ports.ts';
+import type { NodeChange } from '../../harness/run/interfaces.ts';
+import { unrecorded } from '../../harness/run/memory-journal.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';

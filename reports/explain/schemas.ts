@@ -1,5 +1,5 @@
 /** Describes the files that were applied to a run's databases. */
-import type { Results } from '../../harness/results.ts';
+import type { Results } from '../../harness/results/results.ts';
 import { displayList, displayText } from '../../history/display.ts';
 
 const filesListedMax = 4;

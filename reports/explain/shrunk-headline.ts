@@ -1,6 +1,6 @@
 /** The sentences of a headline that only a shrunk run supports: its cause, and where a missing write had been stored. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Headline } from '../../harness/results.ts';
+import type { Headline } from '../../harness/results/results.ts';
 import { displayList, displayText, displayTime, plural } from '../../history/display.ts';
 import { valuesEqual } from '../../history/value.ts';
 import { clientOf, isDuring, isStep, positionOf } from './causal-past.ts';

@@ -3,9 +3,9 @@
  * multiplies the limits on length, which suit a terminal.
  */
 
-import { beginsFault, type FaultOp } from '../../harness/fault.ts';
+import type { Delivery, Write } from '../../harness/recording/trace.ts';
 import { writeFault } from '../../harness/schedule/fault-syntax.ts';
-import type { Delivery, Write } from '../../harness/trace.ts';
+import { beginsFault, type FaultOp } from '../../harness/spec/fault.ts';
 import { displayList, displayTime, truncate } from '../../history/display.ts';
 import { isClientId, type Message } from '../../node-contract/message.ts';
 import type { Durable, Effect } from '../../node-contract/node.ts';

@@ -2,8 +2,8 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import { properties } from '../../checkers/properties/index.ts';
 import type { Property } from '../../checkers/properties/property.ts';
-import { type FaultFamily, faultDescriptors } from '../../harness/fault.ts';
-import type { Results } from '../../harness/results.ts';
+import type { Results } from '../../harness/results/results.ts';
+import { type FaultFamily, faultDescriptors } from '../../harness/spec/fault.ts';
 import { capitalize, displayList, displayText, plural } from '../../history/display.ts';
 import { readFaults } from './fault-windows.ts';
 import type { Lines } from './spans.ts';

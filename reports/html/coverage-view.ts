@@ -1,7 +1,7 @@
 /** The coverage view: what the run did and did not exercise, which qualifies its verdict. */
 
-import { describeLoad } from '../../harness/load.ts';
-import type { Results } from '../../harness/results.ts';
+import { describeLoad } from '../../harness/results/load.ts';
+import type { Results } from '../../harness/results/results.ts';
 import { displayCount, displayMs, displayText, plural } from '../../history/display.ts';
 import { asSentence } from '../explain/field-text.ts';
 import type { Measurements } from '../explain/throughput.ts';

@@ -8,7 +8,7 @@ import type { Verdict } from '../../checkers/checker.ts';
 import { groupBy } from '../../checkers/group-by.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
 import type { Quantiles } from '../../checkers/properties/quantiles.ts';
-import { orUndefined } from '../../harness/or-undefined.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { capitalize, displayCount, displayMs, displayText, truncate } from '../../history/display.ts';
 import { fromJson, type Json } from '../../history/value.ts';
 import {

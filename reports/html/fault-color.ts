@@ -1,4 +1,4 @@
-import { type FaultFamily, faultDescriptors } from '../../harness/fault.ts';
+import { type FaultFamily, faultDescriptors } from '../../harness/spec/fault.ts';
 
 /** The suffix of a `--fault-` variable and a `fault-` class in the style sheet. */
 export type FaultColor = 'partition' | 'packet' | 'kill' | 'pause' | 'clock' | 'disk';

@@ -1,10 +1,10 @@
 /** The findings view of a run: the summary, and a pane for each checker that has more to show than one line. */
 import type { Verdict } from '../../checkers/checker.ts';
-import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
-import type { Results } from '../../harness/results.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { Results } from '../../harness/results/results.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { displayCount, displayList, displayText, displayTime } from '../../history/display.ts';
 import { eventsBetween } from '../explain/recent-events.ts';
 import type { Outcome } from '../explain/spans.ts';

@@ -5,7 +5,7 @@
 
 import { type Verdict, worst } from '../../checkers/checker.ts';
 import type { KeyFailure, LinearizableVerdict, Linearization } from '../../checkers/linearizable/evidence.ts';
-import type { Headline } from '../../harness/results.ts';
+import type { Headline } from '../../harness/results/results.ts';
 import { displayCount, displayMs, displayText, displayValue, plural, truncate } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';

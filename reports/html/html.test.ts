@@ -4,7 +4,7 @@ import { bank } from '../../checkers/properties/bank.ts';
 import { checkListAppend } from '../../checkers/transactional/list-append.ts';
 import { historyOfText } from '../../checkers/transactional/testing/transactions-of-text.ts';
 import { isThorough } from '../../dev/testing/cases.ts';
-import { MessageLog } from '../../harness/message-log.ts';
+import { MessageLog } from '../../harness/recording/message-log.ts';
 import { History } from '../../history/history.ts';
 import { decodePage } from '../client/decode.ts';
 import { withHeadline } from '../explain/headline.ts';

@@ -3,9 +3,9 @@
  * JavaScript. The script in client/ switches between the views, and draws the timeline and the interactive
  * counterexamples from data embedded in the page.
  */
-import type { RecordedMessages } from '../../harness/message-log.ts';
-import type { Results } from '../../harness/results.ts';
-import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import type { RecordedMessages } from '../../harness/recording/message-log.ts';
+import type { Results } from '../../harness/results/results.ts';
+import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { type FaultWindow, readFaults } from '../explain/fault-windows.ts';
 import type { Lines } from '../explain/spans.ts';
 import { violationsOf } from '../explain/verdict.ts';

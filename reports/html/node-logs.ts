@@ -1,7 +1,7 @@
 /** Reads the nodes' logs, merges them by time, and renders the lines nearest to a given time. */
 import { closeSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { orUndefined } from '../../harness/or-undefined.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import { markup, type Part } from './markup.ts';
 import { section, table } from './page.ts';

@@ -3,7 +3,7 @@
  * only the types from this file, so the header carries everything needed to read the rest.
  */
 
-import { InternedNames, type RecordedMessages } from '../../harness/message-log.ts';
+import { InternedNames, type RecordedMessages } from '../../harness/recording/message-log.ts';
 import { displayValue } from '../../history/display.ts';
 import type { Span } from '../explain/spans.ts';
 import { describeTransaction } from '../explain/transaction-text.ts';

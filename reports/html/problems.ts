@@ -1,8 +1,8 @@
 /** Locates a run's violations in time, for the timeline, the charts, and the message diagram. */
 import type { KeyFailure } from '../../checkers/linearizable/evidence.ts';
-import type { AssertionsVerdict } from '../../harness/assertions.ts';
-import type { ProgramFailure } from '../../harness/ports.ts';
-import type { Headline } from '../../harness/results.ts';
+import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
+import type { Headline } from '../../harness/results/results.ts';
+import type { ProgramFailure } from '../../harness/run/interfaces.ts';
 import { displayText, truncate } from '../../history/display.ts';
 import { worstFirst } from '../explain/anomaly-definitions.ts';
 import type { CheckedResults } from '../explain/headline.ts';

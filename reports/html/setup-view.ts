@@ -1,8 +1,9 @@
 /** The setup view: the test's options, and the files that the run left. */
-import { capabilitiesOf } from '../../harness/capabilities.ts';
+
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
-import type { Results } from '../../harness/results.ts';
-import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import type { Results } from '../../harness/results/results.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { displayCount, displayMs, displayText, plural } from '../../history/display.ts';
 import { describeRun, describeServers } from '../explain/verdict.ts';
 import { markup, type Part } from './markup.ts';

@@ -1,7 +1,7 @@
 /** The timeline view, and the data from which the script draws it. */
 
 import { firstWhere } from '../../checkers/binary-search.ts';
-import type { RecordedMessages } from '../../harness/message-log.ts';
+import type { RecordedMessages } from '../../harness/recording/message-log.ts';
 import { displayCount, displayMs, displayTime } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';

@@ -1,8 +1,8 @@
 /** Tracks the progress of a run in another process by tailing its history file. */
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { orUndefined } from '../../harness/or-undefined.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { type ProgressSnapshot, ProgressTracker } from '../terminal/progress.ts';
 
 const chunkBytes = 1024 * 1024;

@@ -1,7 +1,7 @@
 /** Renders the playground as one file: the simulator, the initial test, and the static markup. */
 
-import { capabilitiesOf } from '../../harness/capabilities.ts';
-import { describeNemeses, type TestSpec } from '../../harness/spec.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import { describeNemeses, type TestSpec } from '../../harness/spec/spec.ts';
 import { markup } from '../html/markup.ts';
 import { builtAssets, renderPage, section } from '../html/page.ts';
 

@@ -1,7 +1,7 @@
 /** The server's pages: a searchable list of runs, a test's trend, a comparison of two runs, and a run's progress. */
 
-import type { Results } from '../../harness/results.ts';
-import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import type { Results } from '../../harness/results/results.ts';
+import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { displayCount, displayMs, displayText, plural, truncate } from '../../history/display.ts';
 import { checkerSummary, describeCounts, describeFaults, describeVerdict, verdictSign } from '../explain/verdict.ts';
 import { type Markup, markup, type Part } from '../html/markup.ts';

@@ -3,9 +3,9 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import type { RecordedMessages } from '../../harness/message-log.ts';
-import { type Results, resultsWithBothNames } from '../../harness/results.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { RecordedMessages } from '../../harness/recording/message-log.ts';
+import { type Results, resultsWithBothNames } from '../../harness/results/results.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { isRecord } from '../explain/field-text.ts';
 
 /** The contents of test.json: the spec, and how and when the run was started. */

@@ -3,9 +3,9 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Validity } from '../../checkers/checker.ts';
-import { orUndefined } from '../../harness/or-undefined.ts';
-import { type Results, resultsWithBothNames } from '../../harness/results.ts';
-import { describeNemeses } from '../../harness/spec.ts';
+import { type Results, resultsWithBothNames } from '../../harness/results/results.ts';
+import { describeNemeses } from '../../harness/spec/spec.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { describeVerdict } from '../explain/verdict.ts';
 import { findHistory, type RunOrigin } from './recorded-run.ts';
 

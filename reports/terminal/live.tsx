@@ -1,7 +1,7 @@
 /** The live terminal view of a run. Import it lazily, because ink takes 280 ms to load. */
 import { Box, render, Static, Text } from 'ink';
 import type { ReactNode } from 'react';
-import { describeNemeses, type TestSpec } from '../../harness/spec.ts';
+import { describeNemeses, type TestSpec } from '../../harness/spec/spec.ts';
 import { displayCount, displayText } from '../../history/display.ts';
 import { type Display, isLoadOver, type NodeState, type ProgressSnapshot, startingLine } from './progress.ts';
 

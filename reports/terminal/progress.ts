@@ -3,8 +3,8 @@
  * Writes only to the given stream. ink is loaded lazily because that takes a quarter of a second.
  */
 
-import type { NodeChange } from '../../harness/ports.ts';
-import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import type { NodeChange } from '../../harness/run/interfaces.ts';
+import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { displayCount, displayMs, displayText } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { FaultTracker } from '../explain/fault-windows.ts';

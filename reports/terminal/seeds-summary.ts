@@ -1,6 +1,6 @@
 /** The terminal summary of a multi-seed run. */
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import type { ListedRun, RunsResults } from '../../harness/results.ts';
+import type { ListedRun, RunsResults } from '../../harness/results/results.ts';
 import { displayCount, displayList, plural } from '../../history/display.ts';
 import { type Style, SummaryWriter, type Terminal } from './summary-writer.ts';
 

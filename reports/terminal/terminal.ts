@@ -2,11 +2,11 @@
 
 import { explanationOf } from '../../checkers/explained.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
-import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import { describeLoad } from '../../harness/load.ts';
-import type { Results } from '../../harness/results.ts';
-import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import { describeLoad } from '../../harness/results/load.ts';
+import type { Results } from '../../harness/results/results.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { displayMs, displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import { describeAnomaly } from '../explain/anomaly-definitions.ts';
 import { readFaults } from '../explain/fault-windows.ts';

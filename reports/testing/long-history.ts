@@ -1,5 +1,5 @@
 /** A test fixture: a long history of a simulated register, with crashed ops and two overlapping faults. */
-import { randomStream } from '../../harness/random.ts';
+import { randomStream } from '../../harness/support/random.ts';
 import type { History } from '../../history/history.ts';
 import { HistoryBuilder } from '../../history/history-builder.ts';
 import type { Op } from '../../history/op.ts';

@@ -2,12 +2,12 @@
 
 import type { Validity, Verdict } from '../../checkers/checker.ts';
 import type { KeyFailure, LinearizableVerdict } from '../../checkers/linearizable/evidence.ts';
-import type { Fault, Link } from '../../harness/fault.ts';
-import { withBothNames } from '../../harness/former-names.ts';
-import type { NodeChange } from '../../harness/ports.ts';
-import { type Random, randomStream } from '../../harness/random.ts';
-import type { Results } from '../../harness/results.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { Results } from '../../harness/results/results.ts';
+import type { NodeChange } from '../../harness/run/interfaces.ts';
+import type { Fault, Link } from '../../harness/spec/fault.ts';
+import { withBothNames } from '../../harness/spec/former-names.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import { type Random, randomStream } from '../../harness/support/random.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import type { Lines } from '../explain/spans.ts';

@@ -4,7 +4,7 @@
  * read only lengths, and a request is decoded only on demand.
  */
 
-import { maskSecrets } from '../../harness/secrets.ts';
+import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import type { Decoder, Exchanges } from '../protocols/decoder.ts';
 import { httpDecoder } from '../protocols/http.ts';
 import { postgresDecoder } from '../protocols/postgres.ts';

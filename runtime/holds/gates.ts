@@ -7,7 +7,7 @@
  * Fault model: a request waits, and so does everything behind it on its connection. Responses never wait. Bytes are never
  * reordered, and are lost only together with their connection.
  */
-import type { Link } from '../../harness/fault.ts';
+import type { Link } from '../../harness/spec/fault.ts';
 import { Answers } from './answers.ts';
 import { ByteQueue } from './byte-queue.ts';
 import { type Framer, framerFor, type RequestText, startsTls, unreadable } from './framers.ts';

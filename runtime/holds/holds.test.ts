@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { errorWith, mentioning } from '../../dev/testing/error-with.ts';
 import { readHold, scheduledHoldsOf } from '../../harness/schedule/hold-syntax.ts';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { Holds } from './holds.ts';
 import { Matcher } from './matcher.ts';
 

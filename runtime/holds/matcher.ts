@@ -1,8 +1,8 @@
 /** Compares requests with a match, and remembers the closest ones in case none matches. */
-import { shortened } from '../../harness/program-steps.ts';
+import { shortened } from '../../harness/recording/program-steps.ts';
+import { type RequestMatch, scenarioSender } from '../../harness/scenarios/hold.ts';
 import { nodesOfEnd, writeMatch } from '../../harness/schedule/hold-syntax.ts';
-import type { TestSpec } from '../../harness/spec.ts';
-import { type RequestMatch, scenarioSender } from '../../harness/systems/hold.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { plural } from '../../history/display.ts';
 import type { GatedRequest } from './gates.ts';
 

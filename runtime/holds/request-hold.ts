@@ -1,6 +1,6 @@
 /** One hold, from the moment at which it is set until its request continues. */
 import type { ScheduledHold } from '../../harness/schedule/hold-syntax.ts';
-import type { TestSpec } from '../../harness/spec.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { displayMs } from '../../history/display.ts';
 import type { Decision, GatedRequest, RequestId } from './gates.ts';
 import { describeRequest, Matcher } from './matcher.ts';

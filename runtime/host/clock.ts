@@ -4,7 +4,7 @@
  */
 
 import { performance } from 'node:perf_hooks';
-import type { FaultOf } from '../../harness/fault.ts';
+import type { FaultOf } from '../../harness/spec/fault.ts';
 import { type Strobe, strobeOffset } from '../strobe.ts';
 
 const million = 1_000_000;

@@ -11,7 +11,7 @@
 
 import { type FileHandle, open } from 'node:fs/promises';
 import { setTimeout as wait } from 'node:timers/promises';
-import type { Fault, FaultOf } from '../../harness/fault.ts';
+import type { Fault, FaultOf } from '../../harness/spec/fault.ts';
 import type { SyncError } from '../../node-contract/node.ts';
 
 export type DiskFault = Extract<

@@ -1,6 +1,6 @@
 /** Maelstrom's line-based message format, and the extra messages between state-machine nodes and the harness. */
 import { StringDecoder } from 'node:string_decoder';
-import { orUndefined } from '../../harness/or-undefined.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { Body, Message } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { Strobe } from '../strobe.ts';

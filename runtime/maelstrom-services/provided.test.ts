@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { randomStream } from '../../harness/random.ts';
+import { randomStream } from '../../harness/support/random.ts';
 import { providedServices } from './index.ts';
 
 /** Creates a service and returns a function that sends it a request from any node. */

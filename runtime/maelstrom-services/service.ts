@@ -4,7 +4,7 @@
  *
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/services.md
  */
-import type { Random } from '../../harness/random.ts';
+import type { Random } from '../../harness/support/random.ts';
 import { type Body, errorBody, type Json } from '../../node-contract/message.ts';
 
 export interface ProvidedService {

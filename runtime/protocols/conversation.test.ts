@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { registerSecret } from '../../harness/secrets.ts';
+import { registerSecret } from '../../harness/secrets/secrets.ts';
 import { Conversation } from './conversation.ts';
 
 /** Records alternating writes of a client and a server, each in pieces of a size, and returns the steps. */

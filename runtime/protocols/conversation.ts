@@ -1,5 +1,5 @@
 /** Turns the bytes of one connection into steps. It guesses the protocol from the client's first bytes. */
-import type { ProgramStep } from '../../harness/program-steps.ts';
+import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import type { Decoder, Exchanges } from './decoder.ts';
 import { httpDecoder } from './http.ts';
 import { isMqtt, mqttDecoder } from './mqtt.ts';

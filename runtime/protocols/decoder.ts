@@ -1,5 +1,5 @@
 /** The decoders of application protocols, which describe requests and responses for traces. */
-import { maskSecrets } from '../../harness/secrets.ts';
+import { maskSecrets } from '../../harness/secrets/secrets.ts';
 
 export interface Exchanges {
   /** Reports a request. */

@@ -1,5 +1,5 @@
 /** Decodes HTTP/1. Any write that does not start with a head is a message, so this also serves unknown protocols. */
-import { maskForms } from '../../harness/secrets.ts';
+import { maskForms } from '../../harness/secrets/secrets.ts';
 import { type Consume, type Decoder, type Exchanges, payloadText, valueText } from './decoder.ts';
 
 /** A head is reported once this much of its body has followed. */

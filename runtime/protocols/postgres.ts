@@ -1,7 +1,7 @@
 /** Decodes version 3 of PostgreSQL's protocol (https://www.postgresql.org/docs/current/protocol-message-formats.html). */
 
-import { isCredentialName, secretMask } from '../../harness/secrets.ts';
-import { statementText } from '../../harness/sql-secrets.ts';
+import { isCredentialName, secretMask } from '../../harness/secrets/secrets.ts';
+import { statementText } from '../../harness/secrets/sql-secrets.ts';
 import { type Consume, type Decoder, type Exchanges, valueText } from './decoder.ts';
 
 const sslRequestCode = 80_877_103;

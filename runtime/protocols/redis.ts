@@ -1,6 +1,6 @@
 /** Decodes RESP2 and RESP3 (https://redis.io/docs/latest/develop/reference/protocol-spec/). */
 import { createHash } from 'node:crypto';
-import { isCredentialName, secretMask } from '../../harness/secrets.ts';
+import { isCredentialName, secretMask } from '../../harness/secrets/secrets.ts';
 import { type Decoder, type Exchanges, payloadText, valueText } from './decoder.ts';
 
 const depthMax = 32;

@@ -3,8 +3,9 @@
  * that is down fails with "connection-refused". A request in flight when its node dies ends with "connection-reset", as
  * `fail` for a read and `info` otherwise.
  */
-import type { Completion, Session } from '../../harness/ports.ts';
-import type { Trace } from '../../harness/trace.ts';
+
+import type { Trace } from '../../harness/recording/trace.ts';
+import type { Completion, Session } from '../../harness/run/interfaces.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import type { Body, Message } from '../../node-contract/message.ts';

@@ -2,7 +2,7 @@
  * An independent model of which data a disk preserves. It keeps full copies of all names and contents, whereas the disk
  * uses pages and a journal. Tests apply the same random operations to both.
  */
-import type { Random } from '../../harness/random.ts';
+import type { Random } from '../../harness/support/random.ts';
 
 /** A file system operation. Paths are relative, as in `folder/a`. */
 export type DiskStep =

@@ -1,6 +1,7 @@
 /** Detects Docker for tests, and finds its resources by owner, because tests run concurrently. */
+
+import { type Labels, ownerPid, runLabel } from '../os/labels.ts';
 import { connectEngine } from '../real/docker/engine.ts';
-import { type Labels, ownerPid, runLabel } from '../real/os/labels.ts';
 
 /** The reason why Docker is unavailable, or undefined if it is available. */
 export const whyNoDocker: string | undefined = await connectEngine().then(

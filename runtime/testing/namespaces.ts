@@ -1,8 +1,9 @@
 /** Finds the leftovers of the namespace runtime by owner, because tests run concurrently. */
+
+import { ownerPid } from '../os/labels.ts';
+import { isRoot } from '../os/root.ts';
 import { listRuns } from '../real/namespace/leftovers.ts';
 import { missingNamespacePrerequisite } from '../real/namespace/prerequisites.ts';
-import { ownerPid } from '../real/os/labels.ts';
-import { isRoot } from '../real/os/root.ts';
 
 /** Returns the ids of the runs that have a folder and whose process satisfies `isOwner`. */
 export async function namespaceRunsOf(isOwner: (pid: number) => boolean): Promise<ReadonlySet<string>> {

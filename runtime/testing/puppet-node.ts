@@ -1,7 +1,7 @@
 /** The entry point of a puppet in a process or container. It must be bundled, because Node 20 cannot run TypeScript. */
 import { configured } from '../../node-contract/system.ts';
 import { hostNode } from '../host/stdio.ts';
-import { hostNodeOnTcp } from '../real/pods/tcp.ts';
+import { hostNodeOnTcp } from '../real/kernel-pods/tcp.ts';
 import { parseNodeArguments } from '../real/real-time/command-line.ts';
 import { puppet } from './puppet.ts';
 

@@ -4,7 +4,7 @@ import type { Message } from '../../node-contract/message.ts';
 import { configured } from '../../node-contract/system.ts';
 import { HostedNode } from '../host/stdio.ts';
 import { type InitBody, LineSplitter } from '../host/wire.ts';
-import { PeerLink } from '../real/pods/peer-link.ts';
+import { PeerLink } from '../pods/peer-link.ts';
 import { puppet } from './puppet.ts';
 
 export interface ServerSettings {

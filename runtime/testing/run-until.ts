@@ -5,14 +5,14 @@
 
 import { countFaults } from '../../checkers/properties/faults.ts';
 import type { Generator } from '../../harness/generators/generator.ts';
-import type { Journal, Runtime } from '../../harness/ports.ts';
-import { resolveTest } from '../../harness/resolved-test.ts';
-import type { Results } from '../../harness/results.ts';
-import { runTest } from '../../harness/run.ts';
-import { defaultSpec, type RuntimeName, type TestSpec } from '../../harness/spec.ts';
+import type { Results } from '../../harness/results/results.ts';
+import type { Journal, Runtime } from '../../harness/run/interfaces.ts';
+import { runTest } from '../../harness/run/run.ts';
+import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import { defaultSpec, type RuntimeName, type TestSpec } from '../../harness/spec/spec.ts';
+import type { Nemesis } from '../../harness/spec/test-parts.ts';
 import type { AnySystem } from '../../harness/systems/container-system.ts';
 import { indexTargets } from '../../harness/systems/target-kind.ts';
-import type { Nemesis } from '../../harness/test-parts.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import { nemeses } from '../../nemesis/index.ts';

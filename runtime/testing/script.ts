@@ -1,8 +1,9 @@
 /** Drives a runtime with a script instead of a generator, for the contract suite. */
-import { type Fault, type FaultName, inverses } from '../../harness/fault.ts';
+
 import type { ClusterView } from '../../harness/generators/generator.ts';
-import type { Completion, Decider, Decision, Execution, Runtime } from '../../harness/ports.ts';
-import type { Test } from '../../harness/resolved-test.ts';
+import type { Completion, Decider, Decision, Execution, Runtime } from '../../harness/run/interfaces.ts';
+import { type Fault, type FaultName, inverses } from '../../harness/spec/fault.ts';
+import type { Test } from '../../harness/spec/resolved-test.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 import type { Op, Process } from '../../history/op.ts';
 import { nsPerMs } from '../../history/time-units.ts';

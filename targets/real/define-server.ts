@@ -1,4 +1,4 @@
-import { type Defined, targetWithBothNames, withBothNames } from '../../harness/former-names.ts';
+import { type Defined, targetWithBothNames, withBothNames } from '../../harness/spec/former-names.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import type { ServiceName } from '../../node-contract/service.ts';
 

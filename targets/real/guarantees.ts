@@ -3,7 +3,7 @@
  * omission would make a real data loss look like a known limitation.
  */
 
-import { type FaultName, faultsWhere, preservesMemory } from '../../harness/fault.ts';
+import { type FaultName, faultsWhere, preservesMemory } from '../../harness/spec/fault.ts';
 import type { Guarantee } from '../../node-contract/system.ts';
 
 /** The values of a target's options. */

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { defaultNodeCountOf } from '../../harness/systems/container-system.ts';
 import { checkProgramDir, withProgramDir } from '../../harness/systems/program-dir.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SpecError } from '../../harness/spec.ts';
+import { SpecError } from '../../harness/spec/spec.ts';
 
 const pollMs = 200;
 

@@ -1,8 +1,8 @@
 /** Maelstrom's g-counter and pn-counter: eventually consistent counters. */
 import { eventualCounter } from '../../checkers/properties/eventual-counter.ts';
 import { each } from '../../harness/generators/combinators.ts';
-import type { Workload } from '../../harness/test-parts.ts';
-import { stream } from '../run-memory.ts';
+import { stream } from '../../harness/generators/run-memory.ts';
+import type { Workload } from '../../harness/spec/test-parts.ts';
 import { afterFinalReads, eventualParts } from './eventual.ts';
 
 const counterWorkload = (name: string, deltaMin: number, summary: string): Workload => ({

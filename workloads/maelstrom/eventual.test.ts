@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { defaultSpec } from '../../harness/spec.ts';
+import { defaultSpec } from '../../harness/spec/spec.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import { maelstromWorkloads } from './index.ts';

@@ -7,12 +7,12 @@ import { kafka } from '../../checkers/properties/kafka/kafka.ts';
 import { isOffset, type Offset } from '../../checkers/properties/kafka/offsets.ts';
 import { eachThread } from '../../harness/generators/combinators.ts';
 import type { Context, Generator } from '../../harness/generators/generator.ts';
+import { stream } from '../../harness/generators/run-memory.ts';
+import type { Workload } from '../../harness/spec/test-parts.ts';
 import { programRecoveryMs } from '../../harness/systems/program-system.ts';
-import type { Workload } from '../../harness/test-parts.ts';
 import type { Op, Process } from '../../history/op.ts';
 import { entriesOf, type Value } from '../../history/value.ts';
 import { finalPolls, kafkaParts, logProgress, polledBy } from '../kafka.ts';
-import { stream } from '../run-memory.ts';
 import { withMaelstromDefaults } from './defaults.ts';
 
 /** One in this many ops makes a consumer drop its positions. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { seeds } from '../../../dev/testing/cases.ts';
 import { mentioning } from '../../../dev/testing/error-with.ts';
-import { randomStream } from '../../../harness/random.ts';
+import { randomStream } from '../../../harness/support/random.ts';
 import { History } from '../../../history/history.ts';
 import { parseHistory } from '../../../history/read.ts';
 import { explainedBy } from '../../explained.ts';

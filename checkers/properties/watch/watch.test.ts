@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { numRuns } from '../../../dev/testing/cases.ts';
 import { check as checkRecorded } from '../../../engine/check/check.ts';
-import { randomStream } from '../../../harness/random.ts';
+import { randomStream } from '../../../harness/support/random.ts';
 import { History } from '../../../history/history.ts';
 import { parseHistory } from '../../../history/read.ts';
 import { watch } from './watch.ts';

@@ -4,7 +4,7 @@
  * return. Reads use the replica. The histories are therefore sequentially consistent, but not linearizable if replicas
  * lag.
  */
-import { randomStream } from '../../../harness/random.ts';
+import { randomStream } from '../../../harness/support/random.ts';
 import type { History } from '../../../history/history.ts';
 import { HistoryBuilder } from '../../../history/history-builder.ts';
 import type { Value } from '../../../history/value.ts';

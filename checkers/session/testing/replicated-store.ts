@@ -2,7 +2,7 @@
  * A simulated replicated store that enforces only the given session guarantees. Before serving an op, a replica fetches
  * the writes in the session's read and write sets as needed (Terry et al. 1994, section 4).
  */
-import type { Random } from '../../../harness/random.ts';
+import type { Random } from '../../../harness/support/random.ts';
 import type { History } from '../../../history/history.ts';
 import { HistoryBuilder } from '../../../history/history-builder.ts';
 import type { Value } from '../../../history/value.ts';

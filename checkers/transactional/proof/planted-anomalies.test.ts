@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { isThorough, seeds } from '../../../dev/testing/cases.ts';
 import { mentioning } from '../../../dev/testing/error-with.ts';
 import { casesIf } from '../../../dev/testing/outside.ts';
-import { randomStream } from '../../../harness/random.ts';
+import { randomStream } from '../../../harness/support/random.ts';
 import { implies } from '../consistency-models.ts';
 import { checkRwRegister } from '../rw-register.ts';
 import { execute, listedBySession, listedByTime, plantedAnomalies } from '../testing/planted-anomalies.ts';

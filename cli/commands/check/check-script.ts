@@ -5,8 +5,8 @@
  */
 import { statSync } from 'node:fs';
 import { type Source, sourcesOf } from '../../../engine/check/sources.ts';
-import { withOptimizer } from '../../../harness/optimizer.ts';
-import { orUndefined } from '../../../harness/or-undefined.ts';
+import { withOptimizer } from '../../../harness/support/optimizer.ts';
+import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { checkableWorkloads } from '../../../history-check/workloads.ts';
 import { checkCommand as checkHere } from './check.ts';
 

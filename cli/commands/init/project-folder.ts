@@ -3,7 +3,7 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { dirname } from 'node:path';
 import { makeFolder } from '../../../engine/runs/writable.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
-import { orUndefined } from '../../../harness/or-undefined.ts';
+import { orUndefined } from '../../../harness/support/or-undefined.ts';
 
 /** Throws a BadInput if any of the files exists. */
 export function refuseToReplace(names: readonly string[]): void {

@@ -2,9 +2,10 @@
  * Detects services that were killed before they had started. ftest cannot wait for a service that has neither a health
  * check nor clients, so the first fault may hit it while it is still loading.
  */
+
+import type { PodNode } from '../../pods/node.ts';
+import { connectionCountIn } from '../../pods/sockets.ts';
 import type { Containers } from '../docker/containers.ts';
-import type { PodNode } from '../pods/node.ts';
-import { connectionCountIn } from '../pods/sockets.ts';
 
 export class EarlyKills {
   readonly #containers: Containers;

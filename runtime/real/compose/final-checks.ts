@@ -5,7 +5,7 @@
 import type { Verdict } from '../../../checkers/checker.ts';
 import { commandExits } from '../../../checkers/properties/command-exits.ts';
 import type { TestCommand } from '../../../harness/generators/generator.ts';
-import type { Completion } from '../../../harness/ports.ts';
+import type { Completion } from '../../../harness/run/interfaces.ts';
 import { isFinalCommand, isLoadCommand, selectCommands } from '../../../harness/systems/command-selection.ts';
 import { History } from '../../../history/history.ts';
 import type { Op } from '../../../history/op.ts';

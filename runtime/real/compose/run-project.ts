@@ -3,7 +3,7 @@
  * joins its pod's network. Nothing keeps a name, port, tag, or label that the user's own copy of the stack has.
  */
 import type Docker from 'dockerode';
-import { type Labels, runLabel } from '../os/labels.ts';
+import { type Labels, runLabel } from '../../os/labels.ts';
 import { pathInCopy } from './bind-mounts.ts';
 import { type Mount, type Project, type Resource, type Service, serviceIn, unescaped } from './project.ts';
 import { outputEnvironment, outputFolder } from './sdk-output.ts';

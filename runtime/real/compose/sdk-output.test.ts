@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { mentioning } from '../../../dev/testing/error-with.ts';
-import { AssertionLog } from '../../../harness/assertions.ts';
+import { AssertionLog } from '../../../harness/results/assertions.ts';
 import { eachFile, tarOf } from '../docker/tar.ts';
 import { SdkOutput } from './sdk-output.ts';
 

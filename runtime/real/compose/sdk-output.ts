@@ -6,7 +6,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
-import { type AssertionLog, assertionsVariable, type Origin } from '../../../harness/assertions.ts';
+import { type AssertionLog, assertionsVariable, type Origin } from '../../../harness/results/assertions.ts';
 import { displayList } from '../../../history/display.ts';
 import { LineSplitter } from '../../host/wire.ts';
 import { dockerRequest } from '../docker/engine.ts';

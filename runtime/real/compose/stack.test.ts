@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../../../cli/testing/ftest.ts';
 import { mentioning } from '../../../dev/testing/error-with.ts';
-import { maskSecrets } from '../../../harness/secrets.ts';
+import { maskSecrets } from '../../../harness/secrets/secrets.ts';
 import { describeMissingVariables, recordedVariables } from '../../../harness/systems/stack.ts';
 import { describeOutput, findCompose } from './command.ts';
 import { readStack } from './stack.ts';

@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
-import { SpecError } from '../../../harness/spec.ts';
+import { SpecError } from '../../../harness/spec/spec.ts';
 import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
 import type { StackSettings, Variables } from '../../../harness/systems/stack.ts';
 import { isPort } from '../../../harness/systems/validate-target.ts';

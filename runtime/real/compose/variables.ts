@@ -1,8 +1,8 @@
 /** Finds the variables that a stack's Compose files take from the shell or from `.env`, and its secrets. */
 
 import { readFileSync, statSync } from 'node:fs';
-import { orUndefined } from '../../../harness/or-undefined.ts';
-import { registerCommand, registerEnvironment, registerSecret } from '../../../harness/secrets.ts';
+import { registerCommand, registerEnvironment, registerSecret } from '../../../harness/secrets/secrets.ts';
+import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import type { Variables } from '../../../harness/systems/stack.ts';
 import type { Config } from './command.ts';
 import { type Environment, type Project, unescaped } from './project.ts';

@@ -3,8 +3,8 @@
 import { PassThrough, Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import { readLines } from '../../host/wire.ts';
-import { keptLabel, type Labels } from '../os/labels.ts';
-import type { Attached } from '../os/shell.ts';
+import { keptLabel, type Labels } from '../../os/labels.ts';
+import type { Attached } from '../../os/shell.ts';
 import { dockerRequest } from './engine.ts';
 
 /**

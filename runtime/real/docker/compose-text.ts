@@ -1,5 +1,5 @@
 /** Parses the strings in a compose file: variable interpolation and shell-style word splitting. */
-import { SpecError } from '../../../harness/spec.ts';
+import { SpecError } from '../../../harness/spec/spec.ts';
 import type { Variables } from '../../../harness/systems/stack.ts';
 
 /**

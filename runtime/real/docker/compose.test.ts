@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test, vi } from 'vitest';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
-import { SpecError } from '../../../harness/spec.ts';
+import { SpecError } from '../../../harness/spec/spec.ts';
 import { type ContainerSystem, defaultNodeCountOf, type Placement } from '../../../harness/systems/container-system.ts';
 import { withKind } from '../../../harness/systems/target-kind.ts';
 import { checkPlan, completeTarget } from '../../../harness/systems/validate-target.ts';

@@ -11,7 +11,7 @@ import { dirname, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
 import { asJson, isRecord } from '../../../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
-import { SpecError } from '../../../harness/spec.ts';
+import { SpecError } from '../../../harness/spec/spec.ts';
 import type { ContainerPlan, ContainerSystem, ImageSource } from '../../../harness/systems/container-system.ts';
 import { startAdvice, type Variables } from '../../../harness/systems/stack.ts';
 import { decodedText } from '../../../history/encoding.ts';

@@ -1,6 +1,6 @@
 import type Docker from 'dockerode';
 import { expect, test, vi } from 'vitest';
-import { newRunLabels } from '../os/labels.ts';
+import { newRunLabels } from '../../os/labels.ts';
 import { Containers } from './containers.ts';
 
 test('the network disables IPv6 even if the daemon enables it by default', async () => {

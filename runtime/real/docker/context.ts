@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { orUndefined } from '../../../harness/or-undefined.ts';
+import { orUndefined } from '../../../harness/support/or-undefined.ts';
 
 /** The address of a Docker daemon. */
 export interface Address {

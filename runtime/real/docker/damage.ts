@@ -4,8 +4,8 @@
  */
 import { dirname, join } from 'node:path/posix';
 import type Docker from 'dockerode';
-import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
-import { applyDamage, fileToDamage, type StoredFile } from '../../file-damage.ts';
+import type { DamagedFile, FileDamage } from '../../../harness/spec/fault.ts';
+import { applyDamage, fileToDamage, type StoredFile } from '../../disk/file-damage.ts';
 import { DockerFailed, DockerTimeout, dockerRequest } from './engine.ts';
 import { archiveOf, filesOfArchive, firstFileOf } from './tar.ts';
 

@@ -10,8 +10,8 @@ import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type Docker from 'dockerode';
 import { faketimeLibrary, findProgram } from '../../installed.ts';
-import type { Labels } from '../os/labels.ts';
-import { ReplyQueue } from '../os/reply-queue.ts';
+import type { Labels } from '../../os/labels.ts';
+import { ReplyQueue } from '../../os/reply-queue.ts';
 import {
   type ClockedProgram,
   clockEnvironment,
@@ -21,7 +21,7 @@ import {
   requireLibfaketime,
   settingFile,
   settingText,
-} from '../third-party/fake-clock.ts';
+} from '../../servers/fake-clock.ts';
 import { attach, createHelper } from './attached.ts';
 import { DockerFailed, dockerRequest } from './engine.ts';
 import { bashIn } from './images.ts';

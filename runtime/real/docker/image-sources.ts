@@ -1,7 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import type Docker from 'dockerode';
-import type { Announce } from '../../../harness/ports.ts';
+import type { Announce } from '../../../harness/run/interfaces.ts';
 import {
   type ImageSource,
   type Installation,

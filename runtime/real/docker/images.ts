@@ -12,7 +12,7 @@ import { dirname, relative, resolve, sep } from 'node:path';
 import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import type Docker from 'dockerode';
-import type { Announce } from '../../../harness/ports.ts';
+import type { Announce } from '../../../harness/run/interfaces.ts';
 import { findProgram } from '../../installed.ts';
 import { DockerFailed, dockerRequest } from './engine.ts';
 import type { MachineFile } from './machine-files.ts';

@@ -1,6 +1,6 @@
 import type Docker from 'dockerode';
 import { expect, test } from 'vitest';
-import { newRunLabels, runLabel } from '../os/labels.ts';
+import { newRunLabels, runLabel } from '../../os/labels.ts';
 import { belongsToRun, orphaned, removalOrder, remove } from './leftovers.ts';
 
 test('images are removed before their base images', () => {

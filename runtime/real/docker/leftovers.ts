@@ -1,7 +1,7 @@
 /** Removes the Docker resources of runs: first the containers, then the volumes, networks, and images that they used. */
 import type Docker from 'dockerode';
 import { settleAll } from '../../interruption.ts';
-import { isOrphan, keptLabel, type Labels, runLabel } from '../os/labels.ts';
+import { isOrphan, keptLabel, type Labels, runLabel } from '../../os/labels.ts';
 import { dockerRequest, dockerRequestUnlessGone } from './engine.ts';
 import { imageRepositories } from './images.ts';
 

@@ -4,7 +4,7 @@
  */
 import { relative } from 'node:path/posix';
 import type Docker from 'dockerode';
-import type { Labels } from '../os/labels.ts';
+import type { Labels } from '../../os/labels.ts';
 import { attach, createHelper } from './attached.ts';
 import { dockerRequest } from './engine.ts';
 import { bashIn } from './images.ts';

@@ -3,10 +3,10 @@
  * from stdin and exits when stdin closes.
  */
 import type Docker from 'dockerode';
-import type { Labels } from '../os/labels.ts';
-import { openShell } from '../os/shell.ts';
-import { type Kernel, kernelScript, readKernel } from '../pods/kernel.ts';
-import type { Pod, PodSpec } from '../pods/pod.ts';
+import type { Labels } from '../../os/labels.ts';
+import { openShell } from '../../os/shell.ts';
+import type { Pod, PodSpec } from '../../pods/pod.ts';
+import { type Kernel, kernelScript, readKernel } from '../kernel-pods/kernel.ts';
 import { attach, createHelper, hostDefaults } from './attached.ts';
 import { DockerFailed, dockerRequest, type Engine } from './engine.ts';
 import { bashIn } from './images.ts';

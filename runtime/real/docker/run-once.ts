@@ -1,6 +1,6 @@
 /** Runs one command in a container without a network. */
 import type Docker from 'dockerode';
-import { newRunLabels } from '../os/labels.ts';
+import { newRunLabels } from '../../os/labels.ts';
 import { attach, hostDefaults, stdinOf } from './attached.ts';
 import { dockerRequest, dockerRequestUnlessGone } from './engine.ts';
 

@@ -11,6 +11,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { isThorough } from '../../../dev/testing/cases.ts';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
 import { raft } from '../../../targets/reference/raft/system.ts';
+import { runLabel } from '../../os/labels.ts';
 import { type Bundle, bundle } from '../../testing/bundle.ts';
 import { runsOf, whyNoDocker } from '../../testing/docker.ts';
 import { tag } from '../../testing/puppet.ts';
@@ -26,7 +27,6 @@ import {
   Stage,
   wait,
 } from '../../testing/script.ts';
-import { runLabel } from '../os/labels.ts';
 import { connectEngine, DockerFailed } from './engine.ts';
 import { ensureImageOf } from './image-sources.ts';
 import { ensureNodeImage, nodeBinary } from './images.ts';

@@ -4,12 +4,12 @@
 
 import { relative } from 'node:path/posix';
 import type Docker from 'dockerode';
-import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
+import type { DamagedFile, FileDamage } from '../../../harness/spec/fault.ts';
 import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
 import { withRetries } from '../../interruption.ts';
-import type { Attached } from '../os/shell.ts';
-import type { Sandbox, SandboxState } from '../pods/sandbox.ts';
-import { filesToWrite } from '../third-party/planned-files.ts';
+import type { Attached } from '../../os/shell.ts';
+import type { Sandbox, SandboxState } from '../../pods/sandbox.ts';
+import { filesToWrite } from '../../servers/planned-files.ts';
 import { attach } from './attached.ts';
 import { damageFileOf } from './damage.ts';
 import { dockerRequest, dockerRequestUnlessGone } from './engine.ts';

@@ -6,8 +6,8 @@ import { dirname } from 'node:path/posix';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Headers, type Pack, pack } from 'tar-stream';
-import { dataEnd, type StoredFile } from '../../file-damage.ts';
-import type { Owner } from '../os/root.ts';
+import { dataEnd, type StoredFile } from '../../disk/file-damage.ts';
+import type { Owner } from '../../os/root.ts';
 
 export interface TarFile {
   /** Relative to the archive's root, without a leading slash. */

@@ -2,23 +2,23 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { type Fault, isFaultOp } from '../../../harness/fault.ts';
 import type { ClusterView, NodeState } from '../../../harness/generators/generator.ts';
-import type { Completion } from '../../../harness/ports.ts';
-import type { Test } from '../../../harness/resolved-test.ts';
-import { SpecError } from '../../../harness/spec.ts';
+import type { Completion } from '../../../harness/run/interfaces.ts';
+import { type Fault, isFaultOp } from '../../../harness/spec/fault.ts';
+import type { Test } from '../../../harness/spec/resolved-test.ts';
+import { SpecError } from '../../../harness/spec/spec.ts';
 import { clientsFindNodes, type Endpoint, type MemberStatus } from '../../../harness/systems/container-system.ts';
 import { type ExternalCluster, prefixOf } from '../../../harness/systems/external-cluster.ts';
 import { type Reach, reachAmong } from '../../../harness/systems/reach.ts';
 import type { Op } from '../../../history/op.ts';
+import type { Observer } from '../../cluster/observer.ts';
+import { nodeIn, primariesIn, stateIn } from '../../cluster/real-nodes.ts';
+import { settle, settledOf } from '../../cluster/settle.ts';
 import { settleAll } from '../../interruption.ts';
+import { acceptsConnections } from '../../servers/accepts-connections.ts';
+import { ClientCommand, clientLog } from '../../servers/client-command.ts';
+import { type PerClientSetting, SystemClients } from '../../servers/system-clients.ts';
 import { describeError, withTimeout } from '../../with-timeout.ts';
-import type { Observer } from '../real-time/observer.ts';
-import { nodeIn, primariesIn, stateIn } from '../real-time/real-nodes.ts';
-import { settle, settledOf } from '../real-time/settle.ts';
-import { acceptsConnections } from '../third-party/accepts-connections.ts';
-import { ClientCommand, clientLog } from '../third-party/client-command.ts';
-import { type PerClientSetting, SystemClients } from '../third-party/system-clients.ts';
 import { type ControlledFaults, FaultHadNoEffect } from './faults.ts';
 import { isDown, isPaused } from './injected.ts';
 

@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import type { Fault } from '../../../harness/fault.ts';
+import type { Fault } from '../../../harness/spec/fault.ts';
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import type { ExternalCluster, FaultControl } from '../../../harness/systems/external-cluster.ts';
 import { settleAll } from '../../interruption.ts';

@@ -3,7 +3,7 @@
  * each kind, so a new one replaces the previous one.
  */
 
-import { type Fault, inverses, type Link } from '../../../harness/fault.ts';
+import { type Fault, inverses, type Link } from '../../../harness/spec/fault.ts';
 import { type ClusterFaultName, clusterFaultNames } from '../../../harness/systems/external-cluster.ts';
 
 /** A fault on one node or link. Stored as JSON. */

@@ -1,8 +1,8 @@
 /** Undoes the faults and data that killed runs left in existing clusters, for the next run and for `ftest clean`. */
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { type ExternalCluster, prefixOf } from '../../../harness/systems/external-cluster.ts';
+import { isOrphan, ownerPid } from '../../os/labels.ts';
 import { describeError, withTimeout } from '../../with-timeout.ts';
-import { isOrphan, ownerPid } from '../os/labels.ts';
 import { ControlledFaults } from './faults.ts';
 import { idOf } from './injected.ts';
 import { listRecords, type RunRecord, removeRecord, writeRecord } from './record.ts';

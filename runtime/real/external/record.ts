@@ -10,7 +10,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
-import type { Labels } from '../os/labels.ts';
+import type { Labels } from '../../os/labels.ts';
 import type { InjectedFault } from './injected.ts';
 
 export interface RunRecord {

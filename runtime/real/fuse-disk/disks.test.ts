@@ -23,11 +23,12 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { seeds } from '../../../dev/testing/cases.ts';
-import { randomStream } from '../../../harness/random.ts';
+import { randomStream } from '../../../harness/support/random.ts';
+import type { NodeDisk } from '../../disk/node-disk.ts';
+import { type Labels, newRunLabels, runLabel } from '../../os/labels.ts';
 import { type Bundle, bundle } from '../../testing/bundle.ts';
 import { compareWithModel, type DiskStep, type Files, type Subject } from '../../testing/disk-model.ts';
-import { type Labels, newRunLabels, runLabel } from '../os/labels.ts';
-import { Disks, type NodeDisk } from './disks.ts';
+import { Disks } from './disks.ts';
 import { removeDisks } from './leftovers.ts';
 import { missingDiskPrerequisite } from './prerequisites.ts';
 

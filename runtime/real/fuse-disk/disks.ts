@@ -5,53 +5,19 @@
 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type FaultName, faultsWhere } from '../../../harness/fault.ts';
 import { type DiskModel, diskModelOf } from '../../../harness/options/spec-options.ts';
-import type { Test } from '../../../harness/resolved-test.ts';
-import { SpecError } from '../../../harness/spec.ts';
+import type { Test } from '../../../harness/spec/resolved-test.ts';
+import { SpecError } from '../../../harness/spec/spec.ts';
 import { hasTriggerOn } from '../../../harness/systems/server-triggers.ts';
+import { diskFaults, type NodeDisk } from '../../disk/node-disk.ts';
+import { isOrphan, keptLabel, type Labels, runLabel } from '../../os/labels.ts';
+import { type Program, startProgram } from '../../os/program.ts';
+import { ReplyQueue } from '../../os/reply-queue.ts';
 import { withTimeout } from '../../with-timeout.ts';
-import { isOrphan, keptLabel, type Labels, runLabel } from '../os/labels.ts';
-import { type Program, startProgram } from '../os/program.ts';
-import { ReplyQueue } from '../os/reply-queue.ts';
-import type { DiskFault } from './faulty-disk.ts';
 import { removeDisks } from './leftovers.ts';
 import type { DiskCommand } from './serve-disks.ts';
 
 const endTimeoutMs = 5000;
-
-export interface NodeDisk {
-  /** Resolves when the disk server exits, after which the node's files are gone. */
-  readonly ended: Promise<void>;
-  /** The host folders that back the node's volumes. */
-  readonly folders: readonly string[];
-  /** Whether syncs may have silently lost data. If so, a kill must also fail the power, to expose the loss. */
-  readonly hasLostWrites: boolean;
-  inject(fault: DiskFault): Promise<void>;
-  /** Holds the nth sync from now for a moment, and calls `onHeld` when it begins. A count of 0 cancels the request. */
-  holdSync?(nth: number, onHeld: () => void): Promise<void>;
-  /** Makes the current contents durable. */
-  syncAll(): Promise<void>;
-  /** Discards the data that failed syncs lost. Call this before starting the node. */
-  reread(): Promise<void>;
-  /**
-   * Loses everything that no completed sync has made durable. The disk has no power while `kill` runs, so the node can
-   * make nothing more durable between the failure and its exit.
-   */
-  failPower(kill?: () => Promise<void>): Promise<void>;
-}
-
-/** The faults that need the FUSE disk when they are injected into a third-party system. */
-export const diskFaults: ReadonlySet<FaultName> = new Set<FaultName>([
-  ...faultsWhere(
-    ({ inverse, family, loses }) => inverse === 'restore-disks' || (family === 'crash' && loses === 'unsynced'),
-  ),
-  'restore-disks',
-]);
-
-/** Whether the test injects disk faults or waits for syncs. */
-export const needsDiskModel = ({ faults = [], triggers }: Test): boolean =>
-  faults.some((each) => diskFaults.has(each)) || hasTriggerOn('fsync', triggers);
 
 /**
  * Starts the disk server if the test injects disk faults into servers or waits for their syncs. State machines do not need it, because their

@@ -11,8 +11,8 @@
 
 import { constants } from 'node:os';
 import type { DiskModel } from '../../../harness/options/spec-options.ts';
-import { type Attributes, File, FileError, Folder, type Node, Special } from './disk.ts';
-import { FaultyDisk } from './faulty-disk.ts';
+import { type Attributes, File, FileError, Folder, type Node, Special } from '../../disk/disk.ts';
+import { FaultyDisk } from '../../disk/faulty-disk.ts';
 import { opcodes, Reply, Request, writeBytesMax } from './fuse-messages.ts';
 
 /** The inode number of the root folder (FUSE_ROOT_ID). */

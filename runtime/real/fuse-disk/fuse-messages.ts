@@ -2,7 +2,7 @@
  * The FUSE wire format; see linux/fuse.h, version 7.31. Numbers are in host byte order, which is assumed to be
  * little-endian. That holds on every Linux platform that Node.js supports except s390x.
  */
-import { File, Folder, type Node } from './disk.ts';
+import { File, Folder, type Node } from '../../disk/disk.ts';
 
 export const opcodes = {
   lookup: 1,

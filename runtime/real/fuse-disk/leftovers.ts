@@ -1,7 +1,7 @@
 /** Removes the mounts that remain after a disk server is killed. */
 import { readFileSync } from 'node:fs';
-import type { Labels } from '../os/labels.ts';
-import { isRoot, runAsRoot } from '../os/root.ts';
+import type { Labels } from '../../os/labels.ts';
+import { isRoot, runAsRoot } from '../../os/root.ts';
 
 /** The file system type that identifies ftest's mounts. */
 const kind = 'fuse.ftest';

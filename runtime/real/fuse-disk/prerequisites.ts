@@ -1,7 +1,7 @@
 /** Checks the prerequisites for faulty disks. */
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { findProgram } from '../../installed.ts';
-import { isRoot, soleUser } from '../os/root.ts';
+import { isRoot, soleUser } from '../../os/root.ts';
 
 export const fuseDevice = '/dev/fuse';
 

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { sampled } from '../../../dev/testing/cases.ts';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
-import type { Runtime } from '../../../harness/ports.ts';
+import type { Runtime } from '../../../harness/run/interfaces.ts';
 import { type Bundle, bundle } from '../../testing/bundle.ts';
 import { whyNoDocker } from '../../testing/docker.ts';
 import { runUntil } from '../../testing/run-until.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deserialize, serialize } from 'node:v8';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { SpecError } from '../../../harness/spec.ts';
+import { SpecError } from '../../../harness/spec/spec.ts';
 import {
   type ContainerPlan,
   type ContainerSystem,
@@ -14,15 +14,15 @@ import {
   portsOf,
 } from '../../../harness/systems/container-system.ts';
 import { unprivilegedUser } from '../../../harness/systems/databases.ts';
-import { readTree, writeTree } from '../../file-tree.ts';
+import { readTree, writeTree } from '../../disk/file-tree.ts';
 import { checkPrograms, fingerprintOf } from '../../installed.ts';
-import type { Reaper } from '../os/reaper.ts';
-import type { Pod, PodMaker, PodSpec } from '../pods/pod.ts';
-import type { Sandbox } from '../pods/sandbox.ts';
-import { fillVolumes } from '../third-party/initial-data.ts';
-import { sandboxForPlan } from '../third-party/several-programs.ts';
-import type { SystemSandbox } from '../third-party/system-node.ts';
-import type { SystemMaker } from '../third-party/system-nodes.ts';
+import type { Reaper } from '../../os/reaper.ts';
+import type { Pod, PodMaker, PodSpec } from '../../pods/pod.ts';
+import type { Sandbox } from '../../pods/sandbox.ts';
+import { fillVolumes } from '../../servers/initial-data.ts';
+import { sandboxForPlan } from '../../servers/several-programs.ts';
+import type { SystemSandbox } from '../../servers/system-node.ts';
+import type { SystemMaker } from '../../servers/system-nodes.ts';
 import { portsOfOtherProcesses } from './connections.ts';
 import { freePorts } from './free-ports.ts';
 import { LoopbackNetwork } from './network.ts';

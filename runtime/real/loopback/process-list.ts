@@ -10,7 +10,7 @@ import { readdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { startField, statOf } from '../os/labels.ts';
+import { startField, statOf } from '../../os/labels.ts';
 
 /** Identifies the processes of one incarnation of a node's program. */
 export interface ProcessFamily {

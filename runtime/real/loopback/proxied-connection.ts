@@ -4,7 +4,7 @@
  * handshake needs a reply. If the caller gives up before the heal, the peer never sees it.
  */
 import { connect, type Socket } from 'node:net';
-import type { Relay } from '../third-party/relays.ts';
+import type { Relay } from '../../servers/relays.ts';
 
 export interface BlockedDirections {
   /** Whether the direction from the caller to the listener is blocked. */

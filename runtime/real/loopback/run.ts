@@ -5,18 +5,18 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type FaultName, faultsWhere } from '../../../harness/fault.ts';
-import type { Execution, Session } from '../../../harness/ports.ts';
+import type { Execution, Session } from '../../../harness/run/interfaces.ts';
+import { type FaultName, faultsWhere } from '../../../harness/spec/fault.ts';
 import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
 import type { OfKind } from '../../../harness/systems/target-kind.ts';
+import { Observer } from '../../cluster/observer.ts';
+import { diskFaults } from '../../disk/node-disk.ts';
+import { Reaper } from '../../os/reaper.ts';
+import { PodCluster } from '../../pods/cluster.ts';
 import { type Refusals, refusing, undeclaredRefusal } from '../../refusals.ts';
-import { diskFaults } from '../fuse-disk/disks.ts';
-import { Reaper } from '../os/reaper.ts';
-import { PodCluster } from '../pods/cluster.ts';
-import { impossibleFaults } from '../pods/impossible-faults.ts';
-import { runOn } from '../pods/run.ts';
-import { Observer } from '../real-time/observer.ts';
-import { SystemNodes } from '../third-party/system-nodes.ts';
+import { SystemNodes } from '../../servers/system-nodes.ts';
+import { impossibleFaults } from '../kernel-pods/impossible-faults.ts';
+import { runOn } from '../kernel-pods/run.ts';
 import { LoopbackMachine } from './machine.ts';
 
 export async function executeOnLoopback(session: Session, system: ContainerSystem): Promise<Execution> {

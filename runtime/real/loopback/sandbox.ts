@@ -11,15 +11,15 @@ import { chmod, lchown, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
+import type { DamagedFile, FileDamage } from '../../../harness/spec/fault.ts';
 import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
-import { damageFileIn } from '../os/damage.ts';
-import { exitCodeOf, followOutput } from '../os/program.ts';
-import type { Reaper } from '../os/reaper.ts';
-import type { Attached } from '../os/shell.ts';
-import { Throttle } from '../os/throttle.ts';
-import type { Sandbox, SandboxState } from '../pods/sandbox.ts';
-import { filesToWrite } from '../third-party/planned-files.ts';
+import { damageFileIn } from '../../os/damage.ts';
+import { exitCodeOf, followOutput } from '../../os/program.ts';
+import type { Reaper } from '../../os/reaper.ts';
+import type { Attached } from '../../os/shell.ts';
+import { Throttle } from '../../os/throttle.ts';
+import type { Sandbox, SandboxState } from '../../pods/sandbox.ts';
+import { filesToWrite } from '../../servers/planned-files.ts';
 import { type ListedProcess, type ProcessFamily, processesOf } from './process-list.ts';
 
 /** A signal normally takes effect within milliseconds, but not while the process is blocked in the kernel. */

@@ -6,7 +6,7 @@
 
 import { join } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import type { Volume } from '../os/damage.ts';
+import type { Volume } from '../../os/damage.ts';
 
 /** A file that is mounted into a node. */
 export interface MountedFile {

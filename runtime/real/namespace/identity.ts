@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { type Command, runAsRoot, soleUser, sudoUser } from '../os/root.ts';
+import { type Command, runAsRoot, soleUser, sudoUser } from '../../os/root.ts';
 
 export interface Identity {
   readonly uid: number;

@@ -9,10 +9,10 @@
 
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { readLines } from '../../host/wire.ts';
+import { type Program, startProgram } from '../../os/program.ts';
+import { ReplyQueue } from '../../os/reply-queue.ts';
+import type { Command } from '../../os/root.ts';
 import { withTimeout } from '../../with-timeout.ts';
-import { type Program, startProgram } from '../os/program.ts';
-import { ReplyQueue } from '../os/reply-queue.ts';
-import type { Command } from '../os/root.ts';
 
 /** The init script. `$1` is the working folder, followed by the program and its arguments. */
 const script = `cd -- "$1" || exit

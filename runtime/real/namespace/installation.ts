@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { SpecError } from '../../../harness/spec.ts';
+import { SpecError } from '../../../harness/spec/spec.ts';
 import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
 import { checkPrograms, pathOf, whyTooOld } from '../../installed.ts';
-import { startProgram } from '../os/program.ts';
+import { startProgram } from '../../os/program.ts';
 import { identityOf } from './identity.ts';
 
 /** The exit code of `env` for a program that it finds but may not execute. */

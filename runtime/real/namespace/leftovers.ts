@@ -6,10 +6,10 @@ import { existsSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { orUndefined } from '../../../harness/or-undefined.ts';
+import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { withRetries } from '../../interruption.ts';
-import { isOrphan, type Labels } from '../os/labels.ts';
-import { isRoot, runAsRoot, soleUser } from '../os/root.ts';
+import { isOrphan, type Labels } from '../../os/labels.ts';
+import { isRoot, runAsRoot, soleUser } from '../../os/root.ts';
 
 const folderPrefix = 'ftest-nodes-';
 

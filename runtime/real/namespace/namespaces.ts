@@ -4,9 +4,9 @@
  * busy.
  */
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { type Program, startProgram } from '../os/program.ts';
-import type { Command } from '../os/root.ts';
-import { openShell, type Shell } from '../os/shell.ts';
+import { type Program, startProgram } from '../../os/program.ts';
+import type { Command } from '../../os/root.ts';
+import { openShell, type Shell } from '../../os/shell.ts';
 
 const ownerCommand: Command = [
   ...['setpriv', '--pdeathsig', 'KILL', '--'],

@@ -1,7 +1,7 @@
 /** Checks the prerequisites for the namespace runtime. */
 import { spawnSync } from 'node:child_process';
 import { findProgram } from '../../installed.ts';
-import { inUserNamespace, isRoot } from '../os/root.ts';
+import { inUserNamespace, isRoot } from '../../os/root.ts';
 
 /** The required programs, each with its Debian package. */
 export const neededPrograms: Readonly<Record<string, string>> = {

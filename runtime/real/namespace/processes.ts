@@ -4,16 +4,14 @@ import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
 import { faketimeLibrary, findProgram, fingerprintOf, serverOf } from '../../installed.ts';
 import { settleAll } from '../../interruption.ts';
-import type { Disks } from '../fuse-disk/disks.ts';
-import type { Volume } from '../os/damage.ts';
-import { type Labels, runLabel } from '../os/labels.ts';
-import { startProgram } from '../os/program.ts';
-import { type Command, runAsRoot } from '../os/root.ts';
-import type { Attach } from '../os/shell.ts';
-import type { Pod, PodMaker, PodSpec } from '../pods/pod.ts';
-import type { Sandbox } from '../pods/sandbox.ts';
-import { dataFolder } from '../pods/state-machine-node.ts';
-import { proxyGroupId } from '../third-party/delay-proxies.ts';
+import type { Volume } from '../../os/damage.ts';
+import { type Labels, runLabel } from '../../os/labels.ts';
+import { startProgram } from '../../os/program.ts';
+import { type Command, runAsRoot } from '../../os/root.ts';
+import type { Attach } from '../../os/shell.ts';
+import type { Pod, PodMaker, PodSpec } from '../../pods/pod.ts';
+import type { Sandbox } from '../../pods/sandbox.ts';
+import { proxyGroupId } from '../../servers/delay-proxies.ts';
 import {
   clockEnvironment,
   clockFolder,
@@ -22,11 +20,13 @@ import {
   requireLibfaketime,
   settingFile,
   settingText,
-} from '../third-party/fake-clock.ts';
-import { fillVolumes } from '../third-party/initial-data.ts';
-import { type PlanSandbox, sandboxForPlan } from '../third-party/several-programs.ts';
-import type { SystemClock, SystemSandbox } from '../third-party/system-node.ts';
-import type { SystemMaker } from '../third-party/system-nodes.ts';
+} from '../../servers/fake-clock.ts';
+import { fillVolumes } from '../../servers/initial-data.ts';
+import { type PlanSandbox, sandboxForPlan } from '../../servers/several-programs.ts';
+import type { SystemClock, SystemSandbox } from '../../servers/system-node.ts';
+import type { SystemMaker } from '../../servers/system-nodes.ts';
+import type { Disks } from '../fuse-disk/disks.ts';
+import { dataFolder } from '../kernel-pods/state-machine-node.ts';
 import { checkInstallation } from './installation.ts';
 import { folderOf, linkOf, ownerFile } from './leftovers.ts';
 import { type Namespaces, openNamespaces } from './namespaces.ts';

@@ -3,7 +3,7 @@
 import { getServers } from 'node:dns';
 import { isIPv4 } from 'node:net';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { runAsRoot } from '../os/root.ts';
+import { runAsRoot } from '../../os/root.ts';
 
 /** The RFC 1918 networks, without the first quarter of 10.0.0.0/8, where most real networks are. */
 const privateBlocks = [

@@ -4,8 +4,8 @@
  * reach the nodes, but nothing else.
  */
 import { spawn } from 'node:child_process';
-import { exitCodeOf } from '../os/program.ts';
-import { isRoot } from '../os/root.ts';
+import { exitCodeOf } from '../../os/program.ts';
+import { isRoot } from '../../os/root.ts';
 import { missingNamespacePrerequisite } from './prerequisites.ts';
 
 const command = [

@@ -2,17 +2,17 @@
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { faultsWhere } from '../../../harness/fault.ts';
+import { faultsWhere } from '../../../harness/spec/fault.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
+import { machineNs } from '../../cluster/observer.ts';
+import { diskFaults } from '../../disk/node-disk.ts';
 import { HostFaults } from '../../host/host-faults.ts';
+import { damageFileIn } from '../../os/damage.ts';
+import { NodeProcess, type NodeProcessEvents, type SpawnOptions } from '../../os/node-process.ts';
+import type { Reaper } from '../../os/reaper.ts';
+import { Throttle } from '../../os/throttle.ts';
 import { type Refusals, realTimeRefusals, refusing, stateMachineRefusals } from '../../refusals.ts';
-import { diskFaults } from '../fuse-disk/disks.ts';
-import { damageFileIn } from '../os/damage.ts';
-import { NodeProcess, type NodeProcessEvents, type SpawnOptions } from '../os/node-process.ts';
-import type { Reaper } from '../os/reaper.ts';
-import { Throttle } from '../os/throttle.ts';
-import { machineNs } from '../real-time/observer.ts';
-import type { MachineNode, NodeMachine, Platform } from './platform.ts';
+import type { MachineNode, NodeMachine, Platform } from '../../stdio-cluster/platform.ts';
 
 type Watcher = Pick<Reaper, 'watch' | 'forget'>;
 

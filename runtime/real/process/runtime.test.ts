@@ -6,7 +6,7 @@ import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Runtime } from '../../../harness/ports.ts';
+import type { Runtime } from '../../../harness/run/interfaces.ts';
 import { type Bundle, bundle } from '../../testing/bundle.ts';
 import { begin, ended, inject, perform, recall, runScript, wait } from '../../testing/script.ts';
 import { hostedBy, processRuntime } from './runtime.ts';

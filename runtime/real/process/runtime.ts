@@ -7,15 +7,15 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Execution, Runtime, Session } from '../../../harness/ports.ts';
+import type { Execution, Runtime, Session } from '../../../harness/run/interfaces.ts';
+import { triggerRefusal } from '../../cluster/node-faults.ts';
+import { Reaper } from '../../os/reaper.ts';
 import { undeclaredRefusal } from '../../refusals.ts';
+import type { ClusterOptions, NodeCommand } from '../../stdio-cluster/cluster.ts';
+import { runCluster } from '../../stdio-cluster/run.ts';
 import { executeOnLoopback, loopbackRefusalOf } from '../loopback/run.ts';
-import { Reaper } from '../os/reaper.ts';
 import { nodeArguments, nodeCommand } from '../real-time/command-line.ts';
-import { triggerRefusal } from '../real-time/node-faults.ts';
-import type { ClusterOptions, NodeCommand } from './cluster.ts';
 import { localPlatform, programRefusals, refusals } from './local-platform.ts';
-import { runCluster } from './run.ts';
 
 /** @param command Returns the command that starts a node. */
 export function processRuntime(command: NodeCommand, options: Omit<ClusterOptions, 'command'> = {}): Promise<Runtime> {
@@ -35,7 +35,7 @@ export function processRuntime(command: NodeCommand, options: Omit<ClusterOption
   });
 }
 
-export { programCommand } from './program.ts';
+export { programCommand } from '../../stdio-cluster/program.ts';
 
 /** Returns the command for state-machine nodes. `program` must use `parseNodeArguments` and `hostNode`. */
 export function hostedBy(program: string): NodeCommand {

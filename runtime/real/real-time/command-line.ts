@@ -5,8 +5,8 @@
 
 import { parseArgs } from 'node:util';
 import { specOptions } from '../../../harness/options/spec-options.ts';
-import type { Test } from '../../../harness/resolved-test.ts';
-import type { Command } from '../os/node-process.ts';
+import type { Test } from '../../../harness/spec/resolved-test.ts';
+import type { Command } from '../../os/node-process.ts';
 
 export interface NodeArguments {
   /** The name of a NodeSystem. */

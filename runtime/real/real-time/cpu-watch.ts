@@ -1,8 +1,8 @@
 /** Measures how busy the machine's cores are, and whether the CPU quota of ftest's container is used up. */
 import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
-import { orUndefined } from '../../../harness/or-undefined.ts';
-import type { Runtime } from '../../../harness/ports.ts';
+import type { Runtime } from '../../../harness/run/interfaces.ts';
+import { orUndefined } from '../../../harness/support/or-undefined.ts';
 
 const sampleEveryMs = 500;
 /** Above this utilization, processes wait for a core most of the time. */

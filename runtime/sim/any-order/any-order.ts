@@ -7,15 +7,23 @@
 
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { isDefinitionFailure, NodeThrew, withLocation } from '../../../harness/diagnostics/failures.ts';
-import { type Fault, isFaultOp } from '../../../harness/fault.ts';
 import type { ClientTurn, ClusterView } from '../../../harness/generators/generator.ts';
-import { allClients } from '../../../harness/message-log.ts';
-import type { Completion, Decider, Decision, Execution, Quiescence, Runtime, Session } from '../../../harness/ports.ts';
-import { type Random, randomStream } from '../../../harness/random.ts';
-import { nodeSystemOf } from '../../../harness/resolved-test.ts';
+import { allClients } from '../../../harness/recording/message-log.ts';
+import type { Trace } from '../../../harness/recording/trace.ts';
+import type {
+  Completion,
+  Decider,
+  Decision,
+  Execution,
+  Quiescence,
+  Runtime,
+  Session,
+} from '../../../harness/run/interfaces.ts';
 import { readTimedStep } from '../../../harness/schedule/step-syntax.ts';
+import { type Fault, isFaultOp } from '../../../harness/spec/fault.ts';
+import { nodeSystemOf } from '../../../harness/spec/resolved-test.ts';
+import { type Random, randomStream } from '../../../harness/support/random.ts';
 import { clientNodesOf } from '../../../harness/systems/roles.ts';
-import type { Trace } from '../../../harness/trace.ts';
 import type { Op } from '../../../history/op.ts';
 import type { Body, Message } from '../../../node-contract/message.ts';
 import type { Description } from '../../../node-contract/node.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { randomStream } from '../../../harness/random.ts';
+import { randomStream } from '../../../harness/support/random.ts';
 import { raft } from '../../../targets/reference/raft/system.ts';
 import { RandomSteps } from './random-steps.ts';
 import { SteppedCluster } from './stepped-cluster.ts';

@@ -17,7 +17,7 @@
  *   a request that is lost.
  * - Each schedule has its own mix of faults (see step-mix.ts), and its own reaction to each trigger and message type.
  */
-import type { Random } from '../../../harness/random.ts';
+import type { Random } from '../../../harness/support/random.ts';
 import type { Body, Message } from '../../../node-contract/message.ts';
 import type { Description } from '../../../node-contract/node.ts';
 import { StaleMessages } from './stale-messages.ts';

@@ -3,7 +3,7 @@
  * must recognize such a message as stale, even if its receiver has the same role again and expects one of that type.
  */
 import { getOrInsert } from '../../../checkers/group-by.ts';
-import type { Random } from '../../../harness/random.ts';
+import type { Random } from '../../../harness/support/random.ts';
 import type { Body, Message } from '../../../node-contract/message.ts';
 
 /** The number of eras that are remembered for each sender, receiver, and type. */

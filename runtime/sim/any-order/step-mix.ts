@@ -2,7 +2,7 @@
  * The probabilities with which one any-order schedule chooses its steps. Each schedule has its own mix, because a bug
  * often needs one fault several times and another not at all (swarm testing; Groce et al., ISSTA 2012).
  */
-import type { Random } from '../../../harness/random.ts';
+import type { Random } from '../../../harness/support/random.ts';
 
 /**
  * The faults of a burst, each aimed at one node.

@@ -3,9 +3,9 @@
  * how many unsynced writes survive a crash. It enforces the node contract and makes no choices itself.
  */
 
+import type { Write } from '../../../harness/recording/trace.ts';
 import type { MessageAt, Step } from '../../../harness/schedule/step-syntax.ts';
-import { nodeIdsOf } from '../../../harness/spec.ts';
-import type { Write } from '../../../harness/trace.ts';
+import { nodeIdsOf } from '../../../harness/spec/spec.ts';
 import { type Body, isClientId, type Message } from '../../../node-contract/message.ts';
 import type { Description, Effect, Event } from '../../../node-contract/node.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';

@@ -2,7 +2,7 @@
  * Orders the timers of an any-order run by a notional clock. Timers that fire in a plausible order elect a leader in a
  * few steps, whereas random ones mostly disturb each other.
  */
-import type { Random } from '../../../harness/random.ts';
+import type { Random } from '../../../harness/support/random.ts';
 import type { Body } from '../../../node-contract/message.ts';
 import type { Node, Timer } from './stepped-cluster.ts';
 

@@ -1,7 +1,7 @@
 /** The clients of the timed simulator. Their links to the nodes have latency, and are never partitioned. */
-import { allClients, type MessageLog } from '../../../harness/message-log.ts';
-import type { Completion, Session } from '../../../harness/ports.ts';
-import { type Random, randomStream } from '../../../harness/random.ts';
+import { allClients, type MessageLog } from '../../../harness/recording/message-log.ts';
+import type { Completion, Session } from '../../../harness/run/interfaces.ts';
+import { type Random, randomStream } from '../../../harness/support/random.ts';
 import type { Op } from '../../../history/op.ts';
 import { ClientRequests, connectionRefused, type Request } from '../client-requests.ts';
 import type { ReplyListener } from '../quiescence.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { randomStream } from '../../../harness/random.ts';
+import { randomStream } from '../../../harness/support/random.ts';
 import { Disk } from './disk.ts';
 
 const log = (disk: Disk) => disk.read().logs.get('log');

@@ -21,8 +21,8 @@
  * misdirected one, whose checksum does not match its position. A gap at the very end looks like the end of the journal.
  * No fault changes the data before a gap.
  */
-import type { FaultOf } from '../../../harness/fault.ts';
-import type { Random } from '../../../harness/random.ts';
+import type { FaultOf } from '../../../harness/spec/fault.ts';
+import type { Random } from '../../../harness/support/random.ts';
 import type { Durable, SyncError } from '../../../node-contract/node.ts';
 import { DurableImage, type Write } from '../../host/durable.ts';
 import { dropFirst } from './drop-first.ts';

@@ -3,12 +3,12 @@
  * disks, and clock.ts for clocks.
  */
 
-import { beginsFault, type Fault } from '../../../harness/fault.ts';
 import type { TriggeredNode } from '../../../harness/generators/generator.ts';
-import type { Completion } from '../../../harness/ports.ts';
-import { type Random, randomStream } from '../../../harness/random.ts';
-import type { Test } from '../../../harness/resolved-test.ts';
-import { nodeSystemOf } from '../../../harness/resolved-test.ts';
+import type { Completion } from '../../../harness/run/interfaces.ts';
+import { beginsFault, type Fault } from '../../../harness/spec/fault.ts';
+import type { Test } from '../../../harness/spec/resolved-test.ts';
+import { nodeSystemOf } from '../../../harness/spec/resolved-test.ts';
+import { type Random, randomStream } from '../../../harness/support/random.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import type { Message } from '../../../node-contract/message.ts';
 import { isMembershipFault, Operator } from '../../operator.ts';

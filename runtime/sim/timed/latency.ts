@@ -3,7 +3,7 @@
  * log-normal, like real networks and disks, with the tail cut off at a maximum. Tables are used because Math.exp and
  * Math.log may differ between engines, which would break determinism.
  */
-import type { Random } from '../../../harness/random.ts';
+import type { Random } from '../../../harness/support/random.ts';
 
 export class LatencyDistribution {
   readonly #quantilesNs: readonly number[];

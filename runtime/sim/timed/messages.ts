@@ -1,8 +1,9 @@
 /** Carries messages between nodes, and executes the steps of a schedule that interfere with them. */
-import type { Session } from '../../../harness/ports.ts';
-import { randomStream } from '../../../harness/random.ts';
+
+import type { Delivery, Trace } from '../../../harness/recording/trace.ts';
+import type { Session } from '../../../harness/run/interfaces.ts';
 import { readTimedStep, type Step, type TimedStep } from '../../../harness/schedule/step-syntax.ts';
-import type { Delivery, Trace } from '../../../harness/trace.ts';
+import { randomStream } from '../../../harness/support/random.ts';
 import { plural } from '../../../history/display.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import type { Message } from '../../../node-contract/message.ts';

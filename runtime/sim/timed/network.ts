@@ -12,8 +12,8 @@
  * itself.
  */
 
-import type { Fault, FaultOf, Link } from '../../../harness/fault.ts';
-import type { Random } from '../../../harness/random.ts';
+import type { Fault, FaultOf, Link } from '../../../harness/spec/fault.ts';
+import type { Random } from '../../../harness/support/random.ts';
 import { nsPerMs, nsPerS } from '../../../history/time-units.ts';
 import { networkLatency } from './latency.ts';
 

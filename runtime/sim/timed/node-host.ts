@@ -4,8 +4,8 @@
  */
 import { NodeThrew, withLocation } from '../../../harness/diagnostics/failures.ts';
 import type { NodeState } from '../../../harness/generators/generator.ts';
-import type { Random } from '../../../harness/random.ts';
-import type { Trace } from '../../../harness/trace.ts';
+import type { Trace } from '../../../harness/recording/trace.ts';
+import type { Random } from '../../../harness/support/random.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import type { Body, Message } from '../../../node-contract/message.ts';
 import type { Description, Effect, Event, NodeMachine, SyncError } from '../../../node-contract/node.ts';

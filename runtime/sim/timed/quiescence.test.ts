@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../../dev/testing/error-with.ts';
 import { createRegistry } from '../../../engine/registry.ts';
-import { resolveTest } from '../../../harness/resolved-test.ts';
-import { runTest } from '../../../harness/run.ts';
-import { defaultSpec } from '../../../harness/spec.ts';
+import { runTest } from '../../../harness/run/run.ts';
+import { resolveTest } from '../../../harness/spec/resolved-test.ts';
+import { defaultSpec } from '../../../harness/spec/spec.ts';
 import { indexTargets } from '../../../harness/systems/target-kind.ts';
 import type { Body } from '../../../node-contract/message.ts';
 import type { Description, Event } from '../../../node-contract/node.ts';

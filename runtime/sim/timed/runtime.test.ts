@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { createRegistry } from '../../../engine/registry.ts';
-import type { Journal } from '../../../harness/ports.ts';
-import { resolveTest } from '../../../harness/resolved-test.ts';
-import { runTest } from '../../../harness/run.ts';
-import { defaultSpec, type TestSpec } from '../../../harness/spec.ts';
+import type { Journal } from '../../../harness/run/interfaces.ts';
+import { runTest } from '../../../harness/run/run.ts';
+import { resolveTest } from '../../../harness/spec/resolved-test.ts';
+import { defaultSpec, type TestSpec } from '../../../harness/spec/spec.ts';
 import { indexTargets } from '../../../harness/systems/target-kind.ts';
 import type { Op } from '../../../history/op.ts';
 import type { NodeSystem } from '../../../node-contract/system.ts';

@@ -5,16 +5,24 @@
 
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { NodeThrew } from '../../../harness/diagnostics/failures.ts';
-import { isFaultOp } from '../../../harness/fault.ts';
-import { withBothNames } from '../../../harness/former-names.ts';
 import type { TriggeredNode } from '../../../harness/generators/generator.ts';
 import { specOptions } from '../../../harness/options/spec-options.ts';
-import type { Completion, Decider, Decision, Execution, Quiescence, Runtime, Session } from '../../../harness/ports.ts';
-import { randomStream } from '../../../harness/random.ts';
-import { nodeSystemOf } from '../../../harness/resolved-test.ts';
+import type { Trace } from '../../../harness/recording/trace.ts';
+import type {
+  Completion,
+  Decider,
+  Decision,
+  Execution,
+  Quiescence,
+  Runtime,
+  Session,
+} from '../../../harness/run/interfaces.ts';
+import type { Settle } from '../../../harness/run/settling.ts';
 import type { Step } from '../../../harness/schedule/step-syntax.ts';
-import type { Settle } from '../../../harness/settling.ts';
-import type { Trace } from '../../../harness/trace.ts';
+import { isFaultOp } from '../../../harness/spec/fault.ts';
+import { withBothNames } from '../../../harness/spec/former-names.ts';
+import { nodeSystemOf } from '../../../harness/spec/resolved-test.ts';
+import { randomStream } from '../../../harness/support/random.ts';
 import type { Op } from '../../../history/op.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import { type Body, isClientId, type Message } from '../../../node-contract/message.ts';

@@ -1,10 +1,10 @@
 /** Tests a schedule's steps on individual messages and timers in the timed simulator. */
 import { describe, expect, test } from 'vitest';
 import { createRegistry } from '../../../engine/registry.ts';
-import { unrecorded } from '../../../harness/memory-journal.ts';
-import { resolveTest } from '../../../harness/resolved-test.ts';
-import { runTest } from '../../../harness/run.ts';
-import { defaultSpec } from '../../../harness/spec.ts';
+import { unrecorded } from '../../../harness/run/memory-journal.ts';
+import { runTest } from '../../../harness/run/run.ts';
+import { resolveTest } from '../../../harness/spec/resolved-test.ts';
+import { defaultSpec } from '../../../harness/spec/spec.ts';
 import { simRuntime } from './runtime.ts';
 
 const registry = createRegistry();

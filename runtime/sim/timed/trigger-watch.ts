@@ -3,7 +3,7 @@
  * inspected before any of its effects are performed, so the node can be stopped at exactly that point, which is
  * impossible on a real machine.
  */
-import type { Random } from '../../../harness/random.ts';
+import type { Random } from '../../../harness/support/random.ts';
 import type { Description, Effect } from '../../../node-contract/node.ts';
 import type { Trigger } from '../../../node-contract/system.ts';
 

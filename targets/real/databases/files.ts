@@ -1,7 +1,7 @@
 /** Lists the files of a project. */
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { SpecError } from '../../../harness/spec.ts';
+import { SpecError } from '../../../harness/spec/spec.ts';
 
 const filesMax = 20_000;
 

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { orUndefined } from '../../../harness/or-undefined.ts';
+import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import type { PostgresDatabase } from '../../../harness/systems/databases.ts';
 import { filesAt } from './files.ts';
 import { schemaFilesOf } from './migrations/layouts.ts';

@@ -3,8 +3,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import { orUndefined } from '../../../harness/or-undefined.ts';
-import { SpecError } from '../../../harness/spec.ts';
+import { SpecError } from '../../../harness/spec/spec.ts';
+import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { findIn } from '../../../harness/systems/program-dir.ts';
 
 /** Returns the path of the first of these servers that the folder has. Throws a SpecError if it has none. */

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
+import { usingPostgres } from '../../../harness/sql/postgres-client.ts';
 import {
   type ContainerPlan,
   defaultDataFolder,
@@ -9,7 +10,6 @@ import {
   type Placement,
 } from '../../../harness/systems/container-system.ts';
 import { databasePorts, type PostgresDatabase, unprivilegedUser, urlOf } from '../../../harness/systems/databases.ts';
-import { usingPostgres } from '../../../harness/systems/postgres-client.ts';
 import { addToPath, machineImage } from '../postgres/installation.ts';
 import { embeddedInstallation, serverIn } from './installations.ts';
 import { preparationOf } from './preparation.ts';

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { isThorough } from '../../../dev/testing/cases.ts';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
-import { usingPostgres } from '../../../harness/systems/postgres-client.ts';
+import { usingPostgres } from '../../../harness/sql/postgres-client.ts';
 import { extendTarget, replay, run } from '../../../index.ts';
 import { statementsToApply } from './migrations/statements.ts';
 import { applyFile } from './schema.ts';

@@ -1,6 +1,7 @@
 /** Gives a new PostgreSQL server its role, schema, and migrations. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
+import { type PostgresClient, usingPostgres } from '../../../harness/sql/postgres-client.ts';
 import type { Preparation } from '../../../harness/systems/container-system.ts';
 import {
   databasePorts,
@@ -9,7 +10,6 @@ import {
   superuser,
   urlOf,
 } from '../../../harness/systems/databases.ts';
-import { type PostgresClient, usingPostgres } from '../../../harness/systems/postgres-client.ts';
 import { inputsHashOf } from './inputs.ts';
 import { schemaFilesOf } from './migrations/layouts.ts';
 import { statementsToApply } from './migrations/statements.ts';

@@ -2,7 +2,7 @@
 
 import { asJson } from '../../../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
-import { SpecError } from '../../../harness/spec.ts';
+import { SpecError } from '../../../harness/spec/spec.ts';
 import type {
   ContainerPlan,
   ContainerSystem,

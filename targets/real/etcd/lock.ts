@@ -20,7 +20,7 @@
  */
 
 import { createHash, randomInt } from 'node:crypto';
-import { withDeadline } from '../../../harness/deadline.ts';
+import { withDeadline } from '../../../harness/support/deadline.ts';
 import { errorCodes } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { dispatch, lockClientOf } from '../ops.ts';

@@ -1,6 +1,6 @@
 /** Helpers that derive the guarantees of other SQL servers from PostgreSQL's at the same isolation level. */
 
-import { damagesSyncedData, faultsWhere } from '../../../harness/fault.ts';
+import { damagesSyncedData, faultsWhere } from '../../../harness/spec/fault.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { durable, type Terms } from '../guarantees.ts';
 

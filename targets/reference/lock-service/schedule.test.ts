@@ -7,7 +7,7 @@ import { checkLinearizable } from '../../../checkers/linearizable/linearizable.t
 import { register as registerModel } from '../../../checkers/models/register.ts';
 import { exclusionBySequencer } from '../../../checkers/properties/lock-exclusion.ts';
 import { seeds } from '../../../dev/testing/cases.ts';
-import type { Random } from '../../../harness/random.ts';
+import type { Random } from '../../../harness/support/random.ts';
 import type { History } from '../../../history/history.ts';
 import type { Value } from '../../../history/value.ts';
 import type { Body } from '../../../node-contract/message.ts';

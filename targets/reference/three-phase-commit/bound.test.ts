@@ -4,10 +4,10 @@
 import { expect, test } from 'vitest';
 import { seeds } from '../../../dev/testing/cases.ts';
 import { createRegistry } from '../../../engine/registry.ts';
-import { Interpreter } from '../../../harness/interpreter.ts';
-import type { NodeChange } from '../../../harness/ports.ts';
-import { resolveTest } from '../../../harness/resolved-test.ts';
-import { defaultSpec, type TestSpec } from '../../../harness/spec.ts';
+import type { NodeChange } from '../../../harness/run/interfaces.ts';
+import { Interpreter } from '../../../harness/run/interpreter.ts';
+import { resolveTest } from '../../../harness/spec/resolved-test.ts';
+import { defaultSpec, type TestSpec } from '../../../harness/spec/spec.ts';
 import { indexTargets } from '../../../harness/systems/target-kind.ts';
 import type { Description } from '../../../node-contract/node.ts';
 import type { NodeSystem } from '../../../node-contract/system.ts';

@@ -1,10 +1,10 @@
 /** Recognizes the tool that a folder of migrations belongs to, and lists the files that it would apply. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
-import { orUndefined } from '../../../../harness/or-undefined.ts';
-import { SpecError } from '../../../../harness/spec.ts';
+import { SpecError } from '../../../../harness/spec/spec.ts';
+import { readSqlFile } from '../../../../harness/sql/sql-statements.ts';
+import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { PostgresDatabase } from '../../../../harness/systems/databases.ts';
-import { readSqlFile } from '../../../../harness/systems/sql-statements.ts';
 import { filesAt, paddedNumbers, sortedBy } from '../files.ts';
 import { flyway } from './flyway.ts';
 import { inVersionOrder, type Layout, type MigrationFolder, refusal, refuseAny } from './layout.ts';

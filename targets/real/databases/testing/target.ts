@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { beforeAll, onTestFinished } from 'vitest';
 import { defineTarget, HttpClient, run } from '../../../../index.ts';
 import { findProgram } from '../../../../runtime/installed.ts';
-import { hasSupervisor } from '../../../../runtime/sim/node/native/testing/machines.ts';
+import { hasSupervisor } from '../../../../runtime/sim/linux/testing/machines.ts';
 import { bundle } from '../../../../runtime/testing/bundle.ts';
 import { addToPath } from '../../postgres/installation.ts';
 

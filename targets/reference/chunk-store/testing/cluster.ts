@@ -1,6 +1,6 @@
 /** A chunk-store cluster that tests drive step by step. */
 
-import type { Random } from '../../../../harness/random.ts';
+import type { Random } from '../../../../harness/support/random.ts';
 import type { Body, Json } from '../../../../node-contract/message.ts';
 import type { Options } from '../../../../runtime/sim/any-order/stepped-cluster.ts';
 import { type Call, runSchedule } from '../../../shared/machines/testing/schedule.ts';

@@ -1,6 +1,6 @@
 /** A Dynamo cluster that tests drive step by step. The key defaults to `x`. */
 
-import type { Random } from '../../../../harness/random.ts';
+import type { Random } from '../../../../harness/support/random.ts';
 import type { Body, Json, Message } from '../../../../node-contract/message.ts';
 import type { Siblings } from '../../../../node-contract/services/siblings.ts';
 import { type Options, SteppedCluster } from '../../../../runtime/sim/any-order/stepped-cluster.ts';

@@ -1,5 +1,5 @@
 /** Generates reads and writes of the key `x` for random schedules, and checks the replies. */
-import type { Random } from '../../../../harness/random.ts';
+import type { Random } from '../../../../harness/support/random.ts';
 import type { Body, Json, Message } from '../../../../node-contract/message.ts';
 import type { Siblings } from '../../../../node-contract/services/siblings.ts';
 import type { Call } from '../../../shared/machines/testing/schedule.ts';

@@ -1,6 +1,6 @@
 /** A MapReduce cluster that tests drive step by step. */
 import { checkExactlyOnceResult } from '../../../../checkers/properties/exactly-once-result.ts';
-import type { Random } from '../../../../harness/random.ts';
+import type { Random } from '../../../../harness/support/random.ts';
 import type { Value } from '../../../../history/value.ts';
 import type { Body, Json } from '../../../../node-contract/message.ts';
 import { type JobState, jobs } from '../../../../node-contract/services/jobs.ts';

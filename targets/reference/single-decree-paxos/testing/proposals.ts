@@ -1,5 +1,5 @@
 /** Generates consensus requests for random schedules and checks the replies. */
-import type { Random } from '../../../../harness/random.ts';
+import type { Random } from '../../../../harness/support/random.ts';
 import type { Body, Json } from '../../../../node-contract/message.ts';
 import type { Call } from '../../../shared/machines/testing/schedule.ts';
 

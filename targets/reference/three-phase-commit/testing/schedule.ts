@@ -3,7 +3,7 @@
  * tick. Messages may still be reordered, duplicated, or delivered after a restart. Any number of nodes may crash at any
  * time, keeping any prefix of their unsynced writes.
  */
-import { randomStream } from '../../../../harness/random.ts';
+import { randomStream } from '../../../../harness/support/random.ts';
 import type { Body } from '../../../../node-contract/message.ts';
 import type { Cluster } from './cluster.ts';
 

@@ -2,7 +2,7 @@
  * Short random schedules of multi-step transactions on a few keys across all nodes. Messages are reordered, duplicated,
  * and lost, and nodes crash. The replies are checked by trying every serial order, independently of ftest's checkers.
  */
-import { randomStream } from '../../../../harness/random.ts';
+import { randomStream } from '../../../../harness/support/random.ts';
 import type { Body, Json } from '../../../../node-contract/message.ts';
 import type { Step } from '../steps.ts';
 import type { Cluster } from './cluster.ts';

@@ -1,6 +1,6 @@
 /** Runs clients against a random schedule and records their requests and replies. */
 
-import { type Random, randomStream } from '../../../../harness/random.ts';
+import { type Random, randomStream } from '../../../../harness/support/random.ts';
 import type { Body, Message } from '../../../../node-contract/message.ts';
 import type { Description } from '../../../../node-contract/node.ts';
 import { type Fate, RandomSteps } from '../../../../runtime/sim/any-order/random-steps.ts';

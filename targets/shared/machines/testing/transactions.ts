@@ -2,7 +2,7 @@
  * List-append transactions for random schedules. The results are checked by searching for a serial order, independently
  * of ftest's checkers.
  */
-import type { Random } from '../../../../harness/random.ts';
+import type { Random } from '../../../../harness/support/random.ts';
 import type { Body, Json } from '../../../../node-contract/message.ts';
 import type { Call } from './schedule.ts';
 

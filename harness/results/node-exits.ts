@@ -1,0 +1,51 @@
+/** Checks the nodes that exited without being killed. That is a failure even if no client noticed, unless the target accepts it. */
+import type { Verdict } from '../../checkers/checker.ts';
+import { unreachablePeriods } from '../../checkers/properties/majorities.ts';
+import type { History } from '../../history/history.ts';
+import { nsPerMs } from '../../history/time-units.ts';
+import { quoteLog } from '../diagnostics/log-tail.ts';
+import type { NodeExit } from '../run/interfaces.ts';
+import type { Test } from '../spec/resolved-test.ts';
+import { databaseOfNode } from '../systems/databases.ts';
+
+/** A program needs some time to give up, and a database refuses queries for a while after it accepts connections. */
+const exitDelayNsMax = 5000 * nsPerMs;
+
+/** Returns the nodes without which this node may exit. */
+export function dependenciesOf({ system, roles = [] }: Test, node: string): readonly string[] {
+  if (system.kind !== 'server' || databaseOfNode(system, node)) return [];
+  const { mayExitWithout = [] } = system;
+  return roles.flatMap(({ role, nodes }) => (mayExitWithout.includes(role) && !nodes.includes(node) ? nodes : []));
+}
+
+export function checkExits(all: readonly NodeExit[], test: Test, history: History): Verdict {
+  const accepted = all.filter((exit) =>
+    dependenciesOf(test, exit.node).some((dependency) => wasUnavailable(dependency, exit, history)),
+  );
+  const exits = all.filter((exit) => !accepted.includes(exit));
+  const acceptedExits = accepted.length > 0 && { acceptedExits: accepted.length };
+  const [first, ...others] = exits;
+  if (first === undefined) return { valid: true, ...acceptedExits };
+  const { node, code, time, log } = first;
+  const othersClause = others.length === 0 ? '' : ` (the first of ${exits.length} exits)`;
+  const reason = `${node} exited unexpectedly with code ${code} at ${(time / 1e9).toFixed(1)} s${othersClause}. ${quoteLog(log)}`;
+  return { valid: false, reason, exits, ...acceptedExits, ...adviceOn(first, test, history) };
+}
+
+function adviceOn(exit: NodeExit, { system, roles = [] }: Test, history: History): { advice?: string } {
+  if (system.kind !== 'server' || databaseOfNode(system, exit.node)) return {};
+  const { role } =
+    roles.find(({ nodes }) => nodes.some((id) => databaseOfNode(system, id) && wasUnavailable(id, exit, history))) ??
+    {};
+  if (role === undefined) return {};
+  return {
+    advice: `A fault had hit ${role} or the connections to it. If the application is meant to exit then and be restarted, add mayExitWithout: ['${role}'] to the target.`,
+  };
+}
+
+/** Whether a fault affected the dependency, or the node's link to it, at the time of the exit or shortly before. */
+function wasUnavailable(dependency: string, { node, time }: NodeExit, history: History): boolean {
+  return unreachablePeriods(history, node, dependency).some(
+    ({ fromNs, toNs }) => fromNs <= time && time <= toNs + exitDelayNsMax,
+  );
+}

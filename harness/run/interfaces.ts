@@ -1,0 +1,313 @@
+/** The harness's ports: a `Runtime` runs the nodes, and a `Journal` records the run. */
+
+import type { Verdict } from '../../checkers/checker.ts';
+import type { ReplicaDigest } from '../../checkers/properties/convergence.ts';
+import type { Op, Process } from '../../history/op.ts';
+import type { Value } from '../../history/value.ts';
+import type { NodeNotReady } from '../diagnostics/failures.ts';
+import type { ClusterView } from '../generators/generator.ts';
+import type { IoSite } from '../recording/io-sites.ts';
+import type { RecordedMessages } from '../recording/message-log.ts';
+import type { ProgramStep } from '../recording/program-steps.ts';
+import type { Trace } from '../recording/trace.ts';
+import type { Assertion } from '../results/assertions.ts';
+import type { HalfOpenConnection } from '../results/half-open.ts';
+import type { UnmodelledFeature } from '../results/unmodelled.ts';
+import type { ScenarioActivity } from '../scenarios/scenario.ts';
+import type { TimedStep } from '../schedule/step-syntax.ts';
+import type { FaultName } from '../spec/fault.ts';
+import type { Test } from '../spec/resolved-test.ts';
+import type { RuntimeName } from '../spec/spec.ts';
+import type { DatabaseOrigin } from '../systems/databases.ts';
+import type { TestedSystem } from '../systems/target-kind.ts';
+
+/** How an invocation ended, as a runtime reports it to the interpreter. */
+export interface Completion {
+  readonly process: Process;
+  readonly type: 'ok' | 'fail' | 'info';
+  readonly value: Value;
+  readonly error?: Value | undefined;
+  /**
+   * The index of the invocation's line, if the runtime knows it. It prevents a late reply from being mistaken for the
+   * reply to the process's next op.
+   */
+  readonly invocation?: number;
+}
+
+/** An op for the runtime to execute. */
+export interface Invocation extends Op {
+  /** Present if it differs from the run's op timeout. */
+  readonly timeoutMs?: number;
+}
+
+/** The result of one call to the interpreter. */
+export interface Decision {
+  /** The new history lines, in order: completions first, then invocations. */
+  readonly record: readonly Op[];
+  /** The invocations in `record`, which the runtime must execute. The value of a nemesis op is a `Fault`. */
+  readonly invoke: readonly Invocation[];
+  /** When to call `next` again if nothing completes, in nanoseconds since the run began. Infinity if never. */
+  readonly wakeAt: number;
+  /** Whether the run is finished: nothing is outstanding and the generator is exhausted. */
+  readonly done: boolean;
+}
+
+/** The interpreter as a runtime sees it. The interface is the same in virtual and in real time. */
+export interface Decider {
+  /** Advances to `now`, in nanoseconds since the run began. Time must not go backwards. */
+  next(now: number, completions: readonly Completion[]): Decision;
+  /** Stops new client ops from the next call on. The run then heals its faults and finishes. */
+  interrupt(): void;
+}
+
+/**
+ * Writes a line, with its newline, for the user. If the line describes a wait, `isPending` returns whether the wait is
+ * still in progress.
+ */
+export type Announce = (words: string, isPending?: () => boolean) => void;
+
+/**
+ * Records a run as it happens. `record` and `log` may buffer, but everything written before a `flush` survives a crash
+ * of the harness. Every method throws if the disk is full.
+ */
+export interface Journal {
+  record(op: Op): void;
+  /** Appends a line to a node's log. */
+  log(node: string, time: number, text: string): void;
+  flush(): void;
+  /** Receives the runtime's lines for the user, which otherwise go to stderr. */
+  readonly announce?: Announce | undefined;
+  /** Called when a node's role changes. */
+  nodeChanged?(change: NodeChange): void;
+  /** Called when an invariant is violated. */
+  invariantBroken?(broken: BrokenInvariant): void;
+  /** Called at the end of an any-order run with all of its steps. */
+  steps?(steps: readonly TimedStep[]): void;
+  /** Called at the end of a simulated run of Node.js programs. If absent, no code coverage is collected. */
+  covered?(lines: LineCoverage): void;
+  /** The dependencies that the coverage includes. @internal */
+  readonly coveredPackages?: readonly string[] | undefined;
+  /**
+   * If present, simulated programs report their I/O sites.
+   *
+   * @internal
+   */
+  readonly visited?: ((sites: readonly IoSite[]) => void) | undefined;
+  /** Called at the end of a simulated run of native programs. @internal */
+  transcribed?(transcript: NativeTranscript): void;
+  /** Called at the end of a simulated run of servers. If absent, their requests are not recorded. @internal */
+  readonly programSteps?: ((steps: readonly ProgramStep[]) => void) | undefined;
+  /** The time from which to record messages for a diagram. If absent, none are recorded. */
+  readonly messagesFromMs?: number | undefined;
+  /** An observer of every simulator step. */
+  readonly trace?: Trace | undefined;
+  /** Returns the number of lines recorded so far and the hex SHA-256 of their JSON Lines encoding. */
+  digest?(): { readonly lines: number; readonly sha256: string };
+}
+
+/** The numbers of the lines of code that a run did and did not execute, by the absolute path of the user's file. */
+export type LineCoverage = Readonly<
+  Record<string, { readonly reached: readonly number[]; readonly missed: readonly number[] }>
+>;
+
+/** A change in a node's role, term, or primary status. */
+export interface NodeChange {
+  /** Nanoseconds since the run began. */
+  readonly time: number;
+  /** The node's id. */
+  readonly node: string;
+  /** The role that the node reports, or `down` or `paused`, which the runtime reports. */
+  readonly role: string;
+  /** The node's term, ballot, view, or epoch. */
+  readonly term: number;
+  /** Whether the node believes that it is a primary. */
+  readonly primary: boolean;
+}
+
+/** One answer to a poll of a server's status. */
+export interface TermPoll extends Omit<NodeChange, 'role'> {
+  /** A number that changes whenever the node or one of its processes restarts. */
+  readonly incarnation: number;
+}
+
+/** A violation of one of the target's invariants. */
+export interface BrokenInvariant {
+  /** The invariant's name. */
+  readonly name: string;
+  /** Nanoseconds since the run began. */
+  readonly time: number;
+  /** The node whose step violated the invariant. */
+  readonly node: string;
+  /** The monitor's description of the violation, in one sentence. */
+  readonly reason: string;
+  /** A headline for the violation, such as `Two leaders in one term`. */
+  readonly violationTitle?: string;
+  /** @deprecated Use `violationTitle`. */
+  readonly breach?: string;
+  /** The invariant's summary, followed by its source. */
+  readonly rule?: string;
+}
+
+/** A node that exited during the run without being killed. */
+export interface NodeExit {
+  readonly time: number;
+  readonly node: string;
+  readonly code: number;
+  /** The last lines of its log. */
+  readonly log: readonly string[];
+}
+
+/** A failure of a Maelstrom program, such as exiting or writing a line that is not a message. */
+export interface ProgramFailure {
+  readonly time: number;
+  readonly node: string;
+  /** The predicate of a sentence whose subject is the node, such as `has not answered init within 10 s`. */
+  readonly deed: string;
+  /** The last lines of its log. */
+  readonly log: readonly string[];
+}
+
+/** The messages that nodes sent to each other and to the run's built-in services. */
+export interface Traffic {
+  readonly messages: number;
+  /** Their size as JSON, extrapolated from a sample. */
+  readonly bytes: number;
+  /** The message count by type. Absent if the runtime does not parse messages. */
+  readonly byType?: Readonly<Record<string, number>>;
+}
+
+/** How long the nodes took to become quiescent after the last client reply, or why they never did. */
+export type Quiescence = { readonly afterMs: number } | { readonly reason: string };
+
+/** The software that a group of nodes of a third-party system ran. */
+export interface Server {
+  /** The version that the nodes reported, or null if they reported none. */
+  readonly version: string | null;
+  /** The image or the path of the installed program. Null if it is unknown. */
+  readonly source: string | null;
+  /** The ids of the nodes. */
+  readonly nodes: readonly string[];
+}
+
+/** The code that the simulator ran for a Node.js program. A replay is exact only if it is the same. */
+export interface LoadedCode {
+  /** The version of Node.js, such as `22.12.0`. */
+  readonly node: string;
+  /** The number of files that the nodes and the clients loaded. */
+  readonly files: number;
+  /** The hex SHA-256 of those files' contents. It does not depend on their paths. */
+  readonly sha256: string;
+}
+
+/** The behaviour of a run's native programs, which must be the same whenever the run is repeated. @internal */
+export interface NativeTranscript {
+  /** The hashes of the order of all system calls, and of all bytes that were sent to the network. */
+  readonly schedule: string;
+  readonly output: string;
+  /** The first steps. Each call is four Latin-1 characters: its number and its thread, in little-endian order. */
+  readonly steps: readonly (readonly [node: string, timeNs: number, calls: string])[];
+  readonly callNames: readonly string[];
+}
+
+/** Everything that a runtime observed besides the history. */
+export interface Execution {
+  /** Present if the run never began, because a node failed while its copies were starting too. */
+  readonly startFailure?: StartFailure;
+  /** Present if the workload is a scenario. */
+  readonly scenario?: ScenarioActivity | undefined;
+  /** Nanoseconds from the first event to the last, in the runtime's own time. */
+  readonly duration: number;
+  /** Absent if the runtime cannot see messages between nodes. */
+  readonly traffic?: Traffic;
+  /** Absent if the runtime does not check for quiescence. */
+  readonly quiescence?: Quiescence;
+  /** The hit count of each coverage point, and the host's counters, such as `crash-between-write-and-sync`. */
+  readonly coveragePoints: Readonly<Record<string, number>>;
+  readonly nodeChanges: readonly NodeChange[];
+  /** The first violation of each invariant, in time order. */
+  readonly brokenInvariants: readonly BrokenInvariant[];
+  /** In time order. Present only if the target declares `raftTerms`. */
+  readonly termPolls?: readonly TermPoll[];
+  /** The replicas' digests at the end of the run. Present only if the target reported them. */
+  readonly digests?: readonly ReplicaDigest[];
+  /** In time order. Absent if an unexpected exit aborts the run in this runtime. */
+  readonly exits?: readonly NodeExit[];
+  /** In time order. Present only for Maelstrom programs. */
+  readonly misdeeds?: readonly ProgramFailure[];
+  /** Absent if no diagram was requested or the runtime cannot see messages. */
+  readonly messages?: RecordedMessages;
+  /** @internal */
+  readonly sites?: readonly IoSite[];
+  /** @internal */
+  readonly halfOpenConnections?: readonly HalfOpenConnection[];
+  /** @internal */
+  readonly unmodelled?: readonly UnmodelledFeature[];
+  /** For third-party systems. A node that was upgraded appears in several entries. */
+  readonly servers?: readonly Server[];
+  /** The files from which each PostgreSQL database was prepared, even if its data came from the cache. */
+  readonly databases?: readonly DatabaseOrigin[];
+  /** Unlike remarks, these do not affect `--strict`, because the application may switch to another role. */
+  readonly databaseWarnings?: readonly string[];
+  /** Present only for Node.js programs in the simulator. */
+  readonly code?: LoadedCode;
+  /** Present only if the journal asks for them. @internal */
+  readonly programSteps?: readonly ProgramStep[];
+  /** Present only if the simulator ran native programs. @internal */
+  readonly transcript?: NativeTranscript;
+  /** The assertions that the system has declared or evaluated. Absent if there are none. */
+  readonly assertions?: readonly Assertion[];
+  /** The verdict on a stack's last test commands that are not in the history. Absent if there are none. */
+  readonly finalChecks?: Verdict;
+  /** Present only if a rule of `--audit` could not be evaluated. Its violations are among the assertions. */
+  readonly audit?: Verdict;
+  /** Whether each hold stopped a request and was released in time. Absent if the run had none. */
+  readonly holds?: Verdict;
+  /** Coverage points that were discovered during the run, and whether each was reached. */
+  readonly coverage?: Readonly<Record<string, boolean>>;
+  /** The fraction of the run in which the machine had no CPU time to spare. Absent in simulated time. */
+  readonly cpuSaturation?: number;
+  /** The fraction of the run in which ftest's own process was waiting for a CPU. Absent in simulated time. */
+  readonly cpuStarvation?: number;
+  /** The errors in the history that a client threw instead of returning an outcome. Absent for state machines. */
+  readonly thrownErrors?: readonly string[];
+  /** Warnings for the user, one sentence each. */
+  readonly remarks?: readonly string[];
+  /** The last log lines of each node, if a verdict may need to quote them. */
+  readonly lastLines?: Readonly<Record<string, readonly string[]>>;
+}
+
+/** A runtime's input for one run. */
+export interface Session {
+  readonly test: Test;
+  readonly journal: Journal;
+  /** Aborts when the user interrupts the run. A runtime that is waiting in real time must then call the decider. */
+  readonly signal?: AbortSignal | undefined;
+  /** If set, the runtime only starts the nodes other than these, and returns once they are ready. */
+  readonly startsWithout?: readonly string[] | undefined;
+  /** Whether the steps of programs are recorded from their start, because it is known to fail. */
+  readonly tracesStart?: boolean | undefined;
+  /** Must be called once, when the cluster is up. The run's clock starts then. */
+  begin(view: ClusterView): Decider;
+}
+
+/** Runs the nodes of a test and injects its faults. */
+export interface Runtime {
+  readonly name: RuntimeName;
+  /**
+   * Returns the reason why this runtime cannot inject the fault, or undefined if it can. The answer depends on the kind
+   * of target. Without `system`, it applies to state machines.
+   */
+  refuses(fault: FaultName, system?: TestedSystem): string | undefined;
+  /** The reason why this runtime does not support the triggers of state machines. Absent if it does. */
+  readonly refusesTriggers?: string;
+  /**
+   * Starts the nodes and executes the decider's decisions until it is done. Each decision's `record` must be journaled
+   * before its `invoke` is executed. Everything that was started is stopped again, even after an error.
+   */
+  execute(session: Session): Promise<Execution>;
+}
+
+/** A node that did not become ready, and the copies that started together with it. */
+export interface StartFailure extends Pick<NodeNotReady, 'node' | 'symptom' | 'log' | 'message'> {
+  readonly copies: readonly string[];
+}

@@ -1,0 +1,168 @@
+/** The end of a run, after the heal: probes, a wait for convergence, and final reads. */
+
+import type { Checker } from '../../checkers/checker.ts';
+import { recovery } from '../../checkers/properties/recovery.ts';
+import { type PastLoad, type RecoveryLimits, recoveryLimits } from '../../checkers/properties/recovery-limits.ts';
+import * as gen from '../generators/combinators.ts';
+import type { Generator } from '../generators/generator.ts';
+import { specOptions } from '../options/spec-options.ts';
+import { capabilitiesOf } from '../spec/capabilities.ts';
+import { nodeIdsOf, type TestSpec } from '../spec/spec.ts';
+import type { Probe, WorkloadParts } from '../spec/test-parts.ts';
+import { recoveryMsOf } from '../systems/container-system.ts';
+import type { RegisteredSystem, TestedSystem } from '../systems/target-kind.ts';
+import {
+  type BacklogLimits,
+  keepingEvents,
+  untilConverged,
+  untilRoundsAgree,
+  whileBacklogShrinks,
+} from './settling.ts';
+
+const probeIntervalMs = 200;
+const unsettledPauseMs = 5000;
+
+/**
+ * Returns the number of clients that perform full scans in real time. It is limited to two per node, because scans by
+ * hundreds of clients would overload a healthy system.
+ */
+export const scannersOf = (spec: TestSpec): number => Math.min(spec.concurrency, 2 * nodeIdsOf(spec).length);
+
+/** Whether the time limits are independent of the run. Simulated state machines have neither TCP nor slow scans. */
+const hasFixedLimits = ({ runtime }: TestSpec, { kind }: RegisteredSystem): boolean =>
+  kind === 'state-machine' && capabilitiesOf(runtime).virtualTime;
+
+const limitsAfter = (spec: TestSpec, system: RegisteredSystem) => (load: PastLoad) =>
+  recoveryLimits(
+    // The reference systems reconnect instead of waiting for TCP.
+    { recoveryMs: recoveryMsOf(system), opTimeoutMs: spec.opTimeoutMs, hasTcpBackoff: system.kind !== 'state-machine' },
+    load,
+  );
+
+/** Creates the checker for the phases of `withRecovery`. */
+export function recoveryChecker(spec: TestSpec, system: RegisteredSystem, probes: readonly Probe[]): Checker {
+  const common = { concurrency: spec.concurrency, fs: probes.map(({ f }) => f) };
+  if (hasFixedLimits(spec, system)) return recovery({ ...common, recoveryMs: recoveryMsOf(system) });
+  const scans = { fs: probes.filter(({ isScan }) => isScan).map(({ f }) => f), threads: scannersOf(spec) };
+  return recovery({ ...common, scans, limitsAfter: limitsAfter(spec, system) });
+}
+
+/** Appends the recovery phase and the final reads to the phases in `before`. */
+export function withRecovery(
+  before: readonly Generator[],
+  spec: TestSpec,
+  system: RegisteredSystem,
+  workload: WorkloadParts,
+): Generator {
+  const ending = (limits: RecoveryLimits) => recoveryPhases(spec, system, workload, limits);
+  if (!hasFixedLimits(spec, system)) {
+    const run = afterLoad(gen.phases(...before, gen.phase('recovery')), (load) =>
+      gen.phases(...ending(limitsAfter(spec, system)(load))),
+    );
+    return firstPauseMs(spec, system) === undefined ? run : keepingEvents(run);
+  }
+  // Simulated time does not depend on the size of the data.
+  const [recoveryMs, timeoutMs] = [recoveryMsOf(system), spec.opTimeoutMs];
+  const timeouts = { probeTimeoutMs: timeoutMs, scanTimeoutMs: timeoutMs };
+  return gen.phases(
+    ...before,
+    gen.phase('recovery'),
+    ...ending({ backoffMs: 0, recoveryMs, scanRecoveryMs: recoveryMs, ...timeouts }),
+  );
+}
+
+function recoveryPhases(
+  spec: TestSpec,
+  system: RegisteredSystem,
+  { probes, finalReads, backlog, checkers }: WorkloadParts,
+  { recoveryMs, scanRecoveryMs, probeTimeoutMs, scanTimeoutMs }: RecoveryLimits,
+): readonly Generator[] {
+  const pauseMs = pauseBetweenRoundsMs(spec, system);
+  const shortMs = firstPauseMs(spec, system);
+  const haste = shortMs === undefined ? undefined : { pauseMs: shortMs, checkers };
+  // Three rounds must fit, because the first often precedes the end of the system's work.
+  const settleWithinMs = specOptions(spec).settleTimeoutMs ?? Math.max(scanRecoveryMs, 2 * (pauseMs ?? 0));
+  const withTimeout = (timeoutMs: number, generator: Generator): Generator =>
+    timeoutMs === spec.opTimeoutMs ? generator : gen.map((op) => ({ ...op, timeoutMs }), generator);
+  // Probes that retry in lockstep keep conflicting, so only one succeeds in each round. Simulated histories must not change.
+  const spaced = capabilitiesOf(spec.runtime).virtualTime ? gen.delay : gen.stagger;
+  const retryUntilOk = ({ generator, isScan }: Probe): Generator =>
+    gen.untilOk(spaced(probeIntervalMs, withTimeout(isScan ? scanTimeoutMs : probeTimeoutMs, generator)));
+  const probeInOrder = (selected: readonly Probe[]): Generator =>
+    gen.eachThread(gen.sequence(...selected.map(retryUntilOk)));
+  const cheap = probes.filter(({ isScan }) => !isScan);
+  const hasScans = cheap.length < probes.length && !hasFixedLimits(spec, system);
+  const probing = hasScans
+    ? gen.reserve([scannersOf(spec), probeInOrder(probes)], probeInOrder(cheap))
+    : probeInOrder(probes);
+  const finalReadsPhase = (withinMs: number, betweenRoundsMs: number | undefined): Generator => {
+    if (finalReads === undefined) return gen.nothing;
+    const round = gen.timeLimit(scanRecoveryMs + probeTimeoutMs, gen.clients(withTimeout(scanTimeoutMs, finalReads)));
+    if (backlog !== undefined)
+      return gen.sequence(gen.phase('final-reads'), whileBacklogShrinks(round, backlog, backlogLimitsOf(spec, system)));
+    const rounds = betweenRoundsMs === undefined ? round : untilRoundsAgree(round, withinMs, betweenRoundsMs, haste);
+    return gen.sequence(gen.phase('final-reads'), rounds);
+  };
+  const probePhase = gen.timeLimit((hasScans ? scanRecoveryMs : recoveryMs) + probeTimeoutMs, gen.clients(probing));
+  const settling =
+    system.kind === 'state-machine' && system.convergesWithinMs !== undefined && hasFixedLimits(spec, system)
+      ? gen.nemesis(gen.sleep(system.convergesWithinMs))
+      : untilConverged(settleWithinMs);
+  if (system.kind === 'state-machine' || pauseMs !== undefined)
+    return [probePhase, settling, finalReadsPhase(settleWithinMs, pauseMs)];
+  // If the system has not settled, a second round shows whether it is still working through a backlog.
+  const finalReadsAfter = ({ faults }: PastLoad): Generator =>
+    finalReadsPhase(unsettledPauseMs, faults.some(({ error }) => error !== undefined) ? unsettledPauseMs : undefined);
+  return [probePhase, afterLoad(gen.phases(settling, gen.nothing), finalReadsAfter)];
+}
+
+/** By default, a stall may last a minute, because queues commonly redeliver a task after 30 s. */
+export function backlogLimitsOf(spec: TestSpec, system: TestedSystem): BacklogLimits {
+  const { settleMs = recoveryMsOf(system) / 2, settleTimeoutMs = 600_000 } = specOptions(spec);
+  return { quietMs: settleMs, stallMs: 4 * settleMs, withinMs: settleTimeoutMs };
+}
+
+/** Returns the pause between rounds of final reads, or undefined if the run needs only one round. */
+export function pauseBetweenRoundsMs(spec: TestSpec, system: TestedSystem): number | undefined {
+  if (system.kind === 'program' || reportsConvergence(spec, system)) return undefined;
+  return specOptions(spec).settleMs ?? recoveryMsOf(system) / 2;
+}
+
+/** Returns the first pause between rounds if the pauses start short. Other checks than the workload's may need the full wait. */
+function firstPauseMs(spec: TestSpec, system: TestedSystem): number | undefined {
+  const { failoverMs, settleMs, audit } = specOptions(spec);
+  const hasOtherChecks =
+    audit !== undefined || (system.kind === 'server' && (system.digests ?? system.stack) !== undefined);
+  if (failoverMs === undefined || settleMs !== undefined || hasOtherChecks) return undefined;
+  return pauseBetweenRoundsMs(spec, system) === undefined ? undefined : 2 * failoverMs;
+}
+
+/**
+ * Whether the run knows when the system has converged. Otherwise only repeated reads can show it. A reference system's
+ * `convergesWithinMs` holds only in the simulator, because a real machine may be busy.
+ */
+const reportsConvergence = ({ runtime }: TestSpec, system: RegisteredSystem): boolean =>
+  system.kind !== 'state-machine'
+    ? system.settled !== undefined
+    : system.convergesWithinMs === undefined || capabilitiesOf(runtime).virtualTime;
+
+/** Runs `first`, and then the generator that `next` builds from a summary of its events. */
+function afterLoad(
+  first: Generator,
+  next: (load: PastLoad) => Generator,
+  load: PastLoad = { time: 0, index: 0, faults: [] },
+): Generator {
+  return {
+    quietUntil: first.quietUntil,
+    op(context) {
+      const emission = first.op(context);
+      return emission === null ? next(load).op(context) : gen.rewrap(emission, (rest) => afterLoad(rest, next, load));
+    },
+    update(context, event) {
+      const { process, time, index } = event;
+      // The last event of `first` is the nemesis line that starts the recovery phase.
+      const updatedLoad = process === 'nemesis' ? { time, index, faults: [...load.faults, event] } : load;
+      return afterLoad(first.update(context, event), next, updatedLoad);
+    },
+  };
+}

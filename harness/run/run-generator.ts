@@ -1,0 +1,86 @@
+import * as gen from '../generators/combinators.ts';
+import type { Generator } from '../generators/generator.ts';
+import { specOptions } from '../options/spec-options.ts';
+import { addedOps } from '../schedule/op-syntax.ts';
+import { isAskStep } from '../schedule/step-syntax.ts';
+import { hasFaults, type TestSpec } from '../spec/spec.ts';
+import type { NemesisParts, WorkloadParts } from '../spec/test-parts.ts';
+import { programRecoveryMs } from '../systems/program-system.ts';
+import type { TestedSystem } from '../systems/target-kind.ts';
+import { withRecovery } from './recovery-phases.ts';
+
+export function wholeRun(
+  spec: TestSpec,
+  system: TestedSystem,
+  workload: WorkloadParts,
+  faultSources: readonly NemesisParts[],
+  heal: Generator,
+): Generator {
+  const load = gen.clients(loadOf(spec, workload));
+  const faults = faultSources.map(({ generator }) => gen.nemesis(generator));
+  if (workload.wholeRun !== undefined) return workload.wholeRun(faults, heal);
+  const loadWithFaults = gen.timeLimit(spec.timeLimitMs, gen.anyInOrder(load, ...faults));
+  if (system.kind === 'program') return programRun(spec, loadWithFaults, heal, workload);
+  return withRecovery([gen.phase('faults'), loadWithFaults, heal], spec, system, workload);
+}
+
+function loadOf(spec: TestSpec, { generator }: WorkloadParts): Generator {
+  const { burstAt = [] } = specOptions(spec);
+  const atRate =
+    spec.rate === 0 ? gen.sleep(spec.timeLimitMs) : gen.staggerWithBursts(1000 / spec.rate, burstAt, generator);
+  const generated = hasTurns(spec) ? gen.inTurn(generator) : atRate;
+  const added = addedOps(spec);
+  return added === undefined ? generated : gen.anyInOrder(added, generated);
+}
+
+/**
+ * Whether steps, instead of the rate, decide when clients send ops. That is so in any-order runs and their schedules.
+ */
+const hasTurns = ({ nemesis, schedule }: TestSpec): boolean =>
+  nemesis.includes('any-order') ||
+  (schedule?.steps?.some(isAskStep) === true && schedule.faults.some((text) => text.endsWith(' any-order')));
+
+/** The run of a schedule with explicit ops. It has no probes and no final reads. */
+export const scheduledRun = (ops: Generator, faultSources: readonly NemesisParts[], heal: Generator): Generator =>
+  gen.phases(
+    gen.phase('faults'),
+    gen.anyInOrder(gen.clients(ops), ...faultSources.map(({ generator }) => gen.nemesis(generator))),
+    heal,
+  );
+
+/** Undoes the faults of each nemesis, in order. */
+export const healPhase = (faultSources: readonly NemesisParts[]): Generator =>
+  gen.nemesis(gen.sequence(gen.phase('heal'), ...faultSources.map(({ heal }) => heal)));
+
+const probeIntervalMs = 200;
+
+/**
+ * The phases of a run of a Maelstrom program. As in Maelstrom, load and faults are followed by the heal and, if the
+ * workload has final reads, by a quiet settling period before them. Unlike in Maelstrom, at least one client must also
+ * be served after the faults.
+ */
+function programRun(spec: TestSpec, loadWithFaults: Generator, heal: Generator, workload: WorkloadParts): Generator {
+  const { probes, untilShown, finalReads } = workload;
+  const recoveryProbes = gen.sequence(
+    ...probes.map(({ generator }) => gen.untilOk(gen.delay(probeIntervalMs, generator))),
+  );
+  const { settleMs = programRecoveryMs } = specOptions(spec);
+  const settling =
+    untilShown === undefined ? gen.nemesis(gen.sleep(settleMs)) : gen.timeLimit(settleMs, gen.clients(untilShown));
+  // A longer run leaves more data to read.
+  const finalReadsMs = programRecoveryMs + spec.timeLimitMs;
+  return gen.phases(
+    gen.phase('faults'),
+    loadWithFaults,
+    heal,
+    hasFaults(spec)
+      ? gen.sequence(gen.phase('recovery'), gen.timeLimit(programRecoveryMs, gen.clients(recoveryProbes)))
+      : gen.nothing,
+    ...(finalReads === undefined
+      ? []
+      : [
+          gen.sequence(gen.phase('settling'), settling),
+          gen.sequence(gen.phase('final-reads'), gen.timeLimit(finalReadsMs, gen.clients(finalReads))),
+        ]),
+  );
+}

@@ -1,0 +1,175 @@
+/**
+ * Waits for a system to converge after the heal. Earlier final reads could see state that is about to be discarded,
+ * because a partitioned primary keeps serving until it learns that it was replaced.
+ */
+import { type Checker, checkSafely } from '../../checkers/checker.ts';
+import { addTo } from '../../checkers/group-by.ts';
+import { History } from '../../history/history.ts';
+import type { Op, Process } from '../../history/op.ts';
+import { type Value, valueKey } from '../../history/value.ts';
+import * as gen from '../generators/combinators.ts';
+import type { Context, Generator } from '../generators/generator.ts';
+
+/** The value of a `settle` op. The op completes when the system has converged, or fails after `withinMs`. */
+export interface Settle {
+  readonly f: 'settle';
+  readonly withinMs: number;
+}
+
+/** Asks the runtime to wait for convergence. Emits no op unless the nodes are known to diverge. */
+export function untilConverged(withinMs: number): Generator {
+  const value: Settle = { f: 'settle', withinMs };
+  const settleOp = gen.once({ process: 'nemesis', f: 'settle', value: { ...value } });
+  return gen.ignoringEvents((context) => (context.view.hasConverged?.() === false ? settleOp.op(context) : null));
+}
+
+/** The phase that is recorded if the final reads still disagree at the deadline. */
+export const notConverged = 'not-converged';
+
+/** Shortens the pauses between rounds. Two stale rounds may then agree, so the checkers decide whether that is enough. */
+export interface Haste {
+  /** The next pause. It doubles after each round. */
+  readonly pauseMs: number;
+  /** If one of them does not accept the history so far, the following pauses have their full length. */
+  readonly checkers: readonly Checker[];
+}
+
+/** Generators are immutable, so the events of a run are keyed by its cluster. */
+const pastEvents = new WeakMap<object, Op[]>();
+
+/** Keeps the events of the whole run, which rounds with `Haste` need. */
+export const keepingEvents = (generator: Generator): Generator => ({
+  quietUntil: generator.quietUntil,
+  op(context) {
+    const emission = generator.op(context);
+    return emission && gen.rewrap(emission, keepingEvents);
+  },
+  update(context, event) {
+    addTo(pastEvents, context.view, event);
+    return keepingEvents(generator.update(context, event));
+  },
+});
+
+function isValidSoFar({ view }: Context, { checkers }: Haste): boolean {
+  const history = History.from(pastEvents.get(view)!);
+  return checkers.every((checker) => checkSafely(checker, history).valid === true);
+}
+
+/**
+ * Repeats the reads until all nodes agree and two consecutive rounds match. The last round is the one that is checked.
+ * Rounds are `pauseMs` apart, because a partitioned primary may serve for many seconds before it learns that it was
+ * replaced.
+ */
+export function untilRoundsAgree(reads: Generator, withinMs: number, pauseMs = withinMs / 2, haste?: Haste): Generator {
+  return rounds({
+    reads,
+    current: reads,
+    withinNs: withinMs * 1e6,
+    pauseMs,
+    haste,
+    endNs: undefined,
+    events: null,
+    before: undefined,
+  });
+}
+
+/** The limits of a wait for work that the system does in the background, in milliseconds. */
+export interface BacklogLimits {
+  /** How long an empty backlog is watched, because work may be repeated late. */
+  readonly quietMs: number;
+  /** How long a backlog may go without shrinking before its work counts as lost. */
+  readonly stallMs: number;
+  readonly withinMs: number;
+}
+
+/** Repeats the reads as long as the backlog shrinks. Records `notConverged` if one remains at the time limit. */
+export function whileBacklogShrinks(
+  reads: Generator,
+  backlog: (context: Context) => number,
+  { quietMs, stallMs, withinMs }: BacklogLimits,
+): Generator {
+  const round = (lowest: number, lowestSinceMs: number, endMs: number): Generator => {
+    const next = (context: Context): Generator => {
+      const [count, nowMs] = [backlog(context), context.time / 1e6];
+      const sinceMs = count < lowest ? nowMs : lowestSinceMs;
+      if (nowMs - sinceMs >= (count === 0 ? quietMs : stallMs)) return gen.nothing;
+      if (nowMs >= endMs) return count === 0 ? gen.nothing : gen.phase(notConverged);
+      return gen.phases(gen.nemesis(gen.sleep(quietMs / 2)), round(Math.min(count, lowest), sinceMs, endMs));
+    };
+    return gen.phases(reads, gen.deferred(next));
+  };
+  return gen.deferred(({ time }) => round(Number.POSITIVE_INFINITY, 0, time / 1e6 + withinMs));
+}
+
+/** A linked list of invocations and completions, newest first. */
+type Events = { readonly event: Op; readonly earlier: Events } | null;
+
+interface State {
+  /** The generator of a complete round. */
+  readonly reads: Generator;
+  /** The remainder of the current round. */
+  readonly current: Generator;
+  readonly withinNs: number;
+  readonly pauseMs: number;
+  /** Undefined once a pause has had its full length. */
+  readonly haste: Haste | undefined;
+  readonly endNs: number | undefined;
+  readonly events: Events;
+  /** The serialized result of the previous round. Undefined in the first round, or if the nodes disagreed. */
+  readonly before: string | undefined;
+}
+
+const rounds = (state: State): Generator => ({
+  op(context) {
+    const { current, reads, withinNs, pauseMs, haste, endNs = context.time + withinNs, events, before } = state;
+    const emission = current.op(context);
+    if (emission !== null) return gen.rewrap(emission, (rest) => rounds({ ...state, current: rest, endNs }));
+    if (context.freeCount < context.threads.length) return ['pending', this];
+    const serialized = serializeRound(events);
+    const agrees = serialized !== undefined && serialized === before;
+    if (agrees && (haste === undefined || isValidSoFar(context, haste))) return null;
+    if (context.time >= endNs && haste === undefined) return gen.phase(notConverged).op(context);
+    const isShort = haste !== undefined && !agrees && haste.pauseMs < pauseMs;
+    const pause = gen.once({ type: 'sleep', process: 'nemesis', f: 'sleep', value: isShort ? haste.pauseMs : pauseMs });
+    const nextHaste = isShort ? { ...haste, pauseMs: 2 * haste.pauseMs } : undefined;
+    const next = gen.sequence(pause, gen.synchronize(reads));
+    return rounds({ ...state, current: next, haste: nextHaste, endNs, events: null, before: serialized }).op(context);
+  },
+  update(context, event) {
+    const events = event.process === 'nemesis' ? state.events : { event, earlier: state.events };
+    return rounds({ ...state, current: state.current.update(context, event), events });
+  },
+});
+
+/** Serializes a round of final reads. Returns undefined if two identical reads disagree. */
+function serializeRound(events: Events): string | undefined {
+  const completions = new Map<Process, Op>();
+  const serialized = new Map<string, string>();
+  for (let link = events; link !== null; link = link.earlier) {
+    const { event } = link;
+    if (event.type !== 'invoke') {
+      completions.set(event.process, event);
+      continue;
+    }
+    const completion = completions.get(event.process);
+    completions.delete(event.process);
+    if (completion?.type !== 'ok') continue;
+    const request = `${event.f} ${valueKey(event.key ?? null)} ${unorderedKey(event.value)}`;
+    const text = unorderedKey(completion.value);
+    if ((serialized.get(request) ?? text) !== text) return undefined;
+    serialized.set(request, text);
+  }
+  return [...serialized]
+    .map(([request, text]) => `${request}: ${text}`)
+    .sort()
+    .join('\n');
+}
+
+/** Serializes a value without regard to order, because set elements and a transaction's reads are unordered. */
+const unorderedKey = (value: Value): string =>
+  Array.isArray(value)
+    ? value
+        .map((part: Value) => valueKey(part))
+        .sort()
+        .join(' ')
+    : valueKey(value);

@@ -1,0 +1,41 @@
+/** The secrets in a spec, which ftest neither stores nor prints. */
+import { flagOf } from '../options/spec-options.ts';
+import { SpecError, type TestSpec } from '../spec/spec.ts';
+import { registerCommand, registerEnvironment, secretMask, withSecretsMasked } from './secrets.ts';
+
+const freeTextFlags = [flagOf('client'), flagOf('targetOption'), flagOf('upgradeTo')];
+
+/**
+ * Returns the options that hold free text. Names and paths are never masked, so that a stored run can be repeated even
+ * if a password is also the name of a service.
+ */
+const freeTextOf = ({ options }: TestSpec): Readonly<Record<string, string>> =>
+  Object.fromEntries(Object.entries(options).filter(([name]) => freeTextFlags.includes(name)));
+
+export function registerSecretsOf(spec: TestSpec): void {
+  registerEnvironment(freeTextOf(spec));
+  registerCommand(spec.program?.args ?? []);
+}
+
+/** Returns the spec as it may be stored. */
+export function maskedSpec(spec: TestSpec): TestSpec {
+  registerSecretsOf(spec);
+  const { options, program } = spec;
+  return {
+    ...spec,
+    options: { ...options, ...withSecretsMasked(freeTextOf(spec)) },
+    ...(program && { program: { ...program, args: withSecretsMasked(program.args) } }),
+  };
+}
+
+/** Throws a SpecError if a spec was read from a stored run or a schedule in which a secret had been masked. */
+export function checkUnmasked(spec: TestSpec): void {
+  const texts = Object.entries({ ...freeTextOf(spec), bin: spec.program?.args.join(' ') ?? '' });
+  const [name] = texts.find(([, text]) => text.includes(secretMask)) ?? [];
+  if (name === undefined) return;
+  const advice =
+    name === 'client'
+      ? 'give it again with the real value'
+      : "put the real value into the run's reproduce command or schedule file, and run that";
+  throw SpecError.missingValue(`--${name} has ${secretMask} in place of a secret: ${advice}`);
+}

@@ -1,0 +1,133 @@
+/** Pools of workers, each of which runs one job at a time. */
+
+import { once } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
+import { parentPort, Worker } from 'node:worker_threads';
+import { BadInput, type BadInputCode } from '../diagnostics/bad-input.ts';
+import { failureClasses, WorkerEnded } from '../diagnostics/failures.ts';
+import { maskSecrets } from '../secrets/secrets.ts';
+import { SpecError } from '../spec/spec.ts';
+
+/** An error in the form in which it passes between threads. */
+export interface PackedError {
+  readonly name: string;
+  readonly message: string;
+  readonly code?: BadInputCode | undefined;
+}
+
+export type WorkerReply<Answer> = { readonly answer: Answer } | { readonly error: PackedError };
+
+export function packError(error: unknown): PackedError {
+  const { name, message, code } = (error instanceof Error ? error : new Error(String(error))) as BadInput;
+  return { name, message: maskSecrets(message), code };
+}
+
+/** Bad input and the failures of a run keep their class. Any other error keeps only its name. */
+export function unpackError({ name, message, code }: PackedError): Error {
+  if (name === 'SpecError' || name === 'BadInput') {
+    return new (name === 'SpecError' ? SpecError : BadInput)(message, code && { code });
+  }
+  const Failure = Object.hasOwn(failureClasses, name) ? failureClasses[name] : undefined;
+  return Failure === undefined ? Object.assign(new Error(message), { name }) : new Failure(message);
+}
+
+/** Converts the outcome of a job into the form in which it passes between threads. */
+export const replyFor = <Answer>(outcome: Promise<Answer>): Promise<WorkerReply<Answer>> =>
+  outcome.then(
+    (answer) => ({ answer }),
+    (error: unknown) => ({ error: packError(error) }),
+  );
+
+/** Makes this worker thread answer the jobs of `startPool`. */
+export function serveJobs<Job>(work: (job: Job) => Promise<unknown>): void {
+  parentPort?.on('message', async (job: Job) => parentPort?.postMessage(await replyFor(work(job))));
+}
+
+export interface Pool<Job, Answer> {
+  /**
+   * Runs the job on the next free worker, in FIFO order. If the job throws, rejects with an error of the same name and
+   * message. Aborting `signal` terminates the job's worker and replaces it.
+   */
+  run(job: Job, signal?: AbortSignal): Promise<Answer>;
+  /** Terminates all workers, including busy ones. Their jobs never produce a result. */
+  close(): Promise<void>;
+}
+
+/** Most allocations of a run are short-lived, so a large young generation saves a tenth of the time. */
+export const workerLimits = { maxYoungGenerationSizeMb: 192 };
+
+/** Starts a pool that runs its jobs on this thread, one at a time. A signal cancels a job only before it starts. */
+export function startLocalPool<Job, Answer>(work: (job: Job) => Promise<Answer>): Pool<Job, Answer> {
+  let last: Promise<unknown> = Promise.resolve();
+  return {
+    run(job, signal) {
+      // Waiting for the event loop between jobs lets timers and signal handlers run.
+      const answer = last
+        .then(() => setImmediate())
+        .then(() => (signal?.aborted ? Promise.reject(signal.reason) : work(job)));
+      last = answer.catch(() => {});
+      return answer;
+    },
+    async close() {},
+  };
+}
+
+/**
+ * Starts `size` worker threads. `script` must be JavaScript. Workers do not inherit Node's options, because some, such
+ * as `--input-type`, break them.
+ */
+export function startPool<Job, Answer>(script: URL, size: number): Pool<Job, Answer> {
+  const workers = new Set<Worker>();
+  const idle: Worker[] = [];
+  const waiting: ((worker: Worker) => void)[] = [];
+  const offer = (worker: Worker): void => {
+    const next = waiting.shift();
+    if (next === undefined) idle.push(worker);
+    else next(worker);
+  };
+  const add = (): void => {
+    const worker = new Worker(script, { resourceLimits: workerLimits, execArgv: [] });
+    workers.add(worker);
+    offer(worker);
+  };
+  for (let i = 0; i < size; i++) add();
+  return {
+    async run(job, signal) {
+      const worker = idle.pop() ?? (await new Promise<Worker>((resolve) => waiting.push(resolve)));
+      let reply: WorkerReply<Answer>;
+      try {
+        reply = await replyOf<Job, Answer>(worker, job, signal);
+      } catch (error) {
+        // The worker has died, for example from lack of memory, or the job was aborted.
+        workers.delete(worker);
+        void worker.terminate();
+        add();
+        throw error;
+      }
+      offer(worker);
+      if ('answer' in reply) return reply.answer;
+      throw unpackError(reply.error);
+    },
+    async close() {
+      await Promise.all([...workers].map((worker) => worker.terminate()));
+    },
+  };
+}
+
+async function replyOf<Job, Answer>(worker: Worker, job: Job, signal?: AbortSignal): Promise<WorkerReply<Answer>> {
+  const exited = new AbortController();
+  const onExit = (): void => exited.abort();
+  worker.once('exit', onExit);
+  try {
+    worker.postMessage(job);
+    const stopSignal = AbortSignal.any(signal === undefined ? [exited.signal] : [exited.signal, signal]);
+    const [reply] = (await once(worker, 'message', { signal: stopSignal })) as [WorkerReply<Answer>];
+    return reply;
+  } catch (error) {
+    if (exited.signal.aborted)
+      throw new WorkerEnded("a worker thread exited during a run: the target's code must not call process.exit()");
+    throw error;
+  } finally {
+    worker.off('exit', onExit);
+  }
+}

@@ -1,0 +1,62 @@
+/** Finds the nodes of a system by name, including those that receive no ops. */
+import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import { SpecError } from '../../harness/spec/spec.ts';
+import type { Endpoint } from '../../harness/systems/container-system.ts';
+import { databasePorts } from '../../harness/systems/databases.ts';
+
+/** A node's endpoint, with its connection URL if it is a known database. */
+export interface NamedNode extends Endpoint {
+  readonly url?: string | undefined;
+  /** The URL for the superuser, if ftest manages the database. */
+  readonly superuserUrl?: string | undefined;
+}
+
+/** The role of nodes that have none. */
+const defaultRole = 'app';
+
+const namesOf = ({ node, role = defaultRole }: NamedNode): readonly string[] => [role, node];
+
+/** Returns the nodes of a role, or the node with that id. Throws a SpecError if there is none. */
+export function nodesNamed(nodes: readonly NamedNode[], name: string): readonly NamedNode[] {
+  const found = nodes.filter((node) => namesOf(node).includes(name));
+  if (found.length > 0) return found;
+  throw SpecError.unknownName(unknownName('service with a port', String(name), new Set(nodes.flatMap(namesOf))));
+}
+
+const isPostgres = ({ url }: NamedNode): boolean => url?.startsWith('postgres:') === true;
+
+export const postgresNamesOf = (nodes: readonly NamedNode[]): readonly string[] =>
+  nodes.filter(isPostgres).flatMap(namesOf);
+
+/**
+ * Finds a PostgreSQL server by its name, or by a URL whose host is the name of a node. Without either, the system must have
+ * exactly one. Throws a SpecError otherwise.
+ */
+export function postgresOf(nodes: readonly NamedNode[], database?: string): { node: string; url: string } {
+  if (database !== undefined && /^postgres(?:ql)?:\/\//.test(database) && URL.canParse(database)) {
+    const url = new URL(database);
+    const { node, host, ports } = nodesNamed(nodes, url.hostname)[0] as NamedNode;
+    const port = Number(url.port || databasePorts.postgres);
+    if (ports[port] === undefined) throw SpecError.invalidValue(`${node} does not declare the port ${port}`);
+    url.host = `${host}:${ports[port]}`;
+    // These parameters would replace the node's address.
+    for (const name of ['host', 'port']) url.searchParams.delete(name);
+    return { node, url: url.href };
+  }
+  const [found, ...others] = (database === undefined ? nodes : nodesNamed(nodes, database)).filter(isPostgres);
+  if (found !== undefined && others.length === 0) return { node: found.node, url: found.url as string };
+  const problem = `${database ?? 'the target'} has ${found ? 'several PostgreSQL servers' : 'no known PostgreSQL server'}`;
+  throw SpecError.missingValue(
+    `${problem}: name the database by ${found ? 'its node or by ' : ''}a URL, such as postgres://user:password@${(found ?? nodes[0])?.node}/name`,
+  );
+}
+
+/** Returns a variable such as `FTEST_ADDRESS_DB` for each role and node. A role has the address of its first node. */
+export const addressVariablesOf = (nodes: readonly NamedNode[]): Record<string, string> =>
+  Object.fromEntries(
+    nodes
+      .toReversed()
+      .flatMap((node) =>
+        namesOf(node).map((name) => [`FTEST_ADDRESS_${name.toUpperCase().replace(/\W/g, '_')}`, node.address]),
+      ),
+  );

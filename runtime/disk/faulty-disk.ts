@@ -1,0 +1,118 @@
+/**
+ * The fault model of a third-party node's disk:
+ *
+ * - `eio`: the given percentage of syncs fail, and later syncs do not retry their data.
+ * - `failed-fsync`: the next sync that has data to write fails in the same way.
+ * - `enospc`: no space can be allocated. Creating files fails, and writes succeed only within allocated pages.
+ * - `slow-disk`: each sync takes `factor` milliseconds, and its data is not durable until then.
+ * - `torn-write`: the power fails during the next sync, and only part of the last write reaches the disk.
+ * - `misdirect`: the next sync writes one page to the wrong offset in the file.
+ * - `ignored-fsync`: syncs do nothing.
+ *
+ * The last two become visible only after a power failure.
+ */
+
+import type { Fault } from '../../harness/spec/fault.ts';
+import { ActiveDiskFaults, type DiskFault as HostDiskFault } from '../host/disk-faults.ts';
+import { Disk, File, FileError, type Node } from './disk.ts';
+
+export type DiskFault = HostDiskFault | Extract<Fault, { readonly f: 'ignored-fsync' }>;
+
+/** Long enough for a fault to arrive, and shorter than common election timeouts. */
+const holdMs = 300;
+
+export class FaultyDisk extends Disk {
+  readonly #faults = new ActiveDiskFaults();
+  /** Whether a sync has failed since the node started. */
+  hasFailedSync = false;
+  #syncsUntilHold = 0;
+  #onHeld = (): void => {};
+  /** When the power failed, by `performance.now()`. Undefined while the disk has power. */
+  powerFailedAtMs: number | undefined;
+
+  inject(fault: DiskFault): void {
+    this.#faults.inject(fault);
+  }
+
+  get delayMs(): number {
+    return this.#faults.delayMs;
+  }
+
+  /** Delays the nth sync from now, and calls `onHeld` when it begins. A count of 0 cancels the request. */
+  holdSync(nth: number, onHeld: () => void): void {
+    [this.#syncsUntilHold, this.#onHeld] = [nth, onHeld];
+  }
+
+  get mayDelaySyncs(): boolean {
+    return (this.delayMs > 0 || this.#syncsUntilHold > 0) && this.powerFailedAtMs === undefined;
+  }
+
+  /** Returns the extra latency of a sync that begins now, in milliseconds. */
+  beginSync(): number {
+    if (this.#syncsUntilHold === 0 || --this.#syncsUntilHold > 0) return this.delayMs;
+    this.#onHeld();
+    return holdMs;
+  }
+
+  get isFull(): boolean {
+    return this.#faults.isFull;
+  }
+
+  /** Throws ENOSPC if the disk is full and `bytes` is positive. */
+  requireSpace(bytes: number): void {
+    if (this.#faults.isFull && bytes > 0) throw new FileError('ENOSPC');
+  }
+
+  override sync(node: Node): void {
+    if (this.#faults.ignoresSyncs) return;
+    if (!(node instanceof File) || node.content.isSynced) {
+      super.sync(node);
+      return;
+    }
+    const nextFault = this.#faults.next;
+    const fails = this.#faults.failsNow();
+    this.#faults.next = undefined;
+    if (fails) {
+      node.content.loseSync();
+      this.hasFailedSync = true;
+      throw new FileError('EIO');
+    }
+    if (nextFault === 'torn-write') {
+      this.#powerOff(true);
+      return;
+    }
+    super.sync(node, nextFault === 'misdirect');
+  }
+
+  /**
+   * Reverts the pages that failed syncs lost to their contents on disk, before the node restarts. The kernel may evict
+   * such pages at any time. Other unsynced data is kept.
+   */
+  reread(): void {
+    if (!this.hasFailedSync) return;
+    this.hasFailedSync = false;
+    for (const { content } of this.files()) content.reread();
+  }
+
+  override failPower(torn = false): void {
+    this.hasFailedSync = false;
+    super.failPower(torn);
+  }
+
+  /** Fails the power, unless it is off already. */
+  cutPower(): void {
+    if (this.powerFailedAtMs === undefined) this.#powerOff(this.#faults.next === 'torn-write');
+    if (this.#faults.next === 'torn-write') this.#faults.next = undefined;
+  }
+
+  /** Fails the power, unless it is off already, and restores it. */
+  restart(): void {
+    this.cutPower();
+    this.powerFailedAtMs = undefined;
+  }
+
+  #powerOff(torn: boolean): void {
+    this.powerFailedAtMs = performance.now();
+    this.failPower(torn);
+  }
+}

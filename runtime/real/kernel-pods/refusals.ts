@@ -1,0 +1,49 @@
+/** Decides which faults cannot be injected into pods, in general or because of the system or the kernel. */
+
+import { type FaultName, isClockFault } from '../../../harness/spec/fault.ts';
+import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
+import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
+import { firstPlan } from '../../../harness/systems/validate-target.ts';
+import { diskFaults } from '../../disk/node-disk.ts';
+import { faketimePackage, findLibfaketime } from '../../installed.ts';
+import { connectionRefusals, needsProxy, undeclaredRefusal } from '../../refusals.ts';
+import { missingDiskPrerequisite } from '../fuse-disk/prerequisites.ts';
+import { impossibleFaults } from './impossible-faults.ts';
+import { type Kernel, kernelRefusal, missingFeature } from './kernel.ts';
+
+const thirdPartyClockReason =
+  "the target reads the machine's clock; clock faults need a state machine or a plan with clock: 'libfaketime'";
+
+/** Returns the reason why a third-party system cannot get a fault that a state machine's host would inject. */
+function thirdPartyRefusal(fault: FaultName, { redirect }: Kernel, system: ContainerSystem): string | undefined {
+  if (needsProxy(fault)) {
+    if (system.peerPorts.length === 0 && system.stack === undefined)
+      return 'the target does not declare the peerPorts on which its nodes communicate';
+    return missingFeature('nftables redirects', redirect);
+  }
+  if (fault === 'strobe')
+    return "libfaketime's clock cannot be updated fast enough; only state machines support strobe";
+  if (!isClockFault(fault)) return undefined;
+  if (system.databases !== undefined) return 'the clocks of its databases can be changed only with --runtime sim';
+  if (firstPlan(system).clock === undefined) return thirdPartyClockReason;
+  return findLibfaketime() === undefined ? `libfaketime is missing: apt-get install ${faketimePackage}` : undefined;
+}
+
+/** Returns the reason why a system's volumes cannot be placed on faulty disks. */
+function diskRefusal(system: ContainerSystem): string | undefined {
+  if (system.databases === undefined && (firstPlan(system).volumes ?? []).length === 0)
+    return "the target's plan has no volumes to place on a faulty disk";
+  const missing = missingDiskPrerequisite();
+  return missing === undefined ? undefined : `disk faults need ${missing}`;
+}
+
+/** Returns the reason why a fault cannot be injected into a system's pods on this kernel, or undefined if it can. */
+export function refusalOf(fault: FaultName, kernel: Kernel, system: TestedSystem | undefined): string | undefined {
+  const server = system?.kind === 'server' ? system : undefined;
+  if (server?.stack !== undefined && (diskFaults.has(fault) || isClockFault(fault) || fault === 'upgrade')) {
+    return "a stack's clocks, disks, and images belong to Compose; define the target with defineTarget instead";
+  }
+  if (server !== undefined && diskFaults.has(fault)) return diskRefusal(server);
+  const refusal = server === undefined ? connectionRefusals[fault] : thirdPartyRefusal(fault, kernel, server);
+  return impossibleFaults[fault] ?? undeclaredRefusal(fault, system) ?? refusal ?? kernelRefusal(fault, kernel);
+}

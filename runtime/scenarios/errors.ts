@@ -1,0 +1,75 @@
+/** Classifies the errors that a scenario throws. */
+import { sqlStateOf } from '../../harness/sql/postgres-client.ts';
+
+/** A wrong use of the scenario's context. It says nothing about the application. */
+export class TestError extends Error {
+  override readonly name = 'TestError';
+}
+
+/** The check of `eventually` failed until its deadline, so no fault excuses its last error. */
+export class StillFailing extends Error {
+  override readonly name = 'StillFailing';
+  readonly lastError: unknown;
+
+  constructor(message: string, lastError: unknown) {
+    super(message);
+    this.lastError = lastError;
+  }
+}
+
+/** The codes of broken connections and timeouts. */
+const networkCodes = [
+  /^(?:ECONN\w+|EPIPE|ETIMEDOUT|E(?:HOST|NET)(?:UNREACH|DOWN)|ERR_STREAM_PREMATURE_CLOSE)$/,
+  // undici, which implements fetch. A connection that is closed within a body may give the last one.
+  /^UND_ERR_(?:SOCKET|ABORTED|\w*TIMEOUT|RES_CONTENT_LENGTH_MISMATCH)$/,
+  // axios and got
+  /^ERR_(?:NETWORK|CANCELED|ABORTED)$/,
+  // A PostgreSQL server that is starting or stopping. 08P01 means a malformed query.
+  /^(?:0800\d|57P0[123])$/,
+];
+
+/** The messages of libraries whose network errors have no such code. */
+const networkMessages = [
+  // pg, ioredis, and node-redis
+  /^(?:Connection terminated|Connection is closed|Socket closed unexpectedly|Reached the max retries)/,
+  // supertest
+  /^(?:ECONNREFUSED|ECONNRESET|EPIPE|ETIMEDOUT): /,
+  // axios, if the connection breaks within a body
+  /^stream has been aborted$/,
+];
+
+/** Whether a connection was refused or broken, or a request timed out or was aborted. */
+export function isNetworkError(error: unknown): boolean {
+  if (!(error instanceof Error) || error instanceof StillFailing || error instanceof TestError) return false;
+  const { name, code = '', message, cause } = error as NodeJS.ErrnoException;
+  // The message of a failed expectation may quote a network error.
+  if (name === 'AssertionError') return false;
+  if (error instanceof AggregateError) return error.errors.length > 0 && error.errors.every(isNetworkError);
+  return (
+    /^(?:Timeout|Abort)Error$/.test(name) ||
+    networkCodes.some((pattern) => pattern.test(code)) ||
+    networkMessages.some((pattern) => pattern.test(message)) ||
+    isNetworkError(cause)
+  );
+}
+
+/** Returns the status if a client such as axios or got threw the error because of an error reply. */
+export function errorStatusOf(error: unknown): number | undefined {
+  const { response } = (error ?? {}) as { response?: { status?: unknown; statusCode?: unknown } };
+  const status = response?.status ?? response?.statusCode;
+  return typeof status === 'number' && status >= 400 ? status : undefined;
+}
+
+/** The SQLSTATEs of a syntax error, and of a wrong number of parameters. */
+const malformedQueryStates: readonly unknown[] = ['42601', '08P01'];
+
+/** Whether no behaviour of the application could have caused the error. */
+export const isTestError = (error: unknown): boolean =>
+  error instanceof Error &&
+  (/^(?:Test|Reference|Spec)Error$/.test(error.name) || malformedQueryStates.includes(sqlStateOf(error)));
+
+/** Whether an error comes from the language, a parser, the operating system, or the database, and not from an expectation. */
+export const isUnexpectedError = (error: unknown): boolean =>
+  error instanceof Error &&
+  !isNetworkError(error) &&
+  (/^(?:Type|Syntax|Range|URI|Parse)Error$/.test(error.name) || 'syscall' in error || sqlStateOf(error) !== undefined);

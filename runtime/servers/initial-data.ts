@@ -1,0 +1,185 @@
+/**
+ * Caches the volumes that a plan's `initialize` command fills. An entry is one file that appears by a rename and has a
+ * checksum, so neither concurrent nor killed runs can expose a partial one.
+ */
+
+import { createHash, randomUUID } from 'node:crypto';
+import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { deserialize, serialize } from 'node:v8';
+import { gunzip, gzip } from 'node:zlib';
+import { execa } from 'execa';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
+import type { Announce } from '../../harness/run/interfaces.ts';
+import { maskSecrets, registerCommand } from '../../harness/secrets/secrets.ts';
+import { cacheFolder } from '../../harness/support/cache-folder.ts';
+import {
+  type ContainerPlan,
+  defaultDataFolder,
+  type Endpoint,
+  type Preparation,
+} from '../../harness/systems/container-system.ts';
+import type { PreparedData } from '../../harness/systems/databases.ts';
+import { tlsFilesBeside } from '../../harness/systems/tls.ts';
+import { displayText } from '../../history/display.ts';
+import type { Sandbox } from '../pods/sandbox.ts';
+import { withTimeout } from '../with-timeout.ts';
+import { filesOutsideVolumes } from './planned-files.ts';
+
+const cachedArchivesMax = 32;
+export const initializeTimeoutMs = 120_000;
+const quotedLinesMax = 20;
+
+const entryFolder = (): string => cacheFolder('initial-data');
+
+export const removeInitialData = (): Promise<void> => rm(entryFolder(), { recursive: true, force: true });
+
+/** A runtime's access to the volumes of a node that has been created but not started. */
+export interface NewVolumes {
+  /** Identifies the programs, and changes whenever they do. */
+  readonly installation: string;
+  readonly announce?: Announce | undefined;
+  /** Returns another sandbox with the same volumes. */
+  sandboxFor(plan: ContainerPlan): Sandbox;
+  /** Returns an archive of a volume. */
+  pack(folder: string): Promise<Buffer>;
+  unpack(folder: string, archive: Buffer): Promise<void>;
+}
+
+/** Changes with the structure of an entry. */
+const entryFormat = 2;
+
+interface Entry {
+  readonly archives: readonly Buffer[];
+  readonly prepared: PreparedData | undefined;
+}
+
+/** Fills a node's volumes from the cache, or otherwise runs `initialize` and caches its result. */
+export async function fillVolumes(
+  plan: ContainerPlan,
+  endpoint: Endpoint,
+  access: NewVolumes,
+): Promise<PreparedData | undefined> {
+  const { volumes = [] } = plan;
+  const key = initialDataKey(plan, access.installation);
+  const cached = await loadInitialData<Entry>(key);
+  if (cached !== undefined) {
+    if (cached.prepared?.origin.migrate !== undefined)
+      access.announce?.(
+        "reusing the result of an earlier migration; the database's inputs decide when it runs again\n",
+      );
+    for (const [i, folder] of volumes.entries()) await access.unpack(folder, cached.archives[i] as Buffer);
+    return cached.prepared;
+  }
+  if (plan.preparation?.activity) access.announce?.(preparingNotice(plan));
+  const prepared = await runInitializer(plan, access.sandboxFor, endpoint, executeHere);
+  const packed = Promise.all(volumes.map((folder) => access.pack(folder)));
+  await saveInitialData(
+    key,
+    packed.then((archives): Entry => ({ archives, prepared })),
+  );
+  return prepared;
+}
+
+/** @param changedPath The path that has made the cached data obsolete, if it is known. */
+export function preparingNotice({ preparation }: ContainerPlan, changedPath?: string): string {
+  const activity = preparation?.activity ? `: ${preparation.activity}` : '';
+  const reason = changedPath === undefined ? '' : `, because ${changedPath} has changed`;
+  registerCommand(activity);
+  return `${displayText(maskSecrets(`preparing the initial data, which later runs reuse${activity}${reason}`))}\n`;
+}
+
+/** A prepared plan has its own key, because its ports and folder may differ in each run. */
+export const initialDataKey = (plan: ContainerPlan, installation: string, seesReads = false): string =>
+  createHash('sha256')
+    .update(JSON.stringify([entryFormat, installation, plan.preparation?.key(seesReads) ?? initializerOf(plan)]))
+    .digest('hex');
+
+type Execute = Parameters<Preparation['run']>[1];
+
+/** Returns the error for a command of a preparation. */
+export const commandFailed = (command: readonly string[], reason: string, output: string): Error =>
+  new RuntimeFailed(`${command.join(' ')} ${reason}:\n${output.trim().split('\n').slice(-quotedLinesMax).join('\n')}`);
+
+const executeHere: Execute = async ([program = '', ...args], env) => {
+  const options = {
+    env,
+    preferLocal: true,
+    all: true,
+    reject: false,
+    stdin: 'ignore',
+    timeout: initializeTimeoutMs,
+  } as const;
+  const { failed, exitCode, all, shortMessage } = await execa(program, args, options);
+  if (!failed) return;
+  throw commandFailed(
+    [program, ...args],
+    exitCode ? `exited with code ${exitCode}` : 'failed',
+    all || `${shortMessage}`,
+  );
+};
+
+/** The certificates are left out, because they differ in each run. */
+function initializerOf(plan: ContainerPlan): ContainerPlan {
+  const { initialize = [], processes: _, files = {}, ...rest } = plan;
+  const certificates = Object.values(tlsFilesBeside(defaultDataFolder));
+  const paths = filesOutsideVolumes(plan).filter((path) => !certificates.includes(path));
+  const visible = Object.entries(files).filter(([path]) => paths.includes(path));
+  return { ...rest, entrypoint: initialize, command: [], files: Object.fromEntries(visible) };
+}
+
+/** Runs the plan's `initialize` command to its end, together with its preparation. */
+export async function runInitializer(
+  plan: ContainerPlan,
+  sandboxFor: NewVolumes['sandboxFor'],
+  server: Parameters<Preparation['run']>[0],
+  execute: Execute,
+): Promise<PreparedData | undefined> {
+  const lines: string[] = [];
+  const failed = (reason: string) => commandFailed(["the plan's initialize command"], reason, lines.join('\n'));
+  const sandbox = sandboxFor(initializerOf(plan));
+  const exited = new AbortController();
+  await sandbox.create();
+  const { ended } = await sandbox.attach((line) => lines.push(line));
+  await sandbox.start();
+  void ended.finally(() => exited.abort()).catch(() => {});
+  let prepared: PreparedData | undefined;
+  try {
+    prepared = await plan.preparation?.run(server, execute, exited.signal);
+  } catch (error) {
+    // If the server has exited, its log has the cause.
+    if (exited.signal.aborted) throw failed(`exited with code ${await sandbox.wait()}`);
+    await sandbox.kill();
+    throw error;
+  }
+  await withTimeout(initializeTimeoutMs, () => ended).catch((error: Error) => {
+    throw failed(`did not end (${error.message})`);
+  });
+  const code = await sandbox.wait();
+  await sandbox.remove?.();
+  if (code !== 0) throw failed(`exited with code ${code}`);
+  return prepared;
+}
+
+/** Resolves with undefined if the cache has no intact entry. */
+export const loadInitialData = <Data>(key: string): Promise<Data | undefined> =>
+  readFile(join(entryFolder(), key))
+    .then(async (bytes) => deserialize(await promisify(gunzip)(bytes)))
+    .catch(() => undefined);
+
+/** Never rejects, because a cache that cannot be written only costs time. */
+export const saveInitialData = (key: string, data: Promise<unknown>): Promise<void> =>
+  data.then((value) => save(join(entryFolder(), key), value)).catch(() => {});
+
+/** Adds an entry, and removes the oldest ones, including the partial files of killed runs. */
+async function save(entry: string, data: unknown): Promise<void> {
+  const [folder, partial] = [entryFolder(), `${entry}.${randomUUID()}`];
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  await writeFile(partial, await promisify(gzip)(serialize(data), { level: 1 }));
+  await rename(partial, entry);
+  const paths = (await readdir(folder)).map((name) => join(folder, name));
+  const entries = await Promise.all(paths.map(async (path) => ({ path, time: (await stat(path)).mtimeMs })));
+  for (const { path } of entries.sort((a, b) => b.time - a.time).slice(cachedArchivesMax))
+    await rm(path, { force: true });
+}

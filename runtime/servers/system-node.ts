@@ -1,0 +1,361 @@
+/** A node of a third-party system, which ftest observes only through the target's callbacks. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
+import type { Announce, TermPoll } from '../../harness/run/interfaces.ts';
+import { registerCommand } from '../../harness/secrets/secrets.ts';
+import { registerTable } from '../../harness/secrets/sql-secrets.ts';
+import { SpecError } from '../../harness/spec/spec.ts';
+import {
+  type ContainerPlan,
+  type ContainerSystem,
+  type Endpoint,
+  mainPortOf,
+} from '../../harness/systems/container-system.ts';
+import type { PreparedData } from '../../harness/systems/databases.ts';
+import { machineNs } from '../cluster/observer.ts';
+import type { DiskFault } from '../disk/faulty-disk.ts';
+import type { NodeDisk } from '../disk/node-disk.ts';
+import type { ClockChange } from '../host/clock.ts';
+import { type ClusterCallbacks, type Incarnation, type NodeOptions, PodNode } from '../pods/node.ts';
+import type { Sandbox } from '../pods/sandbox.ts';
+import { describeError, withTimeout } from '../with-timeout.ts';
+import { acceptsConnections } from './accepts-connections.ts';
+import { ServerVersion } from './server-versions.ts';
+import { StatusIntervals, statusEveryMs } from './status-intervals.ts';
+
+/** The time limit for becoming ready after the first start. */
+const readyTimeoutMs = 120_000;
+/** The interval between readiness checks. */
+const readyEveryMs = 100;
+/** A restarted node counts as up after this long in any case, because it may be waiting for unreachable peers. */
+const restartTimeoutMs = 10_000;
+
+/** The delay before restarting a crashed node, if its plan asks for restarts. */
+const restartAfterMs = 1000;
+
+/** The timeout for the target's callbacks. */
+const answerTimeoutMs = 2000;
+
+/** The fake clock of a node's programs. */
+export interface SystemClock {
+  change(change: ClockChange): Promise<void>;
+  /** Called before the program starts. */
+  starting(): Promise<void>;
+  /** Called after the program has started. */
+  started(): Promise<void>;
+  /** Rejects with a RuntimeFailed if the clock differs from its setting, unless the program has exited. */
+  verify(): Promise<void>;
+}
+
+/** The resources that a runtime creates for a node's plan. */
+export interface SystemSandbox {
+  readonly sandbox: Sandbox;
+  /** Creates a replacement sandbox for a new plan, with the same volumes and files. */
+  upgraded(plan: ContainerPlan): Promise<Sandbox>;
+  /** Fills the volumes with the result of the plan's `initialize`. Called once, after the sandbox is created. */
+  initialize?(endpoint: Endpoint, announce?: Announce): Promise<PreparedData | undefined>;
+  /** Names the image or installed program of the latest plan, for the summary. */
+  source?(): string | undefined;
+  /** Set if no client connects to the node. It then counts as ready as soon as it runs. */
+  readonly hasNoClients?: boolean;
+  /**
+   * Returns the ports on which the node listens for outside connections. Present if a forwarder accepts connections on
+   * its behalf, so that a successful connection does not prove that the node listens.
+   */
+  openPorts?(): Promise<readonly number[]>;
+  /** The faulty disk that backs the volumes, if the test injects disk faults. */
+  readonly disk?: NodeDisk | undefined;
+  /** The fake clock, if the test injects clock faults. */
+  readonly clock?: SystemClock | undefined;
+  /** Passes each line of the node's log files to `line`. Called once, after the sandbox is created. */
+  followLogs(line: (line: string) => void): Promise<void>;
+}
+
+/** The parts of a target that report a node's state. */
+type StatusCallbacks = Pick<
+  ContainerSystem,
+  'clientPorts' | 'clientPortsOf' | 'ready' | 'status' | 'version' | 'versionInLog'
+>;
+
+type SystemNodeOptions = NodeOptions &
+  SystemSandbox &
+  Pick<Endpoint, 'tls'> & {
+    readonly restarts: boolean;
+    readonly role: string | undefined;
+    /** Whether a fault waits for a change of the node's status. */
+    readonly hasStatusTrigger?: boolean;
+  };
+
+export class SystemNode extends PodNode {
+  readonly endpoint: Endpoint;
+  readonly #system: StatusCallbacks;
+  /** Set once a database's volumes are filled. */
+  prepared: PreparedData | undefined;
+  readonly #options: SystemNodeOptions;
+  /** Whether the node has been removed from the cluster, in which case it cannot be started. */
+  isRemoved = false;
+  /** The versions that the node has run, ending with the current one. */
+  readonly versions: ServerVersion[];
+  /** The answers to `status`, with times on the machine's clock. */
+  readonly termPolls: TermPoll[] = [];
+  readonly #statusIntervals = new StatusIntervals();
+  /** The number of times that the node has started or that one of its processes was killed. */
+  #incarnations = 0;
+  /** Whether the run waits for the node to become ready. Only the first start is awaited, unless it is a cold start. */
+  #isAwaited = true;
+  #retired = false;
+  #hasPower = true;
+  /** The version that the node will run from its next start. */
+  #upgrade: ServerVersion | undefined;
+  /** Whether to restart the node if it crashes, because its disk has been restored. */
+  #restartsOnCrash = false;
+
+  constructor(system: StatusCallbacks, options: SystemNodeOptions, callbacks: ClusterCallbacks) {
+    super(options, callbacks);
+    const { id, role, pod, tls } = options;
+    const { host, ports, address: inside } = pod;
+    const address = `${host}:${ports[mainPortOf(system, id)]}`;
+    this.endpoint = {
+      node: id,
+      ...(role !== undefined && { role }),
+      host,
+      ports,
+      address,
+      inside,
+      ...(tls && { tls }),
+    };
+    this.versions = [new ServerVersion(id, options.source?.())];
+    this.#system = system;
+    this.#options = options;
+    options.disk?.ended
+      .then(() => callbacks.fail(new RuntimeFailed(`the disk server for ${options.id} exited`)))
+      .catch(() => {});
+  }
+
+  override async create(): Promise<void> {
+    await super.create();
+    this.prepared = await this.#options.initialize?.(this.endpoint, this.callbacks.announce);
+    registerCommand(this.prepared?.origin.migrate ?? []);
+    for (const { name, columns } of this.prepared?.tables ?? []) registerTable(name, columns);
+    await this.#options.followLogs((line) => this.log(line));
+  }
+
+  override start(waitMs?: number): Promise<boolean> {
+    this.#isAwaited &&= waitMs === undefined;
+    return this.isRemoved ? Promise.resolve(false) : super.start(waitMs);
+  }
+
+  override async killProcess(name: string): Promise<boolean> {
+    const isKilled = await super.killProcess(name);
+    if (isKilled) this.#incarnations++;
+    return isKilled;
+  }
+
+  async failDisk(fault: DiskFault): Promise<boolean> {
+    // The node may still be about to crash from an error that it got just before the restore.
+    this.#restartsOnCrash = fault.f === 'restore-disks';
+    const { up } = this;
+    // Otherwise the torn write would unexpectedly hit the next incarnation.
+    if (fault.f === 'torn-write' && !up) return false;
+    await this.#options.disk?.inject(fault);
+    return up;
+  }
+
+  holdSync(nth: number, held: () => void): void {
+    this.#options.disk?.holdSync?.(nth, held).catch((error) => this.callbacks.fail(error));
+  }
+
+  /** Makes the current contents of the node's disk durable. */
+  async syncFiles(): Promise<void> {
+    await this.#options.disk?.syncAll();
+  }
+
+  /** Kills the node. If its disk has silently lost data, also fails the power to expose the loss. */
+  override kill(): Promise<boolean> {
+    return this.#options.disk?.hasLostWrites === true ? this.#killByPowerFailure() : super.kill();
+  }
+
+  /** Fails the power, even if the node is down, because its disk may still hold unsynced data. */
+  async failPower(): Promise<boolean> {
+    await this.#killByPowerFailure();
+    return true;
+  }
+
+  /**
+   * Cuts the disk's power first. A process cannot exit during an fsync, which would otherwise complete after the kill.
+   */
+  async #killByPowerFailure(): Promise<boolean> {
+    const { disk } = this.#options;
+    if (disk === undefined) return super.kill();
+    let isKilled = false;
+    this.#hasPower = false;
+    await disk.failPower(async () => {
+      isKilled = await super.kill();
+    });
+    this.#hasPower = true;
+    return isKilled;
+  }
+
+  protected override wasKilled(code: number): boolean {
+    // If the kill is late, the program may exit first because its disk returns errors.
+    return !this.#hasPower || super.wasKilled(code);
+  }
+
+  /** Changes the clock and verifies it. Rejects if the change did not take effect. */
+  async changeClock(change: ClockChange): Promise<void> {
+    const { clock } = this.#options;
+    if (clock === undefined && change.f === 'reset-clock') return;
+    if (clock === undefined) throw new Error(`${this.id} does not have a fake clock`);
+    await clock.change(change);
+    if (this.isRunning) await clock.verify();
+  }
+
+  /** Switches the node to a new plan; see `upgrade`. */
+  async switchToPlan(plan: ContainerPlan): Promise<void> {
+    const sandbox = await this.#options.upgraded(plan);
+    this.#upgrade = new ServerVersion(this.id, this.#options.source?.());
+    await this.upgrade(sandbox);
+  }
+
+  /** Asks for the node's version, unless it is known. Resolves with false if the node did not answer. */
+  queryVersion(): Promise<boolean> {
+    if (this.#options.hasNoClients) return Promise.resolve(true);
+    return (this.versions.at(-1) as ServerVersion).query(this.#system, this.endpoint);
+  }
+
+  override log(line: string): void {
+    this.versions.at(-1)?.read(line, this.#system.versionInLog);
+    if (this.#options.hasStatusTrigger) this.#statusIntervals.logged(line);
+    super.log(line);
+  }
+
+  /** Restarts a crashed node if its plan asks for that. A node with damaged files stays down, to expose the damage. */
+  restartIfConfigured(): void {
+    if (!this.#options.restarts) return;
+    const shouldStart = (): boolean => !this.#retired && !this.callbacks.isDamaged(this);
+    sleep(restartAfterMs, undefined, { ref: false })
+      .then(() => shouldStart() && this.start())
+      .catch((error) => this.callbacks.fail(error));
+  }
+
+  /** Stops polling and restarting the node. */
+  retire(): void {
+    this.#retired = true;
+  }
+
+  protected override async starting(): Promise<void> {
+    this.#incarnations++;
+    this.#restartsOnCrash = false;
+    if (this.#upgrade !== undefined) this.versions.push(this.#upgrade);
+    this.#upgrade = undefined;
+    await this.#options.disk?.reread();
+    await this.#options.clock?.starting();
+  }
+
+  protected override died(): void {
+    const shouldRestart = this.hasCrashed && this.#restartsOnCrash && this.callbacks.isDamaged(this);
+    if (!shouldRestart || this.#retired) return;
+    this.start().catch((error) => this.callbacks.fail(error));
+  }
+
+  protected override async started(): Promise<void> {
+    // Persist the plan's files, but only at the first start. Later the disk may also hold unsynced writes.
+    if (this.#incarnations === 1) await this.syncFiles();
+    await this.#options.clock?.started();
+  }
+
+  protected async awaitReady(incarnation: Incarnation): Promise<boolean> {
+    if (this.#options.hasNoClients) return this.isCurrent(incarnation);
+    const serves = this.#isAwaited ? await this.#awaitReady(incarnation) : await this.awaitRecovery(incarnation);
+    if (!serves) return false;
+    void this.#awaitVersion(incarnation);
+    this.#isAwaited = false;
+    this.#pollStatus(incarnation).catch((error) => this.callbacks.fail(error));
+    return true;
+  }
+
+  async #acceptsConnections(): Promise<boolean> {
+    const listens = (await this.#options.openPorts?.())?.includes(mainPortOf(this.#system, this.id)) ?? true;
+    return listens && acceptsConnections(this.endpoint.address);
+  }
+
+  /** Waits for the first readiness, using the target's `ready` callback or else a TCP connection. */
+  async #awaitReady(incarnation: Incarnation): Promise<boolean> {
+    const ready = this.#system.ready?.bind(this.#system);
+    const deadlineMs = performance.now() + readyTimeoutMs;
+    let reason = `it does not accept connections on port ${mainPortOf(this.#system, this.id)}`;
+    while (this.isCurrent(incarnation) && !this.#retired) {
+      try {
+        const isReady =
+          ready === undefined
+            ? await this.#acceptsConnections()
+            : await withTimeout(answerTimeoutMs, (signal) => ready(this.endpoint, signal));
+        if (isReady) return this.isCurrent(incarnation);
+        if (ready !== undefined) reason = "the target's ready check returned false";
+      } catch (error) {
+        // Waiting does not install a missing client library.
+        if (error instanceof SpecError) throw new RuntimeFailed(error.message);
+        reason = describeError(error);
+      }
+      if (performance.now() >= deadlineMs) {
+        const open = ready === undefined ? ((await this.#options.openPorts?.()) ?? []) : [];
+        const portsHint = open.length === 0 ? '' : `, but it listens on ${open.join(', ')}`;
+        this.callbacks.fail(
+          this.notReady(`was not ready within ${readyTimeoutMs / 1000} s`, `: ${reason}${portsHint}`),
+        );
+        return false;
+      }
+      await sleep(readyEveryMs);
+    }
+    return false;
+  }
+
+  /**
+   * Waits only until the node accepts connections. Without a majority it may not become ready, which must not block the
+   * heal.
+   */
+  protected override async awaitRecovery(incarnation: Incarnation): Promise<boolean> {
+    const deadlineMs = performance.now() + restartTimeoutMs;
+    while (this.isCurrent(incarnation) && !this.#retired) {
+      if (await this.#acceptsConnections()) return this.isCurrent(incarnation);
+      if (performance.now() >= deadlineMs) {
+        this.log(
+          `${this.id} does not accept connections ${restartTimeoutMs / 1000} s after starting, but is treated as up`,
+        );
+        return this.isCurrent(incarnation);
+      }
+      await sleep(readyEveryMs);
+    }
+    return false;
+  }
+
+  async #awaitVersion(incarnation: Incarnation): Promise<void> {
+    while (this.isCurrent(incarnation) && !this.#retired && !(await this.queryVersion())) {
+      await sleep(statusEveryMs, undefined, { ref: false });
+    }
+  }
+
+  /** Polls the node's status until this incarnation ends. */
+  async #pollStatus(incarnation: Incarnation): Promise<void> {
+    const status = this.#system.status?.bind(this.#system);
+    if (status === undefined) return;
+    while (this.isCurrent(incarnation) && !this.#retired) {
+      if (!this.paused) {
+        const polledIncarnation = this.#incarnations;
+        const answer = await withTimeout(answerTimeoutMs, (signal) => status(this.endpoint, signal)).catch(
+          () => undefined,
+        );
+        if (this.isCurrent(incarnation) && !this.paused && !this.#retired) {
+          this.description = answer;
+          if (answer !== undefined && polledIncarnation === this.#incarnations) {
+            const { term, primary } = answer;
+            this.termPolls.push({ time: machineNs(), node: this.id, term, primary, incarnation: polledIncarnation });
+          }
+          this.changed();
+        }
+      }
+      await this.#statusIntervals.wait();
+    }
+  }
+}

@@ -1,0 +1,401 @@
+/** Hosts the nodes of a third-party system, using the target's plans, callbacks, and clients. */
+
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
+import { balanceOf, specOptions } from '../../harness/options/spec-options.ts';
+import { requestLog } from '../../harness/recording/program-steps.ts';
+import { assertionsToStderr } from '../../harness/results/assertions.ts';
+import { dependenciesOf } from '../../harness/results/node-exits.ts';
+import type { Completion, Execution, NodeExit, Server } from '../../harness/run/interfaces.ts';
+import { registerCommand, registerEnvironment, withSecretsMasked } from '../../harness/secrets/secrets.ts';
+import { type Fault, isClockFault } from '../../harness/spec/fault.ts';
+import type { Test } from '../../harness/spec/resolved-test.ts';
+import { SpecError } from '../../harness/spec/spec.ts';
+import {
+  type ContainerPlan,
+  type ContainerSystem,
+  clientsFindNodes,
+  defaultDataFolder,
+  type Endpoint,
+  identityPorts,
+  type Member,
+  namedImage,
+  type Placement,
+} from '../../harness/systems/container-system.ts';
+import { databaseOf, urlOf, urlsOf } from '../../harness/systems/databases.ts';
+import { haproxyId } from '../../harness/systems/haproxy.ts';
+import { absoluteProgramDirOf, withProgramDir } from '../../harness/systems/program-dir.ts';
+import { type Reach, reachAmong } from '../../harness/systems/reach.ts';
+import { roleOf } from '../../harness/systems/roles.ts';
+import { hasTriggerOn } from '../../harness/systems/server-triggers.ts';
+import { testCommands } from '../../harness/systems/stack.ts';
+import { tlsFilesBeside, usesTls } from '../../harness/systems/tls.ts';
+import { checkPlan } from '../../harness/systems/validate-target.ts';
+import type { Op } from '../../history/op.ts';
+import type { NamedNode } from '../cluster/addresses.ts';
+import { machineNs } from '../cluster/observer.ts';
+import { settledOf } from '../cluster/settle.ts';
+import { Holds } from '../holds/holds.ts';
+import { settleAll, unlessAborted } from '../interruption.ts';
+import type { MembershipFault } from '../operator.ts';
+import type { Attach } from '../os/shell.ts';
+import type { ClusterParts, Hosting, Proxies } from '../pods/hosting.ts';
+import type { ClusterCallbacks, PodNode } from '../pods/node.ts';
+import type { Pod } from '../pods/pod.ts';
+import { needsProxy } from '../refusals.ts';
+import { ClockJumps } from '../scenarios/clock-jumps.ts';
+import { ScenarioRunner } from '../scenarios/runner.ts';
+import { RealScope, type ScenarioScope } from '../scenarios/scope.ts';
+import { describeError } from '../with-timeout.ts';
+import { type Certificates, credentialFilesOf, makeCertificates } from './certificates.ts';
+import { ClientCommand, clientLog, type StartClient } from './client-command.ts';
+import { bypassClosedPorts, DelayProxies } from './delay-proxies.ts';
+import { collectDigests } from './digests.ts';
+import { haproxyPorts, makeHaproxy } from './haproxy.ts';
+import { serversOf } from './server-versions.ts';
+import { setUp } from './system-answers.ts';
+import { SystemClients } from './system-clients.ts';
+import { manageMembers, type SystemMembers } from './system-members.ts';
+import { SystemNode, type SystemSandbox } from './system-node.ts';
+import { SystemOperations } from './system-operations.ts';
+
+/** The operations that depend on the runtime. */
+export interface SystemMaker {
+  /**
+   * Prepares a node's sandbox in its pod's network. Aborting `signal` cancels the wait for slow steps.
+   *
+   * @param needsClock Whether to fake the node's clock, if the plan supports that.
+   */
+  sandboxOf(id: string, plan: ContainerPlan, needsClock: boolean, signal: AbortSignal): Promise<SystemSandbox>;
+  /** Overrides a node's placement if the nodes share one network and file system. */
+  placeOf?(id: string, members: readonly Member[]): Pick<Placement, 'ports' | 'folder' | 'members'>;
+  /** Starts `runDelayProxy` in a pod's network, as the group `proxyGroupId`, and attaches to it. */
+  proxyIn(id: string): Attach;
+  /** Replaces the proxies in the pods, if the runtime's network already forwards every connection. */
+  readonly proxies?: Proxies | undefined;
+  /** Replaces the start of a `--client` process on this machine. */
+  readonly startClient?: StartClient;
+  /** Replaces the scope of a scenario in real time. */
+  readonly scenarioScope?: ScenarioScope;
+  /** Replaces the direct call to openssl. */
+  readonly makeCertificates?: typeof makeCertificates;
+}
+
+type NodePlacement = Omit<Placement, 'options' | 'urls'>;
+
+export class SystemNodes implements Hosting {
+  readonly network: Hosting['network'];
+  readonly exits: NodeExit[] = [];
+  readonly holds: Holds;
+  balancer: SystemNode | undefined;
+  operations: SystemOperations | undefined;
+  proxies: Proxies | undefined;
+  readonly #system: ContainerSystem;
+  readonly #test: Test;
+  readonly #maker: SystemMaker;
+  readonly #clients: SystemClients;
+  readonly #command: ClientCommand | undefined;
+  readonly #placements = new Map<string, NodePlacement>();
+  /** The test that each upgraded node now follows. */
+  readonly #tests = new Map<string, Test>();
+  /** For each node that has rejoined, the number of times and the members at its last join. */
+  readonly #joined = new Map<string, { readonly times: number; readonly ids: readonly string[] }>();
+  readonly #clockJumps = new ClockJumps();
+  #scenario: ScenarioRunner | undefined;
+  #certificates: Certificates | undefined;
+  #members: SystemMembers | undefined;
+  #callbacks: ClusterCallbacks | undefined;
+  #nodes: readonly SystemNode[] = [];
+  #endpoints: readonly Endpoint[] = [];
+  #reach: Reach = reachAmong([]);
+  #endBypass: (() => Promise<void>) | undefined;
+  readonly #closing = new AbortController();
+  #begunNs = 0;
+
+  constructor(system: ContainerSystem, test: Test, maker: SystemMaker) {
+    const { service, spec, targetOptions } = test;
+    this.#command = ClientCommand.of(test, (line) => this.#callbacks?.log({ id: clientLog }, line), maker.startClient);
+    const needsClient = this.#command === undefined && test.scenario === undefined && service.name !== testCommands;
+    if (needsClient && system.clients[service.name] === undefined) {
+      throw SpecError.invalidDefinition(`${system.name} lists the service ${service.name} but has no client for it`);
+    }
+    this.network = { ports: system.clientPorts };
+    this.holds = new Holds(test, (line) => this.#callbacks?.log({ id: requestLog }, line));
+    this.#system = system;
+    this.#test = test;
+    this.#maker = maker;
+    this.#clients = new SystemClients({
+      name: system.name,
+      service: service.name,
+      open: (setting) => {
+        const endpoints = setting.endpoint === this.balancer?.endpoint ? [setting.endpoint] : this.#endpoints;
+        const fullSetting = { ...setting, endpoints, reach: this.#reach, prefix: '' };
+        return this.#command?.open(fullSetting, this.namedNodes) ?? system.clients[service.name]!(fullSetting);
+      },
+      targetOptions,
+      opTimeoutMs: spec.opTimeoutMs,
+      isRead: (f) => service.isRead(f),
+    });
+  }
+
+  get sendsToDownNodes(): boolean {
+    return clientsFindNodes(this.#system) || this.#test.scenario !== undefined;
+  }
+
+  get namedNodes(): readonly NamedNode[] {
+    return this.#nodes.map(({ endpoint }) => {
+      const database = databaseOf(this.#system, endpoint.role);
+      if (database === undefined) return endpoint;
+      const { host, ports } = endpoint;
+      return {
+        ...endpoint,
+        url: urlOf(database, host, ports),
+        superuserUrl: urlOf({ kind: database.kind }, host, ports),
+      };
+    });
+  }
+
+  startsFirst(id: string): boolean {
+    return databaseOf(this.#system, roleOf(id, this.#test.roles).role) !== undefined;
+  }
+
+  get startsCold(): boolean {
+    return specOptions(this.#test.spec).coldStart === true;
+  }
+
+  hostNames(id: string): readonly string[] {
+    return this.#system.hostNames?.(id) ?? [];
+  }
+
+  async create(parts: ClusterParts): Promise<readonly PodNode[]> {
+    const ports = identityPorts(this.#system);
+    const { roles } = this.#test;
+    const members = [...parts.pods].map(([id, { address }]) => ({ id, address, ports, ...roleOf(id, roles) }));
+    await this.#createTlsAndBalancer(parts, members);
+    // Start the proxies before the nodes, because only new connections are redirected.
+    const needsProxies = this.holds.needsGates || (this.#test.faults?.some(needsProxy) ?? false);
+    this.proxies = this.#maker.proxies ?? (needsProxies ? await this.#startProxies(parts) : undefined);
+    if (this.holds.needsGates) await this.holds.install((options) => this.proxies!.installGates!(options));
+    if (needsProxies && this.#system.stack) {
+      this.#endBypass = await bypassClosedPorts([...parts.pods.values()], this.#system.peerPorts, this.#closing.signal);
+    }
+    this.#nodes = await settleAll(
+      members.map((member) =>
+        this.#createNode(parts, {
+          ...member,
+          members,
+          folder: defaultDataFolder,
+          ...this.#maker.placeOf?.(member.id, members),
+        }).catch((error) => {
+          // Stop the other nodes from waiting for their images.
+          this.#closing.abort();
+          throw error;
+        }),
+      ),
+    );
+    // The peers of a cluster mostly speak protocols of their own.
+    if (this.#system.stack || this.#system.databases || this.holds.needsGates)
+      await this.proxies?.logRequests?.((line) => parts.callbacks.log({ id: requestLog }, line));
+    // Only the services that clients call have published ports.
+    const isListed = ({ id }: SystemNode): boolean =>
+      this.#system.stack ? this.#system.clientPortsOf?.(id).length !== 0 : !this.startsFirst(id);
+    this.#endpoints = this.#nodes.filter(isListed).map(({ endpoint }) => endpoint);
+    const reachable = this.balancer === undefined ? this.#endpoints : [...this.#endpoints, this.balancer.endpoint];
+    this.#reach = reachAmong(reachable, (id) => (id === haproxyId ? [] : this.hostNames(id)));
+    const { membership, operations = [] } = this.#system;
+    this.operations = new SystemOperations(operations, this.#nodes);
+    this.#callbacks = parts.callbacks;
+    if (membership !== undefined) {
+      this.#members = manageMembers(membership, this.#nodes, (node, ids) => this.#startJoined(node, ids));
+    }
+    return this.#nodes;
+  }
+
+  /** Creates the certificates and HAProxy, if the test uses them. */
+  async #createTlsAndBalancer({ auxiliaryPod, callbacks }: ClusterParts, members: readonly Member[]): Promise<void> {
+    const [system, test] = [this.#system, this.#test];
+    const pod = balanceOf(test.spec) === 'haproxy' ? await auxiliaryPod(haproxyId, haproxyPorts(system)) : undefined;
+    // A client verifies the address that it dialed, so the nodes' certificates must include HAProxy's.
+    const shared = pod === undefined ? [] : [haproxyId, pod.address];
+    const hosts = members.map(({ id, address }) => [id, [address, ...this.hostNames(id), ...shared]] as const);
+    const certificates = usesTls(test.spec)
+      ? await (this.#maker.makeCertificates ?? makeCertificates)(new Map(hosts))
+      : undefined;
+    this.#certificates = certificates;
+    if (pod === undefined) return;
+    const sandboxOf = (plan: ContainerPlan) => this.#maker.sandboxOf(haproxyId, plan, false, this.#closing.signal);
+    this.balancer = await makeHaproxy({ system, test, members, pod, certificates, callbacks, sandboxOf });
+  }
+
+  async setUp(): Promise<void> {
+    await this.#endBypass?.();
+    await unlessAborted(setUp(this.#system, this.#endpoints, this.#test.targetOptions), this.#closing.signal);
+    await Promise.all(this.#nodes.map((node) => node.queryVersion()));
+    // Persist the initial state, because power failures should test only later writes.
+    await Promise.all(this.#nodes.map((node) => node.syncFiles()));
+    await this.balancer?.start();
+    this.#begunNs = machineNs();
+    const { scenario, spec } = this.#test;
+    // Scenarios and explicit ops have no time limit.
+    this.holds.beginSchedule(scenario || spec.schedule?.ops ? undefined : spec.timeLimitMs);
+  }
+
+  get settled(): (() => Promise<boolean>) | undefined {
+    return settledOf(this.#system, this.#endpoints, this.#test.targetOptions);
+  }
+
+  get thrownErrors(): readonly string[] {
+    return [...this.#clients.thrownErrors];
+  }
+
+  get scenarioActivity(): Execution['scenario'] {
+    return this.#scenario?.activity;
+  }
+
+  get servers(): readonly Server[] {
+    return serversOf(this.#nodes.flatMap(({ versions }) => versions));
+  }
+
+  get preparedDatabases(): Pick<Execution, 'databases' | 'databaseWarnings'> {
+    const databases = this.#nodes.flatMap(({ id, prepared }) => (prepared ? { node: id, ...prepared.origin } : []));
+    const databaseWarnings = this.#nodes.flatMap(({ prepared }) => prepared?.warnings ?? []);
+    return databases.length === 0 ? {} : { databases: withSecretsMasked(databases), databaseWarnings };
+  }
+
+  async observed(): Promise<Partial<Execution>> {
+    const termPolls = this.#nodes
+      .flatMap((node) => node.termPolls)
+      .sort((a, b) => a.time - b.time)
+      .map((poll) => ({ ...poll, time: Math.max(0, poll.time - this.#begunNs) }));
+    return {
+      scenario: this.scenarioActivity,
+      ...this.preparedDatabases,
+      ...(this.#system.raftTerms && { termPolls }),
+      ...(await this.#digests()),
+    };
+  }
+
+  async #digests(): Promise<Partial<Execution>> {
+    const request = this.#system.digests?.bind(this.#system);
+    const endpoints = this.#nodes.filter(({ up, paused }) => up && !paused).map(({ endpoint }) => endpoint);
+    if (request === undefined || endpoints.length < 2) return {};
+    return collectDigests((signal) => request(endpoints, signal)).then(
+      (digests) => ({ digests }),
+      (error) => ({ remarks: [`The replicas' digests were not compared: ${describeError(error)}.`] }),
+    );
+  }
+
+  request(op: Op, node: PodNode): Promise<Completion> {
+    const { scenario } = this.#test;
+    if (scenario === undefined) return this.#clients.invoke(op, (node as SystemNode).endpoint);
+    this.#scenario ??= new ScenarioRunner({
+      test: this.#test,
+      scenario,
+      nodes: this.namedNodes,
+      holds: this.holds,
+      clockJumps: this.#clockJumps,
+      scope: this.#maker.scenarioScope ?? new RealScope(),
+      signal: this.#closing.signal,
+    });
+    return this.#scenario.invoke(op);
+  }
+
+  faultBegins(fault: Fault): void {
+    this.#clockJumps.record(fault);
+    this.#command?.faultBegins();
+  }
+
+  /** Records the crash and lets the run continue. A checker decides whether it is a violation. */
+  crashed(node: PodNode, code: number): void {
+    const { id, lastLines: log } = node;
+    this.exits.push({ time: machineNs() - this.#begunNs, node: id, code, log });
+    (node as SystemNode).restartIfConfigured();
+  }
+
+  close(): void {
+    this.holds.close();
+    this.#members?.close();
+    void this.operations?.end();
+    this.#closing.abort();
+    for (const node of this.#nodes) node.retire();
+    this.balancer?.retire();
+    this.#clients.close();
+    this.#command?.close();
+  }
+
+  #startProxies({ pods, callbacks, passes }: ClusterParts): Promise<Proxies> {
+    return DelayProxies.start({
+      pods,
+      peerPorts: this.#system.peerPorts,
+      proxyIn: (id) => this.#maker.proxyIn(id),
+      passes,
+      onExit: (id) => callbacks.fail(new RuntimeFailed(`the delay proxy of ${id} exited`)),
+    });
+  }
+
+  changeMembers(fault: MembershipFault): void {
+    this.#members?.apply(fault).catch((error) => this.#callbacks?.fail(error));
+  }
+
+  async #startJoined(node: SystemNode, ids: readonly string[]): Promise<void> {
+    this.#joined.set(node.id, { times: (this.#joined.get(node.id)?.times ?? 0) + 1, ids });
+    await node.switchToPlan(this.#planOf(this.#placementOf(node), this.#tests.get(node.id) ?? this.#test));
+    await node.start();
+  }
+
+  #placementOf({ id }: PodNode): NodePlacement {
+    const placement = this.#placements.get(id) as NodePlacement;
+    const joined = this.#joined.get(id);
+    if (joined === undefined) return placement;
+    const members = placement.members.filter((member) => joined.ids.includes(member.id));
+    return { ...placement, members, joined: joined.times };
+  }
+
+  /** Upgrades a node, without rewriting the files that are marked `once`. */
+  async upgrade(node: PodNode, test: Test): Promise<void> {
+    this.#tests.set(node.id, test);
+    const { files = {}, ...plan } = this.#planOf(this.#placementOf(node), test);
+    const written = Object.entries(files).filter(([, file]) => typeof file === 'string' || !file.once);
+    await (node as SystemNode).switchToPlan({ ...plan, files: Object.fromEntries(written) });
+  }
+
+  #planOf(placement: NodePlacement, { spec, targetOptions }: Test): ContainerPlan {
+    const credentials = this.#certificates?.nodes.get(placement.id);
+    const tls = tlsFilesBeside(placement.folder);
+    const fullSetting = {
+      ...placement,
+      ...(credentials && { tls }),
+      ...absoluteProgramDirOf(spec),
+      options: targetOptions,
+      urls: urlsOf(this.#system, placement.members),
+    };
+    const planned = this.#system.plan(fullSetting);
+    checkPlan(this.#system.name, planned);
+    registerSecretsOf(planned);
+    // The options that select a release apply to the target's own nodes, not to its databases.
+    const isOwn = databaseOf(this.#system, placement.role) === undefined;
+    const plan = isOwn ? withProgramDir(planned, fullSetting.programDir) : planned;
+    const image = isOwn && namedImage(spec);
+    const files = credentials && { ...plan.files, ...credentialFilesOf(tls, credentials) };
+    const environment = { ...plan.environment, ...assertionsToStderr };
+    return { ...plan, environment, ...(image && { image }), ...(files && { files }) };
+  }
+
+  async #createNode({ pods, callbacks }: ClusterParts, placement: NodePlacement): Promise<SystemNode> {
+    const { id, role } = placement;
+    this.#placements.set(id, placement);
+    const plan = this.#planOf(placement, this.#test);
+    const needsClock = this.#test.faults?.some(isClockFault) ?? false;
+    const sandbox = await this.#maker.sandboxOf(id, plan, needsClock, this.#closing.signal);
+    const restarts = plan.restart === 'always' || dependenciesOf(this.#test, id).length > 0;
+    const tls = this.#certificates?.client;
+    const hasStatusTrigger = hasTriggerOn('status', this.#test.triggers);
+    const options = { id, role, pod: pods.get(id) as Pod, restarts, hasStatusTrigger, ...(tls && { tls }), ...sandbox };
+    return new SystemNode(this.#system.watcherOf?.(role) ?? this.#system, options, callbacks);
+  }
+}
+
+function registerSecretsOf({ environment, entrypoint = [], command = [], processes = {} }: ContainerPlan): void {
+  registerEnvironment(environment);
+  registerCommand([...entrypoint, ...command]);
+  for (const process of Object.values(processes)) registerCommand(process.command);
+}

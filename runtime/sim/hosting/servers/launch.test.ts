@@ -1,0 +1,88 @@
+import { expect, test } from 'vitest';
+import { errorWith } from '../../../../dev/testing/error-with.ts';
+import { useCluster } from '../../nodejs/testing/cluster.ts';
+
+const { outputOf } = useCluster();
+
+const scripts = {
+  start: 'npm run serve -- last',
+  serve: `cross-env A="one two" B=$GIVEN node -r ./first.js main.js '$A' \${MISSING:-80} $npm_package_version`,
+  both: 'tsc && node main.js',
+  nest: 'nest start',
+  built: 'node main.js',
+  prebuilt: 'tsc',
+  loop: 'npm run loop',
+  glob: 'node main.js *.json',
+};
+
+const files = {
+  'package.json': JSON.stringify({ version: '1.2.3', scripts }),
+  'first.js': `console.log('first')`,
+  'second.js': `console.log('second')`,
+  'third.mjs': `console.log('third')`,
+  'main.js': 'console.log(JSON.stringify([process.env.A, process.env.B, ...process.argv.slice(2)]))',
+  'a.env': 'A=file\nB=file\nNODE_OPTIONS="-r ./second.js"',
+  'hook.js': `const load = require.extensions['.js'];
+    require.extensions['.js'] = (module, file) => {
+      const { _compile } = module;
+      module._compile = (text) => _compile.call(module, text.replace('first', 'hooked'), file);
+      load(module, file);
+    }`,
+  'rejects.js': `process.on('exit', (code) => console.log('exit', code)); Promise.reject(1); process.emitWarning('w')`,
+  'zone.js': `process.env.TZ = 'Pacific/Chatham'`,
+};
+
+test.for(['npm start', 'yarn start', 'pnpm run start'])('%s runs the script', async (command) => {
+  expect(await outputOf(command, files, { GIVEN: 'b' })).toEqual(['first', '["one two","b","$A","80","1.2.3","last"]']);
+});
+
+test('NODE_OPTIONS comes before the command line, and --require before --import', async () => {
+  const lines = await outputOf('node -r ./second.js main.js', files, {
+    NODE_OPTIONS: '--import=./third.mjs --require "./first.js" --max_old_space_size=100',
+  });
+  expect(lines.slice(0, 3)).toEqual(['first', 'second', 'third']);
+});
+
+test('--env-file has defaults for the plan, and may set NODE_OPTIONS', async () => {
+  const command = 'node --env-file=a.env --env-file-if-exists=missing.env main.js';
+  expect(await outputOf(command, files, { B: 'plan' })).toEqual(['second', '["file","plan"]']);
+  await expect(outputOf('node --env-file=missing.env main.js', files)).rejects.toEqual(
+    errorWith('file-access', 'missing.env'),
+  );
+});
+
+test('a hook can transform JavaScript', async () => {
+  expect(await outputOf('node -r ./hook.js first.js', files)).toEqual(['hooked']);
+});
+
+test.for([
+  ['none', 'exit 0'],
+  ['warn', 'exit 0'],
+  ['warn-with-error-code', 'exit 1'],
+])('--unhandled-rejections=%s', async ([mode, expected]) => {
+  expect(await outputOf(`node --no-warnings --unhandled-rejections=${mode} rejects.js`, files)).toEqual([expected]);
+});
+
+test("the zone of ftest's own process is accepted", async () => {
+  const TZ = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  expect(await outputOf('node first.js', files, { TZ })).toEqual(['first']);
+});
+
+test.for([
+  ['npm run both', {}, 'tsc && node'],
+  ['npm run nest', {}, 'nest start'],
+  ['npm run built', {}, 'prebuilt'],
+  ['npm run loop', {}, 'itself'],
+  ['npm run glob', {}, '*.json'],
+  ['npm run missing', {}, 'missing'],
+  ['node --conditions development main.js', {}, '--conditions development'],
+  ['node --loader ./hooks.mjs main.js', {}, '--loader'],
+  ['ts-node --swc main.js', {}, '--swc'],
+  ['node main.js', { NODE_OPTIONS: '--frozen-intrinsics' }, '--frozen-intrinsics in NODE_OPTIONS'],
+  ['node main.js', { NODE_PATH: 'lib' }, 'NODE_PATH'],
+  ['node main.js', { TZ: 'Pacific/Chatham' }, 'TZ=Pacific/Chatham'],
+  ['node main.js', { LANG: 'fo_FO.UTF-8' }, 'LANG=fo_FO'],
+  ['node zone.js', {}, 'TZ'],
+])('%s with %j is refused', async ([command, environment, name]) => {
+  await expect(outputOf(command, files, environment)).rejects.toEqual(errorWith('unsupported', name));
+});

@@ -1,0 +1,123 @@
+/** Provides simulated machines in place of pods, so that the cluster code of the real runtimes runs unchanged. */
+
+import { diskModelOf } from '../../../../harness/options/spec-options.ts';
+import type { Test } from '../../../../harness/spec/resolved-test.ts';
+import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import { needsDiskModel } from '../../../disk/node-disk.ts';
+import { LineSplitter } from '../../../host/wire.ts';
+import type { Pod, PodMaker, PodSpec } from '../../../pods/pod.ts';
+import type { ScenarioScope } from '../../../scenarios/scope.ts';
+import { type Certificates, makeCertificates } from '../../../servers/certificates.ts';
+import type { StartClient } from '../../../servers/client-command.ts';
+import { sandboxForPlan } from '../../../servers/several-programs.ts';
+import type { SystemClock, SystemSandbox } from '../../../servers/system-node.ts';
+import type { SystemMaker } from '../../../servers/system-nodes.ts';
+import { NativeDisk } from '../../linux/files/disk.ts';
+import { nativeLaunchOf, needsSupervisor } from '../../linux/launch.ts';
+import { NativeProgram } from '../../linux/program.ts';
+import { Machine } from '../../machine/incarnation.ts';
+import { type Links, linksOf } from '../../machine/network/links.ts';
+import { runAs } from '../../machine/running.ts';
+import type { World } from '../../machine/world.ts';
+import { offload } from '../../nodejs/apis/thread-pool.ts';
+import { diskOf } from '../../nodejs/fs/machine-disk.ts';
+import { changeClock } from '../clock-faults.ts';
+import { SimulatedProcess } from '../maelstrom/process.ts';
+import { SimulatedSandbox } from './sandbox.ts';
+import { simulatedScope } from './scenario-scope.ts';
+import { restoreSnapshot } from './snapshots.ts';
+
+const noPod = (): never => {
+  throw new Error('simulated machines have no pod to run commands in');
+};
+
+function clockOf(machine: Machine): SystemClock {
+  const noop = async (): Promise<void> => {};
+  return {
+    change: async (change) => changeClock(machine, change),
+    starting: noop,
+    started: noop,
+    verify: noop,
+  };
+}
+
+/** Certificates by the hosts that they name. All runs of a thread share them, because openssl is slow. */
+const certificates = new Map<string, Promise<Certificates>>();
+
+export class SimulatedMachines implements PodMaker, SystemMaker {
+  readonly network: Links;
+  readonly proxies: Links;
+  readonly proxyIn = noPod;
+  readonly scenarioScope: ScenarioScope;
+  readonly #world: World;
+  readonly #machines = new Map<string, Machine>();
+  readonly #test: Test;
+  #clientDisk: NativeDisk | undefined;
+
+  constructor(world: World, test: Test) {
+    this.#test = test;
+    this.#world = world;
+    this.scenarioScope = simulatedScope(world, test.system);
+    this.network = this.proxies = world.stateOf(linksOf);
+  }
+
+  async makeNetwork(): Promise<void> {}
+
+  async makePod({ id, hostNames, ports }: PodSpec): Promise<Pod> {
+    const number = this.#machines.size;
+    const address = `10.0.${Math.floor(number / 250)}.${(number % 250) + 1}`;
+    const machine = new Machine(this.#world, id, address);
+    this.#machines.set(id, machine);
+    this.network.add(machine, hostNames);
+    const identityPorts = Object.fromEntries(ports.map((port) => [port, port]));
+    return { address, host: address, ports: identityPorts, ended: new Promise(() => {}), run: noPod, feed: noPod };
+  }
+
+  readonly makeCertificates: typeof makeCertificates = (hosts) => {
+    const key = JSON.stringify([...hosts]);
+    return offload(this.#world.harness, () => {
+      if (!certificates.has(key)) certificates.set(key, makeCertificates(hosts));
+      return certificates.get(key) as Promise<Certificates>;
+    });
+  };
+
+  readonly startClient: StartClient = (command, events, environment) => {
+    const { machine } = this.#world.harness;
+    this.#clientDisk ??= new NativeDisk(machine, false);
+    const disk = this.#clientDisk;
+    const launch = runAs(undefined, () => nativeLaunchOf(disk, { command, environment }));
+    return new SimulatedProcess(machine, (streams) => new NativeProgram(disk, { ...launch, ...streams }), events);
+  };
+
+  async sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
+    const machine = this.#machines.get(id) as Machine;
+    const disk = needsSupervisor(plan) ? new NativeDisk(machine, needsDiskModel(this.#test)) : diskOf(machine);
+    const sandboxFor = (each: ContainerPlan) =>
+      sandboxForPlan(each, (programPlan) => new SimulatedSandbox(disk, programPlan));
+    disk.disk.model = diskModelOf(this.#test.spec);
+    let latest = sandboxFor(plan);
+    return {
+      sandbox: latest.sandbox,
+      async upgraded(next) {
+        latest = sandboxFor(next);
+        return latest.sandbox;
+      },
+      source: () => latest.first.file,
+      async initialize() {
+        return disk instanceof NativeDisk && plan.initialize !== undefined ? restoreSnapshot(disk, plan) : undefined;
+      },
+      clock: clockOf(machine),
+      disk,
+      followLogs: async (line) => {
+        for (const path of plan.logFiles ?? []) {
+          const lines = new LineSplitter((text) =>
+            disk instanceof NativeDisk
+              ? this.#world.at(disk.kernel.now, this.#world.harness, () => line(text))
+              : runAs(this.#world.harness, () => line(text)),
+          );
+          disk.follow(path, (bytes) => lines.push(bytes));
+        }
+      },
+    };
+  }
+}

@@ -1,0 +1,30 @@
+/** Explains the two usual reasons why a server does not work in the simulator: a wrong port, and a missing database. */
+import type { ContainerSystem } from '../../../../harness/systems/container-system.ts';
+import { databasePorts } from '../../../../harness/systems/databases.ts';
+import { listenersOf } from '../../machine/network/connection.ts';
+import type { World } from '../../machine/world.ts';
+
+/** Returns a sentence if a node called a local port on which nothing ever listened. */
+export function missingServerHints(world: World, { databases = {} }: ContainerSystem): readonly string[] {
+  const [first] = world.stateOf(listenersOf).neverBound.values();
+  if (first === undefined) return [];
+  const { machine, port } = first;
+  const name = Object.keys(databases).find((each) => databasePorts[databases[each]!.kind] === port);
+  const advice =
+    name === undefined
+      ? "Declare PostgreSQL or Redis in the target's databases, and any other server as a role."
+      : `The database ${name} is another node: pass urls.${name} to the program in its plan.`;
+  const address = typeof port === 'number' ? `localhost:${port}` : port;
+  return [`${machine.id} tried to connect to ${address}, where nothing listens. ${advice}`];
+}
+
+/** Returns a sentence if the node listens, but not where clients reach it. */
+export function listeningHints(world: World, id: string, port: number): readonly string[] {
+  const [machine, bound = []] = [...world.stateOf(listenersOf).everBound].find(([each]) => each.id === id) ?? [];
+  const reachable = ['::', '0.0.0.0', machine?.address].map((address) => `${address}:${port}`);
+  if (machine === undefined || [...bound].some((address) => reachable.includes(address))) return [];
+  const addresses = [...bound].map((address) => address.replace(/^(?:::|0\.0\.0\.0):/, 'port ')).join(', ');
+  return [
+    `${id} listens on ${addresses}, but clients connect to ${machine.address}:${port}: listen on 0.0.0.0 and on the port in clientPorts.`,
+  ];
+}

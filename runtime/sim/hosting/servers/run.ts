@@ -1,0 +1,129 @@
+/** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
+import type { Execution, Session, StartFailure } from '../../../../harness/run/interfaces.ts';
+import { driveRealTime } from '../../../../harness/run/real-time-driver.ts';
+import { startFailureOf } from '../../../../harness/run/start-up.ts';
+import { readAudit } from '../../../../harness/scenarios/audit-file.ts';
+import { FaultPeriod } from '../../../../harness/scenarios/fault-period.ts';
+import { optimizeAsUsual } from '../../../../harness/support/optimizer.ts';
+import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/container-system.ts';
+import { databaseOfNode } from '../../../../harness/systems/databases.ts';
+import type { Op } from '../../../../history/op.ts';
+import { Observer } from '../../../cluster/observer.ts';
+import { PodCluster } from '../../../pods/cluster.ts';
+import { withAudit } from '../../../scenarios/audit.ts';
+import { SystemNodes } from '../../../servers/system-nodes.ts';
+import { ConnectionEnd } from '../../machine/network/connection.ts';
+import { trafficOf } from '../../machine/network/traffic.ts';
+import { StepRecorder } from '../../machine/recording/step-recorder.ts';
+import { runAs } from '../../machine/running.ts';
+import type { World } from '../../machine/world.ts';
+import { Program } from '../../nodejs/programs/program.ts';
+import { driverTimeOf } from '../driver-time.ts';
+import { imitationWarnings } from './imitations.ts';
+import { SimulatedMachines } from './machines.ts';
+import { listeningHints, missingServerHints } from './port-hints.ts';
+import { siteTriggersOf } from './site-triggers.ts';
+import { SiteWatcher } from './site-watcher.ts';
+
+const deliveryMs = 20;
+
+export async function runServers(session: Session, system: ContainerSystem, world: World): Promise<Execution> {
+  const { test, journal, signal } = session;
+  const observer = new Observer(journal);
+  const machines = new SimulatedMachines(world, test);
+  const hosting = new SystemNodes(system, test, machines);
+  const cluster = new PodCluster(test, machines, hosting, observer);
+  const traffic = world.stateOf(trafficOf);
+  const siteTriggers = siteTriggersOf(cluster.triggers);
+  const sites = new SiteWatcher({
+    nodeIds: test.nodeIds,
+    watchedIds: test.nodeIds.filter((id) => !databaseOfNode(system, id)),
+    records: journal.visited !== undefined,
+    onVisit(program, visit) {
+      if (cluster.triggers.watchesSites) siteTriggers.visited(program, visit);
+      if (!program.isAlive) traffic.recorder?.halted(program);
+    },
+  });
+  const isTraced = journal.programSteps !== undefined;
+  if (isTraced || journal.visited !== undefined || cluster.triggers.watchesSites)
+    traffic.recorder = new StepRecorder(world, { isTraced, isScenario: test.scenario !== undefined, listener: sites });
+  world.onTimer = (program, delayMs) => {
+    const { recorder } = traffic;
+    if (journal.visited && recorder?.hasBegun && program !== world.harness)
+      sites.timerFired(program, delayMs, recorder.timeOf(program));
+  };
+  try {
+    const startFailure = await start(cluster, session, system, world);
+    if (startFailure !== undefined) return { duration: 0, ...observer.observed(), ...traffic.observed(), startFailure };
+    if (session.startsWithout !== undefined) return { duration: 0, ...observer.observed() };
+    if (![...world.incarnations].some((each) => each instanceof Program)) optimizeAsUsual();
+    const audit = runAs(undefined, () => readAudit(test.spec));
+    const period = new FaultPeriod();
+    const record = (op: Op): void => {
+      if (test.scenario !== undefined) period.record(op);
+      journal.record(op);
+    };
+    const driven = await withAudit(session, audit, hosting.namedNodes, observer, (onOp) => {
+      observer.begin();
+      traffic.begin(test.nodeIds, journal.messagesFromMs);
+      return driveRealTime({
+        decider: session.begin(cluster),
+        journal: { ...journal, record },
+        signal,
+        ...driverTimeOf(world),
+        triggers: cluster.triggers,
+        invoke(op) {
+          onOp();
+          return siteTriggers.invoke(op, () => traffic.during(op, () => cluster.invoke(op, signal)));
+        },
+      });
+    });
+    cluster.check();
+    return {
+      ...driven,
+      ...hosting.holds.conclude(),
+      ...observer.observed(),
+      ...traffic.observed(),
+      ...(journal.visited && { sites: sites.sitesBetween(period.startNs, period.endNs ?? Number.POSITIVE_INFINITY) }),
+      scenario: hosting.scenarioActivity,
+      halfOpenConnections: ConnectionEnd.halfOpenIn(world).filter(({ from }) => test.nodeIds.includes(from)),
+      remarks: [...missingServerHints(world, system), ...imitationWarnings(world)],
+      servers: hosting.servers.filter(({ version }) => version !== null),
+      ...hosting.preparedDatabases,
+      thrownErrors: hosting.thrownErrors,
+      exits: hosting.exits,
+    };
+  } finally {
+    traffic.recorder?.stop();
+    cluster.stop();
+  }
+}
+
+/** Starts the nodes. A failure gets hints from the simulated network, and is thrown unless a copy of the node may have caused it. */
+async function start(
+  cluster: PodCluster,
+  session: Session,
+  system: ContainerSystem,
+  world: World,
+): Promise<StartFailure | undefined> {
+  const { nodeIds } = session.test;
+  const onDatabasesReady = (): void => {
+    if (session.tracesStart) world.stateOf(trafficOf).begin(nodeIds, undefined);
+  };
+  try {
+    await cluster.start({ without: session.startsWithout, onDatabasesReady });
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof RuntimeFailed)) throw error;
+    const [listening = []] = nodeIds
+      .map((id) => listeningHints(world, id, mainPortOf(system, id)))
+      .filter((hints) => hints.length > 0);
+    error.message = [error.message, ...listening, ...missingServerHints(world, system)].join('\n');
+    // Otherwise the trace would say that the responses in flight never arrived.
+    if (session.tracesStart) await sleep(deliveryMs);
+    return startFailureOf(error, session);
+  }
+}

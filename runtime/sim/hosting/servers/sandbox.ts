@@ -1,0 +1,129 @@
+/** Runs the program of a plan on a simulated machine, across its incarnations. */
+
+import { PostgresLogMask } from '../../../../harness/secrets/sql-secrets.ts';
+import type { DamagedFile, FileDamage } from '../../../../harness/spec/fault.ts';
+import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import { LineSplitter } from '../../../host/wire.ts';
+import { serverOf } from '../../../installed.ts';
+import type { Attach } from '../../../os/shell.ts';
+import type { Sandbox, SandboxState } from '../../../pods/sandbox.ts';
+import { filesToWrite } from '../../../servers/planned-files.ts';
+import { NativeDisk } from '../../linux/files/disk.ts';
+import { nativeLaunchOf } from '../../linux/launch.ts';
+import { NativeProgram } from '../../linux/program.ts';
+import type { SimulatedDisk } from '../../machine/files/simulated-disk.ts';
+import type { Machine } from '../../machine/incarnation.ts';
+import { recorderOf } from '../../machine/network/traffic.ts';
+import { runAs } from '../../machine/running.ts';
+import { withoutSimulatorFrames } from '../../machine/stack-traces.ts';
+import type { Streams } from '../../machine/streams.ts';
+import { Program } from '../../nodejs/programs/program.ts';
+import { launchOf } from './launch.ts';
+
+const logLineLengthMax = 1024 * 1024;
+
+export class SimulatedSandbox implements Sandbox {
+  /** The file that runs. */
+  readonly file: string;
+  readonly #machine: Machine;
+  readonly #disk: SimulatedDisk;
+  readonly #plan: ContainerPlan;
+  readonly #startProgram: (streams: Streams) => Program | NativeProgram;
+  #program: Program | NativeProgram | undefined;
+  #streams: Streams | undefined;
+  #exited = Promise.resolve(0);
+
+  /** The kind of disk decides whether the program runs under the supervisor. */
+  constructor(disk: SimulatedDisk, plan: ContainerPlan) {
+    const { machine } = disk;
+    this.#machine = machine;
+    this.#disk = disk;
+    this.#plan = plan;
+    if (disk instanceof NativeDisk) {
+      const launch = runAs(undefined, () => nativeLaunchOf(disk, plan));
+      this.file = serverOf(plan) ?? launch.file;
+      this.#startProgram = (streams) => {
+        const program = new NativeProgram(disk, { ...launch, ...streams });
+        program.closeInput();
+        return program;
+      };
+    } else {
+      const launch = runAs(undefined, () => launchOf(machine.id, plan));
+      this.file = launch.file;
+      this.#startProgram = (streams) => new Program(machine, { ...launch, ...streams });
+    }
+  }
+
+  async create(): Promise<void> {
+    const disk = this.#disk;
+    // The caller expects a new sandbox to run at full speed, even if an upgrade replaces a slowed one.
+    this.#machine.speedPercent = 100;
+    for (const volume of this.#plan.volumes ?? []) disk.addVolume(volume);
+    disk.onPowerFailure.add(() => void this.kill());
+  }
+
+  readonly attach: Attach = async (line) => {
+    const { world } = this.#machine;
+    const { harness } = world;
+    const isNative = this.#disk instanceof NativeDisk;
+    const logMask = new PostgresLogMask();
+    const log = (text: string): void => {
+      const filtered = withoutSimulatorFrames(text);
+      if (filtered === '' && text !== '') return;
+      if (this.#program !== undefined) recorderOf(this.#program)?.logged(this.#program, logMask.mask(filtered));
+      // A native program's line arrives during a step, in which a trigger could not kill it.
+      if (isNative) world.at((this.#program as NativeProgram).now, harness, () => line(filtered));
+      else runAs(harness, () => line(filtered));
+    };
+    const splitters = [1, 2].map(() => new LineSplitter(log, logLineLengthMax));
+    this.#exited = new Promise((resolve) => {
+      this.#streams = {
+        output: (fd, bytes) => splitters[fd - 1]?.push(bytes),
+        exited(code) {
+          for (const splitter of splitters) splitter.end();
+          if (isNative) harness.after(0, () => resolve(code));
+          else resolve(code);
+        },
+      };
+    });
+    return { write() {}, ended: this.#exited.then(() => {}) };
+  };
+
+  async start(): Promise<void> {
+    for (const { path, text, secret } of filesToWrite(this.#plan, this.#program === undefined)) {
+      this.#disk.writeDurably(path, Buffer.from(text), secret && 0o600);
+    }
+    this.#machine.hasPower = true;
+    this.#program = this.#startProgram(this.#streams as Streams);
+  }
+
+  async kill(): Promise<void> {
+    this.#program?.signal('SIGKILL');
+  }
+
+  wait(): Promise<number> {
+    return this.#exited;
+  }
+
+  async pause(): Promise<void> {
+    if (this.#program?.isAlive) this.#program.pause();
+  }
+
+  async resume(): Promise<void> {
+    this.#program?.resume();
+  }
+
+  async state(): Promise<SandboxState> {
+    const running = this.#program?.isAlive ?? false;
+    const paused = running && this.#program?.backlog !== undefined;
+    return { running, paused, summary: paused ? 'paused' : running ? 'running' : 'exited' };
+  }
+
+  async limitCpu(percent: number): Promise<void> {
+    this.#machine.speedPercent = percent;
+  }
+
+  async damage(fault: FileDamage): Promise<DamagedFile | undefined> {
+    return this.#disk.damage(fault);
+  }
+}

@@ -1,0 +1,144 @@
+/**
+ * The volumes that a native plan's `initialize` command fills. They are prepared in a simulation of their own, with a
+ * fixed seed, so that a run is the same whether or not it finds them in the cache.
+ */
+
+import type { Announce } from '../../../../harness/run/interfaces.ts';
+import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import { databasePorts, type PreparedData } from '../../../../harness/systems/databases.ts';
+import manifest from '../../../../package.json' with { type: 'json' };
+import { statOf, type TreeEntry } from '../../../disk/file-tree.ts';
+import { findProgram, fingerprintOf } from '../../../installed.ts';
+import {
+  commandFailed,
+  initialDataKey,
+  initializeTimeoutMs,
+  loadInitialData,
+  preparingNotice,
+  runInitializer,
+  saveInitialData,
+} from '../../../servers/initial-data.ts';
+import { withTimeout } from '../../../with-timeout.ts';
+import { supervisorExecutable } from '../../linux/executable.ts';
+import { NativeDisk } from '../../linux/files/disk.ts';
+import { Machine } from '../../machine/incarnation.ts';
+import { linksOf } from '../../machine/network/links.ts';
+import { runAs } from '../../machine/running.ts';
+import type { World } from '../../machine/world.ts';
+import { type Supervision, simulate } from '../simulate.ts';
+import { type Read, ReadRecorder, ReadSet } from './read-set.ts';
+import { SimulatedSandbox } from './sandbox.ts';
+
+interface Snapshot {
+  /** The contents of each volume. */
+  readonly volumes: readonly (readonly TreeEntry[])[];
+  readonly prepared: PreparedData | undefined;
+  /** The snapshot is valid while these reads of its migration would have the same results. */
+  readonly reads: readonly Read[];
+}
+
+interface LoadedSnapshot extends Snapshot {
+  readonly readSet: ReadSet;
+  /** Whether it was loaded for the current run. Checking it again would never end if a file keeps changing. */
+  isFresh: boolean;
+}
+
+/** The clocks are set back by this much, so that nothing in a snapshot is from the future. */
+const ageMs = 3_600_000;
+
+const snapshotsMax = 8;
+const snapshots = new Map<string, LoadedSnapshot>();
+
+/** The installations by their images. Reading one takes longer than a short run. */
+const installations = new Map<string, string>();
+
+/** Ends a run before any node starts. The caller prepares the snapshot, and runs the test again. */
+export class SnapshotMissing extends Error {
+  readonly #plan: ContainerPlan;
+  readonly #key: string;
+
+  constructor(plan: ContainerPlan, key: string) {
+    super("a plan's volumes have not been prepared");
+    this.#plan = plan;
+    this.#key = key;
+  }
+
+  /** Announces the work, unless the cache has a valid snapshot. */
+  async prepare(supervision: Supervision, announce: Announce | undefined): Promise<void> {
+    const cached = await loadInitialData<Snapshot>(this.#key);
+    let snapshot = cached && loaded(cached);
+    const changedPath = snapshot?.readSet.changedPath();
+    if (snapshot === undefined || changedPath !== undefined) {
+      announce?.(preparingNotice(this.#plan, changedPath));
+      const made = await simulate(0, (world) => initialize(world, this.#plan), supervision);
+      await saveInitialData(this.#key, Promise.resolve(made));
+      snapshot = loaded(made);
+    }
+    if (snapshots.size >= snapshotsMax) snapshots.clear();
+    snapshots.set(this.#key, snapshot);
+  }
+}
+
+const loaded = (snapshot: Snapshot): LoadedSnapshot => ({
+  ...snapshot,
+  readSet: new ReadSet(snapshot.reads),
+  isFresh: true,
+});
+
+/** Called before each run, because files may have changed since the previous one. */
+export function checkSnapshotsAgain(): void {
+  for (const snapshot of snapshots.values()) snapshot.isFresh = false;
+}
+
+/** Throws a SnapshotMissing if this thread does not have a valid snapshot. */
+export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan): PreparedData | undefined {
+  const key = runAs(undefined, () => {
+    const image = JSON.stringify(plan.image);
+    if (!installations.has(image)) installations.set(image, `sim ${fingerprintOf(plan)}`);
+    // A plan need not list its programs, and the simulator decides the order of the command's work.
+    const files = (plan.initialize ?? []).flatMap((word) => [word, findProgram(word) ?? word]).map(statOf);
+    const stamps = files.map((stats) => stats?.isFile() && [stats.size, stats.mtimeMs]);
+    return initialDataKey(
+      plan,
+      JSON.stringify([installations.get(image), stamps, supervisorExecutable(), manifest.version]),
+      true,
+    );
+  });
+  const snapshot = snapshots.get(key);
+  if (snapshot === undefined) throw new SnapshotMissing(plan, key);
+  const { volumes, prepared, readSet, isFresh } = snapshot;
+  if (!isFresh && runAs(undefined, () => readSet.changedPath()) !== undefined) throw new SnapshotMissing(plan, key);
+  for (const [i, volume] of (plan.volumes ?? []).entries()) disk.unpack(volume, volumes[i] ?? []);
+  if (prepared?.origin.migrate === undefined) return prepared;
+  return { ...prepared, origin: { ...prepared.origin, migrateFiles: readSet.openedFiles } };
+}
+
+async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> {
+  const recorder = runAs(undefined, () => new ReadRecorder());
+  const diskFor = (id: string, address: string): NativeDisk => {
+    const machine = new Machine(world, id, address);
+    machine.clock.bump(-ageMs);
+    world.stateOf(linksOf).add(machine, []);
+    return new NativeDisk(machine, false);
+  };
+  const disk = diskFor('initialize', '10.0.0.1');
+  const execute = async (command: readonly string[], environment: ContainerPlan['environment'] = {}): Promise<void> => {
+    const lines: string[] = [];
+    const commandDisk = diskFor('migrate', '10.0.0.2');
+    commandDisk.kernel.watchPaths((path, use) => recorder.add(path, use));
+    const sandbox = new SimulatedSandbox(commandDisk, { command, environment });
+    await sandbox.attach((line) => lines.push(line));
+    await sandbox.start();
+    const code = await withTimeout(initializeTimeoutMs, () => sandbox.wait()).catch(() => undefined);
+    if (code !== 0)
+      throw commandFailed(command, code === undefined ? 'did not end' : `exited with code ${code}`, lines.join('\n'));
+  };
+  const ports = Object.fromEntries(Object.values(databasePorts).map((port) => [port, port]));
+  const prepared = await runInitializer(
+    plan,
+    (each) => new SimulatedSandbox(disk, each),
+    { host: disk.machine.address, ports, isSimulated: true },
+    execute,
+  );
+  return { volumes: (plan.volumes ?? []).map((volume) => disk.pack(volume)), prepared, reads: recorder.reads };
+}

@@ -1,0 +1,102 @@
+/** Runs a function as the harness of a new simulation on this thread. */
+
+import { Writable } from 'node:stream';
+import type { Execution, Journal, Session } from '../../../harness/run/interfaces.ts';
+import { withOptimizer } from '../../../harness/support/optimizer.ts';
+import { LineSplitter } from '../../host/wire.ts';
+import { transcriptOf } from '../linux/transcript.ts';
+import { unmodelledFeaturesOf } from '../machine/unmodelled.ts';
+import { World, type WorldObserver } from '../machine/world.ts';
+import { install } from '../nodejs/install.ts';
+import { nodeSupportOf } from '../nodejs/node-support.ts';
+import { observeResources } from '../nodejs/private/async-resources.ts';
+import { unlistTimeouts } from '../nodejs/private/timers.ts';
+import { isolateGlobals } from '../nodejs/programs/globals.ts';
+import { digestOfSources } from '../nodejs/programs/modules.ts';
+import { clientOutputOf } from '../nodejs/programs/process.ts';
+import { saveSharedObjects } from '../nodejs/programs/shared-objects.ts';
+
+/** Callbacks for the thread that supervises a simulation. */
+export type Supervision = Partial<Pick<WorldObserver, 'progressed' | 'afterBatch' | 'issuing'>>;
+
+/** Each run evaluates the programs' modules again, so optimized code rarely outlives it. */
+const optimizerFlags = { 'interrupt-budget': 2_000_000 };
+
+/** The simulations of a thread run one at a time, because they share its globals. */
+let previousSimulation: Promise<unknown> = Promise.resolve();
+
+/** Resolves with the result of `main`, which runs in simulated time. */
+export function simulate<Result>(
+  seed: number,
+  main: (world: World) => Promise<Result>,
+  { progressed = () => {}, afterBatch = () => {}, issuing }: Supervision = {},
+): Promise<Result> {
+  const result = previousSimulation.then(async () => {
+    install();
+    const world = new World(seed, { progressed, afterEvent: unlistTimeouts, afterBatch, issuing });
+    const undos = [isolateGlobals(), observeResources(), saveSharedObjects()];
+    try {
+      return await withOptimizer(optimizerFlags, () => world.run(() => main(world)));
+    } finally {
+      for (const undo of undos) undo();
+    }
+  });
+  previousSimulation = result.then(
+    () => {},
+    () => {},
+  );
+  return result;
+}
+
+/**
+ * Executes a session in simulated time. The journal is written outside the simulation, because it may start real I/O and
+ * timers.
+ */
+export function simulateSession(
+  session: Session,
+  execute: (session: Session, world: World) => Promise<Execution>,
+  supervision: Supervision = {},
+): Promise<Execution> {
+  const writes: (() => void)[] = [];
+  const outer = session.journal;
+  const journal: Journal = {
+    record: (op) => void writes.push(() => outer.record(op)),
+    log: (node, time, text) => void writes.push(() => outer.log(node, time, text)),
+    nodeChanged: (change) => void writes.push(() => outer.nodeChanged?.(change)),
+    flush() {},
+    messagesFromMs: outer.messagesFromMs,
+    programSteps: outer.programSteps,
+    visited: outer.visited,
+  };
+  let interrupt: (() => void) | undefined;
+  const afterBatch = (): void => {
+    const due = writes.splice(0);
+    for (const write of due) write();
+    if (due.length > 0) outer.flush();
+    if (session.signal?.aborted) interrupt?.();
+    supervision.afterBatch?.();
+  };
+  const main = async (world: World): Promise<Execution> => {
+    const controller = new AbortController();
+    interrupt = () => {
+      interrupt = undefined;
+      world.harness.after(0, () => controller.abort());
+    };
+    const lines = new LineSplitter((line) => journal.log('harness', world.now, line));
+    world.harness.stateOf(clientOutputOf).stream = new Writable({
+      write: (bytes, _, done) => done(void lines.push(bytes)),
+    });
+    const execution = await execute({ ...session, journal, signal: controller.signal }, world);
+    const support = nodeSupportOf();
+    const remarks = [...(support.status === 'untested' ? [support.message] : []), ...(execution.remarks ?? [])];
+    const transcript = world.stateOf(transcriptOf).finish();
+    return {
+      ...execution,
+      ...(transcript && { transcript }),
+      remarks,
+      unmodelled: world.stateOf(unmodelledFeaturesOf).all,
+      code: { node: process.versions.node, ...digestOfSources(world) },
+    };
+  };
+  return simulate(session.test.spec.seed, main, { ...supervision, afterBatch });
+}

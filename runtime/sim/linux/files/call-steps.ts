@@ -1,0 +1,36 @@
+/** Describes the file calls of native programs as steps. */
+
+import { readlinkSync } from 'node:fs';
+import { payloadText } from '../../../protocols/decoder.ts';
+import { recordFileStep } from '../../machine/recording/file-steps.ts';
+import type { StepRecorder } from '../../machine/recording/step-recorder.ts';
+import type { NativeProgram } from '../program.ts';
+import type { SystemCall } from '../system-call.ts';
+
+/** The indexes of the path arguments of the native calls that have any. */
+const pathArguments: readonly (readonly [name: RegExp, indexes: readonly number[]])[] = [
+  [/^(?:rename|link)at/, [1, 3]],
+  [/^(?:rename|link|symlink)$/, [0, 1]],
+  [/^(?:open|mkdir|unlink)at$/, [1]],
+  [/^(?:open|creat|mkdir|unlink|rmdir|truncate)$/, [0]],
+];
+
+/** Records a native program's syncs and, if the test has disk faults, its changes. */
+export function recordNativeCall<Result>(
+  recorder: StepRecorder,
+  program: NativeProgram,
+  call: SystemCall,
+  perform: () => Result,
+): Result {
+  const { name, descriptor, process, args } = call;
+  const [, indexes = []] = pathArguments.find(([pattern]) => pattern.test(name)) ?? [];
+  return recordFileStep(recorder, program, program.disk.disk, perform, (result, hasChanged) => {
+    const isDelayed = typeof result === 'object' && result !== null && 'retryAfterNs' in result;
+    if (isDelayed || !(hasChanged || result === undefined || name.includes('sync'))) return undefined;
+    const paths = indexes.map((index) => call.readText(args[index] as number));
+    if (indexes.length === 0 && descriptor.inode !== 0)
+      paths.push(readlinkSync(`${program.kernel.root.path}/proc/${process}/fd/${call.int(0)}`));
+    const data = /write(?:64)?$/.test(name) && `: ${payloadText(call.read(args[1], Math.min(args[2], 2 ** 20)))}`;
+    return [`${name.replace(/(?<!cre)at2?$|64$/, '')} ${paths.join(' to ')}${data || ''}`];
+  });
+}

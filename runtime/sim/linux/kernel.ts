@@ -1,0 +1,212 @@
+/**
+ * Connects the supervisor of one machine to the simulation.
+ *
+ * Each step is one event: the supervisor runs the machine's threads up to the simulator's next event, or until they wait
+ * and have something to report. The machine's time may then be slightly ahead, as that of a busy Node.js program is.
+ */
+import { ProgramHung } from '../../../harness/diagnostics/failures.ts';
+import { stepLimitS } from '../../../harness/run/step-limit.ts';
+import { Incarnation, type Machine } from '../machine/incarnation.ts';
+import { runAs } from '../machine/running.ts';
+import { wallOffsetUs } from '../machine/wall-clock.ts';
+import { RootFolder } from './files/root-folder.ts';
+import {
+  type Command,
+  type Ending,
+  endings,
+  type Frame,
+  nullTerminated,
+  type PathUse,
+  pathUses,
+  type Values,
+} from './frames.ts';
+import { callNames, Supervisor } from './supervisor.ts';
+import { type Channel, type Outcome, SystemCall } from './system-call.ts';
+import { transcriptOf } from './transcript.ts';
+
+/** The uptime at which the monotonic clock starts, because programs may treat small readings as special. */
+const bootNs = 1000e9;
+
+/** Each machine stalls its threads at one of these rates. Races need frequent stalls, and long sequences rare ones. */
+const stallRarities = [16, 64, 256, 1024];
+
+/** The time that a write to a log takes. A trigger needs a few nanoseconds to inject its fault. */
+const logWriteNs = 2000;
+
+/** The simulator's end of a pipe or a socket. */
+export interface Stream {
+  readonly owner: Incarnation;
+  written?(bytes: Buffer): void;
+  ended?(ending: Ending): void;
+  congested?(isCongested: boolean): void;
+}
+
+/** A program with all of its processes. */
+export interface Supervised extends Incarnation {
+  handle(call: SystemCall): Outcome;
+  exited(code: number): void;
+}
+
+export class Kernel implements Channel {
+  readonly machine: Machine;
+  readonly root: RootFolder;
+  readonly streams = new Map<number, Stream>();
+  readonly programs = new Map<number, Supervised>();
+  /** Called after a step that has written to a log. */
+  onLogged = (): void => {};
+  /** Observers that are called after each step. */
+  readonly afterStep = new Set<() => void>();
+  readonly #supervisor: Supervisor;
+  /** Owns the events of the steps. */
+  readonly #owner: Incarnation;
+  /** The times of the events that are queued, the earliest last. */
+  readonly #alarms: number[] = [];
+  #nextStepAt = Number.POSITIVE_INFINITY;
+  #lastId = 0;
+  #isInStep = false;
+  #onPath: ((path: string, use: PathUse) => void) | undefined;
+
+  /** Must be called outside the simulation. */
+  constructor(machine: Machine, forwardsFileChanges: boolean) {
+    this.machine = machine;
+    this.#supervisor = Supervisor.acquire();
+    this.#owner = new Incarnation(machine);
+    // A step that threw has left the supervisor in the middle of a call.
+    this.#owner.onEnd(() => runAs(undefined, () => this.#supervisor[this.#isInStep ? 'discard' : 'release']()));
+    machine.onClockChange = () => this.wake();
+    const { timing } = this.#owner;
+    const settings = [timing.below(2 ** 31), timing.pick(stallRarities), stepLimitS] as const;
+    this.#supervisor.send('configure', settings, Buffer.of(Number(forwardsFileChanges)));
+    this.root = new RootFolder(this.#supervisor.root, (...paths) =>
+      this.request('mount', [], nullTerminated(...paths)),
+    );
+  }
+
+  /** Reports the paths of the real machine that programs use, outside the simulation. Call it before they start. */
+  watchPaths(onPath: (path: string, use: PathUse) => void): void {
+    this.#onPath = onPath;
+    this.send('reportPaths');
+  }
+
+  /** Returns the first of some new ids for programs and streams. */
+  allocateIds(count = 1): number {
+    this.#lastId += count;
+    return this.#lastId - count + 1;
+  }
+
+  /** The simulated time, including the time that the current step has taken. */
+  get now(): number {
+    return this.#owner.now;
+  }
+
+  /** The machine's monotonic clock at that time. */
+  get monotonicNs(): number {
+    return bootNs + this.machine.clock.monotonicNs(this.#owner.now);
+  }
+
+  /** Queues a command, and schedules a step in which it takes effect. */
+  send(command: Command, values?: Values, payload?: Uint8Array): void {
+    if (!this.#owner.isAlive) return;
+    this.#supervisor.send(command, values, payload);
+    this.wake();
+  }
+
+  request(command: Command, values?: Values, payload?: Uint8Array): Frame {
+    this.#supervisor.send(command, values, payload);
+    return runAs(undefined, () => this.#exchange());
+  }
+
+  /** Schedules a step. During a call it is not needed, because the supervisor reads all commands before it continues. */
+  wake(): void {
+    if (!this.#isInStep) this.#scheduleStep(this.#owner.now);
+  }
+
+  #scheduleStep(time: number): void {
+    this.#nextStepAt = Math.min(time, this.#nextStepAt);
+    if (this.#nextStepAt >= (this.#alarms.at(-1) ?? Number.POSITIVE_INFINITY)) return;
+    this.#alarms.push(this.#nextStepAt);
+    this.machine.world.at(this.#nextStepAt, this.#owner, this.#onAlarm);
+  }
+
+  readonly #onAlarm = (): void => {
+    this.#alarms.pop();
+    if (this.#nextStepAt <= this.#owner.now) runAs(undefined, () => this.#step());
+    else this.#scheduleStep(this.#nextStepAt);
+  };
+
+  #step(): void {
+    const { world, clock } = this.machine;
+    const horizon = bootNs + clock.monotonicNs(Math.max(this.#owner.now, world.nextEventAt));
+    this.#isInStep = true;
+    let frame = this.request('run', [this.monotonicNs, horizon, wallOffsetUs(this.#owner) - bootNs / 1000]);
+    for (; frame.type === 'call'; frame = this.#exchange()) {
+      const call = new SystemCall(frame, this);
+      call.finish((this.programs.get(frame.values[1]) as Supervised).handle(call));
+    }
+    this.#isInStep = false;
+    world.stateOf(transcriptOf).addCalls(this.#owner, frame.payload);
+    const { 1: next, 2: hasLogged } = frame.values;
+    if (hasLogged) {
+      this.onLogged();
+      this.#owner.busyUntilNs += logWriteNs;
+    }
+    this.#nextStepAt = Number.POSITIVE_INFINITY;
+    if (this.#supervisor.hasQueuedCommands) this.wake();
+    else if (next !== -1) this.#scheduleStep(Math.max(this.#owner.now, this.#worldTimeOf(next)));
+    for (const observe of this.afterStep) observe();
+  }
+
+  #worldTimeOf(monotonicNs: number): number {
+    return this.machine.clock.whenMonotonic(monotonicNs - bootNs, this.machine.world.now);
+  }
+
+  /** Sends the queued commands, and handles events until the supervisor waits for more. Returns its last event. */
+  #exchange(): Frame {
+    const reports: Frame[] = [];
+    this.#supervisor.flush();
+    for (;;) {
+      const frame = this.#supervisor.receive();
+      const { type, values, payload } = frame;
+      if (type === 'hung') throw this.#hangOf(values[1]);
+      if (type !== 'idle' && type !== 'call' && type !== 'reply') {
+        reports.push({ type, values, payload: Buffer.from(payload) });
+        continue;
+      }
+      for (const report of reports) this.#dispatch(report);
+      if (type !== 'reply') this.#advanceTo(values[0]);
+      return frame;
+    }
+  }
+
+  #advanceTo(monotonicNs: number): void {
+    const time = this.#worldTimeOf(monotonicNs);
+    this.#owner.busyUntilNs = time;
+    for (const program of this.programs.values()) program.busyUntilNs = time;
+  }
+
+  #dispatch({ type, values: { 0: id, 1: value, 2: time }, payload }: Frame): void {
+    const stream = this.streams.get(id);
+    this.#advanceTo(time);
+    if (type === 'ended' && endings[value] !== 'shutDown') this.streams.delete(id);
+    if (type === 'exited') this.programs.get(id)?.exited(value);
+    else if (type === 'usedPath') this.#reportPath(payload.toString(), pathUses[value] as PathUse);
+    else if (stream?.owner.isAlive !== true) return;
+    else if (type === 'received') stream.written?.(payload);
+    else if (type === 'ended') stream.ended?.(endings[value] as Ending);
+    else stream.congested?.(value === 1);
+  }
+
+  #reportPath(path: string, use: PathUse): void {
+    const realPath = this.root.realPathOf(path);
+    if (realPath !== undefined) this.#onPath?.(realPath, use);
+  }
+
+  #hangOf(callNumber: number): Error {
+    const { id } = this.machine;
+    if (callNumber !== -1)
+      return new Error(`${id} is blocked in ${callNames[callNumber]}, which the supervisor did not expect`);
+    return new ProgramHung(
+      `${id} computed for ${stepLimitS} s without a system call; if it is not an endless loop, set FTEST_STEP_LIMIT to more seconds`,
+    );
+  }
+}

@@ -1,0 +1,45 @@
+/** Turns the command of a plan into a native program on this machine. */
+import { existsSync, realpathSync } from 'node:fs';
+import { delimiter, dirname, resolve } from 'node:path';
+import { SpecError } from '../../../harness/spec/spec.ts';
+import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
+import { runsOnlyNode } from '../../../harness/systems/node-command.ts';
+import { checkPrograms, findProgram, interpreterOf } from '../../installed.ts';
+import type { NativeDisk } from './files/disk.ts';
+import type { NativeLaunch } from './program.ts';
+
+const systemFolders = ['/usr/local/bin', '/usr/bin', '/bin'];
+
+export const needsSupervisor = (plan: ContainerPlan): boolean => plan.simulator === 'native' || !runsOnlyNode(plan);
+
+/**
+ * The program does not inherit ftest's environment, because a replay would depend on it. Its PATH has only the folders
+ * of the programs that the plan names, of Node.js, and of the system. Must be called outside the simulation.
+ */
+export function nativeLaunchOf({ machine, kernel }: NativeDisk, plan: ContainerPlan): NativeLaunch {
+  const { image, entrypoint = [], command = [], environment = {}, workingFolder = '.', volumes = [] } = plan;
+  const [name = '', ...args] = [...entrypoint, ...command];
+  const cwd = resolve(workingFolder);
+  checkPrograms(plan);
+  const folders = name.includes('/') ? [''] : [...(environment.PATH?.split(delimiter) ?? []), 'node_modules/.bin'];
+  const isPlanned = (path: string): boolean => existsSync(path) || plan.files?.[path] !== undefined;
+  const file = folders.map((folder) => resolve(cwd, folder, name)).find(isPlanned) ?? findProgram(name);
+  if (file === undefined || name === '') {
+    throw SpecError.fileAccess(`cannot find ${name || 'a command'}, the program of ${machine.id}, on this machine`);
+  }
+  if (!existsSync(cwd) && !volumes.includes(cwd)) {
+    throw SpecError.fileAccess(`the working folder of ${machine.id}, ${cwd}, does not exist on this machine`);
+  }
+  const listed = image !== undefined && 'programs' in image ? image : { programs: [], files: [] };
+  // A script's interpreter, or the first command of a shell, may be in a virtual environment.
+  const inner =
+    args[0] === '-c'
+      ? /^(?:exec\s+)?([\w.-]+)\s/.exec(args[1] ?? '')?.[1]
+      : existsSync(file) && interpreterOf(file)?.[0];
+  const others = [...(inner ? [inner] : []), ...listed.programs.map((each) => each.name)];
+  const programs = [...others.flatMap((each) => findProgram(each) ?? []), file, process.execPath];
+  const PATH = [...new Set([...programs.map((path) => dirname(path)), ...systemFolders])].join(delimiter);
+  const targets = programs.filter((path) => existsSync(path)).map((path) => realpathSync(path));
+  kernel.root.exposeMentioned([process.cwd(), ...targets, JSON.stringify([listed.files, plan.files])].join(' '));
+  return { file, args, cwd, env: { HOSTNAME: machine.id, HOME: '/tmp', PATH, TZ: 'UTC', ...environment } };
+}

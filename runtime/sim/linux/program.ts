@@ -1,0 +1,137 @@
+/** An incarnation that runs an unmodified Linux program, with its threads and child processes, under the supervisor. */
+import { readFileSync } from 'node:fs';
+import { constants } from 'node:os';
+import { FileError } from '../../disk/disk.ts';
+import { refuse } from '../machine/escapes.ts';
+import { Incarnation } from '../machine/incarnation.ts';
+import { recorderOf } from '../machine/network/traffic.ts';
+import { runAs } from '../machine/running.ts';
+import type { Streams } from '../machine/streams.ts';
+import { unmodelledFeaturesOf } from '../machine/unmodelled.ts';
+import { recordNativeCall } from './files/call-steps.ts';
+import type { NativeDisk } from './files/disk.ts';
+import { fileCalls } from './files/file-calls.ts';
+import { nullTerminated } from './frames.ts';
+import type { Kernel, Supervised } from './kernel.ts';
+import { factCalls } from './machine-facts.ts';
+import { socketCalls } from './sockets/socket-calls.ts';
+import { type ErrorName, failure, type Outcome, type SystemCall } from './system-call.ts';
+import { timerCalls } from './timers.ts';
+
+/** The paths in a launch are absolute. */
+export interface NativeLaunch {
+  readonly file: string;
+  readonly args: readonly string[];
+  readonly cwd: string;
+  readonly env: Readonly<Record<string, string>>;
+}
+
+/** Returns undefined to leave the call to the next table. */
+export type CallHandlers = Readonly<Record<string, (call: SystemCall, program: NativeProgram) => Outcome | undefined>>;
+
+const handlerTables = [socketCalls, timerCalls, factCalls, fileCalls];
+
+export class NativeProgram extends Incarnation implements Supervised {
+  readonly kernel: Kernel;
+  readonly disk: NativeDisk;
+  /** The program's id. Its standard input, output, and error are the next three. */
+  readonly #id: number;
+  readonly #onExit: Streams['exited'];
+  /** The amount of input since the program's pipe became full. Undefined while it is not. */
+  #backedUpInput: number | undefined;
+
+  constructor(disk: NativeDisk, launch: NativeLaunch & Streams) {
+    const { kernel } = disk;
+    const { cwd, file, args, env } = launch;
+    super(kernel.machine);
+    this.kernel = kernel;
+    this.disk = disk;
+    this.processes = {
+      afterStep: kernel.afterStep,
+      titleOf: (pid) => readFileSync(`${kernel.root.path}/proc/${pid}/cmdline`, 'latin1'),
+    };
+    this.#onExit = launch.exited;
+    this.#id = kernel.allocateIds(4);
+    kernel.programs.set(this.#id, this);
+    kernel.streams.set(this.#id + 1, {
+      owner: this,
+      congested: (isCongested) => {
+        this.#backedUpInput = isCongested ? 0 : undefined;
+      },
+    });
+    for (const fd of [1, 2] as const) {
+      kernel.streams.set(this.#id + 1 + fd, { owner: this, written: (bytes) => launch.output(fd, bytes) });
+    }
+    const words = [cwd, file, file, ...args, ...Object.entries(env).map(([name, value]) => `${name}=${value}`)];
+    runAs(undefined, () => disk.prepareFor(words));
+    kernel.send('start', [this.#id, this.#id + 1, args.length + 1], nullTerminated(...words));
+  }
+
+  /** Returns the amount of input that does not fit into the program's pipe. */
+  writeInput(text: string): number {
+    this.kernel.send('send', [this.#id + 1], Buffer.from(text));
+    if (this.#backedUpInput !== undefined) this.#backedUpInput += text.length;
+    return this.#backedUpInput ?? 0;
+  }
+
+  closeInput(): void {
+    this.kernel.send('close', [this.#id + 1]);
+  }
+
+  signal(name: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {
+    if (!this.isAlive) return;
+    if (name === 'SIGSTOP') this.pause();
+    else if (name === 'SIGCONT') this.resume();
+    else {
+      // The program ends first, so that a machine without power does not close its connections.
+      this.exited(128 + constants.signals.SIGKILL);
+      this.kernel.request('kill', [this.#id]);
+      this.kernel.wake();
+    }
+  }
+
+  override pause(): void {
+    super.pause();
+    this.kernel.send('pause', [this.#id, 1]);
+  }
+
+  override resume(): void {
+    super.resume();
+    this.kernel.send('pause', [this.#id, 0]);
+  }
+
+  exited(code: number): void {
+    this.kernel.programs.delete(this.#id);
+    this.end();
+    this.world.at(this.now, this.world.harness, () => this.#onExit(code));
+  }
+
+  /**
+   * Lists a feature, such as `the file /proc/vmstat`, in the run's results. Returns the result for the call: the error, or 0
+   * if the feature is ignored.
+   */
+  reportUnmodelled(call: SystemCall, feature: string, error?: ErrorName): number {
+    const use = { node: this.machine.id, process: this.processNameOf(call), feature, ...(error && { error }) };
+    this.world.stateOf(unmodelledFeaturesOf).add(use);
+    return error === undefined ? 0 : failure(error);
+  }
+
+  processNameOf(call: SystemCall): string {
+    return readFileSync(`${this.kernel.root.path}/proc/${call.process}/comm`, 'utf8').trimEnd();
+  }
+
+  handle(call: SystemCall): Outcome {
+    try {
+      for (const handlers of handlerTables) {
+        const handle = (): Outcome | undefined => handlers[call.name]?.(call, this);
+        const recorder = handlers === fileCalls ? recorderOf(this) : undefined;
+        const outcome = recorder === undefined ? handle() : recordNativeCall(recorder, this, call, handle);
+        if (outcome !== undefined) return outcome;
+      }
+    } catch (error) {
+      if (error instanceof FileError) return failure(error.code);
+      throw error;
+    }
+    return refuse(this, `made the system call ${call.name}`);
+  }
+}

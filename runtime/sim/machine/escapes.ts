@@ -1,0 +1,38 @@
+/** Ends a run whose program leaves the simulation. Whatever followed could not be replayed. */
+import { SpecError } from '../../../harness/spec/spec.ts';
+import type { Incarnation } from './incarnation.ts';
+import { callSiteOf } from './stack-traces.ts';
+
+/** While set, an escape throws but does not end the run. */
+export const escapeRule = (): { isTolerated: boolean; hasEscaped: boolean } => ({
+  isTolerated: false,
+  hasEscaped: false,
+});
+
+/** Ends the run, and returns the error. `action` is a phrase such as `called child_process.spawn`. */
+export function reportEscape(incarnation: Incarnation, action: string, remedy?: string): Error {
+  const { world, machine } = incarnation;
+  const { own, library } = callSiteOf(incarnation);
+  const site = own && library ? `${library} (from ${own})` : (own ?? library);
+  const subject = incarnation === world.harness ? "the target's client code" : machine.id;
+  const couldBeSupervised = incarnation !== world.harness && incarnation.processes === undefined;
+  const advice = remedy ?? (couldBeSupervised ? "add simulator: 'native' to the plan" : undefined);
+  const alternative = advice === undefined ? '' : `${advice}, or `;
+  const message = `${subject} ${action}${site === undefined ? '' : ` at ${site}`}, which the simulator does not support: ${alternative}use a real runtime, such as --runtime process or docker`;
+  const rule = incarnation.stateOf(escapeRule);
+  rule.hasEscaped = true;
+  // The program gets an error of its own, because loggers change those that they catch.
+  if (incarnation.isAlive && !rule.isTolerated) world.fail(SpecError.unsupported(message));
+  return SpecError.unsupported(message);
+}
+
+/** Ends the run, even if the program catches the error that this throws. */
+export function refuse(incarnation: Incarnation, action: string): never {
+  throw reportEscape(incarnation, action);
+}
+
+/** Like `refuse`, for a host that is not a node. */
+export function refuseHost(incarnation: Incarnation, action: string): never {
+  const remedy = 'run a stand-in as a role, make the host unreachable with a name that ends in .invalid';
+  throw reportEscape(incarnation, `${action} (a host outside the cluster)`, remedy);
+}

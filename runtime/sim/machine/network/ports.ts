@@ -1,0 +1,108 @@
+/** The ports that are bound on each machine. */
+import { randomStream } from '../../../../harness/support/random.ts';
+import type { Machine } from '../incarnation.ts';
+import type { Address } from './connection.ts';
+import { isLoopback } from './links.ts';
+
+const firstEphemeralPort = 32_768;
+export const ephemeralPorts = 28_232;
+
+export interface BoundSocket {
+  /** The local address, which may be a wildcard. */
+  readonly address: string;
+  /**
+   * The value of `IPV6_V6ONLY`. If it is undefined, the socket does not distinguish the loopback addresses or the versions
+   * of IP.
+   */
+  readonly isIpv6Only?: boolean | undefined;
+  /** The value of `SO_REUSEPORT`. */
+  readonly reusesPort?: boolean;
+}
+
+export const isWildcard = (address: string): boolean => address === '0.0.0.0' || address === '::';
+
+export const isIpv6 = (address: string): boolean => !address.includes('.');
+
+/** Returns whether a socket receives what is sent to this address of its machine. */
+function covers(socket: BoundSocket, address: string): boolean {
+  if (socket.isIpv6Only === undefined)
+    return isWildcard(socket.address) || isLoopback(socket.address) === isLoopback(address);
+  if (socket.address === '::') return isIpv6(address) || !socket.isIpv6Only;
+  if (socket.address === '0.0.0.0') return !isIpv6(address);
+  return isLoopback(address) ? socket.address === address : !isLoopback(socket.address);
+}
+
+/** Returns whether two sockets with the same port have an address in common. */
+export const overlap = (a: BoundSocket, b: BoundSocket): boolean =>
+  a.address === b.address ||
+  (isWildcard(a.address) && covers(a, b.address)) ||
+  (isWildcard(b.address) && covers(b, a.address));
+
+/**
+ * Chooses among the sockets that could receive a packet. A specific address takes precedence over a wildcard. With
+ * `SO_REUSEPORT` Linux hashes the sender's address, so one sender always reaches the same socket.
+ */
+export function chooseReceiver<Socket extends BoundSocket>(
+  sockets: readonly Socket[],
+  seed: number,
+  from: Address,
+): Socket | undefined {
+  if (sockets.length <= 1) return sockets[0];
+  const specific = sockets.filter(({ address }) => !isWildcard(address));
+  const candidates = specific.length > 0 ? specific : sockets;
+  if (!candidates.every(({ reusesPort }) => reusesPort)) return candidates[0];
+  return randomStream(seed, `receiver ${from.address} ${from.port}`).pick(candidates);
+}
+
+/** The sockets of one protocol. A Unix socket has its path in place of a port. */
+export class Ports<Socket extends BoundSocket> {
+  readonly #bound = new Map<string, Socket[]>();
+  /** The sockets that allow others on their port. */
+  readonly #shared = new WeakSet<Socket>();
+  readonly #allocatedCounts = new Map<Machine, number>();
+
+  /** The `address:port` of every socket that each machine has bound. */
+  readonly everBound = new Map<Machine, Set<string>>();
+  /** The ports that a machine's own programs called in vain, as long as nothing has ever been bound to them. */
+  readonly neverBound = new Map<string, { readonly machine: Machine; readonly port: number | string }>();
+
+  /** Returns an ephemeral port that is not bound. */
+  allocate(machine: Machine): number {
+    for (;;) {
+      const count = this.#allocatedCounts.get(machine) ?? 0;
+      this.#allocatedCounts.set(machine, count + 1);
+      const port = firstEphemeralPort + (count % ephemeralPorts);
+      if (this.#at(machine, port).length === 0) return port;
+    }
+  }
+
+  /** Returns the code of the error if the socket cannot be bound. */
+  bind(machine: Machine, port: number | string, socket: Socket, isShared = false): string | undefined {
+    const { address } = socket;
+    if (!isLoopback(address) && address !== machine.address && !isShared) return 'EADDRNOTAVAIL';
+    const others = this.#at(machine, port);
+    const conflicts = (other: Socket): boolean => overlap(socket, other) && !(isShared && this.#shared.has(other));
+    if (others.some(conflicts)) return 'EADDRINUSE';
+    if (isShared) this.#shared.add(socket);
+    this.#bound.set(`${machine.id} ${port}`, [...others, socket]);
+    this.everBound.set(machine, (this.everBound.get(machine) ?? new Set<string>()).add(`${address}:${port}`));
+    this.neverBound.delete(`${machine.id} ${port}`);
+    return undefined;
+  }
+
+  unbind(machine: Machine, port: number | string, socket: Socket): void {
+    const others = this.#at(machine, port).filter((other) => other !== socket);
+    this.#bound.set(`${machine.id} ${port}`, others);
+  }
+
+  /** Returns the sockets that receive what is sent to this address of the machine. */
+  receivers(machine: Machine, address: string, port: number | string): readonly Socket[] {
+    const key = `${machine.id} ${port}`;
+    if (isLoopback(address) && !this.#bound.has(key)) this.neverBound.set(key, { machine, port });
+    return this.#at(machine, port).filter((socket) => covers(socket, address));
+  }
+
+  #at(machine: Machine, port: number | string): readonly Socket[] {
+    return this.#bound.get(`${machine.id} ${port}`) ?? [];
+  }
+}

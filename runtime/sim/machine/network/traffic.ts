@@ -1,0 +1,83 @@
+/** Counts the writes between nodes, and records them for the message diagram. */
+
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { allClients, MessageLog } from '../../../../harness/recording/message-log.ts';
+import type { Execution } from '../../../../harness/run/interfaces.ts';
+import type { Op } from '../../../../history/op.ts';
+import type { Incarnation, Machine } from '../incarnation.ts';
+import type { Speaker, StepRecorder } from '../recording/step-recorder.ts';
+import type { World } from '../world.ts';
+import { labelOf } from './message-labels.ts';
+
+const currentOp = new AsyncLocalStorage<Op>();
+
+export class Traffic {
+  /** Set in the run that explains a finding, before any node starts. */
+  recorder: StepRecorder | undefined;
+  readonly #world: World;
+  #begunNs = 0;
+  #log: MessageLog | undefined;
+  /** The op that each client socket was last used for. */
+  readonly #ops = new WeakMap<Speaker, Op | undefined>();
+  #messages = 0;
+  #bytes = 0;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  /** Starts counting, and starts the diagram if `fromMs` is given. */
+  begin(nodeIds: readonly string[], fromMs: number | undefined): void {
+    this.#begunNs = this.#world.now;
+    this.#messages = this.#bytes = 0;
+    this.recorder?.begin(this.#begunNs);
+    if (fromMs === undefined) return;
+    const nowUs = (): number => Math.round((this.#world.now - this.#begunNs) / 1000);
+    this.#log = new MessageLog([allClients, ...nodeIds], nowUs, fromMs * 1000);
+  }
+
+  /** Attributes what a client sends during `invoke` to the op. */
+  during<Result>(op: Op, invoke: () => Result): Result {
+    const traced = (): Result => (this.recorder === undefined ? invoke() : this.recorder.during(op, invoke));
+    return this.#log === undefined ? traced() : currentOp.run(op, traced);
+  }
+
+  /** Returns the row for `arrived`. Status polls and loopback traffic are left out. */
+  sent(sender: Speaker, to: Machine, bytes: Buffer): number {
+    const from = sender.owner.machine;
+    if (from === to) return -1;
+    this.recorder?.sent(sender, to, bytes);
+    const clients = this.#world.harness.machine;
+    const isBetweenNodes = from !== clients && to !== clients;
+    if (isBetweenNodes) {
+      this.#messages++;
+      this.#bytes += bytes.length;
+    }
+    if (this.#log === undefined) return -1;
+    if (from === clients) this.#ops.set(sender, currentOp.getStore());
+    const op = this.#ops.get(from === clients ? sender : (sender.peer as Speaker));
+    if (!isBetweenNodes && op === undefined) return -1;
+    return this.#log.sent(from.id, to.id, sender.isEncrypted ? 'TLS' : labelOf(bytes), op);
+  }
+
+  arrived(row: number): void {
+    this.#log?.arrived(row);
+  }
+
+  observed(): Pick<Execution, 'traffic' | 'messages' | 'programSteps'> {
+    const log = this.#log;
+    return {
+      traffic: { messages: this.#messages, bytes: this.#bytes },
+      ...(log && { messages: log }),
+      ...(this.recorder && { programSteps: this.recorder.steps }),
+    };
+  }
+}
+
+export const trafficOf = (world: World): Traffic => new Traffic(world);
+
+/** Returns the recorder of steps, if this run explains a finding and its load has begun. */
+export function recorderOf({ world }: Incarnation): StepRecorder | undefined {
+  const { recorder } = world.stateOf(trafficOf);
+  return recorder?.hasBegun ? recorder : undefined;
+}

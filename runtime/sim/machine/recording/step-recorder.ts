@@ -1,0 +1,260 @@
+/** Records what programs do, for the trace of a finding and for faults at I/O sites. It must not change the run. */
+import { getOrInsert } from '../../../../checkers/group-by.ts';
+import type { ProgramStep } from '../../../../harness/recording/program-steps.ts';
+import { assertionPrefix } from '../../../../harness/results/assertions.ts';
+import { type HeldRequest, scenarioSender } from '../../../../harness/scenarios/hold.ts';
+import type { Op } from '../../../../history/op.ts';
+import { type AddStep, Conversation, type OpenStep, type Side } from '../../../protocols/conversation.ts';
+import { payloadText } from '../../../protocols/decoder.ts';
+import type { Incarnation, Machine } from '../incarnation.ts';
+import type { World } from '../world.ts';
+import { watchLockWaits } from './lock-waits.ts';
+import { callersOf, type Origin, Origins, type Purpose, type Waiter } from './origins.ts';
+
+const stepsMax = 100_000;
+
+/** One end of a connection, or a UDP socket. */
+export interface Speaker {
+  readonly owner: Incarnation;
+  readonly peer?: Speaker | undefined;
+  readonly isEncrypted?: boolean;
+}
+
+interface Connection {
+  /** The end that spoke first. */
+  readonly client: Speaker;
+  readonly conversation: Conversation;
+  /** Absent until the connection has a step. The connections of clients have the number 0. */
+  number?: number;
+  /** The purpose of the client's latest write, and the line that issued it. */
+  origin: Origin;
+  /** The client's latest request, which the server's steps serve. */
+  request?: OpenStep | undefined;
+  /** The purposes of the client's steps since the server last caught up. With several, it is unknown which one it serves. */
+  readonly purposes: Set<Purpose | undefined>;
+  /** The promises that the client has settled since it last received a complete response. */
+  waiters: Waiter[];
+}
+
+/** A line that returns a connection to its pool may thereby send the request of another caller. */
+const handsOver = /release|\bend\b|close|destroy/i;
+
+const sourceFrame = /\sat (?!.*node:).*:\d+:\d+/;
+
+/** Is notified once the load has begun. Times are nanoseconds since then. */
+interface StepListener {
+  stepped(step: ProgramStep, program: Incarnation): void;
+  responded(step: ProgramStep, reader: Incarnation, atNs: number): void;
+  connecting(program: Incarnation, to: string, atNs: number): void;
+}
+
+export interface RecorderOptions {
+  /** Whether the steps are kept, with their origins. That slows a run down several times. */
+  readonly isTraced: boolean;
+  /** Whether the clients' requests are steps too, because the history does not list them. */
+  readonly isScenario: boolean;
+  readonly listener?: StepListener;
+}
+
+export class StepRecorder {
+  readonly #steps: OpenStep[] = [];
+  readonly #originOf = new WeakMap<OpenStep, Origin>();
+  /** The requests whose responses a program received together, and the promises that it then settled. */
+  readonly #receipts: { readonly requests: readonly OpenStep[]; readonly waiters: readonly Waiter[] }[] = [];
+  readonly #origins = new Origins();
+  readonly #connections = new Map<Speaker, Connection>();
+  /** The origins of the connections that have sent nothing yet. */
+  readonly #openers = new WeakMap<Speaker, Origin>();
+  readonly #harness: Incarnation;
+  readonly #options: RecorderOptions;
+  #begunNs: number | undefined;
+  #numbered = 0;
+  #calls = 0;
+
+  constructor({ harness }: Pick<World, 'harness'>, options: RecorderOptions) {
+    this.#harness = harness;
+    this.#options = options;
+  }
+
+  /** The steps so far, each with the best evidence of its origin. */
+  get steps(): readonly ProgramStep[] {
+    for (const { requests, waiters } of this.#receipts.splice(0)) {
+      const guesses = requests.map((step) => this.#originOf.get(step) ?? {});
+      for (const [i, caller] of callersOf(guesses, waiters).entries()) this.#originOf.set(requests[i]!, caller);
+    }
+    // A request precedes the steps that serve it.
+    for (const step of this.#steps) Object.assign(step, attributionOf(step, this.#originOf.get(step)!));
+    return this.#steps;
+  }
+
+  get hasBegun(): boolean {
+    return this.#begunNs !== undefined;
+  }
+
+  /** Starts to keep steps. Earlier traffic is only decoded, because a statement may have been prepared in it. */
+  begin(nowNs: number): void {
+    this.#begunNs = nowNs;
+    this.#origins.setEnabled(this.#options.isTraced);
+  }
+
+  stop(): void {
+    this.#origins.setEnabled(false);
+  }
+
+  /** Returns the program's time since the load began. */
+  timeOf({ now }: Incarnation): number {
+    return now - (this.#begunNs ?? 0);
+  }
+
+  during<Result>({ index, process }: Op, invoke: () => Result): Result {
+    return process === 'nemesis' ? invoke() : this.#origins.serving({ op: index }, invoke);
+  }
+
+  connecting(end: Speaker, to: Machine): void {
+    if (this.hasBegun) this.#options.listener?.connecting(end.owner, to.id, this.timeOf(end.owner));
+    this.#openers.set(end, { ...this.#origins.of(end.owner), isInherited: true });
+  }
+
+  sent(from: Speaker, to: Machine, bytes: Buffer): void {
+    const { owner, peer } = from;
+    const origin = this.#originOfWrite(from);
+    if (peer === undefined || from.isEncrypted) {
+      const text = peer === undefined ? payloadText(bytes) : '(encrypted)';
+      this.#openers.delete(from);
+      if (this.#isShown(owner.machine, to, origin)) this.add(owner, { kind: 'message', to: to.id, text }, origin);
+      return;
+    }
+    const connection = getOrInsert(this.#connections, from, () => this.#open(from, peer, bytes));
+    const side = sideOf(from, connection);
+    if (side === 'fromClient') connection.origin = origin;
+    connection.conversation.sent(side, bytes, this.timeOf(owner));
+  }
+
+  /** Called when the peer of `from` is about to handle some of its bytes. */
+  wasRead(from: Speaker, sizeBytes: number): void {
+    const connection = this.#connections.get(from);
+    if (connection === undefined || from.peer === undefined) return;
+    const { conversation, client, request, origin, purposes, waiters } = connection;
+    const received = conversation.wasRead(sideOf(from, connection), sizeBytes);
+    const reader = from.peer.owner;
+    for (const step of received ?? []) this.#options.listener?.responded(step, reader, this.timeOf(reader));
+    if (!this.#options.isTraced) return;
+    const isResponse = from !== client && reader !== this.#harness && received !== undefined;
+    this.#origins.reading(
+      reader,
+      from === client && purposes.size <= 1 ? (request ?? origin.purpose) : undefined,
+      isResponse ? waiters : undefined,
+    );
+    if (conversation.isCaughtUp) purposes.clear();
+    if (!isResponse || received.length === 0) return;
+    this.#receipts.push({ requests: received.filter(({ kind }) => kind !== 'message'), waiters });
+    connection.waiters = [];
+  }
+
+  /** Indented lines continue the previous step. Only the first source line of a stack trace is kept. */
+  logged(program: Incarnation, line: string): void {
+    if (line.trim() === '' || line.includes(assertionPrefix)) return;
+    const last: OpenStep | undefined = this.#steps.at(-1);
+    const continues = last?.kind === 'log' && last.from === program.machine.id && last.sentNs === this.timeOf(program);
+    if (!continues || !/^[\s}]/.test(line)) this.add(program, { kind: 'log', text: line });
+    else if (!/^\s+at /.test(line) || (sourceFrame.test(line) && !sourceFrame.test(last.text))) last.text += line;
+  }
+
+  add(
+    program: Incarnation,
+    fields: Omit<ProgramStep, 'from' | 'sentNs'>,
+    origin = this.#origins.of(program),
+  ): OpenStep {
+    const step = { ...fields, from: program.machine.id, sentNs: this.timeOf(program) };
+    this.#originOf.set(step, origin);
+    if (!this.hasBegun) return step;
+    if (this.#options.isTraced && this.#steps.length < stepsMax) this.#steps.push(step);
+    else this.stop();
+    this.#options.listener?.stepped(step, program);
+    return step;
+  }
+
+  /** Records that a hold has stopped, released, or discarded a request. */
+  held({ from, to, text }: HeldRequest, action: string): void {
+    if (!this.#options.isTraced || !this.hasBegun) return;
+    const step: OpenStep = { kind: 'hold', action, from, to, text, sentNs: this.timeOf(this.#harness) };
+    const sender = from === scenarioSender ? this.#harness.machine.id : from;
+    const [request, ...others] = this.#steps.filter(
+      (each) =>
+        each.kind === 'request' && !each.response && each.from === sender && each.to === to && each.text === text,
+    );
+    // The step belongs to the same op or request as the one that is held, unless several look alike.
+    this.#originOf.set(step, { purpose: others.length === 0 ? request : undefined });
+    this.#steps.push(step);
+  }
+
+  /** A crash in the middle of an event has the time of that event's start, so the steps before it must not be later. */
+  halted({ machine }: Incarnation): void {
+    const sentNs = this.timeOf(this.#harness);
+    for (const step of this.#steps.filter((each) => each.from === machine.id && each.sentNs > sentNs))
+      Object.assign(step, { sentNs }, step.response && { response: { ...step.response, sentNs } });
+  }
+
+  #originOfWrite(from: Speaker): Origin {
+    if (!this.hasBegun) return {};
+    const [current, opener] = [this.#origins.of(from.owner), this.#openers.get(from)];
+    // A request may have waited for its connection. Its line then is the one that connected, unless another op is running.
+    const hasWaited = current.own === undefined && opener?.purpose !== undefined;
+    const origin = hasWaited && (current.purpose ?? opener.purpose) === opener.purpose ? opener : current;
+    return handsOver.test(origin.callee ?? '') ? {} : origin;
+  }
+
+  /** Status polls and audits are left out. */
+  #isShown(from: Machine, to: Machine, { purpose }: Origin): boolean {
+    return ![from, to].includes(this.#harness.machine) || (this.#options.isScenario && purpose !== undefined);
+  }
+
+  #open(client: Speaker, server: Speaker, first: Buffer): Connection {
+    let lastOrigin: Origin | undefined;
+    const add: AddStep = (side, kind, text) => {
+      const [{ owner }, { owner: receiver }] = side === 'fromClient' ? [client, server] : [server, client];
+      if (!this.hasBegun || !this.#isShown(owner.machine, receiver.machine, connection.origin)) return {} as OpenStep;
+      connection.number ??= client.owner === this.#harness ? 0 : ++this.#numbered;
+      this.#openers.delete(client);
+      const fields = { kind, to: receiver.machine.id, connection: connection.number, text };
+      if (side === 'fromServer') return this.add(owner, fields);
+      if (owner === this.#harness)
+        connection.origin = { ...connection.origin, purpose: this.#nextCall(connection.origin), isInherited: false };
+      // A library may put the requests of several callers into one write.
+      const origin = connection.origin === lastOrigin ? {} : connection.origin;
+      lastOrigin = connection.origin;
+      if (this.#options.isTraced) connection.purposes.add(origin.purpose);
+      const step = this.add(owner, fields, origin);
+      connection.request = kind === 'request' ? step : undefined;
+      return step;
+    };
+    const connection: Connection = {
+      client,
+      conversation: new Conversation(first, add),
+      origin: {},
+      purposes: new Set(),
+      waiters: [],
+    };
+    if (this.#options.isTraced) watchLockWaits(server.owner, connection.conversation, () => this.timeOf(server.owner));
+    this.#connections.set(server, connection);
+    return connection;
+  }
+
+  #nextCall({ purpose }: Origin): Purpose {
+    return { op: purpose?.op, call: ++this.#calls };
+  }
+}
+
+function attributionOf(
+  { kind, to }: OpenStep,
+  { own, library, purpose, issue, isInherited }: Origin,
+): Partial<ProgramStep> {
+  // The line at which a library writes to a socket or a log says nothing.
+  const lines = [kind === 'file' && library?.replace(/.*node_modules./, ''), own];
+  const site = lines.filter(Boolean).join(', from ') || undefined;
+  // A library that sends messages on its own, such as a broker, serves many ops at once.
+  const { op, call, isGuessed }: Purpose = (kind === 'message' && own === undefined ? undefined : purpose) ?? {};
+  return { site, issue, op, call, isGuessed: isGuessed || (to !== undefined && isInherited) };
+}
+
+const sideOf = (end: Speaker, { client }: Connection): Side => (end === client ? 'fromClient' : 'fromServer');

@@ -1,0 +1,41 @@
+/** Describes the file calls of Node.js programs as steps. */
+
+import { constants } from 'node:fs';
+import { displayTime } from '../../../../history/display.ts';
+import type { Node } from '../../../disk/disk.ts';
+import { payloadText } from '../../../protocols/decoder.ts';
+import type { Incarnation } from '../../machine/incarnation.ts';
+import { recordFileStep } from '../../machine/recording/file-steps.ts';
+import type { StepRecorder } from '../../machine/recording/step-recorder.ts';
+import { wallOffsetUs } from '../../machine/wall-clock.ts';
+import { diskOf } from './machine-disk.ts';
+
+export interface CallDetails {
+  readonly fd?: number;
+  readonly flags?: number;
+  /** The buffer of a read or a write. */
+  readonly bytes?: Uint8Array;
+}
+
+/** Records a system call of a Node.js program. Calls that neither read nor change anything appear only if they fail. */
+export function recordFileCall<Result>(
+  recorder: StepRecorder,
+  program: Incarnation,
+  { syscall, paths, flags = 0, bytes }: CallDetails & { readonly syscall: string; readonly paths: readonly unknown[] },
+  perform: () => Result,
+): Result {
+  return recordFileStep(recorder, program, diskOf(program.machine).disk, perform, (result, hasChanged) => {
+    if (paths.length === 0 || syscall === 'realpath' || String(paths[0]).startsWith('/dev/')) return undefined;
+    const call = `${syscall === 'write' && bytes === undefined ? 'fsync' : syscall} ${paths.join(' to ')}`;
+    if (result === undefined) return [call];
+    if (syscall === 'open')
+      return hasChanged ? [`${flags & constants.O_TRUNC ? 'create or truncate' : 'create'} ${paths[0]}`] : undefined;
+    const data = bytes && payloadText(Buffer.from(bytes.buffer, bytes.byteOffset, result as number));
+    if (data !== undefined) return syscall === 'read' ? [call, data || 'end of file'] : [`${call}: ${data}`];
+    if (!syscall.endsWith('stat')) return [call];
+    // `Date.now` would count as one of the program's readings of the clock.
+    const changedUs = 1000 * (result as unknown as Node).attributes.changedMs - wallOffsetUs(program);
+    const changedNs = recorder.timeOf(program) - (program.machine.clock.monotonicNs(program.now) - 1000 * changedUs);
+    return [call, `mtime ${changedNs < 0 ? 'before the load' : displayTime(changedNs)}`];
+  });
+}

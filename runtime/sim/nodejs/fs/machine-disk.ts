@@ -1,0 +1,168 @@
+/**
+ * The file system of a simulated machine. It is held in memory, and has the durability rules and the faults of the disk
+ * that real nodes get (fuse-disk/). A file of the real machine is copied in when it is first used, so that a program can
+ * read its own assets. Volumes start empty, and no write reaches a real file.
+ */
+
+import { constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { posix } from 'node:path';
+import { getOrInsert } from '../../../../checkers/group-by.ts';
+import { orUndefined } from '../../../../harness/support/or-undefined.ts';
+import { File, FileError, Folder, type Node, Special } from '../../../disk/disk.ts';
+import { diskPathOf, nativePathOf } from '../../machine/files/paths.ts';
+import { addDurableEntry, attributesOf, importedMs, SimulatedDisk } from '../../machine/files/simulated-disk.ts';
+import type { Machine } from '../../machine/incarnation.ts';
+import { runAs } from '../../machine/running.ts';
+import type { World } from '../../machine/world.ts';
+
+const symbolicLinksMax = 40;
+const nameBytesMax = 255;
+
+/** The real contents of these folders would differ between runs. */
+const hiddenFolders = ['/proc', '/sys', '/dev'];
+
+/** A path after its symbolic links have been followed. `node` is undefined if the last part does not exist. */
+export interface ResolvedPath {
+  readonly path: string;
+  readonly folder: Folder;
+  readonly name: string;
+  readonly node: Node | undefined;
+}
+
+export function contentOf({ content }: File): Buffer {
+  const bytes = Buffer.allocUnsafeSlow(content.size);
+  content.read(0, bytes);
+  return bytes;
+}
+
+export class MachineDisk extends SimulatedDisk {
+  readonly #rootFolder = new Folder(attributesOf(constants.S_IFDIR | 0o755, importedMs));
+  readonly #volumes = new Set<string>();
+  /** The real paths that have been looked at. Each is copied only once, so that it can be deleted. */
+  readonly #imported = new Set<string>();
+  readonly #inodeNumbers = new WeakMap<Node, number>();
+  #inodes = 0;
+
+  constructor(machine: Machine) {
+    super(machine);
+    this.disk.root.set('/', this.#rootFolder);
+  }
+
+  addVolume(path: string): void {
+    this.#volumes.add(diskPathOf('/', path));
+    this.makeFolders(diskPathOf('/', path), 0o755, addDurableEntry);
+  }
+
+  /** Creates a folder and its parents, and returns the first one that was missing. */
+  makeFolders(
+    path: string,
+    mode: number,
+    link: typeof addDurableEntry = (...entry) => this.disk.link(...entry),
+  ): string | undefined {
+    const first = path === '/' ? undefined : this.makeFolders(posix.dirname(path), mode, link);
+    const { folder, name, node } = this.find(path);
+    if (node instanceof Folder) return first;
+    if (node !== undefined) throw new FileError('EEXIST');
+    link(folder, name, new Folder(attributesOf(constants.S_IFDIR | mode)));
+    return first ?? path;
+  }
+
+  /** Writes a file of the plan, durably. */
+  writeDurably(plannedPath: string, bytes: Buffer): void {
+    const path = diskPathOf('/', plannedPath);
+    this.makeFolders(posix.dirname(path), 0o755, addDurableEntry);
+    const { folder, name, node = new File(attributesOf(constants.S_IFREG | 0o644)) } = this.find(path);
+    if (!(node instanceof File)) throw new FileError('EISDIR');
+    if (!folder.entries.has(name)) addDurableEntry(folder, name, node);
+    node.content.resize(0);
+    node.content.write(0, bytes);
+    node.content.sync();
+  }
+
+  /** Resolves an absolute path. */
+  find(path: string, followsLast = true, links = 0): ResolvedPath {
+    let resolved: ResolvedPath = { path: '', folder: this.disk.root, name: '/', node: this.#rootFolder };
+    const names = path.split('/').filter((name) => name !== '');
+    for (const [i, name] of names.entries()) {
+      const folder = resolved.node;
+      if (!(folder instanceof Folder)) throw new FileError(folder === undefined ? 'ENOENT' : 'ENOTDIR');
+      if (Buffer.byteLength(name) > nameBytesMax)
+        throw Object.assign(new FileError('EINVAL'), { code: 'ENAMETOOLONG' });
+      const parent = resolved.path;
+      resolved = { path: `${parent}/${name}`, folder, name, node: this.#entryOf(folder, parent, name) };
+      if (resolved.node instanceof Special && (followsLast || i < names.length - 1)) {
+        if (links === symbolicLinksMax) throw Object.assign(new FileError('EINVAL'), { code: 'ELOOP' });
+        return this.find(
+          posix.resolve(parent || '/', resolved.node.target, ...names.slice(i + 1)),
+          followsLast,
+          links + 1,
+        );
+      }
+    }
+    return resolved;
+  }
+
+  /** Returns a folder's names in sorted order, without reading the real files among them. */
+  namesIn({ path, node }: ResolvedPath): readonly string[] {
+    if (!(node instanceof Folder)) throw new FileError(node === undefined ? 'ENOENT' : 'ENOTDIR');
+    const real = this.#readReal(path || '/', (folder) => readdirSync(folder)) ?? [];
+    const notImported = real.filter((name) => !this.#imported.has(`${path}/${name}`));
+    return [...new Set([...node.entries.keys(), ...notImported])].sort();
+  }
+
+  inodeOf(node: Node): number {
+    if (!this.#inodeNumbers.has(node)) this.#inodeNumbers.set(node, ++this.#inodes);
+    return this.#inodeNumbers.get(node) as number;
+  }
+
+  sync(node: Node): void {
+    this.disk.sync(node);
+    if (this.disk.powerFailedAtMs === undefined) return;
+    this.goSilent();
+    for (const kill of this.onPowerFailure) kill();
+    this.disk.restart();
+  }
+
+  protected filesInVolumes(): readonly { readonly path: string; readonly bytes: Buffer }[] {
+    return [...this.#volumes].flatMap((volume) => this.#filesIn(this.find(volume)));
+  }
+
+  #filesIn(resolved: ResolvedPath): readonly { readonly path: string; readonly bytes: Buffer }[] {
+    const { path, node } = resolved;
+    if (!(node instanceof Folder)) return node instanceof File ? [{ path, bytes: contentOf(node) }] : [];
+    return this.namesIn(resolved).flatMap((name) => this.#filesIn(this.find(`${path}/${name}`, false)));
+  }
+
+  #entryOf(folder: Folder, parent: string, name: string): Node | undefined {
+    const path = `${parent}/${name}`;
+    if (!this.#imported.has(path)) {
+      this.#imported.add(path);
+      const node = folder.entries.has(name) ? undefined : this.#readReal(path, copyOf);
+      if (node !== undefined) addDurableEntry(folder, name, node);
+    }
+    return folder.entries.get(name)?.node;
+  }
+
+  #readReal<Result>(path: string, read: (path: string) => Result): Result | undefined {
+    if ([...hiddenFolders, ...this.#volumes].some((hidden) => `${path}/`.startsWith(`${hidden}/`))) return undefined;
+    return orUndefined(() => runAs(undefined, () => read(nativePathOf(path))));
+  }
+}
+
+function copyOf(path: string): Node | undefined {
+  const stats = lstatSync(path, { throwIfNoEntry: false });
+  if (stats === undefined) return undefined;
+  const attributes = attributesOf(stats.mode, importedMs);
+  if (stats.isDirectory()) return new Folder(attributes);
+  if (stats.isSymbolicLink()) return new Special(attributes, readlinkSync(path), 0);
+  if (!stats.isFile()) return undefined;
+  const file = new File(attributes);
+  file.content.write(0, readFileSync(path));
+  file.content.sync();
+  return file;
+}
+
+const disksOf = (_: World): Map<Machine, MachineDisk> => new Map();
+
+export const diskOf = (machine: Machine): MachineDisk =>
+  getOrInsert(machine.world.stateOf(disksOf), machine, () => new MachineDisk(machine));

@@ -1,0 +1,322 @@
+/** The system calls of one process on its machine's disk. Each is atomic, and throws errors as Node reports them. */
+import { constants } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { getSystemErrorMap } from 'node:util';
+import { File, FileError, Folder, type Node, Special } from '../../../disk/disk.ts';
+import { refuse } from '../../machine/escapes.ts';
+import { diskPathOf } from '../../machine/files/paths.ts';
+import { attributesOf } from '../../machine/files/simulated-disk.ts';
+import { recorderOf } from '../../machine/network/traffic.ts';
+import type { Program } from '../programs/program.ts';
+import { type CallDetails, recordFileCall } from './call-steps.ts';
+import { diskOf, type MachineDisk, type ResolvedPath } from './machine-disk.ts';
+
+const { O_APPEND, O_CREAT, O_DIRECTORY, O_DSYNC, O_EXCL, O_NOFOLLOW, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = constants;
+
+export type Path = string | Buffer | URL;
+
+/** 0 to 2 are the standard streams. */
+type Device = 0 | 1 | 2 | 'null' | 'random';
+
+const devices: Readonly<Record<string, Device>> = {
+  '/dev/stdin': 0,
+  '/dev/stdout': 1,
+  '/dev/stderr': 2,
+  '/dev/null': 'null',
+  '/dev/urandom': 'random',
+  '/dev/random': 'random',
+};
+
+interface OpenFile {
+  readonly path: string;
+  readonly flags: number;
+  readonly node: Node;
+  readonly device?: Device;
+  position: number;
+}
+
+const errorsByCode = new Map([...getSystemErrorMap()].map(([errno, [code, text]]) => [code, { errno, text }]));
+
+export function systemError(code: string, syscall: string, path?: Path, dest?: Path): Error {
+  const { errno, text } = errorsByCode.get(code) ?? {};
+  const names = [path, dest].flatMap((each) => (each === undefined ? [] : ` '${textOf(each)}'`)).join(' ->');
+  const fields = { errno, code, syscall, ...(path && { path: textOf(path) }), ...(dest && { dest: textOf(dest) }) };
+  return Object.assign(new Error(`${code}: ${text}, ${syscall}${names}`), fields);
+}
+
+export function textOf(path: Path): string {
+  if (String(path).includes('\0')) {
+    const message = "The argument 'path' must be a string, Uint8Array, or URL without null bytes.";
+    throw Object.assign(new TypeError(message), { code: 'ERR_INVALID_ARG_VALUE' });
+  }
+  if (typeof path === 'string' || Buffer.isBuffer(path)) return String(path);
+  if (path instanceof URL) return fileURLToPath(path);
+  const message = `The "path" argument must be of type string or an instance of Buffer or URL. Received ${path}`;
+  throw Object.assign(new TypeError(message), { code: 'ERR_INVALID_ARG_TYPE' });
+}
+
+export function flagsOf(flags: string | number): number {
+  if (typeof flags === 'number') return flags;
+  if (!/^(?:s?r|rs|x?w|wx|[xs]?a|a[xs])\+?$/.test(flags)) {
+    const message = `The argument 'flags' is invalid. Received '${flags}'`;
+    throw Object.assign(new TypeError(message), { code: 'ERR_INVALID_ARG_VALUE' });
+  }
+  const has = (letter: string, bits: number): number => (flags.includes(letter) ? bits : 0);
+  const access = has('+', O_RDWR) || (flags.includes('r') ? 0 : O_WRONLY);
+  return access | has('w', O_CREAT | O_TRUNC) | has('a', O_CREAT | O_APPEND) | has('x', O_EXCL) | has('s', O_SYNC);
+}
+
+const fail = (code: string): never => {
+  throw Object.assign(new FileError('EINVAL'), { code });
+};
+
+export class SystemCalls {
+  readonly machineDisk: MachineDisk;
+  readonly #program: Program;
+  readonly #open = new Map<number, OpenFile>();
+  #lastFd = 16;
+
+  constructor(program: Program) {
+    this.#program = program;
+    this.machineDisk = diskOf(program.machine);
+    for (const fd of [0, 1, 2] as const) this.#open.set(fd, this.#deviceFile(fd));
+  }
+
+  /** Runs a call, and converts its error. A process that has ended can no longer change anything. */
+  call<Result>(
+    syscall: string,
+    paths: readonly Path[],
+    perform: (...diskPaths: string[]) => Result,
+    details: CallDetails = {},
+  ): Result {
+    const program = this.#program;
+    const performOnDisk = (): Result =>
+      perform(...paths.map((path) => (textOf(path) ? diskPathOf(program.cwd, textOf(path)) : fail('ENOENT'))));
+    try {
+      if (!program.isAlive) fail('EIO');
+      const recorder = recorderOf(program);
+      if (recorder === undefined) return performOnDisk();
+      const path = this.#open.get(details.fd ?? -1)?.path;
+      return recordFileCall(recorder, program, { syscall, paths: path ? [path] : paths, ...details }, performOnDisk);
+    } catch (error) {
+      throw error instanceof FileError ? systemError(error.code, syscall, ...paths) : error;
+    }
+  }
+
+  existing(path: string, followsLast = true): ResolvedPath & { readonly node: Node } {
+    const place = this.machineDisk.find(path, followsLast);
+    return place.node === undefined ? fail('ENOENT') : { ...place, node: place.node };
+  }
+
+  /** Returns the inode of a descriptor or a path. */
+  inode(syscall: string, target: Path | number, followsLast = true): Node {
+    if (typeof target === 'number') return this.call(`f${syscall}`, [], () => this.file(target).node);
+    return this.call(syscall, [target], (path) =>
+      path in devices ? this.#deviceFile('null').node : this.existing(path, followsLast).node,
+    );
+  }
+
+  /** Grants what root may do, which is everything except executing a file that has no execute bit. */
+  access(target: Path, mode: number): void {
+    if (!(mode >= 0 && mode <= 7)) {
+      const message = `The value of "mode" is out of range. It must be >= 0 && <= 7. Received ${mode}`;
+      throw Object.assign(new RangeError(message), { code: 'ERR_OUT_OF_RANGE' });
+    }
+    const node = this.inode('access', target);
+    if (mode & constants.X_OK && !(node instanceof Folder || node.attributes.mode & 0o111))
+      throw systemError('EACCES', 'access', target);
+  }
+
+  file(fd: number): OpenFile {
+    return this.#open.get(fd) ?? fail('EBADF');
+  }
+
+  tossCoin(): boolean {
+    return this.#program.timing.chance(1, 2);
+  }
+
+  /** Whether each write to the file must be followed by a sync. */
+  syncsWrites(fd: number): boolean {
+    return ((this.#open.get(fd)?.flags ?? 0) & (O_SYNC | O_DSYNC)) !== 0;
+  }
+
+  isStandardInput(fd: number): boolean {
+    return this.#open.get(fd)?.device === 0;
+  }
+
+  open(target: Path, flags: number, mode: number): number {
+    const file = this.call(
+      'open',
+      [target],
+      (path) => (path in devices ? this.#deviceFile(devices[path] as Device) : this.#openFile(path, flags, mode)),
+      { flags },
+    );
+    this.#open.set(++this.#lastFd, file);
+    return this.#lastFd;
+  }
+
+  #openFile(requestedPath: string, flags: number, mode: number): OpenFile {
+    const isExclusive = flags & O_CREAT && flags & O_EXCL;
+    const {
+      path,
+      folder,
+      name,
+      node: found,
+    } = this.machineDisk.find(requestedPath, !(isExclusive || flags & O_NOFOLLOW));
+    if (found === undefined && !(flags & O_CREAT)) fail('ENOENT');
+    if (found !== undefined && isExclusive) fail('EEXIST');
+    if (found instanceof Folder ? flags & (O_WRONLY | O_RDWR) : flags & O_DIRECTORY) {
+      fail(found instanceof Folder ? 'EISDIR' : 'ENOTDIR');
+    }
+    if (found instanceof Special) fail('ELOOP');
+    const node =
+      found ??
+      this.#create(folder, name, new File(attributesOf(constants.S_IFREG | (mode & 0o777 & ~this.#program.umask))));
+    if (flags & O_TRUNC && node instanceof File) this.#resize(node, 0);
+    return { path, flags, node, position: 0 };
+  }
+
+  #deviceFile(device: Device): OpenFile {
+    const type = typeof device === 'number' ? constants.S_IFIFO : constants.S_IFCHR;
+    return { path: '', flags: O_RDWR, node: new File(attributesOf(type | 0o666, 0)), device, position: 0 };
+  }
+
+  #create<Created extends Node>(folder: Folder, name: string, node: Created): Created {
+    if (!folder.entries.has(name)) this.machineDisk.disk.requireSpace(1);
+    this.machineDisk.disk.link(folder, name, node);
+    return node;
+  }
+
+  close(fd: number): void {
+    this.call('close', [], () => this.#open.delete(fd) || fail('EBADF'));
+  }
+
+  /** Reads at `position`, or at the file's own position if that is negative. */
+  read(fd: number, target: Uint8Array, position: number): number {
+    return this.call(
+      'read',
+      [],
+      () => {
+        const file = this.file(fd);
+        if (file.device === 0) refuse(this.#program, 'read its standard input synchronously');
+        if (file.device === 'random') return crypto.getRandomValues(target.subarray(0, 65_536)).length;
+        if (!(file.node instanceof File)) return fail('EISDIR');
+        if (file.flags & O_WRONLY) fail('EBADF');
+        const count = file.node.content.read(position < 0 ? file.position : position, target);
+        if (position < 0) file.position += count;
+        return count;
+      },
+      { fd, bytes: target },
+    );
+  }
+
+  write(fd: number, bytes: Buffer, position: number): number {
+    return this.call(
+      'write',
+      [],
+      () => {
+        const file = this.file(fd);
+        const { node, flags, device } = file;
+        if (device === 1 || device === 2) this.#program.write(device, Buffer.from(bytes));
+        if (device !== undefined) return bytes.length;
+        if (!(node instanceof File && flags & (O_WRONLY | O_RDWR))) return fail('EBADF');
+        const at = flags & O_APPEND ? node.content.size : position < 0 ? file.position : position;
+        this.machineDisk.disk.requireSpace(node.content.bytesToAllocate(at, bytes.length));
+        if (bytes.length > 0) this.machineDisk.disk.write(node, at, bytes);
+        node.attributes.changedMs = Date.now();
+        if (position < 0) file.position = at + bytes.length;
+        this.machineDisk.followers.get(file.path)?.(bytes);
+        return bytes.length;
+      },
+      { fd, bytes },
+    );
+  }
+
+  sync(fd: number, syscall = 'fsync'): void {
+    this.call(
+      syscall,
+      [],
+      () => {
+        const { node, device } = this.file(fd);
+        if (device !== undefined) fail('EINVAL');
+        this.machineDisk.sync(node);
+      },
+      { fd },
+    );
+  }
+
+  truncate(fd: number, size: number): void {
+    this.call(
+      'ftruncate',
+      [],
+      () => {
+        const { node, flags } = this.file(fd);
+        if (node instanceof File && flags & (O_WRONLY | O_RDWR)) this.#resize(node, size);
+        else fail('EINVAL');
+      },
+      { fd },
+    );
+  }
+
+  #resize(file: File, size: number): void {
+    this.machineDisk.disk.resize(file, size);
+    file.attributes.changedMs = Date.now();
+  }
+
+  mkdir(target: Path, mode: number, isRecursive: boolean): string | undefined {
+    return this.call('mkdir', [target], (path) => {
+      if (isRecursive) return this.machineDisk.makeFolders(path, mode & 0o777 & ~this.#program.umask);
+      const { folder, name } = this.machineDisk.find(path, false);
+      this.#create(folder, name, new Folder(attributesOf(constants.S_IFDIR | (mode & 0o777 & ~this.#program.umask))));
+      return undefined;
+    });
+  }
+
+  rmdir(target: Path): void {
+    this.call('rmdir', [target], (path) => {
+      const place = this.existing(path, false);
+      if (this.machineDisk.namesIn(place).length > 0) fail('ENOTEMPTY');
+      this.machineDisk.disk.removeFolder(place.folder, place.name);
+    });
+  }
+
+  unlink(target: Path): void {
+    this.call('unlink', [target], (path) => {
+      const { folder, name } = this.existing(path, false);
+      this.machineDisk.disk.unlink(folder, name);
+    });
+  }
+
+  rename(source: Path, target: Path): void {
+    this.call('rename', [source, target], (sourcePath, targetPath) => {
+      const [from, to] = [this.existing(sourcePath, false), this.machineDisk.find(targetPath, false)];
+      if (to.path.startsWith(`${from.path}/`)) fail('EINVAL');
+      this.machineDisk.disk.rename(from.folder, from.name, to.folder, to.name, true);
+    });
+  }
+
+  link(source: Path, target: Path): void {
+    this.call('link', [source, target], (sourcePath, targetPath) => {
+      const [{ node }, { folder, name }] = [this.existing(sourcePath, false), this.machineDisk.find(targetPath, false)];
+      this.#create(folder, name, node instanceof Folder ? fail('EPERM') : node);
+    });
+  }
+
+  symlink(content: Path, target: Path): void {
+    this.call('symlink', [content, target], (_, path) => {
+      const { folder, name } = this.machineDisk.find(path, false);
+      this.#create(folder, name, new Special(attributesOf(constants.S_IFLNK | 0o777), textOf(content), 0));
+    });
+  }
+
+  readlink(target: Path): string {
+    return this.call('readlink', [target], (path) => {
+      const { node } = this.existing(path, false);
+      return node instanceof Special ? node.target : fail('EINVAL');
+    });
+  }
+
+  readdir(target: Path): readonly string[] {
+    return this.call('scandir', [target], (path) => this.machineDisk.namesIn(this.machineDisk.find(path)));
+  }
+}
