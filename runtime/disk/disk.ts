@@ -13,10 +13,32 @@
  * The model `posix` has only the guarantees of fsync(2): syncing a file persists its content but not its name, and syncing
  * a folder persists only the entries of that folder.
  *
- * Owners, modes, and times are never lost. Everything else that no sync covers is.
+ * Owners, modes, and times are never lost. In half of the power failures, everything else that no sync covers is lost,
+ * except for the start of a torn write. The other half reorder writes, by the rules in write-back.ts:
+ * - A plain power failure keeps some pages that were overwritten in place. It still loses all unsynced names and sizes,
+ *   and at least one dirty page of each file, so that it always exposes a missing sync.
+ * - A torn write keeps any subset of the dirty pages of all files. In half of those cases the journal was committed, so
+ *   that files may have grown and, except under `posix`, all directory changes survive.
  */
+import { channel } from 'node:diagnostics_channel';
 import type { DiskModel } from '../../harness/options/spec-options.ts';
-import { FileContent } from './file-content.ts';
+import type { Random } from '../../harness/support/random.ts';
+import { type ByteRange, FileContent } from './file-content.ts';
+import { writeBack } from './write-back.ts';
+
+/** The effect of a power failure that kept a random subset of the dirty pages. */
+export interface WriteBackCounts {
+  keptPages: number;
+  lostPages: number;
+  /** The number of files in which a page survived although one that became dirty before it did not. */
+  reorderedFiles: number;
+}
+
+/** Publishes `WriteBackCounts`, so that a campaign can check that its power failures reordered writes. */
+export const writeBacks = channel('ftest:write-back');
+
+/** The modes of fallocate(2) that the disk supports. */
+export const allocationModes = { keepSize: 1, punchHole: 2, zeroRange: 0x10 } as const;
 
 /** The errors that the file system returns, named as in errno(3). */
 export type FileErrorCode =
@@ -145,9 +167,13 @@ export class Disk {
   /** Directory changes that have not been persisted yet. */
   #journal: Change[] = [];
   #changes = 0;
-  #lastWritten: File | undefined;
+  /** The file that a torn write affects. */
+  protected lastWritten: File | undefined;
+  readonly #random: Random | undefined;
 
-  constructor(attributes: Attributes) {
+  /** @param random Decides which unsynced pages survive a power failure. Without it, writes are never reordered. */
+  constructor(attributes: Attributes, random?: Random) {
+    this.#random = random;
     this.root = new Folder(attributes);
   }
 
@@ -193,11 +219,32 @@ export class Disk {
     this.#change(edits, affected, replaced !== undefined && node instanceof File ? node : undefined);
   }
 
+  /** Swaps two entries atomically, as RENAME_EXCHANGE does. `auto_da_alloc` does not apply to that. */
+  exchange(from: Folder, name: string, to: Folder, otherName: string): void {
+    const [node, other] = [from.get(name), to.get(otherName)];
+    if (node === other) return;
+    const edits = [
+      { folder: from, name, node: other },
+      { folder: to, name: otherName, node },
+    ];
+    this.#change(edits, [node, other]);
+  }
+
   write(file: File, offset: number, data: Uint8Array): void {
     file.content.write(offset, data);
-    this.#lastWritten = file;
-    const { syncs } = file.content;
-    this.observer?.changed(() => file.content.syncs > syncs);
+    this.lastWritten = file;
+    this.observer?.changed(file.content.durabilityOf({ offset, length: data.length }));
+  }
+
+  /** Performs fallocate(2) with a valid combination of `allocationModes`. */
+  allocate(file: File, { offset, length }: ByteRange, mode: number): void {
+    const { keepSize, punchHole, zeroRange } = allocationModes;
+    if (mode & (punchHole | zeroRange)) {
+      file.content.clear(offset, length);
+      this.observer?.changed(file.content.durabilityOf({ offset, length }));
+    }
+    if (!(mode & punchHole)) file.content.reserve(offset, length);
+    if (!(mode & keepSize) && offset + length > file.content.size) this.resize(file, offset + length);
   }
 
   resize(file: File, size: number): void {
@@ -206,10 +253,13 @@ export class Disk {
     if (isShorter) this.#change([], [file], file, size);
   }
 
-  /** @param misdirected Whether one page is written to the wrong offset in the file. */
-  sync(node: Node, misdirected = false): void {
+  /**
+   * @param range Limits the sync of a file to the pages that overlap it, as for msync(2) or a write with O_DSYNC.
+   * @param misdirected Whether one page is written to the wrong offset in the file.
+   */
+  sync(node: Node, range?: ByteRange, misdirected = false): void {
     this.#persistUpTo(node.lastChange, node);
-    if (node instanceof File) node.content.sync(misdirected);
+    if (node instanceof File) node.content.sync(range, misdirected);
     else if (node instanceof Folder && this.model === 'posix') persistEntries(node);
   }
 
@@ -232,20 +282,47 @@ export class Disk {
    * Simulates a power failure. The persisted state is copied to new inodes, so that old handles cannot affect it. Only
    * the volumes' folders keep their inodes, because they may be mounted.
    *
-   * @param torn Whether the power fails during the last write. Part of that write then survives, along with all earlier
-   * writes to the same file.
+   * @param torn Whether the power fails during the last write. Unless writes are reordered, part of that write then
+   * survives, along with all earlier writes to the same file.
    */
   failPower(torn = false): void {
+    const random = this.#random;
+    const reorders = random?.chance(1, 2);
+    if (random !== undefined && reorders) this.#writeBack(random, torn);
     this.observer?.beforePowerFailure();
-    const file = this.#lastWritten;
-    if (torn && file !== undefined && !file.content.isSynced) {
+    const file = this.lastWritten;
+    if (torn && !reorders && file !== undefined && !file.content.isSynced) {
       this.#persistUpTo(file.lastChange, file);
       file.content.tear();
     }
     this.#journal = [];
-    this.#lastWritten = undefined;
+    this.lastWritten = undefined;
     const restored = new Map<Node, Node>();
     for (const { node } of this.root.entries.values()) restoreEntries(node as Folder, node as Folder, restored);
+  }
+
+  #writeBack(random: Random, torn: boolean): void {
+    const isCommitted = torn && random.chance(1, 2);
+    if (isCommitted) this.#persistUpTo(this.#changes);
+    const rules = { random, isCommitted, ordersAppends: this.model !== 'posix', alwaysLoses: !torn };
+    const counts: WriteBackCounts = { keptPages: 0, lostPages: 0, reorderedFiles: 0 };
+    for (const { content } of this.#filesOnDisk()) {
+      const { dirtyPages } = content;
+      const kept = writeBack(content, rules);
+      counts.keptPages += kept.length;
+      counts.lostPages += dirtyPages.length - kept.length;
+      if (kept.some((page, i) => page !== dirtyPages[i])) counts.reorderedFiles++;
+    }
+    writeBacks.publish(counts);
+  }
+
+  /** Returns the files that have a durable name. */
+  #filesOnDisk(): readonly File[] {
+    const found = new Set([...this.root.entries.values()].map(({ node }) => node));
+    for (const node of found) {
+      if (node instanceof Folder) for (const child of node.onDisk.values()) found.add(child);
+    }
+    return [...found].filter((node) => node instanceof File);
   }
 
   #change(edits: readonly Edit[], affected: readonly Node[], file?: File, size?: number): void {

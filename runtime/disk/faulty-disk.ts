@@ -5,7 +5,7 @@
  * - `failed-fsync`: the next sync that has data to write fails in the same way.
  * - `enospc`: no space can be allocated. Creating files fails, and writes succeed only within allocated pages.
  * - `slow-disk`: each sync takes `factor` milliseconds, and its data is not durable until then.
- * - `torn-write`: the power fails during the next sync, and only part of the last write reaches the disk.
+ * - `torn-write`: the power fails during the next sync, and only part of the unsynced data reaches the disk.
  * - `misdirect`: the next sync writes one page to the wrong offset in the file.
  * - `ignored-fsync`: syncs do nothing.
  *
@@ -14,7 +14,8 @@
 
 import type { Fault } from '../../harness/spec/fault.ts';
 import { ActiveDiskFaults, type DiskFault as HostDiskFault } from '../host/disk-faults.ts';
-import { Disk, File, FileError, type Node } from './disk.ts';
+import { allocationModes, Disk, File, FileError, type Node } from './disk.ts';
+import type { ByteRange } from './file-content.ts';
 
 export type DiskFault = HostDiskFault | Extract<Fault, { readonly f: 'ignored-fsync' }>;
 
@@ -63,7 +64,17 @@ export class FaultyDisk extends Disk {
     if (this.#faults.isFull && bytes > 0) throw new FileError('ENOSPC');
   }
 
-  override sync(node: Node): void {
+  override allocate(file: File, range: ByteRange, mode: number): void {
+    if (this.isFull && !(mode & allocationModes.punchHole))
+      this.requireSpace(file.content.bytesToAllocate(range.offset, range.length));
+    super.allocate(file, range, mode);
+  }
+
+  get tearsNextSync(): boolean {
+    return this.#faults.next === 'torn-write';
+  }
+
+  override sync(node: Node, range?: ByteRange): void {
     if (this.#faults.ignoresSyncs) return;
     if (!(node instanceof File) || node.content.isSynced) {
       super.sync(node);
@@ -73,15 +84,16 @@ export class FaultyDisk extends Disk {
     const fails = this.#faults.failsNow();
     this.#faults.next = undefined;
     if (fails) {
-      node.content.loseSync();
+      node.content.loseSync(range);
       this.hasFailedSync = true;
       throw new FileError('EIO');
     }
     if (nextFault === 'torn-write') {
+      this.lastWritten = node;
       this.#powerOff(true);
       return;
     }
-    super.sync(node, nextFault === 'misdirect');
+    super.sync(node, range, nextFault === 'misdirect');
   }
 
   /**
@@ -101,8 +113,8 @@ export class FaultyDisk extends Disk {
 
   /** Fails the power, unless it is off already. */
   cutPower(): void {
-    if (this.powerFailedAtMs === undefined) this.#powerOff(this.#faults.next === 'torn-write');
-    if (this.#faults.next === 'torn-write') this.#faults.next = undefined;
+    if (this.powerFailedAtMs === undefined) this.#powerOff(this.tearsNextSync);
+    if (this.tearsNextSync) this.#faults.next = undefined;
   }
 
   /** Fails the power, unless it is off already, and restores it. */

@@ -2,7 +2,12 @@
  * A file's bytes, both as programs see them and as they would survive a power failure. Only the difference is stored
  * twice: the on-disk version of each page that has changed since it was synced.
  */
-const pageBytes = 4096;
+export const pageBytes = 4096;
+
+export interface ByteRange {
+  readonly offset: number;
+  readonly length: number;
+}
 
 type Page = Uint8Array;
 
@@ -17,8 +22,8 @@ export class FileContent {
   #size = 0;
   /** Pages that are allocated but have never been written. */
   readonly #reserved = new Set<number>();
-  /** Pages that the next sync writes. */
-  readonly #unsynced = new Set<number>();
+  /** Pages that the next sync writes, each with the number of the write that made it dirty. */
+  readonly #unsynced = new Map<number, number>();
   /** The on-disk version of each page that is unsynced or that a sync lost. */
   readonly #onDisk = new Map<number, Page | undefined>();
   #sizeOnDisk = 0;
@@ -26,10 +31,52 @@ export class FileContent {
   #lostSize: number | undefined;
   /** The smallest size since the last sync. A truncation reaches the disk before any later write. */
   #truncatedTo = Number.POSITIVE_INFINITY;
+  /** The size to which `resize` has extended the file since the last sync, or 0. */
+  #extendedTo = 0;
   #lastWrite: { readonly start: number; readonly end: number } | undefined;
+  #writes = 0;
+  /** The value of `#writes` at the last sync that left no dirty page. */
+  #syncedWrites = 0;
 
-  /** The number of syncs that have succeeded. */
-  syncs = 0;
+  /** Returns content that is already durable. It shares the memory of `bytes`, which must not change afterwards. */
+  static durable(bytes: Uint8Array): FileContent {
+    const content = new FileContent();
+    for (const { page, at, count } of slices(0, bytes.length)) {
+      const view = new Uint8Array(bytes.buffer, bytes.byteOffset + at, count);
+      if (count === pageBytes) content.#pages.set(page, view);
+      else content.#writable(page).set(view);
+    }
+    content.#size = bytes.length;
+    content.sync();
+    return content;
+  }
+
+  get sizeOnDisk(): number {
+    return this.#sizeOnDisk;
+  }
+
+  /** The indexes of the unsynced pages, in the order in which they became dirty. */
+  get dirtyPages(): readonly number[] {
+    return [...this.#unsynced.keys()];
+  }
+
+  /** The indexes of the pages that may have another version on disk. */
+  get divergentPages(): readonly number[] {
+    return [...this.#onDisk.keys()];
+  }
+
+  /** Whether a dirty page can be written in place, without a change to metadata. */
+  isOverwritten(page: number): boolean {
+    return this.#onDisk.get(page) !== undefined && this.#pages.has(page) && (page + 1) * pageBytes <= this.#truncatedTo;
+  }
+
+  /** Returns a function that tests whether the latest write, which had this range, has reached the disk by then. */
+  durabilityOf({ offset, length }: ByteRange): () => boolean {
+    const write = this.#writes;
+    const isWritten = ({ page }: Slice): boolean => !this.#onDisk.has(page) || (this.#unsynced.get(page) ?? 0) > write;
+    return () =>
+      this.#syncedWrites >= write || (offset + length <= this.#sizeOnDisk && slices(offset, length).every(isWritten));
+  }
 
   get size(): number {
     return this.#size;
@@ -40,19 +87,20 @@ export class FileContent {
     return this.#pages.size * pageBytes;
   }
 
-  /** Yields the offset and the bytes of each page that is not a hole. */
-  *pages(): Generator<readonly [offset: number, bytes: Uint8Array]> {
-    for (const [index, page] of this.#pages) yield [index * pageBytes, page];
+  /** The indexes of the pages that are not holes. */
+  get writtenPages(): readonly number[] {
+    return [...this.#pages.keys()];
   }
 
   get isSynced(): boolean {
     return this.#unsynced.size === 0 && this.#size === this.#sizeOnDisk;
   }
 
-  /** Returns the number of bytes that a write would have to allocate. */
+  /** Returns the number of bytes that a write would have to allocate. The length may far exceed the file's size. */
   bytesToAllocate(offset: number, length: number): number {
-    const missing = slices(offset, length).filter(({ page }) => !this.#pages.has(page) && !this.#reserved.has(page));
-    return missing.length * pageBytes;
+    const examined = Math.min(length, (this.#pages.size + this.#reserved.size + 1) * pageBytes);
+    const missing = slices(offset, examined).filter(({ page }) => !this.#pages.has(page) && !this.#reserved.has(page));
+    return missing.length * pageBytes + length - examined;
   }
 
   /** Allocates space for a later write. */
@@ -70,6 +118,7 @@ export class FileContent {
   }
 
   write(offset: number, data: Uint8Array): void {
+    this.#writes++;
     for (const { page, from, at, count } of slices(offset, data.length)) {
       this.#writable(page).set(data.subarray(at, at + count), from);
     }
@@ -77,49 +126,85 @@ export class FileContent {
     this.#lastWrite = { start: offset, end: offset + data.length };
   }
 
+  /** Replaces all content durably. */
+  replace(bytes: Uint8Array): void {
+    this.resize(0);
+    this.write(0, bytes);
+    this.sync();
+  }
+
   /** Truncates the file or extends it with zeros. */
   resize(size: number): void {
     if (size < this.#size) this.#truncate(size);
+    this.#extendedTo = size > this.#size ? size : Math.min(size, this.#extendedTo);
     this.#size = size;
   }
 
+  /** Punches a hole. */
   clear(offset: number, length: number): void {
-    for (const { page, from, count } of slices(offset, length)) {
+    this.#writes++;
+    const end = Math.min(offset + length, Math.ceil(this.#size / pageBytes) * pageBytes);
+    for (const { page, from, count } of slices(offset, end - offset)) {
+      if (count === pageBytes) this.#reserved.delete(page);
       if (count === pageBytes) this.#drop(page);
       else if (this.#pages.has(page)) this.#writable(page).fill(0, from, from + count);
     }
   }
 
   /**
-   * Persists all writes, except those that an earlier sync lost.
+   * Persists the pages that overlap a range, or all of them, except those that an earlier sync lost.
    *
    * @param misdirected Whether one page is written to the wrong offset.
    */
-  sync(misdirected = false): void {
-    this.syncs++;
-    this.truncateOnDisk(this.#truncatedTo);
-    const page = misdirected ? [...this.#unsynced].find((each) => this.#pages.has(each)) : undefined;
+  sync(range?: ByteRange, misdirected = false): void {
+    this.persistResizes();
+    const pages = this.#dirtyPagesIn(range);
+    const page = misdirected ? pages.find((each) => this.#pages.has(each)) : undefined;
     const old = page === undefined ? undefined : this.#onDisk.get(page);
-    const isLonger = [...this.#unsynced].some((each) => (each + 1) * pageBytes > this.#sizeOnDisk);
-    for (const each of this.#unsynced) this.#onDisk.delete(each);
-    this.#forgetUnsynced();
-    if (isLonger || this.#size !== this.#lostSize) {
-      this.#sizeOnDisk = this.#size;
-      this.#lostSize = undefined;
-    }
+    const end = pages.reduce((max, each) => Math.max(max, (each + 1) * pageBytes), this.#sizeOnDisk);
+    const isComplete = pages.length === this.#unsynced.size;
+    const coversSize = isComplete && (end > this.#sizeOnDisk || this.#size !== this.#lostSize);
+    this.persistPages(pages, coversSize ? this.#size : Math.min(end, this.#size));
+    if (coversSize) this.#lostSize = undefined;
+    if (isComplete) this.#syncedWrites = this.#writes;
+    this.#lastWrite = undefined;
     if (page === undefined) return;
     this.#onDisk.set(page, old);
     const wrongPage = page >>> 1;
     if (wrongPage !== page) this.#onDisk.set(wrongPage, this.#pages.get(page)?.slice());
   }
 
+  /** Persists the truncations and extensions since the last sync, but no data. */
+  persistResizes(): void {
+    this.truncateOnDisk(this.#truncatedTo);
+    this.#sizeOnDisk = Math.max(this.#sizeOnDisk, this.#extendedTo);
+    this.#forgetResizes();
+  }
+
+  /** Persists a size, and the parts of some dirty pages that are below it. */
+  persistPages(pages: readonly number[], size: number): void {
+    this.#sizeOnDisk = size;
+    for (const page of pages) {
+      const covered = Math.max(0, size - page * pageBytes);
+      if (size < this.#size && covered < pageBytes) {
+        this.#onDisk.set(page, this.#pages.get(page)?.slice().fill(0, covered));
+        this.#unsynced.set(page, this.#writes + 1);
+      } else {
+        this.#onDisk.delete(page);
+        this.#unsynced.delete(page);
+      }
+    }
+  }
+
   /**
    * Simulates a failed sync: the kernel marks the pages as clean, so no later sync retries them (Rebello et al., "Can
    * Applications Recover from fsync Failures?", 2020).
    */
-  loseSync(): void {
+  loseSync(range?: ByteRange): void {
     this.#lostSize = this.#size;
-    this.#forgetUnsynced();
+    for (const page of this.#dirtyPagesIn(range)) this.#unsynced.delete(page);
+    this.#forgetResizes();
+    this.#lastWrite = undefined;
   }
 
   /** Reverts the pages that syncs lost to their on-disk versions. Later unsynced writes are kept. */
@@ -130,7 +215,7 @@ export class FileContent {
       else this.#pages.set(page, bytes);
       this.#onDisk.delete(page);
     }
-    const isLonger = [...this.#unsynced].some((page) => (page + 1) * pageBytes > this.#sizeOnDisk);
+    const isLonger = this.dirtyPages.some((page) => (page + 1) * pageBytes > this.#sizeOnDisk);
     if (this.#size === this.#lostSize && !isLonger) this.#size = this.#sizeOnDisk;
     this.#lostSize = undefined;
   }
@@ -159,9 +244,14 @@ export class FileContent {
       const old = isChanged ? this.#onDisk.get(page) : this.#pages.get(page);
       return { ...slice, old: (old ?? zeros).slice(from, from + count) };
     });
-    if (torn.end === this.#size) this.#size = Math.max(start, Math.min(this.#size, this.#sizeOnDisk));
-    for (const { page, from, old } of missing) this.#writable(page).set(old, from);
+    const size = torn.end === this.#size ? Math.max(start, Math.min(this.#size, this.#sizeOnDisk)) : this.#size;
     this.sync();
+    this.#sizeOnDisk = size;
+    for (const { page, from, old } of missing) {
+      const bytes = (this.#pages.get(page) ?? zeros).slice();
+      bytes.set(old, from);
+      this.#onDisk.set(page, bytes);
+    }
   }
 
   #truncate(size: number): void {
@@ -183,15 +273,23 @@ export class FileContent {
     this.#sizeOnDisk = Math.min(this.#sizeOnDisk, size);
   }
 
-  #forgetUnsynced(): void {
+  #forgetResizes(): void {
     this.#truncatedTo = Number.POSITIVE_INFINITY;
-    this.#unsynced.clear();
-    this.#lastWrite = undefined;
+    this.#extendedTo = 0;
+  }
+
+  #dirtyPagesIn(range: ByteRange | undefined): readonly number[] {
+    if (range === undefined) return this.dirtyPages;
+    return slices(range.offset, range.length).flatMap(({ page }) => (this.#unsynced.has(page) ? page : []));
+  }
+
+  #markDirty(page: number): void {
+    if (!this.#unsynced.has(page)) this.#unsynced.set(page, this.#writes);
   }
 
   #writable(page: number): Page {
     const content = this.#pages.get(page);
-    this.#unsynced.add(page);
+    this.#markDirty(page);
     if (content !== undefined && this.#onDisk.has(page)) return content;
     if (!this.#onDisk.has(page)) this.#onDisk.set(page, content);
     const copy = content?.slice() ?? new Uint8Array(pageBytes);
@@ -202,7 +300,7 @@ export class FileContent {
   #drop(page: number): void {
     const content = this.#pages.get(page);
     if (content === undefined) return;
-    this.#unsynced.add(page);
+    this.#markDirty(page);
     if (!this.#onDisk.has(page)) this.#onDisk.set(page, content);
     this.#pages.delete(page);
   }

@@ -20,7 +20,7 @@ export interface NodeDisk {
   /** Discards the data that failed syncs lost. Call this before starting the node. */
   reread(): Promise<void>;
   /**
-   * Loses everything that no completed sync has made durable. The disk has no power while `kill` runs, so the node can
+   * Loses changes that no completed sync has made durable. The disk has no power while `kill` runs, so the node can
    * make nothing more durable between the failure and its exit.
    */
   failPower(kill?: () => Promise<void>): Promise<void>;

@@ -26,7 +26,7 @@ const endTimeoutMs = 5000;
 export async function disksFor(test: Test, program: string, labels: Labels): Promise<Disks | undefined> {
   const fault = test.system.kind === 'server' ? test.faults?.find((each) => diskFaults.has(each)) : undefined;
   if (fault === undefined && !hasTriggerOn('fsync', test.triggers)) return undefined;
-  if (labels[keptLabel] === undefined) return Disks.open(program, labels, diskModelOf(test.spec));
+  if (labels[keptLabel] === undefined) return Disks.open(program, labels, diskModelOf(test.spec), test.spec.seed);
   throw SpecError.conflict(
     `--keep cannot be combined with ${fault === undefined ? 'fsync triggers' : `the fault ${fault}`}, because the disks disappear when ftest exits: omit one of them`,
   );
@@ -40,11 +40,13 @@ export class Disks {
   /** The callback of each node whose sync is to be held. */
   readonly #onHeld = new Map<string, () => void>();
   readonly #model: DiskModel;
+  readonly #seed: number | undefined;
 
-  private constructor(program: string, labels: Labels, model: DiskModel) {
+  private constructor(program: string, labels: Labels, model: DiskModel, seed: number | undefined) {
     this.#labels = labels;
     this.#folder = join(tmpdir(), `ftest-disks-${labels[runLabel]}`);
     this.#model = model;
+    this.#seed = seed;
     this.#program = startProgram([process.execPath, program, this.#folder, JSON.stringify(labels)], (line) => {
       if (line === 'done') this.#replies.deliver();
       else if (line.startsWith('holding ')) this.#onHeld.get(line.slice('holding '.length))?.();
@@ -55,16 +57,17 @@ export class Disks {
   /**
    * @param program The path of a bundle of cli/disks.ts.
    * @param labels The run's labels.
+   * @param seed Decides which unsynced pages survive power failures. Without it, writes are never reordered.
    */
-  static async open(program: string, labels: Labels, model: DiskModel = 'ext4'): Promise<Disks> {
+  static async open(program: string, labels: Labels, model: DiskModel = 'ext4', seed?: number): Promise<Disks> {
     await removeDisks(isOrphan);
-    const disks = new Disks(program, labels, model);
+    const disks = new Disks(program, labels, model, seed);
     await disks.#replies.wait(disks.#program.ended);
     return disks;
   }
 
   async add(node: string, volumes: number): Promise<NodeDisk> {
-    await this.#command({ do: 'add', node, volumes, model: this.#model });
+    await this.#command({ do: 'add', node, volumes, model: this.#model, seed: this.#seed });
     let hasLostWrites = false;
     return {
       ended: this.#program.ended,

@@ -11,6 +11,7 @@
 
 import { constants } from 'node:os';
 import type { DiskModel } from '../../../harness/options/spec-options.ts';
+import { randomStream } from '../../../harness/support/random.ts';
 import { type Attributes, File, FileError, Folder, type Node, Special } from '../../disk/disk.ts';
 import { FaultyDisk } from '../../disk/faulty-disk.ts';
 import { opcodes, Reply, Request, writeBytesMax } from './fuse-messages.ts';
@@ -34,11 +35,9 @@ const dsyncFlag = 0o10000;
 /** The FATTR_* bits that say which fields of a `setattr` request are valid. */
 const validFields = { mode: 1, uid: 2, gid: 4, size: 8, atime: 16, mtime: 32, atimeNow: 128, mtimeNow: 256 } as const;
 
-/** The `fallocate` mode bits: KEEP_SIZE, PUNCH_HOLE, and PUNCH_HOLE or ZERO_RANGE. */
-const fallocateModes = { keepsSize: 1, frees: 2, clears: 2 | 16 } as const;
-
-/** RENAME_NOREPLACE, a flag of `rename2`. */
+/** RENAME_NOREPLACE and RENAME_EXCHANGE, the flags of `rename2`. */
 const noReplace = 1;
+const exchange = 2;
 
 /** FOPEN_KEEP_CACHE, which keeps the kernel's cached pages of a created file valid. */
 const keepsCache = 2;
@@ -131,8 +130,9 @@ export class FileSystem {
   }
 
   /** Adds a node's disk, with a folder for each volume named 1, 2, and so on. */
-  addDisk(name: string, volumes: number, model: DiskModel = 'ext4'): void {
-    const disk = new FaultyDisk(newAttributes(kinds.folder | 0o755));
+  addDisk(name: string, volumes: number, model: DiskModel = 'ext4', seed?: number): void {
+    const random = seed === undefined ? undefined : randomStream(seed, `disk ${name}`);
+    const disk = new FaultyDisk(newAttributes(kinds.folder | 0o755), random);
     disk.model = model;
     for (let volume = 1; volume <= volumes; volume++) {
       disk.root.set(String(volume), new Folder(newAttributes(kinds.folder | 0o755)));
@@ -229,9 +229,11 @@ export class FileSystem {
   }
 
   #rename(request: Request, to: Folder, flags: number): void {
-    if ((flags & ~noReplace) !== 0) throw new FileError('EINVAL');
+    if ((flags & ~(noReplace | exchange)) !== 0) throw new FileError('EINVAL');
+    const [disk, from] = [this.#diskWith(request.node), this.#folderOf(request.node)];
     const [name, newName] = [request.name(), request.name()];
-    this.#diskWith(request.node).rename(this.#folderOf(request.node), name, to, newName, flags === 0);
+    if (flags === exchange) disk.exchange(from, name, to, newName);
+    else disk.rename(from, name, to, newName, flags === 0);
   }
 
   #lookUp(request: Request, response: Reply): void {
@@ -273,8 +275,8 @@ export class FileSystem {
     disk.requireSpace(file.content.bytesToAllocate(offset, length));
     disk.write(file, offset, request.rest(length));
     file.attributes.changedMs = Date.now();
-    // Some kernels also send a separate fsync.
-    if (isSync) disk.sync(file);
+    // Some kernels also send a separate fsync, which has no range and so covers the whole file.
+    if (isSync) disk.sync(file, { offset, length });
     response.uint32(length, 0);
   }
 
@@ -282,11 +284,7 @@ export class FileSystem {
     const disk = this.#diskWith(request.node);
     const file = this.#nodeOf(request.node) as File;
     const [, offset, length, mode] = [request.uint64(), request.uint64(), request.uint64(), request.uint32()];
-    if ((mode & fallocateModes.clears) !== 0) file.content.clear(offset, length);
-    disk.requireSpace((mode & fallocateModes.frees) !== 0 ? 0 : file.content.bytesToAllocate(offset, length));
-    if ((mode & fallocateModes.frees) === 0) file.content.reserve(offset, length);
-    const keepsSize = (mode & fallocateModes.keepsSize) !== 0;
-    if (!keepsSize && offset + length > file.content.size) disk.resize(file, offset + length);
+    disk.allocate(file, { offset, length }, mode);
   }
 
   /** Replies with an inode's entry and increments its lookup count, which `forget` decrements. */

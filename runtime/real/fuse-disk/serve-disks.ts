@@ -17,7 +17,13 @@ import { fuseDevice } from './prerequisites.ts';
 
 /** A command from the harness, sent as one line of JSON and acknowledged with the line `done`. */
 export type DiskCommand =
-  | { readonly do: 'add'; readonly node: string; readonly volumes: number; readonly model: DiskModel }
+  | {
+      readonly do: 'add';
+      readonly node: string;
+      readonly volumes: number;
+      readonly model: DiskModel;
+      readonly seed: number | undefined;
+    }
   | { readonly do: 'keep' | 'reread' | 'cut-power' | 'restart'; readonly node: string }
   | { readonly do: 'hold'; readonly node: string; readonly nth: number }
   | { readonly do: 'inject'; readonly node: string; readonly fault: DiskFault };
@@ -43,7 +49,7 @@ export async function serveDisks(folder: string, labels: Labels): Promise<void> 
 
 function execute(system: FileSystem, command: DiskCommand): void {
   const { node } = command;
-  if (command.do === 'add') system.addDisk(node, command.volumes, command.model);
+  if (command.do === 'add') system.addDisk(node, command.volumes, command.model, command.seed);
   if (command.do === 'keep') system.diskOf(node).syncAll();
   if (command.do === 'reread') system.diskOf(node).reread();
   if (command.do === 'cut-power') system.cutPower(node);

@@ -6,6 +6,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { type DiskModel, diskModelOf } from '../../../../harness/options/spec-options.ts';
 import type { Test } from '../../../../harness/spec/resolved-test.ts';
 import { type ProgramSpec, SpecError } from '../../../../harness/spec/spec.ts';
 import { randomStream } from '../../../../harness/support/random.ts';
@@ -65,7 +66,7 @@ export function simulatedPlatform(world: World, test: Test): Platform {
       world.stateOf(linksOf).add(machine, []);
       if (isNative) {
         const disk = new NativeDisk(machine, needsDiskModel(test));
-        return nodeMachineOf(disk, (command, streams) => {
+        return nodeMachineOf(disk, diskModelOf(test.spec), (command, streams) => {
           const plan = {
             command: command.with(0, existsSync(command[0]) ? resolve(command[0]) : command[0]),
             environment: env,
@@ -75,7 +76,7 @@ export function simulatedPlatform(world: World, test: Test): Platform {
           return new NativeProgram(disk, { ...runAs(undefined, () => nativeLaunchOf(disk, plan)), ...streams });
         });
       }
-      return nodeMachineOf(diskOf(machine), (command, streams) => {
+      return nodeMachineOf(diskOf(machine), diskModelOf(test.spec), (command, streams) => {
         const key = command.join('\0');
         const start = starts.get(key) ?? runAs(undefined, () => startOf(command));
         starts.set(key, start);
@@ -93,10 +94,12 @@ export function simulatedPlatform(world: World, test: Test): Platform {
 
 function nodeMachineOf(
   disk: SimulatedDisk,
+  model: DiskModel,
   start: (command: Command, streams: Streams) => Program | NativeProgram,
 ): NodeMachine {
   const { machine } = disk;
   let latest: SimulatedProcess | undefined;
+  disk.disk.model = model;
   disk.addVolume(folder);
   void disk.syncAll();
   disk.onPowerFailure.add(() => latest?.signal('SIGKILL'));

@@ -22,14 +22,15 @@ export function recordNativeCall<Result>(
   call: SystemCall,
   perform: () => Result,
 ): Result {
-  const { name, descriptor, process, args } = call;
+  const { name, descriptor, args } = call;
   const [, indexes = []] = pathArguments.find(([pattern]) => pattern.test(name)) ?? [];
   return recordFileStep(recorder, program, program.disk.disk, perform, (result, hasChanged) => {
     const isDelayed = typeof result === 'object' && result !== null && 'retryAfterNs' in result;
     if (isDelayed || !(hasChanged || result === undefined || name.includes('sync'))) return undefined;
     const paths = indexes.map((index) => call.readText(args[index] as number));
-    if (indexes.length === 0 && descriptor.inode !== 0)
-      paths.push(readlinkSync(`${program.kernel.root.path}/proc/${process}/fd/${call.int(0)}`));
+    if (name === 'splice' || name === 'copy_file_range')
+      paths.push(...[0, 2].map((index) => readlinkSync(program.disk.linkOf(call, index))));
+    else if (indexes.length === 0 && descriptor.inode !== 0) paths.push(readlinkSync(program.disk.linkOf(call)));
     const data = /write(?:64)?$/.test(name) && `: ${payloadText(call.read(args[1], Math.min(args[2], 2 ** 20)))}`;
     return [`${name.replace(/(?<!cre)at2?$|64$/, '')} ${paths.join(' to ')}${data || ''}`];
   });

@@ -29,3 +29,14 @@ export function descriptorInfoOf(call: SystemCall, { root }: Kernel): Descriptor
   const [, flags = '0'] = /^flags:\t(\d+)/m.exec(infoOf(fd)) ?? [];
   return { flags: Number.parseInt(flags, 8), isDuplicated: others.map(targetOf).includes(targetOf(fd)), registrations };
 }
+
+/** Returns the offset and the flags of any open descriptor of the calling process. */
+export function openFileOf(
+  call: SystemCall,
+  { root }: Kernel,
+  fd: number,
+): Readonly<Record<'position' | 'flags', number>> {
+  const info = readFileSync(`${root.path}/proc/${call.process}/fdinfo/${fd}`, 'latin1');
+  const [, position = '0', flags = '0'] = /^pos:\t(\d+)\nflags:\t(\d+)/.exec(info) ?? [];
+  return { position: Number(position), flags: Number.parseInt(flags, 8) };
+}

@@ -280,7 +280,7 @@ static void transmit(struct thread *thread, int flags, const struct buffers *buf
   if (!inspect(thread, flags, &descriptor)) return;
   if (S_ISFIFO(descriptor.status.st_mode)) notice_write(&descriptor.status);
   if (is_private_file(&descriptor.status)) {
-    write_to_file(thread, &descriptor.status);
+    write_to_file(thread, &descriptor.status, fcntl(descriptor.copy, F_GETFL) & O_DSYNC);
   } else if (is_forwarded_write(&descriptor, flags, has_address)) {
     forward_call(thread);
   } else if (refuse_write(thread, &descriptor, flags)) {

@@ -38,10 +38,12 @@ void handle_file_change(struct thread *thread) {
   else proceed(thread);
 }
 
-void write_to_file(struct thread *thread, const struct stat *status) {
+/* The simulator delays a write that also syncs, even if it does not follow every change. */
+void write_to_file(struct thread *thread, const struct stat *status, bool may_sync) {
   *change_time_of(status->st_ino) = shared->now + shared->wall_clock_offset;
   notice_write(status);
-  handle_file_change(thread);
+  if (may_sync) forward_call(thread);
+  else handle_file_change(thread);
 }
 
 /* A real file keeps the time of its last change, because Python compares it with that of the compiled module. */
@@ -97,7 +99,8 @@ void handle_open(struct thread *thread) {
 void handle_pwrite(struct thread *thread) {
   struct stat status;
   int copy = copy_descriptor(thread, thread->call.arguments[0]);
-  if (copy >= 0 && fstat(copy, &status) == 0 && is_private_file(&status)) write_to_file(thread, &status);
+  bool is_private = copy >= 0 && fstat(copy, &status) == 0 && is_private_file(&status);
+  if (is_private) write_to_file(thread, &status, fcntl(copy, F_GETFL) & O_DSYNC);
   else proceed(thread);
   if (copy >= 0) close(copy);
 }

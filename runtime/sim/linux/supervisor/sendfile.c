@@ -33,7 +33,7 @@ static void send_file(struct thread *thread, const struct descriptor *target, in
   }
 }
 
-/* Other kinds of descriptors get EINVAL, after which programs copy the data themselves. */
+/* The kernel copies to a file. Other kinds of descriptors get EINVAL, after which programs copy the data themselves. */
 void handle_sendfile(struct thread *thread) {
   struct descriptor target;
   struct stat status;
@@ -41,6 +41,8 @@ void handle_sendfile(struct thread *thread) {
   int source = copy_descriptor(thread, thread->call.arguments[1]);
   if (source < 0 || fstat(source, &status) < 0) {
     finish_call(thread, -EBADF);
+  } else if (S_ISREG(status.st_mode) && is_private_file(&target.status)) {
+    write_to_file(thread, &target.status, fcntl(target.copy, F_GETFL) & O_DSYNC);
   } else if (!S_ISREG(status.st_mode) || !is_byte_stream(&target) || stream_state_of(target.stream) == FORWARDED) {
     finish_call(thread, -EINVAL);
   } else if (!refuse_write(thread, &target, 0)) {

@@ -162,7 +162,7 @@ extern bool forwards_file_changes;
 handler handle_open, handle_stat, handle_file_change, handle_pwrite;
 handler handle_flock, handle_fcntl;
 bool is_private_file(const struct stat *status);
-void write_to_file(struct thread *thread, const struct stat *status);
+void write_to_file(struct thread *thread, const struct stat *status, bool may_sync);
 
 /* paths.c */
 struct path_call {
@@ -286,6 +286,9 @@ long execute_call(struct thread *thread, const struct call *call);
 void reenter_call(struct thread *thread);
 void finish_call(struct thread *thread, long result);
 void interrupt_call(struct thread *thread, bool may_restart);
+
+/* transfers.c */
+handler handle_preadv2, handle_pwritev2, handle_copy_file_range, handle_splice, handle_mmap, handle_mprotect;
 
 /* x86-64.c */
 extern const uint64_t shared_page_address;

@@ -45,14 +45,11 @@ static const int allowed_calls[] = {
 
 /* Programs try these, and use an older call if the kernel lacks them. */
 static const int missing_calls[] = {
-  SYS_rseq, SYS_statx, SYS_openat2, SYS_epoll_pwait2, SYS_io_uring_setup, SYS_io_setup, SYS_preadv2, SYS_pwritev2,
+  SYS_rseq, SYS_statx, SYS_openat2, SYS_epoll_pwait2, SYS_io_uring_setup, SYS_io_setup,
   SYS_get_mempolicy, SYS_set_mempolicy, SYS_mbind, SYS_pkey_alloc, SYS_perf_event_open, SYS_timer_create, SYS_seccomp,
   SYS_sched_getattr, SYS_sched_setattr, SYS_userfaultfd, SYS_bpf, SYS_keyctl, SYS_kcmp, SYS_name_to_handle_at,
   SYS_move_pages, SYS_process_vm_readv,
 };
-
-/* Programs copy the data themselves if one of these does not support their descriptors. */
-static const int copying_calls[] = {SYS_splice, SYS_copy_file_range};
 
 /* A machine has one user, so these succeed without an effect. Start-up scripts use them on their data folders. */
 static const int ignored_calls[] = {SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat};
@@ -71,6 +68,12 @@ static const struct traced_call traced_calls[] = {
   [SYS_sendfile] = {handle_sendfile, true},
   [SYS_pwrite64] = {handle_pwrite, true},
   [SYS_pwritev] = {handle_pwrite, true},
+  [SYS_pwritev2] = {handle_pwritev2, true},
+  [SYS_preadv2] = {handle_preadv2, false},
+  [SYS_copy_file_range] = {handle_copy_file_range, true},
+  [SYS_splice] = {handle_splice, true},
+  [SYS_mmap] = {handle_mmap, false},
+  [SYS_mprotect] = {handle_mprotect, false},
   // PostgreSQL asks for the size of a table between taking a snapshot and scanning it.
   [SYS_lseek] = {proceed, true},
   [SYS_ioctl] = {handle_ioctl, false},
@@ -108,7 +111,6 @@ static const struct traced_call traced_calls[] = {
   [SYS_newfstatat] = {handle_stat, true},
   [SYS_flock] = {handle_flock, true},
   [SYS_fcntl] = {handle_fcntl, true},
-  [SYS_mmap] = {handle_file_change, false},
   [SYS_truncate] = {handle_file_change, true},
   [SYS_ftruncate] = {handle_file_change, true},
   [SYS_mkdir] = {handle_file_change, true},
@@ -185,8 +187,6 @@ static const struct sock_filter filter_start[] = {
   // mmap stops only if it may share changes with a file.
   LABEL(CHECK_MMAP),
   IF_EQUAL(SYS_mmap, NEXT, CHECK_FCNTL),
-  LOAD(args[2]),
-  IF_SET(PROT_WRITE, NEXT, ALLOW_CALL),
   LOAD(args[3]),
   IF_SET(MAP_SHARED, TRACE_CALL, ALLOW_CALL),
 
@@ -242,9 +242,9 @@ void install_filter(void) {
   for (size_t i = 0; reports_paths && i < COUNT(path_calls); i++) {
     end = add_rules(end, &path_calls[i].number, 1, SECCOMP_RET_TRACE);
   }
+  if (forwards_file_changes) end = add_rules(end, &(int){SYS_mprotect}, 1, SECCOMP_RET_TRACE);
   end = add_rules(end, allowed_calls, COUNT(allowed_calls), SECCOMP_RET_ALLOW);
   end = add_rules(end, missing_calls, COUNT(missing_calls), SECCOMP_RET_ERRNO | ENOSYS);
-  end = add_rules(end, copying_calls, COUNT(copying_calls), SECCOMP_RET_ERRNO | EINVAL);
   end = add_rules(end, ignored_calls, COUNT(ignored_calls), SECCOMP_RET_ERRNO | 0);
   *end++ = (struct sock_filter)DECIDE(SECCOMP_RET_TRACE);
   struct sock_fprog program = {end - rules, rules};

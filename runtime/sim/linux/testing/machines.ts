@@ -26,10 +26,10 @@ export const hasPython = hasSupervisor && spawnSync(python, ['-c', '']).status =
 export const onMachines = (seed, main) =>
   simulate(seed, async (world) => {
     let count = 0;
-    const result = await main((id = 'n1') => {
+    const result = await main((id = 'n1', { hasDiskFaults = true } = {}) => {
       const machine = new Machine(world, id, `10.0.0.${++count}`);
       world.stateOf(linksOf).add(machine, []);
-      const disk = new NativeDisk(machine, true);
+      const disk = new NativeDisk(machine, hasDiskFaults);
       disk.addVolume('/data');
       const start = (file, ...args) => startOn(disk, file, args);
       return {

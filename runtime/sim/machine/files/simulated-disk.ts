@@ -1,15 +1,33 @@
-/** The faults of a simulated machine's disk, whichever kind of program uses it. */
+/**
+ * The disk of a simulated machine, with the rules that are the same for Node.js programs and native ones:
+ *
+ * - Every file that a program changes is on the disk, whether or not it is in a volume. Only /dev/shm is in memory: disk
+ *   faults do not affect it, and a power failure empties it.
+ * - Volumes start empty, and only their files can be damaged.
+ * - The files of the real machine and of the plan are durable.
+ * - A sync, or a write with O_DSYNC, takes a random time. Such a write makes only its own pages durable.
+ * - A power failure keeps the modes and times of files, and the machine is then silent for a while.
+ * - A followed log passes on each byte once, even if a power failure has shortened it.
+ */
 import { constants } from 'node:fs';
 import type { DamagedFile, FileDamage } from '../../../../harness/spec/fault.ts';
+import { randomStream } from '../../../../harness/support/random.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Attributes, Folder, Node } from '../../../disk/disk.ts';
 import { type DiskFault, FaultyDisk } from '../../../disk/faulty-disk.ts';
+import type { ByteRange } from '../../../disk/file-content.ts';
 import { applyDamage, dataEnd, fileToDamage } from '../../../disk/file-damage.ts';
 import type { NodeDisk } from '../../../disk/node-disk.ts';
+import { syncLatency } from '../../timed/latency.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 
 /** How long a machine stays silent after a power failure. It then resets its old connections. */
 const rebootNs = 1000 * nsPerMs;
+
+export const memoryFolder = '/dev/shm';
+
+/** Whether a resolved path is outside the kernel's own file systems, which include `memoryFolder`. */
+export const isOnDisk = (path: string): boolean => !/^\/(?:dev|proc|sys)(?:\/|$)/.test(path);
 
 /** Real files all get this time, because a fresh checkout changes theirs. */
 export const importedMs = Date.UTC(2025, 0, 1);
@@ -34,23 +52,39 @@ export abstract class SimulatedDisk implements NodeDisk {
   readonly machine: Machine;
   readonly ended = new Promise<void>(() => {});
   readonly folders = [];
-  readonly disk = new FaultyDisk(attributesOf(constants.S_IFDIR | 0o755, importedMs));
+  readonly disk: FaultyDisk;
   /** Receives what is written to the plan's log files, by path. */
   readonly followers = new Map<string, (bytes: Buffer) => void>();
   hasLostWrites = false;
-  /** Called when a torn write has cut the power. */
+  /** The functions that kill the machine's programs when the power fails. */
   readonly onPowerFailure = new Set<() => void>();
+  /** The resolved paths. */
+  protected readonly volumes = new Set<string>();
   #syncsUntilTrigger = 0;
   #onTrigger = (): void => {};
 
   constructor(machine: Machine) {
     this.machine = machine;
+    const random = randomStream(machine.world.seed, `disk ${machine.id}`);
+    this.disk = new FaultyDisk(attributesOf(constants.S_IFDIR | 0o755, importedMs), random);
+  }
+
+  /** False between a torn write and the end of the machine's programs. */
+  get hasPower(): boolean {
+    return this.disk.powerFailedAtMs === undefined;
   }
 
   abstract addVolume(path: string): void;
   /** Writes a file of the plan. */
   abstract writeDurably(path: string, bytes: Buffer, mode?: number): void;
-  protected abstract filesInVolumes(): readonly { readonly path: string; readonly bytes: Buffer }[];
+  protected abstract filesIn(volume: string): readonly { readonly path: string; readonly bytes: Buffer }[];
+  /** Calls `failPower` as soon as the machine's programs can be killed. */
+  protected abstract onTornWrite(): void;
+  /** Makes programs see the files that have survived a power failure, and an empty `memoryFolder`. */
+  protected abstract reboot(): void;
+
+  /** Updates the model with the changes that programs have made without a call. */
+  protected collectChanges(): void {}
 
   async inject(fault: DiskFault): Promise<void> {
     if (fault.f === 'misdirect' || fault.f === 'ignored-fsync') this.hasLostWrites = true;
@@ -63,7 +97,16 @@ export abstract class SimulatedDisk implements NodeDisk {
   }
 
   async syncAll(): Promise<void> {
+    this.collectChanges();
     this.disk.syncAll();
+  }
+
+  /** Completes a sync, which may fail or cut the power. */
+  sync(node: Node, range?: ByteRange): void {
+    if (!this.hasPower) return;
+    if (this.disk.tearsNextSync) this.collectChanges();
+    this.disk.sync(node, range);
+    if (!this.hasPower) this.onTornWrite();
   }
 
   async holdSync(nth: number, held: () => void): Promise<void> {
@@ -74,8 +117,8 @@ export abstract class SimulatedDisk implements NodeDisk {
    * Returns the duration of a sync that begins now. A trigger fires shortly before the end, and does not prolong the sync,
    * so that a schedule with only the time of the fault has the same effect.
    */
-  beginSync({ now, world }: Incarnation, latencyNs: number): number {
-    const durationNs = latencyNs + Math.round(this.disk.delayMs * nsPerMs);
+  beginSync({ now, world, timing }: Incarnation): number {
+    const durationNs = syncLatency.sample(timing) + Math.round(this.disk.delayMs * nsPerMs);
     if (--this.#syncsUntilTrigger === 0) world.at(now + Math.floor(0.9 * durationNs), world.harness, this.#onTrigger);
     return durationNs;
   }
@@ -85,18 +128,25 @@ export abstract class SimulatedDisk implements NodeDisk {
   }
 
   async failPower(kill?: () => Promise<void>): Promise<void> {
-    this.goSilent();
+    this.#goSilent();
+    this.collectChanges();
     this.disk.restart();
-    await kill?.();
+    const killed = kill?.();
+    // No program may still run while its files are replaced.
+    for (const killProgram of this.onPowerFailure) killProgram();
+    this.reboot();
+    await killed;
   }
 
   damage(fault: FileDamage): DamagedFile | undefined {
-    const files = this.filesInVolumes().map(({ path, bytes }) => ({
-      path,
-      bytes,
-      sizeBytes: bytes.length,
-      dataBytes: dataEnd(bytes),
-    }));
+    const files = [...this.volumes]
+      .flatMap((volume) => this.filesIn(volume))
+      .map(({ path, bytes }) => ({
+        path,
+        bytes,
+        sizeBytes: bytes.length,
+        dataBytes: dataEnd(bytes),
+      }));
     const file = fileToDamage(fault, this.machine.id, files);
     if (file === undefined) return undefined;
     const { content, done } = applyDamage(fault, this.machine.id, file.path, file.bytes);
@@ -104,7 +154,7 @@ export abstract class SimulatedDisk implements NodeDisk {
     return done;
   }
 
-  protected goSilent(): void {
+  #goSilent(): void {
     const { machine } = this;
     machine.hasPower = false;
     machine.world.at(machine.world.now + rebootNs, undefined, () => Object.assign(machine, { hasPower: true }));

@@ -5,7 +5,6 @@ import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { refuse } from '../../machine/escapes.ts';
 import type { Incarnation } from '../../machine/incarnation.ts';
 import type { Untyped } from '../../machine/running.ts';
-import { syncLatency } from '../../timed/latency.ts';
 import type { Program } from '../programs/program.ts';
 import { Dir, FileHandle, type Run } from './file-handle.ts';
 import { type Operation, operationsOf, optionsOf, rangeOf, type Steps } from './operations.ts';
@@ -88,7 +87,7 @@ class Driver {
     );
 
   #syncNs(): number {
-    return this.calls.machineDisk.beginSync(this.#program, syncLatency.sample(this.#program.timing));
+    return this.calls.machineDisk.beginSync(this.#program);
   }
 
   #readInput(target: Buffer, callback: Callback): void {

@@ -22,8 +22,8 @@ async function perform(steps) {
 }
 
 /** Returns the logged errors and the files that remain. */
-async function after(scenario) {
-  const { n1 } = await inCluster(({ n1 }) => scenario(n1).then(() => n1.run(list)));
+async function after(scenario, seed = 1) {
+  const { n1 } = await inCluster(({ n1 }) => scenario(n1).then(() => n1.run(list)), seed);
   return { files: JSON.parse(n1.lines.pop()), errors: n1.lines };
 }
 
@@ -41,16 +41,18 @@ test('unsynced data survives the end of a process', async () => {
   expect((await after((node) => node.run(perform, ['write a 1']))).files).toEqual({ a: '1' });
 });
 
-test('a torn write ends the process, and keeps a part of the data', async () => {
-  const text = 'x'.repeat(10_000);
-  let code = 0;
-  const { files } = await after(async (node) => {
-    await node.disk.inject({ f: 'torn-write' });
-    code = await node.run(perform, [`write a ${text}`, 'sync a', 'write b 1', 'sync b']);
-  });
-  expect([code, Object.keys(files)]).toEqual([137, ['a']]);
-  expect(files.a).toContain('x');
-  expect(files.a).not.toBe(text);
+test('a torn write ends the process, and may keep a part of the data', async () => {
+  const lengths = new Set();
+  for (let seed = 1; seed <= 8; seed++) {
+    let code = 0;
+    const { files } = await after(async (node) => {
+      await node.disk.inject({ f: 'torn-write' });
+      code = await node.run(perform, [`write a ${'x'.repeat(10_000)}`, 'sync a', 'write b 1', 'sync b']);
+    }, seed);
+    expect([code, files.b]).toEqual([137, undefined]);
+    lengths.add(files.a?.length);
+  }
+  expect([...lengths]).toEqual(expect.arrayContaining([undefined, 5120]));
 });
 
 test.for([

@@ -9,17 +9,22 @@ import { posix } from 'node:path';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { File, FileError, Folder, type Node, Special } from '../../../disk/disk.ts';
+import { FileContent } from '../../../disk/file-content.ts';
 import { diskPathOf, nativePathOf } from '../../machine/files/paths.ts';
-import { addDurableEntry, attributesOf, importedMs, SimulatedDisk } from '../../machine/files/simulated-disk.ts';
+import {
+  addDurableEntry,
+  attributesOf,
+  importedMs,
+  isOnDisk,
+  memoryFolder,
+  SimulatedDisk,
+} from '../../machine/files/simulated-disk.ts';
 import type { Machine } from '../../machine/incarnation.ts';
 import { runAs } from '../../machine/running.ts';
 import type { World } from '../../machine/world.ts';
 
 const symbolicLinksMax = 40;
 const nameBytesMax = 255;
-
-/** The real contents of these folders would differ between runs. */
-const hiddenFolders = ['/proc', '/sys', '/dev'];
 
 /** A path after its symbolic links have been followed. `node` is undefined if the last part does not exist. */
 export interface ResolvedPath {
@@ -37,7 +42,6 @@ export function contentOf({ content }: File): Buffer {
 
 export class MachineDisk extends SimulatedDisk {
   readonly #rootFolder = new Folder(attributesOf(constants.S_IFDIR | 0o755, importedMs));
-  readonly #volumes = new Set<string>();
   /** The real paths that have been looked at. Each is copied only once, so that it can be deleted. */
   readonly #imported = new Set<string>();
   readonly #inodeNumbers = new WeakMap<Node, number>();
@@ -46,10 +50,11 @@ export class MachineDisk extends SimulatedDisk {
   constructor(machine: Machine) {
     super(machine);
     this.disk.root.set('/', this.#rootFolder);
+    this.reboot();
   }
 
   addVolume(path: string): void {
-    this.#volumes.add(diskPathOf('/', path));
+    this.volumes.add(diskPathOf('/', path));
     this.makeFolders(diskPathOf('/', path), 0o755, addDurableEntry);
   }
 
@@ -74,9 +79,7 @@ export class MachineDisk extends SimulatedDisk {
     const { folder, name, node = new File(attributesOf(constants.S_IFREG | 0o644)) } = this.find(path);
     if (!(node instanceof File)) throw new FileError('EISDIR');
     if (!folder.entries.has(name)) addDurableEntry(folder, name, node);
-    node.content.resize(0);
-    node.content.write(0, bytes);
-    node.content.sync();
+    node.content.replace(bytes);
   }
 
   /** Resolves an absolute path. */
@@ -115,16 +118,22 @@ export class MachineDisk extends SimulatedDisk {
     return this.#inodeNumbers.get(node) as number;
   }
 
-  sync(node: Node): void {
-    this.disk.sync(node);
-    if (this.disk.powerFailedAtMs === undefined) return;
-    this.goSilent();
-    for (const kill of this.onPowerFailure) kill();
-    this.disk.restart();
+  protected onTornWrite(): void {
+    void this.failPower();
   }
 
-  protected filesInVolumes(): readonly { readonly path: string; readonly bytes: Buffer }[] {
-    return [...this.#volumes].flatMap((volume) => this.#filesIn(this.find(volume)));
+  /** Programs use the model's own nodes, so only the memory folder needs to be replaced. */
+  protected reboot(): void {
+    let parent = this.#rootFolder;
+    for (const name of memoryFolder.split('/').slice(1)) {
+      const folder = new Folder(attributesOf(constants.S_IFDIR | 0o755, importedMs));
+      addDurableEntry(parent, name, folder);
+      parent = folder;
+    }
+  }
+
+  protected filesIn(volume: string): readonly { readonly path: string; readonly bytes: Buffer }[] {
+    return this.#filesIn(this.find(volume));
   }
 
   #filesIn(resolved: ResolvedPath): readonly { readonly path: string; readonly bytes: Buffer }[] {
@@ -144,7 +153,8 @@ export class MachineDisk extends SimulatedDisk {
   }
 
   #readReal<Result>(path: string, read: (path: string) => Result): Result | undefined {
-    if ([...hiddenFolders, ...this.#volumes].some((hidden) => `${path}/`.startsWith(`${hidden}/`))) return undefined;
+    // The real contents of the kernel's file systems would differ between runs.
+    if (!isOnDisk(path) || [...this.volumes].some((volume) => `${path}/`.startsWith(`${volume}/`))) return undefined;
     return orUndefined(() => runAs(undefined, () => read(nativePathOf(path))));
   }
 }
@@ -155,11 +165,7 @@ function copyOf(path: string): Node | undefined {
   const attributes = attributesOf(stats.mode, importedMs);
   if (stats.isDirectory()) return new Folder(attributes);
   if (stats.isSymbolicLink()) return new Special(attributes, readlinkSync(path), 0);
-  if (!stats.isFile()) return undefined;
-  const file = new File(attributes);
-  file.content.write(0, readFileSync(path));
-  file.content.sync();
-  return file;
+  return stats.isFile() ? new File(attributes, FileContent.durable(readFileSync(path))) : undefined;
 }
 
 const disksOf = (_: World): Map<Machine, MachineDisk> => new Map();

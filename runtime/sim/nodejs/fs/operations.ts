@@ -5,6 +5,7 @@
 import { constants, type Dirent, type Stats } from 'node:fs';
 import { dirname, join, posix, resolve, sep } from 'node:path';
 import { type Attributes, File, FileError, Folder } from '../../../disk/disk.ts';
+import type { ByteRange } from '../../../disk/file-content.ts';
 import { nativePathOf } from '../../machine/files/paths.ts';
 import type { Untyped } from '../../machine/running.ts';
 import { contentOf } from './machine-disk.ts';
@@ -98,16 +99,16 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
   }
 
   /** A sync may or may not cover the writes that are made while it waits for the disk. */
-  function* sync(fd: number, syscall?: string): Steps<void> {
+  function* sync(fd: number, syscall?: string, range?: ByteRange): Steps<void> {
     const isEarly = calls.tossCoin();
     if (!isEarly) yield 'sync';
-    calls.sync(fd, syscall);
+    calls.sync(fd, syscall, range);
     if (isEarly) yield 'sync';
   }
 
   function* write(fd: number, bytes: Buffer, position: number): Steps<number> {
     const count = calls.write(fd, bytes, position);
-    if (calls.syncsWrites(fd)) yield* sync(fd, 'write');
+    if (calls.syncsWrites(fd)) yield* sync(fd, 'write', calls.file(fd).lastWrite);
     return count;
   }
 

@@ -3,9 +3,10 @@ import { constants } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { getSystemErrorMap } from 'node:util';
 import { File, FileError, Folder, type Node, Special } from '../../../disk/disk.ts';
+import type { ByteRange } from '../../../disk/file-content.ts';
 import { refuse } from '../../machine/escapes.ts';
 import { diskPathOf } from '../../machine/files/paths.ts';
-import { attributesOf } from '../../machine/files/simulated-disk.ts';
+import { attributesOf, isOnDisk } from '../../machine/files/simulated-disk.ts';
 import { recorderOf } from '../../machine/network/traffic.ts';
 import type { Program } from '../programs/program.ts';
 import { type CallDetails, recordFileCall } from './call-steps.ts';
@@ -33,6 +34,7 @@ interface OpenFile {
   readonly node: Node;
   readonly device?: Device;
   position: number;
+  lastWrite?: ByteRange;
 }
 
 const errorsByCode = new Map([...getSystemErrorMap()].map(([errno, [code, text]]) => [code, { errno, text }]));
@@ -157,12 +159,8 @@ export class SystemCalls {
 
   #openFile(requestedPath: string, flags: number, mode: number): OpenFile {
     const isExclusive = flags & O_CREAT && flags & O_EXCL;
-    const {
-      path,
-      folder,
-      name,
-      node: found,
-    } = this.machineDisk.find(requestedPath, !(isExclusive || flags & O_NOFOLLOW));
+    const place = this.machineDisk.find(requestedPath, !(isExclusive || flags & O_NOFOLLOW));
+    const { path, node: found } = place;
     if (found === undefined && !(flags & O_CREAT)) fail('ENOENT');
     if (found !== undefined && isExclusive) fail('EEXIST');
     if (found instanceof Folder ? flags & (O_WRONLY | O_RDWR) : flags & O_DIRECTORY) {
@@ -170,8 +168,7 @@ export class SystemCalls {
     }
     if (found instanceof Special) fail('ELOOP');
     const node =
-      found ??
-      this.#create(folder, name, new File(attributesOf(constants.S_IFREG | (mode & 0o777 & ~this.#program.umask))));
+      found ?? this.#create(place, new File(attributesOf(constants.S_IFREG | (mode & 0o777 & ~this.#program.umask))));
     if (flags & O_TRUNC && node instanceof File) this.#resize(node, 0);
     return { path, flags, node, position: 0 };
   }
@@ -181,8 +178,8 @@ export class SystemCalls {
     return { path: '', flags: O_RDWR, node: new File(attributesOf(type | 0o666, 0)), device, position: 0 };
   }
 
-  #create<Created extends Node>(folder: Folder, name: string, node: Created): Created {
-    if (!folder.entries.has(name)) this.machineDisk.disk.requireSpace(1);
+  #create<Created extends Node>({ path, folder, name }: ResolvedPath, node: Created): Created {
+    if (!folder.entries.has(name) && isOnDisk(path)) this.machineDisk.disk.requireSpace(1);
     this.machineDisk.disk.link(folder, name, node);
     return node;
   }
@@ -221,9 +218,10 @@ export class SystemCalls {
         if (device !== undefined) return bytes.length;
         if (!(node instanceof File && flags & (O_WRONLY | O_RDWR))) return fail('EBADF');
         const at = flags & O_APPEND ? node.content.size : position < 0 ? file.position : position;
-        this.machineDisk.disk.requireSpace(node.content.bytesToAllocate(at, bytes.length));
+        if (isOnDisk(file.path)) this.machineDisk.disk.requireSpace(node.content.bytesToAllocate(at, bytes.length));
         if (bytes.length > 0) this.machineDisk.disk.write(node, at, bytes);
         node.attributes.changedMs = Date.now();
+        file.lastWrite = { offset: at, length: bytes.length };
         if (position < 0) file.position = at + bytes.length;
         this.machineDisk.followers.get(file.path)?.(bytes);
         return bytes.length;
@@ -232,14 +230,14 @@ export class SystemCalls {
     );
   }
 
-  sync(fd: number, syscall = 'fsync'): void {
+  sync(fd: number, syscall = 'fsync', range?: ByteRange): void {
     this.call(
       syscall,
       [],
       () => {
-        const { node, device } = this.file(fd);
+        const { node, device, path } = this.file(fd);
         if (device !== undefined) fail('EINVAL');
-        this.machineDisk.sync(node);
+        if (isOnDisk(path)) this.machineDisk.sync(node, range);
       },
       { fd },
     );
@@ -266,8 +264,8 @@ export class SystemCalls {
   mkdir(target: Path, mode: number, isRecursive: boolean): string | undefined {
     return this.call('mkdir', [target], (path) => {
       if (isRecursive) return this.machineDisk.makeFolders(path, mode & 0o777 & ~this.#program.umask);
-      const { folder, name } = this.machineDisk.find(path, false);
-      this.#create(folder, name, new Folder(attributesOf(constants.S_IFDIR | (mode & 0o777 & ~this.#program.umask))));
+      const place = this.machineDisk.find(path, false);
+      this.#create(place, new Folder(attributesOf(constants.S_IFDIR | (mode & 0o777 & ~this.#program.umask))));
       return undefined;
     });
   }
@@ -297,15 +295,15 @@ export class SystemCalls {
 
   link(source: Path, target: Path): void {
     this.call('link', [source, target], (sourcePath, targetPath) => {
-      const [{ node }, { folder, name }] = [this.existing(sourcePath, false), this.machineDisk.find(targetPath, false)];
-      this.#create(folder, name, node instanceof Folder ? fail('EPERM') : node);
+      const [{ node }, place] = [this.existing(sourcePath, false), this.machineDisk.find(targetPath, false)];
+      this.#create(place, node instanceof Folder ? fail('EPERM') : node);
     });
   }
 
   symlink(content: Path, target: Path): void {
     this.call('symlink', [content, target], (_, path) => {
-      const { folder, name } = this.machineDisk.find(path, false);
-      this.#create(folder, name, new Special(attributesOf(constants.S_IFLNK | 0o777), textOf(content), 0));
+      const place = this.machineDisk.find(path, false);
+      this.#create(place, new Special(attributesOf(constants.S_IFLNK | 0o777), textOf(content), 0));
     });
   }
 

@@ -1,0 +1,45 @@
+/** Reads and writes the files of a supervised machine from outside, whatever permissions its programs have given them. */
+import { chmodSync, closeSync, ftruncateSync, futimesSync, openSync, readSync, statSync, writeSync } from 'node:fs';
+import { type FileContent, pageBytes } from '../../../disk/file-content.ts';
+
+/** Calls `use`. If access is denied, calls it again while the owner has all permissions for the file or folder. */
+export function withAccess<Result>(place: string, use: () => Result): Result {
+  try {
+    return use();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EACCES') throw error;
+  }
+  const { mode } = statSync(place);
+  chmodSync(place, mode | 0o700);
+  try {
+    return use();
+  } finally {
+    chmodSync(place, mode);
+  }
+}
+
+export function withOpenFile<Result>(place: string, flags: 'r' | 'r+', use: (fd: number) => Result): Result {
+  const fd = withAccess(place, () => openSync(place, flags));
+  try {
+    return use(fd);
+  } finally {
+    closeSync(fd);
+  }
+}
+
+export function readRange(place: string, offset: number, length: number): Buffer {
+  const bytes = Buffer.allocUnsafe(length);
+  return withOpenFile(place, 'r', (fd) => bytes.subarray(0, readSync(fd, bytes, 0, length, offset)));
+}
+
+/** Gives a file the size and some pages of `content`, and keeps its times. */
+export function patchFile(place: string, content: FileContent, pages: readonly number[]): void {
+  const { size, atimeMs, mtimeMs } = statSync(place);
+  if (pages.length === 0 && size === content.size) return;
+  withOpenFile(place, 'r+', (fd) => {
+    ftruncateSync(fd, content.size);
+    const bytes = Buffer.allocUnsafe(pageBytes);
+    for (const page of pages) writeSync(fd, bytes, 0, content.read(page * pageBytes, bytes), page * pageBytes);
+    futimesSync(fd, atimeMs / 1000, mtimeMs / 1000);
+  });
+}

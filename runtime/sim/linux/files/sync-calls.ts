@@ -1,0 +1,118 @@
+/** The system calls that make data durable, and those that let a program change a file through memory. */
+import { readFileSync } from 'node:fs';
+import { nsPerMs } from '../../../../history/time-units.ts';
+import { File, type Node } from '../../../disk/disk.ts';
+import { type ByteRange, pageBytes } from '../../../disk/file-content.ts';
+import { statOf } from '../../../disk/file-tree.ts';
+import type { CallHandlers, NativeProgram } from '../program.ts';
+import { failure, type Outcome, type SystemCall } from '../system-call.ts';
+import type { NativeDisk } from './disk.ts';
+
+const MS_SYNC = 4;
+const PROT_WRITE = 2;
+const O_PATH = 0o10000000;
+
+/** A thread waits like this for the kill that follows a torn write. */
+export const untilKilled: Outcome = { retryAfterNs: 1000 * nsPerMs };
+
+/** Delays a call, so that other threads run meanwhile. With disk faults, `complete` takes effect only after the delay. */
+export function waitForDisk(call: SystemCall, program: NativeProgram, complete: () => number): Outcome {
+  const { disk } = program;
+  if (disk.mirror === undefined) return { result: complete(), delayNs: disk.beginSync(program) };
+  if (!disk.hasPower) return untilKilled;
+  if (!call.isRetry) return { retryAfterNs: disk.beginSync(program) };
+  const result = complete();
+  return disk.hasPower ? result : untilKilled;
+}
+
+export function syncNode(disk: NativeDisk, node: Node | undefined, place: string, range?: ByteRange): 0 {
+  if (node instanceof File) disk.mirror?.copyMappedChanges(node, place, range);
+  if (node !== undefined) disk.sync(node, range);
+  return 0;
+}
+
+/** Also serves fdatasync, which differs only in the times, and those are never lost. */
+function fsync(call: SystemCall, program: NativeProgram): Outcome {
+  const { disk } = program;
+  if (call.descriptor.inode === 0 || call.descriptor.flags & O_PATH) return 'proceed';
+  const link = disk.linkOf(call);
+  return waitForDisk(call, program, () => syncNode(disk, disk.mirror?.nodeOfDescriptor(link), link));
+}
+
+function syncAll(call: SystemCall, program: NativeProgram): Outcome {
+  return waitForDisk(call, program, () => {
+    void program.disk.syncAll();
+    return 0;
+  });
+}
+
+/** The part of a shared mapping that a call refers to. */
+interface MappedRange extends ByteRange {
+  readonly file: File;
+  readonly address: number;
+  /** Undefined if the file no longer has the name under which it was mapped. */
+  readonly place: string | undefined;
+}
+
+/** Returns the mapped parts of files within the address and length in the first two arguments, in whole pages. */
+function mappedRangesOf(call: SystemCall, { kernel, mirror }: NativeDisk): readonly MappedRange[] {
+  if (mirror === undefined || mirror.mappedFiles.size === 0) return [];
+  const start = call.args[0];
+  const end = start + Math.ceil(call.args[1] / pageBytes) * pageBytes;
+  const maps = readFileSync(`${kernel.root.path}/proc/${call.process}/maps`, 'utf8');
+  return [...maps.matchAll(/^(\w+)-(\w+) ...s (\w+) \S+ (\d+) +(\/.*)$/gm)].flatMap(([, ...fields]) => {
+    const [from = 0, to = 0, offset = 0] = fields.slice(0, 3).map((hex) => Number.parseInt(hex, 16));
+    const [inode, path = ''] = fields.slice(3);
+    const address = Math.max(start, from);
+    const length = Math.min(end, to) - address;
+    const entry = length > 0 && !/^\/(?:memfd:|SYSV)/.test(path) ? mirror.entryAt(path) : undefined;
+    const file = entry && (entry.node ?? mirror.mappedFiles.get(Number(inode)));
+    if (!(file instanceof File)) return [];
+    return { file, address, length, offset: offset + address - from, place: entry?.node && entry.place };
+  });
+}
+
+/** On Linux, MS_ASYNC and MS_INVALIDATE write nothing. */
+function msync(call: SystemCall, program: NativeProgram): Outcome {
+  const { disk } = program;
+  if (!(call.int(2) & MS_SYNC)) return 'proceed';
+  return waitForDisk(call, program, () => {
+    const result = call.execute();
+    // ENOMEM reports a gap in the range, whose other parts are synced.
+    if (result < 0 && result !== failure('ENOMEM')) return result;
+    for (const { file, address, place, offset, length } of mappedRangesOf(call, disk)) {
+      const range = { offset, length: Math.max(0, Math.min(length, file.content.size - offset)) };
+      if (place === undefined) disk.mirror?.copyChanges(file, offset, call.read(address, range.length));
+      else disk.mirror?.copyMappedChanges(file, place, range);
+      disk.sync(file, range);
+    }
+    return result;
+  });
+}
+
+/** The supervisor forwards only the shared mappings of private files that are open for writing. */
+function mmap(call: SystemCall, { disk }: NativeProgram): Outcome {
+  const link = disk.linkOf(call, 4);
+  const file = disk.mirror?.nodeOfDescriptor(link);
+  if (!(file instanceof File)) return 'proceed';
+  disk.mirror?.mappedFiles.set(statOf(link)?.ino ?? 0, file);
+  if (call.int(2) & PROT_WRITE) disk.mirror?.writablyMapped.add(file);
+  return 'proceed';
+}
+
+/** The supervisor forwards only the calls that may make such a mapping writable. */
+function mprotect(call: SystemCall, { disk }: NativeProgram): Outcome {
+  for (const { file } of mappedRangesOf(call, disk)) disk.mirror?.writablyMapped.add(file);
+  return 'proceed';
+}
+
+export const syncCalls: CallHandlers = {
+  fsync,
+  fdatasync: fsync,
+  sync: syncAll,
+  syncfs: (call, program) =>
+    statOf(program.disk.linkOf(call)) === undefined ? failure('EBADF') : syncAll(call, program),
+  msync,
+  mmap,
+  mprotect,
+};
