@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
 import type { ListedRun } from '../harness/results/results.ts';
+import type { BootOptions } from '../harness/run/boot-plan.ts';
 import { capabilitiesOf } from '../harness/spec/capabilities.ts';
 import type { TestSpec } from '../harness/spec/spec.ts';
 import type { Body } from '../node-contract/message.ts';
@@ -39,8 +40,14 @@ export async function describeFailure<State, Config, B extends Body, D extends D
 ): Promise<string | undefined> {
   let failure: Summary | undefined;
   let spec: TestSpec | undefined;
+  const boots = new Map<number, BootOptions>();
+  const withSeed = (seed: number, boot = boots.get(seed)): string =>
+    `this test with ${Object.entries({ seed, ...boot })
+      .map(([name, value]) => `${name}: ${value}`)
+      .join(', ')}`;
   const onProgress = (event: ProgressEvent): unknown => {
     if (event.type === 'start') spec = event.spec;
+    if (event.type === 'run' && event.results.boot) boots.set(event.results.seed, event.results.boot);
     if (event.type === 'failure') failure = event.run;
     return test.onProgress?.(event);
   };
@@ -57,7 +64,7 @@ export async function describeFailure<State, Config, B extends Body, D extends D
   const [unknown] = all.unknownRuns;
   // An unknown run is not stored. Only the simulator can repeat it.
   if (failure === undefined && unknown !== undefined && isSimulated)
-    failure = await run({ ...test, seed: unknown.seed, store });
+    failure = await run({ ...test, seed: unknown.seed, ...boots.get(unknown.seed), store });
   const expected = `expected a valid run, but it is ${all.valid === false ? 'invalid' : 'unknown'}:`;
   // A scenario that keeps state has another verdict each time.
   if (
@@ -65,14 +72,14 @@ export async function describeFailure<State, Config, B extends Body, D extends D
     (all.valid === 'unknown' && describeVerdict(failure.results) !== unknown?.reason && spec?.isScenario)
   ) {
     const withSeeds = <Run extends ListedRun>(listed: readonly Run[]): readonly Run[] =>
-      isByValue ? listed.map((each) => ({ ...each, reproduce: `this test with seed: ${each.seed}` })) : listed;
+      isByValue ? listed.map((each) => ({ ...each, reproduce: withSeed(each.seed) })) : listed;
     const lists = { failedRuns: withSeeds(all.failedRuns), unknownRuns: withSeeds(all.unknownRuns) };
     return `${expected}\n\n${renderSeeds({ ...all, ...lists, requestedRuns: runs, keepGoing: false, isStrict: test.strict === true }, plainTerminal)}`;
   }
 
   const { results } = failure;
   const failOnError = specOptions(failure.spec).failOnError ? ' and failOnError: true' : '';
-  const reproduce = isByValue ? `this test with seed: ${results.seed}${failOnError}` : results.reproduce;
+  const reproduce = isByValue ? withSeed(results.seed, results.boot ?? {}) + failOnError : results.reproduce;
   const sections = [expected, renderSummary({ ...failure, results: { ...results, reproduce } }, plainTerminal)];
   const paths = [
     `Failing run, with its logs: ${results.store}`,

@@ -4,7 +4,10 @@ import { join } from 'node:path';
 
 const folder = 'runtime/sim/linux/supervisor';
 
-export const supervisorSources = (root) => readdirSync(join(root, folder)).map((name) => `${folder}/${name}`);
+export const supervisorSources = (root) =>
+  readdirSync(join(root, folder), { recursive: true })
+    .filter((name) => name.includes('.'))
+    .map((name) => `${folder}/${name}`);
 
 /**
  * Adds the supervisor's source, and on Linux for x86-64 also its executable. That is linked statically, so that it runs on

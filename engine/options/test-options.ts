@@ -8,6 +8,7 @@ import { pauseBetweenRoundsMs } from '../../harness/run/recovery-phases.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { defaultSpec, runtimeNames, type TestSpec } from '../../harness/spec/spec.ts';
 import { canStartCold } from '../../harness/systems/container-system.ts';
+import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { selectors } from '../../nemesis/node-selectors.ts';
 import { partitionNames, restarts } from '../../nemesis/options.ts';
 import type { OptionDefinition, OptionTable } from './definition.ts';
@@ -311,6 +312,36 @@ const rows = {
     help: 'keep the containers and volumes for inspection (docker only)',
     commands: ['test'],
     misuse: (spec) => needsDocker(spec) && 'needs --runtime docker, because other runtimes have no containers to keep',
+  },
+  bootSeed: {
+    flags: '--boot-seed <n>',
+    group: 'Target',
+    help: 'the seed until the system is ready; runs with the same boot seed start from one checkpoint',
+    commands: ['test'],
+    misuse: (spec, system) =>
+      needsSimulatedServers(spec, system) ??
+      (specOptions(spec).coldStart ? 'cannot be combined with --cold-start' : undefined),
+  },
+  bootPrepare: {
+    flags: '--boot-prepare',
+    group: 'Target',
+    help: "take the checkpoint of --boot-seed after the scenario's prepare",
+    commands: ['test'],
+    misuse: needsScenarioWithBootSeed,
+  },
+  bootRequests: {
+    flags: '--boot-requests <n>',
+    group: 'Target',
+    help: "take the checkpoint of --boot-seed after the scenario's first n requests, or at the first fault if that is earlier",
+    commands: ['test'],
+    misuse: needsScenarioWithBootSeed,
+  },
+  supervised: {
+    flags: '--supervised',
+    group: 'Target',
+    help: "run Node.js programs as native ones, as with simulator: 'native', so that checkpoints include them",
+    commands: ['test'],
+    misuse: needsSimulatedServers,
   },
   coldStart: {
     flags: '--cold-start',
@@ -676,3 +707,11 @@ export const testOptions = Object.fromEntries(
     return [field, type === undefined ? { ...row, goesTo: 'spec' } : { ...row, type, goesTo: 'spec.options' }];
   }),
 ) as Completed<typeof rows> satisfies OptionTable;
+
+function needsSimulatedServers({ runtime }: TestSpec, system: TestedSystem | undefined): string | undefined {
+  return runtime === 'sim' && system?.kind === 'server' ? undefined : 'needs servers in the simulator';
+}
+
+function needsScenarioWithBootSeed(spec: TestSpec): string | undefined {
+  return spec.isScenario && specOptions(spec).bootSeed !== undefined ? undefined : 'needs a scenario and --boot-seed';
+}

@@ -3,6 +3,7 @@
 import { availableParallelism } from 'node:os';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import { type Results, type RunsResults, reproduceCommand } from '../../harness/results/results.ts';
+import { mayShareBoot } from '../../harness/run/boot-plan.ts';
 import { asViolation, isSuspect } from '../../harness/scenarios/scenario-errors.ts';
 import { ScenarioRuns } from '../../harness/scenarios/scenario-runs.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
@@ -12,11 +13,13 @@ import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { LibraryOptions, Options } from '../options/table.ts';
 import { type Session, splitControls } from '../progress.ts';
+import { withCheckpoints } from '../simulator/checkpoints.ts';
 import type { Subject } from '../spec/parts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
 import type { TestedRun } from './perform.ts';
 import { emitWarnings, type ManyRunsField, type ProgramRunSpec, type RunOptions } from './run.ts';
 import { type RunPool, startRunPool } from './run-pool.ts';
+import { RunSeries } from './run-series.ts';
 import { RunsSum, reportedToJunit, writeRunsJunit } from './runs-results.ts';
 import { inSeedOrder, type SeedRunner, type SeedTally, searchSeeds, TimeBox } from './seed-search.ts';
 import { readShard, type ShardResults, storeShard } from './shard.ts';
@@ -31,8 +34,14 @@ export type RunManyOptions<State, Config, B extends Body, D extends Description>
 > &
   (RunOptions<State, Config, B, D> | ProgramRunSpec);
 
+/** With fewer runs, a checkpoint would hardly be used. */
+const sharingRunsMin = 5;
+
 interface RunsOptions extends Options<'test'> {
   readonly runs: number;
+  readonly series: RunSeries;
+  /** Whether the runs may share their boots. */
+  readonly sharesBoots: boolean;
   /** Called for each run that counts, in the order of the seeds. */
   onOutcome(results: Results): void;
   /** Present if the workload is a scenario. */
@@ -65,7 +74,8 @@ export async function runMany<State, Config, B extends Body, D extends Descripti
     sum.add(results);
     if (junit !== undefined || shard !== undefined) each.push(results);
   };
-  const scenarioRuns = spec.isScenario && new ScenarioRuns(spec, keepGoing);
+  const series = new RunSeries({ ...spec, seed: options.seed ?? spec.seed });
+  const scenarioRuns = spec.isScenario && new ScenarioRuns(series.specOf, keepGoing);
   const onOutcome = (results: Results): void => {
     if (scenarioRuns?.isOver) return;
     if (scenarioRuns === undefined) count(results);
@@ -73,11 +83,12 @@ export async function runMany<State, Config, B extends Body, D extends Descripti
   };
   const search = capabilitiesOf(spec.runtime).deterministic ? searchSimulator : searchRealTime;
   const stopReceiving = receiveBroadcasts(options.quiet ? [] : ['notice'], session.emit);
-  const { tally, firstFailure } = await search(
-    { ...subject, spec },
-    { ...options, runs: seeds.runs, onOutcome, scenarioRuns },
-    session,
-  )
+  const { tally, firstFailure } = await withCheckpoints(spec, subject.registry, (isAvailable) => {
+    const isLongEnough = (options.runs ?? seeds.runs) >= sharingRunsMin;
+    const sharesBoots = isAvailable && isLongEnough && mayShareBoot(spec) && options.queue === undefined;
+    const runsOptions = { ...options, runs: seeds.runs, series, sharesBoots, onOutcome, scenarioRuns };
+    return search({ ...subject, spec }, runsOptions, session);
+  })
     .catch((error: unknown) => Promise.reject(reportedToJunit(error, subject.spec, junit)))
     .finally(stopReceiving);
   for (const results of scenarioRuns?.all ?? []) count(results);
@@ -125,24 +136,28 @@ async function searchSimulator(
   options: RunsOptions,
   session: Session,
 ): Promise<Searched> {
-  const { queue, scenarioRuns } = options;
+  const { queue, scenarioRuns, series, sharesBoots, keepGoing } = options;
   const size = Math.min(isLocal ? 1 : queue === undefined ? availableParallelism() : queuedRunsMax, options.runs);
   const pool =
     queue === undefined ? startRunPool(size, isLocal ? registry : undefined) : await startQueuedRuns(queue, session);
   // An interrupt does not wait for runs on other machines.
   const interrupted = queue === undefined ? undefined : session.signal;
-  const run = (seed: number): Promise<Results | undefined> =>
-    pool.run({ ...spec, seed }, interrupted).catch((error: unknown) => {
+  const runSpec = (each: TestSpec): Promise<Results | undefined> =>
+    pool.run(each, interrupted).catch((error: unknown) => {
       if (interrupted?.aborted) return undefined;
       throw error;
     });
+  const endsSeries = ({ seed, valid }: Results): boolean =>
+    session.signal.aborted || (seed === spec.seed && valid === false && !keepGoing);
+  const run = (seed: number): Promise<Results | undefined> =>
+    sharesBoots ? series.runAfterFirst(seed, runSpec, endsSeries) : runSpec(series.specOf(seed));
   const tally = await search(spec, options, session.signal, Array<typeof run>(size).fill(run)).finally(() =>
     pool.close(),
   );
   // A config file is evaluated again for each run, so only a scenario that was passed by value can keep state.
   if (isLocal && !session.signal.aborted)
-    await scenarioRuns?.checkForKeptState((seed) => runUnstored({ ...spec, seed }, registry));
-  const failed = firstFailureOf(spec, tally, options);
+    await scenarioRuns?.checkForKeptState((seed) => runUnstored(series.specOf(seed), registry));
+  const failed = firstFailureOf(tally, options);
   if (failed === undefined) return { tally, firstFailure: undefined };
   const firstFailure = await rerunStored(failed, registry, options, session);
   if (firstFailure.results.valid !== false) {
@@ -152,13 +167,9 @@ async function searchSimulator(
   return { tally, firstFailure };
 }
 
-function firstFailureOf(
-  spec: TestSpec,
-  { firstFailure }: SeedTally,
-  { scenarioRuns }: RunsOptions,
-): TestSpec | undefined {
+function firstFailureOf({ firstFailure }: SeedTally, { scenarioRuns, series }: RunsOptions): TestSpec | undefined {
   if (scenarioRuns !== undefined) return scenarioRuns.firstFailure;
-  return firstFailure === null ? undefined : { ...spec, seed: firstFailure };
+  return firstFailure === null ? undefined : series.specOf(firstFailure);
 }
 
 /** A few seconds of work. */

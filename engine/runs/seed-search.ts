@@ -45,7 +45,7 @@ export async function searchSeeds(search: SeedSearch): Promise<SeedTally> {
         throw error;
       });
       if (valid === undefined) {
-        isCutShort = true;
+        isCutShort ||= seed < end;
         return;
       }
       outcomes.set(seed, valid);

@@ -10,6 +10,7 @@ import type { Execution, Session } from '../../harness/run/interfaces.ts';
 import { stepLimitS } from '../../harness/run/step-limit.ts';
 import { maskSecrets, registerSecret } from '../../harness/secrets/secrets.ts';
 import { unpackError, workerLimits } from '../../harness/support/worker-pool.ts';
+import { currentImageFolder } from '../../runtime/sim/linux/checkpoint/image-folder.ts';
 import { builtFile } from '../built-file.ts';
 import { progressSlots, type Reply, type Request } from './messages.ts';
 import { checkEveryMs, cpuMsOf, stepTimer } from './stall.ts';
@@ -112,6 +113,7 @@ function lastReplyOf({ worker, progress }: Simulator, session: Session): Promise
       spec: test.spec,
       messagesFromMs: journal.messagesFromMs,
       covers: journal.covered && (journal.coveredPackages ?? []),
+      imageFolder: currentImageFolder(),
       explains: journal.programSteps !== undefined,
       start: { startsWithout, tracesStart },
       recordsSites: journal.visited !== undefined,

@@ -11,6 +11,7 @@ export type Request =
       readonly messagesFromMs: number | undefined;
       /** The dependencies to measure with the program's own code. Undefined if no coverage is wanted. */
       readonly covers: readonly string[] | undefined;
+      readonly imageFolder: string | undefined;
       readonly explains: boolean;
       readonly recordsSites: boolean;
       readonly start: Pick<Session, 'startsWithout' | 'tracesStart'>;

@@ -16,11 +16,17 @@ export function createSimRuntime(isLocal: boolean): Runtime {
     async execute(session) {
       if (session.test.system.kind === 'state-machine') return stateMachineRuntime.execute(session);
       if (!isLocal) return (await import('./in-worker.ts')).executeInWorker(session);
-      const [{ executePrograms }, { withWatchdog: watched }] = await Promise.all([
+      const [{ executePrograms }, { withWatchdog: watched }, { currentImageFolder }] = await Promise.all([
         import('../../runtime/sim/hosting/execute.ts'),
         import('../runs/step-watchdog.ts'),
+        import('../../runtime/sim/linux/checkpoint/image-folder.ts'),
       ]);
-      return watched(() => executePrograms(session, { announce: (line) => void process.stderr.write(`${line}\n`) }));
+      return watched(() =>
+        executePrograms(session, {
+          imageFolder: currentImageFolder(),
+          announce: (line) => void process.stderr.write(`${line}\n`),
+        }),
+      );
     },
   };
 }

@@ -33,6 +33,7 @@ function send(finalFields?: Omit<Reply, 'entries' | 'secrets'>): void {
 async function execute({
   spec,
   messagesFromMs,
+  imageFolder,
   explains,
   recordsSites,
   start,
@@ -54,6 +55,7 @@ async function execute({
     { test, journal, signal, ...start, begin: (view) => interpret(test, view, journal) },
     {
       ftest: spec.config === undefined ? undefined : await publicModule(),
+      imageFolder,
       announce: (announced) => void entries.push({ announced }),
       progressed({ machine }) {
         progress[progressSlots.count] = (progress[progressSlots.count] as number) + 1;

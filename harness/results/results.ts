@@ -10,6 +10,7 @@ import { nsAsSeconds } from '../../history/time-units.ts';
 import type { Guarantee } from '../../node-contract/system.ts';
 import { shellWord } from '../diagnostics/shell-word.ts';
 import { specOptions, withOptions } from '../options/spec-options.ts';
+import { type BootOptions, bootOptionsOf, type RunCost } from '../run/boot-plan.ts';
 import type { BrokenInvariant, Execution, LoadedCode, NodeChange, Server } from '../run/interfaces.ts';
 import { scenarioTimeLimitMs } from '../scenarios/scenario.ts';
 import { scenarioVerdictOf } from '../scenarios/scenario-result.ts';
@@ -130,6 +131,10 @@ export interface Results {
   readonly halfOpenConnections?: readonly HalfOpenConnection[];
   /** The first 100 options, flags, and files that programs used and the simulator does not model. Absent if none. */
   readonly unmodelled?: readonly UnmodelledFeature[];
+  /** The work that the run took, in units that do not depend on the machine. Present for servers in the simulator. */
+  readonly cost?: RunCost;
+  /** Present if the run continued from a checkpoint. Repeating it needs these options as well as `seed`. */
+  readonly boot?: BootOptions;
   /** The errors, other than timeouts, that clients threw after the first successful op and before any fault. Absent if none. */
   readonly errorsWithoutFaults?: readonly ErrorWithoutFault[];
   /** The verdict of each checker, by name. */
@@ -235,6 +240,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
   const faults = countFaults(history);
   const { byType } = execution.traffic ?? {};
   const tested = testedBy(test, history, execution);
+  const boot = bootOptionsOf(test.spec);
   const { servers = [], unmodelled = [] } = execution;
   const load = loadOf(spec, history, execution);
   const caveats = [
@@ -283,6 +289,8 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...(warnings.length === 0 ? {} : { warnings }),
     ...(errors.length === 0 ? {} : { errorsWithoutFaults: errors }),
     ...(halfOpenConnections.length === 0 ? {} : { halfOpenConnections }),
+    ...(boot && { boot }),
+    ...(execution.cost && { cost: execution.cost }),
     ...(unmodelled.length === 0 ? {} : { unmodelled }),
     checkers,
     tested,

@@ -20,6 +20,7 @@ import type { Test } from '../spec/resolved-test.ts';
 import type { RuntimeName } from '../spec/spec.ts';
 import type { DatabaseOrigin } from '../systems/databases.ts';
 import type { TestedSystem } from '../systems/target-kind.ts';
+import type { RunCost } from './boot-plan.ts';
 
 /** How an invocation ended, as a runtime reports it to the interpreter. */
 export interface Completion {
@@ -213,6 +214,8 @@ export interface NativeTranscript {
 export interface Execution {
   /** Present if the run never began, because a node failed while its copies were starting too. */
   readonly startFailure?: StartFailure;
+  /** Present for servers in the simulator. */
+  readonly cost?: RunCost;
   /** Present if the workload is a scenario. */
   readonly scenario?: ScenarioActivity | undefined;
   /** Nanoseconds from the first event to the last, in the runtime's own time. */

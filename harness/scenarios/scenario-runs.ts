@@ -7,15 +7,15 @@ import { scenarioVerdictOf } from './scenario-result.ts';
 
 /** Keeps the results of a scenario's runs, because a later run can change the verdict of an earlier one. */
 export class ScenarioRuns {
-  readonly #spec: TestSpec;
+  readonly #specOf: (seed: number) => TestSpec;
   readonly #keepGoing: boolean;
   readonly #errors = new ScenarioErrors<Results>();
   readonly #bySeed = new Map<number, Results>();
   /** The seeds whose unexpected errors have turned out to be violations. */
   readonly #confirmed = new Set<number>();
 
-  constructor(spec: TestSpec, keepGoing: boolean) {
-    this.#spec = spec;
+  constructor(specOf: (seed: number) => TestSpec, keepGoing: boolean) {
+    this.#specOf = specOf;
     this.#keepGoing = keepGoing;
   }
 
@@ -32,7 +32,7 @@ export class ScenarioRuns {
   get firstFailure(): TestSpec | undefined {
     const seed = this.all.find(({ valid }) => valid === false)?.seed;
     if (seed === undefined) return undefined;
-    return { ...(this.#confirmed.has(seed) ? failingOnError(this.#spec) : this.#spec), seed };
+    return this.#confirmed.has(seed) ? failingOnError(this.#specOf(seed)) : this.#specOf(seed);
   }
 
   /** Adds the run with the next seed, and returns its results as far as they are known. */
@@ -42,7 +42,7 @@ export class ScenarioRuns {
     const confirmed = verdict ? this.#errors.add(verdict, isSuspect(results) ? results : undefined) : [];
     for (const each of confirmed) {
       this.#confirmed.add(each.seed);
-      this.#bySeed.set(each.seed, asViolation(each, this.#spec));
+      this.#bySeed.set(each.seed, asViolation(each, this.#specOf(each.seed)));
     }
     return this.#bySeed.get(results.seed) as Results;
   }

@@ -89,6 +89,8 @@ export function describeReply({ text, status, outcome }: ScenarioRequest): strin
 
 /** The runtime's observations of a scenario after `prepare`. */
 export interface ScenarioActivity {
+  /** See `RunCost.hasFixedPrepare`. */
+  readonly hasFixedPrepare: boolean;
   readonly requests: readonly ScenarioRequest[];
   /** Whether it also used a protocol whose requests are not recorded. */
   readonly hasOtherTraffic: boolean;

@@ -31,6 +31,13 @@ class Xoshiro128 implements Random {
     this.#d = d | 0;
   }
 
+  continueAs(other: Xoshiro128): void {
+    this.#a = other.#a;
+    this.#b = other.#b;
+    this.#c = other.#c;
+    this.#d = other.#d;
+  }
+
   uint32(): number {
     const b = this.#b;
     const scrambled = Math.imul(b, 5);
@@ -102,4 +109,25 @@ export function randomStream(seed: number, name: string): Random {
     return mix32(state);
   };
   return new Xoshiro128(next(), next(), next(), next() | 1);
+}
+
+/** Makes a result of `randomStream` continue as the stream `name` of another seed. */
+export function reseedStream(stream: Random, seed: number, name: string): void {
+  (stream as Xoshiro128).continueAs(randomStream(seed, name) as Xoshiro128);
+}
+
+/** Returns a view of a stream that calls `onUse` before each use. */
+export function observedStream(stream: Random, onUse: () => void): Random {
+  const used = (): Random => {
+    onUse();
+    return stream;
+  };
+  return {
+    uint32: () => used().uint32(),
+    below: (bound) => used().below(bound),
+    between: (min, max) => used().between(min, max),
+    chance: (numerator, denominator) => used().chance(numerator, denominator),
+    pick: (items) => used().pick(items),
+    shuffle: (items) => used().shuffle(items),
+  };
 }

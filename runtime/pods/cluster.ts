@@ -32,6 +32,8 @@ interface StartOptions {
   readonly without?: readonly string[] | undefined;
   /** Called just before the nodes other than the databases start. */
   onDatabasesReady?(): void;
+  /** Awaited when all nodes are ready. */
+  beforeSetUp?(): Promise<void>;
 }
 
 export class PodCluster extends RealCluster<PodNode> implements ClusterView, ClusterCallbacks {
@@ -154,7 +156,7 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     return this.#hosting.upgrade(node, test);
   }
 
-  async #start({ without, onDatabasesReady }: StartOptions): Promise<void> {
+  async #start({ without, onDatabasesReady, beforeSetUp }: StartOptions): Promise<void> {
     await this.#maker.makeNetwork();
     this.#throwIfStopped();
     const pods = new Map(await settleAll(this.nodeIds.map(async (id) => [id, await this.#makePod(id)] as const)));
@@ -183,6 +185,7 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     await settleAll(steps.map((step) => step.catch((error) => this.#failStart(error))));
     this.#throwIfStopped();
     if (without !== undefined) return;
+    await beforeSetUp?.();
     await this.#hosting.setUp?.();
     this.#throwIfStopped();
     this.hasStarted = true;

@@ -45,6 +45,8 @@ const graphqlErrors = /^\s*\{\s*(?:"data".*)?"errors"\s*:\s*\[\s*\{.*"message"/s
 const inspectedBytesMax = 4096;
 
 export class RequestWatch {
+  /** Called before each request is sent. */
+  onRequest: (() => void) | undefined;
   readonly #now: () => number;
   readonly #isOwn: () => boolean;
   readonly #unsubscribers: (() => void)[] = [];
@@ -207,6 +209,7 @@ export class RequestWatch {
 
   #begin(kind: ScenarioRequest['kind'], text: string): WatchedRequest {
     const request: WatchedRequest = { kind, text, startNs: this.#now(), outcome: 'no-reply', isSent: true };
+    this.onRequest?.();
     this.#requests.push(request);
     this.#absorbed = undefined;
     return request;

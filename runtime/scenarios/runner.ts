@@ -14,7 +14,7 @@ import type { FaultName } from '../../harness/spec/fault.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import { usingPostgres } from '../../harness/sql/postgres-client.ts';
-import { randomStream } from '../../harness/support/random.ts';
+import { observedStream, randomStream } from '../../harness/support/random.ts';
 import { recoveryMsOf } from '../../harness/systems/container-system.ts';
 import { plural } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
@@ -81,6 +81,8 @@ export class ScenarioRunner {
   readonly #openCalls = new Set<TestError>();
   /** Set during `prepare`. Nested and concurrent calls share one period without faults. */
   #preparation: { calls: number; readonly startNs: number; readonly begun: Promise<void> } | undefined;
+  /** Undefined until it is known. */
+  #hasFixedPrepare: boolean | undefined;
   #hasEnded = false;
 
   constructor(options: RunnerOptions) {
@@ -91,13 +93,15 @@ export class ScenarioRunner {
       () => !this.#hasEnded && options.scope.isCurrent(),
       options.signal,
     );
+    this.#requests.onRequest = options.scope.requested;
   }
 
   get activity(): ScenarioActivity {
     const { requests, hasOtherTraffic } = this.#requests;
     const warnings = [...this.#warnings].slice(0, warningsMax);
     const { hasStoppedNode } = this.#holds;
-    return { requests, hasOtherTraffic, hasStoppedNode, eventuallyNs: this.#eventuallyNs, warnings };
+    const hasFixedPrepare = this.#hasFixedPrepare === true;
+    return { requests, hasOtherTraffic, hasStoppedNode, hasFixedPrepare, eventuallyNs: this.#eventuallyNs, warnings };
   }
 
   /** Runs the scenario until its next report. */
@@ -125,6 +129,7 @@ export class ScenarioRunner {
       () => void this.#run().catch((error) => this.#fail(error)),
       (error) => this.#handleUncaught(error),
     );
+    if (this.#preparation === undefined) this.#hasFixedPrepare = false;
   }
 
   async #run(): Promise<void> {
@@ -165,10 +170,12 @@ export class ScenarioRunner {
   }
 
   #context(): ScenarioContext {
-    const { test, nodes, signal } = this.#options;
-    const random = randomStream(test.spec.seed, 'scenario');
+    const { test, nodes, signal, scope } = this.#options;
+    const random = scope.random ?? randomStream(test.spec.seed, 'scenario');
     return {
-      random,
+      random: observedStream(random, () => {
+        this.#hasFixedPrepare ??= false;
+      }),
       signal,
       url: (name, path = '') => {
         const { url, address, tls } = random.pick(this.#checked(() => nodesNamed(nodes, name)));
@@ -234,6 +241,7 @@ export class ScenarioRunner {
     }
     if (--preparation.calls > 0) return result;
     this.#preparation = undefined;
+    this.#hasFixedPrepare ??= true;
     this.#options.holds.isSchedulePaused = false;
     this.#requests.forgetSince(preparation.startNs);
     this.#preparedNs = this.#nowNs;

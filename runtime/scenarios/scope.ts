@@ -1,11 +1,17 @@
 /** Tells a scenario's asynchronous work from the rest of the harness. */
+
 import { AsyncLocalStorage } from 'node:async_hooks';
+import type { Random } from '../../harness/support/random.ts';
 
 export interface ScenarioScope {
   /** Starts the scenario. `onUncaught` receives its uncaught exceptions and unhandled rejections. */
   run(start: () => void, onUncaught: (error: unknown) => void): void;
   /** Whether the running code belongs to the scenario. */
   isCurrent(): boolean;
+  /** Replaces the stream of the run's seed. */
+  readonly random?: Random;
+  /** Called before each request of the scenario is sent. */
+  requested?(): void;
 }
 
 type ErrorHandler = (error: unknown) => void;

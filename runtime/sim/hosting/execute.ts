@@ -1,8 +1,13 @@
 /** Executes a test of ordinary Node.js programs on this thread. */
 
+import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Execution, Session } from '../../../harness/run/interfaces.ts';
+import { withImageFolder } from '../linux/checkpoint/image-folder.ts';
+import type { SharedBoot } from '../linux/checkpoint/shared-boot.ts';
+import { kernelsOf } from '../linux/kernel.ts';
 import { runAs } from '../machine/running.ts';
 import { runMaelstromProgram } from './maelstrom/run.ts';
+import { fromCheckpoint } from './servers/checkpoints.ts';
 import { freshTarget } from './servers/fresh-target.ts';
 import { runServers } from './servers/run.ts';
 import { checkSnapshotsAgain, SnapshotMissing } from './servers/snapshots.ts';
@@ -13,13 +18,15 @@ export interface ExecuteOptions extends Supervision {
   readonly ftest?: unknown;
   /** Receives the output of `--log-stderr`, `--log-net-send`, and `--log-net-recv`. */
   readonly announce?: (line: string) => void;
+  /** The folder with the checkpoints of the command. Without it, a run with a boot seed makes one for itself. */
+  readonly imageFolder?: string | undefined;
 }
 
 export async function executePrograms(session: Session, options: ExecuteOptions = {}): Promise<Execution> {
   checkSnapshotsAgain();
   for (;;) {
     try {
-      return await executeOnce(session, options);
+      return await executeFromBoot(session, options);
     } catch (error) {
       if (!(error instanceof SnapshotMissing)) throw error;
       await error.prepare(options, session.journal.announce);
@@ -27,11 +34,23 @@ export async function executePrograms(session: Session, options: ExecuteOptions 
   }
 }
 
-function executeOnce(outer: Session, { ftest, announce, ...supervision }: ExecuteOptions): Promise<Execution> {
+function executeFromBoot(session: Session, options: ExecuteOptions): Promise<Execution> {
+  const isOnlyStart = session.startsWithout !== undefined || session.tracesStart;
+  if (specOptions(session.test.spec).bootSeed === undefined || isOnlyStart) return executeOnce(session, options);
+  const executeIn = (imageFolder: string | undefined): Promise<Execution> =>
+    imageFolder === undefined
+      ? executeOnce(session, options)
+      : fromCheckpoint(session, imageFolder, (boot) => executeOnce(session, { ...options, imageFolder }, boot));
+  return options.imageFolder === undefined ? withImageFolder(executeIn) : executeIn(options.imageFolder);
+}
+
+function executeOnce(outer: Session, options: ExecuteOptions, sharedBoot?: SharedBoot): Promise<Execution> {
+  const { ftest, announce, imageFolder, ...supervision } = options;
   return simulateSession(
     outer,
     async (session, world) => {
       const { system, spec } = session.test;
+      Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
       if (system.kind === 'program') {
         return runMaelstromProgram(session, world, announce && ((line) => runAs(undefined, () => announce(line))));
       }

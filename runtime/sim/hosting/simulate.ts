@@ -1,9 +1,12 @@
 /** Runs a function as the harness of a new simulation on this thread. */
 
 import { Writable } from 'node:stream';
+import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Execution, Journal, Session } from '../../../harness/run/interfaces.ts';
 import { withOptimizer } from '../../../harness/support/optimizer.ts';
 import { LineSplitter } from '../../host/wire.ts';
+import { BootAgain } from '../linux/checkpoint/shared-boot.ts';
+import { type Kernels, kernelsOf } from '../linux/kernel.ts';
 import { transcriptOf } from '../linux/transcript.ts';
 import { unmodelledFeaturesOf } from '../machine/unmodelled.ts';
 import { World, type WorldObserver } from '../machine/world.ts';
@@ -52,7 +55,7 @@ export function simulate<Result>(
  * Executes a session in simulated time. The journal is written outside the simulation, because it may start real I/O and
  * timers.
  */
-export function simulateSession(
+export async function simulateSession(
   session: Session,
   execute: (session: Session, world: World) => Promise<Execution>,
   supervision: Supervision = {},
@@ -69,14 +72,20 @@ export function simulateSession(
     visited: outer.visited,
   };
   let interrupt: (() => void) | undefined;
-  const afterBatch = (): void => {
+  let kernels: Kernels | undefined;
+  const writeJournal = (): void => {
     const due = writes.splice(0);
     for (const write of due) write();
     if (due.length > 0) outer.flush();
+  };
+  const afterBatch = (): void => {
+    // A shared boot may have to start again, and its lines would then appear twice.
+    if (kernels?.sharedBoot === undefined) writeJournal();
     if (session.signal?.aborted) interrupt?.();
     supervision.afterBatch?.();
   };
   const main = async (world: World): Promise<Execution> => {
+    kernels = world.stateOf(kernelsOf);
     const controller = new AbortController();
     interrupt = () => {
       interrupt = undefined;
@@ -98,5 +107,13 @@ export function simulateSession(
       code: { node: process.versions.node, ...digestOfSources(world) },
     };
   };
-  return simulate(session.test.spec.seed, main, { ...supervision, afterBatch });
+  const { spec } = session.test;
+  try {
+    return await simulate(specOptions(spec).bootSeed ?? spec.seed, main, { ...supervision, afterBatch });
+  } catch (error) {
+    if (error instanceof BootAgain) writes.length = 0;
+    throw error;
+  } finally {
+    writeJournal();
+  }
 }

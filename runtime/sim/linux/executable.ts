@@ -19,7 +19,8 @@ export function supervisorExecutable(): string {
   const reason = unsupportedPlatformReason();
   if (reason !== undefined) throw SpecError.unavailable(reason);
   const hash = createHash('sha256');
-  for (const name of readdirSync(sources).sort()) hash.update(readFileSync(join(sources, name)));
+  const names = readdirSync(sources, { recursive: true, encoding: 'utf8' }).filter((name) => name.includes('.'));
+  for (const name of names.sort()) hash.update(readFileSync(join(sources, name)));
   const cached = join(cacheFolder('supervisor'), hash.digest('hex').slice(0, 32));
   if (!existsSync(cached)) install(cached);
   executable = cached;

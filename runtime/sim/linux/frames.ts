@@ -31,6 +31,10 @@ export const commands = [
   'setStreamState',
   /** The time, the time of the simulator's next event, and the wall clock's offset in microseconds. */
   'run',
+  /** The payload has a path in the folder of images. The supervisor replies, and after that can only end. */
+  'save',
+  /** The same, for a supervisor that has had no other command. It replies. */
+  'restore',
   /** The launcher replies once the machine has gone. */
   'end',
   // The remaining commands are valid during a forwarded call. SystemCall describes them.
@@ -124,8 +128,12 @@ export function writeFrame(
   to.view.setUint32(at, commands.indexOf(command), true);
   to.view.setUint32(at + 4, payload?.length ?? 0, true);
   for (let i = 0; i < 3; i++) to.view.setFloat64(at + 8 + 8 * i, values[i] ?? 0, true);
-  if (payload !== undefined) to.bytes.set(payload, at + headerBytes);
-  return frameBytes(payload?.length ?? 0);
+  if (payload === undefined || payload.length === 0) return headerBytes;
+  const length = frameBytes(payload.length);
+  // The padding is cleared, because a tape compares whole frames.
+  to.view.setFloat64(at + length - 8, 0);
+  to.bytes.set(payload, at + headerBytes);
+  return length;
 }
 
 export const payloadBytesAt = (from: FrameBuffer, at: number): number => from.view.getUint32(at + 4, true);

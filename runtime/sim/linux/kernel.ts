@@ -4,11 +4,14 @@
  * Each step is one event: the supervisor runs the machine's threads up to the simulator's next event, or until they wait
  * and have something to report. The machine's time may then be slightly ahead, as that of a busy Node.js program is.
  */
+
 import { ProgramHung } from '../../../harness/diagnostics/failures.ts';
 import { stepLimitS } from '../../../harness/run/step-limit.ts';
 import { Incarnation, type Machine } from '../machine/incarnation.ts';
 import { runAs } from '../machine/running.ts';
 import { wallOffsetUs } from '../machine/wall-clock.ts';
+import type { World } from '../machine/world.ts';
+import type { SharedBoot } from './checkpoint/shared-boot.ts';
 import { RootFolder } from './files/root-folder.ts';
 import {
   type Command,
@@ -33,6 +36,8 @@ const stallRarities = [16, 64, 256, 1024];
 /** The time that a write to a log takes. A trigger needs a few nanoseconds to inject its fault. */
 const logWriteNs = 2000;
 
+const loggedCallBytes = 4;
+
 /** The simulator's end of a pipe or a socket. */
 export interface Stream {
   readonly owner: Incarnation;
@@ -47,6 +52,28 @@ export interface Supervised extends Incarnation {
   exited(code: number): void;
 }
 
+/** The supervised machines of a run, and what they share. */
+export interface Kernels {
+  readonly all: Kernel[];
+  imageFolder?: string | undefined;
+  /** Present until a shared boot ends. */
+  sharedBoot?: SharedBoot | undefined;
+  /** While set, steps do not depend on the simulator's next event, which may belong to a nemesis and would spoil a tape. */
+  takesShortSteps?: boolean;
+}
+
+export const kernelsOf = (): Kernels => ({ all: [] });
+
+/** Ends a shared boot, and continues with another seed. Must be called between two steps, outside the simulation. */
+export function branchKernels(world: World, seed: number): void {
+  const kernels = world.stateOf(kernelsOf);
+  kernels.sharedBoot?.end();
+  kernels.sharedBoot = undefined;
+  kernels.takesShortSteps = false;
+  world.reseed(seed);
+  for (const kernel of kernels.all) kernel.branch();
+}
+
 export class Kernel implements Channel {
   readonly machine: Machine;
   readonly root: RootFolder;
@@ -56,6 +83,10 @@ export class Kernel implements Channel {
   onLogged = (): void => {};
   /** Observers that are called after each step. */
   readonly afterStep = new Set<() => void>();
+  /** The number of system calls that have stopped a thread. */
+  callCount = 0;
+  readonly #kernels: Kernels;
+  readonly #forwardsFileChanges: boolean;
   readonly #supervisor: Supervisor;
   /** Owns the events of the steps. */
   readonly #owner: Incarnation;
@@ -69,14 +100,16 @@ export class Kernel implements Channel {
   /** Must be called outside the simulation. */
   constructor(machine: Machine, forwardsFileChanges: boolean) {
     this.machine = machine;
-    this.#supervisor = Supervisor.acquire();
+    this.#kernels = machine.world.stateOf(kernelsOf);
+    this.#forwardsFileChanges = forwardsFileChanges;
+    this.#supervisor = Supervisor.acquire(this.#kernels.imageFolder);
     this.#owner = new Incarnation(machine);
     // A step that threw has left the supervisor in the middle of a call.
     this.#owner.onEnd(() => runAs(undefined, () => this.#supervisor[this.#isInStep ? 'discard' : 'release']()));
     machine.onClockChange = () => this.wake();
-    const { timing } = this.#owner;
-    const settings = [timing.below(2 ** 31), timing.pick(stallRarities), stepLimitS] as const;
-    this.#supervisor.send('configure', settings, Buffer.of(Number(forwardsFileChanges)));
+    this.#kernels.all.push(this);
+    this.#kernels.sharedBoot?.add(machine.world, machine.id, this.#supervisor);
+    this.#configure();
     this.root = new RootFolder(this.#supervisor.root, (...paths) =>
       this.request('mount', [], nullTerminated(...paths)),
     );
@@ -86,6 +119,18 @@ export class Kernel implements Channel {
   watchPaths(onPath: (path: string, use: PathUse) => void): void {
     this.#onPath = onPath;
     this.send('reportPaths');
+  }
+
+  /** Called when a shared boot has ended, and the random streams have the run's own seed. */
+  branch(): void {
+    this.root.moveTo(this.#supervisor.root);
+    this.#configure();
+  }
+
+  #configure(): void {
+    const { timing } = this.#owner;
+    const settings = [timing.below(2 ** 31), timing.pick(stallRarities), stepLimitS] as const;
+    this.#supervisor.send('configure', settings, Buffer.of(Number(this.#forwardsFileChanges)));
   }
 
   /** Returns the first of some new ids for programs and streams. */
@@ -136,7 +181,8 @@ export class Kernel implements Channel {
 
   #step(): void {
     const { world, clock } = this.machine;
-    const horizon = bootNs + clock.monotonicNs(Math.max(this.#owner.now, world.nextEventAt));
+    const nextEventAt = this.#kernels.takesShortSteps ? 0 : world.nextEventAt;
+    const horizon = bootNs + clock.monotonicNs(Math.max(this.#owner.now, nextEventAt));
     this.#isInStep = true;
     let frame = this.request('run', [this.monotonicNs, horizon, wallOffsetUs(this.#owner) - bootNs / 1000]);
     for (; frame.type === 'call'; frame = this.#exchange()) {
@@ -144,6 +190,7 @@ export class Kernel implements Channel {
       call.finish((this.programs.get(frame.values[1]) as Supervised).handle(call));
     }
     this.#isInStep = false;
+    this.callCount += frame.payload.length / loggedCallBytes;
     world.stateOf(transcriptOf).addCalls(this.#owner, frame.payload);
     const { 1: next, 2: hasLogged } = frame.values;
     if (hasLogged) {

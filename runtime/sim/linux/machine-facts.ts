@@ -1,7 +1,8 @@
 /** Fixed facts about the machine of a native program. The real ones would differ between runs. */
-import { existsSync } from 'node:fs';
+
 import os from 'node:os';
 import { runAs } from '../machine/running.ts';
+import { existsSync } from './checkpoint/taped-files.ts';
 import type { CallHandlers, NativeProgram } from './program.ts';
 import { failure, type Outcome, type SystemCall } from './system-call.ts';
 

@@ -1,6 +1,7 @@
 import { RootFolder } from './files/root-folder.ts';
 import { nullTerminated } from './frames.ts';
-import { Supervisor, setUpAdvice } from './supervisor.ts';
+import { setUpAdvice } from './launcher.ts';
+import { Supervisor } from './supervisor.ts';
 
 /** Runs a trivial program under the supervisor. Throws an error that says what to change if that does not work. */
 export function probeSupervisor(): void {

@@ -1,5 +1,5 @@
 /** An incarnation that runs an unmodified Linux program, with its threads and child processes, under the supervisor. */
-import { readFileSync } from 'node:fs';
+
 import { constants } from 'node:os';
 import { FileError } from '../../disk/disk.ts';
 import { refuse } from '../machine/escapes.ts';
@@ -8,6 +8,7 @@ import { recorderOf } from '../machine/network/traffic.ts';
 import { runAs } from '../machine/running.ts';
 import type { Streams } from '../machine/streams.ts';
 import { unmodelledFeaturesOf } from '../machine/unmodelled.ts';
+import { readFileSync } from './checkpoint/taped-files.ts';
 import { recordNativeCall } from './files/call-steps.ts';
 import type { NativeDisk } from './files/disk.ts';
 import { fileCalls } from './files/file-calls.ts';

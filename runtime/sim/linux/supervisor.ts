@@ -2,31 +2,26 @@
  * A blocking connection to the supervisor of one machine. Its launcher process is kept for later machines, and ends
  * when this thread does.
  */
-import { spawn } from 'node:child_process';
-import { closeSync, existsSync, openSync, readlinkSync, readSync, writeSync } from 'node:fs';
+
+import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
 import { getSystemErrorName } from 'node:util';
 import { SpecError } from '../../../harness/spec/spec.ts';
-import { supervisorExecutable } from './executable.ts';
+import type { Link, Tape } from './checkpoint/tape.ts';
+import { tapes } from './checkpoint/taped-files.ts';
 import {
   type Command,
   type Frame,
   FrameBuffer,
   frameBytes,
   headerBytes,
+  nullTerminated,
   payloadBytesAt,
   readFrame,
   type Values,
   writeFrame,
 } from './frames.ts';
-
-const startTimeoutMs = 60_000;
-
-/** The descriptors that `open_channel` offers. */
-const farEnds = { commands: 100, events: 101 };
-
-export const setUpAdvice =
-  'the supervisor needs Linux 5.12 and user namespaces. On Ubuntu, run sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0; in Docker, pass --security-opt with each of seccomp=unconfined, apparmor=unconfined, and systempaths=unconfined; or use --runtime process';
+import { Launcher, SupervisorFailed, setUpAdvice } from './launcher.ts';
 
 const idle: Supervisor[] = [];
 
@@ -36,26 +31,24 @@ export const callNames: string[] = [];
 export class Supervisor {
   /** The machine's root folder, as this process reaches it. */
   root = '';
-  readonly #commands: number;
-  readonly #events: number;
+  readonly pipes: Launcher;
+  readonly #imageFolder: string | undefined;
+  #link: Link;
   readonly #outgoing = new FrameBuffer();
   #outgoingEnd = 0;
   readonly #incoming = new FrameBuffer();
   #incomingStart = 0;
   #incomingEnd = 0;
   #isReady = false;
+  #isDiscarded = false;
 
   /** Returns a supervisor with an empty machine. Throws a SpecError if this system does not allow one. */
-  static acquire(): Supervisor {
-    const supervisor = idle.shift() ?? new Supervisor();
+  static acquire(imageFolder?: string): Supervisor {
+    while (imageFolder !== undefined && idle[0] !== undefined && idle[0].#imageFolder !== imageFolder)
+      idle.shift()?.discard();
+    const supervisor = idle.shift() ?? new Supervisor(imageFolder);
     try {
-      supervisor.send('begin', [Number(basename(readlinkSync('/proc/thread-self')))]);
-      supervisor.flush();
-      const { values, payload } = supervisor.receive();
-      supervisor.root = `/proc/${values[0]}/root`;
-      supervisor.#isReady = true;
-      if (callNames.length > 0) return supervisor;
-      for (const [, name = '', number] of payload.toString().matchAll(/(\w+) (\d+)/g)) callNames[Number(number)] = name;
+      supervisor.#begin();
       return supervisor;
     } catch (error) {
       supervisor.discard();
@@ -63,19 +56,9 @@ export class Supervisor {
     }
   }
 
-  private constructor() {
-    const launcher = spawn(supervisorExecutable(), { stdio: 'ignore', env: {} });
-    launcher.on('error', () => {}).unref();
-    const pathOf = (fd: number): string => `/proc/${launcher.pid}/fd/${fd}`;
-    const sleeper = new Int32Array(new SharedArrayBuffer(4));
-    for (let waitedMs = 0; !existsSync(pathOf(farEnds.events)); waitedMs++) {
-      if (waitedMs === startTimeoutMs || !existsSync(pathOf(0))) {
-        throw SpecError.unavailable(`cannot start ${supervisorExecutable()}: ${setUpAdvice}`);
-      }
-      Atomics.wait(sleeper, 0, 0, 1);
-    }
-    this.#commands = openSync(pathOf(farEnds.commands), 'w');
-    this.#events = openSync(pathOf(farEnds.events), 'r');
+  private constructor(imageFolder: string | undefined) {
+    this.pipes = this.#link = new Launcher(imageFolder);
+    this.#imageFolder = imageFolder;
   }
 
   get hasQueuedCommands(): boolean {
@@ -97,8 +80,9 @@ export class Supervisor {
     const frame = readFrame(this.#incoming, this.#incomingStart);
     this.#incomingStart += length;
     if (frame.type !== 'failed') return frame;
-    const failure = `${frame.payload} (${getSystemErrorName(-frame.values[0] || -1)})`;
-    if (this.#isReady) throw new Error(`the supervisor could not ${failure}`);
+    const failure =
+      frame.values[0] === 0 ? frame.payload : `${frame.payload} (${getSystemErrorName(-frame.values[0])})`;
+    if (this.#isReady) throw new SupervisorFailed(`the supervisor could not ${failure}`);
     throw SpecError.unavailable(
       `the simulator cannot run native programs here, because it may not ${failure}: ${setUpAdvice}`,
     );
@@ -106,35 +90,86 @@ export class Supervisor {
 
   /** Sends the queued commands. The supervisor must be waiting for them. */
   flush(): void {
-    for (let at = 0; at < this.#outgoingEnd; ) {
-      at += writeSync(this.#commands, this.#outgoing.bytes, at, this.#outgoingEnd - at);
-    }
+    if (this.#isDiscarded) throw new SupervisorFailed('the supervisor of native programs has ended');
+    this.#link.write(this.#outgoing.bytes.subarray(0, this.#outgoingEnd));
     this.#outgoingEnd = 0;
+  }
+
+  /** Routes the frames and the accesses to the machine's files through a tape, until `save` or `restore`. */
+  useTape(tape: Tape): void {
+    this.#link = tape;
+    tapes.set(this.root, tape);
+  }
+
+  /** Writes an image, and replaces the machine with an empty one, which has another `root`. */
+  save(image: string): void {
+    this.#beforeQueuedCommands(() => {
+      this.#request('save', nullTerminated(image));
+      this.#request('end');
+      this.#begin();
+    });
+  }
+
+  /** Fills the empty machine from an image. */
+  restore(image: string): void {
+    this.#beforeQueuedCommands(() => this.#request('restore', nullTerminated(image)));
   }
 
   /** Destroys the machine, and keeps the launcher. The supervisor must be between two steps. */
   release(): void {
-    this.#outgoingEnd = 0;
+    if (this.#isDiscarded) return;
+    this.#removeTape();
+    this.#outgoingEnd = this.#incomingStart = this.#incomingEnd = 0;
     this.#isReady = false;
-    this.send('end');
-    this.flush();
-    this.receive();
+    this.#request('end');
     idle.push(this);
   }
 
   /** Ends the launcher and all of its processes. */
   discard(): void {
-    closeSync(this.#commands);
-    closeSync(this.#events);
+    this.#removeTape();
+    if (!this.#isDiscarded) this.pipes.close();
+    this.#isDiscarded = true;
+  }
+
+  #begin(): void {
+    this.send('begin', [Number(basename(readlinkSync('/proc/thread-self')))]);
+    this.flush();
+    const { values, payload } = this.receive();
+    this.root = `/proc/${values[0]}/root`;
+    this.#isReady = true;
+    if (callNames.length > 0) return;
+    for (const [, name = '', number] of payload.toString().matchAll(/(\w+) (\d+)/g)) callNames[Number(number)] = name;
+  }
+
+  #request(command: Command, payload?: Uint8Array): void {
+    this.send(command, [], payload);
+    this.flush();
+    this.receive();
+  }
+
+  #removeTape(): void {
+    this.#link = this.pipes;
+    tapes.delete(this.root);
+  }
+
+  #beforeQueuedCommands(work: () => void): void {
+    const queued = Buffer.from(this.#outgoing.bytes.subarray(0, this.#outgoingEnd));
+    this.#outgoingEnd = 0;
+    this.#removeTape();
+    try {
+      work();
+    } catch (error) {
+      this.discard();
+      throw error;
+    }
+    this.#outgoingEnd = queued.copy(this.#outgoing.bytes);
   }
 
   #fill(bytes: number): void {
-    this.#incoming.reserve(this.#incomingStart + bytes);
-    while (this.#incomingEnd - this.#incomingStart < bytes) {
-      const buffer = this.#incoming.bytes;
-      const count = readSync(this.#events, buffer, this.#incomingEnd, buffer.length - this.#incomingEnd, null);
-      if (count === 0) throw new Error('the supervisor of native programs exited unexpectedly');
-      this.#incomingEnd += count;
-    }
+    const end = this.#incomingStart + bytes;
+    this.#incoming.reserve(end);
+    while (this.#incomingEnd < end)
+      this.#incomingEnd += this.#link.read(this.#incoming.bytes, this.#incomingEnd, end - this.#incomingEnd);
   }
 }

@@ -1,6 +1,6 @@
 /** The simulated machines, and the incarnations of the programs that run on them. */
 import { AsyncResource } from 'node:async_hooks';
-import { type Random, randomStream } from '../../../harness/support/random.ts';
+import type { Random } from '../../../harness/support/random.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import { NodeClock } from '../timed/clock.ts';
 import { clientLatency } from '../timed/latency.ts';
@@ -71,8 +71,8 @@ export class Incarnation {
     const name = `${machine.id} ${++machine.starts}`;
     this.machine = machine;
     this.world = world;
-    this.random = randomStream(world.seed, `random ${name}`);
-    this.timing = randomStream(world.seed, `timing ${name}`);
+    this.random = world.randomStream(`random ${name}`);
+    this.timing = world.randomStream(`timing ${name}`);
     this.startedNs = machine.clock.monotonicNs(world.now);
     world.incarnations.add(this);
   }

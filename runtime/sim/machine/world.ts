@@ -2,7 +2,9 @@
  * The event loop of the Node.js simulator. Each event runs in a real immediate of its own, because Node drains all ticks
  * and microtasks between two immediates. No guess about quiescence is needed.
  */
+
 import { setImmediate } from 'node:timers';
+import { type Random, randomStream, reseedStream } from '../../../harness/support/random.ts';
 import { EventQueue } from '../timed/queue.ts';
 import { Incarnation, Machine } from './incarnation.ts';
 import { running } from './running.ts';
@@ -28,7 +30,7 @@ interface Event {
 }
 
 export class World {
-  readonly seed: number;
+  seed: number;
   /** Nanoseconds since the simulation began. */
   now = 0;
   readonly incarnations = new Set<Incarnation>();
@@ -39,6 +41,7 @@ export class World {
   readonly observer: WorldObserver;
   /** Called just before a timer of some JavaScript code fires. */
   onTimer: ((owner: Incarnation, delayMs: number) => void) | undefined;
+  readonly #streams = new Map<Random, string>();
   readonly #state = new Map<unknown, unknown>();
   #queue = new EventQueue<Event>();
   #outcome: { readonly value: unknown } | { readonly error: unknown } | undefined;
@@ -51,6 +54,19 @@ export class World {
     this.seed = seed;
     this.observer = observer;
     this.harness = new Incarnation(new Machine(this, 'clients', '10.0.255.254'));
+  }
+
+  /** Returns a new stream of the seed, which follows `reseed`. */
+  randomStream(name: string): Random {
+    const stream = randomStream(this.seed, name);
+    this.#streams.set(stream, name);
+    return stream;
+  }
+
+  /** The streams get other names, so that they do not repeat their numbers even if the seed stays the same. */
+  reseed(seed: number): void {
+    this.seed = seed;
+    for (const [stream, name] of this.#streams) reseedStream(stream, seed, `branch ${name}`);
   }
 
   at(time: number, owner: Incarnation | undefined, work: () => void): void {

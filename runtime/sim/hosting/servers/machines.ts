@@ -1,6 +1,6 @@
 /** Provides simulated machines in place of pods, so that the cluster code of the real runtimes runs unchanged. */
 
-import { diskModelOf } from '../../../../harness/options/spec-options.ts';
+import { diskModelOf, specOptions } from '../../../../harness/options/spec-options.ts';
 import type { Test } from '../../../../harness/spec/resolved-test.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
@@ -23,6 +23,7 @@ import { offload } from '../../nodejs/apis/thread-pool.ts';
 import { diskOf } from '../../nodejs/fs/machine-disk.ts';
 import { changeClock } from '../clock-faults.ts';
 import { SimulatedProcess } from '../maelstrom/process.ts';
+import type { Boot } from './boot.ts';
 import { SimulatedSandbox } from './sandbox.ts';
 import { simulatedScope } from './scenario-scope.ts';
 import { restoreSnapshot } from './snapshots.ts';
@@ -54,10 +55,10 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
   readonly #test: Test;
   #clientDisk: NativeDisk | undefined;
 
-  constructor(world: World, test: Test) {
+  constructor(world: World, test: Test, boot: Boot) {
     this.#test = test;
     this.#world = world;
-    this.scenarioScope = simulatedScope(world, test.system);
+    this.scenarioScope = simulatedScope(world, test.system, boot);
     this.network = this.proxies = world.stateOf(linksOf);
   }
 
@@ -91,7 +92,8 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
 
   async sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
     const machine = this.#machines.get(id) as Machine;
-    const disk = needsSupervisor(plan) ? new NativeDisk(machine, needsDiskModel(this.#test)) : diskOf(machine);
+    const isNative = needsSupervisor(plan) || specOptions(this.#test.spec).supervised;
+    const disk = isNative ? new NativeDisk(machine, needsDiskModel(this.#test)) : diskOf(machine);
     const sandboxFor = (each: ContainerPlan) =>
       sandboxForPlan(each, (programPlan) => new SimulatedSandbox(disk, programPlan));
     disk.disk.model = diskModelOf(this.#test.spec);

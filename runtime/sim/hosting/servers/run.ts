@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
-import type { Execution, Session, StartFailure } from '../../../../harness/run/interfaces.ts';
+import type { Completion, Execution, Session, StartFailure } from '../../../../harness/run/interfaces.ts';
 import { driveRealTime } from '../../../../harness/run/real-time-driver.ts';
 import { startFailureOf } from '../../../../harness/run/start-up.ts';
 import { readAudit } from '../../../../harness/scenarios/audit-file.ts';
@@ -22,6 +22,7 @@ import { runAs } from '../../machine/running.ts';
 import type { World } from '../../machine/world.ts';
 import { Program } from '../../nodejs/programs/program.ts';
 import { driverTimeOf } from '../driver-time.ts';
+import { Boot } from './boot.ts';
 import { imitationWarnings } from './imitations.ts';
 import { SimulatedMachines } from './machines.ts';
 import { listeningHints, missingServerHints } from './port-hints.ts';
@@ -33,7 +34,8 @@ const deliveryMs = 20;
 export async function runServers(session: Session, system: ContainerSystem, world: World): Promise<Execution> {
   const { test, journal, signal } = session;
   const observer = new Observer(journal);
-  const machines = new SimulatedMachines(world, test);
+  const boot = new Boot(world, test.spec);
+  const machines = new SimulatedMachines(world, test, boot);
   const hosting = new SystemNodes(system, test, machines);
   const cluster = new PodCluster(test, machines, hosting, observer);
   const traffic = world.stateOf(trafficOf);
@@ -56,9 +58,10 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       sites.timerFired(program, delayMs, recorder.timeOf(program));
   };
   try {
-    const startFailure = await start(cluster, session, system, world);
+    const startFailure = await start(cluster, session, system, world, boot);
     if (startFailure !== undefined) return { duration: 0, ...observer.observed(), ...traffic.observed(), startFailure };
     if (session.startsWithout !== undefined) return { duration: 0, ...observer.observed() };
+    boot.ready();
     if (![...world.incarnations].some((each) => each instanceof Program)) optimizeAsUsual();
     const audit = runAs(undefined, () => readAudit(test.spec));
     const period = new FaultPeriod();
@@ -77,7 +80,8 @@ export async function runServers(session: Session, system: ContainerSystem, worl
         triggers: cluster.triggers,
         invoke(op) {
           onOp();
-          return siteTriggers.invoke(op, () => traffic.during(op, () => cluster.invoke(op, signal)));
+          const perform = (): Promise<Completion> => traffic.during(op, () => cluster.invoke(op, signal));
+          return siteTriggers.invoke(op, () => boot.invoke(op, perform));
         },
       });
     });
@@ -88,6 +92,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       ...observer.observed(),
       ...traffic.observed(),
       ...(journal.visited && { sites: sites.sitesBetween(period.startNs, period.endNs ?? Number.POSITIVE_INFINITY) }),
+      cost: { ...boot.cost, ...(hosting.scenarioActivity?.hasFixedPrepare && { hasFixedPrepare: true }) },
       scenario: hosting.scenarioActivity,
       halfOpenConnections: ConnectionEnd.halfOpenIn(world).filter(({ from }) => test.nodeIds.includes(from)),
       remarks: [...missingServerHints(world, system), ...imitationWarnings(world)],
@@ -108,13 +113,14 @@ async function start(
   session: Session,
   system: ContainerSystem,
   world: World,
+  boot: Boot,
 ): Promise<StartFailure | undefined> {
   const { nodeIds } = session.test;
   const onDatabasesReady = (): void => {
     if (session.tracesStart) world.stateOf(trafficOf).begin(nodeIds, undefined);
   };
   try {
-    await cluster.start({ without: session.startsWithout, onDatabasesReady });
+    await cluster.start({ without: session.startsWithout, onDatabasesReady, beforeSetUp: () => boot.settle() });
     return undefined;
   } catch (error) {
     if (!(error instanceof RuntimeFailed)) throw error;

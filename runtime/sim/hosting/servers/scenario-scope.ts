@@ -1,17 +1,21 @@
 /** The scope of a scenario in the simulator, in which it runs as the harness. */
+
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { BadInput } from '../../../../harness/diagnostics/bad-input.ts';
 import type { TestedSystem } from '../../../../harness/systems/target-kind.ts';
 import type { ScenarioScope } from '../../../scenarios/scope.ts';
 import type { World } from '../../machine/world.ts';
+import type { Boot } from './boot.ts';
 
-export function simulatedScope(world: World, system: TestedSystem): ScenarioScope {
+export function simulatedScope(world: World, system: TestedSystem, boot: Boot): ScenarioScope {
   // An async context slows down every promise of every program, so it is used only if the harness sends requests too.
   const isPolled = system.kind === 'server' && (system.status ?? system.version) !== undefined;
   const context = isPolled ? new AsyncLocalStorage<true>() : undefined;
   const isCurrent = (): boolean => context === undefined || context.getStore() === true;
   return {
     isCurrent,
+    random: world.randomStream('scenario'),
+    requested: () => boot.requested(),
     run(start, onUncaught) {
       world.harness.onError = (error) =>
         isCurrent() && !(error instanceof BadInput) ? onUncaught(error) : world.fail(error);

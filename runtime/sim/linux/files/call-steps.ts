@@ -1,9 +1,9 @@
 /** Describes the file calls of native programs as steps. */
 
-import { readlinkSync } from 'node:fs';
 import { payloadText } from '../../../protocols/decoder.ts';
 import { recordFileStep } from '../../machine/recording/file-steps.ts';
 import type { StepRecorder } from '../../machine/recording/step-recorder.ts';
+import { readlinkSync } from '../checkpoint/taped-files.ts';
 import type { NativeProgram } from '../program.ts';
 import type { SystemCall } from '../system-call.ts';
 

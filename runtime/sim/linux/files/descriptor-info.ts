@@ -1,5 +1,5 @@
 /** Reads the details of a descriptor that the supervisor does not pass on with a call. */
-import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync, statSync } from '../checkpoint/taped-files.ts';
 import type { Kernel } from '../kernel.ts';
 import type { EpollRegistration, SystemCall } from '../system-call.ts';
 

@@ -3,13 +3,14 @@
  * test has disk faults, the disk model follows every change (file-calls.ts), and a power failure undoes
  * the changes that the model has lost.
  */
-import { readdirSync, rmSync, statSync } from 'node:fs';
+
 import { File } from '../../../disk/disk.ts';
-import { readTree, type TreeEntry, writeTree } from '../../../disk/file-tree.ts';
+import type { TreeEntry } from '../../../disk/file-tree.ts';
 import { memoryFolder, SimulatedDisk } from '../../machine/files/simulated-disk.ts';
 import type { Machine } from '../../machine/incarnation.ts';
 import { linksOf } from '../../machine/network/links.ts';
 import { runAs } from '../../machine/running.ts';
+import { readdirSync, readTree, rmSync, statSync, writeTree } from '../checkpoint/taped-files.ts';
 import { nullTerminated } from '../frames.ts';
 import { Kernel } from '../kernel.ts';
 import { systemFiles } from '../machine-facts.ts';
@@ -26,8 +27,6 @@ export const workingFolder = -100;
 
 export class NativeDisk extends SimulatedDisk {
   readonly kernel: Kernel;
-  /** The device number of the machine's own files. */
-  readonly device: number;
   /** Undefined unless the disk model follows the files. */
   mirror: FileMirror | undefined;
   /** The number of bytes of each log file that have been passed on. */
@@ -37,8 +36,7 @@ export class NativeDisk extends SimulatedDisk {
   constructor(machine: Machine, isModelled: boolean) {
     super(machine);
     this.kernel = runAs(undefined, () => new Kernel(machine, isModelled));
-    this.device = runAs(undefined, () => statSync(this.kernel.root.path).dev);
-    if (isModelled) this.mirror = new FileMirror(this.disk, this.kernel.root.path);
+    if (isModelled) this.mirror = new FileMirror(this.disk, this.kernel.root);
     this.kernel.onLogged = () => this.#followLogs();
   }
 
@@ -115,7 +113,7 @@ export class NativeDisk extends SimulatedDisk {
   protected reboot(): void {
     runAs(undefined, () => {
       this.mirror?.rollBack();
-      this.mirror &&= new FileMirror(this.disk, this.kernel.root.path);
+      this.mirror &&= new FileMirror(this.disk, this.kernel.root);
       const memory = this.#placeOf(memoryFolder);
       for (const name of readdirSync(memory)) rmSync(`${memory}/${name}`, { recursive: true });
       for (const path of this.followers.keys()) this.#followedBytes.set(path, sizeOf(this.#placeOf(path)));

@@ -1,6 +1,8 @@
 /** Reads and writes the files of a supervised machine from outside, whatever permissions its programs have given them. */
-import { chmodSync, closeSync, ftruncateSync, futimesSync, openSync, readSync, statSync, writeSync } from 'node:fs';
+
+import { closeSync, ftruncateSync, futimesSync, openSync, readSync, writeSync } from 'node:fs';
 import { type FileContent, pageBytes } from '../../../disk/file-content.ts';
+import { chmodSync, statSync, taped } from '../checkpoint/taped-files.ts';
 
 /** Calls `use`. If access is denied, calls it again while the owner has all permissions for the file or folder. */
 export function withAccess<Result>(place: string, use: () => Result): Result {
@@ -18,7 +20,7 @@ export function withAccess<Result>(place: string, use: () => Result): Result {
   }
 }
 
-export function withOpenFile<Result>(place: string, flags: 'r' | 'r+', use: (fd: number) => Result): Result {
+function withOpenFile<Result>(place: string, flags: 'r' | 'r+', use: (fd: number) => Result): Result {
   const fd = withAccess(place, () => openSync(place, flags));
   try {
     return use(fd);
@@ -27,12 +29,14 @@ export function withOpenFile<Result>(place: string, flags: 'r' | 'r+', use: (fd:
   }
 }
 
-export function readRange(place: string, offset: number, length: number): Buffer {
+export const readRange = taped(readRangeDirectly);
+
+function readRangeDirectly(place: string, offset: number, length: number): Buffer {
   const bytes = Buffer.allocUnsafe(length);
   return withOpenFile(place, 'r', (fd) => bytes.subarray(0, readSync(fd, bytes, 0, length, offset)));
 }
 
-/** Gives a file the size and some pages of `content`, and keeps its times. */
+/** Gives a file the size and some pages of `content`, and keeps its times. It is not taped, because no shared boot has a fault. */
 export function patchFile(place: string, content: FileContent, pages: readonly number[]): void {
   const { size, atimeMs, mtimeMs } = statSync(place);
   if (pages.length === 0 && size === content.size) return;

@@ -4,14 +4,17 @@
  * A file or folder that the model lacks is durable. It is added just before a program first changes it, so prepared data
  * costs nothing until then. A path is resolved and belongs to the machine, and a place is where this process finds it.
  */
-import { type BigIntStats, lstatSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+
+import type { BigIntStats } from 'node:fs';
 import { posix } from 'node:path';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { type Attributes, type Disk, File, Folder, type Node, Special } from '../../../disk/disk.ts';
 import { type ByteRange, FileContent, pageBytes } from '../../../disk/file-content.ts';
 import { addDurableEntry, attributesOf, isOnDisk } from '../../machine/files/simulated-disk.ts';
+import { lstatSync, readdirSync, readFileSync, readlinkSync, statSync } from '../checkpoint/taped-files.ts';
 import { patchFile, readRange, withAccess } from './file-access.ts';
 import { Rollback } from './rollback.ts';
+import type { RootFolder } from './root-folder.ts';
 
 /** A name in a folder. `node` is undefined if it does not exist. */
 export interface MirroredEntry {
@@ -20,8 +23,6 @@ export interface MirroredEntry {
   readonly name: string;
   readonly node: Node | undefined;
 }
-
-const keyOf = ({ dev, ino }: BigIntStats): string => `${dev}:${ino}`;
 
 /** The inode numbers of an overlay need all 64 bits. */
 const exactly = { bigint: true, throwIfNoEntry: false } as const;
@@ -41,12 +42,12 @@ export class FileMirror {
   readonly mappedFiles = new Map<number, File>();
   /** The files that may change without a system call, because such a mapping has been writable. */
   readonly writablyMapped = new Set<File>();
-  readonly #rootPlace: string;
+  readonly #files: RootFolder;
   readonly #root = new Folder(attributesOf(0, 0));
   readonly #filesByInode = new Map<string, File>();
 
-  constructor(disk: Disk, rootPlace: string) {
-    this.#rootPlace = rootPlace;
+  constructor(disk: Disk, files: RootFolder) {
+    this.#files = files;
     // A power failure resets the entries of a volume's own folder, whereas `rollBack` needs the old ones.
     const volume = new Folder(attributesOf(0, 0));
     addDurableEntry(volume, '/', this.#root);
@@ -57,7 +58,7 @@ export class FileMirror {
   entryAt(path: string): MirroredEntry | undefined {
     const folder = path !== '/' && isOnDisk(path) ? this.#nodeAt(posix.dirname(path)) : undefined;
     if (!(folder instanceof Folder)) return undefined;
-    const [place, name] = [this.#rootPlace + path, posix.basename(path)];
+    const [place, name] = [this.#files.path + path, posix.basename(path)];
     return { place, folder, name, node: this.#childOf(folder, name, place) };
   }
 
@@ -65,13 +66,13 @@ export class FileMirror {
   nodeOfDescriptor(link: string): Node | undefined {
     const stats = statSync(link, exactly);
     if (stats === undefined || !(stats.isFile() || stats.isDirectory())) return undefined;
-    const known = this.#filesByInode.get(keyOf(stats));
+    const known = this.#filesByInode.get(this.#keyOf(stats));
     if (known !== undefined) return known;
     const path = readlinkSync(link);
     if (!isOnDisk(path) || path.startsWith('/memfd:')) return undefined;
     // A file from O_TMPFILE has no name yet.
     const node = stats.nlink > 0 ? this.#nodeAt(path) : this.nodeFor(link, stats);
-    if (node instanceof File) this.#filesByInode.set(keyOf(stats), node);
+    if (node instanceof File) this.#filesByInode.set(this.#keyOf(stats), node);
     return node;
   }
 
@@ -81,13 +82,13 @@ export class FileMirror {
     const attributes = attributesIn(stats);
     if (stats.isDirectory()) return new Folder(attributes);
     if (!stats.isFile()) return new Special(attributes, stats.isSymbolicLink() ? readlinkSync(place) : '', 0);
-    const known = this.#filesByInode.get(keyOf(stats));
+    const known = this.#filesByInode.get(this.#keyOf(stats));
     if (known !== undefined) return known;
     // Only a file of the real machine can stay unreadable, and programs cannot change that either.
     const bytes = orUndefined(() => withAccess(place, () => readFileSync(place)));
     if (bytes === undefined) return undefined;
     const file = new File(attributes, FileContent.durable(bytes));
-    if (!(isBelowOverlay(stats) && stats.nlink > 1)) this.#filesByInode.set(keyOf(stats), file);
+    if (!(isBelowOverlay(stats) && stats.nlink > 1)) this.#filesByInode.set(this.#keyOf(stats), file);
     return file;
   }
 
@@ -147,14 +148,19 @@ export class FileMirror {
       this.copyAttributes(node, place);
       if (node instanceof File) patchFile(place, node.content.surviving(), node.content.divergentPages);
     }
-    new Rollback().restoreNames(this.#root, this.#rootPlace);
+    new Rollback().restoreNames(this.#root, this.#files.path);
   }
 
-  *#nodes(folder = this.#root, place = this.#rootPlace): Generator<readonly [node: Node, place: string]> {
+  *#nodes(folder = this.#root, place = this.#files.path): Generator<readonly [node: Node, place: string]> {
     for (const [name, { node }] of folder.entries) {
       yield [node, `${place}/${name}`];
       if (node instanceof Folder) yield* this.#nodes(node, `${place}/${name}`);
     }
+  }
+
+  /** A restore from a checkpoint changes the number of the machine's own device. */
+  #keyOf({ dev, ino }: BigIntStats): string {
+    return `${Number(dev) === this.#files.device ? 'own' : dev}:${ino}`;
   }
 
   #nodeAt(path: string): Node | undefined {

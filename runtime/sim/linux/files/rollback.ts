@@ -1,6 +1,15 @@
 /** Undoes the directory changes that a power failure has lost. Entries that the model lacks are durable, and stay. */
-import { chmodSync, linkSync, lutimesSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+
 import { File, Folder, type Node } from '../../../disk/disk.ts';
+import {
+  chmodSync,
+  linkSync,
+  lutimesSync,
+  mkdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from '../checkpoint/taped-files.ts';
 import { patchFile, withAccess } from './file-access.ts';
 
 export class Rollback {

@@ -2,9 +2,19 @@
  * The files of a supervised machine. Its root folder is in memory, and shows the real machine's files read-only. A
  * folder that must be writable is replaced by a private one, which links to the real entries if it should keep them.
  */
-import { lstatSync, mkdirSync, readdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+
 import { dirname, join, resolve } from 'node:path';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
+import {
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from '../checkpoint/taped-files.ts';
 
 /** The supervisor creates the first two. The real contents of the others would differ between runs. */
 const ownFolders = ['/proc', '/dev', '/sys', '/tmp', '/run', '/dev/shm', '/.ftest'];
@@ -21,7 +31,9 @@ type Mount = (...paths: readonly string[]) => void;
 
 export class RootFolder {
   /** The root folder, as this process reaches it. Absolute symbolic links below it lead to real files. */
-  readonly path: string;
+  path = '';
+  /** The device number of the machine's own files. */
+  device = 0;
   readonly #mount: Mount;
   /** The private folders that do not show a real folder's entries, and neither do the folders below them. */
   readonly #blank = new Set(ownFolders);
@@ -32,11 +44,17 @@ export class RootFolder {
   #sources = 0;
 
   constructor(path: string, mount: Mount) {
-    this.path = path;
+    this.moveTo(path);
     this.#mount = mount;
     for (const folder of ownFolders.slice(2)) mkdirSync(path + folder);
     for (const [name, target] of Object.entries(devices)) symlinkSync(target, `${path}/dev/${name}`);
     this.#linkRealEntries('/');
+  }
+
+  /** Called whenever a supervisor has taken over the machine. */
+  moveTo(path: string): void {
+    this.path = path;
+    this.device = statSync(path).dev;
   }
 
   /** Shows the real entries of /tmp that the text mentions, because a project or a server may be installed there. */

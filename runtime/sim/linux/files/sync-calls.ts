@@ -1,9 +1,9 @@
 /** The system calls that make data durable, and those that let a program change a file through memory. */
-import { readFileSync } from 'node:fs';
+
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { File, type Node } from '../../../disk/disk.ts';
 import { type ByteRange, pageBytes } from '../../../disk/file-content.ts';
-import { statOf } from '../../../disk/file-tree.ts';
+import { readFileSync, statOf } from '../checkpoint/taped-files.ts';
 import type { CallHandlers, NativeProgram } from '../program.ts';
 import { failure, type Outcome, type SystemCall } from '../system-call.ts';
 import type { NativeDisk } from './disk.ts';

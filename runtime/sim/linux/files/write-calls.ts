@@ -1,12 +1,12 @@
 /** The system calls that change the content of a file. */
-import { constants, ftruncateSync } from 'node:fs';
+import { constants } from 'node:fs';
 import { allocationModes, File, type Node } from '../../../disk/disk.ts';
-import { statOf } from '../../../disk/file-tree.ts';
+import { statOf, truncateSync } from '../checkpoint/taped-files.ts';
 import type { CallHandlers, NativeProgram } from '../program.ts';
 import { failure, type Outcome, type SystemCall } from '../system-call.ts';
 import { openFileOf } from './descriptor-info.ts';
 import type { NativeDisk } from './disk.ts';
-import { readRange, withOpenFile } from './file-access.ts';
+import { readRange, withAccess } from './file-access.ts';
 import { syncNode, untilKilled, waitForDisk } from './sync-calls.ts';
 
 const { O_APPEND, O_DSYNC, O_RDWR, O_WRONLY } = constants;
@@ -127,7 +127,7 @@ function fallocate(call: SystemCall, program: NativeProgram): Outcome {
   const file = disk.mirror?.nodeOfDescriptor(link);
   if (file instanceof File) disk.disk.allocate(file, { offset, length }, mode);
   const grows = !(mode & keepSize) && offset + length > (statOf(link)?.size ?? 0);
-  if (grows) withOpenFile(link, 'r+', (fd) => ftruncateSync(fd, offset + length));
+  if (grows) withAccess(link, () => truncateSync(link, offset + length));
   if (!(mode & (punchHole | zeroRange))) return 0;
   // tmpfs cannot zero a range, but a hole reads the same.
   call.replaceNumber(1, punchHole | keepSize);

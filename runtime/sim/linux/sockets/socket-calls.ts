@@ -1,6 +1,6 @@
 /** The system calls on sockets. Unix sockets are the kernel's own, unless they belong to the real machine. */
 
-import { statOf } from '../../../disk/file-tree.ts';
+import { statOf } from '../checkpoint/taped-files.ts';
 import type { CallHandlers, NativeProgram } from '../program.ts';
 import { failure, type Outcome, type SystemCall } from '../system-call.ts';
 import { interfaceIoctl, NetlinkSocket } from './interfaces.ts';
@@ -45,7 +45,7 @@ const failIfProbe = (call: SystemCall): Outcome | undefined => (call.int(0) < 0 
 function proceedIfPrivate(call: SystemCall, { disk }: NativeProgram, address: number, length: number): Outcome {
   const path = call.read(address, Math.min(length, addressBytesMax)).toString('utf8', 2).split('\0')[0] as string;
   if (path === '') return 'proceed';
-  return statOf(disk.locate(call, path))?.dev === disk.device ? 'proceed' : failure('ENOENT');
+  return statOf(disk.locate(call, path))?.dev === disk.kernel.root.device ? 'proceed' : failure('ENOENT');
 }
 
 function createSocket(call: SystemCall, program: NativeProgram): Outcome {

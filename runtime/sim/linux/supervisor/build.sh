@@ -7,4 +7,4 @@ generated=$(mktemp -d)
 trap 'rm -rf "$generated"' EXIT
 echo '#include <sys/syscall.h>' | ${CC:-cc} -E -dM - |
   sed -n 's/^#define __NR_\([a-z0-9_]*\) \([0-9]*\)$/"\1 \2\\n"/p' > "$generated/call-names.h"
-${CC:-cc} -std=gnu11 -O2 -Wall -Wextra -I "$generated" "$@" -o "$output" "$(dirname "$0")"/*.c
+${CC:-cc} -std=gnu11 -O2 -Wall -Wextra -I "$generated" "$@" -o "$output" "$(dirname "$0")"/*.c "$(dirname "$0")"/checkpoint/*.c

@@ -43,6 +43,11 @@ int open_channel(void) {
   return command_pipe = inward[0];
 }
 
+/* Called in a process that must not talk to the simulator. `fail` then only exits. */
+void close_channel(void) {
+  event_pipe = command_pipe = -1;
+}
+
 void send_event(enum event type, int64_t first, int64_t second, int64_t third, const void *payload, size_t length) {
   struct frame frame = {type, length, {first, second, third}};
   reserve(&events, frame_size(length));

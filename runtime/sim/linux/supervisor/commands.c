@@ -49,6 +49,33 @@ static void mount_all(const char *paths, size_t length) {
   }
 }
 
+/* The commands that have made mounts, which a restore repeats. */
+static struct mount_command {
+  uint32_t type, length;
+  char *payload;
+} *mount_commands;
+static size_t mount_command_count;
+
+static void apply_mount_command(const struct mount_command *command) {
+  mount_all(command->payload, command->length);
+}
+
+static void add_mounts(const struct frame *frame, const char *payload) {
+  struct mount_command command = {frame->type, frame->length, resize(NULL, frame->length + 1)};
+  memcpy(command.payload, payload, command.length);
+  mount_commands = resize(mount_commands, (mount_command_count + 1) * sizeof *mount_commands);
+  mount_commands[mount_command_count++] = command;
+  apply_mount_command(&command);
+}
+
+void transfer_mounts(void) {
+  TRANSFER_ARRAY(mount_commands, mount_command_count);
+  for (size_t i = 0; i < mount_command_count; i++) {
+    TRANSFER_ARRAY(mount_commands[i].payload, mount_commands[i].length);
+    if (!is_saving) apply_mount_command(&mount_commands[i]);
+  }
+}
+
 _Noreturn void serve_commands(void) {
   for (;;) {
     struct frame frame;
@@ -57,7 +84,7 @@ _Noreturn void serve_commands(void) {
     int64_t first = frame.values[0], second = frame.values[1], third = frame.values[2];
     switch (frame.type) {
       case MOUNT:
-        mount_all(payload, frame.length);
+        add_mounts(&frame, payload);
         reply(0, NULL, 0);
         break;
       case FOLLOW:
@@ -80,6 +107,14 @@ _Noreturn void serve_commands(void) {
       case RUN:
         set_clocks(first, third * MICROSECOND);
         run_until(second);
+        break;
+      case SAVE:
+        save_machine(payload);
+        reply(0, NULL, 0);
+        break;
+      case RESTORE:
+        restore_machine(payload);
+        reply(0, NULL, 0);
         break;
       case END:
         // The kernel would kill them too, but without adding their CPU time to the launcher's.

@@ -3,7 +3,7 @@
 #include <sys/file.h>
 
 /* Set if the simulator follows every change, in order to model what a power failure would lose. */
-bool forwards_file_changes;
+SAVED bool forwards_file_changes;
 
 /* The time of the real machine's folders and devices. It is the start of 2025. */
 static const int64_t fixed_time = 1735689600 * SECOND;
@@ -59,10 +59,11 @@ static struct timespec visible_time(const struct stat *status) {
   return (struct timespec){time / SECOND, time % SECOND};
 }
 
+static ino_t *seen;
+static size_t count;
+
 /* The kernel numbers pipes and sockets across the real machine. They are numbered again, in the order of first sight. */
 static ino_t visible_inode(ino_t inode) {
-  static ino_t *seen;
-  static size_t count;
   for (size_t i = count; i > 0; i--) {
     if (seen[i - 1] == inode) return i;
   }
@@ -129,4 +130,10 @@ void handle_flock(struct thread *thread) {
 /* The filter stops only the two commands that wait. */
 void handle_fcntl(struct thread *thread) {
   wait_for_lock(thread, (int)thread->call.arguments[1] == F_SETLKW ? F_SETLK : F_OFD_SETLK);
+}
+
+void transfer_file_identities(void) {
+  TRANSFER_ARRAY(change_times, change_time_count);
+  TRANSFER_ARRAY(seen, count);
+  for (size_t i = 0; i < count && !is_saving; i++) seen[i] = restored_inode(seen[i]);
 }

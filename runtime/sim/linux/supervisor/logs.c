@@ -27,3 +27,11 @@ void notice_write(const struct stat *status) {
     has_logged |= stat(log_paths[i], &log) == 0 && log.st_ino == status->st_ino;
   }
 }
+
+void transfer_logs(void) {
+  TRANSFER_ARRAY(log_paths, log_count);
+  for (size_t i = 0; i < log_count; i++) {
+    size_t length = is_saving ? strlen(log_paths[i]) + 1 : 0;
+    TRANSFER_ARRAY(log_paths[i], length);
+  }
+}

@@ -45,10 +45,11 @@ static bool await_supervisor(pid_t supervisor, int channel) {
   return ends[0].revents == 0 && waitpid(supervisor, &status, 0) == supervisor && status == 0;
 }
 
-int main(void) {
+int main(int count, char **arguments) {
   // Ctrl-C must reach only ftest, which still heals and checks the run.
   setpgid(0, 0);
   signal(SIGPIPE, SIG_IGN);
+  if (count == 3 && strcmp(arguments[1], "--image-folder") == 0) hold_image_folder(arguments[2]);
   int channel = open_channel();
   limit_descriptors();
   start_pinning_process();

@@ -2,7 +2,7 @@
 #include "supervisor.h"
 #include <limits.h>
 
-bool reports_paths;
+SAVED bool reports_paths;
 
 /* Returns the length of the path of a descriptor or of the working folder, or -1. */
 static ssize_t read_descriptor_path(const struct thread *thread, int descriptor, char path[PATH_MAX]) {

@@ -14,10 +14,10 @@ struct thread *threads;
 static struct thread *removed;
 
 /* The programs whose first process has ended, and whose other processes must still be killed. */
-static struct exit {
+SAVED static struct exit {
   int program, code;
 } exits[EXITS_MAX];
-static size_t exit_count;
+SAVED static size_t exit_count;
 
 struct thread *find_thread(pid_t id) {
   struct thread *thread = threads;
@@ -112,12 +112,11 @@ void pause_program(int program, bool is_paused) {
 }
 
 /* Gives a new process the same settings in every run. */
-static void reset_process(void) {
+void reset_process(void) {
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, NULL);
   for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
-  setpgid(0, 0);
   setrlimit(RLIMIT_STACK, &(struct rlimit){STACK_BYTES, STACK_BYTES});
   setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
   check(personality(ADDR_NO_RANDOMIZE), "disable address randomization");
@@ -127,6 +126,7 @@ static void reset_process(void) {
 static _Noreturn void become_program(char **words, int argument_count, int pipes[3][2]) {
   char go;
   if (read(pipes[0][0], &go, 1) != 1) _exit(126);
+  setpgid(0, 0);
   reset_process();
   for (int fd = 0; fd < 3; fd++) dup2(pipes[fd][fd == 0 ? 0 : 1], fd);
   install_filter();
@@ -146,17 +146,21 @@ static char **split_words(char *text, size_t length, int argument_count) {
   return words;
 }
 
-/* The program's standard input, output, and error become three consecutive streams. */
-void start_program(int program, int first_stream, int argument_count, char *text, size_t length) {
+void seize_process(pid_t id) {
   const long options = PTRACE_O_TRACESECCOMP | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK |
                        PTRACE_O_TRACEEXEC | PTRACE_O_TRACESYSGOOD | PTRACE_O_EXITKILL;
+  check(TRACE(PTRACE_SEIZE, id, 0, options), "trace a process");
+}
+
+/* The program's standard input, output, and error become three consecutive streams. */
+void start_program(int program, int first_stream, int argument_count, char *text, size_t length) {
   int pipes[3][2];
   for (int fd = 0; fd < 3; fd++) check(pipe2(pipes[fd], O_CLOEXEC), "create a pipe");
   for (int fd = 1; fd < 3; fd++) follow_pipe(pipes[fd][1]);
   pid_t id = fork();
   check(id, "start a process");
   if (id == 0) become_program(split_words(text, length, argument_count), argument_count, pipes);
-  check(TRACE(PTRACE_SEIZE, id, 0, options), "trace a process");
+  seize_process(id);
   add_thread(id, program, NULL)->is_first_process = true;
   TRACE(PTRACE_INTERRUPT, id, 0, 0);
   await_stop(id);
@@ -244,4 +248,19 @@ void handle_wait4(struct thread *thread) {
 
 void handle_waitid(struct thread *thread) {
   wait_for_child(thread, 3, 4, thread->call.arguments[2]);
+}
+
+/* A restored record still has the old address of the next one, which says whether there is one. */
+void transfer_threads(void) {
+  TRANSFER(threads);
+  for (struct thread **link = &threads; *link != NULL; link = &(*link)->next) {
+    struct thread *thread = *link = transfer_block(*link, sizeof **link);
+    TRANSFER_ARRAY(thread->watched, thread->watched_count);
+    for (size_t i = 0; i < thread->watched_count; i++) transfer_descriptor(&thread->watched[i].fd);
+  }
+  for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
+    pid_t leader = is_saving ? thread->leader->id : 0;
+    TRANSFER(leader);
+    thread->leader = find_thread(leader);
+  }
 }

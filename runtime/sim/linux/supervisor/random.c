@@ -1,7 +1,7 @@
 /* Seeded randomness. Programs get a separate stream, so that asking for random bytes does not change the schedule. */
 #include "supervisor.h"
 
-static uint64_t scheduling_state, program_state;
+SAVED static uint64_t scheduling_state, program_state;
 
 static const uint64_t golden_ratio = 0x9e3779b97f4a7c15;
 

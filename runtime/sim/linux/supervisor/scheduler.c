@@ -22,7 +22,7 @@ enum {
   SPIN_DELAY = 100 * MICROSECOND,
 };
 
-int stall_one_in;
+SAVED int stall_one_in;
 
 /* The time of the simulator's next event, up to which the machine can run without hearing from it. */
 static int64_t horizon;

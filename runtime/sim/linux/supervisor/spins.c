@@ -23,7 +23,7 @@ enum {
   NOT_SPINNING = -4,
 };
 
-int compute_limit_seconds;
+SAVED int compute_limit_seconds;
 
 /* The states of the thread during one pass through the loop. */
 static struct loop_state {

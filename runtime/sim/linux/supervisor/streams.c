@@ -63,7 +63,10 @@ static void update_interest(int id, int operation) {
 }
 
 static void create_stream(int id, enum stream_state state) {
-  if (id >= stream_capacity) streams = resize(streams, (stream_capacity = 2 * id) * sizeof *streams);
+  if (id >= stream_capacity) {
+    streams = resize(streams, 2 * id * sizeof *streams);
+    while (stream_capacity < 2 * id) streams[stream_capacity++] = (struct stream){.fd = -1};
+  }
   streams[id] = (struct stream){.fd = -1, .state = state};
 }
 
@@ -178,12 +181,19 @@ bool is_stream_open(int id) {
   return is_open;
 }
 
-/* Returns 0 if the socket is not a stream. */
-int stream_id_of(int copy) {
-  struct stream_address address = {0}, expected = address_of(0);
-  getsockname(copy, (struct sockaddr *)&address, &(socklen_t){sizeof address});
+/* Returns 0 if the name of a Unix socket is not that of a stream. */
+int stream_id_in(const void *name) {
+  struct stream_address address, expected = address_of(0);
+  memcpy(&address, name, sizeof address);
   bool is_stream = address.family == AF_UNIX && memcmp(address.prefix, expected.prefix, sizeof address.prefix) == 0;
   return is_stream && address.id > 0 && address.id < stream_capacity ? address.id : 0;
+}
+
+/* Returns 0 if the socket is not a stream. */
+int stream_id_of(int copy) {
+  struct stream_address address = {0};
+  getsockname(copy, (struct sockaddr *)&address, &(socklen_t){sizeof address});
+  return stream_id_in(&address);
 }
 
 void note_stream_user(int id, const struct thread *thread, int number) {
@@ -329,5 +339,20 @@ void serve_streams(void) {
       }
       if (ready[i].events & ~EPOLLOUT) drain(id, ready[i].events & (EPOLLHUP | EPOLLERR));
     }
+  }
+}
+
+void transfer_streams(void) {
+  TRANSFER_ARRAY(streams, stream_capacity);
+  for (int id = 0; id < stream_capacity; id++) {
+    TRANSFER_ARRAY(streams[id].unsent, streams[id].unsent_length);
+    if (streams[id].fd >= 0) transfer_descriptor(&streams[id].fd);
+  }
+}
+
+/* Called at the end of a restore, when the streams have their descriptors. */
+void resume_streams(void) {
+  for (int id = 0; id < stream_capacity; id++) {
+    if (streams[id].fd >= 0) update_interest(id, EPOLL_CTL_ADD);
   }
 }

@@ -27,6 +27,9 @@
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 
+/* Marks a variable without pointers or descriptors as part of a checkpoint. Other state needs a function `transfer_…`. */
+#define SAVED __attribute__((section("saved_variables")))
+
 /* Times are nanoseconds on the machine's monotonic clock. */
 #define NEVER INT64_MAX
 #define MICROSECOND 1000L
@@ -95,7 +98,7 @@ struct thread {
 /* The values of these three enumerations are the indexes in ../frames.ts, which describes each frame. */
 enum command {
   BEGIN, CONFIGURE, REPORT_PATHS, MOUNT, FOLLOW, START, KILL, PAUSE, SIGNAL, SEND, SHUT_DOWN, CLOSE, THROTTLE,
-  SET_STREAM_STATE, RUN, END,
+  SET_STREAM_STATE, RUN, SAVE, RESTORE, END,
   READ_MEMORY, WRITE_MEMORY, SET_ARGUMENT, EXECUTE, OPEN_STREAM, CONSUME, ATTACH_STREAM, REPLACE_STREAM,
   TAKE_STREAM_ERROR, IS_STREAM_OPEN, RETURN, PROCEED, WAIT
 };
@@ -123,6 +126,7 @@ void start_pinning_process(void);
 
 /* channel.c */
 int open_channel(void);
+void close_channel(void);
 void send_event(enum event type, int64_t first, int64_t second, int64_t third, const void *payload, size_t length);
 void flush_events(void);
 bool has_events(void);
@@ -130,6 +134,24 @@ char *receive_command(struct frame *frame);
 _Noreturn void fail(const char *action);
 void check(long result, const char *action);
 void *resize(void *memory, size_t bytes);
+
+/* checkpoint/ */
+extern bool is_saving;
+#define TRANSFER(value) transfer(&(value), sizeof(value))
+#define TRANSFER_ARRAY(items, count) (TRANSFER(count), (items) = transfer_block(items, (count) * sizeof *(items)))
+void transfer(void *bytes, size_t length);
+void *transfer_block(void *bytes, size_t length);
+void transfer_descriptor(int *variable);
+ino_t restored_inode(ino_t saved);
+void save_machine(const char *path);
+void restore_machine(const char *path);
+_Noreturn void hold_image_folder(const char *size);
+/* These are defined with the state that they transfer. */
+void transfer_file_identities(void);
+void transfer_logs(void);
+void transfer_mounts(void);
+void transfer_streams(void);
+void transfer_threads(void);
 
 /* commands.c */
 _Noreturn void serve_commands(void);
@@ -197,6 +219,8 @@ handler handle_epoll_wait, handle_poll, handle_ppoll, handle_select, handle_psel
 /* processes.c */
 extern struct thread *threads;
 void start_program(int program, int first_stream, int argument_count, char *words, size_t length);
+void reset_process(void);
+void seize_process(pid_t id);
 void kill_program(int program);
 void pause_program(int program, bool is_paused);
 struct thread *find_thread(pid_t id);
@@ -246,6 +270,8 @@ long open_socket_stream(struct thread *thread, int id, int flags, enum stream_st
 long replace_socket_stream(struct thread *thread, int id, int flags, int copy, const void *payload, size_t length);
 void attach_stream(int id, int copy, enum stream_state state);
 bool is_stream_open(int id);
+void resume_streams(void);
+int stream_id_in(const void *name);
 int stream_id_of(int copy);
 void note_stream_user(int id, const struct thread *thread, int number);
 enum stream_state stream_state_of(int id);
@@ -291,7 +317,8 @@ void interrupt_call(struct thread *thread, bool may_restart);
 handler handle_preadv2, handle_pwritev2, handle_copy_file_range, handle_splice, handle_mmap, handle_mprotect;
 
 /* x86-64.c */
-extern const uint64_t shared_page_address;
+extern const uint64_t shared_page_address, address_space_end;
+extern const int vector_register_set;
 struct traced_call traced_call_of(long number);
 const struct path_call *path_call_of(long number);
 void install_filter(void);
@@ -307,6 +334,8 @@ bool is_safe_to_step(const struct thread *thread);
 bool is_in_kernel(const struct thread *thread);
 uint64_t hash_registers(const struct thread *thread);
 uint64_t hash_vector_registers(const struct thread *thread);
+void begin_script(struct thread *thread, uint64_t calls, size_t count);
+bool has_script_ended(const struct thread *thread, size_t *remaining, long *result);
 void copy_clock_code(char *page);
 void virtualize_processor(struct thread *thread, uint64_t vdso);
 bool emulate_instruction(struct thread *thread);

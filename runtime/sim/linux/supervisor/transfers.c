@@ -3,7 +3,7 @@
 #include <sys/mman.h>
 
 /* Whether mprotect(2) could make the shared mapping of a private file writable. */
-static bool has_read_only_mapping;
+SAVED static bool has_read_only_mapping;
 
 /* Describes the descriptor in any argument, without keeping a copy. Returns false if there is no such descriptor. */
 static bool describe(const struct thread *thread, int index, struct descriptor *descriptor) {

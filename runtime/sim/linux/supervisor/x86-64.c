@@ -256,6 +256,8 @@ void install_filter(void) {
 
 enum { SYSCALL_INSTRUCTION = 0x050f, SYSCALL_LENGTH = 2 };
 
+const int vector_register_set = NT_X86_XSTATE;
+
 struct call call_in_registers(const struct thread *thread) {
   const struct user_regs_struct *r = &thread->registers;
   return (struct call){r->orig_rax, {r->rdi, r->rsi, r->rdx, r->r10, r->r8, r->r9}};
@@ -316,7 +318,7 @@ uint64_t hash_vector_registers(const struct thread *thread) {
   const size_t state_bitmap_index = 64;
   static uint64_t state[2048];
   struct iovec area = {state, sizeof state};
-  check(TRACE(PTRACE_GETREGSET, thread->id, NT_X86_XSTATE, &area), "read the vector registers");
+  check(TRACE(PTRACE_GETREGSET, thread->id, vector_register_set, &area), "read the vector registers");
   state[state_bitmap_index] = 0;
   return hash_bytes(1, state, area.iov_len);
 }
@@ -374,11 +376,13 @@ bool emulate_instruction(struct thread *thread) {
 /* This address is in the gap below the stack, so a 32-bit jump from the vDSO reaches it. */
 const uint64_t shared_page_address = 0x7ffff8000000;
 
+const uint64_t address_space_end = 0x7ffffffff000;
+
 /*
  * The replacements for the functions of the vDSO. They are copied to the page after `struct shared_page`, and read the
  * clock without a stop. Each reading takes 100 ns, so that a loop which waits for a time ends.
  */
-extern const char clock_code[], clock_code_end[];
+extern const char clock_code[], clock_code_end[], code_script[], code_script_end[];
 extern const char code_clock_gettime[], code_gettimeofday[], code_time[], code_missing[];
 __asm__(
   ".pushsection .rodata\n"
@@ -404,11 +408,51 @@ __asm__(
   // Returns ENOSYS, after which the C library makes a system call.
   "code_missing:\n"
   "  mov $-38, %rax; ret\n"
+  // Executes r12 of `struct call` from rbx on, or up to one that fails, and leaves the last result in r13.
+  "code_script:\n"
+  "  mov (%rbx), %rax\n"
+  "  mov 8(%rbx), %rdi\n"
+  "  mov 16(%rbx), %rsi\n"
+  "  mov 24(%rbx), %rdx\n"
+  "  mov 32(%rbx), %r10\n"
+  "  mov 40(%rbx), %r8\n"
+  "  mov 48(%rbx), %r9\n"
+  "  syscall\n"
+  "  mov %rax, %r13\n"
+  "  cmp $-4095, %rax\n"
+  "  jae 1f\n"
+  "  add $56, %rbx\n"
+  "  dec %r12\n"
+  "  jnz code_script\n"
+  // It stops with sched_yield, because a breakpoint would reset the handler of a blocked SIGTRAP.
+  "1:mov $24, %eax\n"
+  "  syscall\n"
+  "code_script_end:\n"
   "clock_code_end:\n"
   ".popsection\n");
 
 void copy_clock_code(char *page) {
   memcpy(page, clock_code, (uintptr_t)clock_code_end - (uintptr_t)clock_code);
+}
+
+/* Returns the address that some of that code has in every process. */
+static uint64_t address_of_code(const char *code) {
+  return shared_page_address + PAGE_SIZE + ((uintptr_t)code - (uintptr_t)clock_code);
+}
+
+/* Makes the thread execute the calls at an address when it resumes. */
+void begin_script(struct thread *thread, uint64_t calls, size_t count) {
+  thread->registers.rip = address_of_code(code_script);
+  thread->registers.rbx = calls;
+  thread->registers.r12 = count;
+  skip_call(thread);
+}
+
+/* Called at the entry of a call. If some calls remain, the first of them has failed. */
+bool has_script_ended(const struct thread *thread, size_t *remaining, long *result) {
+  *remaining = thread->registers.r12;
+  *result = thread->registers.r13;
+  return thread->registers.rip == address_of_code(code_script_end);
 }
 
 static const char *replacement_of(const char *name) {
@@ -438,7 +482,7 @@ static void redirect_vdso(const struct thread *thread, uint64_t vdso) {
     const char *name = image + sections[table->sh_link].sh_offset + symbols[i].st_name;
     if (strncmp(name, "__vdso_", strlen("__vdso_")) != 0) continue;
     uint64_t from = vdso + symbols[i].st_value;
-    uint64_t to = shared_page_address + PAGE_SIZE + ((uintptr_t)replacement_of(name) - (uintptr_t)clock_code);
+    uint64_t to = address_of_code(replacement_of(name));
     patch_code(thread, from, JUMP | (uint64_t)(uint32_t)(to - from - JUMP_LENGTH) << 8, JUMP_LENGTH);
   }
 }

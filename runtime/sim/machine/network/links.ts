@@ -6,7 +6,7 @@
  * loopback interface are never affected.
  */
 import type { ConnectionFault, ConnectionHits, Link } from '../../../../harness/spec/fault.ts';
-import { type Random, randomStream } from '../../../../harness/support/random.ts';
+import type { Random } from '../../../../harness/support/random.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { GateControl, GateOptions } from '../../../holds/gates.ts';
 import type { Proxies } from '../../../pods/hosting.ts';
@@ -44,7 +44,7 @@ export class OneWayLink {
   constructor(from: Machine, to: Machine) {
     this.#from = from;
     this.#to = to;
-    this.random = randomStream(from.world.seed, `link ${from.id} ${to.id}`);
+    this.random = from.world.randomStream(`link ${from.id} ${to.id}`);
   }
 
   /** Returns the time at which a packet that is sent at `now` arrives, unless it is lost or the rate is limited. */

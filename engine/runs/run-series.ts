@@ -1,0 +1,31 @@
+import { setImmediate } from 'node:timers/promises';
+import type { Results } from '../../harness/results/results.ts';
+import { type BootPlan, bootPlanOf, withSharedBoot } from '../../harness/run/boot-plan.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+
+type RunSpec = (spec: TestSpec) => Promise<Results | undefined>;
+
+/** The runs of one test with consecutive seeds. The cost of the first decides whether later ones share their boots. */
+export class RunSeries {
+  readonly #first: TestSpec;
+  #firstRun: Promise<Results | undefined> | undefined;
+  #plan: BootPlan | undefined;
+
+  /** @param first The first run of the whole test, so that all shards make the same decision. */
+  constructor(first: TestSpec) {
+    this.#first = first;
+  }
+
+  readonly specOf = (seed: number): TestSpec =>
+    withSharedBoot({ ...this.#first, seed }, this.#plan, this.#first.seed, seed - this.#first.seed);
+
+  /** Performs a run once the first has ended. Resolves with undefined if that has already ended the series. */
+  async runAfterFirst(seed: number, run: RunSpec, isOver: (first: Results) => boolean): Promise<Results | undefined> {
+    this.#firstRun ??= run(this.#first);
+    const first = await this.#firstRun;
+    this.#plan = bootPlanOf(first?.cost);
+    if (seed === this.#first.seed || first === undefined) return first;
+    // The caller must learn of the first run before it learns of one that was skipped.
+    return isOver(first) ? setImmediate(undefined) : run(this.specOf(seed));
+  }
+}

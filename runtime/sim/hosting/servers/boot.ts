@@ -1,0 +1,105 @@
+/**
+ * Decides where the boot of a run ends, and measures its cost. If the run has a boot seed, the machines continue from their
+ * images at that point, and all random streams switch to the run's own seed.
+ */
+
+import { type SpecOptions, specOptions } from '../../../../harness/options/spec-options.ts';
+import { type RunCost, sourceFileCost } from '../../../../harness/run/boot-plan.ts';
+import type { Completion } from '../../../../harness/run/interfaces.ts';
+import { isFaultOp } from '../../../../harness/spec/fault.ts';
+import type { TestSpec } from '../../../../harness/spec/spec.ts';
+import type { Op } from '../../../../history/op.ts';
+import { nsPerMs } from '../../../../history/time-units.ts';
+import { branchKernels, type Kernels, kernelsOf } from '../../linux/kernel.ts';
+import { runAs } from '../../machine/running.ts';
+import { loadedFiles } from '../../machine/stack-traces.ts';
+import type { World } from '../../machine/world.ts';
+import { Program } from '../../nodejs/programs/program.ts';
+
+/** A machine has finished starting once a period adds at most this share to its system calls. */
+const settling = { periodNs: 100 * nsPerMs, periodsMax: 30, callShareMax: 1 / 20 };
+
+export class Boot {
+  readonly #world: World;
+  readonly #seed: number;
+  readonly #options: SpecOptions;
+  readonly #kernels: Kernels;
+  #isShared: boolean;
+  #requestCount = 0;
+  #hasBegunPrepare = false;
+  #startCosts: Pick<RunCost, 'nativeStarts' | 'nodejsStarts'> = { nativeStarts: {}, nodejsStarts: {} };
+
+  constructor(world: World, spec: TestSpec) {
+    this.#world = world;
+    this.#seed = spec.seed;
+    this.#options = specOptions(spec);
+    this.#kernels = world.stateOf(kernelsOf);
+    this.#isShared = this.#options.bootSeed !== undefined;
+  }
+
+  get cost(): RunCost {
+    return { ...this.#startCosts, systemCalls: this.#kernels.all.reduce((sum, { callCount }) => sum + callCount, 0) };
+  }
+
+  /**
+   * Called when the nodes are ready, before `setUp`. Workers without a port may still be starting, and every run from the
+   * checkpoint would repeat the rest of that.
+   */
+  async settle(): Promise<void> {
+    const { all } = this.#kernels;
+    for (let periods = 0; this.#isShared && periods < settling.periodsMax; periods++) {
+      const before = all.map(({ callCount }) => callCount);
+      await this.#sleep(settling.periodNs);
+      if (all.every(({ callCount }, i) => callCount - (before[i] ?? 0) <= settling.callShareMax * callCount)) return;
+    }
+  }
+
+  /** Called after `setUp`. */
+  ready(): void {
+    const nodejsStarts: Record<string, number> = {};
+    for (const each of this.#world.incarnations) {
+      if (!(each instanceof Program)) continue;
+      nodejsStarts[each.machine.id] =
+        (nodejsStarts[each.machine.id] ?? 0) + sourceFileCost * each.stateOf(loadedFiles).size;
+    }
+    const nativeStarts = Object.fromEntries(this.#kernels.all.map(({ machine, callCount }) => [machine.id, callCount]));
+    this.#startCosts = { nativeStarts, nodejsStarts };
+    this.#kernels.takesShortSteps = this.#isShared;
+    if (!this.#options.bootPrepare && this.#options.bootRequests === undefined) this.#branch();
+  }
+
+  /** Called before each request of a scenario. */
+  requested(): void {
+    if (this.#requestCount++ === this.#options.bootRequests) this.#branch();
+  }
+
+  /** Performs an op of the run. A shared boot includes no fault, and no step of a scenario other than `prepare`. */
+  invoke(op: Op, perform: () => Promise<Completion>): Promise<Completion> {
+    if (isFaultOp(op)) this.#branch();
+    return this.#isShared && op.process !== 'nemesis' ? this.#resumeScenario(perform) : perform();
+  }
+
+  async #resumeScenario(perform: () => Promise<Completion>): Promise<Completion> {
+    // The nemeses decide how many lines precede `prepare` in the history, and each takes a nanosecond.
+    if (this.#hasBegunPrepare) await this.#sleep(nsPerMs - (this.#world.now % nsPerMs));
+    const completion = await perform();
+    this.#hasBegunPrepare = completion.value === 'prepare';
+    const awaitsRequests = completion.value === 'prepared' && this.#options.bootRequests !== undefined;
+    if (!this.#hasBegunPrepare && !awaitsRequests) this.#branch();
+    return completion;
+  }
+
+  #sleep(delayNs: number): Promise<void> {
+    return new Promise((resolve) => this.#world.harness.after(delayNs, resolve));
+  }
+
+  #branch(): void {
+    if (!this.#isShared) return;
+    this.#isShared = false;
+    try {
+      runAs(undefined, () => branchKernels(this.#world, this.#seed));
+    } catch (error) {
+      this.#world.fail(error);
+    }
+  }
+}

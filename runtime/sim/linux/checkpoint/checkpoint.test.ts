@@ -1,0 +1,128 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  copyFileSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+} from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { runAs } from '../../machine/running.ts';
+import { branchKernels, kernelsOf } from '../kernel.ts';
+import { hasPython, onMachines, python } from '../testing/machines.ts';
+import { Checkpoint } from './checkpoint.ts';
+import { withImageFolder } from './image-folder.ts';
+import { BootAgain, SharedBoot } from './shared-boot.ts';
+
+const script = readFileSync(new URL('testing/states.py', import.meta.url), 'utf8');
+const withStates = (...names) => [python, '-Sc', script, ...names];
+
+/** Runs a command that changes its seed after five seconds. Without a folder, it is never saved or restored. */
+async function branch(command, { imageFolder, seed = 2, refusals = new Map() } = {}) {
+  const checkpoint = imageFolder && new Checkpoint(imageFolder, 'test');
+  const sharedBoot = checkpoint && new SharedBoot(checkpoint, await checkpoint.open(), refusals);
+  const { result, transcript } = await onMachines(1, async (addMachine, world) => {
+    Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
+    const { ended } = addMachine().start(...command);
+    await new Promise((resolve) => world.harness.after(5e9, resolve));
+    runAs(undefined, () => branchKernels(world, seed));
+    return ended;
+  }).catch((error) => Promise.reject(Object.assign(error, { cause: [...refusals.values()].join() })));
+  expect(result.code, result.output).toBe(0);
+  return { observed: JSON.parse(result.output || '{}'), schedule: transcript.schedule };
+}
+
+describe.skipIf(!hasPython)('a checkpoint', () => {
+  test('keeps the state of the kernel, so that a program behaves as if it had not been interrupted', async () => {
+    const command = withStates('processes', 'files', 'locks', 'queues', 'listeners', 'edges', 'memory', 'threads');
+    const uninterrupted = await branch(command);
+    await withImageFolder(async (imageFolder) => {
+      const made = await branch(command, { imageFolder });
+      const played = await branch(command, { imageFolder });
+      expect([made, played]).toEqual([uninterrupted, uninterrupted]);
+      const other = await branch(command, { imageFolder, seed: 3 });
+      expect(other.observed.threads).not.toBe(uninterrupted.observed.threads);
+    });
+  });
+
+  test('is refused with the reason if a state cannot be saved, and the machine then boots', async () => {
+    const command = withStates('passed_descriptor');
+    await withImageFolder(async (imageFolder) => {
+      const refusals = new Map();
+      await expect(branch(command, { imageFolder, refusals })).rejects.toThrow(BootAgain);
+      expect(refusals.get('n1')).toContain('could not save a descriptor that is being passed through a socket');
+      expect(await branch(command, { imageFolder })).toEqual(await branch(command));
+    });
+  });
+
+  test('is not used for a boot with other inputs', () =>
+    withImageFolder(async (imageFolder) => {
+      await branch(['/bin/sleep', '10'], { imageFolder });
+      await expect(branch(['/bin/sleep', '11'], { imageFolder })).rejects.toMatchObject({ hasOtherInputs: true });
+    }));
+
+  test('is made again if a file that a program has mapped has changed', () =>
+    withImageFolder(async (imageFolder) => {
+      const folder = mkdtempSync('/tmp/ftest-');
+      onTestFinished(() => rmSync(folder, { recursive: true }));
+      const command = [`${folder}/sleep`, '10'];
+      copyFileSync('/bin/sleep', command[0]);
+      await branch(command, { imageFolder });
+      utimesSync(command[0], 1, 1);
+      await expect(branch(command, { imageFolder })).rejects.toMatchObject({ hasOtherInputs: false });
+      await branch(command, { imageFolder });
+    }));
+
+  test('is made by one caller, while the others wait', () =>
+    withImageFolder(async (folder) => {
+      const [failing, maker, user] = [1, 2, 3].map(() => new Checkpoint(folder, 'shared'));
+      expect(await failing.open()).toBeUndefined();
+      const taken = maker.open();
+      failing.close();
+      expect(await taken).toBeUndefined();
+      const used = user.open();
+      maker.publish(new Map([['n1', 'a reason']]));
+      expect(await used).toEqual(new Map([['n1', 'a reason']]));
+    }));
+
+  test('makes room for later ones', () =>
+    withImageFolder(async (folder) => {
+      for (let i = 0; i < 20; i++) {
+        const checkpoint = new Checkpoint(folder, String(i));
+        await checkpoint.open();
+        checkpoint.publish(new Map());
+      }
+      expect(readdirSync(folder)).toHaveLength(8);
+    }));
+
+  test('is private, and does not survive a SIGKILL of ftest', async () => {
+    const code = `import { withImageFolder } from '${new URL('image-folder.ts', import.meta.url)}';
+      await withImageFolder((folder) => new Promise(() => process.stdout.write(folder)));`;
+    const loader = fileURLToPath(new URL('../../../../dev/testing/typescript.js', import.meta.url));
+    const child = spawn(process.execPath, ['--import', loader, '--input-type=module', '-e', code]);
+    const folder = String(await once(child.stdout, 'data'));
+    expect(statSync(folder).mode & 0o777).toBe(0o700);
+    child.kill('SIGKILL');
+    await expect.poll(() => existsSync(folder)).toBe(false);
+  });
+});
+
+test("the front end accesses a machine's files only through its tape", () => {
+  const folder = fileURLToPath(new URL('..', import.meta.url));
+  const usesOnlyRealFiles = /^(?:checkpoint\/|(?:executable|launch|launcher|supervisor)\.ts)|test/;
+  const importsDirectAccess =
+    /import (?!type )(?!\{ (?:(?:constants|type \w+),? )+\})[^;]*(?:'node:fs|file-tree\.ts)';/;
+  const sources = readdirSync(folder, { recursive: true }).filter(
+    (name) => name.endsWith('.ts') && !usesOnlyRealFiles.test(name),
+  );
+  const untaped = sources.filter((name) => {
+    const text = readFileSync(`${folder}/${name}`, 'utf8');
+    return importsDirectAccess.test(text) && !text.includes(' = taped(');
+  });
+  expect(untaped).toEqual([]);
+});

@@ -1,0 +1,55 @@
+/* The order in which the parts of a machine are saved and restored. */
+#include "checkpoint.h"
+
+/* The linker defines these around the variables that are marked SAVED. */
+extern char __start_saved_variables[], __stop_saved_variables[];
+
+static void transfer_supervisor(void) {
+  transfer(__start_saved_variables, __stop_saved_variables - __start_saved_variables);
+  TRANSFER(*shared);
+  transfer_logs();
+  transfer_streams();
+  transfer_threads();
+}
+
+/* Each part needs those before it. */
+static void transfer_kernel(void) {
+  transfer_descriptor_tables();
+  transfer_thread_states();
+  transfer_sockets();
+  transfer_tree();
+  transfer_mounts();
+  transfer_shared_memory();
+  transfer_open_files();
+  transfer_memory();
+  transfer_processes();
+  transfer_file_identities();
+}
+
+void save_machine(const char *path) {
+  signal(SIGALRM, SIG_IGN);
+  create_image(path);
+  open_tree_for_transfer();
+  transfer_supervisor();
+  list_processes();
+  save_open_files();
+  save_tree();
+  save_processes();
+  transfer_kernel();
+  close_image();
+}
+
+void restore_machine(const char *path) {
+  open_image(path);
+  open_tree_for_transfer();
+  transfer_supervisor();
+  transfer_kernel();
+  restore_own_descriptors();
+  resume_streams();
+  close_mapped_files();
+  close_open_files();
+  finish_shared_memory();
+  finish_tree();
+  close_image();
+  start_spin_timer();
+}
