@@ -125,7 +125,7 @@ export async function inspectMachine(config: string | undefined, targetName?: st
     programs: system.kind === 'server' ? findPrograms(system) : [],
     faults: refusalsByNemesis(columnsOf(system)),
   };
-  const general = [...prerequisites, findSupervisor(), ...findOptionPrograms()];
+  const general = [...prerequisites, ...findSupervisor(), ...findOptionPrograms()];
   const bySystem = new Map(
     containerSystems(registry).map((system) => [
       system.name,
@@ -176,13 +176,20 @@ const findOptionPrograms = (): readonly Prerequisite[] =>
     otherwise: `needed for ${option}: apt-get install ${name}`,
   }));
 
-function findSupervisor(): Prerequisite {
+const cpuidTrap: Prerequisite = {
+  name: 'cpuid_fault',
+  found: null,
+  otherwise: 'this processor cannot hide RDRAND, so a simulated native program that uses it may not repeat',
+};
+
+function findSupervisor(): readonly Prerequisite[] {
   const name = 'supervisor';
   try {
-    probeSupervisor();
-    return { name, found: isRoot() ? 'there' : 'there, even without root', otherwise: '' };
+    const { exposesHardwareRandom } = probeSupervisor();
+    const supervisor = { name, found: isRoot() ? 'there' : 'there, even without root', otherwise: '' };
+    return exposesHardwareRandom ? [supervisor, cpuidTrap] : [supervisor];
   } catch (error) {
-    return { name, found: null, otherwise: (error as Error).message };
+    return [{ name, found: null, otherwise: (error as Error).message }];
   }
 }
 

@@ -13,7 +13,8 @@ const stateMachineRule = 'a node must not use the system clock, random numbers, 
 const programRule =
   'the simulator does not control randomness inside OpenSSL, such as RSA keys, or changes to built-in prototypes';
 const scenarioRule = 'a scenario must not keep state between runs';
-const nativeRule = 'the simulator does not control real files that change, or the random numbers of some processors';
+const nativeRule = 'the simulator does not control real files that change';
+const hardwareRandomRule = 'this processor cannot hide RDRAND, so a program that uses it does not repeat';
 
 /** @param evidence the evidence, as a clause */
 export const notDeterministic = (
@@ -51,7 +52,8 @@ export function transcriptDifference(first?: NativeTranscript, second?: NativeTr
   if (first === undefined || second === undefined) return undefined;
   if (first.schedule === second.schedule && first.output === second.output) return undefined;
   const how = first.schedule === second.schedule ? 'the bytes that they sent' : firstCallDifference(first, second);
-  const reason = `the nodes are not deterministic: two runs with the same seed differ in ${how}; ${nativeRule}`;
+  const rules = first.exposesHardwareRandom ? `${hardwareRandomRule}, and ${nativeRule}` : nativeRule;
+  const reason = `the nodes are not deterministic: two runs with the same seed differ in ${how}; ${rules}`;
   return { ...notDeterministic(how), reason };
 }
 

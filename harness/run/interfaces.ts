@@ -208,6 +208,8 @@ export interface NativeTranscript {
   /** The first steps. Each call is four Latin-1 characters: its number and its thread, in little-endian order. */
   readonly steps: readonly (readonly [node: string, timeNs: number, calls: string])[];
   readonly callNames: readonly string[];
+  /** Whether programs could find RDRAND, because the processor cannot trap CPUID. */
+  readonly exposesHardwareRandom?: boolean;
 }
 
 /** Everything that a runtime observed besides the history. */

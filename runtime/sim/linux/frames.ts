@@ -20,8 +20,6 @@ export const commands = [
   'kill',
   /** A program, and whether it is paused. */
   'pause',
-  /** A process and a signal. */
-  'signal',
   // These four take a stream. `close` adds an error number, and `throttle` a flag.
   'send',
   'shutDown',
@@ -48,13 +46,17 @@ export const commands = [
   'replaceStream',
   'takeStreamError',
   'isStreamOpen',
+  /** A thread, or 0 for the caller. The reply has a `thread_description`. */
+  'describeThread',
+  /** Such a thread, the index of a setting, and its value. */
+  'changeThreadSetting',
   'return',
   'proceed',
   'wait',
 ] as const;
 
 export const events = [
-  /** The supervisor's process id. The payload lists the names and numbers of all system calls. */
+  /** The supervisor's process id, and whether programs can find RDRAND. The payload lists the system calls. */
   'ready',
   /** The time, the next time at which a thread can run or -1, and whether a log was written. The payload lists the step's calls. */
   'idle',
@@ -63,7 +65,7 @@ export const events = [
   'reply',
   /** An error number. The payload names the action. */
   'failed',
-  /** A program, and the call in which it is blocked, or -1 if it computes. */
+  /** A program, and the call in which it is blocked, or -1 if it computes. The payload names the process. */
   'hung',
   // The supervisor continues after the remaining events. Each ends with its time, and the first three start with a stream.
   'received',

@@ -7,6 +7,7 @@
 
 import { ProgramHung } from '../../../harness/diagnostics/failures.ts';
 import { stepLimitS } from '../../../harness/run/step-limit.ts';
+import { initialUptimeNs, uptimeNsOf } from '../machine/facts.ts';
 import { Incarnation, type Machine } from '../machine/incarnation.ts';
 import { runAs } from '../machine/running.ts';
 import { wallOffsetUs } from '../machine/wall-clock.ts';
@@ -27,9 +28,6 @@ import { callNames, Supervisor } from './supervisor.ts';
 import { type Channel, type Outcome, SystemCall } from './system-call.ts';
 import { transcriptOf } from './transcript.ts';
 
-/** The uptime at which the monotonic clock starts, because programs may treat small readings as special. */
-const bootNs = 1000e9;
-
 /** Each machine stalls its threads at one of these rates. Races need frequent stalls, and long sequences rare ones. */
 const stallRarities = [16, 64, 256, 1024];
 
@@ -44,6 +42,8 @@ export interface Stream {
   written?(bytes: Buffer): void;
   ended?(ending: Ending): void;
   congested?(isCongested: boolean): void;
+  /** Called after a clock fault. */
+  clockChanged?(): void;
 }
 
 /** A program with all of its processes. */
@@ -106,7 +106,11 @@ export class Kernel implements Channel {
     this.#owner = new Incarnation(machine);
     // A step that threw has left the supervisor in the middle of a call.
     this.#owner.onEnd(() => runAs(undefined, () => this.#supervisor[this.#isInStep ? 'discard' : 'release']()));
-    machine.onClockChange = () => this.wake();
+    machine.onClockChange = () => {
+      for (const stream of this.streams.values()) stream.clockChanged?.();
+      this.wake();
+    };
+    machine.world.stateOf(transcriptOf).exposesHardwareRandom = this.exposesHardwareRandom;
     this.#kernels.all.push(this);
     this.#kernels.sharedBoot?.add(machine.world, machine.id, this.#supervisor);
     this.#configure();
@@ -139,6 +143,10 @@ export class Kernel implements Channel {
     return this.#lastId - count + 1;
   }
 
+  get exposesHardwareRandom(): boolean {
+    return this.#supervisor.exposesHardwareRandom;
+  }
+
   /** The simulated time, including the time that the current step has taken. */
   get now(): number {
     return this.#owner.now;
@@ -146,7 +154,7 @@ export class Kernel implements Channel {
 
   /** The machine's monotonic clock at that time. */
   get monotonicNs(): number {
-    return bootNs + this.machine.clock.monotonicNs(this.#owner.now);
+    return uptimeNsOf(this.machine, this.#owner.now);
   }
 
   /** Queues a command, and schedules a step in which it takes effect. */
@@ -182,9 +190,9 @@ export class Kernel implements Channel {
   #step(): void {
     const { world, clock } = this.machine;
     const nextEventAt = this.#kernels.takesShortSteps ? 0 : world.nextEventAt;
-    const horizon = bootNs + clock.monotonicNs(Math.max(this.#owner.now, nextEventAt));
+    const horizon = initialUptimeNs + clock.monotonicNs(Math.max(this.#owner.now, nextEventAt));
     this.#isInStep = true;
-    let frame = this.request('run', [this.monotonicNs, horizon, wallOffsetUs(this.#owner) - bootNs / 1000]);
+    let frame = this.request('run', [this.monotonicNs, horizon, wallOffsetUs(this.#owner) - initialUptimeNs / 1000]);
     for (; frame.type === 'call'; frame = this.#exchange()) {
       const call = new SystemCall(frame, this);
       call.finish((this.programs.get(frame.values[1]) as Supervised).handle(call));
@@ -204,7 +212,7 @@ export class Kernel implements Channel {
   }
 
   #worldTimeOf(monotonicNs: number): number {
-    return this.machine.clock.whenMonotonic(monotonicNs - bootNs, this.machine.world.now);
+    return this.machine.clock.whenMonotonic(monotonicNs - initialUptimeNs, this.machine.world.now);
   }
 
   /** Sends the queued commands, and handles events until the supervisor waits for more. Returns its last event. */
@@ -214,7 +222,7 @@ export class Kernel implements Channel {
     for (;;) {
       const frame = this.#supervisor.receive();
       const { type, values, payload } = frame;
-      if (type === 'hung') throw this.#hangOf(values[1]);
+      if (type === 'hung') throw this.#hangOf(values[1], payload.toString().trimEnd());
       if (type !== 'idle' && type !== 'call' && type !== 'reply') {
         reports.push({ type, values, payload: Buffer.from(payload) });
         continue;
@@ -248,12 +256,14 @@ export class Kernel implements Channel {
     if (realPath !== undefined) this.#onPath?.(realPath, use);
   }
 
-  #hangOf(callNumber: number): Error {
+  #hangOf(callNumber: number, process: string): Error {
     const { id } = this.machine;
     if (callNumber !== -1)
-      return new Error(`${id} is blocked in ${callNames[callNumber]}, which the supervisor did not expect`);
+      return new Error(
+        `${id} is blocked in ${callNames[callNumber]} in the process ${process}, which the supervisor did not expect`,
+      );
     return new ProgramHung(
-      `${id} computed for ${stepLimitS} s without a system call; if it is not an endless loop, set FTEST_STEP_LIMIT to more seconds`,
+      `${id} computed for ${stepLimitS} s without a system call in the process ${process}; if it is not an endless loop, set FTEST_STEP_LIMIT to more seconds`,
     );
   }
 }

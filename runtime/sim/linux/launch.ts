@@ -5,6 +5,7 @@ import { SpecError } from '../../../harness/spec/spec.ts';
 import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
 import { runsOnlyNode } from '../../../harness/systems/node-command.ts';
 import { checkPrograms, findProgram, interpreterOf } from '../../installed.ts';
+import { user } from '../machine/facts.ts';
 import type { NativeDisk } from './files/disk.ts';
 import type { NativeLaunch } from './program.ts';
 
@@ -41,5 +42,5 @@ export function nativeLaunchOf({ machine, kernel }: NativeDisk, plan: ContainerP
   const PATH = [...new Set([...programs.map((path) => dirname(path)), ...systemFolders])].join(delimiter);
   const targets = programs.filter((path) => existsSync(path)).map((path) => realpathSync(path));
   kernel.root.exposeMentioned([process.cwd(), ...targets, JSON.stringify([listed.files, plan.files])].join(' '));
-  return { file, args, cwd, env: { HOSTNAME: machine.id, HOME: '/tmp', PATH, TZ: 'UTC', ...environment } };
+  return { file, args, cwd, env: { HOSTNAME: machine.id, HOME: user.home, PATH, TZ: 'UTC', ...environment } };
 }

@@ -15,6 +15,10 @@ import { fileCalls } from './files/file-calls.ts';
 import { nullTerminated } from './frames.ts';
 import type { Kernel, Supervised } from './kernel.ts';
 import { factCalls } from './machine-facts.ts';
+import { handleProcPath } from './processes/proc-calls.ts';
+import { processCalls } from './processes/process-calls.ts';
+import { schedulingCalls } from './processes/scheduling-calls.ts';
+import { describeCall } from './refusals.ts';
 import { socketCalls } from './sockets/socket-calls.ts';
 import { type ErrorName, failure, type Outcome, type SystemCall } from './system-call.ts';
 import { timerCalls } from './timers.ts';
@@ -30,7 +34,10 @@ export interface NativeLaunch {
 /** Returns undefined to leave the call to the next table. */
 export type CallHandlers = Readonly<Record<string, (call: SystemCall, program: NativeProgram) => Outcome | undefined>>;
 
-const handlerTables = [socketCalls, timerCalls, factCalls, fileCalls];
+/** OpenSSL and its forks then ignore the bits of CPUID for RDRAND and RDSEED. */
+const withoutHardwareRandom = { OPENSSL_ia32cap: '~0x4000000000000000:~0x40000' };
+
+export const handlerTables = [socketCalls, timerCalls, factCalls, processCalls, schedulingCalls, fileCalls];
 
 export class NativeProgram extends Incarnation implements Supervised {
   readonly kernel: Kernel;
@@ -43,7 +50,8 @@ export class NativeProgram extends Incarnation implements Supervised {
 
   constructor(disk: NativeDisk, launch: NativeLaunch & Streams) {
     const { kernel } = disk;
-    const { cwd, file, args, env } = launch;
+    const { cwd, file, args } = launch;
+    const env = { ...(kernel.exposesHardwareRandom && withoutHardwareRandom), ...launch.env };
     super(kernel.machine);
     this.kernel = kernel;
     this.disk = disk;
@@ -122,6 +130,7 @@ export class NativeProgram extends Incarnation implements Supervised {
   }
 
   handle(call: SystemCall): Outcome {
+    if (call.procPath !== '') return handleProcPath(call, this);
     try {
       for (const handlers of handlerTables) {
         const handle = (): Outcome | undefined => handlers[call.name]?.(call, this);
@@ -133,6 +142,6 @@ export class NativeProgram extends Incarnation implements Supervised {
       if (error instanceof FileError) return failure(error.code);
       throw error;
     }
-    return refuse(this, `made the system call ${call.name}`);
+    return refuse(this, `made the system call ${describeCall(call)} in the process ${this.processNameOf(call)}`);
   }
 }

@@ -31,6 +31,8 @@ export const callNames: string[] = [];
 export class Supervisor {
   /** The machine's root folder, as this process reaches it. */
   root = '';
+  /** Whether programs can find RDRAND, because the processor cannot trap CPUID. */
+  exposesHardwareRandom = false;
   readonly pipes: Launcher;
   readonly #imageFolder: string | undefined;
   #link: Link;
@@ -137,6 +139,7 @@ export class Supervisor {
     this.flush();
     const { values, payload } = this.receive();
     this.root = `/proc/${values[0]}/root`;
+    this.exposesHardwareRandom = values[1] === 1;
     this.#isReady = true;
     if (callNames.length > 0) return;
     for (const [, name = '', number] of payload.toString().matchAll(/(\w+) (\d+)/g)) callNames[Number(number)] = name;

@@ -49,6 +49,8 @@ export class SystemCall {
   readonly isRetry: boolean;
   /** If the first argument is a descriptor: its stream or 0, the inode of its private file or 0, its offset and flags. */
   readonly descriptor: Readonly<Record<'stream' | 'inode' | 'position' | 'flags', number>>;
+  /** The absolute path if it may be in /proc, and otherwise empty. */
+  readonly procPath: string;
   readonly #channel: Channel;
 
   constructor({ values, payload }: Frame, channel: Channel) {
@@ -58,6 +60,7 @@ export class SystemCall {
     this.process = field(6);
     this.isRetry = field(7) === 1;
     this.descriptor = { stream: field(8), inode: field(9), position: field(10), flags: field(11) };
+    this.procPath = payload.toString('utf8', 8 * 12);
     this.#channel = channel;
   }
 

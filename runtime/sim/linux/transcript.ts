@@ -8,6 +8,7 @@ import { callNames } from './supervisor.ts';
 const stepsMax = 200_000;
 
 export class Transcript {
+  exposesHardwareRandom = false;
   readonly #schedule = createHash('sha1');
   readonly #output = createHash('sha1');
   readonly #steps: NativeTranscript['steps'][number][] = [];
@@ -32,6 +33,7 @@ export class Transcript {
       output: this.#output.digest('hex'),
       steps: this.#steps,
       callNames,
+      exposesHardwareRandom: this.exposesHardwareRandom,
     };
   }
 }

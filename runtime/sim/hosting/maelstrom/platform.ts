@@ -17,6 +17,7 @@ import { programCommand } from '../../../stdio-cluster/program.ts';
 import { NativeDisk } from '../../linux/files/disk.ts';
 import { nativeLaunchOf } from '../../linux/launch.ts';
 import { NativeProgram } from '../../linux/program.ts';
+import { user } from '../../machine/facts.ts';
 import type { SimulatedDisk } from '../../machine/files/simulated-disk.ts';
 import { Machine } from '../../machine/incarnation.ts';
 import { linksOf } from '../../machine/network/links.ts';
@@ -46,7 +47,7 @@ function startOf(command: Command): Start {
       `cannot upgrade a Node.js program to ${command[0]} in the simulator: use --runtime process`,
     );
   const { file, args, go } = parsed;
-  const place = { cwd: process.cwd(), commandEnv: {}, defaults: { HOME: '/root', PATH: '/usr/bin:/bin' } };
+  const place = { cwd: process.cwd(), commandEnv: {}, defaults: { HOME: user.home, PATH: '/usr/bin:/bin' } };
   const settings = settingsOf(parsed, place, (path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined));
   return { ...settings, file, args, cwd: folder, ...(go && { main: goMain(file, go) }) };
 }

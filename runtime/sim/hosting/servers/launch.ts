@@ -1,4 +1,5 @@
 /** Turns the command of a plan into the program that the simulator runs. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { SpecError } from '../../../../harness/spec/spec.ts';
@@ -6,6 +7,7 @@ import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import { type NodeCommand, nodeCommandOf, scriptCommandOf } from '../../../../harness/systems/node-command.ts';
 import { filesToWrite } from '../../../servers/planned-files.ts';
+import { user } from '../../machine/facts.ts';
 import { settingsOf } from '../../nodejs/programs/node-options.ts';
 import type { Launch } from '../../nodejs/programs/program.ts';
 import { commandOfScript, type Environment } from '../../nodejs/programs/scripts.ts';
@@ -22,7 +24,7 @@ export function launchOf(id: string, plan: ContainerPlan): Omit<Launch, 'output'
   for (const cwd of folders) {
     const file = tryToResolve(resolve(cwd, inImage ? parsed.file.slice(workingFolder.length + 1) : parsed.file));
     if (file === undefined) continue;
-    const defaults = { HOSTNAME: id, HOME: '/root', PATH: '/usr/bin:/bin' };
+    const defaults = { HOSTNAME: id, HOME: user.home, PATH: '/usr/bin:/bin' };
     const read = (path: string): string | undefined =>
       textOf(path, plan) ??
       (workingFolder &&

@@ -6,6 +6,7 @@
 
 import { File } from '../../../disk/disk.ts';
 import type { TreeEntry } from '../../../disk/file-tree.ts';
+import { user } from '../../machine/facts.ts';
 import { memoryFolder, SimulatedDisk } from '../../machine/files/simulated-disk.ts';
 import type { Machine } from '../../machine/incarnation.ts';
 import { linksOf } from '../../machine/network/links.ts';
@@ -20,7 +21,7 @@ import { readRange } from './file-access.ts';
 import { FileMirror } from './file-mirror.ts';
 
 /** The user as which the supervisor runs programs. */
-const nobody = 'nobody:x:65534:65534::/tmp:/bin/sh\n';
+const nobody = `${user.name}:x:${user.id}:${user.id}::${user.home}:${user.shell}\n`;
 
 /** AT_FDCWD, which stands for the working folder in place of a descriptor. */
 export const workingFolder = -100;

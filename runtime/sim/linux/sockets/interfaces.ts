@@ -1,20 +1,16 @@
 /** The network interfaces of a supervised machine, as netlink and ioctl report them. */
 
-import type { Machine } from '../../machine/incarnation.ts';
+import { interfacesOf } from '../../machine/facts.ts';
 import type { NativeProgram } from '../program.ts';
 import { failure, type Outcome, type SystemCall } from '../system-call.ts';
 import { MessageSocket } from './message-sockets.ts';
 import { protocols, socketTypes } from './socket.ts';
 import { encodeAddress, families, int32, type SocketAddress } from './socket-addresses.ts';
 
-/** The flags are IFF_UP and IFF_RUNNING, with IFF_LOOPBACK or with IFF_BROADCAST and IFF_MULTICAST. */
-const interfacesOf = ({ address }: Machine) => [
-  { index: 1, name: 'lo', address: '127.0.0.1', mask: '255.0.0.0', prefixLength: 8, flags: 0x49 },
-  { index: 2, name: 'eth0', address, mask: '255.255.0.0', prefixLength: 16, flags: 0x1043 },
-];
+/** IFF_UP and IFF_RUNNING, with IFF_LOOPBACK or with IFF_BROADCAST and IFF_MULTICAST. */
+const flagsOf = (isLoopback: boolean): number => (isLoopback ? 0x49 : 0x1043);
 
 const octetsOf = (address: string): Buffer => Buffer.from(address.split('.').map(Number));
-const hardwareAddressOf = (address: string): Buffer => Buffer.concat([Buffer.of(2, 0x42), octetsOf(address)]);
 const uint16s = (...values: number[]): Buffer => Buffer.from(Uint16Array.from(values).buffer);
 const mtu = 1500;
 
@@ -64,15 +60,17 @@ export class NetlinkSocket extends MessageSocket {
       const header = [int32(headerBytes + body.length), uint16s(replyType, isMultipart), sequenceNumber, int32(0)];
       this.deliver({ bytes: Buffer.concat([...header, body]), from: this.encode() });
     };
-    for (const { index, name, address, prefixLength, flags } of interfacesOf(this.owner.machine)) {
+    for (const { index, name, address, prefixLength, isLoopback, hardwareAddress } of interfacesOf(
+      this.owner.machine,
+    )) {
       const label = Buffer.from(`${name}\0`);
       if (type === messageTypes.getLink) {
         const attributes = [
           attribute(linkAttributes.name, label),
-          attribute(linkAttributes.address, hardwareAddressOf(address)),
+          attribute(linkAttributes.address, Buffer.from(hardwareAddress)),
           attribute(linkAttributes.mtu, int32(mtu)),
         ];
-        reply(messageTypes.newLink, uint16s(0, 1), int32(index), int32(flags), int32(0), ...attributes);
+        reply(messageTypes.newLink, uint16s(0, 1), int32(index), int32(flagsOf(isLoopback)), int32(0), ...attributes);
       } else if (type === messageTypes.getAddress) {
         const attributes = [addressAttributes.address, addressAttributes.local].map((each) =>
           attribute(each, octetsOf(address)),
@@ -128,12 +126,12 @@ export function interfaceIoctl(call: SystemCall, program: NativeProgram): Outcom
   const found = all.find(({ name }) => name === call.readText(argument));
   if (found === undefined) return failure('ENODEV');
   const answer = {
-    [requests.flags]: uint16s(found.flags),
+    [requests.flags]: uint16s(flagsOf(found.isLoopback)),
     [requests.address]: encode(found.address),
     [requests.broadcast]: encode('10.0.255.255'),
     [requests.mask]: encode(found.mask),
     [requests.mtu]: int32(mtu),
-    [requests.hardware]: Buffer.concat([uint16s(1), hardwareAddressOf(found.address)]),
+    [requests.hardware]: Buffer.concat([uint16s(1), Buffer.from(found.hardwareAddress)]),
     [requests.index]: int32(found.index),
   }[request];
   return call.write(argument + nameBytes, answer as Buffer);

@@ -1,5 +1,7 @@
 /* Carries out the simulator's commands, both between steps and while it handles a forwarded system call. */
 #include "supervisor.h"
+#include <limits.h>
+#include <stddef.h>
 #include <sys/socket.h>
 
 /* Returns false if the command is not one that is allowed at any time. */
@@ -101,9 +103,6 @@ _Noreturn void serve_commands(void) {
       case PAUSE:
         pause_program(first, second);
         break;
-      case SIGNAL:
-        if (find_thread(first) != NULL && kill(first, second) == 0) notice_signals(first);
-        break;
       case RUN:
         set_clocks(first, third * MICROSECOND);
         run_until(second);
@@ -126,14 +125,16 @@ _Noreturn void serve_commands(void) {
   }
 }
 
-/* The payload of the event CALL. The last four fields describe the first argument, as if it were a descriptor. */
+/* The payload of the event CALL. The last four numbers describe the first argument, as if it were a descriptor. */
 struct call_description {
   double arguments[6];
   double process, is_retry;
   double stream, private_inode, position, flags;
+  /* Only the characters are sent. See `forward_proc_call`. */
+  char proc_path[2 * PATH_MAX + 1];
 };
 
-static void announce_call(const struct thread *thread, int copy) {
+static void announce_call(const struct thread *thread, int copy, const char *proc_path) {
   struct call_description call = {.process = thread->leader->id, .is_retry = thread->is_retry};
   struct stat status;
   for (size_t i = 0; i < COUNT(call.arguments); i++) call.arguments[i] = (int64_t)thread->call.arguments[i];
@@ -145,7 +146,9 @@ static void announce_call(const struct thread *thread, int copy) {
       call.position = (int)call.flags & O_APPEND ? status.st_size : lseek(copy, 0, SEEK_CUR);
     }
   }
-  send_event(CALL, shared->now, thread->program, thread->call.number, &call, sizeof call);
+  strcpy(call.proc_path, proc_path);
+  size_t length = offsetof(struct call_description, proc_path) + strlen(proc_path);
+  send_event(CALL, shared->now, thread->program, thread->call.number, &call, length);
   flush_events();
 }
 
@@ -154,6 +157,11 @@ static void reply_with_memory(const struct thread *thread, uint64_t address, siz
   long count = read_memory(thread, address, bytes, length);
   reply(count, bytes, count < 0 ? 0 : count);
   free(bytes);
+}
+
+static void reply_with_thread(pid_t id) {
+  struct thread_description description = describe_thread(id);
+  reply(0, &description, sizeof description);
 }
 
 /* With a payload, the argument becomes a pointer to a copy of it. */
@@ -170,7 +178,7 @@ static void consume(int copy) {
 }
 
 /* Returns whether the command has decided the outcome of the call. */
-static bool apply_call_command(struct thread *thread, struct call *call, int copy) {
+static bool apply_call_command(struct thread *thread, struct call *call, int copy, bool may_proceed) {
   struct frame frame;
   char *payload = receive_command(&frame);
   if (apply_general_command(&frame, payload)) return false;
@@ -207,12 +215,18 @@ static bool apply_call_command(struct thread *thread, struct call *call, int cop
     case IS_STREAM_OPEN:
       reply(is_stream_open(first), NULL, 0);
       return false;
+    case DESCRIBE_THREAD:
+      reply_with_thread(first == 0 ? thread->id : first);
+      return false;
+    case CHANGE_THREAD_SETTING:
+      change_thread_setting(first == 0 ? thread->id : first, second, third);
+      return false;
     case RETURN:
       finish_call(thread, first);
       if (second > 0) suspend(thread, STALLED, shared->now + second);
       return true;
     case PROCEED:
-      proceed(thread);
+      if (may_proceed) proceed(thread);
       return true;
     case WAIT:
       if (thread->has_executed_call) reenter_call(thread);
@@ -224,12 +238,17 @@ static bool apply_call_command(struct thread *thread, struct call *call, int cop
   }
 }
 
-/* Lets the simulator handle the call. No other thread runs meanwhile. */
-void forward_call(struct thread *thread) {
+/* Like `forward_call`. If the path is not empty and the simulator lets the call proceed, it stays undecided. */
+void forward_proc_call(struct thread *thread, const char *proc_path) {
   struct call call = thread->call;
   int copy = copy_descriptor(thread, call.arguments[0]);
-  announce_call(thread, copy);
-  while (!apply_call_command(thread, &call, copy)) continue;
+  announce_call(thread, copy, proc_path);
+  while (!apply_call_command(thread, &call, copy, proc_path[0] == '\0')) continue;
   if (copy >= 0) close(copy);
   end_step_soon();
+}
+
+/* Lets the simulator handle the call. No other thread runs meanwhile. */
+void forward_call(struct thread *thread) {
+  forward_proc_call(thread, "");
 }

@@ -85,15 +85,10 @@ void handle_stat(struct thread *thread) {
   finish_call(thread, result);
 }
 
-/* The simulator decides what a program sees of /proc. */
 void handle_open(struct thread *thread) {
   int path_index = thread->call.number == SYS_openat ? 1 : 0;
   int flags = thread->call.arguments[path_index + 1];
-  static const char proc[] = "/proc/";
-  char start[sizeof proc - 1] = "";
-  read_memory(thread, thread->call.arguments[path_index], start, sizeof start);
-  if (memcmp(start, proc, sizeof start) == 0) forward_call(thread);
-  else if (flags & (O_CREAT | O_TRUNC)) handle_file_change(thread);
+  if (flags & (O_CREAT | O_TRUNC)) handle_file_change(thread);
   else proceed(thread);
 }
 

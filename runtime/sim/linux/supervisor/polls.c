@@ -39,7 +39,12 @@ static void finish_poll(struct thread *thread, struct poll_form form, long resul
 
 /* The caller has watched the call's descriptors. */
 static void wait_for_any(struct thread *thread, struct poll_form form, bool is_epoll) {
-  bool is_due = has_timed_out(thread, timeout_of(thread, form));
+  int64_t timeout = timeout_of(thread, form);
+  if (timeout == INVALID_TIME) {
+    unwatch_all(thread);
+    return proceed(thread);
+  }
+  bool is_due = has_timed_out(thread, timeout);
   enum pending_signals signals = check_signals(thread, form.mask_address);
   // Only the thread itself can tell whether one of its descriptors is a signalfd that is ready.
   bool must_try = signals == BLOCKED_SIGNAL && !form.is_destructive;
@@ -59,6 +64,7 @@ static void wait_for_any(struct thread *thread, struct poll_form form, bool is_e
 
 void handle_epoll_wait(struct thread *thread) {
   uint64_t mask_address = thread->call.number == SYS_epoll_pwait ? thread->call.arguments[4] : 0;
+  if ((int)thread->call.arguments[2] <= 0) return proceed(thread);
   thread->has_polled_as_go |= is_go_poller(thread);
   watch(thread, thread->call.arguments[0], POLLIN);
   wait_for_any(thread, (struct poll_form){.timeout_index = 3, .mask_address = mask_address}, true);
@@ -84,6 +90,7 @@ void handle_ppoll(struct thread *thread) {
 static void wait_for_sets(struct thread *thread, long fraction_unit, uint64_t mask_address) {
   static const short events[] = {POLLIN, POLLOUT, POLLPRI};
   int count = thread->call.arguments[0];
+  if (count < 0) return proceed(thread);
   for (size_t set = 0; set < COUNT(events); set++) {
     uint64_t address = thread->call.arguments[1 + set], bits = 0;
     for (int fd = 0; address != 0 && fd < count; fd++) {

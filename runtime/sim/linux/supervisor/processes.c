@@ -29,12 +29,13 @@ struct thread *find_thread(pid_t id) {
 static struct thread *add_thread(pid_t id, int program, struct thread *leader) {
   struct thread *thread = resize(NULL, sizeof *thread);
   *thread = (struct thread){.id = id, .program = program, .leader = leader ? leader : thread, .next = threads};
+  thread->started_at = shared->now;
   threads = thread;
   if (leader == NULL) check(thread->pidfd = syscall(SYS_pidfd_open, id, 0), "open a process descriptor");
   return thread;
 }
 
-static bool has_siblings(const struct thread *thread) {
+bool has_siblings(const struct thread *thread) {
   for (const struct thread *other = threads; other != NULL; other = other->next) {
     if (other != thread && other->leader == thread->leader) return true;
   }
@@ -47,12 +48,19 @@ static void release_vfork_parent(pid_t child) {
   }
 }
 
-static void end_process(struct thread *leader, int status) {
-  close(leader->pidfd);
-  release_vfork_parent(leader->id);
+void wake_waiting_parents(void) {
   for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
     if (thread->wait == AWAITS_CHILD) wake(thread);
   }
+}
+
+static void end_process(struct thread *leader, int status) {
+  close(leader->pidfd);
+  release_vfork_parent(leader->id);
+  wake_waiting_parents();
+  wake_changed_futexes();
+  keep_final_times(leader);
+  delete_timers(leader, false);
   int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
   if (leader->is_first_process && exit_count < EXITS_MAX) exits[exit_count++] = (struct exit){leader->program, code};
 }
@@ -176,7 +184,9 @@ void adopt_child(struct thread *parent, int event) {
   unsigned long id = 0;
   check(TRACE(PTRACE_GETEVENTMSG, parent->id, 0, &id), "identify a new thread");
   bool is_sibling = syscall(SYS_tgkill, parent->leader->id, id, 0) == 0;
-  add_thread(id, parent->program, is_sibling ? parent->leader : NULL);
+  struct thread *child = add_thread(id, parent->program, is_sibling ? parent->leader : NULL);
+  memcpy(child->settings, parent->settings, sizeof child->settings);
+  parent->has_forked |= !is_sibling;
   await_first_stop(id);
   if (event != PTRACE_EVENT_VFORK) return;
   parent->vfork_child = id;
@@ -196,6 +206,8 @@ void prepare_new_image(struct thread *thread) {
   wake(leader);
   leader->is_in_call = leader->has_changed_registers = false;
   release_vfork_parent(leader->id);
+  wake_changed_futexes();
+  delete_timers(leader, true);
   resume(leader, PTRACE_SYSCALL);
   await_stop(leader->id);
   load_registers(leader);
@@ -204,6 +216,9 @@ void prepare_new_image(struct thread *thread) {
   for (int lists = 0; lists < 2; entry += 8) lists += word_at(leader, entry) == 0;
   for (uint64_t type; (type = word_at(leader, entry)) != AT_NULL; entry += 16) {
     if (type == AT_RANDOM) write_random(leader, word_at(leader, entry + 8), 16);
+    if (type == AT_ENTRY && exposes_hardware_random()) {
+      replace_random_device_of_executable(leader, word_at(leader, entry + 8));
+    }
     if (type == AT_SYSINFO_EHDR) vdso = word_at(leader, entry + 8);
   }
   virtualize_processor(leader, vdso);
@@ -218,23 +233,33 @@ void handle_exit(struct thread *thread) {
   }
   resume(thread, PTRACE_CONT);
   await_stop(thread->id);
-  // The kernel has cleared the word on which pthread_join waits.
-  if (thread == leader) notice_signals(0);
-  else wake_changed_futexes(leader);
+  wake_changed_futexes();
+  // A child may have asked for a signal when the thread that created it ends.
+  if (thread == leader || thread->has_forked) notice_signals(0);
 }
 
-/* `info` is the address of waitid's result, or 0. The resource usage would differ between runs, so it is not filled. */
+/* The kernel's resource usage would differ between runs, so only the virtual CPU time is filled in. */
+static void account_for_child(struct thread *thread, pid_t child, int options, uint64_t usage_address) {
+  struct thread_description description = describe_thread(child);
+  int64_t time = description.process_cpu_time + description.children_cpu_time;
+  struct rusage usage = {.ru_utime = {time / SECOND, time % SECOND / MICROSECOND}};
+  if (usage_address != 0) write_memory(thread, usage_address, &usage, sizeof usage);
+  if (find_thread(child) == NULL && (options & WNOWAIT) == 0) thread->leader->children_cpu_time += time;
+}
+
+/* `info` is the address of waitid's result, or 0. */
 static void wait_for_child(struct thread *thread, int options_index, int usage_index, uint64_t info) {
   struct call call = thread->call;
   bool blocks = (call.arguments[options_index] & WNOHANG) == 0;
   bool is_interrupted = blocks && check_signals(thread, 0) == INTERRUPTING_SIGNAL;
   if (!is_interrupted) call.arguments[options_index] |= WNOHANG;
-  write_memory(thread, call.arguments[usage_index], &(struct rusage){0}, sizeof(struct rusage));
   call.arguments[usage_index] = 0;
   long result = execute_call(thread, &call);
   siginfo_t child = {0};
   if (info != 0) read_memory(thread, info, &child, sizeof child);
-  if (result != 0 || child.si_pid != 0 || !blocks) {
+  pid_t found = result == 0 ? child.si_pid : result;
+  if (found > 0) account_for_child(thread, found, call.arguments[options_index], thread->call.arguments[usage_index]);
+  if (found != 0 || !blocks) {
     finish_call(thread, result);
     return;
   }

@@ -1,5 +1,6 @@
 /* Seeded randomness. Programs get a separate stream, so that asking for random bytes does not change the schedule. */
 #include "supervisor.h"
+#include <linux/random.h>
 
 SAVED static uint64_t scheduling_state, program_state;
 
@@ -42,5 +43,6 @@ long write_random(struct thread *thread, uint64_t address, size_t length) {
 }
 
 void handle_getrandom(struct thread *thread) {
+  if ((unsigned)thread->call.arguments[2] > (GRND_NONBLOCK | GRND_RANDOM | GRND_INSECURE)) return proceed(thread);
   finish_call(thread, write_random(thread, thread->call.arguments[0], thread->call.arguments[1]));
 }

@@ -76,6 +76,7 @@ static void begin_call(struct thread *thread) {
   thread->is_retry = thread->has_executed_call = thread->has_wall_deadline = false;
   thread->bytes_transferred = 0;
   shared->now += CALL_DURATION;
+  update_cpu_time();
   if (call_count == call_capacity) call_log = resize(call_log, (call_capacity += 4096) * sizeof *call_log);
   call_log[call_count++] = (struct logged_call){thread->call.number, thread->id};
 }
@@ -90,12 +91,13 @@ static bool is_preempted(struct thread *thread) {
 }
 
 static void dispatch_call(struct thread *thread) {
-  handler *handle = traced_call_of(thread->call.number).handle;
+  handler *handle = handler_of(&thread->call);
   const struct path_call *path_call = reports_paths ? path_call_of(thread->call.number) : NULL;
   if (path_call != NULL) {
     report_path(thread, path_call);
     if (handle == NULL) handle = proceed;
   }
+  if (!thread->is_retry && answer_for_proc(thread)) return;
   int yields = thread->consecutive_yields;
   // Before a call such as bind, the simulator must know of every socket that was closed.
   if (handle == NULL && !thread->is_retry) serve_streams();
@@ -113,7 +115,14 @@ static bool advance(struct thread *thread) {
     return false;
   }
   if (status == SPINNING) {
-    suspend(thread, STALLED, shared->now + backoff(SPIN_DELAY, thread->consecutive_spins++));
+    int64_t delay = backoff(SPIN_DELAY, thread->consecutive_spins++);
+    add_spin_time(delay);
+    suspend(thread, STALLED, shared->now + delay);
+    return false;
+  }
+  if (is_group_stop(status)) {
+    stop_process(thread);
+    notice_signals(0);
     return false;
   }
   thread->consecutive_spins = 0;
@@ -130,10 +139,13 @@ static bool advance(struct thread *thread) {
 
 static void take_turn(struct thread *thread) {
   shared->slice_end = shared->now + SLICE;
-  while (thread->id != 0 && thread->wait == NOT_WAITING) {
+  switch_cpu_clocks(thread);
+  while (thread->id != 0 && thread->wait == NOT_WAITING && !thread->is_stopped) {
     if (thread->is_in_call) dispatch_call(thread);
     else if (!advance(thread) || has_logged) break;
   }
+  thread->has_next_turn = false;
+  switch_cpu_clocks(NULL);
   report_exits();
 }
 
@@ -143,6 +155,7 @@ static void poll_waiting_threads(void) {
   static size_t capacity;
   size_t count = 0;
   serve_streams();
+  notice_io_signals();
   for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
     for (size_t i = 0; i < thread->watched_count; i++) {
       if (count == capacity) all = resize(all, (capacity += 256) * sizeof *all);
@@ -159,26 +172,27 @@ static void poll_waiting_threads(void) {
   }
 }
 
-/* Returns a random thread that can run. Sets `next` to the first time at which any thread can. */
+/* Returns a random thread that can run. Lowers `next` to the first time at which any thread can. */
 static struct thread *choose_thread(int64_t *next) {
-  struct thread *chosen = NULL;
+  struct thread *chosen = NULL, *preferred = NULL;
   int count = 0;
-  *next = NEVER;
   for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
-    if (thread->is_paused) continue;
+    if (thread->is_paused || thread->is_stopped) continue;
     if (thread->is_go_monitor) thread->wakes_at = thread->deadline + go_monitor_delay(thread);
     if (thread->wait != NOT_WAITING && thread->wakes_at <= shared->now) wake(thread);
     if (thread->wait == NOT_WAITING && random_below(++count) == 0) chosen = thread;
+    if (thread->wait == NOT_WAITING && thread->has_next_turn) preferred = thread;
     int64_t runs_at = thread->wait == NOT_WAITING ? shared->now : thread->wakes_at;
     if (runs_at < *next) *next = runs_at;
   }
-  return chosen;
+  return preferred != NULL ? preferred : chosen;
 }
 
 /* Runs threads until all wait or the quantum is over. Returns the first time at which one can run again. */
 static int64_t run_quantum(void) {
-  int64_t next, end = shared->now + QUANTUM;
+  int64_t end = shared->now + QUANTUM;
   for (bool polls = true;;) {
+    int64_t next = expire_timers();
     if (polls) poll_waiting_threads();
     struct thread *thread = choose_thread(&next);
     bool runs = thread != NULL && shared->now < end && !has_logged;

@@ -157,7 +157,7 @@ static int probe(struct thread *thread, int length_max) {
 static int interrupt(struct thread *thread, int length_max) {
   TRACE(PTRACE_INTERRUPT, thread->id, 0, 0);
   int status = await_stop(thread->id);
-  if (status == GONE) return GONE;
+  if (status == GONE || is_group_stop(status)) return status;
   load_registers(thread);
   if (status >> 16 == PTRACE_EVENT_STOP) return is_in_kernel(thread) ? NOT_SPINNING : probe(thread, length_max);
   // The thread stopped by itself first. The pending interruption must not disturb its call.
@@ -173,7 +173,13 @@ static int64_t cpu_time_of(const struct thread *thread) {
 }
 
 static _Noreturn void report_hang(const struct thread *thread, bool is_blocked) {
-  send_event(HUNG, thread->program, is_blocked ? thread->call.number : -1, 0, NULL, 0);
+  char path[32], name[32];
+  snprintf(path, sizeof path, "/proc/%d/comm", thread->leader->id);
+  int fd = open(path, O_RDONLY);
+  check(fd, "read from /proc");
+  ssize_t length = read(fd, name, sizeof name);
+  check(length, "read from /proc");
+  send_event(HUNG, thread->program, is_blocked ? thread->call.number : -1, 0, name, length);
   flush_events();
   _exit(1);
 }
@@ -196,7 +202,7 @@ int run_to_next_stop(struct thread *thread) {
       probe_after *= 2;
       if (length_max < LOOP_LENGTH_MAX) length_max *= 2;
     }
-    if (status != NOT_SPINNING && status >> 16 != PTRACE_EVENT_STOP) return status;
+    if (status != NOT_SPINNING && (status >> 16 != PTRACE_EVENT_STOP || is_group_stop(status))) return status;
     resume(thread, PTRACE_CONT);
   }
 }

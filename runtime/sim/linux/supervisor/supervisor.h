@@ -32,16 +32,19 @@
 
 /* Times are nanoseconds on the machine's monotonic clock. */
 #define NEVER INT64_MAX
+#define INVALID_TIME (-1)
 #define MICROSECOND 1000L
 #define MILLISECOND 1000000L
 #define SECOND 1000000000L
 
-/* The memory that every process shares with the supervisor. The clock's code reads its first three fields. */
+/* The memory that every process shares with the supervisor. The clock's code reads its first five fields. */
 struct shared_page {
   int64_t now;
   /* The time after which the running thread must let others run. */
   int64_t slice_end;
   int64_t wall_clock_offset;
+  /* The CPU clocks of the running thread, relative to `now`. */
+  int64_t process_clock_offset, thread_clock_offset;
   int64_t zero_timeout[2];
   char replaced_argument[1024];
 };
@@ -50,6 +53,8 @@ struct call {
   long number;
   uint64_t arguments[6];
 };
+
+enum { THREAD_SETTINGS = 4 };
 
 struct thread {
   pid_t id;
@@ -60,7 +65,16 @@ struct thread {
   /* Set only in a leader. */
   int pidfd;
   bool is_first_process;
-  bool is_paused;
+  bool expects_io_signals;
+  int64_t process_cpu_time, children_cpu_time;
+
+  /* A fault pauses a thread, whereas a signal from a program stops it. */
+  bool is_paused, is_stopped;
+  bool has_next_turn;
+  bool has_forked;
+  int64_t started_at, cpu_time;
+  /* The priority and similar values, which only the simulator interprets. */
+  int settings[THREAD_SETTINGS];
 
   struct user_regs_struct registers;
   bool has_changed_registers;
@@ -97,10 +111,10 @@ struct thread {
 
 /* The values of these three enumerations are the indexes in ../frames.ts, which describes each frame. */
 enum command {
-  BEGIN, CONFIGURE, REPORT_PATHS, MOUNT, FOLLOW, START, KILL, PAUSE, SIGNAL, SEND, SHUT_DOWN, CLOSE, THROTTLE,
+  BEGIN, CONFIGURE, REPORT_PATHS, MOUNT, FOLLOW, START, KILL, PAUSE, SEND, SHUT_DOWN, CLOSE, THROTTLE,
   SET_STREAM_STATE, RUN, SAVE, RESTORE, END,
   READ_MEMORY, WRITE_MEMORY, SET_ARGUMENT, EXECUTE, OPEN_STREAM, CONSUME, ATTACH_STREAM, REPLACE_STREAM,
-  TAKE_STREAM_ERROR, IS_STREAM_OPEN, RETURN, PROCEED, WAIT
+  TAKE_STREAM_ERROR, IS_STREAM_OPEN, DESCRIBE_THREAD, CHANGE_THREAD_SETTING, RETURN, PROCEED, WAIT
 };
 enum event { READY, IDLE, CALL, REPLY, FAILED, HUNG, RECEIVED, ENDED, CONGESTED, EXITED, USED_PATH };
 enum stream_state { UNCONNECTED, LISTENING, CONNECTING, CONNECTED, FORWARDED };
@@ -148,14 +162,25 @@ void restore_machine(const char *path);
 _Noreturn void hold_image_folder(const char *size);
 /* These are defined with the state that they transfer. */
 void transfer_file_identities(void);
+void transfer_final_times(void);
 void transfer_logs(void);
 void transfer_mounts(void);
 void transfer_streams(void);
 void transfer_threads(void);
+void transfer_timers(void);
 
 /* commands.c */
 _Noreturn void serve_commands(void);
 handler forward_call;
+void forward_proc_call(struct thread *thread, const char *proc_path);
+
+/* cpu-time.c */
+void update_cpu_time(void);
+void switch_cpu_clocks(struct thread *thread);
+void add_spin_time(int64_t duration);
+bool is_cpu_clock(clockid_t clock);
+clockid_t shareable_clock(const struct thread *thread, clockid_t clock);
+int64_t read_cpu_clock(const struct thread *thread, clockid_t clock);
 
 /* descriptors.c */
 /* The descriptor in the first argument of a call. */
@@ -194,6 +219,7 @@ struct path_call {
   bool has_descriptor;
 };
 extern bool reports_paths;
+bool answer_for_proc(struct thread *thread);
 void report_path(const struct thread *thread, const struct path_call *call);
 
 /* go.c */
@@ -202,10 +228,21 @@ bool is_go_poller(const struct thread *thread);
 bool is_go_monitor_sleep(int64_t duration);
 int64_t go_monitor_delay(const struct thread *monitor);
 
+/* hardware-random.c */
+void replace_random_device_of_executable(struct thread *thread, uint64_t entry);
+handler handle_library_mapping;
+
 /* isolation.c */
 void enter_namespaces(void);
 void build_root(void);
 void bind_mount(const char *source, const char *target);
+
+/* job-control.c */
+bool is_group_stop(int status);
+bool has_stopped_thread(const struct thread *leader);
+bool take_stop_signals(struct thread *thread, uint64_t signals);
+void stop_process(struct thread *stopped);
+void continue_process(const struct thread *leader);
 
 /* logs.c */
 extern bool has_logged;
@@ -224,6 +261,8 @@ void seize_process(pid_t id);
 void kill_program(int program);
 void pause_program(int program, bool is_paused);
 struct thread *find_thread(pid_t id);
+bool has_siblings(const struct thread *thread);
+void wake_waiting_parents(void);
 void remove_thread(struct thread *thread, int status);
 void adopt_child(struct thread *parent, int event);
 void prepare_new_image(struct thread *thread);
@@ -250,12 +289,20 @@ void count_idle_call(struct thread *thread);
 /* sendfile.c */
 handler handle_sendfile;
 
+/* signal-timers.c */
+int64_t expire_timers(void);
+void delete_timers(const struct thread *leader, bool keeps_interval_timers);
+handler handle_alarm, handle_setitimer, handle_getitimer;
+handler handle_timer_create, handle_timer_settime, handle_timer_gettime, handle_timer_getoverrun, handle_timer_delete;
+
 /* signals.c */
 enum pending_signals { NO_SIGNAL, BLOCKED_SIGNAL, INTERRUPTING_SIGNAL };
 enum pending_signals check_signals(struct thread *thread, uint64_t mask_address);
 uint64_t swap_signal_mask(struct thread *thread, uint64_t mask);
 void notice_signals(pid_t leader);
-handler handle_kill, handle_pause, handle_sigtimedwait;
+void notice_io_signals(void);
+bool has_timer_signal(const struct thread *thread, int timer_id);
+handler handle_io_signal_request, handle_kill, handle_pause, handle_sigtimedwait;
 
 /* spins.c */
 enum { SPINNING = -2 };
@@ -285,16 +332,27 @@ void close_stream(int id, int error);
 void throttle_stream(int id, bool is_throttled);
 void serve_streams(void);
 
+/* thread-info.c */
+/* The reply to DESCRIBE_THREAD. */
+struct thread_description {
+  double state, id, started_at, cpu_time, process_cpu_time, children_cpu_time;
+  double settings[THREAD_SETTINGS];
+};
+void keep_final_times(const struct thread *leader);
+struct thread_description describe_thread(pid_t id);
+void change_thread_setting(pid_t id, size_t index, int value);
+
 /* time.c */
 extern struct shared_page *shared;
 extern int shared_memory_id;
 void create_shared_page(void);
 void set_clocks(int64_t now, int64_t wall_clock_offset);
+int64_t read_clock(const struct thread *thread, clockid_t clock);
 int64_t read_duration(struct thread *thread, uint64_t address, long fraction_unit);
-void write_duration(struct thread *thread, uint64_t address, int64_t duration, long fraction_unit);
+long write_duration(struct thread *thread, uint64_t address, int64_t duration, long fraction_unit);
 bool has_timed_out(struct thread *thread, int64_t timeout);
 handler handle_clock_gettime, handle_gettimeofday, handle_time, handle_nanosleep, handle_clock_nanosleep, handle_futex;
-void wake_changed_futexes(const struct thread *leader);
+void wake_changed_futexes(void);
 
 /* tracing.c */
 enum { GONE = -1, TIMER_TICK = -3 };
@@ -321,6 +379,7 @@ extern const uint64_t shared_page_address, address_space_end;
 extern const int vector_register_set;
 struct traced_call traced_call_of(long number);
 const struct path_call *path_call_of(long number);
+handler *handler_of(const struct call *call);
 void install_filter(void);
 struct call call_in_registers(const struct thread *thread);
 void put_call(struct thread *thread, const struct call *call);
@@ -338,4 +397,6 @@ void begin_script(struct thread *thread, uint64_t calls, size_t count);
 bool has_script_ended(const struct thread *thread, size_t *remaining, long *result);
 void copy_clock_code(char *page);
 void virtualize_processor(struct thread *thread, uint64_t vdso);
+bool exposes_hardware_random(void);
+void replace_with_getrandom(const struct thread *thread, uint64_t address, size_t length);
 bool emulate_instruction(struct thread *thread);

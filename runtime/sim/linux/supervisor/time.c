@@ -2,6 +2,7 @@
 #include "supervisor.h"
 #include <linux/futex.h>
 #include <sys/shm.h>
+#include <sys/time.h>
 #include <time.h>
 
 /* Threads that poll with short sleeps would otherwise cause most of the stops. */
@@ -41,20 +42,34 @@ static bool is_wall_clock(clockid_t clock) {
          clock == CLOCK_TAI;
 }
 
-static int64_t read_clock(clockid_t clock) {
+/* Returns INVALID_TIME if the thread has no such clock. */
+int64_t read_clock(const struct thread *thread, clockid_t clock) {
+  if (is_cpu_clock(clock)) return read_cpu_clock(thread, clock);
+  if (clock > CLOCK_BOOTTIME_ALARM && clock != CLOCK_TAI) return INVALID_TIME;
   return shared->now + (is_wall_clock(clock) ? shared->wall_clock_offset : 0);
 }
 
-/* Reads a timespec or a timeval, depending on the unit. A null pointer means NEVER. */
+/*
+ * Reads a timespec or a timeval, depending on the unit. A null pointer means NEVER. Returns INVALID_TIME only if the
+ * kernel would reject the value too, so the call can then proceed without blocking.
+ */
 int64_t read_duration(struct thread *thread, uint64_t address, long fraction_unit) {
-  int64_t parts[2];
-  if (address == 0 || read_memory(thread, address, parts, sizeof parts) < 0) return NEVER;
-  return parts[0] > timeout_seconds_max ? NEVER : parts[0] * SECOND + parts[1] * fraction_unit;
+  int64_t parts[2], fractions_per_second = SECOND / fraction_unit;
+  if (address == 0) return NEVER;
+  if (read_memory(thread, address, parts, sizeof parts) != sizeof parts) return INVALID_TIME;
+  if (thread->call.number == SYS_select && parts[0] <= timeout_seconds_max) {
+    parts[0] += parts[1] / fractions_per_second;
+    parts[1] %= fractions_per_second;
+  }
+  if (parts[0] > timeout_seconds_max) return NEVER;
+  if (parts[0] < 0 || parts[1] < 0 || parts[1] >= fractions_per_second) return INVALID_TIME;
+  return parts[0] * SECOND + parts[1] * fraction_unit;
 }
 
-void write_duration(struct thread *thread, uint64_t address, int64_t duration, long fraction_unit) {
+/* Returns 0 or -EFAULT. */
+long write_duration(struct thread *thread, uint64_t address, int64_t duration, long fraction_unit) {
   int64_t parts[] = {duration / SECOND, duration % SECOND / fraction_unit};
-  if (address != 0) write_memory(thread, address, parts, sizeof parts);
+  return address != 0 && write_memory(thread, address, parts, sizeof parts) == sizeof parts ? 0 : -EFAULT;
 }
 
 /* Sets the deadline of the call when it is first handled, and returns whether that has passed. */
@@ -65,21 +80,22 @@ bool has_timed_out(struct thread *thread, int64_t timeout) {
 
 static int64_t time_until(struct thread *thread, clockid_t clock, int64_t time) {
   thread->has_wall_deadline = is_wall_clock(clock);
-  return time == NEVER ? NEVER : time - read_clock(clock);
+  return time == NEVER ? NEVER : time - read_clock(thread, clock);
 }
 
 void handle_clock_gettime(struct thread *thread) {
-  write_duration(thread, thread->call.arguments[1], read_clock(thread->call.arguments[0]), 1);
-  finish_call(thread, 0);
+  int64_t time = read_clock(thread, thread->call.arguments[0]);
+  finish_call(thread, time == INVALID_TIME ? -EINVAL : write_duration(thread, thread->call.arguments[1], time, 1));
 }
 
 void handle_gettimeofday(struct thread *thread) {
-  write_duration(thread, thread->call.arguments[0], read_clock(CLOCK_REALTIME), MICROSECOND);
+  write_duration(thread, thread->call.arguments[0], read_clock(thread, CLOCK_REALTIME), MICROSECOND);
+  write_memory(thread, thread->call.arguments[1], &(struct timezone){0}, sizeof(struct timezone));
   finish_call(thread, 0);
 }
 
 void handle_time(struct thread *thread) {
-  int64_t seconds = read_clock(CLOCK_REALTIME) / SECOND;
+  int64_t seconds = read_clock(thread, CLOCK_REALTIME) / SECOND;
   write_memory(thread, thread->call.arguments[0], &seconds, sizeof seconds);
   finish_call(thread, seconds);
 }
@@ -98,6 +114,7 @@ static void sleep_for(struct thread *thread, int64_t duration, uint64_t remainde
 
 void handle_nanosleep(struct thread *thread) {
   int64_t duration = thread->is_retry ? 0 : read_duration(thread, thread->call.arguments[0], 1);
+  if (duration == INVALID_TIME || thread->call.arguments[0] == 0) return proceed(thread);
   sleep_for(thread, duration, thread->call.arguments[1]);
   thread->is_go_monitor = thread->is_in_call && is_go_monitor_sleep(duration);
 }
@@ -105,21 +122,28 @@ void handle_nanosleep(struct thread *thread) {
 void handle_clock_nanosleep(struct thread *thread) {
   const uint64_t *arguments = thread->call.arguments;
   int64_t time = read_duration(thread, arguments[2], 1);
-  if (arguments[1] & TIMER_ABSTIME) sleep_for(thread, time_until(thread, arguments[0], time), 0);
+  clockid_t clock = arguments[0];
+  if (time == INVALID_TIME || arguments[2] == 0 || read_clock(thread, clock) == INVALID_TIME) proceed(thread);
+  else if (is_cpu_clock(clock)) forward_call(thread);
+  else if (arguments[1] & TIMER_ABSTIME) sleep_for(thread, time_until(thread, clock, time), 0);
   else sleep_for(thread, time, arguments[3]);
 }
 
-static bool has_expected_value(const struct thread *waiter) {
+static bool futex_equals(const struct thread *thread, uint32_t expected) {
   uint32_t value;
-  const uint64_t *arguments = waiter->call.arguments;
-  return read_memory(waiter, arguments[0], &value, sizeof value) > 0 && value == (uint32_t)arguments[2];
+  return read_memory(thread, thread->call.arguments[0], &value, sizeof value) > 0 && value == expected;
+}
+
+static bool has_expected_value(const struct thread *waiter) {
+  return futex_equals(waiter, waiter->call.arguments[2]);
 }
 
 static void wait_on_futex(struct thread *thread, bool is_absolute) {
   const uint64_t *arguments = thread->call.arguments;
   clockid_t clock = arguments[1] & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC;
   int64_t time = read_duration(thread, arguments[3], 1);
-  if (!has_expected_value(thread)) finish_call(thread, -EAGAIN);
+  // The kernel finds the error, because no other thread can change the value first.
+  if (time == INVALID_TIME || arguments[0] % sizeof(uint32_t) != 0 || !has_expected_value(thread)) proceed(thread);
   else if (has_timed_out(thread, is_absolute ? time_until(thread, clock, time) : time)) finish_call(thread, -ETIMEDOUT);
   else if (check_signals(thread, 0) == INTERRUPTING_SIGNAL) interrupt_call(thread, time == NEVER);
   else suspend(thread, AWAITS_FUTEX, thread->deadline);
@@ -152,19 +176,25 @@ static void wake_futex(struct thread *thread, bool wakes_all) {
   finish_call(thread, count < wanted ? count : wanted);
 }
 
+static void requeue_if_unchanged(struct thread *thread) {
+  if (futex_equals(thread, thread->call.arguments[5])) wake_futex(thread, true);
+  else proceed(thread);
+}
+
 void handle_futex(struct thread *thread) {
   int operation = thread->call.arguments[1] & FUTEX_CMD_MASK;
   bool is_private = thread->call.arguments[1] & FUTEX_PRIVATE_FLAG;
   if (operation == FUTEX_WAIT || operation == FUTEX_WAIT_BITSET) wait_on_futex(thread, operation == FUTEX_WAIT_BITSET);
   else if (operation == FUTEX_WAKE) wake_futex(thread, !is_private);
   else if (operation == FUTEX_WAKE_BITSET || operation == FUTEX_REQUEUE) wake_futex(thread, true);
-  else if (operation == FUTEX_CMP_REQUEUE) wake_futex(thread, true);
+  else if (operation == FUTEX_CMP_REQUEUE) requeue_if_unchanged(thread);
   else forward_call(thread);
 }
 
-void wake_changed_futexes(const struct thread *leader) {
+/* Called when the kernel has released the robust mutexes of a thread, and cleared the word on which pthread_join waits. */
+void wake_changed_futexes(void) {
   for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
     bool is_shared = thread->wait == AWAITS_FUTEX && (thread->call.arguments[1] & FUTEX_PRIVATE_FLAG) == 0;
-    if (is_shared && thread->leader == leader && !has_expected_value(thread)) wake(thread);
+    if (is_shared && !has_expected_value(thread)) wake(thread);
   }
 }

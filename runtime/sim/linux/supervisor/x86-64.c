@@ -6,10 +6,12 @@
 #include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+#include <sched.h>
 #include <stddef.h>
 #include <sys/auxv.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/shm.h>
 #include <sys/uio.h>
 
@@ -25,7 +27,7 @@ static const int allowed_calls[] = {
   SYS_eventfd, SYS_eventfd2, SYS_signalfd, SYS_signalfd4, SYS_epoll_create, SYS_epoll_create1, SYS_epoll_ctl,
   SYS_inotify_init, SYS_inotify_init1, SYS_inotify_add_watch, SYS_inotify_rm_watch,
   // Files.
-  SYS_pread64, SYS_preadv, SYS_access, SYS_faccessat, SYS_faccessat2, SYS_getdents, SYS_getdents64, SYS_readlink,
+  SYS_pread64, SYS_preadv, SYS_getdents, SYS_getdents64, SYS_readlink,
   SYS_readlinkat, SYS_getcwd, SYS_chdir, SYS_fchdir, SYS_umask, SYS_chmod, SYS_fchmod, SYS_fchmodat,
   SYS_utime, SYS_utimes, SYS_utimensat, SYS_fadvise64, SYS_readahead,
   SYS_sync_file_range, SYS_getxattr, SYS_lgetxattr, SYS_fgetxattr, SYS_listxattr, SYS_llistxattr, SYS_flistxattr,
@@ -33,12 +35,11 @@ static const int allowed_calls[] = {
   // Processes and threads.
   SYS_clone, SYS_clone3, SYS_fork, SYS_vfork, SYS_execve, SYS_execveat, SYS_exit_group, SYS_getpid, SYS_getppid,
   SYS_gettid, SYS_getpgid, SYS_getpgrp, SYS_setpgid, SYS_getsid, SYS_setsid, SYS_pidfd_open, SYS_set_tid_address,
-  SYS_set_robust_list, SYS_arch_prctl, SYS_prctl, SYS_getrlimit, SYS_setrlimit, SYS_prlimit64, SYS_sched_getparam,
-  SYS_sched_getscheduler, SYS_sched_get_priority_min, SYS_sched_get_priority_max, SYS_clock_getres, SYS_get_robust_list,
+  SYS_set_robust_list, SYS_arch_prctl, SYS_prctl, SYS_getrlimit, SYS_setrlimit, SYS_prlimit64,
+  SYS_sched_get_priority_min, SYS_sched_get_priority_max, SYS_clock_getres, SYS_get_robust_list,
   // Users.
-  SYS_getuid, SYS_geteuid, SYS_getgid, SYS_getegid, SYS_getresuid, SYS_getresgid, SYS_getgroups, SYS_setuid, SYS_setgid,
-  SYS_setreuid, SYS_setregid, SYS_setresuid, SYS_setresgid, SYS_setgroups, SYS_capget, SYS_capset, SYS_setfsuid,
-  SYS_setfsgid,
+  SYS_getuid, SYS_geteuid, SYS_getgid, SYS_getegid, SYS_getresuid, SYS_getresgid, SYS_setgroups, SYS_capget, SYS_capset,
+  SYS_setfsuid, SYS_setfsgid,
   // Signals.
   SYS_rt_sigaction, SYS_rt_sigprocmask, SYS_rt_sigreturn, SYS_rt_sigpending, SYS_sigaltstack, SYS_restart_syscall,
 };
@@ -46,13 +47,16 @@ static const int allowed_calls[] = {
 /* Programs try these, and use an older call if the kernel lacks them. */
 static const int missing_calls[] = {
   SYS_rseq, SYS_statx, SYS_openat2, SYS_epoll_pwait2, SYS_io_uring_setup, SYS_io_setup,
-  SYS_get_mempolicy, SYS_set_mempolicy, SYS_mbind, SYS_pkey_alloc, SYS_perf_event_open, SYS_timer_create, SYS_seccomp,
+  SYS_get_mempolicy, SYS_set_mempolicy, SYS_mbind, SYS_pkey_alloc, SYS_perf_event_open, SYS_seccomp,
   SYS_sched_getattr, SYS_sched_setattr, SYS_userfaultfd, SYS_bpf, SYS_keyctl, SYS_kcmp, SYS_name_to_handle_at,
   SYS_move_pages, SYS_process_vm_readv,
 };
 
 /* A machine has one user, so these succeed without an effect. Start-up scripts use them on their data folders. */
 static const int ignored_calls[] = {SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat};
+
+/* These fail with EPERM, as they do for any user other than root. */
+static const int privileged_calls[] = {SYS_settimeofday, SYS_clock_settime, SYS_sethostname, SYS_setdomainname};
 
 static const struct traced_call traced_calls[] = {
   [SYS_read] = {handle_read, true},
@@ -90,6 +94,14 @@ static const struct traced_call traced_calls[] = {
   [SYS_clock_gettime] = {handle_clock_gettime, false},
   [SYS_gettimeofday] = {handle_gettimeofday, false},
   [SYS_time] = {handle_time, false},
+  [SYS_alarm] = {handle_alarm, false},
+  [SYS_setitimer] = {handle_setitimer, false},
+  [SYS_getitimer] = {handle_getitimer, false},
+  [SYS_timer_create] = {handle_timer_create, false},
+  [SYS_timer_settime] = {handle_timer_settime, false},
+  [SYS_timer_gettime] = {handle_timer_gettime, false},
+  [SYS_timer_getoverrun] = {handle_timer_getoverrun, false},
+  [SYS_timer_delete] = {handle_timer_delete, false},
   [SYS_getrandom] = {handle_getrandom, false},
   [SYS_exit] = {handle_exit, false},
   [SYS_wait4] = {handle_wait4, false},
@@ -103,6 +115,10 @@ static const struct traced_call traced_calls[] = {
   [SYS_pause] = {handle_pause, false},
   [SYS_rt_sigsuspend] = {handle_pause, false},
   [SYS_rt_sigtimedwait] = {handle_sigtimedwait, false},
+  // These stop only for `answer_for_proc`.
+  [SYS_access] = {proceed, false},
+  [SYS_faccessat] = {proceed, false},
+  [SYS_faccessat2] = {proceed, false},
   [SYS_open] = {handle_open, true},
   [SYS_openat] = {handle_open, true},
   [SYS_stat] = {handle_stat, true},
@@ -129,6 +145,37 @@ static const struct traced_call traced_calls[] = {
 
 struct traced_call traced_call_of(long number) {
   return (size_t)number < COUNT(traced_calls) ? traced_calls[number] : (struct traced_call){NULL, false};
+}
+
+/* The calls that stop, and have a special handler, if some bits of an argument have a value. */
+static const struct special_case {
+  int number, index;
+  uint32_t mask, value;
+  handler *handle;
+} special_cases[] = {
+  {SYS_clone, 0, CLONE_NEWUSER, CLONE_NEWUSER, forward_call},
+  {SYS_prctl, 0, ~0U, PR_SET_SECCOMP, forward_call},
+  {SYS_prctl, 0, ~0U, PR_SET_TSC, forward_call},
+  {SYS_setrlimit, 0, ~0U, RLIMIT_CPU, forward_call},
+  {SYS_prlimit64, 1, ~0U, RLIMIT_CPU, forward_call},
+  {SYS_fcntl, 1, ~0U, F_SETOWN, handle_io_signal_request},
+  {SYS_fcntl, 1, ~0U, F_SETOWN_EX, handle_io_signal_request},
+  {SYS_fcntl, 1, ~0U, F_NOTIFY, handle_io_signal_request},
+  // Only dynamic linkers still pass MAP_DENYWRITE.
+  {SYS_mmap, 3, MAP_DENYWRITE | MAP_TYPE, MAP_DENYWRITE | MAP_PRIVATE, handle_library_mapping},
+};
+
+static bool is_needed(const struct special_case *special) {
+  return special->handle != handle_library_mapping || exposes_hardware_random();
+}
+
+/* Returns NULL if the call has no handler. */
+handler *handler_of(const struct call *call) {
+  for (const struct special_case *special = special_cases; special < special_cases + COUNT(special_cases); special++) {
+    bool matches = special->number == call->number && (call->arguments[special->index] & special->mask) == special->value;
+    if (matches && is_needed(special)) return special->handle;
+  }
+  return traced_call_of(call->number).handle;
 }
 
 /* The calls that depend on a path. If paths are reported, even the allowed ones stop. */
@@ -235,10 +282,26 @@ static struct sock_filter *add_rules(struct sock_filter *rule, const int *number
   return rule;
 }
 
+static struct sock_filter *add_special_case(struct sock_filter *rule, const struct special_case *special) {
+  const struct sock_filter check_argument[] = {
+    LOAD(args[special->index]),
+    BPF_STMT(BPF_ALU | BPF_AND, special->mask),
+    IF_EQUAL(special->value, 0, 1),
+    DECIDE(SECCOMP_RET_TRACE),
+  };
+  *rule++ = (struct sock_filter)LOAD(nr);
+  *rule++ = (struct sock_filter)IF_EQUAL(special->number, 0, COUNT(check_argument));
+  return mempcpy(rule, check_argument, sizeof check_argument);
+}
+
 /* Also makes the instructions that read the processor's time stamp counter fault. */
 void install_filter(void) {
   static struct sock_filter rules[512];
-  struct sock_filter *end = assemble(rules);
+  struct sock_filter *end = rules;
+  for (size_t i = 0; i < COUNT(special_cases); i++) {
+    if (is_needed(&special_cases[i])) end = add_special_case(end, &special_cases[i]);
+  }
+  end = assemble(end);
   for (size_t i = 0; reports_paths && i < COUNT(path_calls); i++) {
     end = add_rules(end, &path_calls[i].number, 1, SECCOMP_RET_TRACE);
   }
@@ -246,6 +309,7 @@ void install_filter(void) {
   end = add_rules(end, allowed_calls, COUNT(allowed_calls), SECCOMP_RET_ALLOW);
   end = add_rules(end, missing_calls, COUNT(missing_calls), SECCOMP_RET_ERRNO | ENOSYS);
   end = add_rules(end, ignored_calls, COUNT(ignored_calls), SECCOMP_RET_ERRNO | 0);
+  end = add_rules(end, privileged_calls, COUNT(privileged_calls), SECCOMP_RET_ERRNO | EPERM);
   *end++ = (struct sock_filter)DECIDE(SECCOMP_RET_TRACE);
   struct sock_fprog program = {end - rules, rules};
   check(prctl(PR_SET_TSC, PR_TSC_SIGSEGV) | prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), "restrict a process");
@@ -351,6 +415,18 @@ static void emulate_cpuid(struct user_regs_struct *r) {
   r->rax = a, r->rbx = b, r->rcx = c, r->rdx = d;
 }
 
+/* Whether programs can find RDRAND, because this processor has it and cannot trap CPUID. */
+bool exposes_hardware_random(void) {
+  static bool is_known, is_exposed;
+  uint32_t a, b, c, d;
+  if (is_known) return is_exposed;
+  __cpuid(1, a, b, c, d);
+  // Even allowing CPUID fails on such a processor.
+  is_exposed = c & bit_RDRND && syscall(SYS_arch_prctl, ARCH_SET_CPUID, 1) < 0;
+  is_known = true;
+  return is_exposed;
+}
+
 /* Called at a segmentation fault. Returns false if it is the program's own. */
 bool emulate_instruction(struct thread *thread) {
   struct user_regs_struct *r = &thread->registers;
@@ -393,11 +469,15 @@ __asm__(
   "  mov (%r8), %rax; cmp 8(%r8), %rax; jle 1f\n"  // Past the end of the slice,
   "  mov $24, %eax; syscall\n"                     // call sched_yield.
   "1:addq $100, (%r8); mov (%r8), %rax\n"
-  "  cmp $11, %edi; ja 2f; mov $0x921, %ecx; bt %edi, %ecx; jnc 2f\n"  // For the clocks 0, 5, 8, and 11,
-  "  add 16(%r8), %rax\n"                                              // add the wall clock's offset.
-  "2:xor %edx, %edx; mov $1000000000, %ecx; div %rcx; ret\n"
+  "  mov $0x921, %ecx; bt %edi, %ecx; jnc 2f\n"    // For the clocks 0, 5, 8, and 11,
+  "  add 16(%r8), %rax\n"                          // add the wall clock's offset.
+  "2:lea -2(%rdi), %ecx; cmp $1, %ecx; ja 3f\n"    // For the clocks 2 and 3,
+  "  add 24(%r8, %rcx, 8), %rax\n"                 // add the CPU clock's offset.
+  "3:xor %edx, %edx; mov $1000000000, %ecx; div %rcx; ret\n"
   "code_clock_gettime:\n"
-  "  call read_clock; mov %rax, (%rsi); mov %rdx, 8(%rsi); xor %eax, %eax; ret\n"
+  "  cmp $9, %edi; jbe 1f\n"                       // For any unusual clock,
+  "  mov $228, %eax; syscall; ret\n"               // make the system call.
+  "1:call read_clock; mov %rax, (%rsi); mov %rdx, 8(%rsi); xor %eax, %eax; ret\n"
   "code_gettimeofday:\n"
   "  mov %rdi, %rsi; xor %edi, %edi; call read_clock; test %rsi, %rsi; jz 1f\n"
   "  mov %rax, (%rsi); mov %edx, %eax; xor %edx, %edx; mov $1000, %ecx; div %ecx; mov %rax, 8(%rsi)\n"
@@ -468,6 +548,24 @@ static uint64_t patch_code(const struct thread *thread, uint64_t address, uint64
   uint64_t kept = length == sizeof original ? 0 : original >> 8 * length << 8 * length;
   check(TRACE(PTRACE_POKETEXT, thread->id, address, kept | code), "change the code of a process");
   return original;
+}
+
+/* A function that returns 32 bits from getrandom(2). */
+extern const unsigned char random_code[], random_code_end[];
+__asm__(
+  ".pushsection .rodata\n"
+  "random_code:\n"
+  "  push $0; mov %rsp, %rdi\n"
+  "  mov $4, %esi; xor %edx, %edx\n"
+  "  mov $318, %eax; syscall\n"
+  "  pop %rax; ret\n"
+  "random_code_end:\n"
+  ".popsection\n");
+
+/* Replaces a function that returns 32 random bits, unless it is too short. */
+void replace_with_getrandom(const struct thread *thread, uint64_t address, size_t length) {
+  size_t needed = (uintptr_t)random_code_end - (uintptr_t)random_code;
+  for (size_t i = 0; needed <= length && i < needed; i++) patch_code(thread, address + i, random_code[i], 1);
 }
 
 /* Makes each function of the thread's vDSO jump to its replacement. The supervisor's own vDSO has the same symbols. */

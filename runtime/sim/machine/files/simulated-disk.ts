@@ -19,6 +19,7 @@ import type { ByteRange } from '../../../disk/file-content.ts';
 import { applyDamage, dataEnd, fileToDamage } from '../../../disk/file-damage.ts';
 import type { NodeDisk } from '../../../disk/node-disk.ts';
 import { syncLatency } from '../../timed/latency.ts';
+import { user } from '../facts.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 
 /** How long a machine stays silent after a power failure. It then resets its old connections. */
@@ -35,8 +36,8 @@ export const importedMs = Date.UTC(2025, 0, 1);
 export const attributesOf = (mode: number, timeMs = Date.now()): Attributes & { readonly bornMs: number } => ({
   bornMs: timeMs,
   mode,
-  uid: 0,
-  gid: 0,
+  uid: user.id,
+  gid: user.id,
   readMs: timeMs,
   changedMs: timeMs,
 });

@@ -1,25 +1,34 @@
-/** Fixed facts about a program's machine and its own performance. Real values would differ between runs. */
+/** Reports the facts of a machine through Node's API, and fixed values for a program's own performance. */
 import os from 'node:os';
 import perfHooks from 'node:perf_hooks';
 import process from 'node:process';
 import tty from 'node:tty';
 import v8 from 'node:v8';
+import {
+  initialUptimeNs,
+  interfacesOf,
+  kernelVersion,
+  memory as machineMemory,
+  type NetworkInterface,
+  processors,
+  user,
+} from '../../machine/facts.ts';
 import { patch, patchValue, type Untyped } from '../../machine/running.ts';
 import { monotonicNs } from './clocks.ts';
 
 const mebibyte = 2 ** 20;
 
-const interfaceOf = (address: string, bits: 8 | 16): object => ({
+const describeInterface = ({ address, mask, prefixLength, hardwareAddress, isLoopback }: NetworkInterface): object => ({
   address,
-  netmask: bits === 8 ? '255.0.0.0' : '255.255.0.0',
+  netmask: mask,
   family: 'IPv4',
-  mac:
-    bits === 8
-      ? '00:00:00:00:00:00'
-      : `02:42:${Buffer.from(address.split('.').map(Number)).toString('hex').match(/../g)?.join(':')}`,
-  internal: bits === 8,
-  cidr: `${address}/${bits}`,
+  mac: hardwareAddress.map((byte) => byte.toString(16).padStart(2, '0')).join(':'),
+  internal: isLoopback,
+  cidr: `${address}/${prefixLength}`,
 });
+
+/** The priority of a process, which is only stored. */
+export const schedulingOf = (): { nice: number } => ({ nice: 0 });
 
 /** Copies statistics, with zero for each number and without the entries of lists. */
 const zeroed = (statistics: object): object =>
@@ -31,25 +40,53 @@ const zeroed = (statistics: object): object =>
   );
 
 export function installMachineFacts(): void {
+  installHost();
+  installUser();
+  installUsage();
+}
+
+function installHost(): void {
   patch(os, 'hostname', ({ machine }) => machine.id);
-  patch(os, 'networkInterfaces', ({ machine }) => ({
-    lo: [interfaceOf('127.0.0.1', 8)],
-    eth0: [interfaceOf(machine.address, 16)],
-  }));
-  patch(os, 'uptime', (incarnation) => monotonicNs(incarnation) / 1e9);
-  patch(os, 'availableParallelism', () => 1);
+  patch(os, 'release', () => kernelVersion.release);
+  patch(os, 'version', () => kernelVersion.build);
+  patch(os, 'networkInterfaces', ({ machine }) =>
+    Object.fromEntries(interfacesOf(machine).map((each) => [each.name, [describeInterface(each)]])),
+  );
+  patch(os, 'uptime', (incarnation) => (initialUptimeNs + monotonicNs(incarnation)) / 1e9);
+  patch(os, 'availableParallelism', () => processors.ids.length);
   const { Navigator } = globalThis as Untyped;
   if (Navigator) patchValue(Navigator.prototype, 'hardwareConcurrency', () => os.availableParallelism());
-  patch(os, 'cpus', () => [{ model: 'simulated', speed: 3000, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } }]);
+  const { ids, model, speedMHz: speed } = processors;
+  patch(os, 'cpus', () => ids.map(() => ({ model, speed, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } })));
   patch(os, 'loadavg', () => [0, 0, 0]);
-  patch(os, 'totalmem', () => 4096 * mebibyte);
-  patch(os, 'freemem', () => 2048 * mebibyte);
+  patch(os, 'totalmem', () => machineMemory.totalBytes);
+  patch(os, 'freemem', () => machineMemory.freeBytes);
   patch(os, 'tmpdir', () => process.env.TMPDIR ?? '/tmp');
-  patch(os, 'homedir', () => process.env.HOME ?? '/root');
-  patch(os, 'setPriority', () => {});
   patch(tty, 'isatty', () => false);
+}
+
+function installUser(): void {
+  patch(os, 'homedir', () => process.env.HOME ?? user.home);
+  patch(os, 'userInfo', () => ({
+    uid: user.id,
+    gid: user.id,
+    username: user.name,
+    homedir: user.home,
+    shell: user.shell,
+  }));
+  // Windows has no ids.
+  if (process.getuid === undefined) return;
+  for (const name of ['getuid', 'geteuid', 'getgid', 'getegid']) patch(process, name, () => user.id);
+  patch(process, 'getgroups', () => [user.id]);
+}
+
+function installUsage(): void {
+  patch(os, 'getPriority', (incarnation) => incarnation.stateOf(schedulingOf).nice);
+  patch(os, 'setPriority', (incarnation, pidOrNice, nice = pidOrNice) => {
+    incarnation.stateOf(schedulingOf).nice = nice;
+  });
   const memory = {
-    rss: 64 * mebibyte,
+    rss: machineMemory.residentBytes,
     heapTotal: 32 * mebibyte,
     heapUsed: 16 * mebibyte,
     external: 0,
@@ -59,7 +96,7 @@ export function installMachineFacts(): void {
   patch(process, 'memoryUsage', () => ({ ...memory }));
   patch(process, 'cpuUsage', () => ({ user: 0, system: 0 }));
   const usage = Object.keys(process.resourceUsage()).map((name) => [name, 0]);
-  patch(process, 'resourceUsage', () => Object.fromEntries(usage));
+  patch(process, 'resourceUsage', () => ({ ...Object.fromEntries(usage), maxRSS: memory.rss / 1024 }));
   const heap = { used_heap_size: memory.heapUsed, total_heap_size: memory.heapTotal, heap_size_limit: 2048 * mebibyte };
   const heapFields = Object.keys(v8.getHeapStatistics()).map((name) => [name, 0]);
   patch(v8, 'getHeapStatistics', () => ({ ...Object.fromEntries(heapFields), ...heap }));

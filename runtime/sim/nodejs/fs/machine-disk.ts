@@ -20,8 +20,10 @@ import {
   SimulatedDisk,
 } from '../../machine/files/simulated-disk.ts';
 import type { Machine } from '../../machine/incarnation.ts';
-import { runAs } from '../../machine/running.ts';
+import { ProcPath } from '../../machine/proc/proc-path.ts';
+import { runAs, running } from '../../machine/running.ts';
 import type { World } from '../../machine/world.ts';
+import { procNodeOf } from './proc-folder.ts';
 
 const symbolicLinksMax = 40;
 const nameBytesMax = 255;
@@ -84,6 +86,8 @@ export class MachineDisk extends SimulatedDisk {
 
   /** Resolves an absolute path. */
   find(path: string, followsLast = true, links = 0): ResolvedPath {
+    const inProc = findInProc(path);
+    if (inProc !== undefined) return inProc;
     let resolved: ResolvedPath = { path: '', folder: this.disk.root, name: '/', node: this.#rootFolder };
     const names = path.split('/').filter((name) => name !== '');
     for (const [i, name] of names.entries()) {
@@ -108,7 +112,7 @@ export class MachineDisk extends SimulatedDisk {
   /** Returns a folder's names in sorted order, without reading the real files among them. */
   namesIn({ path, node }: ResolvedPath): readonly string[] {
     if (!(node instanceof Folder)) throw new FileError(node === undefined ? 'ENOENT' : 'ENOTDIR');
-    const real = this.#readReal(path || '/', (folder) => readdirSync(folder)) ?? [];
+    const real = ProcPath.parse(path)?.entries ?? this.#readReal(path || '/', (folder) => readdirSync(folder)) ?? [];
     const notImported = real.filter((name) => !this.#imported.has(`${path}/${name}`));
     return [...new Set([...node.entries.keys(), ...notImported])].sort();
   }
@@ -157,6 +161,15 @@ export class MachineDisk extends SimulatedDisk {
     if (!isOnDisk(path) || [...this.volumes].some((volume) => `${path}/`.startsWith(`${volume}/`))) return undefined;
     return orUndefined(() => runAs(undefined, () => read(nativePathOf(path))));
   }
+}
+
+/** Returns undefined if the path is elsewhere. The folder is not part of the disk, so no change to it lasts. */
+function findInProc(path: string): ResolvedPath | undefined {
+  const procPath = ProcPath.parse(path);
+  if (procPath === undefined || running.incarnation === undefined) return undefined;
+  const node = procNodeOf(running.incarnation, procPath);
+  if (node === undefined) throw new FileError('ENOENT');
+  return { path, folder: new Folder(attributesOf(constants.S_IFDIR | 0o555)), name: posix.basename(path), node };
 }
 
 function copyOf(path: string): Node | undefined {

@@ -4,8 +4,8 @@
  */
 export const passedThrough: Readonly<Record<string, string>> = {
   fs: 'Dirent Stats constants',
-  process: 'getuid geteuid getgid getegid getgroups versions release config features',
-  os: 'arch endianness getPriority platform release type userInfo version machine constants',
+  process: 'versions release config features',
+  os: 'arch endianness platform type machine constants',
   v8: `cachedDataVersionTag Serializer Deserializer DefaultSerializer DefaultDeserializer serialize
     deserialize isStringOneByteRepresentation takeCoverage stopCoverage startupSnapshot`,
   dns: 'Resolver getDefaultResultOrder setDefaultResultOrder getServers setServers promises',

@@ -10,6 +10,8 @@ static void transfer_supervisor(void) {
   transfer_logs();
   transfer_streams();
   transfer_threads();
+  transfer_timers();
+  transfer_final_times();
 }
 
 /* Each part needs those before it. */
@@ -28,6 +30,9 @@ static void transfer_kernel(void) {
 
 void save_machine(const char *path) {
   signal(SIGALRM, SIG_IGN);
+  for (const struct thread *thread = threads; thread != NULL; thread = thread->next) {
+    if (thread->is_stopped) refuse_state("a process that a signal has stopped");
+  }
   create_image(path);
   open_tree_for_transfer();
   transfer_supervisor();

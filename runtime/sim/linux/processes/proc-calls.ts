@@ -1,0 +1,50 @@
+/** Decides what a native program finds at a path in /proc, for all calls that open or inspect a file. */
+import { constants } from 'node:fs';
+import { posix } from 'node:path';
+import { ProcPath } from '../../machine/proc/proc-path.ts';
+import { existsSync } from '../checkpoint/taped-files.ts';
+import type { NativeProgram } from '../program.ts';
+import { failure, type Outcome, type SystemCall } from '../system-call.ts';
+import { processFactsOf } from './thread-info.ts';
+
+/** The kernel's own entries of a process are harmless if they are the same in every run, or are links to other files. */
+const realEntries = /^(?:auxv|children|cmdline|comm|environ|exe|limits|maps|task|(?:cwd|fd|root)(?:\/.*)?)$/s;
+
+/** Returns the id of the process or thread that the path describes. */
+function subjectOf({ process, thread }: ProcPath, call: SystemCall): number {
+  if (process === 'thread-self') return 0;
+  return Number(thread ?? (process === 'self' ? call.process : process));
+}
+
+/** Returns the kernel's own folder of the path's process or thread, or its /proc. */
+function realFolderOf(path: ProcPath, call: SystemCall, { kernel }: NativeProgram): string {
+  // /proc/net is a link to `self`, which only the machine's own processes can follow.
+  const { process = path.name.startsWith('net/') ? 'self' : '', thread } = path;
+  const folder = `${kernel.root.path}/proc/${process.endsWith('self') ? call.process : process}`;
+  return thread === undefined ? folder : `${folder}/task/${thread}`;
+}
+
+/** Executes the call on a file with the current content. */
+function useSnapshot(path: ProcPath, pathIndex: number, call: SystemCall, program: NativeProgram): Outcome {
+  const { kernel } = program;
+  const scope = path.thread !== undefined || path.process === 'thread-self' ? 'thread' : 'process';
+  const text = path.read(program, () => processFactsOf(kernel, subjectOf(path, call), scope));
+  call.replaceText(pathIndex, kernel.root.writeScratch(text, 0o444, 'proc'));
+  return call.execute();
+}
+
+/** With the outcome `proceed`, the supervisor handles the call as it does for any other path. */
+export function handleProcPath(call: SystemCall, program: NativeProgram): Outcome {
+  const path = ProcPath.parse(posix.resolve('/', call.procPath));
+  if (path === undefined || path.entries.length > 0) return 'proceed';
+  if (path.process !== undefined && realEntries.test(path.name)) return 'proceed';
+  // Nothing is missing from the model if Linux lacks the file too.
+  if (path.isOptional || !existsSync(`${realFolderOf(path, call, program)}/${path.name}`)) return failure('ENOENT');
+  if (!path.isModelledFile) return program.reportUnmodelled(call, path.feature, 'ENOENT');
+  if (call.name !== 'open' && call.name !== 'openat') return 'proceed';
+  const pathIndex = call.name === 'open' ? 0 : 1;
+  if (call.int(pathIndex + 1) & (constants.O_WRONLY | constants.O_RDWR)) {
+    return program.reportUnmodelled(call, `${path.feature} for writing`, 'EROFS');
+  }
+  return useSnapshot(path, pathIndex, call, program);
+}
