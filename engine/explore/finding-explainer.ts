@@ -62,7 +62,7 @@ export class FindingExplainer implements Explainer {
     const programSteps = (steps: readonly ProgramStep[]): void => {
       this.#programSteps = steps;
     };
-    return { ...this.#log.wrapJournal(journal), programSteps };
+    return { ...this.#log.wrapJournal(journal), programSteps, inputs: journal.inputs };
   }
 
   explain(outcome: TestedRun, stored: StoredRun): TestedRun {

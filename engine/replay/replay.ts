@@ -8,16 +8,18 @@ import { realViolationOf } from '../../explore/search/real-job.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
-import type { Journal, LoadedCode, Server } from '../../harness/run/interfaces.ts';
+import type { ChangedInput, Journal, LoadedCode, Server } from '../../harness/run/interfaces.ts';
 import { debugging } from '../../harness/run/step-limit.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import { displayText } from '../../history/display.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
 import { readHistory } from '../../history/read.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
-import type { RecordedRun } from '../../reports/store/recorded-run.ts';
+import { type RecordedRun, readInputs } from '../../reports/store/recorded-run.ts';
+import { changedInputsOf } from '../../runtime/sim/hosting/run-inputs.ts';
 import { readOptions } from '../options/read-options.ts';
 import { type Controls, splitControls } from '../progress.ts';
 import { filesBelow } from '../runs/files-below.ts';
@@ -51,6 +53,8 @@ export interface ReplayResults {
   readonly builds: { readonly recorded: string | null; readonly replaying: string | null };
   /** The Node.js version and the files of both runs. Present only for Node.js programs. */
   readonly code?: { readonly recorded: LoadedCode; readonly replaying: LoadedCode };
+  /** The files and listings that the programs used and that have changed. Absent if the run did not record them. */
+  readonly changedInputs?: readonly ChangedInput[];
   /** The versions of the servers in both runs. Present only if a server reported one. */
   readonly servers?: { readonly recorded: readonly string[]; readonly replaying: readonly string[] };
 }
@@ -117,6 +121,10 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   if (stored.at(-1) === '') stored.pop();
   const comparison = new Comparison(stored);
   const spec = withGivenClient(run.spec, client);
+  const inputs = readInputs(run);
+  const changedInputs = inputs && changedInputsOf(inputs);
+  // The notices come first, because a program may no longer start.
+  for (const message of describeChanges(changedInputs ?? [])) await session.emit({ type: 'notice', message });
   const { results } = inspect
     ? await (await import('./inspect.ts')).performInDebugger(
         { spec, registry },
@@ -138,11 +146,27 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
     versions: { recorded: run.versions.ftest, replaying: version },
     builds: { recorded: run.versions.build ?? null, replaying: build ?? null },
     ...(code && run.results?.code && { code: { recorded: run.results.code, replaying: code } }),
+    ...(changedInputs && { changedInputs }),
     ...(servers &&
       run.results?.servers && {
         servers: { recorded: versionsOf(run.results.servers), replaying: versionsOf(servers) },
       }),
   };
+}
+
+const describedChangesMax = 10;
+
+function describeChanges(changes: readonly ChangedInput[]): readonly string[] {
+  const lines = changes.slice(0, describedChangesMax).map(({ path, change }) => {
+    const descriptions = {
+      content: `${path} has changed`,
+      listing: `the listing of ${path === '.' ? 'the working folder' : path} has changed`,
+      added: `${path} has been added`,
+      removed: `${path} has been removed`,
+    };
+    return displayText(`since the run was stored, ${descriptions[change]}`);
+  });
+  return changes.length > lines.length ? [...lines, `--json lists all ${changes.length} changed paths`] : lines;
 }
 
 /** Throws a SpecError if the target cannot be started from the folder. */

@@ -160,6 +160,7 @@ function follow(journal: Journal, { spec, system }: Test, emit: (event: Progress
       invariantBroken: ({ node, violationTitle, name, reason }) =>
         reportViolation(`${violationTitle ?? name} on ${node}: ${reason}`),
       ...(journal.digest === undefined ? {} : { digest: () => journal.digest!() }),
+      inputs: journal.inputs,
       messagesFromMs: journal.messagesFromMs,
     },
     stop: () => clearInterval(timer),

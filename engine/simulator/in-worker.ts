@@ -116,6 +116,7 @@ function lastReplyOf({ worker, progress }: Simulator, session: Session): Promise
       imageFolder: currentImageFolder(),
       explains: journal.programSteps !== undefined,
       start: { startsWithout, tracesStart },
+      recordsInputs: journal.inputs !== undefined,
       recordsSites: journal.visited !== undefined,
     });
     if (signal?.aborted) interrupt();

@@ -13,6 +13,7 @@ export type Request =
       readonly covers: readonly string[] | undefined;
       readonly imageFolder: string | undefined;
       readonly explains: boolean;
+      readonly recordsInputs: boolean;
       readonly recordsSites: boolean;
       readonly start: Pick<Session, 'startsWithout' | 'tracesStart'>;
     }

@@ -36,6 +36,7 @@ async function execute({
   imageFolder,
   explains,
   recordsSites,
+  recordsInputs,
   start,
 }: Exclude<Request, string>): Promise<Execution> {
   const { signal } = interruption;
@@ -47,8 +48,9 @@ async function execute({
     announce: (notice) => void entries.push({ notice }),
     flush() {},
     messagesFromMs,
-    // The steps and the sites are sent with the execution.
+    // The steps, the sites, and the inputs are sent with the execution.
     programSteps: explains ? () => {} : undefined,
+    inputs: recordsInputs ? () => {} : undefined,
     visited: recordsSites ? () => {} : undefined,
   };
   const { messages: log, ...execution } = await executePrograms(

@@ -98,6 +98,8 @@ export interface Journal {
   transcribed?(transcript: NativeTranscript): void;
   /** Called at the end of a simulated run of servers. If absent, their requests are not recorded. @internal */
   readonly programSteps?: ((steps: readonly ProgramStep[]) => void) | undefined;
+  /** Called at the end of a simulated run of programs. If absent, their files are not recorded. @internal */
+  readonly inputs?: ((inputs: readonly RunInput[]) => void) | undefined;
   /** The time from which to record messages for a diagram. If absent, none are recorded. */
   readonly messagesFromMs?: number | undefined;
   /** An observer of every simulator step. */
@@ -200,6 +202,25 @@ export interface LoadedCode {
   readonly sha256: string;
 }
 
+/** @internal */
+export type PathUse = 'tested' | 'opened' | 'listed';
+
+/** A path of the real machine that a simulated program has used. @internal */
+export interface RunInput {
+  readonly path: string;
+  /** A short text that changes with the file or the listing. */
+  readonly state: string;
+  readonly isListed?: boolean;
+}
+
+/** A path that a stored run has used, and that has changed since. */
+export interface ChangedInput {
+  /** Relative to the working folder if it is inside it. */
+  readonly path: string;
+  /** `listing` means that a folder has other entries, and `added` that the run did not find the path. */
+  readonly change: 'content' | 'listing' | 'added' | 'removed';
+}
+
 /** The behaviour of a run's native programs, which must be the same whenever the run is repeated. @internal */
 export interface NativeTranscript {
   /** The hashes of the order of all system calls, and of all bytes that were sent to the network. */
@@ -257,6 +278,8 @@ export interface Execution {
   readonly code?: LoadedCode;
   /** Present only if the journal asks for them. @internal */
   readonly programSteps?: readonly ProgramStep[];
+  /** Present only if the journal asks for them. @internal */
+  readonly inputs?: readonly RunInput[];
   /** Present only if the simulator ran native programs. @internal */
   readonly transcript?: NativeTranscript;
   /** The assertions that the system has declared or evaluated. Absent if there are none. */

@@ -89,6 +89,7 @@ export async function runTest(
     trace: journal.trace,
     programSteps: journal.programSteps,
     visited: journal.visited,
+    inputs: journal.inputs,
     coveredPackages: journal.coveredPackages,
     ...(journal.steps === undefined ? {} : { steps: (steps) => journal.steps?.(steps) }),
     ...(journal.covered === undefined ? {} : { covered: (lines) => journal.covered?.(lines) }),
@@ -108,7 +109,8 @@ export async function runTest(
       },
     });
     const interrupted = signal?.aborted ?? false;
-    const { messages, transcript, programSteps, sites } = rawExecution;
+    const { messages, transcript, programSteps, sites, inputs } = rawExecution;
+    if (inputs !== undefined) journal.inputs?.(inputs);
     if (sites !== undefined) journal.visited?.(sites);
     if (programSteps !== undefined) journal.programSteps?.(programSteps);
     if (transcript !== undefined) journal.transcribed?.(transcript);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { RecordedMessages } from '../../harness/recording/message-log.ts';
 import { type Results, resultsWithBothNames } from '../../harness/results/results.ts';
+import type { RunInput } from '../../harness/run/interfaces.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { isRecord } from '../explain/field-text.ts';
 
@@ -72,4 +73,13 @@ export function readRun(path: string): RecordedRun {
   const messagesPath = join(folder, 'messages.json');
   const messages = existsSync(messagesPath) ? { messages: readJson(messagesPath) as RecordedMessages } : {};
   return { ...(origin as unknown as RunOrigin), path: folder, historyPath, ...results, ...messages };
+}
+
+/** Returns the real paths that a simulated run has used, or undefined if it did not store them. Throws NotARun. @internal */
+export function readInputs(run: RecordedRun): readonly RunInput[] | undefined {
+  const path = join(run.path, 'inputs.json');
+  if (!existsSync(path)) return undefined;
+  const inputs = readJson(path);
+  if (Array.isArray(inputs) && inputs.every((input) => typeof input?.path === 'string')) return inputs;
+  throw new NotARun(`${path} is not a list of paths; delete it to replay the run without it`);
 }

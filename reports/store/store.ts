@@ -22,7 +22,7 @@ import { gzipSync } from 'node:zlib';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { Results } from '../../harness/results/results.ts';
-import type { Journal } from '../../harness/run/interfaces.ts';
+import type { Journal, RunInput } from '../../harness/run/interfaces.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
 import { findHistory, type RecordedRun, type RunOrigin } from './recorded-run.ts';
@@ -164,7 +164,14 @@ const logTime = (timeNs: number): string =>
   `${Math.floor(timeNs / 1e9)}.${String(Math.floor(timeNs % 1e9)).padStart(9, '0')}`;
 
 /** The files that are written after a run. messages.json keeps the report's messages, so that it can be regenerated. */
-type RunFile = 'results.json' | 'messages.json' | 'index.html' | 'junit.xml' | 'trace.txt' | 'schedule.yaml';
+type RunFile =
+  | 'results.json'
+  | 'inputs.json'
+  | 'messages.json'
+  | 'index.html'
+  | 'junit.xml'
+  | 'trace.txt'
+  | 'schedule.yaml';
 
 /** A run that is being written. Its methods throw StoreFailed or DiskFull if a write fails. */
 export class StoredRun implements Journal {
@@ -229,6 +236,10 @@ export class StoredRun implements Journal {
     replaceFile(path, content, this.#write);
     return path;
   }
+
+  readonly inputs = (inputs: readonly RunInput[]): void => {
+    this.writeFile('inputs.json', `${JSON.stringify(inputs)}\n`);
+  };
 
   writeResults(results: Results): void {
     this.writeFile('results.json', `${JSON.stringify(results, null, 2)}\n`);

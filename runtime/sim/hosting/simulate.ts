@@ -8,6 +8,8 @@ import { LineSplitter } from '../../host/wire.ts';
 import { BootAgain } from '../linux/checkpoint/shared-boot.ts';
 import { type Kernels, kernelsOf } from '../linux/kernel.ts';
 import { transcriptOf } from '../linux/transcript.ts';
+import { pathObserverOf } from '../machine/files/used-paths.ts';
+import { runAs } from '../machine/running.ts';
 import { unmodelledFeaturesOf } from '../machine/unmodelled.ts';
 import { World, type WorldObserver } from '../machine/world.ts';
 import { install } from '../nodejs/install.ts';
@@ -15,9 +17,10 @@ import { nodeSupportOf } from '../nodejs/node-support.ts';
 import { observeResources } from '../nodejs/private/async-resources.ts';
 import { unlistTimeouts } from '../nodejs/private/timers.ts';
 import { isolateGlobals } from '../nodejs/programs/globals.ts';
-import { digestOfSources } from '../nodejs/programs/modules.ts';
+import { digestOfSources, loadedPathsOf } from '../nodejs/programs/modules.ts';
 import { clientOutputOf } from '../nodejs/programs/process.ts';
 import { saveSharedObjects } from '../nodejs/programs/shared-objects.ts';
+import { InputRecorder } from './run-inputs.ts';
 
 /** Callbacks for the thread that supervises a simulation. */
 export type Supervision = Partial<Pick<WorldObserver, 'progressed' | 'afterBatch' | 'issuing'>>;
@@ -95,6 +98,8 @@ export async function simulateSession(
     world.harness.stateOf(clientOutputOf).stream = new Writable({
       write: (bytes, _, done) => done(void lines.push(bytes)),
     });
+    const inputs = outer.inputs && new InputRecorder();
+    if (inputs) world.stateOf(pathObserverOf).onPath = (path, use) => inputs.add(path, use);
     const execution = await execute({ ...session, journal, signal: controller.signal }, world);
     const support = nodeSupportOf();
     const remarks = [...(support.status === 'untested' ? [support.message] : []), ...(execution.remarks ?? [])];
@@ -102,6 +107,7 @@ export async function simulateSession(
     return {
       ...execution,
       ...(transcript && { transcript }),
+      ...(inputs && { inputs: runAs(undefined, () => inputs.finish(loadedPathsOf(world))) }),
       remarks,
       unmodelled: world.stateOf(unmodelledFeaturesOf).all,
       code: { node: process.versions.node, ...digestOfSources(world) },

@@ -1,17 +1,33 @@
 import { expect, test } from 'vitest';
 import { isThorough } from '../../../dev/testing/cases.ts';
+import { folderWith } from '../../../targets/real/databases/testing/target.ts';
 import { runInBoth } from './testing/contract.ts';
 import { hasPython } from './testing/machines.ts';
 
-/** The kinds of testing/probes/sequences.py, each with its number of sequences. */
+/** Creates the files with which each sequence of testing/probes/file_sequences.py starts. */
+function projectFor(count) {
+  const folders = Array.from({ length: count }, (_, i) => `real/seed ${i + 1}`);
+  const files = folders.flatMap((folder) => ['a', 'd/a', 'd/e/a'].map((name) => [`${folder}/${name}`, name]));
+  return folderWith(Object.fromEntries(files));
+}
+
+/** Each row has a kind of testing/probes/sequences.py, its number of sequences, and the options of its machine. */
 const kinds = [
-  ['tcp', 30],
-  ['udp', 10],
+  ['tcp calls', 'tcp', 30, () => ({})],
+  ['udp calls', 'udp', 10, () => ({})],
+  ['file calls in a volume', 'file', 6, () => ({ hasDiskFaults: false })],
+  ['file calls under the disk model', 'file', 6, () => ({})],
+  ['file calls in the project folder', 'file', 6, (count) => ({ project: projectFor(count) })],
 ];
 
-test.runIf(hasPython).each(kinds)('random sequences of %s calls answer as on Linux', async (KIND, count) => {
+test.runIf(hasPython).each(kinds)('random sequences of %s answer as on Linux', async (_, KIND, count, machineFor) => {
   const SEEDS = isThorough ? 20 * count : count;
-  const { linux, simulated, reported } = await runInBoth('sequences.py', { KIND, FIRST_SEED: 1, SEEDS });
+  const { linux, simulated, reported } = await runInBoth(
+    'sequences.py',
+    { KIND, FIRST_SEED: 1, SEEDS },
+    1,
+    machineFor(SEEDS),
+  );
   expect(Object.keys(linux)).toHaveLength(SEEDS);
   for (const [seed, { answer }] of Object.entries(linux)) {
     const actual = simulated[seed].answer ?? [simulated[seed].failure];

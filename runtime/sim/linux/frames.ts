@@ -8,10 +8,12 @@ export const commands = [
   'begin',
   /** The seed, the rarity of stalls, and the compute limit in seconds. The payload says whether to forward file changes. */
   'configure',
-  /** Enables the event `usedPath` for the programs that start afterwards. */
+  /** Enables the event `usedPaths`. The value says whether the programs that start afterwards stop at every use of a path. */
   'reportPaths',
   /** The payload has pairs of a source and a target. The supervisor replies. */
   'mount',
+  /** The payload has a real folder, and the folder of its overlay's layers. The reply is 0 or a negated error number. */
+  'mountProject',
   /** The payload has the path of a log file. */
   'follow',
   /** The program's id, its first stream, and its number of arguments. The payload has the words of `become_program`. */
@@ -75,13 +77,13 @@ export const events = [
   'congested',
   /** A program and its exit code. */
   'exited',
-  /** Zero, and the index in `pathUses`. The payload has an absolute path, which need not exist. */
-  'usedPath',
+  /** The payload has absolute paths, separated by null bytes. Each follows the digit of its index in `pathUses`. */
+  'usedPaths',
+  /** Zero, and an error number or 0. The payload has a line with a feature, and one with the name of a process. */
+  'unmodelled',
 ] as const;
 
 export const pathUses = ['tested', 'opened', 'listed'] as const;
-
-export type PathUse = (typeof pathUses)[number];
 
 /** The simulator handles the reads and writes of a forwarded stream itself, and sends data only to make it readable. */
 export const streamStates = ['unconnected', 'listening', 'connecting', 'connected', 'forwarded'] as const;

@@ -5,25 +5,20 @@
  * and have something to report. The machine's time may then be slightly ahead, as that of a busy Node.js program is.
  */
 
+import { getSystemErrorName } from 'node:util';
 import { ProgramHung } from '../../../harness/diagnostics/failures.ts';
+import type { PathUse } from '../../../harness/run/interfaces.ts';
 import { stepLimitS } from '../../../harness/run/step-limit.ts';
 import { initialUptimeNs, uptimeNsOf } from '../machine/facts.ts';
+import { pathObserverOf } from '../machine/files/used-paths.ts';
 import { Incarnation, type Machine } from '../machine/incarnation.ts';
 import { runAs } from '../machine/running.ts';
+import { unmodelledFeaturesOf } from '../machine/unmodelled.ts';
 import { wallOffsetUs } from '../machine/wall-clock.ts';
 import type { World } from '../machine/world.ts';
 import type { SharedBoot } from './checkpoint/shared-boot.ts';
 import { RootFolder } from './files/root-folder.ts';
-import {
-  type Command,
-  type Ending,
-  endings,
-  type Frame,
-  nullTerminated,
-  type PathUse,
-  pathUses,
-  type Values,
-} from './frames.ts';
+import { type Command, type Ending, endings, type Frame, nullTerminated, pathUses, type Values } from './frames.ts';
 import { callNames, Supervisor } from './supervisor.ts';
 import { type Channel, type Outcome, SystemCall } from './system-call.ts';
 import { transcriptOf } from './transcript.ts';
@@ -114,15 +109,18 @@ export class Kernel implements Channel {
     this.#kernels.all.push(this);
     this.#kernels.sharedBoot?.add(machine.world, machine.id, this.#supervisor);
     this.#configure();
-    this.root = new RootFolder(this.#supervisor.root, (...paths) =>
-      this.request('mount', [], nullTerminated(...paths)),
+    this.root = new RootFolder(
+      this.#supervisor.root,
+      (command, paths) => this.request(command, [], nullTerminated(...paths)).values[0],
     );
+    this.#onPath = machine.world.stateOf(pathObserverOf).onPath;
+    if (this.#onPath !== undefined) this.#supervisor.send('reportPaths');
   }
 
-  /** Reports the paths of the real machine that programs use, outside the simulation. Call it before they start. */
+  /** Reports all real paths that programs use, outside the simulation, at the cost of more stops. Call it before they start. */
   watchPaths(onPath: (path: string, use: PathUse) => void): void {
     this.#onPath = onPath;
-    this.send('reportPaths');
+    this.send('reportPaths', [1]);
   }
 
   /** Called when a shared boot has ended, and the random streams have the run's own seed. */
@@ -244,16 +242,25 @@ export class Kernel implements Channel {
     this.#advanceTo(time);
     if (type === 'ended' && endings[value] !== 'shutDown') this.streams.delete(id);
     if (type === 'exited') this.programs.get(id)?.exited(value);
-    else if (type === 'usedPath') this.#reportPath(payload.toString(), pathUses[value] as PathUse);
+    else if (type === 'usedPaths') this.#reportPaths(payload);
+    else if (type === 'unmodelled') this.#reportUnmodelled(payload, value);
     else if (stream?.owner.isAlive !== true) return;
     else if (type === 'received') stream.written?.(payload);
     else if (type === 'ended') stream.ended?.(endings[value] as Ending);
     else stream.congested?.(value === 1);
   }
 
-  #reportPath(path: string, use: PathUse): void {
-    const realPath = this.root.realPathOf(path);
-    if (realPath !== undefined) this.#onPath?.(realPath, use);
+  #reportPaths(payload: Buffer): void {
+    for (const entry of new Set(payload.toString().split('\0'))) {
+      const realPath = this.root.realPathOf(entry.slice(1));
+      if (realPath !== undefined) this.#onPath?.(realPath, pathUses[Number(entry[0])] as PathUse);
+    }
+  }
+
+  #reportUnmodelled(payload: Buffer, errorNumber: number): void {
+    const [feature = '', process = ''] = payload.toString().split('\n');
+    const error = errorNumber !== 0 && { error: getSystemErrorName(-errorNumber) };
+    this.machine.world.stateOf(unmodelledFeaturesOf).add({ node: this.machine.id, process, feature, ...error });
   }
 
   #hangOf(callNumber: number, process: string): Error {

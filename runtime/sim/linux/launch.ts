@@ -6,10 +6,14 @@ import type { ContainerPlan } from '../../../harness/systems/container-system.ts
 import { runsOnlyNode } from '../../../harness/systems/node-command.ts';
 import { checkPrograms, findProgram, interpreterOf } from '../../installed.ts';
 import { user } from '../machine/facts.ts';
+import { storeEntriesOf } from '../machine/files/store-entries.ts';
 import type { NativeDisk } from './files/disk.ts';
 import type { NativeLaunch } from './program.ts';
 
 const systemFolders = ['/usr/local/bin', '/usr/bin', '/bin'];
+
+/** Python's cache would be lost after each run, and writing it would fill the traces. */
+const defaultEnvironment = { HOME: user.home, TZ: 'UTC', PYTHONDONTWRITEBYTECODE: '1' };
 
 export const needsSupervisor = (plan: ContainerPlan): boolean => plan.simulator === 'native' || !runsOnlyNode(plan);
 
@@ -41,6 +45,7 @@ export function nativeLaunchOf({ machine, kernel }: NativeDisk, plan: ContainerP
   const programs = [...others.flatMap((each) => findProgram(each) ?? []), file, process.execPath];
   const PATH = [...new Set([...programs.map((path) => dirname(path)), ...systemFolders])].join(delimiter);
   const targets = programs.filter((path) => existsSync(path)).map((path) => realpathSync(path));
-  kernel.root.exposeMentioned([process.cwd(), ...targets, JSON.stringify([listed.files, plan.files])].join(' '));
-  return { file, args, cwd, env: { HOSTNAME: machine.id, HOME: user.home, PATH, TZ: 'UTC', ...environment } };
+  kernel.root.exposeMentioned([process.cwd(), cwd, ...targets, JSON.stringify([listed.files, plan.files])].join(' '));
+  for (const project of [process.cwd(), cwd]) kernel.root.addProject(project, machine.world.stateOf(storeEntriesOf));
+  return { file, args, cwd, env: { HOSTNAME: machine.id, PATH, ...defaultEnvironment, ...environment } };
 }

@@ -13,7 +13,7 @@ export function probeSupervisor(): Pick<Supervisor, 'exposesHardwareRandom'> {
   };
   try {
     supervisor.send('configure', [1, 1000, 10], Buffer.of(0));
-    new RootFolder(supervisor.root, (...paths) => request('mount', [], nullTerminated(...paths)));
+    new RootFolder(supervisor.root, (command, paths) => request(command, [], nullTerminated(...paths)).values[0]);
     supervisor.send('start', [1, 1, 1], nullTerminated('/', '/bin/true', 'true'));
     let frame = request('run', [0, 1e9]);
     while (frame.type !== 'exited' && frame.type !== 'idle' && frame.type !== 'call') frame = supervisor.receive();

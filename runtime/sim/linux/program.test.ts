@@ -37,7 +37,7 @@ describe.runIf(hasSupervisor)('a supervised shell', () => {
 
   test('gets the same random bytes, file times, and machine facts from one seed', async () => {
     const script = `head -c 16 /dev/urandom | od -An -tx1; cat /proc/sys/kernel/random/uuid /proc/uptime /proc/self/stat
-      echo text > file; chown 0 file && stat -Lc '%y %i %d' file /usr /dev/stdout || exit; uname -nr; nproc; echo $$`;
+      echo text > file; chown nobody file && stat -Lc '%y %i %d' file /usr /dev/stdout || exit; uname -nr; nproc; echo $$`;
     const [first, second, other] = [await sh(script), await sh(script), await sh(script, 2)];
     expect(first.code).toBe(0);
     expect(second).toEqual(first);

@@ -1,11 +1,11 @@
 /** The real files on which a command has depended: those that it read, the folders that it listed, and the paths that it tested. */
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, readlinkSync, type Stats } from 'node:fs';
-import { dirname, join, normalize, relative } from 'node:path';
-import { getOrInsert } from '../../../../checkers/group-by.ts';
+import { readFileSync, readlinkSync, type Stats } from 'node:fs';
+import { normalize, relative } from 'node:path';
+import type { PathUse } from '../../../../harness/run/interfaces.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { statOf } from '../../../disk/file-tree.ts';
-import type { PathUse } from '../../linux/frames.ts';
+import { StoreEntries } from '../../machine/files/store-entries.ts';
 
 /** The state of a path when the command used it. */
 export interface Read {
@@ -24,36 +24,30 @@ const installedCheckEveryMs = 10_000;
 
 const isInProject = (path: string): boolean => path.startsWith(`${process.cwd()}/`);
 
-const isInstalled = (path: string): boolean =>
+export const isInstalled = (path: string): boolean =>
   /\/(?:node_modules|site-packages|gems)\//.test(path) ||
   (/^\/(?:usr\/(?!src)|lib|bin\/|etc\/)/.test(path) && !isInProject(path));
 
-/** Every run changes the folder of stored runs, which a tool may visit when it searches for its files. */
-const isStore = (folder: string): boolean => existsSync(join(folder, 'latest/test.json'));
+export const missing = 'missing';
 
 const stampOf = (stats: Stats | undefined): string => `${stats?.ino} ${stats?.size} ${stats?.ctimeMs}`;
 
 /** A file's content counts even if it was not opened, because Python and make decide by a source file's metadata. */
-function contentOf(path: string, use: PathUse, stats: Stats | undefined): string {
+export function contentOf(path: string, use: PathUse, stats: Stats | undefined, store: StoreEntries): string {
   const hashOf = (read: () => string | Buffer): string =>
     orUndefined(() => createHash('sha1').update(read()).digest('base64')) ?? 'unreadable';
-  if (stats === undefined) return 'missing';
+  if (stats === undefined) return missing;
   if (stats.isFile())
     return stats.size > hashedBytesMax ? `${stats.size} ${stats.mtimeMs}` : hashOf(() => readFileSync(path));
   // A link may be changed to another folder, whose files the command has then read under their real paths.
   if (use !== 'listed') return orUndefined(() => readlinkSync(path)) ?? 'exists';
-  return hashOf(() =>
-    readdirSync(path)
-      .filter((name) => !isStore(join(path, name)))
-      .sort()
-      .join('/'),
-  );
+  return hashOf(() => store.visibleNamesIn(path).sort().join('/'));
 }
 
 /** Collects the reads of a command. Must be used outside the simulation. */
 export class ReadRecorder {
   readonly #reads = new Map<string, Read>();
-  readonly #storeFolders = new Map<string, boolean>();
+  readonly #store = new StoreEntries();
   readonly #startedMs = Date.now();
 
   get reads(): readonly Read[] {
@@ -63,26 +57,21 @@ export class ReadRecorder {
   add(path: string, use: PathUse): void {
     const known = this.#reads.get(path)?.use;
     const isNew = known === undefined || (known !== use && known !== 'listed' && use !== 'tested');
-    if (!isNew || this.#isInStore(use === 'listed' ? path : dirname(path))) return;
+    if (!isNew || this.#store.has(normalize(path))) return;
     const stats = statOf(path);
     // Reports arrive with a delay, so the command may have seen an earlier version of a file that was just saved.
     const isUncertain = stats?.isFile() && stats.ctimeMs > this.#startedMs && stats.ctimeMs <= Date.now();
     const state = isUncertain
       ? { stamp: '', content: '' }
-      : { stamp: stampOf(stats), content: contentOf(path, use, stats) };
+      : { stamp: stampOf(stats), content: contentOf(path, use, stats, this.#store) };
     this.#reads.set(path, { path, use, ...state });
-  }
-
-  #isInStore(folder: string): boolean {
-    if (!isInProject(folder)) return false;
-    return getOrInsert(this.#storeFolders, folder, () => this.#isInStore(dirname(folder)) || isStore(folder));
   }
 }
 
 function hasChanged(read: Read): boolean {
   const stats = statOf(read.path);
   if (stampOf(stats) === read.stamp) return false;
-  if (contentOf(read.path, read.use, stats) !== read.content) return true;
+  if (contentOf(read.path, read.use, stats, new StoreEntries()) !== read.content) return true;
   read.stamp = stampOf(stats);
   return false;
 }

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
+import { describeUnmodelled } from '../../../../harness/results/unmodelled.ts';
 import type { Completion, Execution, Session, StartFailure } from '../../../../harness/run/interfaces.ts';
 import { driveRealTime } from '../../../../harness/run/real-time-driver.ts';
 import { startFailureOf } from '../../../../harness/run/start-up.ts';
@@ -19,6 +20,7 @@ import { ConnectionEnd } from '../../machine/network/connection.ts';
 import { trafficOf } from '../../machine/network/traffic.ts';
 import { StepRecorder } from '../../machine/recording/step-recorder.ts';
 import { runAs } from '../../machine/running.ts';
+import { unmodelledFeaturesOf } from '../../machine/unmodelled.ts';
 import type { World } from '../../machine/world.ts';
 import { Program } from '../../nodejs/programs/program.ts';
 import { driverTimeOf } from '../driver-time.ts';
@@ -127,7 +129,8 @@ async function start(
     const [listening = []] = nodeIds
       .map((id) => listeningHints(world, id, mainPortOf(system, id)))
       .filter((hints) => hints.length > 0);
-    error.message = [error.message, ...listening, ...missingServerHints(world, system)].join('\n');
+    const unmodelled = describeUnmodelled(world.stateOf(unmodelledFeaturesOf).all);
+    error.message = [error.message, ...listening, ...missingServerHints(world, system), ...unmodelled].join('\n');
     // Otherwise the trace would say that the responses in flight never arrived.
     if (session.tracesStart) await sleep(deliveryMs);
     return startFailureOf(error, session);

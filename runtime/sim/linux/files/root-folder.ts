@@ -1,11 +1,14 @@
 /**
  * The files of a supervised machine. Its root folder is in memory, and shows the real machine's files read-only. A
- * folder that must be writable is replaced by a private one, which links to the real entries if it should keep them.
+ * folder that must be writable is replaced by a private one, which links to the real entries if it should keep them. A
+ * project's folder is an overlay instead, which is writable at any depth (../supervisor/projects.c).
  */
 
 import { dirname, join, resolve } from 'node:path';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
+import type { StoreEntries } from '../../machine/files/store-entries.ts';
 import {
+  linkSync,
   lstatSync,
   mkdirSync,
   readdirSync,
@@ -16,25 +19,35 @@ import {
   writeFileSync,
 } from '../checkpoint/taped-files.ts';
 
-/** The supervisor creates the first two. The real contents of the others would differ between runs. */
-const ownFolders = ['/proc', '/dev', '/sys', '/tmp', '/run', '/dev/shm', '/.ftest'];
+/** The supervisor creates the first three. The real contents of the others would differ between runs. */
+const ownFolders = ['/proc', '/dev', '/.ftest', '/sys', '/tmp', '/run', '/dev/shm'];
 
-const devices = { fd: '/proc/self/fd', stdin: 'fd/0', stdout: 'fd/1', stderr: 'fd/2' };
+const devices = { fd: '/proc/self/fd', stdin: 'fd/0', stdout: 'fd/1', stderr: 'fd/2', ptmx: 'pts/ptmx' };
 
 const symbolicLinksMax = 40;
 
 /** A path below a device, which no call can use. */
 const unresolvable = '/dev/null/loop';
 
-/** Performs bind mounts inside the machine. The paths are pairs of a source and a target. */
-type Mount = (...paths: readonly string[]) => void;
+/** Each project uses this many inode numbers for the folders above a store, whether or not it has one. */
+const reservedFolders = 4;
+
+/** Sends a command to the supervisor, and returns its reply. */
+type Request = (command: 'mount' | 'mountProject', paths: readonly string[]) => number;
+
+type Mount = readonly [source: string, target: string];
+
+const isBelow = (path: string, folder: string): boolean => path.startsWith(`${folder}/`);
 
 export class RootFolder {
   /** The root folder, as this process reaches it. Absolute symbolic links below it lead to real files. */
   path = '';
   /** The device number of the machine's own files. */
   device = 0;
-  readonly #mount: Mount;
+  readonly #request: Request;
+  readonly #mounts: Mount[] = [];
+  /** Whether each project's folder has an overlay. */
+  readonly #projects = new Map<string, boolean>();
   /** The private folders that do not show a real folder's entries, and neither do the folders below them. */
   readonly #blank = new Set(ownFolders);
   /** The private folders that do. */
@@ -43,10 +56,10 @@ export class RootFolder {
   readonly #written = new Set<string>();
   #sources = 0;
 
-  constructor(path: string, mount: Mount) {
+  constructor(path: string, request: Request) {
     this.moveTo(path);
-    this.#mount = mount;
-    for (const folder of ownFolders.slice(2)) mkdirSync(path + folder);
+    this.#request = request;
+    for (const folder of ownFolders.slice(3)) mkdirSync(path + folder);
     for (const [name, target] of Object.entries(devices)) symlinkSync(target, `${path}/dev/${name}`);
     this.#linkRealEntries('/');
   }
@@ -63,8 +76,24 @@ export class RootFolder {
       if (this.#exposed.has(entry) || this.#isBlank(entry, '/tmp') || lstatOf(this.path + entry) !== undefined)
         continue;
       this.#exposed.add(entry);
-      this.#mount(...this.#linkReal(entry));
+      this.#mount(this.#linkReal(entry));
     }
+  }
+
+  /**
+   * Makes a real folder writable in memory, and hides ftest's store in it. If the kernel refuses, the folder stays
+   * read-only, and the supervisor reports the cause when a program tries to change it.
+   */
+  addProject(path: string, store: StoreEntries): void {
+    const folder = this.resolve(path);
+    if (this.#projects.has(folder) || this.#isInOverlay(folder) || this.#isWritable(folder)) return;
+    if (!lstatOf(this.path + folder)?.isDirectory()) return;
+    const hidden = folder === process.cwd() ? store.all : [];
+    const layers = this.#createLayers(folder, hidden);
+    const hasOverlay = this.#request('mountProject', [folder, layers]) === 0;
+    this.#projects.set(folder, hasOverlay);
+    if (!hasOverlay) return;
+    this.#mount([[`${layers}/merged`, folder], ...this.#mountsBelow(folder)]);
   }
 
   /**
@@ -84,8 +113,9 @@ export class RootFolder {
   write(path: string, content: string | Uint8Array, mode = 0o644): void {
     const file = this.resolve(path, false);
     this.#written.add(file);
-    if (!this.#isWritable(dirname(file)) && lstatOf(this.path + file)?.isFile()) {
-      this.#mount(this.writeScratch(content, mode), file);
+    const isWritable = this.#isWritable(dirname(file)) || this.#createInOverlay(dirname(file));
+    if (!isWritable && lstatOf(this.path + file)?.isFile()) {
+      this.#mount([[this.writeScratch(content, mode), file]]);
       return;
     }
     this.#makeWritable(dirname(file));
@@ -143,13 +173,15 @@ export class RootFolder {
       mkdirSync(this.path + folder, { recursive: true });
       return;
     }
-    if (this.#linked.has(folder)) return;
+    if (this.#linked.has(folder) || this.#createInOverlay(folder)) return;
     if (lstatOf(folder) === undefined) {
       this.#makeWritable(dirname(folder));
       mkdirSync(this.path + folder, { recursive: true });
     } else {
+      const hidden = this.#mountsBelow(folder);
       this.#cover(folder);
       this.#linkRealEntries(folder);
+      this.#mount(hidden);
     }
     this.#linked.add(folder);
   }
@@ -157,26 +189,70 @@ export class RootFolder {
   #cover(folder: string): void {
     const source = `/.ftest/${++this.#sources}`;
     mkdirSync(this.path + source);
-    this.#mount(source, folder);
+    this.#mount([[source, folder]]);
+  }
+
+  #mount(mounts: readonly Mount[]): void {
+    this.#mounts.push(...mounts);
+    if (mounts.length > 0) this.#request('mount', mounts.flat());
+  }
+
+  /** Returns the mounts that a new one at the folder would hide. */
+  #mountsBelow(folder: string): readonly Mount[] {
+    return this.#mounts.filter(([, target]) => isBelow(target, folder));
+  }
+
+  #isInOverlay(path: string): boolean {
+    return [...this.#projects].some(([project, hasOverlay]) => hasOverlay && isBelow(`${path}/`, project));
+  }
+
+  /** Returns false if the folder is not in an overlay, or if its real owner is another user. */
+  #createInOverlay(folder: string): boolean {
+    if (!this.#isInOverlay(folder)) return false;
+    const create = (): true => {
+      mkdirSync(`${this.path}${folder}/.ftest-test`, { recursive: true });
+      rmSync(`${this.path}${folder}/.ftest-test`, { recursive: true });
+      return true;
+    };
+    return orUndefined(create) ?? false;
+  }
+
+  /** Creates the folders of an overlay, in which whiteouts hide some real paths. Returns their parent. */
+  #createLayers(project: string, hidden: readonly string[]): string {
+    const layers = `/.ftest/${++this.#sources}`;
+    const place = this.path + layers;
+    const inUpper = (path: string): string => `${place}/upper${path.slice(project.length)}`;
+    for (const name of ['', 'upper', 'work', 'merged']) mkdirSync(`${place}/${name}`);
+    const parents = new Set(hidden.flatMap((path) => foldersBetween(project, path)));
+    for (const parent of parents) mkdirSync(inUpper(parent), statSync(parent).mode);
+    for (let i = parents.size; i < reservedFolders; i++) mkdirSync(`${place}/unused-${i}`);
+    for (const path of hidden) linkSync(`${this.path}/.ftest/whiteout`, inUpper(path));
+    return layers;
   }
 
   #linkRealEntries(folder: string): void {
     const entries = readdirSync(folder).map((name) => join(folder, name));
-    const shown = entries.filter((entry) => !this.#blank.has(entry) && entry !== '/.host').sort();
-    this.#mount(...shown.flatMap((entry) => this.#linkReal(entry)));
+    const shown = entries.filter((entry) => !ownFolders.includes(entry) && entry !== '/.host').sort();
+    this.#mount(shown.flatMap((entry) => this.#linkReal(entry)));
   }
 
   /** Returns the mount that a folder needs. */
-  #linkReal(path: string): readonly string[] {
+  #linkReal(path: string): readonly Mount[] {
     const stats = lstatOf(path);
     if (stats?.isDirectory()) {
       mkdirSync(this.path + path);
-      return [`/.host${path}`, path];
+      return [[`/.host${path}`, path]];
     }
     if (stats !== undefined)
       symlinkSync(stats.isSymbolicLink() ? readlinkSync(path) : `/.host${path}`, this.path + path);
     return [];
   }
+}
+
+/** The outermost comes first. */
+function foldersBetween(ancestor: string, path: string): readonly string[] {
+  const parent = dirname(path);
+  return parent === ancestor ? [] : [...foldersBetween(ancestor, parent), parent];
 }
 
 function lstatOf(path: string): ReturnType<typeof lstatSync> {

@@ -25,6 +25,7 @@ static bool apply_general_command(const struct frame *frame, char *payload) {
       return true;
     case REPORT_PATHS:
       reports_paths = true;
+      stops_at_all_paths = first;
       return true;
     case CONFIGURE:
       seed_random(first);
@@ -58,16 +59,20 @@ static struct mount_command {
 } *mount_commands;
 static size_t mount_command_count;
 
-static void apply_mount_command(const struct mount_command *command) {
-  mount_all(command->payload, command->length);
+/* Returns 0 or a negated error number. */
+static long apply_mount_command(const struct mount_command *command) {
+  const char *paths = command->payload;
+  if (command->type == MOUNT_PROJECT) return mount_project(paths, paths + strlen(paths) + 1);
+  mount_all(paths, command->length);
+  return 0;
 }
 
-static void add_mounts(const struct frame *frame, const char *payload) {
+static long add_mounts(const struct frame *frame, const char *payload) {
   struct mount_command command = {frame->type, frame->length, resize(NULL, frame->length + 1)};
   memcpy(command.payload, payload, command.length);
   mount_commands = resize(mount_commands, (mount_command_count + 1) * sizeof *mount_commands);
   mount_commands[mount_command_count++] = command;
-  apply_mount_command(&command);
+  return apply_mount_command(&command);
 }
 
 void transfer_mounts(void) {
@@ -86,8 +91,8 @@ _Noreturn void serve_commands(void) {
     int64_t first = frame.values[0], second = frame.values[1], third = frame.values[2];
     switch (frame.type) {
       case MOUNT:
-        add_mounts(&frame, payload);
-        reply(0, NULL, 0);
+      case MOUNT_PROJECT:
+        reply(add_mounts(&frame, payload), NULL, 0);
         break;
       case FOLLOW:
         follow_file(payload);
@@ -105,6 +110,7 @@ _Noreturn void serve_commands(void) {
         break;
       case RUN:
         set_clocks(first, third * MICROSECOND);
+        start_file_times();
         run_until(second);
         break;
       case SAVE:
@@ -125,6 +131,18 @@ _Noreturn void serve_commands(void) {
   }
 }
 
+/* Lists a feature in the run's results. `error` is the one that the call returns, or 0 if the feature is ignored. */
+void report_unmodelled(const struct thread *thread, const char *feature, int error) {
+  char path[32], name[32] = "", text[256];
+  snprintf(path, sizeof path, "/proc/%d/comm", thread->leader->id);
+  int fd = open(path, O_RDONLY);
+  check(fd, "read from /proc");
+  check(read(fd, name, sizeof name - 1), "read from /proc");
+  close(fd);
+  snprintf(text, sizeof text, "%s\n%s", feature, name);
+  send_event(UNMODELLED, 0, error, shared->now, text, strlen(text));
+}
+
 /* The payload of the event CALL. The last four numbers describe the first argument, as if it were a descriptor. */
 struct call_description {
   double arguments[6];
@@ -142,7 +160,7 @@ static void announce_call(const struct thread *thread, int copy, const char *pro
     call.flags = fcntl(copy, F_GETFL);
     if (S_ISSOCK(status.st_mode)) call.stream = stream_id_of(copy);
     if (is_private_file(&status)) {
-      call.private_inode = status.st_ino;
+      call.private_inode = private_inode(&status);
       call.position = (int)call.flags & O_APPEND ? status.st_size : lseek(copy, 0, SEEK_CUR);
     }
   }

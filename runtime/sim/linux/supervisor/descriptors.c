@@ -53,6 +53,8 @@ bool inspect(struct thread *thread, int message_flags, struct descriptor *descri
 /* A descriptor that is open only in the other direction is ready, because the call fails at once. */
 static bool is_ready(const struct descriptor *descriptor, short events) {
   if ((descriptor->flags & O_ACCMODE) == (events == POLLIN ? O_WRONLY : O_RDONLY)) return true;
+  // A named pipe that has never had a writer is not ready for poll(2), although a read returns 0.
+  if (events == POLLIN && is_named_pipe(&descriptor->status) && !has_writer(descriptor->copy)) return true;
   return is_any_ready(&(struct pollfd){descriptor->copy, events, 0}, 1);
 }
 
@@ -66,12 +68,14 @@ static int64_t socket_timeout(const struct descriptor *descriptor, short events)
 }
 
 static void wait_until_ready(struct thread *thread, const struct descriptor *descriptor, short events) {
-  bool is_due = has_timed_out(thread, socket_timeout(descriptor, events));
+  bool reads_terminal = events == POLLIN && is_terminal(&descriptor->status);
+  int64_t timeout = reads_terminal ? terminal_timeout(descriptor) : socket_timeout(descriptor, events);
+  bool is_due = has_timed_out(thread, timeout);
   bool is_interrupted = check_signals(thread, 0) == INTERRUPTING_SIGNAL;
   if (thread->bytes_transferred > 0 && (is_due || is_interrupted)) {
     finish_call(thread, thread->bytes_transferred);
   } else if (is_due) {
-    finish_call(thread, -EAGAIN);
+    finish_call(thread, reads_terminal ? 0 : -EAGAIN);
   } else if (is_interrupted) {
     interrupt_call(thread, thread->deadline == NEVER);
   } else {
@@ -124,6 +128,11 @@ static uint64_t sender_length_address(const struct thread *thread) {
   return message.msg_name == NULL ? 0 : arguments[1] + offsetof(struct msghdr, msg_namelen);
 }
 
+static bool is_socket_call(const struct thread *thread) {
+  long number = thread->call.number;
+  return number == SYS_recvfrom || number == SYS_recvmsg || number == SYS_sendto || number == SYS_sendmsg;
+}
+
 /* `buffer` is the first of the call's buffers. */
 static void receive(struct thread *thread, int flags, struct iovec buffer) {
   struct descriptor descriptor;
@@ -147,7 +156,10 @@ static void receive(struct thread *thread, int flags, struct iovec buffer) {
     receive_all(thread, &descriptor, flags, buffer);
   } else if (length_to_clear != 0) {
     finish_call(thread, execute_call(thread, &thread->call));
+  } else if (is_terminal(&descriptor.status) && !is_socket_call(thread)) {
+    finish_call(thread, read_terminal(thread, &descriptor, buffer));
   } else {
+    notice_read(&descriptor);
     proceed(thread);
   }
   if (length_to_clear != 0 && !thread->is_in_call && result_in_registers(thread) >= 0) {
@@ -222,7 +234,8 @@ static size_t total_length(const struct buffers *buffers) {
 long write_without_waiting(int copy, const char *bytes, size_t length) {
   int flags = fcntl(copy, F_GETFL);
   fcntl(copy, F_SETFL, flags | O_NONBLOCK);
-  long count = write(copy, bytes, length);
+  long count;
+  while ((count = write(copy, bytes, length)) < 0 && errno == EINTR) continue;
   if (count < 0) count = -errno;
   fcntl(copy, F_SETFL, flags);
   return count;
@@ -280,7 +293,11 @@ static void transmit(struct thread *thread, int flags, const struct buffers *buf
   if (!inspect(thread, flags, &descriptor)) return;
   if (S_ISFIFO(descriptor.status.st_mode)) notice_write(&descriptor.status);
   if (is_private_file(&descriptor.status)) {
-    write_to_file(thread, &descriptor.status, fcntl(descriptor.copy, F_GETFL) & O_DSYNC);
+    if (is_socket_call(thread)) proceed(thread);
+    else write_buffers_to_file(thread, descriptor.copy, &descriptor.status);
+  } else if (is_terminal(&descriptor.status) && !is_socket_call(thread)) {
+    write_in_parts(thread, &descriptor, flags, buffers);
+    deliver_terminal_data(&descriptor.status);
   } else if (is_forwarded_write(&descriptor, flags, has_address)) {
     forward_call(thread);
   } else if (refuse_write(thread, &descriptor, flags)) {
@@ -343,5 +360,5 @@ void handle_ioctl(struct thread *thread) {
   unsigned request = thread->call.arguments[1];
   if (_IOC_TYPE(request) == _IOC_TYPE(SIOCGIFCONF)) forward_call(thread);
   else if (request == FIONREAD || request == TIOCOUTQ) query_queue_length(thread, request == FIONREAD);
-  else proceed(thread);
+  else control_file(thread);
 }

@@ -1,19 +1,13 @@
-/* Files. The kernel keeps the machine's own files in memory; the supervisor hides their real times. */
+/* Files. The kernel keeps the machine's own files in memory; the supervisor hides what differs between runs. */
 #include "supervisor.h"
-#include <sys/file.h>
 
 /* Set if the simulator follows every change, in order to model what a power failure would lose. */
 SAVED bool forwards_file_changes;
 
-/* The time of the real machine's folders and devices. It is the start of 2025. */
-static const int64_t fixed_time = 1735689600 * SECOND;
-
 /* The device number of the private files. The real one depends on what else is mounted. */
-enum { VISIBLE_DEVICE = 0xf000 };
+enum { VISIBLE_DEVICE = 0xf000, TERMINAL_DEVICE };
 
-/* The wall time of the last write to each private file, by inode number. The kernel assigns those in order. */
-static int64_t *change_times;
-static size_t change_time_count;
+enum { FOLDER_BYTES = 4096, BLOCK_BYTES = 512 };
 
 static dev_t private_device(void) {
   static struct stat root;
@@ -21,48 +15,38 @@ static dev_t private_device(void) {
   return root.st_dev;
 }
 
+/*
+ * Returns the inode number of a file that the machine can change, or 0 for any other. It fits into a double, unlike the
+ * overlay's number for a real file.
+ */
+uint64_t private_inode(const struct stat *status) {
+  if (has_real_origin(status)) return status->st_ino % REAL_INODE_BIT + REAL_INODE_BIT;
+  return status->st_dev == private_device() || is_in_project(status) ? status->st_ino : 0;
+}
+
 bool is_private_file(const struct stat *status) {
-  return status->st_dev == private_device() && (S_ISREG(status->st_mode) || S_ISDIR(status->st_mode));
-}
-
-static int64_t *change_time_of(ino_t inode) {
-  if (inode >= change_time_count) {
-    change_times = resize(change_times, 2 * (inode + 1) * sizeof *change_times);
-    while (change_time_count < 2 * (inode + 1)) change_times[change_time_count++] = 0;
-  }
-  return &change_times[inode];
-}
-
-void handle_file_change(struct thread *thread) {
-  if (forwards_file_changes) forward_call(thread);
-  else proceed(thread);
+  return private_inode(status) != 0 && (S_ISREG(status->st_mode) || S_ISDIR(status->st_mode));
 }
 
 /* The simulator delays a write that also syncs, even if it does not follow every change. */
 void write_to_file(struct thread *thread, const struct stat *status, bool may_sync) {
-  *change_time_of(status->st_ino) = shared->now + shared->wall_clock_offset;
+  touch_file(status, CONTENT_TIMES);
   notice_write(status);
-  if (may_sync) forward_call(thread);
-  else handle_file_change(thread);
+  if (may_sync || forwards_file_changes) forward_call(thread);
+  else proceed(thread);
 }
 
-/* A real file keeps the time of its last change, because Python compares it with that of the compiled module. */
-static struct timespec visible_time(const struct stat *status) {
-  int64_t time = fixed_time;
-  if (status->st_dev == private_device()) {
-    int64_t *changed = change_time_of(status->st_ino);
-    if (*changed == 0) *changed = shared->now + shared->wall_clock_offset;
-    time = *changed;
-  } else if (S_ISREG(status->st_mode) && status->st_size > 0 && status->st_nlink > 0) {
-    return status->st_mtim;
-  }
-  return (struct timespec){time / SECOND, time % SECOND};
+/* Called before a read of at least one byte. */
+void notice_read(const struct descriptor *descriptor) {
+  const struct stat *status = &descriptor->status;
+  if (!S_ISREG(status->st_mode) || !is_private_file(status) || !is_access_time_stale(status)) return;
+  if ((fcntl(descriptor->copy, F_GETFL) & (O_WRONLY | O_NOATIME | O_PATH)) == 0) touch_file(status, ACCESS_TIME);
 }
 
 static ino_t *seen;
 static size_t count;
 
-/* The kernel numbers pipes and sockets across the real machine. They are numbered again, in the order of first sight. */
+/* The kernel numbers pipes, sockets, and memfds across the real machine. They get numbers in the order of first sight. */
 static ino_t visible_inode(ino_t inode) {
   for (size_t i = count; i > 0; i--) {
     if (seen[i - 1] == inode) return i;
@@ -72,63 +56,59 @@ static ino_t visible_inode(ino_t inode) {
   return ++count;
 }
 
+/*
+ * The size and the link count of a real folder depend on entries that the machine does not see, such as ftest's store.
+ * A count of 1 means that it is unknown, as on Btrfs.
+ */
+static void hide_entry_count(struct stat *folder) {
+  if (has_real_origin(folder)) folder->st_nlink = folder->st_nlink > 0;
+  folder->st_size = FOLDER_BYTES;
+  folder->st_blocks = FOLDER_BYTES / BLOCK_BYTES;
+}
+
+static void make_repeatable(struct stat *status) {
+  uint64_t inode = private_inode(status);
+  show_times(status);
+  if (S_ISDIR(status->st_mode) && is_in_project(status)) hide_entry_count(status);
+  if (inode != 0) {
+    status->st_dev = VISIBLE_DEVICE;
+    status->st_ino = inode;
+  } else if (is_terminal(status)) {
+    status->st_dev = TERMINAL_DEVICE;
+  } else if (S_ISFIFO(status->st_mode) || S_ISSOCK(status->st_mode) || status->st_nlink == 0) {
+    status->st_ino = visible_inode(status->st_ino);
+  }
+}
+
 void handle_stat(struct thread *thread) {
   uint64_t address = thread->call.arguments[thread->call.number == SYS_newfstatat ? 2 : 1];
   struct stat status;
   long result = execute_call(thread, &thread->call);
   if (result == 0 && read_memory(thread, address, &status, sizeof status) > 0) {
-    status.st_atim = status.st_ctim = status.st_mtim = visible_time(&status);
-    if (status.st_dev == private_device()) status.st_dev = VISIBLE_DEVICE;
-    else if (S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode)) status.st_ino = visible_inode(status.st_ino);
+    make_repeatable(&status);
     write_memory(thread, address, &status, sizeof status);
   }
   finish_call(thread, result);
 }
 
-void handle_open(struct thread *thread) {
-  int path_index = thread->call.number == SYS_openat ? 1 : 0;
-  int flags = thread->call.arguments[path_index + 1];
-  if (flags & (O_CREAT | O_TRUNC)) handle_file_change(thread);
-  else proceed(thread);
+/* An empty or refused write leaves the file's times alone. The call's third argument counts bytes or buffers. */
+void write_buffers_to_file(struct thread *thread, int copy, const struct stat *status) {
+  int flags = fcntl(copy, F_GETFL);
+  if (thread->call.arguments[2] == 0 || (flags & O_ACCMODE) == O_RDONLY) proceed(thread);
+  else write_to_file(thread, status, flags & O_DSYNC);
 }
 
 void handle_pwrite(struct thread *thread) {
   struct stat status;
   int copy = copy_descriptor(thread, thread->call.arguments[0]);
   bool is_private = copy >= 0 && fstat(copy, &status) == 0 && is_private_file(&status);
-  if (is_private) write_to_file(thread, &status, fcntl(copy, F_GETFL) & O_DSYNC);
+  if (is_private) write_buffers_to_file(thread, copy, &status);
   else proceed(thread);
   if (copy >= 0) close(copy);
 }
 
-/* Repeats a call that takes a lock without blocking, once per millisecond. */
-static void wait_for_lock(struct thread *thread, uint64_t nonblocking_operation) {
-  struct call call = thread->call;
-  call.arguments[1] = nonblocking_operation;
-  bool is_interrupted = check_signals(thread, 0) == INTERRUPTING_SIGNAL;
-  long result = execute_call(thread, &call);
-  if (result != -EAGAIN) {
-    finish_call(thread, result);
-  } else if (is_interrupted) {
-    interrupt_call(thread, true);
-  } else {
-    reenter_call(thread);
-    suspend(thread, AWAITS_EVENT, shared->now + MILLISECOND);
-  }
-}
-
-void handle_flock(struct thread *thread) {
-  if (thread->call.arguments[1] & (LOCK_NB | LOCK_UN)) proceed(thread);
-  else wait_for_lock(thread, thread->call.arguments[1] | LOCK_NB);
-}
-
-/* The filter stops only the two commands that wait. */
-void handle_fcntl(struct thread *thread) {
-  wait_for_lock(thread, (int)thread->call.arguments[1] == F_SETLKW ? F_SETLK : F_OFD_SETLK);
-}
-
 void transfer_file_identities(void) {
-  TRANSFER_ARRAY(change_times, change_time_count);
+  transfer_file_times();
   TRANSFER_ARRAY(seen, count);
   for (size_t i = 0; i < count && !is_saving; i++) seen[i] = restored_inode(seen[i]);
 }

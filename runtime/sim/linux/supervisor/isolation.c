@@ -65,5 +65,9 @@ void build_root(void) {
   check(mount("proc", "proc", "proc", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL), "mount /proc");
   check(syscall(SYS_pivot_root, ".", ".host"), "change the root folder");
   for (size_t i = 0; i < COUNT(devices); i++) add_device(devices[i]);
+  check(mkdir("/dev/pts", 0755) | mkdir("/.ftest", 0755), "create the root folder");
+  check(mount("devpts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC, "ptmxmode=666"), "mount /dev/pts");
+  // A link to this device hides a real file in an overlay. The simulator cannot create devices.
+  check(mknod(WHITEOUT, S_IFCHR, 0), "create a whiteout");
   restrict_mounts("/.host", READ_ONLY | NO_SETUID | NO_DEVICES);
 }

@@ -1,8 +1,62 @@
-/* Finds the absolute paths that calls use. */
+/* Resolves the paths in calls, and reports them, so that the simulator knows on which real files a result depends. */
 #include "supervisor.h"
-#include <limits.h>
 
-SAVED bool reports_paths;
+/* The second adds stops, which change the schedule. */
+SAVED bool reports_paths, stops_at_all_paths;
+
+/* The paths of this step, each after a byte with its use. An event for each would end the step early. */
+static char *used_paths;
+static size_t used_length;
+
+/* These names would lead the supervisor to its own descriptors. Each has a replacement below a thread's folder in /proc. */
+static const char *const own_names[][2] = {
+  {"/proc/self/", ""},    {"/proc/thread-self/", ""}, {"/dev/fd/", "fd/"},
+  {"/dev/stdin", "fd/0"}, {"/dev/stdout", "fd/1"},    {"/dev/stderr", "fd/2"},
+};
+
+static void locate_absolute(const struct thread *thread, const char *name, char place[PLACE_BYTES]) {
+  strcpy(place, name);
+  for (size_t i = 0; i < COUNT(own_names); i++) {
+    size_t length = strlen(own_names[i][0]);
+    if (strncmp(name, own_names[i][0], length) != 0) continue;
+    snprintf(place, PLACE_BYTES, "/proc/%d/%s%s", thread->id, own_names[i][1], name + length);
+  }
+}
+
+/* Writes the path under which the supervisor reaches a call's file. Returns false if only a descriptor names the file. */
+bool locate(const struct thread *thread, struct operand operand, char place[PLACE_BYTES]) {
+  const uint64_t *arguments = thread->call.arguments;
+  char name[PATH_MAX] = "";
+  int descriptor = operand.descriptor == NO_ARGUMENT ? AT_FDCWD : (int)arguments[operand.descriptor];
+  if (operand.path != NO_ARGUMENT) read_memory(thread, arguments[operand.path], name, sizeof name - 1);
+  for (size_t length = strlen(name); length > 1 && name[length - 1] == '/';) name[--length] = '\0';
+  const char *separator = name[0] == '\0' ? "" : "/";
+  if (name[0] == '/') locate_absolute(thread, name, place);
+  else if (descriptor == AT_FDCWD) snprintf(place, PLACE_BYTES, "/proc/%d/cwd%s%s", thread->id, separator, name);
+  else snprintf(place, PLACE_BYTES, "/proc/%d/fd/%d%s%s", thread->id, descriptor, separator, name);
+  return name[0] != '\0';
+}
+
+static void add_used_path(const char *path, int use) {
+  size_t length = strlen(path) + 1;
+  used_paths = resize(used_paths, used_length + 1 + length);
+  used_paths[used_length] = '0' + use;
+  memcpy(used_paths + used_length + 1, path, length);
+  used_length += 1 + length;
+}
+
+/* Called at the end of a step. */
+void send_used_paths(void) {
+  if (used_length > 0) send_event(USED_PATHS, 0, 0, shared->now, used_paths, used_length - 1);
+  used_length = 0;
+}
+
+/* Called when a process has a new image. */
+void report_executable(const struct thread *thread) {
+  char link[32], path[PATH_MAX] = "";
+  snprintf(link, sizeof link, "/proc/%d/exe", thread->id);
+  if (reports_paths && readlink(link, path, sizeof path - 1) > 0) add_used_path(path, TESTED);
+}
 
 /* Returns the length of the path of a descriptor or of the working folder, or -1. */
 static ssize_t read_descriptor_path(const struct thread *thread, int descriptor, char path[PATH_MAX]) {
@@ -45,5 +99,5 @@ bool answer_for_proc(struct thread *thread) {
 /* Reports a path, so that the simulator can cache a result for as long as its file is unchanged. */
 void report_path(const struct thread *thread, const struct path_call *call) {
   char path[2 * PATH_MAX + 1];
-  if (read_path(thread, call, path)) send_event(USED_PATH, 0, call->use, shared->now, path, strlen(path));
+  if (read_path(thread, call, path)) add_used_path(path, call->use);
 }

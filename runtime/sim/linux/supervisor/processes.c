@@ -201,6 +201,7 @@ static uint64_t word_at(const struct thread *thread, uint64_t address) {
 
 /* Called after execve, before the first instruction. Replaces the random bytes and the clocks of the new image. */
 void prepare_new_image(struct thread *thread) {
+  report_executable(thread->leader);
   struct thread *leader = thread->leader;
   if (thread != leader) remove_thread(thread, 0);
   wake(leader);

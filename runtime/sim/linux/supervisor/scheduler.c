@@ -95,7 +95,7 @@ static void dispatch_call(struct thread *thread) {
   const struct path_call *path_call = reports_paths ? path_call_of(thread->call.number) : NULL;
   if (path_call != NULL) {
     report_path(thread, path_call);
-    if (handle == NULL) handle = proceed;
+    if (handle == NULL && stops_at_all_paths) handle = proceed;
   }
   if (!thread->is_retry && answer_for_proc(thread)) return;
   int yields = thread->consecutive_yields;
@@ -213,6 +213,7 @@ void run_until(int64_t next_event) {
   has_logged = false;
   report_exits();
   while ((next = run_quantum()) < horizon && !has_events() && !has_logged) shared->now = next;
+  send_used_paths();
   send_event(IDLE, shared->now, next == NEVER ? -1 : next, has_logged, call_log, call_count * sizeof *call_log);
   flush_events();
 }

@@ -11,6 +11,7 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -98,6 +99,12 @@ struct thread {
   int64_t deadline;
   bool has_wall_deadline;
   size_t bytes_transferred;
+  /* The open of a named pipe that waits for the other end. The inode is 0 at all other times. */
+  struct pipe_opening {
+    uint64_t inode;
+    int descriptor, access;
+    bool has_partner;
+  } pipe_opening;
 
   enum wait_kind { NOT_WAITING, STALLED, AWAITS_EVENT, AWAITS_FUTEX, AWAITS_CHILD, AWAITS_EXEC, AWAITS_SIBLINGS } wait;
   int64_t wakes_at;
@@ -111,12 +118,12 @@ struct thread {
 
 /* The values of these three enumerations are the indexes in ../frames.ts, which describes each frame. */
 enum command {
-  BEGIN, CONFIGURE, REPORT_PATHS, MOUNT, FOLLOW, START, KILL, PAUSE, SEND, SHUT_DOWN, CLOSE, THROTTLE,
-  SET_STREAM_STATE, RUN, SAVE, RESTORE, END,
+  BEGIN, CONFIGURE, REPORT_PATHS, MOUNT, MOUNT_PROJECT, FOLLOW, START, KILL, PAUSE, SEND, SHUT_DOWN, CLOSE,
+  THROTTLE, SET_STREAM_STATE, RUN, SAVE, RESTORE, END,
   READ_MEMORY, WRITE_MEMORY, SET_ARGUMENT, EXECUTE, OPEN_STREAM, CONSUME, ATTACH_STREAM, REPLACE_STREAM,
   TAKE_STREAM_ERROR, IS_STREAM_OPEN, DESCRIBE_THREAD, CHANGE_THREAD_SETTING, RETURN, PROCEED, WAIT
 };
-enum event { READY, IDLE, CALL, REPLY, FAILED, HUNG, RECEIVED, ENDED, CONGESTED, EXITED, USED_PATH };
+enum event { READY, IDLE, CALL, REPLY, FAILED, HUNG, RECEIVED, ENDED, CONGESTED, EXITED, USED_PATHS, UNMODELLED };
 enum stream_state { UNCONNECTED, LISTENING, CONNECTING, CONNECTED, FORWARDED };
 
 struct frame {
@@ -172,6 +179,7 @@ void transfer_timers(void);
 /* commands.c */
 _Noreturn void serve_commands(void);
 handler forward_call;
+void report_unmodelled(const struct thread *thread, const char *feature, int error);
 void forward_proc_call(struct thread *thread, const char *proc_path);
 
 /* cpu-time.c */
@@ -204,10 +212,47 @@ long write_without_waiting(int copy, const char *bytes, size_t length);
 void finish_write(struct thread *thread, const struct descriptor *descriptor, int flags, long result);
 bool refuse_write(struct thread *thread, const struct descriptor *descriptor, int flags);
 
+/* file-changes.c */
+enum { NO_ARGUMENT = -1 };
+/* The indexes of the arguments that name a file. A path is relative to the descriptor. */
+struct operand {
+  int descriptor, path;
+};
+struct file_call {
+  int number;
+  enum {
+    OPENS, OPENS_EMPTY, CREATES, CREATES_NODE, LINKS, REMOVES, RENAMES, RESIZES, ALLOCATES, CHANGES_STATUS,
+    CHANGES_OWNER, SETS_TIMES
+  } effect;
+  struct operand file, new_name;
+  bool follows_link;
+  /* The index of the argument that may have AT_SYMLINK_NOFOLLOW, or 0 if `follows_link` decides. */
+  int link_flags;
+};
+handler handle_open, handle_file_call;
+
+/* file-controls.c */
+handler handle_flock, handle_fcntl, control_file;
+
+/* file-times.c */
+enum file_time {
+  ACCESS_TIME = 1, MODIFICATION_TIME = 2, CHANGE_TIME = 4,
+  CONTENT_TIMES = MODIFICATION_TIME | CHANGE_TIME, ALL_TIMES = ACCESS_TIME | CONTENT_TIMES
+};
+void transfer_file_times(void);
+void start_file_times(void);
+void show_times(struct stat *status);
+void touch_file(const struct stat *status, enum file_time which);
+void accept_times(const struct stat *status, enum file_time which);
+void keep_times(const struct stat *before, const struct stat *after);
+bool is_access_time_stale(const struct stat *status);
+
 /* files.c */
 extern bool forwards_file_changes;
-handler handle_open, handle_stat, handle_file_change, handle_pwrite;
-handler handle_flock, handle_fcntl;
+handler handle_stat, handle_pwrite;
+uint64_t private_inode(const struct stat *status);
+void notice_read(const struct descriptor *descriptor);
+void write_buffers_to_file(struct thread *thread, int copy, const struct stat *status);
 bool is_private_file(const struct stat *status);
 void write_to_file(struct thread *thread, const struct stat *status, bool may_sync);
 
@@ -218,8 +263,13 @@ struct path_call {
   /* Whether the first argument is the descriptor of a folder. The path then is the second. */
   bool has_descriptor;
 };
-extern bool reports_paths;
+/* The room for a path that starts at a thread's folder in /proc. */
+enum { PLACE_BYTES = PATH_MAX + 64 };
+extern bool reports_paths, stops_at_all_paths;
 bool answer_for_proc(struct thread *thread);
+bool locate(const struct thread *thread, struct operand operand, char place[PLACE_BYTES]);
+void report_executable(const struct thread *thread);
+void send_used_paths(void);
 void report_path(const struct thread *thread, const struct path_call *call);
 
 /* go.c */
@@ -250,6 +300,14 @@ void follow_pipe(int fd);
 void follow_file(const char *path);
 void notice_write(const struct stat *status);
 
+/* named-pipes.c */
+extern bool has_named_pipes;
+bool is_named_pipe(const struct stat *status);
+bool has_writer(int reader);
+void open_named_pipe(struct thread *thread, struct operand operand, const char *place, const struct stat *status,
+                     int flags);
+handler await_pipe_partner;
+
 /* polls.c */
 handler handle_epoll_wait, handle_poll, handle_ppoll, handle_select, handle_pselect;
 
@@ -269,6 +327,17 @@ void prepare_new_image(struct thread *thread);
 void await_process_end(pid_t leader);
 void report_exits(void);
 handler handle_exit, handle_wait4, handle_waitid;
+
+/* projects.c */
+/* Set in the `private_inode` of a project's real files. */
+#define REAL_INODE_BIT (1UL << 48)
+#define WHITEOUT "/.ftest/whiteout"
+extern bool has_copied_real_file;
+long mount_project(const char *path, const char *layers);
+bool is_in_project(const struct stat *status);
+bool has_real_origin(const struct stat *status);
+bool detach_folder(const char *place);
+void explain_failed_change(const struct thread *thread, const char *folder, const char *place, int error);
 
 /* random.c */
 void seed_random(uint64_t seed);
@@ -342,6 +411,12 @@ void keep_final_times(const struct thread *leader);
 struct thread_description describe_thread(pid_t id);
 void change_thread_setting(pid_t id, size_t index, int value);
 
+/* terminals.c */
+bool is_terminal(const struct stat *status);
+void deliver_terminal_data(const struct stat *written);
+int64_t terminal_timeout(const struct descriptor *terminal);
+long read_terminal(struct thread *thread, const struct descriptor *terminal, struct iovec buffer);
+
 /* time.c */
 extern struct shared_page *shared;
 extern int shared_memory_id;
@@ -380,6 +455,7 @@ extern const int vector_register_set;
 struct traced_call traced_call_of(long number);
 const struct path_call *path_call_of(long number);
 handler *handler_of(const struct call *call);
+const struct file_call *file_call_of(long number);
 void install_filter(void);
 struct call call_in_registers(const struct thread *thread);
 void put_call(struct thread *thread, const struct call *call);

@@ -28,10 +28,8 @@ static const int allowed_calls[] = {
   SYS_inotify_init, SYS_inotify_init1, SYS_inotify_add_watch, SYS_inotify_rm_watch,
   // Files.
   SYS_pread64, SYS_preadv, SYS_getdents, SYS_getdents64, SYS_readlink,
-  SYS_readlinkat, SYS_getcwd, SYS_chdir, SYS_fchdir, SYS_umask, SYS_chmod, SYS_fchmod, SYS_fchmodat,
-  SYS_utime, SYS_utimes, SYS_utimensat, SYS_fadvise64, SYS_readahead,
+  SYS_readlinkat, SYS_getcwd, SYS_chdir, SYS_fchdir, SYS_umask, SYS_fadvise64, SYS_readahead,
   SYS_sync_file_range, SYS_getxattr, SYS_lgetxattr, SYS_fgetxattr, SYS_listxattr, SYS_llistxattr, SYS_flistxattr,
-  SYS_setxattr, SYS_lsetxattr, SYS_fsetxattr, SYS_removexattr, SYS_fremovexattr, SYS_futimesat,
   // Processes and threads.
   SYS_clone, SYS_clone3, SYS_fork, SYS_vfork, SYS_execve, SYS_execveat, SYS_exit_group, SYS_getpid, SYS_getppid,
   SYS_gettid, SYS_getpgid, SYS_getpgrp, SYS_setpgid, SYS_getsid, SYS_setsid, SYS_pidfd_open, SYS_set_tid_address,
@@ -51,9 +49,6 @@ static const int missing_calls[] = {
   SYS_sched_getattr, SYS_sched_setattr, SYS_userfaultfd, SYS_bpf, SYS_keyctl, SYS_kcmp, SYS_name_to_handle_at,
   SYS_move_pages, SYS_process_vm_readv,
 };
-
-/* A machine has one user, so these succeed without an effect. Start-up scripts use them on their data folders. */
-static const int ignored_calls[] = {SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat};
 
 /* These fail with EPERM, as they do for any user other than root. */
 static const int privileged_calls[] = {SYS_settimeofday, SYS_clock_settime, SYS_sethostname, SYS_setdomainname};
@@ -127,20 +122,41 @@ static const struct traced_call traced_calls[] = {
   [SYS_newfstatat] = {handle_stat, true},
   [SYS_flock] = {handle_flock, true},
   [SYS_fcntl] = {handle_fcntl, true},
-  [SYS_truncate] = {handle_file_change, true},
-  [SYS_ftruncate] = {handle_file_change, true},
-  [SYS_mkdir] = {handle_file_change, true},
-  [SYS_mkdirat] = {handle_file_change, true},
-  [SYS_rmdir] = {handle_file_change, true},
-  [SYS_link] = {handle_file_change, true},
-  [SYS_linkat] = {handle_file_change, true},
-  [SYS_symlink] = {handle_file_change, true},
-  [SYS_symlinkat] = {handle_file_change, true},
-  [SYS_unlink] = {handle_file_change, true},
-  [SYS_unlinkat] = {handle_file_change, true},
-  [SYS_rename] = {handle_file_change, true},
-  [SYS_renameat] = {handle_file_change, true},
-  [SYS_renameat2] = {handle_file_change, true},
+  [SYS_creat] = {handle_open, true},
+  [SYS_truncate] = {handle_file_call, true},
+  [SYS_ftruncate] = {handle_file_call, true},
+  [SYS_fallocate] = {handle_file_call, true},
+  [SYS_mkdir] = {handle_file_call, true},
+  [SYS_mkdirat] = {handle_file_call, true},
+  [SYS_symlink] = {handle_file_call, true},
+  [SYS_symlinkat] = {handle_file_call, true},
+  [SYS_mknod] = {handle_file_call, true},
+  [SYS_mknodat] = {handle_file_call, true},
+  [SYS_link] = {handle_file_call, true},
+  [SYS_linkat] = {handle_file_call, true},
+  [SYS_rmdir] = {handle_file_call, true},
+  [SYS_unlink] = {handle_file_call, true},
+  [SYS_unlinkat] = {handle_file_call, true},
+  [SYS_rename] = {handle_file_call, true},
+  [SYS_renameat] = {handle_file_call, true},
+  [SYS_renameat2] = {handle_file_call, true},
+  [SYS_chmod] = {handle_file_call, true},
+  [SYS_fchmod] = {handle_file_call, true},
+  [SYS_fchmodat] = {handle_file_call, true},
+  [SYS_setxattr] = {handle_file_call, true},
+  [SYS_lsetxattr] = {handle_file_call, true},
+  [SYS_fsetxattr] = {handle_file_call, true},
+  [SYS_removexattr] = {handle_file_call, true},
+  [SYS_lremovexattr] = {handle_file_call, true},
+  [SYS_fremovexattr] = {handle_file_call, true},
+  [SYS_chown] = {handle_file_call, true},
+  [SYS_lchown] = {handle_file_call, true},
+  [SYS_fchown] = {handle_file_call, true},
+  [SYS_fchownat] = {handle_file_call, true},
+  [SYS_utime] = {handle_file_call, true},
+  [SYS_utimes] = {handle_file_call, true},
+  [SYS_futimesat] = {handle_file_call, true},
+  [SYS_utimensat] = {handle_file_call, true},
 };
 
 struct traced_call traced_call_of(long number) {
@@ -178,7 +194,59 @@ handler *handler_of(const struct call *call) {
   return traced_call_of(call->number).handle;
 }
 
-/* The calls that depend on a path. If paths are reported, even the allowed ones stop. */
+#define PATH(index) {NO_ARGUMENT, index}
+#define PATH_AT(index) {index, index + 1}
+#define DESCRIPTOR {0, NO_ARGUMENT}
+
+/* The calls that can change a file's times, other than reads and writes. */
+static const struct file_call file_calls[] = {
+  {SYS_open, OPENS, .file = PATH(0)},
+  {SYS_openat, OPENS, .file = PATH_AT(0)},
+  {SYS_creat, OPENS_EMPTY, .file = PATH(0), .follows_link = true},
+  {SYS_truncate, RESIZES, .file = PATH(0), .follows_link = true},
+  {SYS_ftruncate, RESIZES, .file = DESCRIPTOR},
+  {SYS_fallocate, ALLOCATES, .file = DESCRIPTOR},
+  {SYS_mkdir, CREATES, .file = PATH(0)},
+  {SYS_mkdirat, CREATES, .file = PATH_AT(0)},
+  {SYS_symlink, CREATES, .file = PATH(1)},
+  {SYS_symlinkat, CREATES, .file = PATH_AT(1)},
+  {SYS_mknod, CREATES_NODE, .file = PATH(0)},
+  {SYS_mknodat, CREATES_NODE, .file = PATH_AT(0)},
+  {SYS_link, LINKS, .file = PATH(1)},
+  {SYS_linkat, LINKS, .file = PATH_AT(2)},
+  {SYS_rmdir, REMOVES, .file = PATH(0)},
+  {SYS_unlink, REMOVES, .file = PATH(0)},
+  {SYS_unlinkat, REMOVES, .file = PATH_AT(0)},
+  {SYS_rename, RENAMES, .file = PATH(0), .new_name = PATH(1)},
+  {SYS_renameat, RENAMES, .file = PATH_AT(0), .new_name = PATH_AT(2)},
+  {SYS_renameat2, RENAMES, .file = PATH_AT(0), .new_name = PATH_AT(2)},
+  {SYS_chmod, CHANGES_STATUS, .file = PATH(0), .follows_link = true},
+  {SYS_fchmod, CHANGES_STATUS, .file = DESCRIPTOR},
+  {SYS_fchmodat, CHANGES_STATUS, .file = PATH_AT(0), .follows_link = true},
+  {SYS_setxattr, CHANGES_STATUS, .file = PATH(0), .follows_link = true},
+  {SYS_lsetxattr, CHANGES_STATUS, .file = PATH(0)},
+  {SYS_fsetxattr, CHANGES_STATUS, .file = DESCRIPTOR},
+  {SYS_removexattr, CHANGES_STATUS, .file = PATH(0), .follows_link = true},
+  {SYS_lremovexattr, CHANGES_STATUS, .file = PATH(0)},
+  {SYS_fremovexattr, CHANGES_STATUS, .file = DESCRIPTOR},
+  {SYS_chown, CHANGES_OWNER, .file = PATH(0), .follows_link = true},
+  {SYS_lchown, CHANGES_OWNER, .file = PATH(0)},
+  {SYS_fchown, CHANGES_OWNER, .file = DESCRIPTOR},
+  {SYS_fchownat, CHANGES_OWNER, .file = PATH_AT(0), .link_flags = 4},
+  {SYS_utime, SETS_TIMES, .file = PATH(0), .follows_link = true},
+  {SYS_utimes, SETS_TIMES, .file = PATH(0), .follows_link = true},
+  {SYS_futimesat, SETS_TIMES, .file = PATH_AT(0), .follows_link = true},
+  {SYS_utimensat, SETS_TIMES, .file = PATH_AT(0), .link_flags = 3},
+};
+
+const struct file_call *file_call_of(long number) {
+  for (size_t i = 0; i < COUNT(file_calls); i++) {
+    if (file_calls[i].number == number) return &file_calls[i];
+  }
+  fail("understand a file call");
+}
+
+/* The calls that depend on a path. With `stops_at_all_paths`, even the allowed ones stop. */
 static const struct path_call path_calls[] = {
   {SYS_open, OPENED, false},     {SYS_openat, OPENED, true},
   {SYS_execve, TESTED, false},   {SYS_execveat, TESTED, true},
@@ -237,12 +305,13 @@ static const struct sock_filter filter_start[] = {
   LOAD(args[3]),
   IF_SET(MAP_SHARED, TRACE_CALL, ALLOW_CALL),
 
-  // fcntl stops only if it waits for a lock.
+  // fcntl stops only if it waits for a lock or takes a lease.
   LABEL(CHECK_FCNTL),
   IF_EQUAL(SYS_fcntl, NEXT, CHECK_LISTS),
   LOAD(args[1]),
   IF_EQUAL(F_SETLKW, TRACE_CALL, NEXT),
-  IF_EQUAL(F_OFD_SETLKW, TRACE_CALL, ALLOW_CALL),
+  IF_EQUAL(F_OFD_SETLKW, TRACE_CALL, NEXT),
+  IF_EQUAL(F_SETLEASE, TRACE_CALL, ALLOW_CALL),
 
   LABEL(TRACE_CALL),
   DECIDE(SECCOMP_RET_TRACE),
@@ -302,13 +371,12 @@ void install_filter(void) {
     if (is_needed(&special_cases[i])) end = add_special_case(end, &special_cases[i]);
   }
   end = assemble(end);
-  for (size_t i = 0; reports_paths && i < COUNT(path_calls); i++) {
+  for (size_t i = 0; stops_at_all_paths && i < COUNT(path_calls); i++) {
     end = add_rules(end, &path_calls[i].number, 1, SECCOMP_RET_TRACE);
   }
   if (forwards_file_changes) end = add_rules(end, &(int){SYS_mprotect}, 1, SECCOMP_RET_TRACE);
   end = add_rules(end, allowed_calls, COUNT(allowed_calls), SECCOMP_RET_ALLOW);
   end = add_rules(end, missing_calls, COUNT(missing_calls), SECCOMP_RET_ERRNO | ENOSYS);
-  end = add_rules(end, ignored_calls, COUNT(ignored_calls), SECCOMP_RET_ERRNO | 0);
   end = add_rules(end, privileged_calls, COUNT(privileged_calls), SECCOMP_RET_ERRNO | EPERM);
   *end++ = (struct sock_filter)DECIDE(SECCOMP_RET_TRACE);
   struct sock_fprog program = {end - rules, rules};

@@ -1,6 +1,6 @@
 /** Runs the probes of a file in probes/ on real Linux and under the supervisor, and compares their answers. */
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -25,9 +25,10 @@ function parse(output) {
   return Object.fromEntries(lines.map((line) => JSON.parse(line)).map(({ name, ...outcome }) => [name, outcome]));
 }
 
-async function runOnLinux(file, variables) {
+async function runOnLinux(file, variables, project) {
   const cwd = mkdtempSync(join(tmpdir(), 'ftest-probes-'));
   try {
+    if (project !== undefined) cpSync(project, cwd, { recursive: true });
     const options = { cwd, env: { PATH: '/usr/bin:/bin' }, maxBuffer: 2 ** 30 };
     const { stdout, stderr } = await promisify(execFile)('/usr/bin/env', argumentsFor(file, variables), options);
     return parse(stdout + stderr);
@@ -37,11 +38,13 @@ async function runOnLinux(file, variables) {
 }
 
 /** `variables` are added to the environment. `reported` lists the unmodelled features that the simulator reported. */
-export async function runInBoth(file, variables = {}, seed = 1) {
-  const linux = await runOnLinux(file, variables);
+export async function runInBoth(file, variables = {}, seed = 1, machine = {}) {
+  const linux = await runOnLinux(file, variables, machine.project);
   const { result } = await onMachines(seed, async (add, world) => {
-    const { output } = await add().start('/usr/bin/env', ...argumentsFor(file, { ...variables, IS_SIMULATED: 1 }))
-      .ended;
+    const { output } = await add('n1', machine).start(
+      '/usr/bin/env',
+      ...argumentsFor(file, { ...variables, IS_SIMULATED: 1 }),
+    ).ended;
     return { output, reported: world.stateOf(unmodelledFeaturesOf).all.map(({ feature }) => feature) };
   });
   return { linux, simulated: parse(result.output), reported: result.reported };

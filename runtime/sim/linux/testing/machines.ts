@@ -1,8 +1,10 @@
 /** Runs commands on supervised machines, for tests. */
 import { spawnSync } from 'node:child_process';
 import { simulate } from '../../hosting/simulate.ts';
+import { StoreEntries } from '../../machine/files/store-entries.ts';
 import { Machine } from '../../machine/incarnation.ts';
 import { linksOf } from '../../machine/network/links.ts';
+import { runAs } from '../../machine/running.ts';
 import { NativeDisk } from '../files/disk.ts';
 import { probeSupervisor } from '../probe.ts';
 import { NativeProgram } from '../program.ts';
@@ -26,12 +28,13 @@ export const hasPython = hasSupervisor && spawnSync(python, ['-c', '']).status =
 export const onMachines = (seed, main) =>
   simulate(seed, async (world) => {
     let count = 0;
-    const result = await main((id = 'n1', { hasDiskFaults = true } = {}) => {
+    const result = await main((id = 'n1', { hasDiskFaults = true, project } = {}) => {
       const machine = new Machine(world, id, `10.0.0.${++count}`);
       world.stateOf(linksOf).add(machine, []);
       const disk = new NativeDisk(machine, hasDiskFaults);
       disk.addVolume('/data');
-      const start = (file, ...args) => startOn(disk, file, args);
+      if (project !== undefined) runAs(undefined, () => addProject(disk.kernel.root, project));
+      const start = (file, ...args) => startOn(disk, file, args, project);
       return {
         machine,
         disk,
@@ -43,11 +46,16 @@ export const onMachines = (seed, main) =>
     return { result, transcript: world.stateOf(transcriptOf).finish() };
   });
 
-function startOn(disk, file, args) {
+function addProject(root, folder) {
+  root.exposeMentioned(folder);
+  root.addProject(folder, new StoreEntries());
+}
+
+function startOn(disk, file, args, cwd = '/data') {
   const running = { output: '' };
   running.ended = new Promise((resolve) => {
     running.program = new NativeProgram(disk, {
-      ...{ file, args, cwd: '/data', env: { PATH: '/usr/bin:/bin' } },
+      ...{ file, args, cwd, env: { PATH: '/usr/bin:/bin' } },
       output(_, bytes) {
         running.output += bytes;
         running.onOutput?.();

@@ -4,9 +4,10 @@
  * read its own assets. Volumes start empty, and no write reaches a real file.
  */
 
-import { constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { constants, lstatSync, readFileSync, readlinkSync } from 'node:fs';
 import { posix } from 'node:path';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
+import type { PathUse } from '../../../../harness/run/interfaces.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { File, FileError, Folder, type Node, Special } from '../../../disk/disk.ts';
 import { FileContent } from '../../../disk/file-content.ts';
@@ -19,6 +20,8 @@ import {
   memoryFolder,
   SimulatedDisk,
 } from '../../machine/files/simulated-disk.ts';
+import { type StoreEntries, storeEntriesOf } from '../../machine/files/store-entries.ts';
+import { pathObserverOf } from '../../machine/files/used-paths.ts';
 import type { Machine } from '../../machine/incarnation.ts';
 import { ProcPath } from '../../machine/proc/proc-path.ts';
 import { runAs, running } from '../../machine/running.ts';
@@ -112,7 +115,10 @@ export class MachineDisk extends SimulatedDisk {
   /** Returns a folder's names in sorted order, without reading the real files among them. */
   namesIn({ path, node }: ResolvedPath): readonly string[] {
     if (!(node instanceof Folder)) throw new FileError(node === undefined ? 'ENOENT' : 'ENOTDIR');
-    const real = ProcPath.parse(path)?.entries ?? this.#readReal(path || '/', (folder) => readdirSync(folder)) ?? [];
+    const real =
+      ProcPath.parse(path)?.entries ??
+      this.#readReal(path || '/', 'listed', (folder) => this.#store.visibleNamesIn(folder)) ??
+      [];
     const notImported = real.filter((name) => !this.#imported.has(`${path}/${name}`));
     return [...new Set([...node.entries.keys(), ...notImported])].sort();
   }
@@ -150,16 +156,25 @@ export class MachineDisk extends SimulatedDisk {
     const path = `${parent}/${name}`;
     if (!this.#imported.has(path)) {
       this.#imported.add(path);
-      const node = folder.entries.has(name) ? undefined : this.#readReal(path, copyOf);
+      const node = folder.entries.has(name) ? undefined : this.#readReal(path, 'tested', copyOf);
       if (node !== undefined) addDurableEntry(folder, name, node);
     }
     return folder.entries.get(name)?.node;
   }
 
-  #readReal<Result>(path: string, read: (path: string) => Result): Result | undefined {
+  get #store(): StoreEntries {
+    return this.machine.world.stateOf(storeEntriesOf);
+  }
+
+  #readReal<Result>(path: string, use: PathUse, read: (path: string) => Result): Result | undefined {
     // The real contents of the kernel's file systems would differ between runs.
     if (!isOnDisk(path) || [...this.volumes].some((volume) => `${path}/`.startsWith(`${volume}/`))) return undefined;
-    return orUndefined(() => runAs(undefined, () => read(nativePathOf(path))));
+    return runAs(undefined, () => {
+      const realPath = nativePathOf(path);
+      if (this.#store.has(realPath)) return undefined;
+      this.machine.world.stateOf(pathObserverOf).onPath?.(realPath, use);
+      return orUndefined(() => read(realPath));
+    });
   }
 }
 

@@ -133,6 +133,8 @@ static void save_folder(const char *folder, bool is_newest_first) {
 }
 
 void save_tree(void) {
+  // The overlay would give it another inode number when it is mounted again.
+  if (has_copied_real_file) refuse_state("a changed file of the project");
   save_folder(".", lists_newest_first());
   for (ino_t next = skip_inode(); inodes.count < next;) (void)APPEND(inodes);
 }
@@ -177,6 +179,10 @@ static ino_t last_inode_below(const char *folder) {
   return last;
 }
 
+static void link_whiteout(const char *path) {
+  if (strcmp(path, "." WHITEOUT) != 0) CHECKED(linkat(bare_root, "." WHITEOUT, bare_root, path, 0));
+}
+
 static void create_tree(void) {
   ino_t first = last_inode_below(".") + 1;
   int staging = CHECKED(open(STAGING_FOLDER, O_PATH));
@@ -189,6 +195,7 @@ static void create_tree(void) {
   }
   FOR_EACH(entry, entries) {
     if (entry->inode >= first) create_entry(entry);
+    else if (S_ISCHR(inodes.items[entry->inode].mode)) link_whiteout(bytes_of(entry->path));
   }
   close(staging);
 }

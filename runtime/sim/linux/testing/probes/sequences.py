@@ -6,10 +6,11 @@ with a `random.Random` for each sequence. Its `step()` makes one call, and retur
 import os
 import random
 
+from file_sequences import FileCalls
 from runner import main, probes
 from socket_sequences import DatagramCalls, StreamCalls
 
-KINDS = {'tcp': StreamCalls, 'udp': DatagramCalls}
+KINDS = {'tcp': StreamCalls, 'udp': DatagramCalls, 'file': FileCalls}
 STEPS = 50
 
 

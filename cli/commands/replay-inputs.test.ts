@@ -1,0 +1,44 @@
+import { readFileSync, rmSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { hasSupervisor } from '../../runtime/sim/linux/testing/machines.ts';
+import { folderWith } from '../../targets/real/databases/testing/target.ts';
+import { ftest } from '../testing/ftest.ts';
+
+const server = `const fs = require('node:fs');
+fs.mkdirSync('uploads');
+const { ino } = fs.statSync('uploads');
+const folders = ['.', 'assets'].map((path) => [fs.readdirSync(path), fs.statSync(path).nlink, fs.statSync(path).size]);
+const found = ['store', '.env'].map((path) => fs.statSync(path, { throwIfNoEntry: false }));
+console.log(JSON.stringify([folders, found, ino, fs.readFileSync('assets/page', 'utf8')]));
+require('node:net').createServer().listen(80);`;
+
+const configFor = (fields) => `import { defineConfig, defineScenario, defineTarget } from 'ftest';
+const plan = () => (${JSON.stringify({ command: ['node', 'server.cjs'], ...fields })});
+const app = defineTarget({ name: 'app', sizes: [1], clientPorts: [80], plan });
+export default defineConfig({ targets: [app], workloads: [defineScenario('starts', async () => {})] });`;
+
+describe.each([
+  ['a Node.js program', {}, true],
+  ['a native program', { simulator: 'native' }, hasSupervisor],
+])('%s', (_, fields, isSupported) => {
+  test.runIf(isSupported)('does not see the store, and replay names its changed inputs', async () => {
+    const cwd = folderWith({ 'server.cjs': server, 'ftest.config.mjs': configFor(fields), 'assets/page': 'old' });
+    const logWith = async (store) => {
+      await ftest(['app', '--runtime', 'sim', '--seed', '1', '--no-report', '--store', store], { cwd });
+      return readFileSync(`${cwd}/${store}/latest/nodes/n1.log`, 'utf8');
+    };
+    const log = await logWith('store');
+    expect(log).toContain('["assets","ftest.config.mjs","server.cjs","uploads"]');
+    expect(await logWith('assets/runs')).toBe(log);
+
+    folderWith({ 'assets/page': 'new', '.env': '' }, cwd);
+    const { stdout, stderr } = await ftest(['replay', 'store/latest', '--json'], { cwd });
+    const changes = JSON.parse(stdout).changedInputs.map(({ path, change }) => `${path} ${change}`);
+    expect(changes.sort()).toEqual(['. listing', '.env added', 'assets/page content']);
+    expect(stderr).toContain('since the run was stored, the listing of the working folder has changed');
+
+    rmSync(`${cwd}/store/latest/inputs.json`);
+    const old = await ftest(['replay', 'store/latest', '--json'], { cwd });
+    expect(JSON.parse(old.stdout)).not.toHaveProperty('changedInputs');
+  });
+});

@@ -1,0 +1,201 @@
+/* The calls that open, create, rename, or remove a file, or change its status. Those that succeed update its times. */
+#include "supervisor.h"
+
+/* A file that a call names. Its status is from before the call. */
+struct named_file {
+  char place[PLACE_BYTES], folder[PLACE_BYTES];
+  int lookup_flags;
+  bool exists;
+  struct stat status;
+};
+
+/* Returns one of the arguments that follow the call's file. */
+static uint64_t detail(const struct thread *thread, const struct file_call *call, int index) {
+  int last = call->file.path == NO_ARGUMENT ? call->file.descriptor : call->file.path;
+  return thread->call.arguments[last + 1 + index];
+}
+
+static bool follows_link(const struct thread *thread, const struct file_call *call) {
+  if (call->effect == OPENS) return (detail(thread, call, 0) & O_NOFOLLOW) == 0;
+  if (call->link_flags == 0) return call->follows_link;
+  return (thread->call.arguments[call->link_flags] & AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+static bool read_status(const struct named_file *file, struct stat *status) {
+  return fstatat(AT_FDCWD, file->place, status, file->lookup_flags) == 0;
+}
+
+static void find_folder(struct named_file *file) {
+  char *slash = strrchr(strcpy(file->folder, file->place), '/');
+  if (slash != NULL) slash[1] = '\0';
+}
+
+static void look_up(const struct thread *thread, struct operand operand, bool follows, struct named_file *file) {
+  bool has_name = locate(thread, operand, file->place);
+  file->lookup_flags = follows || !has_name ? 0 : AT_SYMLINK_NOFOLLOW;
+  file->exists = read_status(file, &file->status);
+  find_folder(file);
+}
+
+static void touch_folder_of(const struct named_file *file) {
+  struct stat status;
+  if (stat(file->folder, &status) == 0) touch_file(&status, CONTENT_TIMES);
+}
+
+/* Touches the file that was `before`, and that is now at the place of `after`. */
+static void touch_existing(const struct named_file *before, const struct named_file *after, enum file_time which) {
+  struct stat status;
+  if (!before->exists || !read_status(after, &status)) return;
+  has_copied_real_file |= has_real_origin(&status) && !S_ISDIR(status.st_mode);
+  keep_times(&before->status, &status);
+  touch_file(&status, which);
+}
+
+static void touch_created(struct named_file *file) {
+  char target[PATH_MAX];
+  struct stat status;
+  if (lstat(file->place, &status) < 0) return;
+  // open(2) creates the target of a dangling link, which may be in another folder.
+  if (S_ISLNK(status.st_mode) && file->lookup_flags == 0 && realpath(file->place, target) != NULL) {
+    strcpy(file->place, target);
+    find_folder(file);
+    read_status(file, &status);
+  }
+  touch_file(&status, ALL_TIMES);
+  touch_folder_of(file);
+  has_named_pipes |= S_ISFIFO(status.st_mode);
+}
+
+/* Performs the call, through the disk model if that follows it. Returns whether it has ended and succeeded. */
+static bool perform(struct thread *thread, const struct named_file *file, bool is_forwarded) {
+  if (is_forwarded) forward_call(thread);
+  else proceed(thread);
+  if (thread->is_in_call) return false;
+  bool is_left_to_kernel = !thread->has_executed_call && is_in_kernel(thread);
+  if (is_left_to_kernel) finish_call(thread, execute_call(thread, &thread->call));
+  long result = result_in_registers(thread);
+  if (result < 0) explain_failed_change(thread, file->folder, file->place, -result);
+  return result >= 0;
+}
+
+static void touch_opened(struct thread *thread, struct named_file *file, int flags) {
+  if ((flags & O_TMPFILE) == O_TMPFILE) {
+    snprintf(file->place, sizeof file->place, "/proc/%d/fd/%ld", thread->id, result_in_registers(thread));
+    if (stat(file->place, &file->status) == 0) touch_file(&file->status, ALL_TIMES);
+  } else if (file->exists) {
+    touch_existing(file, file, flags & O_TRUNC ? CONTENT_TIMES : 0);
+  } else {
+    touch_created(file);
+  }
+}
+
+/* Most opens change nothing, and need no second stop. */
+void handle_open(struct thread *thread) {
+  const struct file_call *call = file_call_of(thread->call.number);
+  int flags = call->effect == OPENS ? (int)detail(thread, call, 0) : O_WRONLY | O_CREAT | O_TRUNC;
+  bool may_change = flags & (O_ACCMODE | O_CREAT | O_TRUNC);
+  if (thread->pipe_opening.inode != 0) return await_pipe_partner(thread);
+  if (flags & O_PATH || !(may_change || has_named_pipes)) return proceed(thread);
+  struct named_file file;
+  look_up(thread, call->file, follows_link(thread, call), &file);
+  if (file.exists && is_named_pipe(&file.status)) {
+    return open_named_pipe(thread, call->file, file.place, &file.status, flags);
+  }
+  bool is_in_memory = file.exists && is_private_file(&file.status) && !has_real_origin(&file.status);
+  if (!may_change || (is_in_memory && (flags & (O_CREAT | O_TRUNC | O_TMPFILE)) == 0)) return proceed(thread);
+  if (perform(thread, &file, forwards_file_changes && flags & (O_CREAT | O_TRUNC))) touch_opened(thread, &file, flags);
+}
+
+static bool is_same_file(const struct named_file *first, const struct named_file *second) {
+  return first->exists && second->exists && private_inode(&first->status) == private_inode(&second->status);
+}
+
+static bool needs_detaching(const struct thread *thread, const struct named_file *from, const struct named_file *to) {
+  struct stat folder;
+  if (thread->is_in_call || !thread->has_executed_call || result_in_registers(thread) != -EXDEV) return false;
+  return from->exists && stat(to->folder, &folder) == 0 && folder.st_dev == from->status.st_dev;
+}
+
+static void rename_file(struct thread *thread, const struct file_call *call, const struct named_file *from) {
+  struct named_file to;
+  look_up(thread, call->new_name, false, &to);
+  if (!perform(thread, from, forwards_file_changes)) {
+    if (needs_detaching(thread, from, &to) && detach_folder(from->place)) rewind_call(thread);
+  } else if (!is_same_file(from, &to)) {
+    touch_existing(from, &to, CHANGE_TIME);
+    if (to.exists) touch_file(&to.status, CHANGE_TIME);
+    touch_folder_of(from);
+    touch_folder_of(&to);
+  }
+}
+
+static void link_file(struct thread *thread, struct named_file *link) {
+  if (!perform(thread, link, forwards_file_changes)) return;
+  link->exists = read_status(link, &link->status);
+  touch_existing(link, link, CHANGE_TIME);
+  touch_folder_of(link);
+}
+
+/* The kernel has checked and converted the explicit times. Only utimensat(2) treats the two separately. */
+static void set_times(struct thread *thread, const struct file_call *call, struct named_file *file) {
+  static const enum file_time order[] = {ACCESS_TIME, MODIFICATION_TIME};
+  uint64_t address = detail(thread, call, 0);
+  struct timespec requested[2] = {0};
+  if (call->number == SYS_utimensat) read_memory(thread, address, requested, sizeof requested);
+  if (!perform(thread, file, false)) return;
+  if (requested[0].tv_nsec == UTIME_OMIT && requested[1].tv_nsec == UTIME_OMIT) return;
+  touch_existing(file, file, CHANGE_TIME);
+  if (!read_status(file, &file->status)) return;
+  for (size_t i = 0; i < COUNT(order); i++) {
+    if (address == 0 || requested[i].tv_nsec == UTIME_NOW) touch_file(&file->status, order[i]);
+    else if (requested[i].tv_nsec != UTIME_OMIT) accept_times(&file->status, order[i]);
+  }
+}
+
+static bool is_other_id(uid_t id) {
+  return id != (uid_t)-1 && id != getuid();
+}
+
+/* The kernel calls other ids invalid, because the machine has only one user. An unprivileged program expects EPERM. */
+static void change_owner(struct thread *thread, const struct file_call *call, const struct named_file *file) {
+  if (file->exists && (is_other_id(detail(thread, call, 0)) || is_other_id(detail(thread, call, 1)))) {
+    report_unmodelled(thread, "chown to another user or group", EPERM);
+    finish_call(thread, -EPERM);
+  } else if (perform(thread, file, false)) {
+    touch_existing(file, file, CHANGE_TIME);
+  }
+}
+
+/* Handles the calls that `file_call_of` describes, except those that open a file. */
+void handle_file_call(struct thread *thread) {
+  const struct file_call *call = file_call_of(thread->call.number);
+  struct named_file file;
+  look_up(thread, call->file, follows_link(thread, call), &file);
+  switch (call->effect) {
+    case CREATES:
+    case CREATES_NODE:
+      if (perform(thread, &file, forwards_file_changes && call->effect == CREATES)) touch_created(&file);
+      return;
+    case REMOVES:
+      if (!perform(thread, &file, forwards_file_changes)) return;
+      if (file.exists) touch_file(&file.status, CHANGE_TIME);
+      return touch_folder_of(&file);
+    case RESIZES:
+    case ALLOCATES:
+      if (!perform(thread, &file, forwards_file_changes || call->effect == ALLOCATES)) return;
+      return touch_existing(&file, &file, CONTENT_TIMES);
+    case CHANGES_STATUS:
+      if (perform(thread, &file, false)) touch_existing(&file, &file, CHANGE_TIME);
+      return;
+    case LINKS:
+      return link_file(thread, &file);
+    case RENAMES:
+      return rename_file(thread, call, &file);
+    case SETS_TIMES:
+      return set_times(thread, call, &file);
+    case CHANGES_OWNER:
+      return change_owner(thread, call, &file);
+    default:
+      fail("understand a file call");
+  }
+}

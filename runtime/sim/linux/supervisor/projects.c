@@ -1,0 +1,135 @@
+/*
+ * Project folders. Each is an overlay file system: it shows a real folder, and keeps all changes in the machine's root
+ * folder. Nothing is copied until it is changed. See Documentation/filesystems/overlayfs.rst in Linux.
+ */
+#include "supervisor.h"
+#include <dirent.h>
+#include <sys/mount.h>
+#include <sys/xattr.h>
+
+static struct project {
+  char path[PATH_MAX];
+  /* The overlay's device, or 0 if the folder has stayed read-only. */
+  dev_t device;
+  int mount_error;
+  /* Without extended attributes, the overlay cannot record that a real folder has been replaced. */
+  bool has_attributes;
+} *projects;
+static size_t project_count;
+
+bool has_copied_real_file;
+
+/*
+ * Mounts the overlay of a real folder at `layers`/merged. Returns 0 or a negated error number. Without `xino`, the inode
+ * numbers of folders would come from a counter of the real machine.
+ */
+long mount_project(const char *path, const char *layers) {
+  char real[PATH_MAX], merged[64], options[256];
+  struct stat status;
+  projects = resize(projects, (project_count + 1) * sizeof *projects);
+  struct project *project = &projects[project_count++];
+  *project = (struct project){.has_attributes = getxattr(layers, "user.absent", NULL, 0) < 0 && errno == ENODATA};
+  snprintf(project->path, sizeof project->path, "%s/", strcmp(path, "/") == 0 ? "" : path);
+  snprintf(real, sizeof real, "/.host%s", path);
+  snprintf(merged, sizeof merged, "%s/merged", layers);
+  // The real path is not among the options, because it may contain their separators.
+  snprintf(options, sizeof options, "lowerdir=.,upperdir=%s/upper,workdir=%s/work,userxattr,xino=on", layers, layers);
+  bool is_mounted = chdir(real) == 0 && mount("overlay", merged, "overlay", MS_NOSUID | MS_NODEV, options) == 0;
+  if (is_mounted && stat(merged, &status) == 0) project->device = status.st_dev;
+  else project->mount_error = errno;
+  check(chdir("/"), "enter the root folder");
+  return -project->mount_error;
+}
+
+bool is_in_project(const struct stat *status) {
+  for (size_t i = 0; i < project_count; i++) {
+    if (projects[i].device == status->st_dev) return true;
+  }
+  return false;
+}
+
+/* Whether a project's file came from the real folder. The overlay puts the layer into the top bits of inode numbers. */
+bool has_real_origin(const struct stat *status) {
+  return status->st_ino >= REAL_INODE_BIT && is_in_project(status);
+}
+
+static int is_child(const struct dirent *entry) {
+  return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
+}
+
+/* Returns whether all entries have moved. */
+static bool move_entries(const char *from, const char *to) {
+  struct dirent **entries = NULL;
+  int count = scandir(from, &entries, is_child, alphasort);
+  bool has_moved = count >= 0;
+  for (int i = 0; i < count; i++) {
+    char source[PLACE_BYTES], target[PLACE_BYTES];
+    snprintf(source, sizeof source, "%s/%s", from, entries[i]->d_name);
+    snprintf(target, sizeof target, "%s/%s", to, entries[i]->d_name);
+    if (has_moved) detach_folder(source);
+    has_moved = has_moved && rename(source, target) == 0;
+    free(entries[i]);
+  }
+  free(entries);
+  return has_moved;
+}
+
+/*
+ * Replaces a folder of real origin with a new one that has the same entries, because an unprivileged overlay can rename
+ * only new folders. Returns whether it did.
+ */
+bool detach_folder(const char *place) {
+  char copy[PLACE_BYTES + 32];
+  struct stat before, after;
+  if (lstat(place, &before) < 0 || !S_ISDIR(before.st_mode) || !has_real_origin(&before)) return false;
+  snprintf(copy, sizeof copy, "%s.ftest-copy", place);
+  if (mkdir(copy, 0) < 0) return false;
+  has_copied_real_file = true;
+  if (chmod(copy, before.st_mode) == 0 && move_entries(place, copy) && rename(copy, place) == 0) {
+    if (lstat(place, &after) == 0) keep_times(&before, &after);
+    return true;
+  }
+  move_entries(copy, place);
+  rmdir(copy);
+  return false;
+}
+
+static const struct project *project_of(const char *folder) {
+  char path[PATH_MAX + 1];
+  if (realpath(folder, path) == NULL) return NULL;
+  strcat(path, "/");
+  for (size_t i = project_count; i > 0; i--) {
+    if (strncmp(path, projects[i - 1].path, strlen(projects[i - 1].path)) == 0) return &projects[i - 1];
+  }
+  return NULL;
+}
+
+/* The supervisor may write to any file, unless its user or group is not the one that runs ftest. */
+static bool has_foreign_owner(const char *place) {
+  return syscall(SYS_faccessat2, AT_FDCWD, place, W_OK, AT_EACCESS) < 0 && errno == EACCES;
+}
+
+/* Returns the limit of the overlay that has caused an error, or NULL. */
+static const char *limit_behind(const struct project *project, const char *folder, const char *place, int error) {
+  if (error == EROFS && project->mount_error == EINVAL) {
+    return "a change to a project folder that overlayfs rejects, as it does if the folder contains a mount";
+  }
+  if (error == EROFS && project->mount_error != 0) {
+    return "a change to the project folder on a system that does not let users mount overlayfs";
+  }
+  if (error == EOVERFLOW || (error == EACCES && (has_foreign_owner(folder) || has_foreign_owner(place)))) {
+    return "a change to a part of the project folder that belongs to another user or group";
+  }
+  if ((error == EIO || error == EXDEV) && !project->has_attributes) {
+    return "the replacement of a folder of the project on Linux before 6.6";
+  }
+  return NULL;
+}
+
+/* Reports a change to `place`, an entry of `folder`, if it has failed only because the project is simulated. */
+void explain_failed_change(const struct thread *thread, const char *folder, const char *place, int error) {
+  if (error == ENOENT || error == EEXIST) return;
+  const struct project *project = project_of(folder);
+  const char *limit = project == NULL ? NULL : limit_behind(project, folder, place, error);
+  if (limit != NULL) report_unmodelled(thread, limit, error);
+}
