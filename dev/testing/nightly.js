@@ -120,6 +120,13 @@ const parts = {
       return { isRight: status === 0, result: status === 0 ? 'passed' : 'a test failed' };
     },
   },
+  linux: {
+    what: "`npm run foreign-suites`, which compares CPython's and Go's tests on Linux and under the supervisor",
+    run() {
+      const { status } = run('npm', ['run', '--silent', 'foreign-suites']);
+      return { isRight: status === 0, result: status === 0 ? 'passed' : 'failed' };
+    },
+  },
   containers: {
     what: 'each reference target and workload in Docker, under all faults, for 20 s',
     run() {

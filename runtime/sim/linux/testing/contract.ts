@@ -50,6 +50,18 @@ export async function runInBoth(file, variables = {}, seed = 1, machine = {}) {
   return { linux, simulated: parse(result.output), reported: result.reported };
 }
 
+/** Returns the names of the calls at which the probes of a file stop. The first process only starts Python and forks. */
+export async function callsOfProbes(file) {
+  const command = argumentsFor(file, { IS_SIMULATED: 1 });
+  const { transcript } = await onMachines(1, (add) => add().start('/usr/bin/env', ...command).ended);
+  const calls = Buffer.from(transcript.steps.map(([, , each]) => each).join(''), 'latin1');
+  const names = new Set();
+  for (let at = 0; at < calls.length; at += 4) {
+    if (calls.readUInt16LE(at + 2) !== calls.readUInt16LE(2)) names.add(transcript.callNames[calls.readUInt16LE(at)]);
+  }
+  return names;
+}
+
 /**
  * Declares a test for each probe of a file. `knownDifferences` has, by the name of a probe, the `simulated` answer and the
  * `reason` why it is not Linux's. `reported` lists all unmodelled features that the probes use.

@@ -177,6 +177,15 @@ def threads():
     yield events, os.urandom(4)
 
 
+def timers():
+    timer = ctypes.c_void_p()
+    libc.timer_create(time.CLOCK_MONOTONIC, None, ctypes.byref(timer))
+    signal.alarm(1000)
+    os.nice(3)
+    yield
+    yield libc.timer_delete(timer), signal.alarm(0), os.nice(0), time.process_time_ns()
+
+
 def passed_descriptor():
     sender, receiver = socket.socketpair()
     socket.send_fds(sender, [b'x'], [1])

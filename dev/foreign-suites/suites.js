@@ -1,0 +1,36 @@
+/** The parts of CPython's and Go's test suites that test the kernel, and the tests that differ in the simulator. */
+
+const socketClasses = [
+  ...['GeneralModuleTests', 'BasicTCPTest', 'BasicUDPTest', 'TCPCloserTest', 'NonBlockingTCPTests', 'TCPTimeoutTest'],
+  ...['UDPTimeoutTest', 'NetworkConnection\\w+', 'ContextManagersTest', 'InheritanceTest', 'TestUnixDomain'],
+  ...['(Send|Recv)msg(TCP|UDP|UnixStream)Test', 'Interrupted\\w+', 'CreateServer\\w+', 'BasicSocketPairTest'],
+  ...['BufferIOTest', 'SendRecvFdsTests'],
+];
+
+/** The pattern that selects the tests of each module. */
+export const pythonModules = {
+  test_os: '.',
+  test_posix: '.',
+  test_select: '.',
+  test_selectors: '.',
+  test_epoll: '.',
+  test_fcntl: '.',
+  test_mmap: '.',
+  test_shutil: '.',
+  test_time: '.',
+  test_socket: `\\.(${socketClasses.join('|')})\\.`,
+  'test_asyncio.test_streams': '.',
+  'test_asyncio.test_sock_lowlevel': 'EPoll',
+  'test_asyncio.test_events': 'EPoll',
+  test_signal: '.',
+  test_threading: '.',
+  test_subprocess: '\\.(POSIXProcessTestCase|ProcessTestCase|RunFuncTestCase)\\.',
+};
+
+export const goPackages = ['os', 'time', 'sync', 'os/exec'];
+
+/** The reason for each test that passes only on Linux, by its suite and name. */
+export const knownDifferences = {
+  'test_threading InterruptMainTests.test_can_interrupt_tight_loops':
+    'a thread that counts without a system call is not preempted',
+};
