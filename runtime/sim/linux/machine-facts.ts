@@ -1,10 +1,10 @@
 /** Reports the facts of a machine through system calls and /sys. */
 import os from 'node:os';
-import { kernelVersion, memory, processors } from '../machine/facts.ts';
+import { diskBytes, kernelVersion, memory, processors } from '../machine/facts.ts';
 import type { CallHandlers, NativeProgram } from './program.ts';
 import type { Outcome, SystemCall } from './system-call.ts';
 
-const diskBlocks = 2 ** 28;
+const diskBlocks = diskBytes / memory.pageBytes;
 const ext4Magic = 0xef53;
 
 /** The file systems that store nothing, so that their statistics are constant. */

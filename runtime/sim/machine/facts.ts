@@ -14,6 +14,9 @@ export const memory = {
   pageBytes: 4096,
 } as const;
 
+/** The size that the disk reports. Half of it is free. */
+export const diskBytes = 2 ** 40;
+
 export const kernelVersion = { release: '6.1.0', build: '#1' } as const;
 
 /** The only user, whose group has the same id. Servers such as PostgreSQL refuse to run as root. */

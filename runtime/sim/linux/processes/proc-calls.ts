@@ -24,12 +24,23 @@ function realFolderOf(path: ProcPath, call: SystemCall, { kernel }: NativeProgra
   return thread === undefined ? folder : `${folder}/task/${thread}`;
 }
 
-/** Executes the call on a file with the current content. */
-function useSnapshot(path: ProcPath, pathIndex: number, call: SystemCall, program: NativeProgram): Outcome {
-  const { kernel } = program;
+/** The supervisor's real names depend on where ftest has cached it. */
+const supervisorFiles = new Map([['cmdline', 'init\0'], ['comm', 'init\n']]);
+
+function contentOf(path: ProcPath, call: SystemCall, program: NativeProgram): string {
   const scope = path.thread !== undefined || path.process === 'thread-self' ? 'thread' : 'process';
-  const text = path.read(program, () => processFactsOf(kernel, subjectOf(path, call), scope));
-  call.replaceText(pathIndex, kernel.root.writeScratch(text, 0o444, 'proc'));
+  return path.read(program, () => processFactsOf(program.kernel, subjectOf(path, call), scope));
+}
+
+/** Opens a file with the current content. Other calls can use the kernel's own file. */
+function useSnapshot(path: ProcPath, call: SystemCall, program: NativeProgram, content?: string): Outcome {
+  if (call.name !== 'open' && call.name !== 'openat') return 'proceed';
+  const pathIndex = call.name === 'open' ? 0 : 1;
+  if (call.int(pathIndex + 1) & (constants.O_WRONLY | constants.O_RDWR)) {
+    return program.reportUnmodelled(call, `${path.feature} for writing`, 'EROFS');
+  }
+  const text = content ?? contentOf(path, call, program);
+  call.replaceText(pathIndex, program.kernel.root.writeScratch(text, 0o444, 'proc'));
   return call.execute();
 }
 
@@ -37,14 +48,11 @@ function useSnapshot(path: ProcPath, pathIndex: number, call: SystemCall, progra
 export function handleProcPath(call: SystemCall, program: NativeProgram): Outcome {
   const path = ProcPath.parse(posix.resolve('/', call.procPath));
   if (path === undefined || path.entries.length > 0) return 'proceed';
+  if (path.process === '1' && supervisorFiles.has(path.name)) {
+    return useSnapshot(path, call, program, supervisorFiles.get(path.name));
+  }
   if (path.process !== undefined && realEntries.test(path.name)) return 'proceed';
   // Nothing is missing from the model if Linux lacks the file too.
   if (path.isOptional || !existsSync(`${realFolderOf(path, call, program)}/${path.name}`)) return failure('ENOENT');
-  if (!path.isModelledFile) return program.reportUnmodelled(call, path.feature, 'ENOENT');
-  if (call.name !== 'open' && call.name !== 'openat') return 'proceed';
-  const pathIndex = call.name === 'open' ? 0 : 1;
-  if (call.int(pathIndex + 1) & (constants.O_WRONLY | constants.O_RDWR)) {
-    return program.reportUnmodelled(call, `${path.feature} for writing`, 'EROFS');
-  }
-  return useSnapshot(path, pathIndex, call, program);
+  return path.isModelledFile ? useSnapshot(path, call, program) : program.reportUnmodelled(call, path.feature, 'ENOENT');
 }

@@ -23,6 +23,8 @@ void switch_cpu_clocks(struct thread *thread) {
   update_cpu_time();
   running = thread;
   if (thread == NULL) return;
+  // The simulator starts a program before it sets the clocks.
+  if (thread->is_first_process && thread->cpu_time == 0) thread->started_at = shared->now;
   shared->process_clock_offset = thread->leader->process_cpu_time - shared->now;
   shared->thread_clock_offset = thread->cpu_time - shared->now;
 }

@@ -1,6 +1,6 @@
 /** The modelled files in /proc that describe the whole machine, in the formats of proc(5). Counters stay at zero. */
 import { createHash } from 'node:crypto';
-import { initialUptimeNs, interfacesOf, kernelVersion, memory, processors, uptimeNsOf } from '../facts.ts';
+import { diskBytes, initialUptimeNs, interfacesOf, kernelVersion, memory, processors, uptimeNsOf } from '../facts.ts';
 import type { Incarnation } from '../incarnation.ts';
 import { runAs } from '../running.ts';
 import { wallOffsetUs } from '../wall-clock.ts';
@@ -38,11 +38,13 @@ function bootIdOf({ machine }: Incarnation): string {
 
 /** The lines of each file, by its path below /proc. */
 export const machineFiles: Readonly<Record<string, (reader: Incarnation) => readonly string[]>> = {
+  cmdline: () => ['root=/dev/root'],
   cpuinfo: () => processors.ids.flatMap(describeProcessor),
-  diskstats: () => [` 254       0 root${zeros(17)}`],
+  diskstats: () => [` 240 0 root${zeros(17)}`],
   filesystems: () => ['nodev\ttmpfs', 'nodev\tproc', '\text4'],
   loadavg: () => ['0.00 0.00 0.00 1/1 1'],
   meminfo: () => Object.entries(memoryBytes).map(([name, bytes]) => `${name}: ${bytes / 1024} kB`),
+  partitions: () => ['major minor  #blocks  name', '', ` 240 0 ${diskBytes / 1024} root`],
   stat: (reader) => [
     ...[' ', ...processors.ids].map((id) => `cpu${id}${zeros(10)}`),
     'intr 0',
