@@ -43,6 +43,9 @@ void notice_read(const struct descriptor *descriptor) {
   if ((fcntl(descriptor->copy, F_GETFL) & (O_WRONLY | O_NOATIME | O_PATH)) == 0) touch_file(status, ACCESS_TIME);
 }
 
+/* The device is the one that /proc/self/mountinfo names. */
+enum { PROC_DEVICE = 1, PROC_ROOT_INODE = 1 };
+
 static ino_t *seen;
 static size_t count;
 
@@ -66,6 +69,12 @@ static void hide_entry_count(struct stat *folder) {
   folder->st_blocks = FOLDER_BYTES / BLOCK_BYTES;
 }
 
+static bool is_in_proc(const struct stat *status) {
+  static struct stat proc;
+  if (proc.st_dev == 0) check(stat("/proc", &proc), "inspect /proc");
+  return status->st_dev == proc.st_dev;
+}
+
 static void make_repeatable(struct stat *status) {
   uint64_t inode = private_inode(status);
   show_times(status);
@@ -73,6 +82,11 @@ static void make_repeatable(struct stat *status) {
   if (inode != 0) {
     status->st_dev = VISIBLE_DEVICE;
     status->st_ino = inode;
+  } else if (is_in_proc(status)) {
+    // The link count of /proc itself includes the processes of the real machine.
+    if (status->st_ino == PROC_ROOT_INODE) status->st_nlink = 1;
+    else status->st_ino = PROC_ROOT_INODE + visible_inode(status->st_ino);
+    status->st_dev = PROC_DEVICE;
   } else if (is_terminal(status)) {
     status->st_dev = TERMINAL_DEVICE;
   } else if (S_ISFIFO(status->st_mode) || S_ISSOCK(status->st_mode) || status->st_nlink == 0) {
