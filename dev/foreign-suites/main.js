@@ -63,7 +63,12 @@ async function compare(suite, folder) {
   const passing = [...runOnLinux(runner, args, folder).values()].filter(({ outcome }) => outcome === 'pass');
   if (passing.length === 0) throw new Error(`no test of ${suite} passes on Linux: check that the suite is installed`);
   const simulated = await runSimulated(runner, args);
-  return passing.map(({ name }) => ({ outcome: 'not run', detail: '', ...simulated.get(name), name: `${suite} ${name}` }));
+  return passing.map(({ name }) => ({
+    outcome: 'not run',
+    detail: '',
+    ...simulated.get(name),
+    name: `${suite} ${name}`,
+  }));
 }
 
 function reportDifference({ name, outcome, detail }) {
@@ -77,7 +82,8 @@ function reportDifference({ name, outcome, detail }) {
   process.exitCode = 1;
 }
 
-const summarize = (results) => `${results.filter(({ outcome }) => outcome === 'pass').length} of ${results.length} pass`;
+const summarize = (results) =>
+  `${results.filter(({ outcome }) => outcome === 'pass').length} of ${results.length} pass`;
 
 const suites = [...Object.keys(pythonModules), ...goPackages];
 const chosen = process.argv.length > 2 ? process.argv.slice(2) : suites;

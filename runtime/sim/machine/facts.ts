@@ -30,6 +30,9 @@ export const uptimeNsOf = ({ clock }: Machine, now: number): number => initialUp
 /** Converts to the clock ticks of times(2) and /proc. */
 export const ticksOf = (ns: number): number => Math.floor(ns / 1e7);
 
+/** The loopback interface also has this address. No other has one for IPv6. */
+export const ipv6Loopback = { address: '::1', prefixLength: 128 } as const;
+
 export interface NetworkInterface {
   readonly index: number;
   readonly name: string;

@@ -39,7 +39,17 @@ async function branch(command, { imageFolder, seed = 2, refusals = new Map() } =
 
 describe.skipIf(!hasPython)('a checkpoint', () => {
   test('keeps the state of the kernel, so that a program behaves as if it had not been interrupted', async () => {
-    const command = withStates('processes', 'files', 'locks', 'queues', 'listeners', 'edges', 'memory', 'threads', 'timers');
+    const command = withStates(
+      'processes',
+      'files',
+      'locks',
+      'queues',
+      'listeners',
+      'edges',
+      'memory',
+      'threads',
+      'timers',
+    );
     const uninterrupted = await branch(command);
     await withImageFolder(async (imageFolder) => {
       const made = await branch(command, { imageFolder });

@@ -25,7 +25,10 @@ function realFolderOf(path: ProcPath, call: SystemCall, { kernel }: NativeProgra
 }
 
 /** The supervisor's real names depend on where ftest has cached it. */
-const supervisorFiles = new Map([['cmdline', 'init\0'], ['comm', 'init\n']]);
+const supervisorFiles = new Map([
+  ['cmdline', 'init\0'],
+  ['comm', 'init\n'],
+]);
 
 function contentOf(path: ProcPath, call: SystemCall, program: NativeProgram): string {
   const scope = path.thread !== undefined || path.process === 'thread-self' ? 'thread' : 'process';
@@ -54,5 +57,7 @@ export function handleProcPath(call: SystemCall, program: NativeProgram): Outcom
   if (path.process !== undefined && realEntries.test(path.name)) return 'proceed';
   // Nothing is missing from the model if Linux lacks the file too.
   if (path.isOptional || !existsSync(`${realFolderOf(path, call, program)}/${path.name}`)) return failure('ENOENT');
-  return path.isModelledFile ? useSnapshot(path, call, program) : program.reportUnmodelled(call, path.feature, 'ENOENT');
+  return path.isModelledFile
+    ? useSnapshot(path, call, program)
+    : program.reportUnmodelled(call, path.feature, 'ENOENT');
 }

@@ -1,6 +1,6 @@
 /** The network interfaces of a supervised machine, as netlink and ioctl report them. */
 
-import { interfacesOf } from '../../machine/facts.ts';
+import { interfacesOf, ipv6Loopback, type NetworkInterface } from '../../machine/facts.ts';
 import type { NativeProgram } from '../program.ts';
 import { failure, type Outcome, type SystemCall } from '../system-call.ts';
 import { MessageSocket } from './message-sockets.ts';
@@ -19,10 +19,39 @@ const knownRequests: readonly number[] = [messageTypes.getLink, messageTypes.get
 const linkAttributes = { address: 1, name: 3, mtu: 4 } as const;
 const addressAttributes = { address: 1, local: 2, label: 3 } as const;
 const isMultipart = 2;
+const hostScope = 254;
 const headerBytes = 16;
 
 const attribute = (type: number, value: Buffer): Buffer =>
   Buffer.concat([uint16s(4 + value.length, type), value], 4 + Math.ceil(value.length / 4) * 4);
+
+const labelOf = (name: string): Buffer => Buffer.from(`${name}\0`);
+
+/** Returns an `ifinfomsg` with its attributes. */
+const encodeLink = ({ index, name, isLoopback, hardwareAddress }: NetworkInterface): Buffer[] => [
+  uint16s(0, 1),
+  int32(index),
+  int32(flagsOf(isLoopback)),
+  int32(0),
+  attribute(linkAttributes.name, labelOf(name)),
+  attribute(linkAttributes.address, Buffer.from(hardwareAddress)),
+  attribute(linkAttributes.mtu, int32(mtu)),
+];
+
+/** Returns an `ifaddrmsg` with its attributes. */
+const encodeIpv4Address = ({ index, name, address, prefixLength }: NetworkInterface): Buffer[] => [
+  Buffer.of(families.ipv4, prefixLength, 0, 0),
+  int32(index),
+  attribute(addressAttributes.address, octetsOf(address)),
+  attribute(addressAttributes.local, octetsOf(address)),
+  attribute(addressAttributes.label, labelOf(name)),
+];
+
+const encodeIpv6Loopback = ({ index }: NetworkInterface): Buffer[] => [
+  Buffer.of(families.ipv6, ipv6Loopback.prefixLength, 0, hostScope),
+  int32(index),
+  attribute(addressAttributes.address, Buffer.concat([Buffer.alloc(15), Buffer.of(1)])),
+];
 
 /** Answers the requests for all links and all addresses (rtnetlink(7)). The list of routes is empty. */
 export class NetlinkSocket extends MessageSocket {
@@ -60,29 +89,12 @@ export class NetlinkSocket extends MessageSocket {
       const header = [int32(headerBytes + body.length), uint16s(replyType, isMultipart), sequenceNumber, int32(0)];
       this.deliver({ bytes: Buffer.concat([...header, body]), from: this.encode() });
     };
-    for (const { index, name, address, prefixLength, isLoopback, hardwareAddress } of interfacesOf(
-      this.owner.machine,
-    )) {
-      const label = Buffer.from(`${name}\0`);
-      if (type === messageTypes.getLink) {
-        const attributes = [
-          attribute(linkAttributes.name, label),
-          attribute(linkAttributes.address, Buffer.from(hardwareAddress)),
-          attribute(linkAttributes.mtu, int32(mtu)),
-        ];
-        reply(messageTypes.newLink, uint16s(0, 1), int32(index), int32(flagsOf(isLoopback)), int32(0), ...attributes);
-      } else if (type === messageTypes.getAddress) {
-        const attributes = [addressAttributes.address, addressAttributes.local].map((each) =>
-          attribute(each, octetsOf(address)),
-        );
-        reply(
-          messageTypes.newAddress,
-          Buffer.of(families.ipv4, prefixLength, 0, 0),
-          int32(index),
-          ...attributes,
-          attribute(addressAttributes.label, label),
-        );
-      }
+    const family = request[headerBytes];
+    for (const each of interfacesOf(this.owner.machine)) {
+      if (type === messageTypes.getLink) reply(messageTypes.newLink, ...encodeLink(each));
+      if (type !== messageTypes.getAddress) continue;
+      if (family !== families.ipv6) reply(messageTypes.newAddress, ...encodeIpv4Address(each));
+      if (family !== families.ipv4 && each.isLoopback) reply(messageTypes.newAddress, ...encodeIpv6Loopback(each));
     }
     reply(messageTypes.done, int32(0));
     return request.length;

@@ -27,6 +27,9 @@ const has = (flags: number, name: keyof typeof messageFlags): boolean => (flags 
 /** The offsets in `struct msghdr`, and the size of `struct mmsghdr`, which adds a length. */
 const header = { nameLength: 8, controlLength: 40, flags: 48, length: 56, size: 64 } as const;
 
+/** The kernel ignores any further messages of one call. */
+const messagesMax = 1024;
+
 /** The address and the length of each buffer. */
 type Buffers = readonly (readonly [address: number, length: number])[];
 
@@ -108,6 +111,27 @@ export function receiveMessages(call: SystemCall, socket: MessageSocket): number
   if (waits(call, flags) && socket.inbox.length < wanted)
     socket.owner.reportUnmodelled(call, 'the blocking mode of recvmmsg');
   return repeat(call, (at) => receiveMessage(call, socket, at, flags));
+}
+
+/** Returns the address and the length of each destination of a `sendmmsg`. */
+export const destinationsOf = (call: SystemCall): Buffers =>
+  Array.from({ length: Math.min(call.int(2), messagesMax) }, (_, i) => {
+    const bytes = call.read(call.args[1] + i * header.size, header.size);
+    return [Number(bytes.readBigUInt64LE()), bytes.readUInt32LE(header.nameLength)];
+  });
+
+/** Lets the kernel perform a `sendmmsg` or `recvmmsg` without waiting, unless the socket is simulated. */
+export function transferMessagesInKernel(call: SystemCall, program: NativeProgram): number {
+  if (call.descriptor.stream !== 0) return program.reportUnmodelled(call, `${call.name} on a TCP socket`, 'ENOSYS');
+  const flags = call.int(3);
+  call.replaceNumber(3, flags | messageFlags.MSG_DONTWAIT);
+  // The kernel would measure the timeout in real time.
+  call.replaceNumber(4, 0);
+  const result = call.execute();
+  const isPartial = result > 0 && result < call.int(2) && !has(flags, 'MSG_WAITFORONE');
+  if (waits(call, flags) && (isPartial || result === failure('EAGAIN')))
+    program.reportUnmodelled(call, `the blocking mode of ${call.name}`);
+  return result;
 }
 
 /** Rejects a write to a TCP socket, which the supervisor forwards only if it has one of these two flags. */

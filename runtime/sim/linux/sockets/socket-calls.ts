@@ -6,6 +6,7 @@ import { failure, type Outcome, type SystemCall } from '../system-call.ts';
 import { interfaceIoctl, NetlinkSocket } from './interfaces.ts';
 import {
   bufferList,
+  destinationsOf,
   receive,
   receiveFromStream,
   receiveMessage,
@@ -14,6 +15,7 @@ import {
   sendMessage,
   sendMessages,
   singleBuffer,
+  transferMessagesInKernel,
   transmit,
 } from './message-calls.ts';
 import { MessageSocket, UdpSocket } from './message-sockets.ts';
@@ -37,9 +39,6 @@ const on =
   };
 
 const proceed = (): Outcome => 'proceed';
-
-/** Netty passes an invalid descriptor to find out whether a call exists. */
-const failIfProbe = (call: SystemCall): Outcome | undefined => (call.int(0) < 0 ? failure('EBADF') : undefined);
 
 /** Lets the kernel use the address of a Unix socket, unless a real process may listen there. */
 function proceedIfPrivate(call: SystemCall, { disk }: NativeProgram, address: number, length: number): Outcome {
@@ -125,6 +124,11 @@ const sendMessageToOtherSocket = on(
   (call, program) => proceedIfPrivate(call, program, call.readWords(call.args[1], 1)[0] as number, addressBytesMax),
 );
 
+function sendMessagesToOtherSocket(call: SystemCall, program: NativeProgram): Outcome {
+  const outcomes = destinationsOf(call).map((destination) => proceedIfPrivate(call, program, ...destination));
+  return outcomes.find((outcome) => outcome !== 'proceed') ?? transferMessagesInKernel(call, program);
+}
+
 export const socketCalls: CallHandlers = {
   socket: createSocket,
   bind: on(Socket, withAddress('bind'), proceed),
@@ -163,7 +167,7 @@ export const socketCalls: CallHandlers = {
     (call, socket) => sendMessage(call, socket, call.args[1], call.int(2)),
     sendMessageToOtherSocket,
   ),
-  sendmmsg: on(MessageSocket, sendMessages, failIfProbe),
+  sendmmsg: on(MessageSocket, sendMessages, sendMessagesToOtherSocket),
   read: on(MessageSocket, (call, socket) => receive(call, socket, singleBuffer(call))),
   readv: on(MessageSocket, (call, socket) => receive(call, socket, bufferList(call, call.args[1], call.int(2)))),
   recvfrom: on(
@@ -176,5 +180,5 @@ export const socketCalls: CallHandlers = {
     (call, socket) => receiveMessage(call, socket, call.args[1], call.int(2)),
     receiveFromStream,
   ),
-  recvmmsg: on(MessageSocket, receiveMessages, failIfProbe),
+  recvmmsg: on(MessageSocket, receiveMessages, transferMessagesInKernel),
 };

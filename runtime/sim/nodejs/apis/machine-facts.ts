@@ -7,6 +7,7 @@ import v8 from 'node:v8';
 import {
   initialUptimeNs,
   interfacesOf,
+  ipv6Loopback,
   kernelVersion,
   memory as machineMemory,
   type NetworkInterface,
@@ -26,6 +27,13 @@ const describeInterface = ({ address, mask, prefixLength, hardwareAddress, isLoo
   internal: isLoopback,
   cidr: `${address}/${prefixLength}`,
 });
+
+function addressesOf(networkInterface: NetworkInterface): readonly object[] {
+  const ipv4 = describeInterface(networkInterface);
+  if (!networkInterface.isLoopback) return [ipv4];
+  const ipv6 = describeInterface({ ...networkInterface, ...ipv6Loopback, mask: `ffff${':ffff'.repeat(7)}` });
+  return [ipv4, { ...ipv6, family: 'IPv6', scopeid: 0 }];
+}
 
 /** The priority of a process, which is only stored. */
 export const schedulingOf = (): { nice: number } => ({ nice: 0 });
@@ -50,7 +58,7 @@ function installHost(): void {
   patch(os, 'release', () => kernelVersion.release);
   patch(os, 'version', () => kernelVersion.build);
   patch(os, 'networkInterfaces', ({ machine }) =>
-    Object.fromEntries(interfacesOf(machine).map((each) => [each.name, [describeInterface(each)]])),
+    Object.fromEntries(interfacesOf(machine).map((each) => [each.name, addressesOf(each)])),
   );
   patch(os, 'uptime', (incarnation) => (initialUptimeNs + monotonicNs(incarnation)) / 1e9);
   patch(os, 'availableParallelism', () => processors.ids.length);

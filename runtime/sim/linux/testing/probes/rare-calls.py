@@ -4,6 +4,7 @@ import fcntl
 import os
 import socket
 import struct
+import time
 
 from children import *
 from runner import answer, main, probe
@@ -41,24 +42,32 @@ def locks_wait():
     return wait_for_lock(fcntl.flock), wait_for_lock(fcntl.lockf)
 
 
-@probe
-def several_datagrams_in_one_call():
-    def transfer(name, texts, *rest):
-        buffers = [ctypes.create_string_buffer(text, len(text)) for text in texts]
-        vectors = [longs(ctypes.addressof(each), len(each)) for each in buffers]
-        headers = ctypes.create_string_buffer(b''.join(struct.pack('16xPQ32x', ctypes.addressof(each), 1) for each in vectors))
-        count = c(name, udp.fileno(), headers, len(texts), *rest)
-        return count, list(struct.iter_unpack('56xI4x', headers.raw[:-1])), [each.value for each in buffers]
+def transfer(name, own, texts, *rest):
+    """Calls sendmmsg or recvmmsg. Returns the result, and the length and the content of each message."""
+    buffers = [ctypes.create_string_buffer(text, len(text)) for text in texts]
+    vectors = [longs(ctypes.addressof(each), len(each)) for each in buffers]
+    headers = ctypes.create_string_buffer(b''.join(struct.pack('16xPQ32x', ctypes.addressof(each), 1) for each in vectors))
+    count = c(name, own.fileno(), headers, len(texts), *rest)
+    return count, list(struct.iter_unpack('56xI4x', headers.raw[:-1])), [each.value for each in buffers]
 
-    udp, marker = socket.socket(type=socket.SOCK_DGRAM), socket.socket(type=socket.SOCK_DGRAM)
-    for each in udp, marker:
-        each.bind(('127.0.0.1', 0))
+
+def exchange_datagrams(sender, receiver):
+    sent = transfer('sendmmsg', sender, [b'a', b'bc'], 0)
+    time.sleep(0.02)
+    return sent, transfer('recvmmsg', receiver, [bytes(4)] * 3, socket.MSG_DONTWAIT, None)
+
+
+@probe
+def several_udp_datagrams_in_one_call():
+    udp = socket.socket(type=socket.SOCK_DGRAM)
+    udp.bind(('127.0.0.1', 0))
     udp.connect(udp.getsockname())
-    sent = transfer('sendmmsg', [b'a', b'bc'], 0)
-    # The datagrams have arrived once a later one has.
-    udp.sendto(b'', marker.getsockname())
-    marker.recv(1)
-    return sent, transfer('recvmmsg', [bytes(4)] * 3, socket.MSG_DONTWAIT, None)
+    return exchange_datagrams(udp, udp)
+
+
+@probe
+def several_unix_datagrams_in_one_call():
+    return exchange_datagrams(*socket.socketpair(type=socket.SOCK_DGRAM))
 
 
 main()
