@@ -77,6 +77,7 @@ static bool is_in_proc(const struct stat *status) {
 
 static void make_repeatable(struct stat *status) {
   uint64_t inode = private_inode(status);
+  if (is_in_proc(status)) status->st_size = 0;
   show_times(status);
   if (S_ISDIR(status->st_mode) && is_in_project(status)) hide_entry_count(status);
   if (inode != 0) {
