@@ -8,7 +8,9 @@ import type { Untyped } from '../../machine/running.ts';
 import type { Program } from '../programs/program.ts';
 import { Dir, FileHandle, type Run } from './file-handle.ts';
 import { type Operation, operationsOf, optionsOf, rangeOf, type Steps } from './operations.ts';
-import { SystemCalls, textOf } from './system-calls.ts';
+import { PolledFiles } from './polled-files.ts';
+import { type Path, SystemCalls, textOf } from './system-calls.ts';
+import { FSWatcher, watchEvents } from './watchers.ts';
 
 type Callback = (error: unknown, ...results: unknown[]) => void;
 
@@ -173,6 +175,17 @@ function addPromises(fs: Untyped, { operations, run }: Driver): void {
   };
 }
 
+function addWatchers(fs: Untyped, program: Program, { calls }: Driver): void {
+  fs.watch = (path: Path, first: Untyped, second: Untyped): FSWatcher => {
+    const [options, listener] = typeof first === 'function' ? [undefined, first] : [first, second];
+    const watcher = new FSWatcher(program, calls, path, options);
+    return listener ? watcher.on('change', listener) : watcher;
+  };
+  fs.promises.watch = (path: Path, options: unknown) => watchEvents(program, calls, path, options);
+  const { watchFile, unwatchFile } = new PolledFiles(program);
+  Object.assign(fs, { watchFile, unwatchFile });
+}
+
 export function fsOf(incarnation: Incarnation): typeof realFs {
   const program = incarnation as Program;
   const driver = new Driver(program);
@@ -185,6 +198,7 @@ export function fsOf(incarnation: Incarnation): typeof realFs {
     fs[`${name}Sync`] = (...args: unknown[]) => driver.runSync(name, args);
   }
   addPromises(fs, driver);
+  addWatchers(fs, program, driver);
   fs.Dir = Dir;
   for (const name of ['realpath', 'realpathSync']) fs[name].native = fs[name];
   fs.existsSync = (path: unknown): boolean => {

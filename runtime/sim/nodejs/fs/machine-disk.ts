@@ -10,6 +10,7 @@ import { getOrInsert } from '../../../../checkers/group-by.ts';
 import type { PathUse } from '../../../../harness/run/interfaces.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { File, FileError, Folder, type Node, Special } from '../../../disk/disk.ts';
+import { FaultyDisk } from '../../../disk/faulty-disk.ts';
 import { FileContent } from '../../../disk/file-content.ts';
 import { diskPathOf, nativePathOf } from '../../machine/files/paths.ts';
 import {
@@ -22,7 +23,7 @@ import {
 } from '../../machine/files/simulated-disk.ts';
 import { type StoreEntries, storeEntriesOf } from '../../machine/files/store-entries.ts';
 import { pathObserverOf } from '../../machine/files/used-paths.ts';
-import type { Machine } from '../../machine/incarnation.ts';
+import type { Incarnation, Machine } from '../../machine/incarnation.ts';
 import { ProcPath } from '../../machine/proc/proc-path.ts';
 import { runAs, running } from '../../machine/running.ts';
 import type { World } from '../../machine/world.ts';
@@ -39,6 +40,11 @@ export interface ResolvedPath {
   readonly node: Node | undefined;
 }
 
+/** A change that watchers get: to a name in a folder, or to an inode's content or attributes, link count, or place. */
+export type FileChange =
+  | { readonly kind: 'entry'; readonly folder: Folder; readonly name: string }
+  | { readonly kind: 'modified' | 'links' | 'moved'; readonly node: Node };
+
 export function contentOf({ content }: File): Buffer {
   const bytes = Buffer.allocUnsafeSlow(content.size);
   content.read(0, bytes);
@@ -50,6 +56,9 @@ export class MachineDisk extends SimulatedDisk {
   /** The real paths that have been looked at. Each is copied only once, so that it can be deleted. */
   readonly #imported = new Set<string>();
   readonly #inodeNumbers = new WeakMap<Node, number>();
+  readonly #watchers = new Set<(change: FileChange) => void>();
+  /** Performs the changes in the memory folder. It gets no faults. */
+  readonly #memory = Object.assign(new FaultyDisk(attributesOf(0, 0)), { model: 'posix' as const });
   #inodes = 0;
 
   constructor(machine: Machine) {
@@ -63,17 +72,41 @@ export class MachineDisk extends SimulatedDisk {
     this.makeFolders(diskPathOf('/', path), 0o755, addDurableEntry);
   }
 
+  /** Returns the file system of a resolved path. */
+  at(path: string): FaultyDisk {
+    return isOnDisk(path) ? this.disk : this.#memory;
+  }
+
+  /** Calls `watcher` for each change, until its owner ends or the returned function is called. */
+  watch(owner: Incarnation, watcher: (change: FileChange) => void): () => void {
+    this.#watchers.add(watcher);
+    const forget = owner.onEnd(() => this.#watchers.delete(watcher));
+    return () => {
+      forget();
+      this.#watchers.delete(watcher);
+    };
+  }
+
+  notify(change: FileChange): void {
+    for (const watcher of this.#watchers) watcher(change);
+  }
+
+  notifyOfEntry({ folder, name }: Pick<ResolvedPath, 'folder' | 'name'>): void {
+    this.notify({ kind: 'entry', folder, name });
+  }
+
   /** Creates a folder and its parents, and returns the first one that was missing. */
   makeFolders(
     path: string,
     mode: number,
-    link: typeof addDurableEntry = (...entry) => this.disk.link(...entry),
+    link: typeof addDurableEntry = (...entry) => this.at(path).link(...entry),
   ): string | undefined {
     const first = path === '/' ? undefined : this.makeFolders(posix.dirname(path), mode, link);
     const { folder, name, node } = this.find(path);
     if (node instanceof Folder) return first;
     if (node !== undefined) throw new FileError('EEXIST');
     link(folder, name, new Folder(attributesOf(constants.S_IFDIR | mode)));
+    this.notifyOfEntry({ folder, name });
     return first ?? path;
   }
 
@@ -85,6 +118,7 @@ export class MachineDisk extends SimulatedDisk {
     if (!(node instanceof File)) throw new FileError('EISDIR');
     if (!folder.entries.has(name)) addDurableEntry(folder, name, node);
     node.content.replace(bytes);
+    this.notify({ kind: 'modified', node });
   }
 
   /** Resolves an absolute path. */
@@ -137,7 +171,7 @@ export class MachineDisk extends SimulatedDisk {
     let parent = this.#rootFolder;
     for (const name of memoryFolder.split('/').slice(1)) {
       const folder = new Folder(attributesOf(constants.S_IFDIR | 0o755, importedMs));
-      addDurableEntry(parent, name, folder);
+      parent.set(name, folder);
       parent = folder;
     }
   }

@@ -53,7 +53,7 @@ const newOwner: Change = (old, uid, gid) => ({ uid: uid === -1 ? old.uid : uid, 
 const newTimes: Change = (_, read, changed) => ({ readMs: millisecondsOf(read), changedMs: millisecondsOf(changed) });
 
 /** Applies the `encoding` option to a name or a path that an operation returns. */
-function encoded(name: string, options: unknown): string | Buffer {
+export function encoded(name: string, options: unknown): string | Buffer {
   const { encoding } = optionsOf(options);
   return encoding === 'buffer' ? Buffer.from(name) : Buffer.from(name).toString(encoding ?? 'utf8');
 }
@@ -72,8 +72,9 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
   const change =
     (syscall: string, attributesOf: Change, followsLast = true) =>
     (target: Path | number, ...args: unknown[]): void => {
-      const { attributes } = calls.inode(syscall, target, followsLast);
-      Object.assign(attributes, attributesOf(attributes, ...args));
+      const node = calls.inode(syscall, target, followsLast);
+      Object.assign(node.attributes, attributesOf(node.attributes, ...args));
+      calls.machineDisk.notify({ kind: 'modified', node });
     };
   const chmod = change('chmod', (old, mode) => ({ mode: (old.mode & constants.S_IFMT) | modeOf(mode) }));
   const chown = change('chown', newOwner);

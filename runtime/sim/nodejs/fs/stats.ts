@@ -39,6 +39,13 @@ export function statsOf(node: Node, ino: number, isBigInt = false): Stats {
   return Object.create(prototype, Object.getOwnPropertyDescriptors(fields));
 }
 
+/** The status that `watchFile` reports for a missing file. */
+export const missingStats = (isBigInt = false): Stats =>
+  Object.assign(statsOf(new File({ mode: 0, uid: 0, gid: 0, readMs: 0, changedMs: 0 }), 0, isBigInt), {
+    dev: isBigInt ? 0n : 0,
+    blksize: isBigInt ? 0n : 0,
+  });
+
 const fileSystem: Readonly<Record<string, number>> = {
   ...{ type: 0xef53, bsize: blockBytes, frsize: blockBytes },
   ...{ blocks: 2 ** 24, bfree: 2 ** 23, bavail: 2 ** 23, files: 2 ** 20, ffree: 2 ** 19 },

@@ -169,7 +169,7 @@ export class SystemCalls {
     if (found instanceof Special) fail('ELOOP');
     const node =
       found ?? this.#create(place, new File(attributesOf(constants.S_IFREG | (mode & 0o777 & ~this.#program.umask))));
-    if (flags & O_TRUNC && node instanceof File) this.#resize(node, 0);
+    if (flags & O_TRUNC && found instanceof File) this.#resize(path, found, 0);
     return { path, flags, node, position: 0 };
   }
 
@@ -179,8 +179,10 @@ export class SystemCalls {
   }
 
   #create<Created extends Node>({ path, folder, name }: ResolvedPath, node: Created): Created {
-    if (!folder.entries.has(name) && isOnDisk(path)) this.machineDisk.disk.requireSpace(1);
-    this.machineDisk.disk.link(folder, name, node);
+    if (!folder.entries.has(name)) this.machineDisk.at(path).requireSpace(1);
+    this.machineDisk.at(path).link(folder, name, node);
+    this.machineDisk.notify({ kind: 'links', node });
+    this.machineDisk.notifyOfEntry({ folder, name });
     return node;
   }
 
@@ -218,9 +220,11 @@ export class SystemCalls {
         if (device !== undefined) return bytes.length;
         if (!(node instanceof File && flags & (O_WRONLY | O_RDWR))) return fail('EBADF');
         const at = flags & O_APPEND ? node.content.size : position < 0 ? file.position : position;
-        if (isOnDisk(file.path)) this.machineDisk.disk.requireSpace(node.content.bytesToAllocate(at, bytes.length));
-        if (bytes.length > 0) this.machineDisk.disk.write(node, at, bytes);
-        node.attributes.changedMs = Date.now();
+        this.machineDisk.at(file.path).requireSpace(node.content.bytesToAllocate(at, bytes.length));
+        if (bytes.length > 0) {
+          this.machineDisk.at(file.path).write(node, at, bytes);
+          this.#modified(node);
+        }
         file.lastWrite = { offset: at, length: bytes.length };
         if (position < 0) file.position = at + bytes.length;
         this.machineDisk.followers.get(file.path)?.(bytes);
@@ -248,17 +252,28 @@ export class SystemCalls {
       'ftruncate',
       [],
       () => {
-        const { node, flags } = this.file(fd);
-        if (node instanceof File && flags & (O_WRONLY | O_RDWR)) this.#resize(node, size);
+        const { path, node, flags } = this.file(fd);
+        if (node instanceof File && flags & (O_WRONLY | O_RDWR)) this.#resize(path, node, size);
         else fail('EINVAL');
       },
       { fd },
     );
   }
 
-  #resize(file: File, size: number): void {
-    this.machineDisk.disk.resize(file, size);
-    file.attributes.changedMs = Date.now();
+  #resize(path: string, file: File, size: number): void {
+    this.machineDisk.at(path).resize(file, size);
+    this.#modified(file);
+  }
+
+  #modified(node: File): void {
+    node.attributes.changedMs = Date.now();
+    this.machineDisk.notify({ kind: 'modified', node });
+  }
+
+  /** Notifies watchers that an entry no longer has the node that it had. */
+  #replaced(place: ResolvedPath): void {
+    if (place.node !== undefined) this.machineDisk.notify({ kind: 'links', node: place.node });
+    this.machineDisk.notifyOfEntry(place);
   }
 
   mkdir(target: Path, mode: number, isRecursive: boolean): string | undefined {
@@ -274,14 +289,16 @@ export class SystemCalls {
     this.call('rmdir', [target], (path) => {
       const place = this.existing(path, false);
       if (this.machineDisk.namesIn(place).length > 0) fail('ENOTEMPTY');
-      this.machineDisk.disk.removeFolder(place.folder, place.name);
+      this.machineDisk.at(place.path).removeFolder(place.folder, place.name);
+      this.#replaced(place);
     });
   }
 
   unlink(target: Path): void {
     this.call('unlink', [target], (path) => {
-      const { folder, name } = this.existing(path, false);
-      this.machineDisk.disk.unlink(folder, name);
+      const place = this.existing(path, false);
+      this.machineDisk.at(place.path).unlink(place.folder, place.name);
+      this.#replaced(place);
     });
   }
 
@@ -289,13 +306,19 @@ export class SystemCalls {
     this.call('rename', [source, target], (sourcePath, targetPath) => {
       const [from, to] = [this.existing(sourcePath, false), this.machineDisk.find(targetPath, false)];
       if (to.path.startsWith(`${from.path}/`)) fail('EINVAL');
-      this.machineDisk.disk.rename(from.folder, from.name, to.folder, to.name, true);
+      if (isOnDisk(from.path) !== isOnDisk(to.path)) fail('EXDEV');
+      this.machineDisk.at(from.path).rename(from.folder, from.name, to.folder, to.name, true);
+      if (from.node === to.node) return;
+      this.machineDisk.notifyOfEntry(from);
+      this.#replaced(to);
+      this.machineDisk.notify({ kind: 'moved', node: from.node });
     });
   }
 
   link(source: Path, target: Path): void {
     this.call('link', [source, target], (sourcePath, targetPath) => {
-      const [{ node }, place] = [this.existing(sourcePath, false), this.machineDisk.find(targetPath, false)];
+      const [{ node, path }, place] = [this.existing(sourcePath, false), this.machineDisk.find(targetPath, false)];
+      if (isOnDisk(path) !== isOnDisk(place.path)) fail('EXDEV');
       this.#create(place, node instanceof Folder ? fail('EPERM') : node);
     });
   }
