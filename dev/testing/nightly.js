@@ -108,6 +108,10 @@ const parts = {
     what: 'each third-party system with safe settings, three times for one minute',
     run: () => bench('long-runs', 'safe'),
   },
+  power: {
+    what: '1,000 power failures each of PostgreSQL, SQLite, and etcd with safe settings, and a violation with unsafe ones',
+    run: () => bench('power-failures', '--failures=1000', `--seed=${Math.floor(Date.now() / 1000)}`),
+  },
   findings: {
     what: 'each command in docs/findings.md, up to five times',
     run: () => bench('long-runs', 'findings'),
