@@ -78,7 +78,7 @@ const damageNemesis = (
 export const diskNemeses: readonly Nemesis[] = [
   processNemesis({
     begin: 'lose-unfsynced',
-    summary: 'Cuts the power to nodes and restarts them. All unsynced writes are lost.',
+    summary: 'Cuts the power to nodes and restarts them. Unsynced writes are lost.',
   }),
   processNemesis({
     begin: 'torn-write',

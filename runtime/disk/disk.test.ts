@@ -1,9 +1,9 @@
 /** Compares the disk with a model in which all synced changes survive a power failure. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { seeds } from '../../dev/testing/cases.ts';
 import { randomStream } from '../../harness/support/random.ts';
 import { compareWithModel, type DiskStep, type Files, type Subject } from '../testing/disk-model.ts';
-import { Disk, File, FileError, Folder, type Node } from './disk.ts';
+import { Disk, File, FileError, Folder, type Node, writeBacks } from './disk.ts';
 
 const attributes = () => ({ mode: 0, uid: 0, gid: 0, readMs: 0, changedMs: 0 });
 
@@ -15,10 +15,13 @@ function refuse(): never {
 
 /** Adapts a Disk to operations on paths. */
 class DiskOfPaths implements Subject {
-  readonly disk = new Disk(attributes());
+  readonly disk: Disk;
+  readonly reorders: boolean;
   readonly #volume = new Folder(attributes());
 
-  constructor() {
+  constructor(random = undefined) {
+    this.disk = new Disk(attributes(), random);
+    this.reorders = random !== undefined;
     this.disk.root.set('1', this.#volume);
   }
 
@@ -54,7 +57,7 @@ class DiskOfPaths implements Subject {
 
   #carryOut(step: DiskStep): void {
     const { disk } = this;
-    if (step.do === 'fail-power') disk.failPower();
+    if (step.do === 'fail-power') disk.failPower(step.isTorn);
     else if (step.do === 'sync') disk.sync(this.find(step.path));
     else if (step.do === 'write') disk.write(this.#file(step.path), step.offset, step.bytes);
     else if (step.do === 'resize') disk.resize(this.#file(step.path), step.size);
@@ -103,6 +106,19 @@ test('matches the model after random operations', async () => {
     failures += await compareWithModel(new DiskOfPaths(), randomStream(seed, 'steps'), 60);
   }
   expect(failures).toBeGreaterThan(900);
+});
+
+test('leaves only states that the model allows if it reorders writes', async () => {
+  let reordered = 0;
+  const count = ({ reorderedFiles }) => {
+    reordered += reorderedFiles;
+  };
+  writeBacks.subscribe(count);
+  onTestFinished(() => void writeBacks.unsubscribe(count));
+  for (const seed of seeds(300)) {
+    await compareWithModel(new DiskOfPaths(randomStream(seed, 'disk')), randomStream(seed, 'steps'), 60);
+  }
+  expect(reordered).toBeGreaterThan(2);
 });
 
 describe.each([

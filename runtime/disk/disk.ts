@@ -17,7 +17,7 @@
  * except for the start of a torn write. The other half reorder writes, by the rules in write-back.ts:
  * - A plain power failure keeps some pages that were overwritten in place. It still loses all unsynced names and sizes,
  *   and at least one dirty page of each file, so that it always exposes a missing sync.
- * - A torn write keeps any subset of the dirty pages of all files. In half of those cases the journal was committed, so
+ * - A torn write keeps any subset of the dirty pages of all files. In most of those cases the journal was committed, so
  *   that files may have grown and, except under `posix`, all directory changes survive.
  */
 import { channel } from 'node:diagnostics_channel';
@@ -302,7 +302,7 @@ export class Disk {
   }
 
   #writeBack(random: Random, torn: boolean): void {
-    const isCommitted = torn && random.chance(1, 2);
+    const isCommitted = torn && random.chance(3, 4);
     if (isCommitted) this.#persistUpTo(this.#changes);
     const rules = { random, isCommitted, ordersAppends: this.model !== 'posix', alwaysLoses: !torn };
     const counts: WriteBackCounts = { keptPages: 0, lostPages: 0, reorderedFiles: 0 };
@@ -316,11 +316,12 @@ export class Disk {
     writeBacks.publish(counts);
   }
 
-  /** Returns the files that have a durable name. */
+  /** Returns the files that have a durable name, in an order that depends only on those names. */
   #filesOnDisk(): readonly File[] {
     const found = new Set([...this.root.entries.values()].map(({ node }) => node));
     for (const node of found) {
-      if (node instanceof Folder) for (const child of node.onDisk.values()) found.add(child);
+      if (node instanceof Folder)
+        for (const name of [...node.onDisk.keys()].sort()) found.add(node.onDisk.get(name) as Node);
     }
     return [...found].filter((node) => node instanceof File);
   }

@@ -38,12 +38,16 @@ export class FileContent {
   /** The value of `#writes` at the last sync that left no dirty page. */
   #syncedWrites = 0;
 
-  /** Returns content that is already durable. It shares the memory of `bytes`, which must not change afterwards. */
+  /**
+   * Returns content that is already durable. It shares the memory of `bytes`, which must not change afterwards.
+   * A page of zeros may be a hole or preallocated, so it counts as allocated but never written.
+   */
   static durable(bytes: Uint8Array): FileContent {
     const content = new FileContent();
     for (const { page, at, count } of slices(0, bytes.length)) {
       const view = new Uint8Array(bytes.buffer, bytes.byteOffset + at, count);
-      if (count === pageBytes) content.#pages.set(page, view);
+      if (Buffer.compare(view, zeros) === 0) content.#reserved.add(page);
+      else if (count === pageBytes) content.#pages.set(page, view);
       else content.#writable(page).set(view);
     }
     content.#size = bytes.length;
@@ -289,8 +293,8 @@ export class FileContent {
 
   #writable(page: number): Page {
     const content = this.#pages.get(page);
+    if (content !== undefined && this.#unsynced.has(page)) return content;
     this.#markDirty(page);
-    if (content !== undefined && this.#onDisk.has(page)) return content;
     if (!this.#onDisk.has(page)) this.#onDisk.set(page, content);
     const copy = content?.slice() ?? new Uint8Array(pageBytes);
     this.#pages.set(page, copy);

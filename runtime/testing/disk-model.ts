@@ -1,6 +1,7 @@
 /**
  * An independent model of which data a disk preserves. It keeps full copies of all names and contents, whereas the disk
- * uses pages and a journal. Tests apply the same random operations to both.
+ * uses pages and a journal. Tests apply the same random operations to both. If the disk reorders writes, the model checks
+ * that the state after a power failure is one that ext4 allows, and continues from that state.
  */
 import type { Random } from '../../harness/support/random.ts';
 
@@ -10,7 +11,7 @@ export type DiskStep =
   | { readonly do: 'rename' | 'link'; readonly path: string; readonly to: string }
   | { readonly do: 'write'; readonly path: string; readonly offset: number; readonly bytes: Uint8Array }
   | { readonly do: 'resize'; readonly path: string; readonly size: number }
-  | { readonly do: 'fail-power' };
+  | { readonly do: 'fail-power'; readonly isTorn?: boolean };
 
 /** Maps each path to a file's content, or to null for a folder. */
 export type Files = ReadonlyMap<string, Uint8Array | null>;
@@ -24,6 +25,8 @@ interface Change {
   readonly concerned: readonly number[];
   /** A file whose content is persisted together with the change. */
   readonly file?: number;
+  /** The size to which that file was truncated. */
+  readonly size?: number;
 }
 
 /** Describes the first difference between two sets of files, or returns undefined if they are equal. */
@@ -95,7 +98,7 @@ class DiskModel {
         const resized = new Uint8Array(step.size);
         resized.set(content.subarray(0, step.size));
         this.#contents.set(id, resized);
-        if (step.size < content.length) this.#changes.push({ names, concerned: [id], file: id });
+        if (step.size < content.length) this.#changes.push({ names, concerned: [id], file: id, size: step.size });
         return true;
       }
       case 'unlink':
@@ -116,6 +119,40 @@ class DiskModel {
       default:
         return this.#rename(id, step.path, step.to);
     }
+  }
+
+  /** Makes the files durable if a power failure that reorders writes may leave them. Otherwise changes nothing. */
+  acceptReordered(found: Files, isTorn: boolean): void {
+    const candidates = [this.#keptNames, ...(isTorn ? this.#changes.map(({ names }) => names) : [])];
+    const fits = (id: number | undefined, content: Uint8Array | null): boolean => {
+      if (id === undefined || this.#contents.has(id) !== (content !== null)) return false;
+      return content === null || this.#maySurvive(id, content, isTorn);
+    };
+    const names = candidates.find(
+      (each) => each.size === found.size + 1 && [...found].every(([path, content]) => fits(each.get(path), content)),
+    );
+    if (names === undefined) return;
+    this.#keptNames = names;
+    for (const [path, content] of found) if (content !== null) this.#kept.set(names.get(path) as number, content);
+  }
+
+  #maySurvive(id: number, found: Uint8Array, isTorn: boolean): boolean {
+    const [old, latest] = [this.#kept.get(id) ?? new Uint8Array(), this.#contents.get(id) as Uint8Array];
+    const truncatedTo = Math.min(...this.#changes.flatMap(({ file, size }) => (file === id ? (size ?? []) : [])));
+    if (isTorn) {
+      if (found.length < Math.min(old.length, truncatedTo) || found.length > Math.max(old.length, latest.length))
+        return false;
+      return found.every(
+        (byte, at) => byte === (old[at] ?? 0) || byte === latest[at] || (byte === 0 && at >= truncatedTo),
+      );
+    }
+    for (let start = 0; start < found.length; start += 4096) {
+      const end = Math.min(start + 4096, found.length);
+      const equals = (version: Uint8Array): boolean =>
+        Buffer.compare(found.subarray(start, end), version.subarray(start, end)) === 0;
+      if (!equals(old) && !(end <= truncatedTo && equals(latest))) return false;
+    }
+    return found.length === old.length;
   }
 
   #make(path: string, isFile: boolean): boolean {
@@ -179,10 +216,13 @@ class DiskModel {
 
 const names = ['a', 'b', 'c', 'folder', 'folder/a', 'folder/b', 'folder/inner', 'folder/inner/a'];
 
+/** With these, a file often has several dirty pages. */
+const fewNames = ['a', 'a', 'a', 'b'];
+
 /** Offsets around the boundaries of pages and sectors. */
 const places = [0, 1, 500, 511, 4095, 4096, 4097, 9000];
 
-function drawStep(random: Random): DiskStep {
+function drawStep(random: Random, names: readonly string[]): DiskStep {
   const path = random.pick(names);
   const kinds = ['create', 'create', 'make-folder', 'write', 'write', 'write', 'resize', 'rename', 'rename'] as const;
   const kind = random.pick([
@@ -217,6 +257,8 @@ export interface Subject {
   /** Applies a step. Returns false if the file system rejects it. */
   take(step: DiskStep): boolean | Promise<boolean>;
   readonly files: Files;
+  /** Whether its power failures may keep unsynced data. The last one is then a torn write. */
+  readonly reorders?: boolean;
 }
 
 /**
@@ -228,11 +270,16 @@ export async function compareWithModel(subject: Subject, random: Random, count: 
   const steps: string[] = [];
   let failures = 0;
   for (let i = 0; i < count; i++) {
-    const step = i === count - 1 ? ({ do: 'fail-power' } as const) : drawStep(random);
+    const step =
+      i === count - 1
+        ? ({ do: 'fail-power', isTorn: subject.reorders === true } as const)
+        : drawStep(random, subject.reorders ? fewNames : names);
     steps.push(
       JSON.stringify({ ...step, ...('bytes' in step ? { bytes: `${step.bytes.length} of ${step.bytes[0]}` } : {}) }),
     );
-    const [found, expected] = [await subject.take(step), model.take(step)];
+    const found = await subject.take(step);
+    if (step.do === 'fail-power' && subject.reorders) model.acceptReordered(subject.files, step.isTorn === true);
+    const expected = model.take(step);
     const difference =
       found !== expected
         ? `the last step was unexpectedly ${found ? 'accepted' : 'rejected'}`

@@ -15,6 +15,7 @@ import {
   rmdirSync,
   statSync,
   unlinkSync,
+  writeFileSync,
   writeSync,
 } from 'node:fs';
 import { appendFile, type FileHandle, open as openFile } from 'node:fs/promises';
@@ -116,6 +117,22 @@ describe.skipIf(lack !== undefined)('mounted disks', () => {
     for (const seed of seeds(3)) {
       await compareWithModel(new MountedFiles(await disks.add(`n${seed}`, 1)), randomStream(seed, 'mounted'), 60);
     }
+  });
+
+  test('reorder unsynced writes if they have a seed', async ({ onTestFinished }) => {
+    const seeded = await Disks.open(program.path, newRunLabels(), 'ext4', 1);
+    onTestFinished(() => seeded.close());
+    const disk = await seeded.add('n1', 1);
+    const path = join(disk.folders[0] as string, 'pages');
+    const states = new Set();
+    for (let i = 0; i < 30; i++) {
+      writeFileSync(path, 'o'.repeat(4097), { flush: true });
+      for (const offset of [0, 4096]) open(path, 'r+', (file) => writeSync(file, 'n', offset));
+      await disk.failPower();
+      const text = readFileSync(path, 'latin1');
+      states.add(text[0] + text[4096]);
+    }
+    expect([...states].sort()).toEqual(['no', 'on', 'oo']);
   });
 
   test('persist O_DSYNC writes and support fallocate', async () => {

@@ -16,6 +16,8 @@ export const commands = [
   'mountProject',
   /** The payload has the path of a log file. */
   'follow',
+  /** Gives a new file the times of a former one. The payload has the former inode number in 64 bits, and the path. */
+  'inheritTimes',
   /** The program's id, its first stream, and its number of arguments. The payload has the words of `become_program`. */
   'start',
   /** A program. The supervisor replies once it has gone. */

@@ -113,7 +113,10 @@ export class NativeDisk extends SimulatedDisk {
 
   protected reboot(): void {
     runAs(undefined, () => {
-      this.mirror?.rollBack();
+      for (const { path, formerInode } of this.mirror?.rollBack() ?? []) {
+        const inode = Buffer.from(BigUint64Array.of(formerInode).buffer);
+        this.kernel.request('inheritTimes', [], Buffer.concat([inode, nullTerminated(path)]));
+      }
       this.mirror &&= new FileMirror(this.disk, this.kernel.root);
       const memory = this.#placeOf(memoryFolder);
       for (const name of readdirSync(memory)) rmSync(`${memory}/${name}`, { recursive: true });

@@ -1,6 +1,6 @@
 /** Reads and writes the files of a supervised machine from outside, whatever permissions its programs have given them. */
 
-import { closeSync, ftruncateSync, futimesSync, openSync, readSync, writeSync } from 'node:fs';
+import { closeSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
 import { type FileContent, pageBytes } from '../../../disk/file-content.ts';
 import { chmodSync, statSync, taped } from '../checkpoint/taped-files.ts';
 
@@ -36,14 +36,13 @@ function readRangeDirectly(place: string, offset: number, length: number): Buffe
   return withOpenFile(place, 'r', (fd) => bytes.subarray(0, readSync(fd, bytes, 0, length, offset)));
 }
 
-/** Gives a file the size and some pages of `content`, and keeps its times. It is not taped, because no shared boot has a fault. */
+/** Gives a file the size and some pages of `content`. It is not taped, because no shared boot has a fault. */
 export function patchFile(place: string, content: FileContent, pages: readonly number[]): void {
-  const { size, atimeMs, mtimeMs } = statSync(place);
+  const { size } = statSync(place);
   if (pages.length === 0 && size === content.size) return;
   withOpenFile(place, 'r+', (fd) => {
     ftruncateSync(fd, content.size);
     const bytes = Buffer.allocUnsafe(pageBytes);
     for (const page of pages) writeSync(fd, bytes, 0, content.read(page * pageBytes, bytes), page * pageBytes);
-    futimesSync(fd, atimeMs / 1000, mtimeMs / 1000);
   });
 }

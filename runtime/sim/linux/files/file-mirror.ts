@@ -30,7 +30,7 @@ const exactly = { bigint: true, throwIfNoEntry: false } as const;
 const lstatOf = (place: string): BigIntStats | undefined => orUndefined(() => lstatSync(place, exactly));
 
 /** Whether a file is in the lower layer of an overlay, in which a change separates it from its other hard links. */
-const isBelowOverlay = ({ ino }: BigIntStats): boolean => ino >= 2n ** 63n;
+const isBelowOverlay = ({ ino }: BigIntStats): boolean => BigInt.asIntN(64, ino) < 0n;
 
 const attributesIn = ({ mode, atimeMs, mtimeMs }: BigIntStats): Attributes => ({
   ...attributesOf(Number(mode), Number(mtimeMs)),
@@ -45,6 +45,8 @@ export class FileMirror {
   readonly #files: RootFolder;
   readonly #root = new Folder(attributesOf(0, 0));
   readonly #filesByInode = new Map<string, File>();
+  /** The inode number that each node had at its latest `copyAttributes`. */
+  readonly #inodes = new WeakMap<Node, bigint>();
 
   constructor(disk: Disk, files: RootFolder) {
     this.#files = files;
@@ -105,7 +107,9 @@ export class FileMirror {
 
   copyAttributes(node: Node | undefined, place: string): void {
     const stats = node && lstatOf(place);
-    if (node !== undefined && stats !== undefined) Object.assign(node.attributes, attributesIn(stats));
+    if (node === undefined || stats === undefined) return;
+    Object.assign(node.attributes, attributesIn(stats));
+    this.#inodes.set(node, stats.ino);
   }
 
   /** Copies the stores through mappings into the model. They cause no system call, so only a comparison finds them. */
@@ -141,14 +145,20 @@ export class FileMirror {
     for (const { place, content, pages } of files) patchFile(place, content, pages);
   }
 
-  /** Undoes the changes that have not reached the disk. No program may be running, and the mirror is useless afterwards. */
-  rollBack(): void {
+  /**
+   * Undoes the changes that have not reached the disk, and returns the files that have got a new inode. No program may be
+   * running, and the mirror is useless afterwards.
+   */
+  rollBack(): readonly { readonly path: string; readonly formerInode: bigint }[] {
     this.copyAllMappedChanges();
     for (const [node, place] of this.#nodes()) {
       this.copyAttributes(node, place);
       if (node instanceof File) patchFile(place, node.content.surviving(), node.content.divergentPages);
     }
-    new Rollback().restoreNames(this.#root, this.#files.path);
+    return [...new Rollback().restoreNames(this.#root, this.#files.path)].map(([node, place]) => ({
+      path: place.slice(this.#files.path.length),
+      formerInode: this.#inodes.get(node) ?? 0n,
+    }));
   }
 
   *#nodes(folder = this.#root, place = this.#files.path): Generator<readonly [node: Node, place: string]> {

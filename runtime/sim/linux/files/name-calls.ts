@@ -25,10 +25,16 @@ function entryOf(
   return disk.mirror?.entryAt(disk.pathOf(call, call.readText(call.args[path] as number), from, followsLast));
 }
 
-function create(call: SystemCall, { disk, mirror }: NativeDisk, { folder, name, place }: MirroredEntry): number {
+/** @param linked The file of a hard link. Its inode number may change if an overlay copies it for that. */
+function create(
+  call: SystemCall,
+  { disk, mirror }: NativeDisk,
+  { folder, name, place }: MirroredEntry,
+  linked?: File,
+): number {
   disk.requireSpace(pageBytes);
   const result = call.execute();
-  const node = result < 0 ? undefined : mirror?.nodeFor(place);
+  const node = result < 0 ? undefined : (linked ?? mirror?.nodeFor(place));
   if (node !== undefined) disk.link(folder, name, node);
   return result;
 }
@@ -54,8 +60,8 @@ const creating =
   (call, { disk }) => {
     const entry = entryOf(call, disk, argument);
     if (entry === undefined || entry.node !== undefined) return 'proceed';
-    if (source !== undefined) entryOf(call, disk, source);
-    return disk.hasPower ? create(call, disk, entry) : untilKilled;
+    const linked = source && entryOf(call, disk, source)?.node;
+    return disk.hasPower ? create(call, disk, entry, linked instanceof File ? linked : undefined) : untilKilled;
   };
 
 const removing =

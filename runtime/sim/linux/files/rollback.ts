@@ -15,18 +15,19 @@ import { patchFile, withAccess } from './file-access.ts';
 export class Rollback {
   /** A place of each node that exists under a durable name. */
   readonly #places = new Map<Node, string>();
-  readonly #changedFolders = new Set<Folder>();
+  readonly #created = new Map<Node, string>();
 
-  restoreNames(root: Folder, rootPlace: string): void {
+  /** Returns the place of each node that had to be created or linked again, and so may have another inode number. */
+  restoreNames(root: Folder, rootPlace: string): ReadonlyMap<Node, string> {
     this.#removeLostNames(root, rootPlace);
     for (const [node, place] of [...this.#places]) if (node instanceof Folder) this.#addDurableNames(node, place);
-    for (const folder of this.#changedFolders) restoreTimes(folder, this.#places.get(folder) as string);
+    return this.#created;
   }
 
   #removeLostNames(folder: Folder, place: string): void {
     this.#places.set(folder, place);
     for (const [name, { node }] of folder.entries) {
-      if (folder.onDisk.get(name) !== node) this.#remove(folder, place, name);
+      if (folder.onDisk.get(name) !== node) remove(place, name);
       else if (node instanceof Folder) this.#removeLostNames(node, `${place}/${name}`);
       else this.#places.set(node, `${place}/${name}`);
     }
@@ -36,14 +37,9 @@ export class Rollback {
     for (const [name, node] of folder.onDisk) {
       if (folder.entries.get(name)?.node === node) continue;
       // A socket or a named pipe, which the model does not follow, may have taken the name.
-      this.#remove(folder, place, name);
+      remove(place, name);
       withAccess(place, () => this.#create(node, `${place}/${name}`));
     }
-  }
-
-  #remove(folder: Folder, place: string, name: string): void {
-    this.#changedFolders.add(folder);
-    withAccess(place, () => rmSync(`${place}/${name}`, { recursive: true, force: true }));
   }
 
   /** A socket or a named pipe is not created again. */
@@ -51,7 +47,9 @@ export class Rollback {
     const existing = this.#places.get(node);
     if (existing !== undefined) {
       // Without a journal, a folder that was moved may be in two places, but it can have only one parent.
-      if (!(node instanceof Folder)) linkSync(existing, place);
+      if (node instanceof Folder) return;
+      linkSync(existing, place);
+      this.#created.set(node, place);
       return;
     }
     if (node instanceof Folder) mkdirSync(place);
@@ -61,7 +59,9 @@ export class Rollback {
     this.#places.set(node, place);
     if (node instanceof Folder) for (const [name, child] of node.onDisk) this.#create(child, `${place}/${name}`);
     if (node instanceof Folder || node instanceof File) chmodSync(place, node.attributes.mode);
-    restoreTimes(node, place);
+    // The supervisor uses the kernel's times for a file of the project that no program has inspected.
+    lutimesSync(place, node.attributes.readMs / 1000, node.attributes.changedMs / 1000);
+    this.#created.set(node, place);
   }
 }
 
@@ -71,6 +71,6 @@ function createFile(file: File, place: string): void {
   patchFile(place, content, content.writtenPages);
 }
 
-function restoreTimes({ attributes }: Node, place: string): void {
-  lutimesSync(place, attributes.readMs / 1000, attributes.changedMs / 1000);
+function remove(folder: string, name: string): void {
+  withAccess(folder, () => rmSync(`${folder}/${name}`, { recursive: true, force: true }));
 }

@@ -94,6 +94,10 @@ _Noreturn void serve_commands(void) {
       case MOUNT_PROJECT:
         reply(add_mounts(&frame, payload), NULL, 0);
         break;
+      case INHERIT_TIMES:
+        inherit_times(payload);
+        reply(0, NULL, 0);
+        break;
       case FOLLOW:
         follow_file(payload);
         break;

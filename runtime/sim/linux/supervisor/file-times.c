@@ -100,6 +100,15 @@ void keep_times(const struct stat *before, const struct stat *after) {
   *times_of(after) = times;
 }
 
+/* Preserves the times of a file that a power failure has brought back. The payload has its former inode and its path. */
+void inherit_times(const char *payload) {
+  struct stat after;
+  if (lstat(payload + sizeof after.st_ino, &after) < 0) return;
+  struct stat before = after;
+  memcpy(&before.st_ino, payload, sizeof before.st_ino);
+  keep_times(&before, &after);
+}
+
 static bool is_later(struct timespec first, struct timespec second) {
   return first.tv_sec != second.tv_sec ? first.tv_sec > second.tv_sec : first.tv_nsec > second.tv_nsec;
 }

@@ -118,7 +118,7 @@ struct thread {
 
 /* The values of these three enumerations are the indexes in ../frames.ts, which describes each frame. */
 enum command {
-  BEGIN, CONFIGURE, REPORT_PATHS, MOUNT, MOUNT_PROJECT, FOLLOW, START, KILL, PAUSE, SEND, SHUT_DOWN, CLOSE,
+  BEGIN, CONFIGURE, REPORT_PATHS, MOUNT, MOUNT_PROJECT, FOLLOW, INHERIT_TIMES, START, KILL, PAUSE, SEND, SHUT_DOWN, CLOSE,
   THROTTLE, SET_STREAM_STATE, RUN, SAVE, RESTORE, END,
   READ_MEMORY, WRITE_MEMORY, SET_ARGUMENT, EXECUTE, OPEN_STREAM, CONSUME, ATTACH_STREAM, REPLACE_STREAM,
   TAKE_STREAM_ERROR, IS_STREAM_OPEN, DESCRIBE_THREAD, CHANGE_THREAD_SETTING, RETURN, PROCEED, WAIT
@@ -244,6 +244,7 @@ void start_file_times(void);
 void show_times(struct stat *status);
 void touch_file(const struct stat *status, enum file_time which);
 void accept_times(const struct stat *status, enum file_time which);
+void inherit_times(const char *payload);
 void keep_times(const struct stat *before, const struct stat *after);
 bool is_access_time_stale(const struct stat *status);
 

@@ -11,7 +11,6 @@
  */
 import { constants } from 'node:fs';
 import type { DamagedFile, FileDamage } from '../../../../harness/spec/fault.ts';
-import { randomStream } from '../../../../harness/support/random.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Attributes, Folder, Node } from '../../../disk/disk.ts';
 import { type DiskFault, FaultyDisk } from '../../../disk/faulty-disk.ts';
@@ -66,7 +65,7 @@ export abstract class SimulatedDisk implements NodeDisk {
 
   constructor(machine: Machine) {
     this.machine = machine;
-    const random = randomStream(machine.world.seed, `disk ${machine.id}`);
+    const random = machine.world.randomStream(`disk ${machine.id}`);
     this.disk = new FaultyDisk(attributesOf(constants.S_IFDIR | 0o755, importedMs), random);
   }
 
