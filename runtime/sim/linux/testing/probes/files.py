@@ -5,18 +5,12 @@ import stat
 import struct
 import time
 
+from children import raw
 from file_times import await_tick, effect, times_of
-from runner import answer, checked, libc, main, probe
+from runner import answer, libc, main, probe
 
 AT_FDCWD = -100
 UTIME_NOW, UTIME_OMIT = 2**30 - 1, 2**30 - 2
-
-# The C library replaces these calls with newer ones.
-OLD_CALLS = {'open': 2, 'stat': 4, 'fstat': 5, 'lstat': 6, 'utime': 132, 'mknod': 133, 'utimes': 235, 'futimesat': 261}
-
-
-def old_call(name, *arguments):
-    return checked(libc.syscall(OLD_CALLS[name], *arguments))
 
 
 def create(name='file'):
@@ -29,13 +23,13 @@ def create(name='file'):
 def new_files_have_the_time_of_their_creation():
     here = os.open('.', os.O_RDONLY)
     creators = {
-        'open': lambda name: old_call('open', name, os.O_CREAT, 0o644),
+        'open': lambda name: raw('open', name, os.O_CREAT, 0o644),
         'creat': lambda name: libc.creat(name, 0o644),
         'mkdir': os.mkdir,
         'mkdirat': lambda name: os.mkdir(name + b'/', dir_fd=here),
         'symlink': lambda name: os.symlink('.', name),
         'symlinkat': lambda name: os.symlink('.', name, dir_fd=here),
-        'mknod': lambda name: old_call('mknod', name, stat.S_IFREG | 0o644, 0),
+        'mknod': lambda name: raw('mknod', name, stat.S_IFREG | 0o644, 0),
         'mkfifo': os.mkfifo,
     }
     answers = {}
@@ -118,10 +112,10 @@ def explicit_times():
     setters = [
         lambda: os.utime('file', ns=(1, 2_000_000_003)),
         lambda: os.utime(file, (0, -5)),
-        lambda: old_call('utime', b'file', struct.pack('2q', 6, 7)),
-        lambda: old_call('utimes', b'file', struct.pack('4q', 8, 9, 10, 11)),
-        lambda: old_call('futimesat', AT_FDCWD, b'file', struct.pack('4q', 12, 13, 14, 15)),
-        lambda: old_call('utimes', b'file', struct.pack('4q', 1, 10**6, 1, 0)),
+        lambda: raw('utime', b'file', struct.pack('2q', 6, 7)),
+        lambda: raw('utimes', b'file', struct.pack('4q', 8, 9, 10, 11)),
+        lambda: raw('futimesat', AT_FDCWD, b'file', struct.pack('4q', 12, 13, 14, 15)),
+        lambda: raw('utimes', b'file', struct.pack('4q', 1, 10**6, 1, 0)),
     ]
     return [[answer(setter), os.stat(file).st_atime_ns, os.stat(file).st_mtime_ns] for setter in setters]
 
@@ -139,7 +133,7 @@ def all_calls_give_the_same_status():
 
     def agrees(name, argument):
         status = bytes(144)
-        old_call(name, argument, status)
+        raw(name, argument, status)
         return struct.unpack_from('2Q72xq', status) == (os.stat(file).st_dev, os.stat(file).st_ino, os.stat(file)[stat.ST_MTIME])
 
     return [agrees('stat', b'file'), agrees('lstat', b'file'), agrees('fstat', file)]
