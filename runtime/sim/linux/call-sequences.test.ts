@@ -1,3 +1,4 @@
+import { utimesSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { isThorough } from '../../../dev/testing/cases.ts';
 import { folderWith } from '../../../targets/real/databases/testing/target.ts';
@@ -8,7 +9,10 @@ import { hasPython } from './testing/machines.ts';
 function projectFor(count) {
   const folders = Array.from({ length: count }, (_, i) => `real/seed ${i + 1}`);
   const files = folders.flatMap((folder) => ['a', 'd/a', 'd/e/a'].map((name) => [`${folder}/${name}`, name]));
-  return folderWith(Object.fromEntries(files));
+  const project = folderWith(Object.fromEntries(files));
+  // A file from the machine's future would get a new access time at every read.
+  for (const [name] of files) utimesSync(`${project}/${name}`, 1000, 1000);
+  return project;
 }
 
 /** Each row has a kind of testing/probes/sequences.py, its number of sequences, and the options of its machine. */

@@ -34,6 +34,17 @@ describe.runIf(hasSupervisor)('the project folder', () => {
     expect(await outputIn(project, script)).toEqual([String(realSeconds), '2026-01-01']);
   });
 
+  test('loses only unsynced changes in a power failure', async () => {
+    const project = folderWith(files);
+    const { result } = await onMachines(1, async (add) => {
+      const { disk, sh } = add('n1', { project });
+      await sh('ln a/b/c link; sync; printf ly >> link; sync a/b/c; echo lost >> a/b/d; rm -r old; mv a z').ended;
+      await disk.failPower();
+      return sh('grep -r . | sort').ended;
+    });
+    expect(result.output.split('\n')).toEqual(['a/b/c:really', 'a/b/d:real', 'link:really', 'old/file:real']);
+  });
+
   test('stays writable with volumes and planned files inside it and next to it', async () => {
     const parent = folderWith({ 'project/a/b/c': 'real' });
     const project = `${parent}/project`;

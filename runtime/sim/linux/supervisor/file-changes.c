@@ -6,7 +6,7 @@ struct named_file {
   char place[PLACE_BYTES], folder[PLACE_BYTES];
   int lookup_flags;
   bool exists;
-  struct stat status;
+  struct stat status, folder_status;
 };
 
 /* Returns one of the arguments that follow the call's file. */
@@ -28,6 +28,7 @@ static bool read_status(const struct named_file *file, struct stat *status) {
 static void find_folder(struct named_file *file) {
   char *slash = strrchr(strcpy(file->folder, file->place), '/');
   if (slash != NULL) slash[1] = '\0';
+  if (stat(file->folder, &file->folder_status) < 0) file->folder_status = (struct stat){0};
 }
 
 static void look_up(const struct thread *thread, struct operand operand, bool follows, struct named_file *file) {
@@ -38,8 +39,7 @@ static void look_up(const struct thread *thread, struct operand operand, bool fo
 }
 
 static void touch_folder_of(const struct named_file *file) {
-  struct stat status;
-  if (stat(file->folder, &status) == 0) touch_file(&status, CONTENT_TIMES);
+  touch_file(&file->folder_status, CONTENT_TIMES);
 }
 
 /* Touches the file that was `before`, and that is now at the place of `after`. */
@@ -111,9 +111,8 @@ static bool is_same_file(const struct named_file *first, const struct named_file
 }
 
 static bool needs_detaching(const struct thread *thread, const struct named_file *from, const struct named_file *to) {
-  struct stat folder;
   if (thread->is_in_call || !thread->has_executed_call || result_in_registers(thread) != -EXDEV) return false;
-  return from->exists && stat(to->folder, &folder) == 0 && folder.st_dev == from->status.st_dev;
+  return from->exists && to->folder_status.st_dev == from->status.st_dev;
 }
 
 static void rename_file(struct thread *thread, const struct file_call *call, const struct named_file *from) {
@@ -121,6 +120,8 @@ static void rename_file(struct thread *thread, const struct file_call *call, con
   look_up(thread, call->new_name, false, &to);
   if (!perform(thread, from, forwards_file_changes)) {
     if (needs_detaching(thread, from, &to) && detach_folder(from->place)) rewind_call(thread);
+    // The overlay does not expect the names that `join_link` has joined to be one file.
+    else if (result_in_registers(thread) == -ESTALE && is_same_file(from, &to)) finish_call(thread, 0);
   } else if (!is_same_file(from, &to)) {
     touch_existing(from, &to, CHANGE_TIME);
     if (to.exists) touch_file(&to.status, CHANGE_TIME);
@@ -129,11 +130,18 @@ static void rename_file(struct thread *thread, const struct file_call *call, con
   }
 }
 
-static void link_file(struct thread *thread, struct named_file *link) {
-  if (!perform(thread, link, forwards_file_changes)) return;
-  link->exists = read_status(link, &link->status);
-  touch_existing(link, link, CHANGE_TIME);
-  touch_folder_of(link);
+static void link_file(struct thread *thread, const struct file_call *call, const struct named_file *source) {
+  struct named_file link;
+  look_up(thread, call->new_name, false, &link);
+  if (!perform(thread, &link, forwards_file_changes)) return;
+  touch_folder_of(&link);
+  if (!read_status(&link, &link.status)) return;
+  // The modes differ if the call has followed a symbolic link.
+  if (source->exists && source->status.st_mode == link.status.st_mode) {
+    join_link(&source->status, &link.status);
+    touch_existing(source, &link, 0);
+  }
+  touch_file(&link.status, CHANGE_TIME);
 }
 
 /* The kernel has checked and converted the explicit times. Only utimensat(2) treats the two separately. */
@@ -188,7 +196,7 @@ void handle_file_call(struct thread *thread) {
       if (perform(thread, &file, false)) touch_existing(&file, &file, CHANGE_TIME);
       return;
     case LINKS:
-      return link_file(thread, &file);
+      return link_file(thread, call, &file);
     case RENAMES:
       return rename_file(thread, call, &file);
     case SETS_TIMES:

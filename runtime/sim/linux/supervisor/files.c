@@ -20,8 +20,8 @@ static dev_t private_device(void) {
  * overlay's number for a real file.
  */
 uint64_t private_inode(const struct stat *status) {
-  if (has_real_origin(status)) return status->st_ino % REAL_INODE_BIT + REAL_INODE_BIT;
-  return status->st_dev == private_device() || is_in_project(status) ? status->st_ino : 0;
+  if (is_in_project(status)) return project_inode(status);
+  return status->st_dev == private_device() ? status->st_ino : 0;
 }
 
 bool is_private_file(const struct stat *status) {

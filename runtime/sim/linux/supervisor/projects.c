@@ -17,7 +17,14 @@ static struct project {
 } *projects;
 static size_t project_count;
 
+/* A checkpoint is refused once this is set, so it need not save the links below. */
 bool has_copied_real_file;
+
+/* The overlay gives a new hard link to a real file the inode number of its copy, whereas the old name keeps the real one. */
+static struct joined_link {
+  uint64_t copy, real;
+} *joined_links;
+static size_t joined_link_count;
 
 /*
  * Mounts the overlay of a real folder at `layers`/merged. Returns 0 or a negated error number. Without `xino`, the inode
@@ -51,6 +58,23 @@ bool is_in_project(const struct stat *status) {
 /* Whether a project's file came from the real folder. The overlay puts the layer into the top bits of inode numbers. */
 bool has_real_origin(const struct stat *status) {
   return status->st_ino >= REAL_INODE_BIT && is_in_project(status);
+}
+
+/* Returns the `private_inode` of a project's file. */
+uint64_t project_inode(const struct stat *status) {
+  if (has_real_origin(status)) return status->st_ino % REAL_INODE_BIT + REAL_INODE_BIT;
+  for (size_t i = 0; i < joined_link_count; i++) {
+    if (joined_links[i].copy == status->st_ino) return joined_links[i].real;
+  }
+  return status->st_ino;
+}
+
+/* Called with the status of a file before it got a new name. A file with several real names is separated from them. */
+void join_link(const struct stat *source, const struct stat *link) {
+  if (!has_real_origin(source) || source->st_nlink > 1) return;
+  has_copied_real_file = true;
+  joined_links = resize(joined_links, (joined_link_count + 1) * sizeof *joined_links);
+  joined_links[joined_link_count++] = (struct joined_link){link->st_ino, project_inode(source)};
 }
 
 static int is_child(const struct dirent *entry) {

@@ -337,6 +337,8 @@ extern bool has_copied_real_file;
 long mount_project(const char *path, const char *layers);
 bool is_in_project(const struct stat *status);
 bool has_real_origin(const struct stat *status);
+uint64_t project_inode(const struct stat *status);
+void join_link(const struct stat *source, const struct stat *link);
 bool detach_folder(const char *place);
 void explain_failed_change(const struct thread *thread, const char *folder, const char *place, int error);
 

@@ -55,7 +55,8 @@ class FileCalls:
             'lseek': (self.on_slot(os.lseek), SLOTS, [-1, *OFFSETS], [os.SEEK_SET, os.SEEK_CUR, os.SEEK_END]),
             'ftruncate': (self.on_slot(os.ftruncate), SLOTS, OFFSETS),
             'fsync': (self.on_slot(os.fsync), SLOTS),
-            'fchmod': (self.on_slot(os.fchmod), SLOTS, [0o444, 0o600]),
+            # The owner keeps access, because a new hard link to a project's file misses later changes of permissions.
+            'fchmod': (self.on_slot(os.fchmod), SLOTS, [0o640, 0o600]),
             'cat': (self.cat, NAMES),
             'list': (lambda name: sorted(os.listdir(name)), ['.', 'b', 'd', 'd/e']),
             'mkdir': (os.mkdir, NAMES),
