@@ -36,6 +36,8 @@ export interface Stream {
   readonly owner: Incarnation;
   written?(bytes: Buffer): void;
   ended?(ending: Ending): void;
+  /** Called in place of `ended` just before a killed owner ends. */
+  killed?(ending: Ending): void;
   congested?(isCongested: boolean): void;
   /** Called after a clock fault. */
   clockChanged?(): void;
@@ -90,6 +92,7 @@ export class Kernel implements Channel {
   #nextStepAt = Number.POSITIVE_INFINITY;
   #lastId = 0;
   #isInStep = false;
+  #beingKilled: Supervised | undefined;
   #onPath: ((path: string, use: PathUse) => void) | undefined;
 
   /** Must be called outside the simulation. */
@@ -165,6 +168,13 @@ export class Kernel implements Channel {
   request(command: Command, values?: Values, payload?: Uint8Array): Frame {
     this.#supervisor.send(command, values, payload);
     return runAs(undefined, () => this.#exchange());
+  }
+
+  /** Kills a program's processes. Its streams send nothing meanwhile, because the machine may have lost power. */
+  kill(id: number): void {
+    this.#beingKilled = this.programs.get(id);
+    this.request('kill', [id]);
+    this.#beingKilled = undefined;
   }
 
   /** Schedules a step. During a call it is not needed, because the supervisor reads all commands before it continues. */
@@ -245,7 +255,9 @@ export class Kernel implements Channel {
     else if (type === 'usedPaths') this.#reportPaths(payload);
     else if (type === 'unmodelled') this.#reportUnmodelled(payload, value);
     else if (stream?.owner.isAlive !== true) return;
-    else if (type === 'received') stream.written?.(payload);
+    else if (stream.owner === this.#beingKilled) {
+      if (type === 'ended') stream.killed?.(endings[value] as Ending);
+    } else if (type === 'received') stream.written?.(payload);
     else if (type === 'ended') stream.ended?.(endings[value] as Ending);
     else stream.congested?.(value === 1);
   }

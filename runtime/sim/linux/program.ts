@@ -92,9 +92,8 @@ export class NativeProgram extends Incarnation implements Supervised {
     if (name === 'SIGSTOP') this.pause();
     else if (name === 'SIGCONT') this.resume();
     else {
-      // The program ends first, so that a machine without power does not close its connections.
+      this.kernel.kill(this.#id);
       this.exited(128 + constants.signals.SIGKILL);
-      this.kernel.request('kill', [this.#id]);
       this.kernel.wake();
     }
   }

@@ -87,7 +87,7 @@ const withAddress =
 
 function shutDown(call: SystemCall, socket: Socket): Outcome {
   const direction = directions[call.int(1)];
-  return direction === undefined ? failure('EINVAL') : socket.shutDown(direction);
+  return direction === undefined ? failure('EINVAL') : socket.shutDown(direction, call);
 }
 
 /** The kernel answers FIONREAD for a TCP connection. */

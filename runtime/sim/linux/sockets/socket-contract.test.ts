@@ -22,6 +22,8 @@ describeContract('sockets.py', {
   },
   reported: [
     'a second connection on a duplicated socket',
+    'a port in TIME_WAIT without SO_REUSEADDR',
+    'data that arrives after SHUT_RD',
     'the flag MSG_OOB',
     'the flag MSG_FASTOPEN',
     'the flag MSG_TRUNC on a stream',
@@ -39,5 +41,10 @@ describeContract('datagrams.py', {
 
 describeContract('socket-options.py', {
   knownDifferences: { unmodelled_option: { simulated: 'x', reason: 'SO_RCVLOWAT is only reported' } },
-  reported: ['the socket option 9999 of level 6', 'the socket option 9998 of level 6', 'the socket option SO_RCVLOWAT'],
+  reported: [
+    'the socket option 9999 of level 6',
+    'the socket option 9998 of level 6',
+    'the socket option SO_RCVLOWAT',
+    'the socket option SO_LINGER with a timeout',
+  ],
 });

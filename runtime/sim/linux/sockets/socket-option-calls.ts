@@ -44,6 +44,8 @@ export function setOption(call: SystemCall, socket: Socket): Outcome {
   if (socketOptions[name].isReadOnly) return failure('ENOPROTOOPT');
   if (isReported(name) && !value.equals(initialValueOf(name)))
     socket.owner.reportUnmodelled(call, `the socket option ${name}`);
+  if (name === 'SO_LINGER' && value.readInt32LE(0) !== 0 && value.readInt32LE(4) !== 0)
+    socket.owner.reportUnmodelled(call, 'the socket option SO_LINGER with a timeout');
   socket.setOption(name, value);
   return 0;
 }

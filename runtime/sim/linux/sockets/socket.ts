@@ -51,7 +51,7 @@ export abstract class Socket implements Stream {
   abstract connect(address: SocketAddress, call: SystemCall): Outcome;
   /** Performs `connect` with AF_UNSPEC. */
   abstract disconnect(): Outcome;
-  abstract shutDown(direction: Direction): Outcome;
+  abstract shutDown(direction: Direction, call: SystemCall): Outcome;
   /** Returns and clears the number of the pending error, or 0. */
   protected abstract takeError(call: SystemCall): number;
 

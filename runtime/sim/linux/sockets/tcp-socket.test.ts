@@ -60,3 +60,19 @@ describe.runIf(hasPython)('a partitioned connection', () => {
     expect(await outcomeOf(statements, healAtS)).toBe(outcome);
   });
 });
+
+test.runIf(hasPython).each([
+  ['a reset if it has unread data', "connection.send(b'x')", /^connected\nECONNRESET at \d+$/],
+  ['a FIN otherwise', '', /^connected$/],
+])('a killed program ends its connection with %s', async (_, statements, outcome) => {
+  const { result } = await onMachines(1, async (add) => {
+    const [n1, n2] = [add('n1'), add('n2')];
+    const { program } = n2.python(server.replace('time.sleep', 'server._accept(); time.sleep'));
+    await sleep(5000);
+    const running = n1.python(client(statements));
+    await sleep(5000);
+    program.signal('SIGKILL');
+    return running.ended;
+  });
+  expect(result.output).toMatch(outcome);
+});

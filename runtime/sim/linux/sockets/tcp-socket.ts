@@ -7,6 +7,7 @@ import { nsPerMs } from '../../../../history/time-units.ts';
 import { type Address, ConnectionEnd, type ConnectionError, type Receiver } from '../../machine/network/connection.ts';
 import { linksOf, loopbackNs } from '../../machine/network/links.ts';
 import { isIpv6 } from '../../machine/network/ports.ts';
+import { unmodelledFeaturesOf } from '../../machine/unmodelled.ts';
 import { descriptorInfoOf } from '../files/descriptor-info.ts';
 import { type Ending, type StreamState, streamStates } from '../frames.ts';
 import type { NativeProgram } from '../program.ts';
@@ -30,6 +31,8 @@ interface Connection {
   owesOutcome: boolean;
   isShutDown: boolean;
   hasReceivedFin: boolean;
+  /** The name of the process that has shut down only the reading direction. */
+  readingEndedBy?: string;
 }
 
 export class TcpSocket extends Socket implements Receiver {
@@ -82,6 +85,9 @@ export class TcpSocket extends Socket implements Receiver {
     if (this.#state !== 'closed' || this.#table.holdsPort(this)) return failure('EINVAL');
     const port = requested.port || this.#table.findFreePort(call);
     if (port === undefined || this.#table.isInUse(this, { address, port }, call)) return failure('EADDRINUSE');
+    if (requested.port !== 0 && this.#table.wouldBeInTimeWait(this, port)) {
+      this.owner.reportUnmodelled(call, 'a port in TIME_WAIT without SO_REUSEADDR');
+    }
     this.#requested = requested;
     this.local = { address, port };
     this.#table.holdPort(this);
@@ -155,13 +161,15 @@ export class TcpSocket extends Socket implements Receiver {
     return 0;
   }
 
-  shutDown(direction: Direction): Outcome {
+  shutDown(direction: Direction, call: SystemCall): Outcome {
     const state = this.#state;
     if (state === 'closed') return failure('ENOTCONN');
     if (state === 'listen') return direction === 'write' ? 0 : this.disconnect();
     if (state === 'synSent') return this.disconnect();
     const connection = this.#connection as Connection;
     connection.owesOutcome = false;
+    if (direction === 'read') connection.readingEndedBy = this.owner.processNameOf(call);
+    else this.#noteFin();
     connection.isShutDown ||= direction !== 'read';
     this.#mayOutliveStream = true;
     return 'proceed';
@@ -200,6 +208,7 @@ export class TcpSocket extends Socket implements Receiver {
     const connection = this.#connection;
     if (connection?.isShutDown) connection.end.shutDown();
     if (ending === 'shutDown') return;
+    if (ending === 'closed') this.#noteFin();
     this.#listener?.close();
     if (connection?.isShutDown && connection.hasReceivedFin) connection.end.close(false);
     else connection?.end.close(ending === 'reset' || undefined);
@@ -207,6 +216,12 @@ export class TcpSocket extends Socket implements Receiver {
       this.owner.kernel.streams.set(this.id, this);
       this.#markStreamClosed();
     } else this.#table.releasePort(this);
+  }
+
+  killed(ending: Ending): void {
+    if (this.#connection === undefined) return;
+    if (ending === 'reset') this.#connection.end.resetsOnClose = true;
+    else if (this.owner.machine.hasPower) this.#noteFin();
   }
 
   congested(isCongested: boolean): void {
@@ -229,6 +244,7 @@ export class TcpSocket extends Socket implements Receiver {
 
   received(bytes: Buffer | null): void {
     if (bytes !== null) {
+      this.#reportIfDiscarded();
       this.owner.kernel.send('send', [this.id], bytes);
       return;
     }
@@ -245,6 +261,19 @@ export class TcpSocket extends Socket implements Receiver {
     connection.phase = 'failed';
     connection.end.close(false);
     this.#closeStream(isBrokenPipe ? 'EPIPE' : error);
+  }
+
+  /** The end that sends the first FIN enters TIME_WAIT. */
+  #noteFin(): void {
+    if (this.#state === 'established' && !this.#connection?.end.resetsOnClose) this.#table.beginTimeWait(this);
+  }
+
+  /** Linux still delivers data after SHUT_RD, but a Unix socket does not. */
+  #reportIfDiscarded(): void {
+    const process = this.#connection?.readingEndedBy;
+    if (process === undefined) return;
+    const { world, machine } = this.owner;
+    world.stateOf(unmodelledFeaturesOf).add({ node: machine.id, process, feature: 'data that arrives after SHUT_RD' });
   }
 
   /** Answers a `connect` that is not the first, or that has waited. */

@@ -1,6 +1,6 @@
 /**
  * The TCP sockets of one supervised machine, and the ports that they hold. A closed connection frees its port at once,
- * without TIME_WAIT.
+ * and a `bind` that TIME_WAIT would prevent is only reported.
  *
  * The supervisor notices a close only while a socket listens or has a connection. The table asks about the other sockets
  * when one is in the way, and whenever their number has doubled.
@@ -15,6 +15,8 @@ import type { TcpSocket } from './tcp-socket.ts';
 
 const sweepSizeMin = 256;
 
+const timeWaitNs = 60e9;
+
 const reusesAddress = (socket: TcpSocket): boolean => socket.option('SO_REUSEADDR') !== 0;
 
 /** The rules of socket(7). */
@@ -26,6 +28,8 @@ class TcpTable {
   readonly unwatched = new Set<TcpSocket>();
   readonly #kernel: Kernel;
   readonly #holders = new Map<number, Set<TcpSocket>>();
+  /** The time at which each port would leave TIME_WAIT. */
+  readonly #timeWaitEnds = new Map<number, number>();
   #sweepSize = sweepSizeMin;
 
   constructor(kernel: Kernel) {
@@ -41,6 +45,14 @@ class TcpTable {
     const holders = this.#holders.get(socket.local.port);
     holders?.delete(socket);
     if (holders?.size === 0) this.#holders.delete(socket.local.port);
+  }
+
+  beginTimeWait(socket: TcpSocket): void {
+    this.#timeWaitEnds.set(socket.local.port, this.#kernel.now + timeWaitNs);
+  }
+
+  wouldBeInTimeWait(socket: TcpSocket, port: number): boolean {
+    return !reusesAddress(socket) && !socket.reusesPort && this.#kernel.now < (this.#timeWaitEnds.get(port) ?? 0);
   }
 
   holdsPort(socket: TcpSocket): boolean {

@@ -17,6 +17,7 @@ class UdpSocket extends DatagramSocket {
   readonly ref: Ref;
   readonly unregister: () => void;
   isReceiving = false;
+  readonly #handle: Untyped;
 
   constructor(owner: Incarnation, handle: Untyped) {
     super(owner, (bytes, { address, port }) => {
@@ -24,8 +25,18 @@ class UdpSocket extends DatagramSocket {
       if (isReceiving) handle.onmessage(bytes.length, handle, bytes, { address, family: familyOf(address), port });
       return isReceiving;
     });
+    this.#handle = handle;
     this.ref = new Ref(owner);
     this.unregister = owner.onEnd(() => handle.close());
+  }
+
+  /** Only a connected socket learns that nothing receives at its destination. */
+  connect(remote: Address): void {
+    this.remote = remote;
+    this.onRefused = ({ address, port }) => {
+      const isFromPeer = this.remote?.address === address && this.remote.port === port;
+      if (isFromPeer && this.isReceiving) this.#handle.onmessage(errorNumber('ECONNREFUSED'), this.#handle);
+    };
   }
 }
 
@@ -60,7 +71,7 @@ export function installUdp(): void {
     const error = socket.bind(address, port, (flags & ~constants.UV_UDP_IPV6ONLY) !== 0);
     return error && errorNumber(error);
   });
-  simulate('connect connect6', (socket, address, port) => Object.assign(socket, { remote: { address, port } }));
+  simulate('connect connect6', (socket, address, port) => socket.connect({ address, port }));
   simulate('disconnect', (socket) => Object.assign(socket, { remote: undefined }));
   simulate('send send6', (socket, _request, buffers, _count, port, address) => {
     const bytes = Buffer.concat(buffers);

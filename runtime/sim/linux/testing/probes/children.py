@@ -14,6 +14,7 @@ NUMBERS = dict(
     tkill=200, time=201, futex=202, timer_create=222, timer_settime=223, timer_gettime=224, timer_getoverrun=225,
     timer_delete=226, clock_gettime=228, ioprio_set=251, ioprio_get=252, faccessat=269, getcpu=309, getrandom=318,
     faccessat2=439, accept=43,
+    mknod=133, utime=132, utimes=235, futimesat=261,
 )
 
 

@@ -58,4 +58,9 @@ def unmodelled_option():
     return far.recv(9)
 
 
+@probe
+def linger_with_a_timeout():
+    return socket().setsockopt(SOL_SOCKET, SO_LINGER, bytes([1, 0, 0, 0, 5, 0, 0, 0]))
+
+
 main()

@@ -187,6 +187,9 @@ probe('UDP', async () => {
   await promisify(b.connect).call(b, port, host);
   b.send('connected');
   seen.push(b.remoteAddress().port === port, String((await once(a, 'message'))[0]));
-  await Promise.all([a, b, third].map((socket) => once(socket.close(), 'close')));
+  await once(a.close(), 'close');
+  b.send('refused');
+  seen.push((await once(b, 'error'))[0].message);
+  await Promise.all([b, third].map((socket) => once(socket.close(), 'close')));
   return seen;
 });
