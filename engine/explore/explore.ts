@@ -14,8 +14,9 @@ import type { LibraryOptions, Options } from '../options/table.ts';
 import { type Controls, type Session, splitControls } from '../progress.ts';
 import { checkQueueable } from '../runs/run-many.ts';
 import { checkStore } from '../runs/writable.ts';
+import { withCheckpoints } from '../simulator/checkpoints.ts';
 import type { Parts } from '../spec/parts.ts';
-import { prepareTest } from '../spec/prepare-test.ts';
+import { type PreparedTest, prepareTest } from '../spec/prepare-test.ts';
 import { type ExploreFinding, type ExploreResults, resultsOf } from './explore-results.ts';
 import { startQueuedJobs } from './queued-jobs.ts';
 import { realTimeMode } from './real-time-mode.ts';
@@ -50,11 +51,23 @@ export async function explore<State, Config, B extends Body, D extends Descripti
 ): Promise<ExploreResults> {
   const [session, fields] = splitControls(input);
   const prepared = await prepareTest('explore', fields);
+  return withCheckpoints(prepared.spec, prepared.registry, (isAvailable) =>
+    searchAndShrink(prepared, session, isAvailable),
+  );
+}
+
+async function searchAndShrink(
+  prepared: PreparedTest<'explore'>,
+  session: Session,
+  hasCheckpoints: boolean,
+): Promise<ExploreResults> {
   const { spec, options, test } = prepared;
   const { queue, quiet } = options;
   if (queue !== undefined) checkQueueable(prepared);
   checkStore(options.store);
-  const mode = await (capabilitiesOf(spec.runtime).deterministic ? simulatedMode : realTimeMode)(prepared, session);
+  const mode = capabilitiesOf(spec.runtime).deterministic
+    ? await simulatedMode(prepared, session, hasCheckpoints)
+    : await realTimeMode(prepared, session);
   let searchers = mode.workers;
   const stopReceiving = receiveBroadcasts(quiet ? ['warning'] : ['warning', 'notice'], session.emit);
   try {

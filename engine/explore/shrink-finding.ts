@@ -8,7 +8,7 @@ import { delaysPastHeal } from '../../explore/search/site-schedules.ts';
 import type { Violation } from '../../explore/search/violation.ts';
 import { violationOf } from '../../explore/search/violation.ts';
 import type { RecordedSchedule } from '../../explore/shrink/recorded-schedule.ts';
-import { shrink } from '../../explore/shrink/shrink.ts';
+import { type Shrinker, shrink, withSourceLines } from '../../explore/shrink/shrink.ts';
 import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
 import { isNodeFailure } from '../../harness/diagnostics/failures.ts';
 import { reproduceCommand } from '../../harness/results/results.ts';
@@ -60,7 +60,7 @@ export interface ShrunkRun extends Finding {
   readonly hitRate?: HitRate;
 }
 
-/** Shrinks a finding for at most `forMs`. */
+/** Shrinks a finding for at most `forMs`. Finding its source lines may take as long again. */
 export async function shrinkFinding(
   finding: Finding,
   workers: Workers,
@@ -68,6 +68,20 @@ export async function shrinkFinding(
   forMs: number,
   signal: AbortSignal,
 ): Promise<ShrunkRun> {
+  const shrinker = shrinkerOf(finding, workers, registry, forMs, signal);
+  const smallest = await shrink(finding, shrinker);
+  const isSmallest = !shrinker.isOver();
+  const explainable = await withSourceLines(smallest, shrinkerOf(finding, workers, registry, forMs, signal));
+  return { ...(explainable ?? smallest), isSmallest, isInterrupted: signal.aborted };
+}
+
+function shrinkerOf(
+  finding: Finding,
+  workers: Workers,
+  registry: Registry,
+  forMs: number,
+  signal: AbortSignal,
+): Shrinker {
   const endMs = performance.now() + forMs;
   const deadline = withDeadline(signal, forMs + graceMs);
   const runBeforeDeadline = async (request: WorkerRequest): Promise<JobReport | RecordedSchedule | undefined> => {
@@ -79,7 +93,7 @@ export async function shrinkFinding(
     }
   };
   const isOver = (): boolean => signal.aborted || performance.now() >= endMs;
-  const smallest = await shrink(finding, {
+  return {
     width: workers.width,
     isOver,
     workloadForExplicitOps: (name) => workloadForExplicitOps(name, finding.spec, registry),
@@ -97,8 +111,7 @@ export async function shrinkFinding(
           );
         }),
       ),
-  });
-  return { ...smallest, isSmallest: !isOver(), isInterrupted: signal.aborted };
+  };
 }
 
 /** A smaller test may have a number of nodes, or lack an option, that the target does not support. */

@@ -1,4 +1,5 @@
 /** `shrink`: minimizes a stored run that has a violation. */
+
 import { availableParallelism } from 'node:os';
 import { realViolationOf } from '../../explore/search/real-job.ts';
 import { violationOf } from '../../explore/search/violation.ts';
@@ -15,6 +16,7 @@ import { readOptions } from '../options/read-options.ts';
 import { type LibraryOptions, withDefaults } from '../options/table.ts';
 import { type Controls, splitControls } from '../progress.ts';
 import { checkStore } from '../runs/writable.ts';
+import { withCheckpoints } from '../simulator/checkpoints.ts';
 import { openRun, type StoredRunInput, withGivenClient } from '../spec/parts.ts';
 import { realShrinkMs, shrinkRealRun } from './real-finding.ts';
 import { RealRuns } from './real-runs.ts';
@@ -78,11 +80,15 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
     session.emit({ type: 'shrunk', shrunk });
     return { shrunk: shrunk.stored.outcome!.results, schedule: shrunk.stored.schedule, hitRate: shrunk.small.hitRate! };
   }
-  const workers = startWorkers(availableParallelism(), isLocal ? registry : undefined);
-  const small = await shrinkFinding({ spec, violation }, workers, registry, options.forMs, session.signal).finally(() =>
-    workers.close(),
-  );
-  const stored = await storeFinding(small, registry, options, session);
+  const { small, stored } = await withCheckpoints(spec, registry, async () => {
+    const finding = { spec, violation, cost: run.results?.cost };
+    const workers = startWorkers(availableParallelism(), isLocal ? registry : undefined);
+    const small = await shrinkFinding(finding, workers, registry, options.forMs, session.signal).finally(() =>
+      workers.close(),
+    );
+    const stored = await storeFinding(small, registry, options, session);
+    return { small, stored };
+  });
   if (stored.violation?.checker !== violation.checker) {
     const reason = stored.violation?.reason ?? 'check whether the target or ftest has changed since the run';
     throw BadInput.conflict(`the violation in ${path} does not recur: ${reason}`);

@@ -13,10 +13,16 @@ import { shrinkFinding, startWorkers, storeFinding } from './shrink-finding.ts';
 /** The grace period for runs after the search ends. It is capped at half the search's duration. */
 const graceMsMax = 10_000;
 
-export async function simulatedMode(prepared: PreparedTest<'explore'>, session: Session): Promise<SearchMode> {
+export async function simulatedMode(
+  prepared: PreparedTest<'explore'>,
+  session: Session,
+  hasCheckpoints: boolean,
+): Promise<SearchMode> {
   const { spec, registry, isLocal, options, test } = prepared;
   const space = {
     ...(await simulatedSpaceOf(prepared)),
+    // Workers on other machines cannot reach them.
+    hasCheckpoints: hasCheckpoints && options.queue === undefined,
     coveredPackages: options.cover,
     coldStarts: coldStartsOf(prepared),
     variesFaultPeriod: spec.isScenario === true && prepared.given.timeLimitMs === undefined,

@@ -9,6 +9,7 @@ type RunSpec = (spec: TestSpec) => Promise<Results | undefined>;
 export class RunSeries {
   readonly #first: TestSpec;
   #firstRun: Promise<Results | undefined> | undefined;
+  #trial: Promise<Results | undefined> | undefined;
   #plan: BootPlan | undefined;
 
   /** @param first The first run of the whole test, so that all shards make the same decision. */
@@ -23,9 +24,21 @@ export class RunSeries {
   async runAfterFirst(seed: number, run: RunSpec, isOver: (first: Results) => boolean): Promise<Results | undefined> {
     this.#firstRun ??= run(this.#first);
     const first = await this.#firstRun;
-    this.#plan = bootPlanOf(first?.cost);
     if (seed === this.#first.seed || first === undefined) return first;
     // The caller must learn of the first run before it learns of one that was skipped.
-    return isOver(first) ? setImmediate(undefined) : run(this.specOf(seed));
+    if (isOver(first)) return setImmediate(undefined);
+    this.#trial ??= this.#tryPlan(bootPlanOf(first.cost), run);
+    const trial = await this.#trial;
+    return trial?.seed === seed ? trial : run(this.specOf(seed));
+  }
+
+  /** A Node.js program may not start under the supervisor, for example if its plan has the paths of a container. */
+  async #tryPlan(plan: BootPlan | undefined, run: RunSpec): Promise<Results | undefined> {
+    this.#plan = plan;
+    if (!plan?.supervised) return undefined;
+    return run(this.specOf(this.#first.seed + 1)).catch(() => {
+      this.#plan = undefined;
+      return undefined;
+    });
   }
 }

@@ -3,7 +3,8 @@
  * earlier rounds, never on which worker finished first. The same seed and number of rounds therefore give the same
  * findings with any number of workers.
  *
- * The first run of simulated programs precedes the rest of its round, so that the second can aim at its I/O sites.
+ * The first run of simulated programs precedes the rest of its round, so that the second can aim at its I/O sites. If it
+ * shows that checkpoints pay, the first run from one takes its place.
  *
  * Half of a round has fresh random settings. The other half mutates runs that reached new coverage: a cluster state, a
  * coverage point, or a combination of faults. Once there is a violation that no client has observed, a third of the
@@ -36,6 +37,7 @@ import {
 import { realTimeRotation, simulatedRotation, siteBudgets } from './presets.ts';
 import { chooseProgramRun } from './program-settings.ts';
 import { chooseRealRun, type RealSpace } from './real-settings.ts';
+import { RunBudget } from './run-budget.ts';
 import { ScenarioTally } from './scenario-tally.ts';
 import {
   chooseLongRun,
@@ -45,6 +47,7 @@ import {
   type SearchSpace,
   withoutUnusedOptions,
 } from './settings.ts';
+import { SharedBoots } from './shared-boots.ts';
 import { type SiteCoverage, SiteFaults } from './site-faults.ts';
 
 const longRunsPerRound = 12;
@@ -122,6 +125,8 @@ export class Exploration {
   readonly scenarios = new ScenarioTally();
   readonly #sites: SiteFaults | undefined;
   readonly #periods: FaultPeriods | undefined;
+  readonly #boots: SharedBoots | undefined;
+  readonly #budget: RunBudget | undefined;
   readonly #causes = new Causes();
   /** Set while the planned jobs are only the first run of the first round. */
   #isOpening = false;
@@ -139,6 +144,8 @@ export class Exploration {
     this.#progress = 'test' in space ? { ...initialProgress, realTime: true } : initialProgress;
     this.#periods = 'base' in space && space.variesFaultPeriod ? new FaultPeriods(space) : undefined;
     this.#sites = 'test' in space ? undefined : new SiteFaults(space, this.#periods);
+    this.#boots = 'test' in space ? undefined : new SharedBoots(space);
+    this.#budget = 'test' in space ? undefined : new RunBudget(space);
     this.#breadth = breadth;
     this.#random = randomStream(seed, 'explore');
   }
@@ -160,11 +167,12 @@ export class Exploration {
     const space = { ...this.#space, isStalled: this.#isStalled && !this.#simulatesPrograms };
     const { coveredPackages } = space;
     const random = this.#random;
-    const runsLeft = this.#breadth * longRunsPerRound - Number(this.#isOpening);
-    this.#isOpening = this.#planned === 0 && (this.#sites?.isEnabled === true || this.#periods !== undefined);
+    const runsLeft = this.#breadth * longRunsPerRound - (this.#isOpening ? this.#planned : 0);
+    const needsOpening = this.#sites?.isEnabled === true || this.#periods !== undefined;
+    this.#isOpening = needsOpening && (this.#planned === 0 || this.#boots?.isTrialDue === true);
     return Array.from({ length: this.#isOpening ? 1 : runsLeft }).flatMap(() => [
       this.#simulatesPrograms
-        ? { ...this.#programJob(space), ...(coveredPackages && { coveredPackages }) }
+        ? { ...this.#budgetedJob(space), ...(coveredPackages && { coveredPackages }) }
         : this.#job(() => chooseLongRun(random, space), false),
       ...Array.from({ length: space.hasShortRuns ? shortJobsPerLongRun : 0 }, () =>
         this.#job(() => chooseShortRun(random, space), true),
@@ -179,6 +187,20 @@ export class Exploration {
     const before = this.#planned;
     this.#planned += runs;
     return { spec: { ...spec, seed: random.below(2 ** 31) }, runs, before };
+  }
+
+  /** Without checkpoints, the boot is so large a part of every run that their costs differ little. */
+  #budgetedJob(space: SearchSpace): Job {
+    const plan = (): Job => this.#programJob(space);
+    if (this.#boots?.plan === undefined || this.#budget === undefined || this.#isOpening) return plan();
+    this.#boots.countRun();
+    return this.#budget.next(plan);
+  }
+
+  /** Gives a new run its boot, and trims it to what the system's speed allows. */
+  #fitted(spec: TestSpec, mayBootAlone: boolean): TestSpec {
+    if (this.#boots?.plan === undefined || this.#budget === undefined) return spec;
+    return this.#boots.withBoot(this.#random, this.#budget.trimmed(spec), mayBootAlone);
   }
 
   /**
@@ -203,9 +225,9 @@ export class Exploration {
 
   /** Returns a run that reveals sites. Every third one of a scenario also reveals those of its background work. */
   #withoutFaults(space: SearchSpace): TestSpec {
-    const [random, number] = [this.#random, this.#recordingJobs++];
+    const [random, number] = [this.#random, this.#isOpening ? 0 : ++this.#recordingJobs];
     const chosen = chooseProgramRun(random, space, siteBudgets[number % siteBudgets.length]!);
-    const spec = withoutUnusedOptions({ ...chosen, nemesis: [], seed: random.below(2 ** 31) });
+    const spec = this.#fitted(withoutUnusedOptions({ ...chosen, nemesis: [], seed: random.below(2 ** 31) }), false);
     return this.#periods !== undefined && number % 3 === 2 ? this.#periods.prolonged(random, spec) : spec;
   }
 
@@ -219,9 +241,13 @@ export class Exploration {
     if (preset.faults === undefined) {
       const job = this.#job(choose, false);
       const isLong = this.#periods !== undefined && this.#random.chance(1, 2);
-      return isLong ? { ...job, spec: this.#periods.prolonged(this.#random, job.spec) } : job;
+      return { ...job, spec: this.#fitted(isLong ? this.#periods.prolonged(this.#random, job.spec) : job.spec, true) };
     }
-    return { spec: { ...choose(), seed: this.#random.below(2 ** 31) }, runs: 1, before: this.#planned++ };
+    return {
+      spec: this.#fitted({ ...choose(), seed: this.#random.below(2 ** 31) }, true),
+      runs: 1,
+      before: this.#planned++,
+    };
   }
 
   /** The first round has one run, so that a target that cannot start is reported at once. */
@@ -259,7 +285,10 @@ export class Exploration {
       const { spec, recordsSites } = jobs[i] as Job;
       this.#lines.add(report.lines);
       this.#periods?.record(spec, report);
-      this.#sites?.record(spec, report);
+      this.#boots?.record(spec, report);
+      this.#budget?.costs.record(spec, report);
+      // The runs that aim at the sites of the first one would all have to boot.
+      if (!this.#boots?.isTrialDue) this.#sites?.record(spec, report);
       this.#inconclusive.add(spec, report.runs, report.unknown);
       const isNovel = report.coverageFeatures.some((feature) => !this.#features.has(feature));
       for (const feature of report.coverageFeatures) this.#features.add(feature);
@@ -308,9 +337,9 @@ export class Exploration {
     return [...this.#coveragePoints].filter((coveragePoint) => !hasCoveragePoint(this.#features, coveragePoint));
   }
 
-  /** Empty unless the nodes are Node.js programs. */
+  /** Empty unless the nodes are Node.js programs, and all runs have measured their coverage. */
   get unreachedCode(): readonly UnreachedCode[] {
-    return this.#lines.unreached;
+    return this.#boots?.plan?.supervised ? [] : this.#lines.unreached;
   }
 
   /** Empty unless the nodes are simulated programs. */

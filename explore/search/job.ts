@@ -7,6 +7,7 @@ import type { IoSite } from '../../harness/recording/io-sites.ts';
 import { type ErrorWithoutFault, kindOfError } from '../../harness/results/errors-without-faults.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { type UnmodelledFeature, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
+import type { RunCost } from '../../harness/run/boot-plan.ts';
 import type { Journal, LineCoverage, NativeTranscript } from '../../harness/run/interfaces.ts';
 import { undigested } from '../../harness/run/memory-journal.ts';
 import { startUpChecker } from '../../harness/run/start-up.ts';
@@ -47,6 +48,8 @@ export interface Finding {
   readonly violation: Violation;
   /** When the invariant broke, if that is the violation. */
   readonly brokenAtNs?: number;
+  /** The cost of the run, if it is known. */
+  readonly cost?: RunCost | undefined;
   /** The run itself, if it was in real time and therefore cannot be repeated exactly. */
   readonly recording?: Recording;
 }
@@ -100,6 +103,8 @@ export interface JobReport extends Counts, Pick<Progress, 'faults' | 'versions'>
   /** Empty unless the nodes are Node.js programs. */
   readonly lines: LineCoverage;
   readonly sites?: readonly IoSite[];
+  /** The cost of the last complete run of simulated servers. */
+  readonly cost?: RunCost;
   /** The length of a scenario's fault period in the last complete run. */
   readonly faultPeriodMs?: number;
   readonly unmodelled?: readonly UnmodelledFeature[];
@@ -172,7 +177,11 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     if (quickResult !== undefined && violation === undefined) quickRuns?.recordFalseAlarm();
     if (violation === undefined || (wanted !== undefined && !isSameViolation(wanted, violation))) continue;
     const shouldExtend = isShort && violation.checker === 'invariants' && extensions++ < extensionsMax;
-    const finding = (shouldExtend ? await extendUntilVisible(each, perform) : undefined) ?? { spec: each, violation };
+    const finding = (shouldExtend ? await extendUntilVisible(each, perform) : undefined) ?? {
+      spec: each,
+      violation,
+      ...(tally.cost && { cost: tally.cost }),
+    };
     const { checker, isVisible } = finding.violation;
     if (!findings.has(checker)) findings.set(checker, finding);
     // The first broken invariant is usually closer to the bug than the symptom that clients see.
@@ -242,6 +251,7 @@ const needsAttention = ({ isTestError, isUnexplained, ifOthersPass }: ScenarioVe
 
 export class Tally {
   readonly lines = new CoveredLines();
+  cost: RunCost | undefined;
   readonly #coverageFeatures = new CoverageFeatures();
   readonly #missedCoveragePoints = new Set<string>();
   readonly #faults: Record<string, number> = {};
@@ -266,6 +276,7 @@ export class Tally {
       for (const coveragePoint of tested?.coveragePointsNotReached ?? []) this.#missedCoveragePoints.add(coveragePoint);
     const { byF = {} } = (checkers.stats ?? {}) as Partial<StatsVerdict>;
     this.#unservedOps = Object.entries(byF).flatMap(([f, { ok, refused }]) => (ok + refused === 0 ? f : []));
+    this.cost = results.cost;
     this.#scenario = scenarioVerdictOf(results);
     if (valid === true) this.#counts.validWhole++;
     if (valid === true || (valid === false && expected !== 'limit')) return;
@@ -315,6 +326,7 @@ export class Tally {
       coverageFeatures: [...this.#coverageFeatures.names],
       ...(this.#scenario && { scenario: this.#scenario }),
       ...(this.#scenario?.faultPeriodMs !== undefined && { faultPeriodMs: this.#scenario.faultPeriodMs }),
+      ...(this.cost && { cost: this.cost }),
       ...(this.#abort && { abort: this.#abort }),
       faults: this.#faults,
       missedCoveragePoints: [...this.#missedCoveragePoints],

@@ -57,6 +57,8 @@ export interface SearchSpace {
   readonly coldStarts?: 'always' | 'if-node-js' | undefined;
   /** Whether the search may raise the time limit of a scenario, which is the least length of its fault period. */
   readonly variesFaultPeriod?: boolean;
+  /** Whether runs can share checkpoints. */
+  readonly hasCheckpoints?: boolean;
   /** The dependencies that the code coverage includes. */
   readonly coveredPackages?: readonly string[] | undefined;
 }

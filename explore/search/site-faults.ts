@@ -7,8 +7,10 @@
  * If a scenario has to wait after a fault, its run is repeated with a fault period that includes the wait. The work that
  * resumes in it, such as the retry of a job, then gets a second fault.
  */
+
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { burstMs } from '../../harness/generators/time.ts';
+import { specOptions } from '../../harness/options/spec-options.ts';
 import { type IoSite, isRead, type SiteVisit, visitsMax } from '../../harness/recording/io-sites.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { Random } from '../../harness/support/random.ts';
@@ -189,7 +191,8 @@ export class SiteFaults {
     if (entries.length > 0 && findings.length > 0) return;
     // Only a cold start that works without a fault shows that the fault broke it.
     if (isCold(spec) && entries.length === 0 && validWhole === 0) return;
-    const mayStartCold = this.#coldStarts === 'always' || (this.#coldStarts && Object.keys(lines).length > 0);
+    const isNodeJs = Object.keys(lines).length > 0 || specOptions(spec).supervised;
+    const mayStartCold = this.#coldStarts === 'always' || (this.#coldStarts && isNodeJs);
     if (mayStartCold && sites.length > 0 && canRecur(spec))
       this.#pending.addOnce(
         'cold start',

@@ -3,6 +3,7 @@
 import { burstMs } from '../../harness/generators/time.ts';
 import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import { type IoSite, type SiteVisit, triggerLeadNs } from '../../harness/recording/io-sites.ts';
+import { withoutSharedBoot } from '../../harness/run/boot-plan.ts';
 import { readTimedFault, type TimedFault, writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
 import type { Fault } from '../../harness/spec/fault.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
@@ -23,7 +24,9 @@ export const isCold = (spec: TestSpec): boolean => specOptions(spec).coldStart =
 
 /** Almost all of the load comes after the last fault, so that the sites before it are those of the start. */
 export const startedCold = (spec: TestSpec): TestSpec =>
-  withBursts(withOptions({ ...spec, rate: 0.01 }, { coldStart: true }), [Math.floor(0.95 * spec.timeLimitMs)]);
+  withBursts(withOptions({ ...withoutSharedBoot(spec), rate: 0.01 }, { coldStart: true }), [
+    Math.floor(0.95 * spec.timeLimitMs),
+  ]);
 
 export const canRecur = (spec: TestSpec): boolean =>
   spec.schedule === undefined && spec.timeLimitMs >= recurrences * recurrenceMsMin;

@@ -8,7 +8,8 @@
  */
 
 import { deltaDebugging } from '../../checkers/delta-debugging.ts';
-import { flagOf, specOptions } from '../../harness/options/spec-options.ts';
+import { flagOf, specOptions, withOptions } from '../../harness/options/spec-options.ts';
+import { bootFields, bootOptionsOf, bootPlanOf, mayShareBoot, withoutSharedBoot } from '../../harness/run/boot-plan.ts';
 import { scenarioTimeLimitMs } from '../../harness/scenarios/scenario.ts';
 import { readTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { readTimedOp } from '../../harness/schedule/op-syntax.ts';
@@ -75,6 +76,7 @@ function seedsFor({ schedule, simulator }: TestSpec): number {
 const seedsTriedAnyOrder = 300;
 /** Without a schedule, no fault can be removed, so finding one is worth many seeds. */
 const seedsToSchedule = 40;
+const seedsForSourceLines = 10;
 const seedsAtOnce = 20;
 const cachedFailuresMax = 500;
 
@@ -94,9 +96,30 @@ function cachingFailures(attempt: Attempt): Attempt {
 
 export async function shrink(finding: Finding, uncached: Shrinker): Promise<Finding> {
   const shrinker = { ...uncached, attempt: cachingFailures(uncached.attempt) };
-  const { spec, violation } = finding;
   // No seed reproduces a nondeterministic run.
-  if (violation.checker === 'determinism') return finding;
+  if (finding.violation.checker === 'determinism') return finding;
+  return shrinkSchedule((await fromCheckpoint(finding, shrinker)) ?? finding, shrinker);
+}
+
+/** Finds the violation of a run that booted by itself again from a checkpoint, if that makes all attempts cheaper. */
+async function fromCheckpoint({ spec, cost }: Finding, shrinker: Shrinker): Promise<Finding | undefined> {
+  const plan = mayShareBoot(spec) ? bootPlanOf(cost) : undefined;
+  return plan && firstOf([withOptions(spec, { ...plan, bootSeed: spec.seed })], shrinker, seedsTried);
+}
+
+/**
+ * Finds the violation of supervised Node.js programs again in the simulator for Node.js, whose traces have source lines.
+ * Returns undefined if it does not recur there.
+ */
+export async function withSourceLines(finding: Finding, shrinker: Shrinker): Promise<Finding | undefined> {
+  if (!bootOptionsOf(finding.spec)?.supervised) return finding;
+  const spec = withoutSharedBoot(finding.spec);
+  const seeds = Array.from({ length: seedsForSourceLines }, (_, i) => ({ ...spec, seed: (spec.seed + i) >>> 0 }));
+  return firstOf(seeds, shrinker, 1);
+}
+
+async function shrinkSchedule(finding: Finding, shrinker: Shrinker): Promise<Finding> {
+  const { spec } = finding;
   const isAnyOrder = spec.nemesis.includes('any-order');
   const recorded = await shrinker.record(spec);
   if (recorded === undefined) return finding;
@@ -359,6 +382,7 @@ const scenarioOptions = [flagOf('faultsUntil'), flagOf('failOnError')];
 const withoutOptions = (spec: TestSpec): readonly TestSpec[] =>
   Object.keys(spec.options)
     .filter((name) => !permissiveOptions.includes(name) && !releaseOptions.includes(name))
+    .filter((name) => !bootFields.map(flagOf).includes(name))
     .filter((name) => !(spec.isScenario && scenarioOptions.includes(name)))
     .map((name) => {
       const { [name]: _, ...options } = spec.options;

@@ -13,6 +13,8 @@ export interface RunCost {
   readonly nodejsStarts: Readonly<Record<string, number>>;
   /** The system calls of all native programs in the whole run. */
   readonly systemCalls: number;
+  /** Those of them that precede the run's checkpoint. Absent if it has no boot seed. */
+  readonly sharedCalls?: number;
   /** Whether the scenario began with `prepare`, and did not use `random` until that had ended. */
   readonly hasFixedPrepare?: boolean;
 }
@@ -31,7 +33,8 @@ const runsPerBoot = 50;
 /** The options of the runs that share a boot, apart from its seed. */
 export type BootPlan = Pick<OptionValues, 'bootPrepare' | 'supervised'>;
 
-const sumOf = (costs: Readonly<Record<string, number>>): number => Object.values(costs).reduce((a, b) => a + b, 0);
+export const sumOf = (costs: Readonly<Record<string, number>>): number =>
+  Object.values(costs).reduce((a, b) => a + b, 0);
 
 /** Returns undefined if a checkpoint would not pay for runs like the one that had this cost. */
 export function bootPlanOf(cost: RunCost | undefined): BootPlan | undefined {
@@ -54,7 +57,7 @@ export function withSharedBoot(spec: TestSpec, plan: BootPlan | undefined, first
 }
 
 /** The options that a run needs, besides its seed, to be repeated. */
-export type BootOptions = Pick<SpecOptions, 'bootSeed' | 'bootPrepare' | 'bootRequests' | 'supervised'>;
+export type BootOptions = Pick<SpecOptions, (typeof bootFields)[number]>;
 
 /** Returns undefined if the run has no boot seed. */
 export function bootOptionsOf(spec: TestSpec): BootOptions | undefined {
@@ -67,3 +70,11 @@ export function bootOptionsOf(spec: TestSpec): BootOptions | undefined {
     ...(supervised && { supervised }),
   };
 }
+
+/** The options of `bootOptionsOf`. */
+export const bootFields = ['bootSeed', 'bootPrepare', 'bootRequests', 'supervised'] as const;
+
+export const withoutSharedBoot = (spec: TestSpec): TestSpec =>
+  bootOptionsOf(spec) === undefined
+    ? spec
+    : withOptions(spec, Object.fromEntries(bootFields.map((field) => [field, undefined])));

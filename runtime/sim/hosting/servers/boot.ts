@@ -27,7 +27,7 @@ export class Boot {
   #isShared: boolean;
   #requestCount = 0;
   #hasBegunPrepare = false;
-  #startCosts: Pick<RunCost, 'nativeStarts' | 'nodejsStarts'> = { nativeStarts: {}, nodejsStarts: {} };
+  #startCosts: Omit<RunCost, 'systemCalls'> = { nativeStarts: {}, nodejsStarts: {} };
 
   constructor(world: World, spec: TestSpec) {
     this.#world = world;
@@ -96,6 +96,7 @@ export class Boot {
   #branch(): void {
     if (!this.#isShared) return;
     this.#isShared = false;
+    this.#startCosts = { ...this.#startCosts, sharedCalls: this.cost.systemCalls };
     try {
       runAs(undefined, () => branchKernels(this.#world, this.#seed));
     } catch (error) {
