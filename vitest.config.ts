@@ -20,6 +20,7 @@ const systems = [
 /** Tests that run native programs in the simulator. They are CPU-bound, and would starve servers in real time. */
 const native = [
   ...testsOf('targets/real/databases'),
+  'cli/checkpoints.test.ts',
   'cli/holds.test.ts',
   'cli/rules.test.ts',
   'examples/native-programs.test.ts',

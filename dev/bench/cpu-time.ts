@@ -8,7 +8,7 @@ export function cpuSeconds(): number {
 }
 
 /** Returns the CPU time of a process, its running descendants, and all that they have waited for. It is 0 without /proc. */
-function cpuSecondsBelow(ancestor: number, includesAncestor: boolean): number {
+export function cpuSecondsBelow(ancestor: number, includesAncestor: boolean): number {
   const ticksPerSecond = 100;
   const pids = (existsSync('/proc/self') ? readdirSync('/proc') : []).map(Number).filter(Number.isInteger);
   const stats = pids.flatMap((pid) => {

@@ -1,12 +1,17 @@
 /** `npm run bench -- NAME`: runs one benchmark, by default `commands`. */
+
+import { benchCheckpoints } from './checkpoints.ts';
 import { benchCommands } from './commands.ts';
 import { benchPrograms } from './programs.ts';
 import { benchScaling } from './scaling.ts';
+import { benchThroughput } from './throughput.ts';
 
 const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   commands: benchCommands,
   scaling: benchScaling,
   programs: benchPrograms,
+  throughput: benchThroughput,
+  checkpoints: benchCheckpoints,
 };
 
 const name = process.argv[2] ?? 'commands';

@@ -104,6 +104,10 @@ const parts = {
     what: '`ftest explore` on each named and patched bug',
     run: () => bench('bugs', 'named', 'patched', '--only=affected'),
   },
+  checkpoints: {
+    what: '200 runs of each of six systems, from two separately made checkpoints',
+    run: () => bench('main', 'checkpoints', '200'),
+  },
   safe: {
     what: 'each third-party system with safe settings, three times for one minute',
     run: () => bench('long-runs', 'safe'),

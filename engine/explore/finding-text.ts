@@ -48,7 +48,8 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
     ...events.map((sentence) => `  ${sentence}`),
     ...describeHalfOpen(outcome?.results.halfOpenConnections),
     ...causeOf(small),
-    ...diskModelNeeded(small), ...missingSourceLines(small),
+    ...diskModelNeeded(small),
+    ...missingSourceLines(small),
     ...(states.length === 0 ? [] : ['', ...states]),
   ];
   const summary =
@@ -115,7 +116,9 @@ function causeOf({ spec: { nemesis, schedule }, isSmallest, isInterrupted }: Shr
 }
 
 const missingSourceLines = ({ spec }: ShrunkRun): readonly string[] =>
-  specOptions(spec).supervised ? ['The trace has no source lines, because the violation was seen only with --supervised.'] : [];
+  specOptions(spec).supervised
+    ? ['The trace has no source lines, because the violation was seen only with --supervised.']
+    : [];
 
 /** Shrinking tries the default model, so a minimal run keeps another one only if it needs it. */
 function diskModelNeeded({ spec, isSmallest }: ShrunkRun): readonly string[] {

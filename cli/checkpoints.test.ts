@@ -1,0 +1,91 @@
+/** The commands use checkpoints by themselves, and their results repeat without them. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { afterAll, describe, expect, test } from 'vitest';
+import { defineScenario, defineTarget, runMany } from '../index.ts';
+import { hasPython, python } from '../runtime/sim/linux/testing/machines.ts';
+
+const beside = (path) => fileURLToPath(new URL(path, import.meta.url));
+const cwd = mkdtempSync(join(tmpdir(), 'ftest-checkpoints-'));
+afterAll(() => rmSync(cwd, { recursive: true }));
+
+const config = ['--config', beside('testing/slow-boot/ftest.config.ts')];
+const increments = ['counter', ...config, '--runtime', 'sim', '--workload', 'increments', '--no-report'];
+
+async function ftest(...args) {
+  const { stdout, stderr } = await execa('node', [beside('../dist/cli/main.js'), ...args, '--json'], {
+    cwd,
+    reject: false,
+  });
+  expect(stdout, stderr).not.toBe('');
+  return JSON.parse(stdout);
+}
+
+/** Runs a scenario five times, and returns the number of distinct values in each place of its result. */
+async function countDistinct(scenario, options = {}) {
+  const [observed, notices] = [new Map(), []];
+  let latest = [];
+  const { valid } = await runMany({
+    ...{ runtime: 'sim', seed: 1, runs: 5, store: join(cwd, 'store'), ...options },
+    target: defineTarget({
+      ...{ name: 'counter', sizes: [1], clientPorts: [80] },
+      plan: () => ({ command: [python, '-S', beside('testing/slow-boot/service.py')] }),
+    }),
+    workload: defineScenario('test', async (context) => {
+      const get = async (path = '/random') => (await fetch(context.url('n1', path))).text();
+      latest = await scenario({ ...context, get });
+    }),
+    onProgress({ type, results, message }) {
+      if (type === 'run') observed.set(results.seed, latest);
+      if (type === 'notice') notices.push(message);
+    },
+  });
+  expect(valid).toBe(true);
+  return { counts: latest.map((_, i) => new Set([...observed.values()].map((each) => each[i])).size), notices };
+}
+
+describe.skipIf(!hasPython)('with a system that boots slowly', () => {
+  test('the runs after the first share their boot and their prepare, even with faults', async () => {
+    const scenario = async ({ get, prepare, attempt }) => [await prepare(get), await attempt(get), Math.random()];
+    const options = { nemesis: ['pause'], runs: 7 };
+    expect(await countDistinct(scenario, options)).toEqual({ counts: [2, 7, 7], notices: [] });
+  });
+
+  test('a prepare that uses random is not shared', async () => {
+    const scenario = async ({ get, prepare, random }) => [await prepare(() => random.uint32()), await get('/token')];
+    expect(await countDistinct(scenario)).toEqual({ counts: [5, 2], notices: [] });
+  });
+
+  test('a checkpoint can be taken between two requests', async () => {
+    const scenario = async ({ get }) => [await get(), await get(), await get()];
+    expect(await countDistinct(scenario, { bootSeed: 9, bootRequests: 2 })).toEqual({ counts: [1, 1, 5], notices: [] });
+  });
+
+  test('boots that differ are not shared, and one notice says so', async () => {
+    let calls = 0;
+    const scenario = async ({ get, prepare }) => [await prepare(() => get(`/${calls++}`)), await get()];
+    const { notices } = await countDistinct(scenario, { bootSeed: 9, bootPrepare: true, runs: 6 });
+    expect(notices).toEqual([expect.stringContaining('the boots of counter differ')]);
+  });
+
+  test('a failure of --runs replays in a new process, and shrinks to a schedule with its boot seed', async () => {
+    const { firstFailure } = await ftest(...increments, '--seed', '2', '--runs', '30');
+    expect(firstFailure.reproduce).toContain('--boot-seed 3');
+    expect(readFileSync(join(cwd, firstFailure.store, 'nodes/n1.log'), 'utf8').match(/started/g)).toHaveLength(1);
+    expect(await ftest('replay', firstFailure.store, ...config)).toMatchObject({ identical: true });
+    const { schedule, shrunk } = await ftest('shrink', firstFailure.store, ...config, '--no-report');
+    const repeated = await ftest('counter', ...config, '--schedule', schedule, '--no-report');
+    expect(repeated).toMatchObject({ valid: false, history: shrunk.history, boot: { bootSeed: 3, bootPrepare: true } });
+  });
+
+  test('a search has the same finding with any number of workers', async () => {
+    const search = (workers) =>
+      ftest('explore', ...increments, '--nemesis', 'pause', '--seed', '1', '--rounds', '1', '--workers', workers);
+    const [one, two] = [await search('1'), await search('2')];
+    expect(one.findings[0].shrunk.boot).toBeDefined();
+    expect(two.findings[0].shrunk.history).toEqual(one.findings[0].shrunk.history);
+  });
+});
