@@ -327,14 +327,14 @@ const rows = {
     group: 'Target',
     help: "take the checkpoint of --boot-seed after the scenario's prepare",
     commands: ['test'],
-    misuse: needsScenarioWithBootSeed,
+    misuse: needsBootSeed,
   },
   bootRequests: {
     flags: '--boot-requests <n>',
     group: 'Target',
     help: "take the checkpoint of --boot-seed after the scenario's first n requests, or at the first fault if that is earlier",
     commands: ['test'],
-    misuse: needsScenarioWithBootSeed,
+    misuse: needsBootSeed,
   },
   supervised: {
     flags: '--supervised',
@@ -712,6 +712,6 @@ function needsSimulatedServers({ runtime }: TestSpec, system: TestedSystem | und
   return runtime === 'sim' && system?.kind === 'server' ? undefined : 'needs servers in the simulator';
 }
 
-function needsScenarioWithBootSeed(spec: TestSpec): string | undefined {
-  return spec.isScenario && specOptions(spec).bootSeed !== undefined ? undefined : 'needs a scenario and --boot-seed';
+function needsBootSeed(spec: TestSpec): string | undefined {
+  return specOptions(spec).bootSeed === undefined ? 'needs --boot-seed' : undefined;
 }

@@ -24,6 +24,7 @@ export class Boot {
   readonly #seed: number;
   readonly #options: SpecOptions;
   readonly #kernels: Kernels;
+  readonly #includesScenario: boolean;
   #isShared: boolean;
   #requestCount = 0;
   #hasBegunPrepare = false;
@@ -34,6 +35,8 @@ export class Boot {
     this.#seed = spec.seed;
     this.#options = specOptions(spec);
     this.#kernels = world.stateOf(kernelsOf);
+    const { bootPrepare, bootRequests } = this.#options;
+    this.#includesScenario = spec.isScenario === true && (bootPrepare === true || bootRequests !== undefined);
     this.#isShared = this.#options.bootSeed !== undefined;
   }
 
@@ -65,7 +68,7 @@ export class Boot {
     const nativeStarts = Object.fromEntries(this.#kernels.all.map(({ machine, callCount }) => [machine.id, callCount]));
     this.#startCosts = { nativeStarts, nodejsStarts };
     this.#kernels.takesShortSteps = this.#isShared;
-    if (!this.#options.bootPrepare && this.#options.bootRequests === undefined) this.#branch();
+    if (!this.#includesScenario) this.#branch();
   }
 
   /** Called before each request of a scenario. */
