@@ -191,8 +191,8 @@ export class SiteFaults {
     if (entries.length > 0 && findings.length > 0) return;
     // Only a cold start that works without a fault shows that the fault broke it.
     if (isCold(spec) && entries.length === 0 && validWhole === 0) return;
-    const isNodeJs = Object.keys(lines).length > 0 || specOptions(spec).supervised;
-    const mayStartCold = this.#coldStarts === 'always' || (this.#coldStarts && isNodeJs);
+    const isNodeJs = (): boolean => specOptions(spec).supervised === true || Object.keys(lines).length > 0;
+    const mayStartCold = this.#coldStarts === 'always' || (this.#coldStarts && isNodeJs());
     if (mayStartCold && sites.length > 0 && canRecur(spec))
       this.#pending.addOnce(
         'cold start',
