@@ -21,7 +21,7 @@ interface Case {
   readonly targetOption?: string;
 }
 
-const runsMax = 300;
+const runsMax = 1000;
 
 const sqliteWith = (journalMode: string, synchronous: string): Case => ({
   workload: 'set',
@@ -53,7 +53,14 @@ const sqliteWith = (journalMode: string, synchronous: string): Case => ({
   }),
 });
 
-/** With so few buffers, the tables have dirty pages too, and not only the log. */
+const postgresSettings = [
+  // With so few buffers, the tables have dirty pages too, and not only the log.
+  'shared_buffers=256kB',
+  'max_connections=50',
+  // Recovery would otherwise sync a thousand files in turn, and most failures would meet a server that is still starting.
+  'recovery_init_sync_method=syncfs',
+];
+
 const postgresWith = (setting: string): Case => ({
   workload: 'list-append',
   targetOption: 'value-size=12000',
@@ -61,7 +68,7 @@ const postgresWith = (setting: string): Case => ({
     ...postgres,
     plan: (placement) => ({
       ...postgres.plan(placement),
-      command: ['postgres', '-c', 'shared_buffers=256kB', '-c', setting],
+      command: ['postgres', ...[...postgresSettings, setting].flatMap((each) => ['-c', each])],
     }),
   },
 });
