@@ -51,6 +51,8 @@ export class SystemCall {
   readonly descriptor: Readonly<Record<'stream' | 'inode' | 'position' | 'flags', number>>;
   /** The absolute path if it may be in /proc, and otherwise empty. */
   readonly procPath: string;
+  /** Whether the first argument is a prepared file that no call has changed. */
+  readonly isPristine: boolean;
   readonly #channel: Channel;
 
   constructor({ values, payload }: Frame, channel: Channel) {
@@ -60,7 +62,8 @@ export class SystemCall {
     this.process = field(6);
     this.isRetry = field(7) === 1;
     this.descriptor = { stream: field(8), inode: field(9), position: field(10), flags: field(11) };
-    this.procPath = payload.toString('utf8', 8 * 12);
+    this.procPath = payload.toString('utf8', 8 * 13);
+    this.isPristine = field(12) === 1;
     this.#channel = channel;
   }
 

@@ -101,6 +101,22 @@ describe.runIf(hasPython)('a power failure', () => {
   });
 });
 
+test.runIf(hasPython)('a sync of prepared data is quick, and still covers a store through a mapping', async () => {
+  const script = `${prelude}
+a = open('a', O_RDWR); mmap.mmap(a, 0)[:3] = b'new'
+start = time.monotonic()
+for attempt in range(100): fsync(a)
+print(time.monotonic() - start < 0.1)`;
+  const { result } = await onMachines(1, async (add) => {
+    const node = add();
+    node.disk.unpack('/data', [{ path: 'a', mode: 0o644, bytes: Buffer.from('old') }]);
+    const { output } = await node.python(script).ended;
+    await node.disk.failPower();
+    return [output, (await node.sh('cat a').ended).output];
+  });
+  expect(result).toEqual(['True', 'new']);
+});
+
 test.runIf(hasPython)('a synchronous write takes time, even without disk faults', async () => {
   const script = `${prelude}
 for flags, call_flags in (0, 0), (O_DSYNC, 0), (0, RWF_DSYNC):

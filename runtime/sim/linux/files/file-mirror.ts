@@ -78,6 +78,11 @@ export class FileMirror {
     return node;
   }
 
+  knownFileAt(link: string): File | undefined {
+    const stats = statSync(link, exactly);
+    return stats && this.#filesByInode.get(this.#keyOf(stats));
+  }
+
   /** Returns a node for a new name. It is a new one with durable content, unless the name is a hard link to a known file. */
   nodeFor(place: string, stats = lstatOf(place)): Node | undefined {
     if (stats === undefined) return undefined;

@@ -16,11 +16,16 @@ const O_PATH = 0o10000000;
 export const untilKilled: Outcome = { retryAfterNs: 1000 * nsPerMs };
 
 /** Delays a call, so that other threads run meanwhile. With disk faults, `complete` takes effect only after the delay. */
-export function waitForDisk(call: SystemCall, program: NativeProgram, complete: () => number): Outcome {
+export function waitForDisk(
+  call: SystemCall,
+  program: NativeProgram,
+  complete: () => number,
+  isPristine = false,
+): Outcome {
   const { disk } = program;
-  if (disk.mirror === undefined) return { result: complete(), delayNs: disk.beginSync(program) };
+  if (disk.mirror === undefined) return { result: complete(), delayNs: disk.beginSync(program, isPristine) };
   if (!disk.hasPower) return untilKilled;
-  if (!call.isRetry) return { retryAfterNs: disk.beginSync(program) };
+  if (!call.isRetry) return { retryAfterNs: disk.beginSync(program, isPristine) };
   const result = complete();
   return disk.hasPower ? result : untilKilled;
 }
@@ -36,7 +41,10 @@ function fsync(call: SystemCall, program: NativeProgram): Outcome {
   const { disk } = program;
   if (call.descriptor.inode === 0 || call.descriptor.flags & O_PATH) return 'proceed';
   const link = disk.linkOf(call);
-  return waitForDisk(call, program, () => syncNode(disk, disk.mirror?.nodeOfDescriptor(link), link));
+  // The model need not read a pristine file, unless it already has it because of a mapping.
+  const nodeOf = (): Node | undefined =>
+    call.isPristine ? disk.mirror?.knownFileAt(link) : disk.mirror?.nodeOfDescriptor(link);
+  return waitForDisk(call, program, () => syncNode(disk, nodeOf(), link), call.isPristine);
 }
 
 function syncAll(call: SystemCall, program: NativeProgram): Outcome {

@@ -147,11 +147,11 @@ void report_unmodelled(const struct thread *thread, const char *feature, int err
   send_event(UNMODELLED, 0, error, shared->now, text, strlen(text));
 }
 
-/* The payload of the event CALL. The last four numbers describe the first argument, as if it were a descriptor. */
+/* The payload of the event CALL. The last five numbers describe the first argument, as if it were a descriptor. */
 struct call_description {
   double arguments[6];
   double process, is_retry;
-  double stream, private_inode, position, flags;
+  double stream, private_inode, position, flags, is_pristine;
   /* Only the characters are sent. See `forward_proc_call`. */
   char proc_path[2 * PATH_MAX + 1];
 };
@@ -165,6 +165,7 @@ static void announce_call(const struct thread *thread, int copy, const char *pro
     if (S_ISSOCK(status.st_mode)) call.stream = stream_id_of(copy);
     if (is_private_file(&status)) {
       call.private_inode = private_inode(&status);
+      call.is_pristine = S_ISREG(status.st_mode) && is_pristine(&status);
       call.position = (int)call.flags & O_APPEND ? status.st_size : lseek(copy, 0, SEEK_CUR);
     }
   }

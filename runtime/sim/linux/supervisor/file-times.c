@@ -113,6 +113,12 @@ static bool is_later(struct timespec first, struct timespec second) {
   return first.tv_sec != second.tv_sec ? first.tv_sec > second.tv_sec : first.tv_nsec > second.tv_nsec;
 }
 
+/* Whether the simulator has created the file, and no call has changed it since. */
+bool is_pristine(const struct stat *status) {
+  struct timespec changed = times_of(status)->changed;
+  return changed.tv_sec == first_start.tv_sec && changed.tv_nsec == first_start.tv_nsec;
+}
+
 /* Whether a read updates the time of access, by the rule of `relatime` in mount(8). */
 bool is_access_time_stale(const struct stat *status) {
   const struct file_times *times = times_of(status);

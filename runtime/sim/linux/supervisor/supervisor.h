@@ -244,6 +244,7 @@ void start_file_times(void);
 void show_times(struct stat *status);
 void touch_file(const struct stat *status, enum file_time which);
 void accept_times(const struct stat *status, enum file_time which);
+bool is_pristine(const struct stat *status);
 void inherit_times(const char *payload);
 void keep_times(const struct stat *before, const struct stat *after);
 bool is_access_time_stale(const struct stat *status);

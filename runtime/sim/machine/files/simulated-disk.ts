@@ -24,6 +24,9 @@ import type { Incarnation, Machine } from '../incarnation.ts';
 /** How long a machine stays silent after a power failure. It then resets its old connections. */
 const rebootNs = 1000 * nsPerMs;
 
+/** The latency of a sync of prepared data that has never changed. PostgreSQL syncs a thousand such files after a crash. */
+const pristineSyncNs = 400_000;
+
 export const memoryFolder = '/dev/shm';
 
 /** Whether a resolved path is outside the kernel's own file systems, which include `memoryFolder`. */
@@ -117,8 +120,9 @@ export abstract class SimulatedDisk implements NodeDisk {
    * Returns the duration of a sync that begins now. A trigger fires shortly before the end, and does not prolong the sync,
    * so that a schedule with only the time of the fault has the same effect.
    */
-  beginSync({ now, world, timing }: Incarnation): number {
-    const durationNs = syncLatency.sample(timing) + Math.round(this.disk.delayMs * nsPerMs);
+  beginSync({ now, world, timing }: Incarnation, isPristine = false): number {
+    const durationNs =
+      (isPristine ? pristineSyncNs : syncLatency.sample(timing)) + Math.round(this.disk.delayMs * nsPerMs);
     if (--this.#syncsUntilTrigger === 0) world.at(now + Math.floor(0.9 * durationNs), world.harness, this.#onTrigger);
     return durationNs;
   }
