@@ -31,6 +31,10 @@ export const goPackages = ['os', 'time', 'sync', 'os/exec'];
 
 /** The reason for each test that passes only on Linux, by its suite and name. */
 export const knownDifferences = {
+  'test_os OSErrorTests.test_oserror_filename': 'chroot is refused',
+  'test_epoll TestEPoll.test_control_and_wait': 'data on loopback arrives after 20 µs, and not during the write',
+  'test_subprocess POSIXProcessTestCase.test_preexec_fork_failure':
+    'it skips itself, because RLIMIT_NPROC does not apply if ftest runs as root',
   'test_threading InterruptMainTests.test_can_interrupt_tight_loops':
     'a thread that counts without a system call is not preempted',
 };

@@ -8,8 +8,10 @@ import { hasPython, python } from './testing/machines.ts';
 
 const pathOf = (relative) => fileURLToPath(new URL(relative, import.meta.url));
 
+const env = { ...process.env, DOCKER_HOST: 'unix:///nonexistent/docker.sock' };
+
 const nodeWithoutTrap = (...args) =>
-  promisify(execFile)(python, [pathOf('testing/without-cpuid-trap.py'), process.execPath, ...args]);
+  promisify(execFile)(python, [pathOf('testing/without-cpuid-trap.py'), process.execPath, ...args], { env });
 
 /** Calls std::random_device without a C++ compiler. The token is a std::string: a pointer and a length. */
 const randomDevice = `import ctypes, struct
@@ -28,6 +30,12 @@ for _ in range(64): os.urandom(1) if rdrand() < 0 else os.sched_yield()`;
 const hasRdrand = hasPython && readFileSync('/proc/cpuinfo', 'utf8').includes(' rdrand');
 
 describe.runIf(hasRdrand)('on a processor that cannot trap CPUID', () => {
+  test('doctor says that RDRAND is not hidden', async () => {
+    // Without Docker, the exit code is 1.
+    const { stdout } = await nodeWithoutTrap(pathOf('../../../dist/cli/main.js'), 'doctor').catch((error) => error);
+    expect(stdout).toMatch(/Missing.*cpuid_fault.*RDRAND/s);
+  });
+
   test('std::random_device follows the seed, and a run that does not repeat names RDRAND', async () => {
     const plans = [
       [1, randomDevice],
