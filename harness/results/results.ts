@@ -133,6 +133,8 @@ export interface Results {
   readonly unmodelled?: readonly UnmodelledFeature[];
   /** The work that the run took, in units that do not depend on the machine. Present for servers in the simulator. */
   readonly cost?: RunCost;
+  /** The settings of language runtimes that the simulator added, by node. Absent if there are none. */
+  readonly runtimeDefaults?: Readonly<Record<string, readonly string[]>>;
   /** Present if the run continued from a checkpoint. Repeating it needs these options as well as `seed`. */
   readonly boot?: BootOptions;
   /** The errors, other than timeouts, that clients threw after the first successful op and before any fault. Absent if none. */
@@ -289,6 +291,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...(warnings.length === 0 ? {} : { warnings }),
     ...(errors.length === 0 ? {} : { errorsWithoutFaults: errors }),
     ...(halfOpenConnections.length === 0 ? {} : { halfOpenConnections }),
+    ...(execution.runtimeDefaults && { runtimeDefaults: execution.runtimeDefaults }),
     ...(boot && { boot }),
     ...(execution.cost && { cost: execution.cost }),
     ...(unmodelled.length === 0 ? {} : { unmodelled }),

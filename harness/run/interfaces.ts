@@ -239,6 +239,8 @@ export interface Execution {
   readonly startFailure?: StartFailure;
   /** Present for servers in the simulator. */
   readonly cost?: RunCost;
+  /** The settings of language runtimes that the simulator added, by node. Absent if there are none. */
+  readonly runtimeDefaults?: Readonly<Record<string, readonly string[]>>;
   /** Present if the workload is a scenario. */
   readonly scenario?: ScenarioActivity | undefined;
   /** Nanoseconds from the first event to the last, in the runtime's own time. */

@@ -7,6 +7,7 @@ import { withOptimizer } from '../../../harness/support/optimizer.ts';
 import { LineSplitter } from '../../host/wire.ts';
 import { BootAgain } from '../linux/checkpoint/shared-boot.ts';
 import { type Kernels, kernelsOf } from '../linux/kernel.ts';
+import { runtimeDefaultsOf } from '../linux/runtime-defaults.ts';
 import { transcriptOf } from '../linux/transcript.ts';
 import { pathObserverOf } from '../machine/files/used-paths.ts';
 import { runAs } from '../machine/running.ts';
@@ -104,8 +105,10 @@ export async function simulateSession(
     const support = nodeSupportOf();
     const remarks = [...(support.status === 'untested' ? [support.message] : []), ...(execution.remarks ?? [])];
     const transcript = world.stateOf(transcriptOf).finish();
+    const runtimeDefaults = world.stateOf(runtimeDefaultsOf);
     return {
       ...execution,
+      ...(runtimeDefaults.size > 0 && { runtimeDefaults: Object.fromEntries(runtimeDefaults) }),
       ...(transcript && { transcript }),
       ...(inputs && { inputs: runAs(undefined, () => inputs.finish(loadedPathsOf(world))) }),
       remarks,

@@ -1,4 +1,5 @@
 /** Turns the command of a plan into a native program on this machine. */
+
 import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, resolve } from 'node:path';
 import { SpecError } from '../../../harness/spec/spec.ts';
@@ -9,6 +10,7 @@ import { user } from '../machine/facts.ts';
 import { storeEntriesOf } from '../machine/files/store-entries.ts';
 import type { NativeDisk } from './files/disk.ts';
 import type { NativeLaunch } from './program.ts';
+import { runtimeDefaultsOf, withRuntimeDefaults } from './runtime-defaults.ts';
 
 const systemFolders = ['/usr/local/bin', '/usr/bin', '/bin'];
 
@@ -47,5 +49,9 @@ export function nativeLaunchOf({ machine, kernel }: NativeDisk, plan: ContainerP
   const targets = programs.filter((path) => existsSync(path)).map((path) => realpathSync(path));
   kernel.root.exposeMentioned([process.cwd(), cwd, ...targets, JSON.stringify([listed.files, plan.files])].join(' '));
   for (const project of [process.cwd(), cwd]) kernel.root.addProject(project, machine.world.stateOf(storeEntriesOf));
-  return { file, args, cwd, env: { HOSTNAME: machine.id, PATH, ...defaultEnvironment, ...environment } };
+  const env = { HOSTNAME: machine.id, PATH, ...defaultEnvironment, ...environment };
+  const [launch, settings] = withRuntimeDefaults({ file, args, cwd, env }, kernel.root);
+  const recorded = machine.world.stateOf(runtimeDefaultsOf);
+  if (settings.length > 0) recorded.set(machine.id, [...new Set([...(recorded.get(machine.id) ?? []), ...settings])]);
+  return launch;
 }

@@ -124,7 +124,7 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
 
 test("the front end accesses a machine's files only through its tape", () => {
   const folder = fileURLToPath(new URL('..', import.meta.url));
-  const usesOnlyRealFiles = /^(?:checkpoint\/|(?:executable|launch|launcher|supervisor)\.ts)|test/;
+  const usesOnlyRealFiles = /^(?:checkpoint\/|(?:executable|launch|launcher|runtime-defaults|supervisor)\.ts)|test/;
   const importsDirectAccess =
     /import (?!type )(?!\{ (?:(?:constants|type \w+),? )+\})[^;]*(?:'node:fs|file-tree\.ts)';/;
   const sources = readdirSync(folder, { recursive: true }).filter(

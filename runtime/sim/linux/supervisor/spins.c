@@ -15,6 +15,8 @@ enum {
   /* The CPU time without a stop after which a thread is probed. It doubles after each probe. */
   FIRST_PROBE = 24 * MILLISECOND,
   FIRST_PROBE_AFTER_SPIN = MILLISECOND,
+  /* A thread that often computes for long, as a compiler does, waits twice as long for each of these. */
+  VAIN_PROBES_MAX = 4,
   /* The number of instructions that a probe follows. It doubles too. */
   LOOP_LENGTH_MIN = 512,
   LOOP_LENGTH_MAX = 16384,
@@ -187,7 +189,7 @@ static _Noreturn void report_hang(const struct thread *thread, bool is_blocked) 
 /* Runs the thread's own code. Returns the wait status of its next stop, GONE, or SPINNING. */
 int run_to_next_stop(struct thread *thread) {
   int64_t started = 0, limit = compute_limit_seconds * SECOND;
-  int64_t probe_after = thread->last_spin != 0 ? FIRST_PROBE_AFTER_SPIN : FIRST_PROBE;
+  int64_t probe_after = (int64_t)(thread->last_spin != 0 ? FIRST_PROBE_AFTER_SPIN : FIRST_PROBE) << thread->vain_probes;
   int length_max = LOOP_LENGTH_MIN;
   resume(thread, PTRACE_CONT);
   for (int64_t ticks = 0;;) {
@@ -199,6 +201,8 @@ int run_to_next_stop(struct thread *thread) {
       if (used > limit || is_blocked) report_hang(thread, is_blocked);
       if (used < probe_after) continue;
       status = interrupt(thread, length_max);
+      if (status == SPINNING) thread->vain_probes = 0;
+      else if (thread->vain_probes < VAIN_PROBES_MAX) thread->vain_probes++;
       probe_after *= 2;
       if (length_max < LOOP_LENGTH_MAX) length_max *= 2;
     }

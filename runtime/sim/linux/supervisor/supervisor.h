@@ -83,6 +83,8 @@ struct thread {
   /* Set while the thread is known to have no pending signal, which saves asking the kernel before each wait. */
   bool has_no_signal;
   int consecutive_spins;
+  /* The number of probes in a row that have found no spin. */
+  int vain_probes;
   /* A hash of the instructions of the last loop in which the thread was suspended, or 0. */
   uint64_t last_spin;
   int consecutive_yields;

@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+import { runAs } from '../machine/running.ts';
+import { nativeLaunchOf } from './launch.ts';
+import { NativeProgram } from './program.ts';
+import { withRuntimeDefaults } from './runtime-defaults.ts';
+import { hasSupervisor, onMachines } from './testing/machines.ts';
+
+const settingsOf = ([file, ...args], env = {}) =>
+  withRuntimeDefaults({ file, args, cwd: '/', env }, { write() {} })[1].join(' ');
+
+test.each([
+  [['/opt/java', '-jar', 'app.jar'], {}, /TieredStopAtLevel.*NeverActAsServer/],
+  [['/bin/sh', '-c', 'exec java -XX:+UseZGC Main'], {}, /^-XX:TieredStopAtLevel=1$/],
+  [['/opt/java', '-XX:+UseG1GC'], { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=4' }, /^$/],
+  [['/opt/bun', 'index.ts'], {}, /useConcurrentJIT=0/],
+  [['/opt/bun'], { BUN_JSC_useConcurrentJIT: '1' }, /^$/],
+  [['/opt/node', '--concurrent-recompilation'], {}, /^$/],
+  [['/opt/server', '--node', 'java'], {}, /^$/],
+])('%j with %j gets only the defaults that it has not chosen', (command, env, expected) => {
+  expect(settingsOf(command, env)).toMatch(expected);
+});
+
+const code = 'console.log(%IsConcurrentRecompilationSupported(), process.execArgv[0])';
+
+test.skipIf(!hasSupervisor).each([
+  ['directly', ['node', '--allow-natives-syntax', '-e', code]],
+  ['by a script', ['sh', '-c', `node --allow-natives-syntax -e '${code}'`]],
+])('Node.js that is started %s compiles on its main thread, and does not see the option', async (_, command) => {
+  let printed = '';
+  await onMachines(1, (addMachine) => {
+    const { disk } = addMachine();
+    const launch = runAs(undefined, () => nativeLaunchOf(disk, { command }));
+    return new Promise(
+      (exited) => new NativeProgram(disk, { ...launch, output: (_, bytes) => (printed += bytes), exited }),
+    );
+  });
+  expect(printed).toBe('false --allow-natives-syntax\n');
+});

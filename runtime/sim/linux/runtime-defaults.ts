@@ -1,0 +1,98 @@
+/**
+ * Settings that make language runtimes faster under the supervisor, unless the plan has chosen otherwise. Only one thread runs at a
+ * time, so a compiler thread starves while the program computes, and a run is too short to repay expensive optimization.
+ */
+
+import { readFileSync } from 'node:fs';
+import { basename, delimiter } from 'node:path';
+import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
+import { orUndefined } from '../../../harness/support/or-undefined.ts';
+import { statOf } from '../../disk/file-tree.ts';
+import { interpreterOf } from '../../installed.ts';
+import type { RootFolder } from './files/root-folder.ts';
+import type { NativeLaunch } from './program.ts';
+
+interface RuntimeDefault {
+  /** Matches the commands and scripts that start the runtime. */
+  readonly program: RegExp;
+  /** Matches a choice of the user in a command, a script, or a variable. */
+  readonly choice: RegExp;
+  readonly setting: string;
+  /** Returns undefined if it cannot apply the setting. */
+  apply(launch: NativeLaunch, setting: string, root: RootFolder): NativeLaunch | undefined;
+}
+
+const java = /\b(?:java|mvnw?|gradlew?|JAVA_HOME)\b/;
+
+const defaults: readonly RuntimeDefault[] = [
+  { program: java, choice: /Tiered|-Xint|-Xcomp/, setting: '-XX:TieredStopAtLevel=1', apply: withJavaOption },
+  {
+    program: java,
+    choice: /-XX:.Use\w+GC|ServerClassMachine/,
+    // This selects the serial collector. Unlike UseSerialGC, it does not conflict with a choice in a file of options.
+    setting: '-XX:+IgnoreUnrecognizedVMOptions -XX:+NeverActAsServerClassMachine',
+    apply: withJavaOption,
+  },
+  {
+    program: /\b(?:node|npm|npx|yarn|pnpm)\b(?![-.])/,
+    choice: /concurrent.recompilation|--single.threaded|--jitless/,
+    setting: '--no-concurrent-recompilation',
+    apply: withNodeOption,
+  },
+  { program: /\bbunx?\b/, choice: /useConcurrentJIT/, setting: 'BUN_JSC_useConcurrentJIT=0', apply: withVariable },
+];
+
+/** The settings that each node of a run has been given. */
+export const runtimeDefaultsOf = (): Map<string, readonly string[]> => new Map();
+
+/** Returns the changed launch, and the settings that were added. */
+export function withRuntimeDefaults(
+  launch: NativeLaunch,
+  root: RootFolder,
+): readonly [NativeLaunch, readonly string[]] {
+  const { file, args, env } = launch;
+  const [interpreter = file] = orUndefined(() => interpreterOf(file)) ?? [];
+  const isShell = /^(?:ba|da)?sh$|^env$/.test(basename(interpreter));
+  const script = isShell && interpreter !== file ? readFileSync(file, 'utf8') : '';
+  const commands = [basename(file), basename(interpreter), ...(isShell ? args : []), script].join('\n');
+  const choices = [...args, script, ...Object.entries(env).flat()].join('\n');
+  const settings: string[] = [];
+  let changed = launch;
+  for (const { program, choice, setting, apply } of defaults) {
+    const next = program.test(commands) && !choice.test(choices) ? apply(changed, setting, root) : undefined;
+    if (next === undefined) continue;
+    changed = next;
+    settings.push(setting);
+  }
+  return [changed, settings];
+}
+
+function withVariable(launch: NativeLaunch, assignment: string): NativeLaunch {
+  const at = assignment.indexOf('=');
+  return { ...launch, env: { ...launch.env, [assignment.slice(0, at)]: assignment.slice(at + 1) } };
+}
+
+function withJavaOption(launch: NativeLaunch, option: string): NativeLaunch {
+  return withVariable(launch, `JAVA_TOOL_OPTIONS=${option} ${launch.env.JAVA_TOOL_OPTIONS ?? ''}`.trimEnd());
+}
+
+const nodeFolder = '/.ftest/node';
+
+/**
+ * NODE_OPTIONS does not accept V8's options, so a script finds a wrapper on its PATH. A preloaded file hides the option from
+ * `process.execArgv`, because some programs pass that on to a worker or to NODE_OPTIONS, which would reject it.
+ */
+function withNodeOption(launch: NativeLaunch, option: string, root: RootFolder): NativeLaunch | undefined {
+  const { file, args, env } = launch;
+  const options = [option, `--require=${nodeFolder}/hide-options.cjs`];
+  const hiding = `process.execArgv = process.execArgv.filter((each) => !${JSON.stringify(options)}.includes(each));\n`;
+  root.write(`${nodeFolder}/hide-options.cjs`, hiding);
+  if (basename(file) === 'node') return { ...launch, args: [...options, ...args] };
+  const node = env.PATH?.split(delimiter)
+    .map((folder) => `${folder}/node`)
+    .find((path) => statOf(path)?.isFile());
+  // The wrapper's shell would drop a variable whose name is not an identifier.
+  if (node === undefined || Object.keys(env).some((name) => !/^\w+$/.test(name))) return undefined;
+  root.write(`${nodeFolder}/node`, `#!/bin/sh\nexec ${shellWord(node)} ${options.join(' ')} "$@"\n`, 0o755);
+  return withVariable(launch, `PATH=${nodeFolder}${delimiter}${env.PATH}`);
+}
