@@ -1,4 +1,4 @@
-/** Estimates what a run from a checkpoint will cost, from the system calls of earlier runs. It never uses measured time. */
+/** Estimates what a run from a checkpoint will cost, from the work of earlier runs. It never uses measured time. */
 import { specOptions } from '../../harness/options/spec-options.ts';
 import { sumOf } from '../../harness/run/boot-plan.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
@@ -27,9 +27,9 @@ const samplesMax = 50;
 
 export class CostModel {
   #starts: Readonly<Record<string, number>> = {};
-  /** The runs without restarts, and their calls after the boot. */
-  readonly #samples: { readonly simulatedMs: number; readonly calls: number }[] = [];
-  /** The fewest calls per simulated millisecond in a long run, which is about the rate of idle nodes. */
+  /** The runs without restarts, and their work after the boot. */
+  readonly #samples: { readonly simulatedMs: number; readonly work: number }[] = [];
+  /** The least work per simulated millisecond in a long run, which is about the rate of idle nodes. */
   #idleRate: number | undefined;
 
   get bootCost(): number {
@@ -38,18 +38,18 @@ export class CostModel {
 
   /** The cost of a short run without restarts. */
   get plainCost(): number {
-    const calls = this.#samples.map((each) => each.calls - this.idleCostOf(each.simulatedMs)).sort((a, b) => a - b);
-    return Math.max(1, restoreShare * this.bootCost + (calls[calls.length >> 1] ?? 0));
+    const work = this.#samples.map((each) => each.work - this.idleCostOf(each.simulatedMs)).sort((a, b) => a - b);
+    return Math.max(1, restoreShare * this.bootCost + (work[work.length >> 1] ?? 0));
   }
 
   record(spec: TestSpec, { cost, faults, simulatedMs }: JobReport): void {
     if (cost === undefined || specOptions(spec).bootSeed === undefined) return;
     if (this.bootCost === 0) this.#starts = cost.nativeStarts;
     if (restarting.some((name) => name in faults)) return;
-    const calls = cost.systemCalls - (cost.sharedCalls ?? 0);
-    if (this.#samples.push({ simulatedMs, calls }) > samplesMax) this.#samples.shift();
+    const work = cost.nativeTotal - (cost.shared ?? 0);
+    if (this.#samples.push({ simulatedMs, work }) > samplesMax) this.#samples.shift();
     if (simulatedMs > 2 * shortRunMs && !('pause' in faults))
-      this.#idleRate = Math.min(calls / simulatedMs, this.#idleRate ?? Number.POSITIVE_INFINITY);
+      this.#idleRate = Math.min(work / simulatedMs, this.#idleRate ?? Number.POSITIVE_INFINITY);
   }
 
   /** Returns the cost of the time beyond that of a short run. */

@@ -5,16 +5,19 @@
 import { type OptionValues, type SpecOptions, specOptions, withOptions } from '../options/spec-options.ts';
 import type { TestSpec } from '../spec/spec.ts';
 
-/** The work of a simulated run of servers. The unit is a system call of a native program, which takes about 0.1 ms. */
+/**
+ * The work of a simulated run of servers. The unit is one system call of a native program, or ten readings of the clock, and
+ * stands for roughly 0.1 ms of CPU time.
+ */
 export interface RunCost {
-  /** The system calls of each node with a native program, until the system was ready. */
+  /** The work of each node with a native program, until the system was ready. */
   readonly nativeStarts: Readonly<Record<string, number>>;
   /** The corresponding estimate for each node with a Node.js program, from the number of files that it had loaded. */
   readonly nodejsStarts: Readonly<Record<string, number>>;
-  /** The system calls of all native programs in the whole run. */
-  readonly systemCalls: number;
-  /** Those of them that precede the run's checkpoint. Absent if it has no boot seed. */
-  readonly sharedCalls?: number;
+  /** The work of all native programs in the whole run. */
+  readonly nativeTotal: number;
+  /** The part of that which precedes the run's checkpoint. Absent if it has no boot seed. */
+  readonly shared?: number;
   /** Whether the scenario began with `prepare`, and did not use `random` until that had ended. */
   readonly hasFixedPrepare?: boolean;
 }

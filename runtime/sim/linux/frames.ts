@@ -62,7 +62,10 @@ export const commands = [
 export const events = [
   /** The supervisor's process id, and whether programs can find RDRAND. The payload lists the system calls. */
   'ready',
-  /** The time, the next time at which a thread can run or -1, and whether a log was written. The payload lists the step's calls. */
+  /**
+   * The time, the next time at which a thread can run or -1, and twice the time for which threads ran, plus 1 if a log was
+   * written. The payload lists the step's calls.
+   */
   'idle',
   /** The time, the program, and the call's number. The payload is a `call_description`. */
   'call',

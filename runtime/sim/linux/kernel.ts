@@ -29,8 +29,6 @@ const stallRarities = [16, 64, 256, 1024];
 /** The time that a write to a log takes. A trigger needs a few nanoseconds to inject its fault. */
 const logWriteNs = 2000;
 
-const loggedCallBytes = 4;
-
 /** The simulator's end of a pipe or a socket. */
 export interface Stream {
   readonly owner: Incarnation;
@@ -80,8 +78,6 @@ export class Kernel implements Channel {
   onLogged = (): void => {};
   /** Observers that are called after each step. */
   readonly afterStep = new Set<() => void>();
-  /** The number of system calls that have stopped a thread. */
-  callCount = 0;
   readonly #kernels: Kernels;
   readonly #forwardsFileChanges: boolean;
   readonly #supervisor: Supervisor;
@@ -90,6 +86,7 @@ export class Kernel implements Channel {
   /** The times of the events that are queued, the earliest last. */
   readonly #alarms: number[] = [];
   #nextStepAt = Number.POSITIVE_INFINITY;
+  #busyNs = 0;
   #lastId = 0;
   #isInStep = false;
   #beingKilled: Supervised | undefined;
@@ -153,6 +150,11 @@ export class Kernel implements Channel {
     return this.#owner.now;
   }
 
+  /** The work of its programs so far, in the units of `RunCost`. */
+  get work(): number {
+    return Math.round(this.#busyNs / 1000);
+  }
+
   /** The machine's monotonic clock at that time. */
   get monotonicNs(): number {
     return uptimeNsOf(this.machine, this.#owner.now);
@@ -206,9 +208,10 @@ export class Kernel implements Channel {
       call.finish((this.programs.get(frame.values[1]) as Supervised).handle(call));
     }
     this.#isInStep = false;
-    this.callCount += frame.payload.length / loggedCallBytes;
     world.stateOf(transcriptOf).addCalls(this.#owner, frame.payload);
-    const { 1: next, 2: hasLogged } = frame.values;
+    const { 1: next, 2: activity } = frame.values;
+    const hasLogged = activity % 2 === 1;
+    this.#busyNs += Math.floor(activity / 2);
     if (hasLogged) {
       this.onLogged();
       this.#owner.busyUntilNs += logWriteNs;

@@ -16,8 +16,8 @@ import { loadedFiles } from '../../machine/stack-traces.ts';
 import type { World } from '../../machine/world.ts';
 import { Program } from '../../nodejs/programs/program.ts';
 
-/** A machine has finished starting once a period adds at most this share to its system calls. */
-const settling = { periodNs: 100 * nsPerMs, periodsMax: 30, callShareMax: 1 / 20 };
+/** A machine has finished starting once a period adds at most this share to its work. */
+const settling = { periodNs: 100 * nsPerMs, periodsMax: 30, workShareMax: 1 / 20 };
 
 export class Boot {
   readonly #world: World;
@@ -28,7 +28,7 @@ export class Boot {
   #isShared: boolean;
   #requestCount = 0;
   #hasBegunPrepare = false;
-  #startCosts: Omit<RunCost, 'systemCalls'> = { nativeStarts: {}, nodejsStarts: {} };
+  #startCosts: Omit<RunCost, 'nativeTotal'> = { nativeStarts: {}, nodejsStarts: {} };
 
   constructor(world: World, spec: TestSpec) {
     this.#world = world;
@@ -41,7 +41,7 @@ export class Boot {
   }
 
   get cost(): RunCost {
-    return { ...this.#startCosts, systemCalls: this.#kernels.all.reduce((sum, { callCount }) => sum + callCount, 0) };
+    return { ...this.#startCosts, nativeTotal: this.#kernels.all.reduce((sum, { work }) => sum + work, 0) };
   }
 
   /**
@@ -51,9 +51,9 @@ export class Boot {
   async settle(): Promise<void> {
     const { all } = this.#kernels;
     for (let periods = 0; this.#isShared && periods < settling.periodsMax; periods++) {
-      const before = all.map(({ callCount }) => callCount);
+      const before = all.map(({ work }) => work);
       await this.#sleep(settling.periodNs);
-      if (all.every(({ callCount }, i) => callCount - (before[i] ?? 0) <= settling.callShareMax * callCount)) return;
+      if (all.every(({ work }, i) => work - (before[i] ?? 0) <= settling.workShareMax * work)) return;
     }
   }
 
@@ -65,7 +65,7 @@ export class Boot {
       nodejsStarts[each.machine.id] =
         (nodejsStarts[each.machine.id] ?? 0) + sourceFileCost * each.stateOf(loadedFiles).size;
     }
-    const nativeStarts = Object.fromEntries(this.#kernels.all.map(({ machine, callCount }) => [machine.id, callCount]));
+    const nativeStarts = Object.fromEntries(this.#kernels.all.map(({ machine, work }) => [machine.id, work]));
     this.#startCosts = { nativeStarts, nodejsStarts };
     this.#kernels.takesShortSteps = this.#isShared;
     if (!this.#includesScenario) this.#branch();
@@ -99,7 +99,7 @@ export class Boot {
   #branch(): void {
     if (!this.#isShared) return;
     this.#isShared = false;
-    this.#startCosts = { ...this.#startCosts, sharedCalls: this.cost.systemCalls };
+    this.#startCosts = { ...this.#startCosts, shared: this.cost.nativeTotal };
     try {
       runAs(undefined, () => branchKernels(this.#world, this.#seed));
     } catch (error) {

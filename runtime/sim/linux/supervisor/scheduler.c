@@ -33,6 +33,9 @@ static struct logged_call {
 } *call_log;
 static size_t call_count, call_capacity;
 
+/* The virtual time of the turns in this step. System calls and readings of the clock advance it. */
+static int64_t busy_time;
+
 /* Called when the simulator may have scheduled an event before the horizon. */
 void end_step_soon(void) {
   horizon = 0;
@@ -197,7 +200,9 @@ static int64_t run_quantum(void) {
     struct thread *thread = choose_thread(&next);
     bool runs = thread != NULL && shared->now < end && !has_logged;
     if (!runs && polls) return next;
+    int64_t turn_start = shared->now;
     if (runs) take_turn(thread);
+    busy_time += shared->now - turn_start;
     polls = !runs || random_below(SWITCH_ONE_IN) == 0;
   }
 }
@@ -210,10 +215,11 @@ void run_until(int64_t next_event) {
   int64_t next;
   horizon = next_event;
   call_count = 0;
+  busy_time = 0;
   has_logged = false;
   report_exits();
   while ((next = run_quantum()) < horizon && !has_events() && !has_logged) shared->now = next;
   send_used_paths();
-  send_event(IDLE, shared->now, next == NEVER ? -1 : next, has_logged, call_log, call_count * sizeof *call_log);
+  send_event(IDLE, shared->now, next == NEVER ? -1 : next, busy_time << 1 | has_logged, call_log, call_count * sizeof *call_log);
   flush_events();
 }
