@@ -1,9 +1,11 @@
-import { expect, test } from 'vitest';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { runAs } from '../machine/running.ts';
 import { nativeLaunchOf } from './launch.ts';
 import { NativeProgram } from './program.ts';
 import { withRuntimeDefaults } from './runtime-defaults.ts';
-import { hasSupervisor, onMachines } from './testing/machines.ts';
+import { hasPython, hasSupervisor, onMachines, python } from './testing/machines.ts';
 
 const settingsOf = ([file, ...args], env = {}) =>
   withRuntimeDefaults({ file, args, cwd: '/', env }, { write() {} })[1].join(' ');
@@ -20,12 +22,7 @@ test.each([
   expect(settingsOf(command, env)).toMatch(expected);
 });
 
-const code = 'console.log(%IsConcurrentRecompilationSupported(), process.execArgv[0])';
-
-test.skipIf(!hasSupervisor).each([
-  ['directly', ['node', '--allow-natives-syntax', '-e', code]],
-  ['by a script', ['sh', '-c', `node --allow-natives-syntax -e '${code}'`]],
-])('Node.js that is started %s compiles on its main thread, and does not see the option', async (_, command) => {
+async function outputOf(command) {
   let printed = '';
   await onMachines(1, (addMachine) => {
     const { disk } = addMachine();
@@ -34,5 +31,31 @@ test.skipIf(!hasSupervisor).each([
       (exited) => new NativeProgram(disk, { ...launch, output: (_, bytes) => (printed += bytes), exited }),
     );
   });
-  expect(printed).toBe('false --allow-natives-syntax\n');
+  return printed;
+}
+
+const code = 'console.log(%IsConcurrentRecompilationSupported(), process.execArgv[0])';
+
+test.skipIf(!hasSupervisor).each([
+  ['directly', ['node', '--allow-natives-syntax', '-e', code]],
+  ['by a script', ['sh', '-c', `node --allow-natives-syntax -e '${code}'`]],
+])('Node.js that is started %s compiles on its main thread, and does not see the option', async (_, command) => {
+  expect(await outputOf(command)).toBe('false --allow-natives-syntax\n');
+});
+
+test.skipIf(!hasPython)('a virtual environment without bytecode is compiled before its first run', async () => {
+  const folder = mkdtempSync('/tmp/ftest-');
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true });
+  });
+  execFileSync(python, ['-m', 'venv', '--without-pip', `${folder}/venv`]);
+  const packages = `${folder}/venv/lib/${readdirSync(`${folder}/venv/lib`)[0]}/site-packages`;
+  for (let i = 0; i < 200; i++) writeFileSync(`${packages}/module${i}.py`, '');
+  vi.stubEnv('XDG_CACHE_HOME', `${folder}/cache`);
+  const script = 'import module1, os; print(os.path.exists(module1.__cached__), id(object()))';
+  const first = await outputOf([`${folder}/venv/bin/python`, '-c', script]);
+  expect(first).toMatch(/^True/);
+  expect(await outputOf([`${folder}/venv/bin/python`, '-c', script])).toBe(first);
+  expect(readdirSync(packages)).toHaveLength(200);
 });

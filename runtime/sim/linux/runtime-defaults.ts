@@ -11,6 +11,7 @@ import { statOf } from '../../disk/file-tree.ts';
 import { interpreterOf } from '../../installed.ts';
 import type { RootFolder } from './files/root-folder.ts';
 import type { NativeLaunch } from './program.ts';
+import { pythonCacheFor } from './python-cache.ts';
 
 interface RuntimeDefault {
   /** Matches the commands and scripts that start the runtime. */
@@ -21,6 +22,8 @@ interface RuntimeDefault {
   /** Returns undefined if it cannot apply the setting. */
   apply(launch: NativeLaunch, setting: string, root: RootFolder): NativeLaunch | undefined;
 }
+
+const pythonFolder = '/.ftest/python';
 
 const java = /\b(?:java|mvnw?|gradlew?|JAVA_HOME)\b/;
 
@@ -40,6 +43,12 @@ const defaults: readonly RuntimeDefault[] = [
     apply: withNodeOption,
   },
   { program: /\bbunx?\b/, choice: /useConcurrentJIT/, setting: 'BUN_JSC_useConcurrentJIT=0', apply: withVariable },
+  {
+    program: /\bpython/,
+    choice: /PYTHONPYCACHEPREFIX/,
+    setting: `PYTHONPYCACHEPREFIX=${pythonFolder}`,
+    apply: withPythonCache,
+  },
 ];
 
 /** The settings that each node of a run has been given. */
@@ -95,4 +104,11 @@ function withNodeOption(launch: NativeLaunch, option: string, root: RootFolder):
   if (node === undefined || Object.keys(env).some((name) => !/^\w+$/.test(name))) return undefined;
   root.write(`${nodeFolder}/node`, `#!/bin/sh\nexec ${shellWord(node)} ${options.join(' ')} "$@"\n`, 0o755);
   return withVariable(launch, `PATH=${nodeFolder}${delimiter}${env.PATH}`);
+}
+
+function withPythonCache(launch: NativeLaunch, assignment: string, root: RootFolder): NativeLaunch | undefined {
+  const cache = pythonCacheFor(launch.file);
+  if (cache === undefined) return undefined;
+  root.showRealFolder(cache, pythonFolder);
+  return withVariable(launch, assignment);
 }

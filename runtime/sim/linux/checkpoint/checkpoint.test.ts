@@ -124,7 +124,8 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
 
 test("the front end accesses a machine's files only through its tape", () => {
   const folder = fileURLToPath(new URL('..', import.meta.url));
-  const usesOnlyRealFiles = /^(?:checkpoint\/|(?:executable|launch|launcher|runtime-defaults|supervisor)\.ts)|test/;
+  const usesOnlyRealFiles =
+    /^(?:checkpoint\/|(?:executable|launch|launcher|python-cache|runtime-defaults|supervisor)\.ts)|test/;
   const importsDirectAccess =
     /import (?!type )(?!\{ (?:(?:constants|type \w+),? )+\})[^;]*(?:'node:fs|file-tree\.ts)';/;
   const sources = readdirSync(folder, { recursive: true }).filter(

@@ -109,6 +109,13 @@ export class RootFolder {
     return folder;
   }
 
+  /** Shows a real folder read-only at a private path, unless that already exists. */
+  showRealFolder(folder: string, path: string): void {
+    if (lstatOf(this.path + path) !== undefined) return;
+    mkdirSync(this.path + path);
+    this.#mount([[`/.host${folder}`, path]]);
+  }
+
   /** Creates or replaces a file, and the folders above it. */
   write(path: string, content: string | Uint8Array, mode = 0o644): void {
     const file = this.resolve(path, false);

@@ -1,5 +1,7 @@
 /* Files. The kernel keeps the machine's own files in memory; the supervisor hides what differs between runs. */
 #include "supervisor.h"
+#include <linux/capability.h>
+#include <linux/openat2.h>
 
 /* Set if the simulator follows every change, in order to model what a power failure would lose. */
 SAVED bool forwards_file_changes;
@@ -95,13 +97,50 @@ static void make_repeatable(struct stat *status) {
   }
 }
 
+/* Looks up a path with a program's permissions. It follows no symbolic link, because /proc/self would mean the supervisor. */
+static int open_as_program(const char *path) {
+  static struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
+  static struct __user_cap_data_struct all[2];
+  if (all[0].permitted == 0) check(syscall(SYS_capget, &header, all), "read its capabilities");
+  struct __user_cap_data_struct none[2] = {{.permitted = all[0].permitted}, {.permitted = all[1].permitted}};
+  struct open_how how = {.flags = O_PATH, .resolve = RESOLVE_NO_SYMLINKS};
+  check(syscall(SYS_capset, &header, none), "suspend its capabilities");
+  int fd = syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof how), error = errno;
+  check(syscall(SYS_capset, &header, all), "resume its capabilities");
+  return fd < 0 ? -error : fd;
+}
+
+/* Returns the supervisor's descriptor for the file of a call like stat(2), -ENOENT, or another negative number if it cannot tell. */
+static int open_inspected_file(const struct thread *thread) {
+  const uint64_t *arguments = thread->call.arguments;
+  char path[512];
+  if (thread->call.number == SYS_fstat) return copy_descriptor(thread, arguments[0]);
+  bool has_flags = thread->call.number == SYS_newfstatat;
+  int flags = has_flags ? arguments[3] : 0;
+  long length = read_memory(thread, arguments[has_flags ? 1 : 0], path, sizeof path);
+  if (length <= 0 || memchr(path, 0, length) == NULL || flags & ~(AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW)) return -EINVAL;
+  if (path[0] == '\0' && flags & AT_EMPTY_PATH) return copy_descriptor(thread, arguments[0]);
+  return path[0] == '/' ? open_as_program(path) : -EINVAL;
+}
+
+/* Most calls of a start-up inspect files. If the supervisor does that itself, the thread need not stop a second time. */
 void handle_stat(struct thread *thread) {
   uint64_t address = thread->call.arguments[thread->call.number == SYS_newfstatat ? 2 : 1];
-  struct stat status;
-  long result = execute_call(thread, &thread->call);
-  if (result == 0 && read_memory(thread, address, &status, sizeof status) > 0) {
+  struct stat status = {0};
+  int fd = open_inspected_file(thread);
+  long result = fd;
+  if (fd >= 0) {
+    result = fstat(fd, &status) < 0 ? -errno : 0;
+    close(fd);
+  } else if (fd != -ENOENT) {
+    result = execute_call(thread, &thread->call);
+    if (result == 0) read_memory(thread, address, &status, sizeof status);
+  }
+  if (result == 0) {
     make_repeatable(&status);
-    write_memory(thread, address, &status, sizeof status);
+    // Unlike the thread's own call, a write from outside cannot grow its stack.
+    bool is_written = write_memory(thread, address, &status, sizeof status) == sizeof status;
+    if (!is_written && (result = execute_call(thread, &thread->call)) == 0) write_memory(thread, address, &status, sizeof status);
   }
   finish_call(thread, result);
 }
