@@ -76,7 +76,12 @@ probe('watchFile', async () => {
   // A poll could see half of a change to the file itself, whereas a link is replaced atomically.
   fs.writeFileSync('longer', 'longer');
   fs.symlinkSync('longer', 'next');
-  for (const change of [() => {}, () => fs.symlinkSync('other', 'b'), () => fs.renameSync('next', 'b'), () => fs.unlinkSync('b')]) {
+  for (const change of [
+    () => {},
+    () => fs.symlinkSync('other', 'b'),
+    () => fs.renameSync('next', 'b'),
+    () => fs.unlinkSync('b'),
+  ]) {
     change();
     await once(watcher, 'change');
   }
@@ -87,7 +92,9 @@ probe('watchFile', async () => {
 
 probe('watchFile of a file that grows', async () => {
   const writing = setInterval(() => fs.appendFileSync('other', 'new'), 5);
-  await new Promise((resolve) => fs.watchFile('other', { interval: 5 }, (now, before) => now.size > before.size && resolve()));
+  await new Promise((resolve) =>
+    fs.watchFile('other', { interval: 5 }, (now, before) => now.size > before.size && resolve()),
+  );
   clearInterval(writing);
   fs.unwatchFile('other');
 });
