@@ -15,18 +15,22 @@ export function createSimRuntime(isLocal: boolean): Runtime {
         : programRefusalOf(fault, system),
     async execute(session) {
       if (session.test.system.kind === 'state-machine') return stateMachineRuntime.execute(session);
-      if (!isLocal) return (await import('./in-worker.ts')).executeInWorker(session);
-      const [{ executePrograms }, { withWatchdog: watched }, { currentImageFolder }] = await Promise.all([
-        import('../../runtime/sim/hosting/execute.ts'),
-        import('../runs/step-watchdog.ts'),
-        import('../../runtime/sim/linux/checkpoint/image-folder.ts'),
-      ]);
-      return watched(() =>
-        executePrograms(session, {
-          imageFolder: currentImageFolder(),
-          announce: (line) => void process.stderr.write(`${line}\n`),
-        }),
+      const { currentImageFolder, keepingImageFolders } = await import(
+        '../../runtime/sim/linux/checkpoint/image-folder.ts'
       );
+      return keepingImageFolders(async () => {
+        if (!isLocal) return (await import('./in-worker.ts')).executeInWorker(session);
+        const [{ executePrograms }, { withWatchdog: watched }] = await Promise.all([
+          import('../../runtime/sim/hosting/execute.ts'),
+          import('../runs/step-watchdog.ts'),
+        ]);
+        return watched(() =>
+          executePrograms(session, {
+            imageFolder: currentImageFolder(),
+            announce: (line) => void process.stderr.write(`${line}\n`),
+          }),
+        );
+      });
     },
   };
 }

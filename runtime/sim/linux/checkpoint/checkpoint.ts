@@ -80,7 +80,7 @@ export class Checkpoint {
 
   /** A claim is a link to the maker's thread. If that has been terminated, the claim with the next number is free. */
   #claim(): boolean {
-    mkdirSync(`${this.folder}/${this.#name}`, { recursive: true });
+    this.#createFolder();
     for (let number = 0; !existsSync(this.#pathOf(`maker-${number}`)) && !existsSync(this.#pathOf('index')); ) {
       try {
         symlinkSync(`/proc/${readlinkSync('/proc/thread-self')}`, this.#pathOf(`maker-${number}`));
@@ -96,6 +96,15 @@ export class Checkpoint {
       return true;
     }
     return false;
+  }
+
+  /** With `recursive`, Node would retry forever if the folder of images, which is below /proc, had gone. */
+  #createFolder(): void {
+    try {
+      mkdirSync(`${this.folder}/${this.#name}`);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+    }
   }
 
   #makeRoom(): void {

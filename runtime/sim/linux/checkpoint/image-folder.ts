@@ -21,29 +21,69 @@ const openFolders = [getEnvironmentData(environmentKey) as string | undefined];
 /** Concurrent commands share the newest folder, so that none uses a checkpoint from before its start. */
 export const currentImageFolder = (): string | undefined => openFolders.at(-1);
 
+/** The commands and runs of this thread that have not ended. Each may use any folder that is open meanwhile. */
+const users = new Set<object>();
+
+/** The folders whose own command has ended, with the users that were running at that time. */
+const retiredFolders = new Map<ImageFolder, readonly object[]>();
+
+/** Keeps each result of `currentImageFolder` during `work` until that has ended. */
+export async function keepingImageFolders<Result>(work: () => Promise<Result>): Promise<Result> {
+  const user = {};
+  users.add(user);
+  try {
+    return await work();
+  } finally {
+    users.delete(user);
+    for (const [folder, itsUsers] of retiredFolders) {
+      if (itsUsers.some((each) => users.has(each))) continue;
+      retiredFolders.delete(folder);
+      await folder.remove();
+    }
+  }
+}
+
 /** Gives `work`, and the workers that it starts, a new folder. There is none if this system cannot run the supervisor. */
-export async function withImageFolder<Result>(work: (folder: string | undefined) => Promise<Result>): Promise<Result> {
+export function withImageFolder<Result>(work: (folder: string | undefined) => Promise<Result>): Promise<Result> {
+  return keepingImageFolders(async () => {
+    const folder = await createImageFolder();
+    if (folder === undefined) return work(undefined);
+    openFolders.push(folder.path);
+    setEnvironmentData(environmentKey, folder.path);
+    try {
+      return await work(folder.path);
+    } finally {
+      openFolders.splice(openFolders.indexOf(folder.path), 1);
+      setEnvironmentData(environmentKey, currentImageFolder() as string);
+      retiredFolders.set(folder, [...users]);
+    }
+  });
+}
+
+interface ImageFolder {
+  readonly path: string;
+  remove(): Promise<void>;
+}
+
+async function createImageFolder(): Promise<ImageFolder | undefined> {
   const executable = orUndefined(supervisorExecutable);
-  if (executable === undefined) return work(undefined);
+  if (executable === undefined) return undefined;
   const holder = spawn(executable, ['--image-folder', folderSize], { stdio: ['pipe', 'pipe', 'ignore'], env: {} });
   const ended = once(holder, 'close').then(
     () => false,
     () => false,
   );
   const isReady = await Promise.race([once(holder.stdout, 'data').then(() => true), ended]);
-  if (!isReady) return work(undefined);
-  const folder = `/proc/${holder.pid}/cwd`;
-  openFolders.push(folder);
-  setEnvironmentData(environmentKey, folder);
-  try {
-    return await work(folder);
-  } finally {
-    openFolders.splice(openFolders.indexOf(folder), 1);
-    setEnvironmentData(environmentKey, currentImageFolder() as string);
-    // Idle launchers keep the file system alive.
-    for (const name of orUndefined(() => readdirSync(folder)) ?? [])
-      orUndefined(() => rmSync(`${folder}/${name}`, { recursive: true }));
-    holder.stdin.end();
-    await ended;
-  }
+  if (!isReady) return undefined;
+  const path = `/proc/${holder.pid}/cwd`;
+  return {
+    path,
+    async remove() {
+      // Idle launchers keep the file system alive.
+      for (const name of orUndefined(() => readdirSync(path)) ?? [])
+        orUndefined(() => rmSync(`${path}/${name}`, { recursive: true }));
+      holder.stdin.end();
+      await ended;
+    },
+  };
 }
