@@ -14,7 +14,7 @@ import { addDurableEntry, attributesOf, isOnDisk } from '../../machine/files/sim
 import { lstatSync, readdirSync, readFileSync, readlinkSync, statSync } from '../checkpoint/taped-files.ts';
 import { patchFile, readRange, withAccess } from './file-access.ts';
 import { Rollback } from './rollback.ts';
-import type { RootFolder } from './root-folder.ts';
+import { isBelowOverlay, type RootFolder } from './root-folder.ts';
 
 /** A name in a folder. `node` is undefined if it does not exist. */
 export interface MirroredEntry {
@@ -28,9 +28,6 @@ export interface MirroredEntry {
 const exactly = { bigint: true, throwIfNoEntry: false } as const;
 
 const lstatOf = (place: string): BigIntStats | undefined => orUndefined(() => lstatSync(place, exactly));
-
-/** Whether a file is in the lower layer of an overlay, in which a change separates it from its other hard links. */
-const isBelowOverlay = ({ ino }: BigIntStats): boolean => BigInt.asIntN(64, ino) < 0n;
 
 const attributesIn = ({ mode, atimeMs, mtimeMs }: BigIntStats): Attributes => ({
   ...attributesOf(Number(mode), Number(mtimeMs)),
@@ -68,19 +65,19 @@ export class FileMirror {
   nodeOfDescriptor(link: string): Node | undefined {
     const stats = statSync(link, exactly);
     if (stats === undefined || !(stats.isFile() || stats.isDirectory())) return undefined;
-    const known = this.#filesByInode.get(this.#keyOf(stats));
+    const known = this.#filesByInode.get(this.#files.identityOf(stats));
     if (known !== undefined) return known;
     const path = readlinkSync(link);
     if (!isOnDisk(path) || path.startsWith('/memfd:')) return undefined;
     // A file from O_TMPFILE has no name yet.
     const node = stats.nlink > 0 ? this.#nodeAt(path) : this.nodeFor(link, stats);
-    if (node instanceof File) this.#filesByInode.set(this.#keyOf(stats), node);
+    if (node instanceof File) this.#filesByInode.set(this.#files.identityOf(stats), node);
     return node;
   }
 
   knownFileAt(link: string): File | undefined {
     const stats = statSync(link, exactly);
-    return stats && this.#filesByInode.get(this.#keyOf(stats));
+    return stats && this.#filesByInode.get(this.#files.identityOf(stats));
   }
 
   /** Returns a node for a new name. It is a new one with durable content, unless the name is a hard link to a known file. */
@@ -89,13 +86,13 @@ export class FileMirror {
     const attributes = attributesIn(stats);
     if (stats.isDirectory()) return new Folder(attributes);
     if (!stats.isFile()) return new Special(attributes, stats.isSymbolicLink() ? readlinkSync(place) : '', 0);
-    const known = this.#filesByInode.get(this.#keyOf(stats));
+    const known = this.#filesByInode.get(this.#files.identityOf(stats));
     if (known !== undefined) return known;
     // Only a file of the real machine can stay unreadable, and programs cannot change that either.
     const bytes = orUndefined(() => withAccess(place, () => readFileSync(place)));
     if (bytes === undefined) return undefined;
     const file = new File(attributes, FileContent.durable(bytes));
-    if (!(isBelowOverlay(stats) && stats.nlink > 1)) this.#filesByInode.set(this.#keyOf(stats), file);
+    if (!(isBelowOverlay(stats) && stats.nlink > 1)) this.#filesByInode.set(this.#files.identityOf(stats), file);
     return file;
   }
 
@@ -171,11 +168,6 @@ export class FileMirror {
       yield [node, `${place}/${name}`];
       if (node instanceof Folder) yield* this.#nodes(node, `${place}/${name}`);
     }
-  }
-
-  /** A restore from a checkpoint changes the number of the machine's own device. */
-  #keyOf({ dev, ino }: BigIntStats): string {
-    return `${Number(dev) === this.#files.device ? 'own' : dev}:${ino}`;
   }
 
   #nodeAt(path: string): Node | undefined {

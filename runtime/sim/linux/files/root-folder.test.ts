@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { folderWith } from '../../../../targets/real/databases/testing/target.ts';
 import { readTree } from '../../../disk/file-tree.ts';
-import { hasSupervisor, onMachines } from '../testing/machines.ts';
+import { hasPython, hasSupervisor, onMachines } from '../testing/machines.ts';
 
 const files = { 'a/b/c': 'real', 'a/b/d': 'real', 'old/file': 'real' };
 
@@ -43,6 +43,15 @@ describe.runIf(hasSupervisor)('the project folder', () => {
       return sh('grep -r . | sort').ended;
     });
     expect(result.output.split('\n')).toEqual(['a/b/c:really', 'a/b/d:real', 'link:really', 'old/file:real']);
+  });
+
+  test.runIf(hasPython)('can contain a Unix socket', async () => {
+    const script = `from socket import *
+server = create_server('a/socket', family=AF_UNIX)
+print(socket(AF_UNIX).connect_ex('a/socket'))`;
+    const project = folderWith(files);
+    const { result } = await onMachines(1, (add) => add('n1', { project }).python(script).ended);
+    expect(result.output).toBe('0');
   });
 
   test('stays writable with volumes and planned files inside it and next to it', async () => {

@@ -4,6 +4,7 @@
  * project's folder is an overlay instead, which is writable at any depth (../supervisor/projects.c).
  */
 
+import type { BigIntStats } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { StoreEntries } from '../../machine/files/store-entries.ts';
@@ -39,11 +40,16 @@ type Mount = readonly [source: string, target: string];
 
 const isBelow = (path: string, folder: string): boolean => path.startsWith(`${folder}/`);
 
+/** Whether a file is in the lower layer of an overlay, in which a change separates it from its other hard links. */
+export const isBelowOverlay = ({ ino }: BigIntStats): boolean => BigInt.asIntN(64, ino) < 0n;
+
 export class RootFolder {
   /** The root folder, as this process reaches it. Absolute symbolic links below it lead to real files. */
   path = '';
-  /** The device number of the machine's own files. */
-  device = 0;
+  /** The device number of the root folder, and then that of each overlay. */
+  #devices: readonly number[] = [];
+  /** The mount point of each overlay that no other mount covers. */
+  readonly #overlays: string[] = [];
   readonly #request: Request;
   readonly #mounts: Mount[] = [];
   /** Whether each project's folder has an overlay. */
@@ -67,7 +73,19 @@ export class RootFolder {
   /** Called whenever a supervisor has taken over the machine. */
   moveTo(path: string): void {
     this.path = path;
-    this.device = statSync(path).dev;
+    this.#readDevices();
+  }
+
+  /** Identifies a file, even across a restore from a checkpoint, which changes the numbers of the machine's devices. */
+  identityOf({ dev, ino }: BigIntStats): string {
+    const index = this.#devices.indexOf(Number(dev));
+    return index === -1 ? `${dev}:${ino}` : `own ${index}:${ino}`;
+  }
+
+  /** Whether the file at a place below `path` exists, and does not come from the real machine. */
+  isPrivate(place: string): boolean {
+    const stats = orUndefined(() => statSync(place, { bigint: true }));
+    return stats !== undefined && this.#devices.includes(Number(stats.dev)) && !isBelowOverlay(stats);
   }
 
   /** Shows the real entries of /tmp that the text mentions, because a project or a server may be installed there. */
@@ -93,6 +111,8 @@ export class RootFolder {
     const hasOverlay = this.#request('mountProject', [folder, layers]) === 0;
     this.#projects.set(folder, hasOverlay);
     if (!hasOverlay) return;
+    this.#overlays.push(`${layers}/merged`);
+    this.#readDevices();
     this.#mount([[`${layers}/merged`, folder], ...this.#mountsBelow(folder)]);
   }
 
@@ -163,6 +183,10 @@ export class RootFolder {
     const realPath = path.replace(/^\/\.host(?=\/)/, '');
     const normalized = resolve('/', realPath);
     return this.#isBlank(normalized) || this.#written.has(normalized) ? undefined : realPath;
+  }
+
+  #readDevices(): void {
+    this.#devices = ['', ...this.#overlays].map((folder) => statSync(this.path + folder).dev);
   }
 
   /** Whether the path is in a blank folder below `limit`. */

@@ -1,6 +1,5 @@
 /** The system calls on sockets. Unix sockets are the kernel's own, unless they belong to the real machine. */
 
-import { statOf } from '../checkpoint/taped-files.ts';
 import type { CallHandlers, NativeProgram } from '../program.ts';
 import { failure, type Outcome, type SystemCall } from '../system-call.ts';
 import { interfaceIoctl, NetlinkSocket } from './interfaces.ts';
@@ -44,7 +43,7 @@ const proceed = (): Outcome => 'proceed';
 function proceedIfPrivate(call: SystemCall, { disk }: NativeProgram, address: number, length: number): Outcome {
   const path = call.read(address, Math.min(length, addressBytesMax)).toString('utf8', 2).split('\0')[0] as string;
   if (path === '') return 'proceed';
-  return statOf(disk.locate(call, path))?.dev === disk.kernel.root.device ? 'proceed' : failure('ENOENT');
+  return disk.kernel.root.isPrivate(disk.locate(call, path)) ? 'proceed' : failure('ENOENT');
 }
 
 function createSocket(call: SystemCall, program: NativeProgram): Outcome {

@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
+#include <sys/sysmacros.h>
 #include <sys/un.h>
 
 static const int kept_options[] = {
@@ -40,6 +41,14 @@ struct unread_message {
 };
 static LIST(struct unread_message) messages;
 
+/* A restore binds sockets before it mounts the overlays, and a path through an overlay would not lead to them. */
+static ino_t bound_inode(const struct unix_diag_vfs *file) {
+  enum { MINOR_NUMBERS = 1 << 20 };
+  struct stat status = {.st_dev = makedev(file->udiag_vfs_dev / MINOR_NUMBERS, file->udiag_vfs_dev % MINOR_NUMBERS)};
+  if (is_in_project(&status)) refuse_state("a Unix socket in the project folder");
+  return file->udiag_vfs_ino;
+}
+
 static void diagnose(struct unix_socket *saved) {
   struct {
     struct nlmsghdr header;
@@ -66,7 +75,7 @@ static void diagnose(struct unix_socket *saved) {
       saved->is_connected = true;
       saved->peer = *(uint32_t *)RTA_DATA(each);
     } else if (each->rta_type == UNIX_DIAG_VFS) {
-      saved->file = ((struct unix_diag_vfs *)RTA_DATA(each))->udiag_vfs_ino;
+      saved->file = bound_inode(RTA_DATA(each));
     } else if (each->rta_type == UNIX_DIAG_SHUTDOWN) {
       saved->closed_directions = *(uint8_t *)RTA_DATA(each);
     } else if (each->rta_type == UNIX_DIAG_RQLEN && saved->state == TCP_LISTEN) {
