@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { folderWith } from '../../../../targets/real/databases/testing/target.ts';
 import { runAs } from '../../machine/running.ts';
 import { branchKernels, kernelsOf } from '../kernel.ts';
 import { hasPython, onMachines, python } from '../testing/machines.ts';
@@ -23,12 +24,12 @@ const script = readFileSync(new URL('testing/states.py', import.meta.url), 'utf8
 const withStates = (...names) => [python, '-Sc', script, ...names];
 
 /** Runs a command that changes its seed after five seconds. Without a folder, it is never saved or restored. */
-async function branch(command, { imageFolder, seed = 2, refusals = new Map() } = {}) {
+async function branch(command, { imageFolder, project, seed = 2, refusals = new Map() } = {}) {
   const checkpoint = imageFolder && new Checkpoint(imageFolder, 'test');
   const sharedBoot = checkpoint && new SharedBoot(checkpoint, await checkpoint.open(), refusals);
   const { result, transcript } = await onMachines(1, async (addMachine, world) => {
     Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
-    const { ended } = addMachine().start(...command);
+    const { ended } = addMachine('n1', { project }).start(...command);
     await new Promise((resolve) => world.harness.after(5e9, resolve));
     runAs(undefined, () => branchKernels(world, seed));
     return ended;
@@ -60,14 +61,51 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
     });
   });
 
-  test('is refused with the reason if a state cannot be saved, and the machine then boots', async () => {
-    const command = withStates('passed_descriptor');
+  test("keeps the changes to the project's folder", async () => {
+    const project = folderWith({ 'real/replaced': 'old', 'real/kept': 'old' });
+    const command = withStates('project_files', 'locks', 'memory');
+    const restored = await withImageFolder((imageFolder) => branch(command, { imageFolder, project }));
+    expect(restored).toEqual(await branch(command, { project }));
+  });
+
+  test.for([
+    ['a descriptor that is being passed through a socket', 'passed_descriptor'],
+    ['a Unix socket in the project folder', 'listeners'],
+    ['a process that has asked for SIGIO', 'io_signals'],
+  ])('is refused for %s, and the machine then boots', async ([reason, state]) => {
+    const [command, project] = [withStates(state), folderWith({})];
     await withImageFolder(async (imageFolder) => {
       const refusals = new Map();
-      await expect(branch(command, { imageFolder, refusals })).rejects.toThrow(BootAgain);
-      expect(refusals.get('n1')).toContain('could not save a descriptor that is being passed through a socket');
-      expect(await branch(command, { imageFolder })).toEqual(await branch(command));
+      await expect(branch(command, { imageFolder, project, refusals })).rejects.toThrow(BootAgain);
+      expect(refusals.get('n1')).toContain(`could not save ${reason}`);
+      expect(await branch(command, { imageFolder, project })).toEqual(await branch(command, { project }));
     });
+  });
+
+  test('does not hide mapped files from the disk model', async () => {
+    const project = folderWith({});
+    const syncsLater = `import mmap, os, time
+planned = os.open('planned', os.O_RDWR); first = mmap.mmap(planned, 0)
+second = mmap.mmap(os.open('/data/draft', os.O_RDWR), 0)
+os.link('/data/draft', '/data/final'); os.unlink('/data/draft'); os.sync()
+time.sleep(10)
+first[:] = second[:] = b'new'; os.fsync(planned); second.flush()`;
+    const { result } = await withImageFolder(async (imageFolder) => {
+      const checkpoint = new Checkpoint(imageFolder, 'test');
+      const sharedBoot = new SharedBoot(checkpoint, await checkpoint.open(), new Map());
+      return onMachines(1, async (addMachine, world) => {
+        Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
+        const node = addMachine('n1', { project });
+        for (const path of [`${project}/planned`, '/data/draft']) node.disk.writeDurably(path, Buffer.from('old'));
+        const { ended } = node.python(syncsLater);
+        await new Promise((resolve) => world.harness.after(5e9, resolve));
+        runAs(undefined, () => branchKernels(world, 2));
+        await ended;
+        await node.disk.failPower();
+        return node.sh('cat planned /data/final').ended;
+      });
+    });
+    expect(result.output).toBe('newnew');
   });
 
   test('is not used for a boot with other inputs', () =>

@@ -62,6 +62,9 @@ interface MappedRange extends ByteRange {
   readonly place: string | undefined;
 }
 
+/** Shared memory appears as a deleted file, whose inode number belongs to another file system. */
+const sharedMemoryName = /^\/(?:memfd:|SYSV|dev\/zero )/;
+
 /** Returns the mapped parts of files within the address and length in the first two arguments, in whole pages. */
 function mappedRangesOf(call: SystemCall, { kernel, mirror }: NativeDisk): readonly MappedRange[] {
   if (mirror === undefined || mirror.mappedFiles.size === 0) return [];
@@ -73,8 +76,9 @@ function mappedRangesOf(call: SystemCall, { kernel, mirror }: NativeDisk): reado
     const [inode, path = ''] = fields.slice(3);
     const address = Math.max(start, from);
     const length = Math.min(end, to) - address;
-    const entry = length > 0 && !/^\/(?:memfd:|SYSV)/.test(path) ? mirror.entryAt(path) : undefined;
-    const file = entry && (entry.node ?? mirror.mappedFiles.get(Number(inode)));
+    if (length <= 0 || sharedMemoryName.test(path)) return [];
+    const entry = mirror.entryAt(path);
+    const file = entry?.node ?? (path.endsWith(' (deleted)') ? mirror.mappedFiles.get(Number(inode)) : undefined);
     if (!(file instanceof File)) return [];
     return { file, address, length, offset: offset + address - from, place: entry?.node && entry.place };
   });

@@ -193,6 +193,25 @@ def passed_descriptor():
     yield socket.recv_fds(receiver, 1, 1)[:2]
 
 
+def io_signals():
+    received = []
+    signal.signal(signal.SIGIO, lambda number, _: received.append(number))
+    fcntl.fcntl(os.open('.', os.O_RDONLY), fcntl.F_NOTIFY, fcntl.DN_CREATE)
+    yield
+    os.mkdir('noticed')
+    time.sleep(1)
+    yield received
+
+
+def project_files():
+    os.unlink('real/replaced')
+    replaced, kept = create('real/replaced', b'new'), os.open('real/kept', os.O_RDONLY)
+    os.mkdir('real/added')
+    yield
+    listing = [(name, tuple(os.stat(f'real/{name}'))) for name in os.listdir('real')]
+    yield listing, os.pread(replaced, 9, 0), os.read(kept, 9)
+
+
 states = {name: globals()[name]() for name in sys.argv[1:]}
 for state in states.values():
     next(state)

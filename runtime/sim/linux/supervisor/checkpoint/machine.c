@@ -30,10 +30,11 @@ static void transfer_kernel(void) {
 
 void save_machine(const char *path) {
   signal(SIGALRM, SIG_IGN);
+  create_image(path);
   for (const struct thread *thread = threads; thread != NULL; thread = thread->next) {
     if (thread->is_stopped) refuse_state("a process that a signal has stopped");
+    if (thread->expects_io_signals) refuse_state("a process that has asked for SIGIO or a controlling terminal");
   }
-  create_image(path);
   open_tree_for_transfer();
   transfer_supervisor();
   list_processes();
