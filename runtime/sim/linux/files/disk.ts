@@ -11,13 +11,13 @@ import { memoryFolder, SimulatedDisk } from '../../machine/files/simulated-disk.
 import type { Machine } from '../../machine/incarnation.ts';
 import { linksOf } from '../../machine/network/links.ts';
 import { runAs } from '../../machine/running.ts';
-import { readdirSync, readTree, rmSync, statSync, writeTree } from '../checkpoint/taped-files.ts';
+import { readdirSync, readTree, statSync, writeTree } from '../checkpoint/taped-files.ts';
 import { nullTerminated } from '../frames.ts';
 import { Kernel } from '../kernel.ts';
 import { systemFiles } from '../machine-facts.ts';
 import { nameServer } from '../sockets/message-sockets.ts';
 import type { SystemCall } from '../system-call.ts';
-import { readRange } from './file-access.ts';
+import { readRange, removeEntry } from './file-access.ts';
 import { FileMirror } from './file-mirror.ts';
 
 /** The user as which the supervisor runs programs. */
@@ -119,7 +119,7 @@ export class NativeDisk extends SimulatedDisk {
       }
       this.mirror &&= new FileMirror(this.disk, this.kernel.root);
       const memory = this.#placeOf(memoryFolder);
-      for (const name of readdirSync(memory)) rmSync(`${memory}/${name}`, { recursive: true });
+      for (const name of readdirSync(memory)) removeEntry(memory, name);
       for (const path of this.followers.keys()) this.#followedBytes.set(path, sizeOf(this.#placeOf(path)));
     });
   }

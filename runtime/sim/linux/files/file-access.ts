@@ -2,7 +2,7 @@
 
 import { closeSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
 import { type FileContent, pageBytes } from '../../../disk/file-content.ts';
-import { chmodSync, statSync, taped } from '../checkpoint/taped-files.ts';
+import { chmodSync, lstatSync, readdirSync, rmSync, statSync, taped } from '../checkpoint/taped-files.ts';
 
 /** Calls `use`. If access is denied, calls it again while the owner has all permissions for the file or folder. */
 export function withAccess<Result>(place: string, use: () => Result): Result {
@@ -18,6 +18,21 @@ export function withAccess<Result>(place: string, use: () => Result): Result {
   } finally {
     chmodSync(place, mode);
   }
+}
+
+/** Removes an entry, if it exists, with everything below it. No program may be running. */
+export function removeEntry(folder: string, name: string): void {
+  withAccess(folder, () => {
+    unlockFolders(`${folder}/${name}`);
+    rmSync(`${folder}/${name}`, { recursive: true, force: true });
+  });
+}
+
+function unlockFolders(place: string): void {
+  const stats = lstatSync(place, { throwIfNoEntry: false });
+  if (!stats?.isDirectory()) return;
+  if ((stats.mode & 0o700) !== 0o700) chmodSync(place, 0o700);
+  for (const name of readdirSync(place)) unlockFolders(`${place}/${name}`);
 }
 
 function withOpenFile<Result>(place: string, flags: 'r' | 'r+', use: (fd: number) => Result): Result {

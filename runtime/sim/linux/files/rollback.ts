@@ -1,16 +1,8 @@
 /** Undoes the directory changes that a power failure has lost. Entries that the model lacks are durable, and stay. */
 
 import { File, Folder, type Node } from '../../../disk/disk.ts';
-import {
-  chmodSync,
-  linkSync,
-  lutimesSync,
-  mkdirSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from '../checkpoint/taped-files.ts';
-import { patchFile, withAccess } from './file-access.ts';
+import { chmodSync, linkSync, lutimesSync, mkdirSync, symlinkSync, writeFileSync } from '../checkpoint/taped-files.ts';
+import { patchFile, removeEntry, withAccess } from './file-access.ts';
 
 export class Rollback {
   /** A place of each node that exists under a durable name. */
@@ -27,7 +19,7 @@ export class Rollback {
   #removeLostNames(folder: Folder, place: string): void {
     this.#places.set(folder, place);
     for (const [name, { node }] of folder.entries) {
-      if (folder.onDisk.get(name) !== node) remove(place, name);
+      if (folder.onDisk.get(name) !== node) removeEntry(place, name);
       else if (node instanceof Folder) this.#removeLostNames(node, `${place}/${name}`);
       else this.#places.set(node, `${place}/${name}`);
     }
@@ -37,7 +29,7 @@ export class Rollback {
     for (const [name, node] of folder.onDisk) {
       if (folder.entries.get(name)?.node === node) continue;
       // A socket or a named pipe, which the model does not follow, may have taken the name.
-      remove(place, name);
+      removeEntry(place, name);
       withAccess(place, () => this.#create(node, `${place}/${name}`));
     }
   }
@@ -69,8 +61,4 @@ function createFile(file: File, place: string): void {
   const content = file.content.surviving();
   writeFileSync(place, '', { flag: 'wx' });
   patchFile(place, content, content.writtenPages);
-}
-
-function remove(folder: string, name: string): void {
-  withAccess(folder, () => rmSync(`${folder}/${name}`, { recursive: true, force: true }));
 }
