@@ -129,3 +129,21 @@ for flags, call_flags in (0, 0), (O_DSYNC, 0), (0, RWF_DSYNC):
   const { result } = await onMachines(1, (add) => add('n1', { hasDiskFaults: false }).python(script).ended);
   expect(result.output).toBe('False\nTrue\nTrue');
 });
+
+test.skipIf(!hasPython)('a sync may miss a write that another thread makes while it waits', async () => {
+  const script = `
+import _thread, os, time
+for name in range(20):
+    fd = os.open(str(name), os.O_CREAT | os.O_RDWR)
+    os.write(fd, b'a')
+    _thread.start_new_thread(lambda: (time.sleep(0.1), os.write(fd, b'b')), ())
+    os.fsync(fd)`;
+  const { result } = await onMachines(1, async (addMachine) => {
+    const { disk, python } = addMachine();
+    await disk.inject({ f: 'slow-disk', nodes: ['n1'], factor: 500 });
+    await python(script).ended;
+    await disk.failPower();
+    return disk.pack('/data').map(({ bytes }) => String(bytes));
+  });
+  expect(new Set(result)).toEqual(new Set(['a', 'ab']));
+});

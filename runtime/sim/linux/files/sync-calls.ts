@@ -15,7 +15,7 @@ const O_PATH = 0o10000000;
 /** A thread waits like this for the kill that follows a torn write. */
 export const untilKilled: Outcome = { retryAfterNs: 1000 * nsPerMs };
 
-/** Delays a call, so that other threads run meanwhile. With disk faults, `complete` takes effect only after the delay. */
+/** Delays a call, so that other threads run meanwhile. With disk faults, `complete` may precede or follow the delay. */
 export function waitForDisk(
   call: SystemCall,
   program: NativeProgram,
@@ -25,9 +25,10 @@ export function waitForDisk(
   const { disk } = program;
   if (disk.mirror === undefined) return { result: complete(), delayNs: disk.beginSync(program, isPristine) };
   if (!disk.hasPower) return untilKilled;
-  if (!call.isRetry) return { retryAfterNs: disk.beginSync(program, isPristine) };
+  const delayNs = call.isRetry ? 0 : disk.beginSync(program, isPristine);
+  if (!call.isRetry && !disk.syncsAtStart(program)) return { retryAfterNs: delayNs };
   const result = complete();
-  return disk.hasPower ? result : untilKilled;
+  return disk.hasPower ? { result, delayNs } : untilKilled;
 }
 
 export function syncNode(disk: NativeDisk, node: Node | undefined, place: string, range?: ByteRange): 0 {

@@ -127,6 +127,13 @@ export abstract class SimulatedDisk implements NodeDisk {
     return durationNs;
   }
 
+  /**
+   * Chooses whether a sync takes effect at its start, and so misses the writes during it, or at its end.
+   */
+  syncsAtStart({ timing }: Incarnation): boolean {
+    return timing.chance(1, 2);
+  }
+
   async reread(): Promise<void> {
     this.disk.reread();
   }

@@ -101,7 +101,7 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
 
   /** A sync may or may not cover the writes that are made while it waits for the disk. */
   function* sync(fd: number, syscall?: string, range?: ByteRange): Steps<void> {
-    const isEarly = calls.tossCoin();
+    const isEarly = calls.syncsAtStart();
     if (!isEarly) yield 'sync';
     calls.sync(fd, syscall, range);
     if (isEarly) yield 'sync';

@@ -133,8 +133,8 @@ export class SystemCalls {
     return this.#open.get(fd) ?? fail('EBADF');
   }
 
-  tossCoin(): boolean {
-    return this.#program.timing.chance(1, 2);
+  syncsAtStart(): boolean {
+    return this.machineDisk.syncsAtStart(this.#program);
   }
 
   /** Whether each write to the file must be followed by a sync. */
