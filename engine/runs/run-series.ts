@@ -2,6 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { Results } from '../../harness/results/results.ts';
 import { type BootPlan, bootPlanOf, withSharedBoot } from '../../harness/run/boot-plan.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { broadcast } from '../../harness/support/broadcast.ts';
 
 type RunSpec = (spec: TestSpec) => Promise<Results | undefined>;
 
@@ -36,7 +37,8 @@ export class RunSeries {
   async #tryPlan(plan: BootPlan | undefined, run: RunSpec): Promise<Results | undefined> {
     this.#plan = plan;
     if (!plan?.supervised) return undefined;
-    return run(this.specOf(this.#first.seed + 1)).catch(() => {
+    return run(this.specOf(this.#first.seed + 1)).catch((error: Error) => {
+      broadcast('notice', `every run boots by itself, because a run with --supervised failed: ${error.message}`);
       this.#plan = undefined;
       return undefined;
     });

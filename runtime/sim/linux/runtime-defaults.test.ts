@@ -11,7 +11,8 @@ const settingsOf = ([file, ...args], env = {}) =>
   withRuntimeDefaults({ file, args, cwd: '/', env }, { write() {} })[1].join(' ');
 
 test.each([
-  [['/opt/java', '-jar', 'app.jar'], {}, /TieredStopAtLevel.*NeverActAsServer/],
+  [['/opt/java', '-jar', 'app.jar'], {}, /TieredStopAtLevel.*UseSerialGC/],
+  [['/opt/java', '@options'], {}, /^-XX:TieredStopAtLevel=1$/],
   [['/bin/sh', '-c', 'exec java -XX:+UseZGC Main'], {}, /^-XX:TieredStopAtLevel=1$/],
   [['/opt/java', '-XX:+UseG1GC'], { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=4' }, /^$/],
   [['/opt/bun', 'index.ts'], {}, /useConcurrentJIT=0/],

@@ -29,11 +29,11 @@ const java = /\b(?:java|mvnw?|gradlew?|JAVA_HOME)\b/;
 
 const defaults: readonly RuntimeDefault[] = [
   { program: java, choice: /Tiered|-Xint|-Xcomp/, setting: '-XX:TieredStopAtLevel=1', apply: withJavaOption },
+  // Two collectors are an error, and a script or a file of options may choose one unseen.
   {
-    program: java,
-    choice: /-XX:.Use\w+GC|ServerClassMachine/,
-    // This selects the serial collector. Unlike UseSerialGC, it does not conflict with a choice in a file of options.
-    setting: '-XX:+IgnoreUnrecognizedVMOptions -XX:+NeverActAsServerClassMachine',
+    program: /^java\n/,
+    choice: /-XX:.Use\w+GC|(?:^|\s)@|VMOptionsFile|-XX:Flags/,
+    setting: '-XX:+UseSerialGC',
     apply: withJavaOption,
   },
   {
@@ -82,6 +82,7 @@ function withVariable(launch: NativeLaunch, assignment: string): NativeLaunch {
 }
 
 function withJavaOption(launch: NativeLaunch, option: string): NativeLaunch {
+  if (basename(launch.file) === 'java') return { ...launch, args: [option, ...launch.args] };
   return withVariable(launch, `JAVA_TOOL_OPTIONS=${option} ${launch.env.JAVA_TOOL_OPTIONS ?? ''}`.trimEnd());
 }
 

@@ -171,7 +171,7 @@ test("the front end accesses a machine's files only through its tape", () => {
   );
   const untaped = sources.filter((name) => {
     const text = readFileSync(`${folder}/${name}`, 'utf8');
-    return importsDirectAccess.test(text) && !text.includes(' = taped(');
+    return importsDirectAccess.test(text) && name !== 'files/file-access.ts';
   });
   expect(untaped).toEqual([]);
 });
