@@ -27,16 +27,20 @@ export const lineOfHeal = (history: History): number => lineOfPhase(history, 'he
 export function lineAfterLoad(history: History): number {
   const heal = lineOfPhase(history, 'heal');
   if (heal === undefined) return history.length;
-  const free = new Set<Process>();
-  let end = heal;
-  let areAllBusy = false;
-  for (let line = 0; line < heal; line++) {
-    if (!history.isClient(line)) continue;
+  const last = history.clientInvocations().findLast((line) => line < heal);
+  if (last === undefined) return heal;
+  if (hasFreeClientAt(history, last)) return last + 1;
+  for (let line = last + 1; line < heal; line++) if (history.isClient(line)) return line + 1;
+  return heal;
+}
+
+function hasFreeClientAt(history: History, lastLine: number): boolean {
+  const busy = new Set<Process>();
+  for (let line = lastLine; line >= 0; line--) {
     const type = history.types[line];
-    if (type === invokeCode) free.delete(history.process(line));
-    else if (type !== infoCode) free.add(history.process(line));
-    if (type === invokeCode || areAllBusy) end = line + 1;
-    areAllBusy = type === invokeCode && free.size === 0;
+    if (!history.isClient(line) || type === infoCode) continue;
+    if (type === invokeCode) busy.add(history.process(line));
+    else if (!busy.has(history.process(line))) return true;
   }
-  return areAllBusy ? heal : end;
+  return false;
 }
