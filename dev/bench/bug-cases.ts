@@ -17,7 +17,7 @@ export interface Version {
 }
 
 export interface BugCase {
-  readonly group: 'named' | 'patched' | 'published' | 'unreported' | 'example';
+  readonly group: 'named' | 'patched' | 'published' | 'unreported' | 'example' | 'simulated';
   readonly target: string;
   readonly name: string;
   readonly affected: Version;
@@ -67,9 +67,9 @@ function library(bug: LibraryBug, target: string, fix = ''): Version {
   };
 }
 
-const server = (target: string, release: Release): Version => ({
-  name: folderNameOf(release),
-  prepare: () => ({ options: { target, runtime: 'namespace', programDir: installed(release) } }),
+const server = (target: string, release: Release, runtime: string): Version => ({
+  name: `${folderNameOf(release)} ${runtime}`,
+  prepare: () => ({ options: { target, runtime, programDir: installed(release) } }),
 });
 
 const namedCases = [...targets.values()].flatMap(({ name: target, bugs }) =>
@@ -92,11 +92,17 @@ const libraryCases = libraryBugs.map((bug): BugCase => {
   return { group: report ? 'published' : 'unreported', target, name, ...versions };
 });
 
-const serverCases = servers.map((name): BugCase => {
+const serverCases = servers.flatMap((name): readonly BugCase[] => {
   const { affected, fixed } = entries.find((entry) => entry.name === name)!;
   const target = name.split('-')[0]!;
-  const versions = { affected: server(target, affected), fixed: fixed && server(target, fixed) };
-  return { group: 'published', target, name, ...versions };
+  const versionsIn = (runtime: string) => ({
+    affected: server(target, affected, runtime),
+    fixed: fixed && server(target, fixed, runtime),
+  });
+  return [
+    { group: 'published', target, name, ...versionsIn('namespace') },
+    { group: 'simulated', target, name: `${name}-sim`, ...versionsIn('sim') },
+  ];
 });
 
 /** An example's bug and its fix are both selected by a target option. */
