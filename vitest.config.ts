@@ -41,6 +41,7 @@ const processes = [
   'cli/{cluster,config,containers,disk-full,docker-docs,interrupt,live,namespace,stack}.test.ts',
   'cli/{client-command,custom-parts,explore-real,program-assertions,program-run,simulated-program}.test.ts',
   'cli/{scenario,service}-verdicts.test.ts',
+  'cli/warm-up.test.ts',
   'harness/scenarios/workload.test.ts',
   'runtime/scenarios/scenario-holds.test.ts',
 ];

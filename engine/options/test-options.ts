@@ -343,6 +343,14 @@ const rows = {
     commands: ['test'],
     misuse: needsSimulatedServers,
   },
+  warmUpMs: {
+    flags: '--warm-up <s>',
+    group: 'Target',
+    help: 'the time to wait between the start of simulated programs and the load, as for their first election',
+    commands: ['test', 'bin'],
+    misuse: ({ runtime }, system) =>
+      runtime === 'sim' && system?.kind !== 'state-machine' ? undefined : 'needs servers or a program in the simulator',
+  },
   coldStart: {
     flags: '--cold-start',
     group: 'Target',

@@ -1,9 +1,9 @@
-/** Estimates what a run from a checkpoint will cost, from the work of earlier runs. It never uses measured time. */
-import { specOptions } from '../../harness/options/spec-options.ts';
-import { sumOf } from '../../harness/run/boot-plan.ts';
-import type { TestSpec } from '../../harness/spec/spec.ts';
+/** Estimates what a run from a checkpoint will cost, in the units of `RunCost`. It never uses measured time. */
+import { quantilesOf } from '../../checkers/properties/quantiles.ts';
+import { type RunCost, sumOf } from '../../harness/run/boot-plan.ts';
+import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import type { JobReport } from './job.ts';
-import { entriesOf } from './site-schedules.ts';
+import { entriesOf, isCold } from './site-schedules.ts';
 
 /** The nemeses and faults after which nodes start again. */
 const restarting = [
@@ -20,52 +20,90 @@ const restarting = [
 /** A restore takes about this share of the boot. */
 const restoreShare = 1 / 20;
 
-/** A run of this length counts as short. */
-const shortRunMs = 5000;
-
+const plainRunMsMin = 5000;
 const samplesMax = 50;
 
-export class CostModel {
-  #starts: Readonly<Record<string, number>> = {};
-  /** The runs without restarts, and their work after the boot. */
-  readonly #samples: { readonly simulatedMs: number; readonly work: number }[] = [];
-  /** The least work per simulated millisecond in a long run, which is about the rate of idle nodes. */
-  #idleRate: number | undefined;
+const workAfterBoot = ({ nativeTotal, shared, nativeStarts }: RunCost): number =>
+  nativeTotal - (shared ?? sumOf(nativeStarts));
 
-  get bootCost(): number {
-    return sumOf(this.#starts);
+/** A plain run is short, restarts no node, and has as many nodes as the first run from a checkpoint. */
+export class CostModel {
+  /** The cost of making a checkpoint for plain runs. */
+  readonly bootCost: number;
+  /** Programs in the simulator for Node.js start again in every run, so this includes them. */
+  readonly #restoreCost: number;
+  readonly #starts: Readonly<Record<string, number>>;
+  readonly #nodeCount: number;
+  readonly #plainRunMs: number;
+  /** The work of the latest plain runs. */
+  readonly #samples: number[];
+  /** The least work per simulated millisecond so far. It is an upper bound for idle nodes, which long runs tighten. */
+  #idleRate: number;
+
+  /** Takes the first run from a checkpoint. */
+  constructor(spec: TestSpec, cost: RunCost, { simulatedMs, faultPeriodMs = 0 }: JobReport) {
+    this.bootCost = cost.nativeTotal - workAfterBoot(cost);
+    this.#restoreCost = restoreShare * this.bootCost + sumOf(cost.nodejsStarts);
+    this.#starts = { ...cost.nativeStarts, ...cost.nodejsStarts };
+    this.#nodeCount = nodeIdsOf(spec).length;
+    this.#plainRunMs = Math.max(plainRunMsMin, spec.timeLimitMs, faultPeriodMs);
+    this.#samples = [workAfterBoot(cost)];
+    this.#idleRate = workAfterBoot(cost) / Math.max(plainRunMsMin, simulatedMs);
   }
 
-  /** The cost of a short run without restarts. */
   get plainCost(): number {
-    const work = this.#samples.map((each) => each.work - this.idleCostOf(each.simulatedMs)).sort((a, b) => a - b);
-    return Math.max(1, restoreShare * this.bootCost + (work[work.length >> 1] ?? 0));
+    return Math.max(1, this.#restoreCost + this.#plainWork);
+  }
+
+  get #plainWork(): number {
+    return quantilesOf(this.#samples)!.p50;
   }
 
   record(spec: TestSpec, { cost, faults, simulatedMs }: JobReport): void {
-    if (cost === undefined || specOptions(spec).bootSeed === undefined) return;
-    if (this.bootCost === 0) this.#starts = cost.nativeStarts;
-    if (restarting.some((name) => name in faults)) return;
-    const work = cost.nativeTotal - (cost.shared ?? 0);
-    if (this.#samples.push({ simulatedMs, work }) > samplesMax) this.#samples.shift();
-    if (simulatedMs > 2 * shortRunMs && !('pause' in faults))
-      this.#idleRate = Math.min(work / simulatedMs, this.#idleRate ?? Number.POSITIVE_INFINITY);
+    if (cost?.shared === undefined || this.#sizeOf(spec) !== 1 || restarting.some((name) => name in faults)) return;
+    const work = workAfterBoot(cost);
+    if (spec.timeLimitMs <= this.#plainRunMs) this.#samples.push(work);
+    if (this.#samples.length > samplesMax) this.#samples.shift();
+    if (simulatedMs > 0 && !('pause' in faults)) this.#idleRate = Math.min(this.#idleRate, work / simulatedMs);
   }
 
-  /** Returns the cost of the time beyond that of a short run. */
-  idleCostOf(durationMs: number): number {
-    return (this.#idleRate ?? 0) * Math.max(0, durationMs - shortRunMs);
+  /** Estimates how much more than a plain run this one will cost. */
+  extraCostOf(spec: TestSpec): number {
+    const furtherNodes = Math.max(0, this.#sizeOf(spec) - 1) * this.#plainWork;
+    return this.#ownBootCostOf(spec) + furtherNodes + this.restartCostOf(spec) + this.idleCostOf(spec);
+  }
+
+  /** Returns how much more than a plain run this one did cost. */
+  countedExtraCostOf(spec: TestSpec, cost: RunCost): number {
+    return this.#ownBootCostOf(spec) + Math.max(0, workAfterBoot(cost) - this.#plainWork);
+  }
+
+  /** Estimates the cost of the time beyond that of a plain run. */
+  idleCostOf(spec: TestSpec): number {
+    return this.#idleRate * this.#sizeOf(spec) * Math.max(0, spec.timeLimitMs - this.#plainRunMs);
   }
 
   restartCostOf(spec: TestSpec): number {
+    const slowest = Math.max(0, ...Object.values(this.#starts));
+    const costOf = (nodes: readonly string[]): number =>
+      nodes.reduce((sum, node) => sum + (this.#starts[node] ?? slowest), 0);
     const scheduled = entriesOf(spec).flatMap(({ fault }) =>
       restarting.includes(fault.f) && 'nodes' in fault ? fault.nodes : [],
     );
-    const slowest = Math.max(0, ...Object.values(this.#starts));
-    const scheduledCost = scheduled.reduce((sum, node) => sum + (this.#starts[node] ?? slowest), 0);
-    // A nemesis alternates between a fault and its inverse, and most of its choices hit more than one node.
+    // A nemesis alternates between a fault and its inverse, and hits anything from one node to all.
     const faults = Math.ceil(spec.timeLimitMs / spec.nemesisIntervalMs / 2);
     const nemeses = spec.nemesis.filter((name) => restarting.includes(name)).length;
-    return scheduledCost + (nemeses * faults * (slowest + this.bootCost)) / 2;
+    return costOf(scheduled) + (nemeses * faults * (slowest + costOf(nodeIdsOf(spec)))) / 2;
+  }
+
+  /** Larger clusters are so rare that they seldom find a checkpoint. */
+  #ownBootCostOf(spec: TestSpec): number {
+    const size = this.#sizeOf(spec);
+    return size > 1 || isCold(spec) ? size * this.bootCost : 0;
+  }
+
+  /** Returns the number of nodes as a multiple of that of a plain run. */
+  #sizeOf(spec: TestSpec): number {
+    return nodeIdsOf(spec).length / this.#nodeCount;
   }
 }

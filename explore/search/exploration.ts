@@ -22,7 +22,6 @@ import { type Random, randomStream } from '../../harness/support/random.ts';
 import { Causes } from './causes.ts';
 import { CoveredLines, type UnreachedCode } from './code-coverage.ts';
 import { hasCoveragePoint, phrasePrefix } from './coverage-features.ts';
-import { FaultPeriods } from './fault-periods.ts';
 import { InconclusiveSettings } from './inconclusive-settings.ts';
 import {
   addInconclusiveRun,
@@ -34,25 +33,14 @@ import {
   type JobReport,
   type RunError,
 } from './job.ts';
-import { realTimeRotation, simulatedRotation, siteBudgets } from './presets.ts';
-import { chooseProgramRun } from './program-settings.ts';
+import { realTimeRotation } from './presets.ts';
+import { ProgramRuns } from './program-runs.ts';
 import { chooseRealRun, type RealSpace } from './real-settings.ts';
-import { RunBudget } from './run-budget.ts';
 import { ScenarioTally } from './scenario-tally.ts';
-import {
-  chooseLongRun,
-  chooseShortRun,
-  crossover,
-  isShortRun,
-  type SearchSpace,
-  withoutUnusedOptions,
-} from './settings.ts';
-import { SharedBoots } from './shared-boots.ts';
-import { type SiteCoverage, SiteFaults } from './site-faults.ts';
+import { chooseLongRun, chooseShortRun, crossover, isShortRun, type SearchSpace } from './settings.ts';
+import type { SiteCoverage } from './site-faults.ts';
 
 const longRunsPerRound = 12;
-/** One run in this many has no faults, even if aimed runs are pending, because other settings may reveal other sites. */
-const recordingInterval = 12;
 const shortJobsPerLongRun = 2;
 /** The total duration of the runs of a short job, so that all jobs cost about the same. */
 const shortJobMs = 12_000;
@@ -123,18 +111,13 @@ export class Exploration {
   readonly errors: RunError[] = [];
   readonly unmodelled = new UnmodelledFeatures();
   readonly scenarios = new ScenarioTally();
-  readonly #sites: SiteFaults | undefined;
-  readonly #periods: FaultPeriods | undefined;
-  readonly #boots: SharedBoots | undefined;
-  readonly #budget: RunBudget | undefined;
+  /** Absent unless the nodes are simulated programs. */
+  readonly #programs: ProgramRuns | undefined;
   readonly #causes = new Causes();
-  /** Set while the planned jobs are only the first run of the first round. */
+  /** Set while the planned jobs are a single run that precedes the rest of its round. */
   #isOpening = false;
   #planned = 0;
   #isStalled = false;
-  /** The number of jobs that have followed a preset for programs. */
-  #presetJobs = 0;
-  #recordingJobs = 0;
   #progress: Progress;
 
   /** @param breadth multiplies the number of runs per round, to keep the workers of several machines busy */
@@ -142,17 +125,10 @@ export class Exploration {
     this.#space = space;
     this.#coveragePoints = new Set('coveragePoints' in space ? space.coveragePoints : []);
     this.#progress = 'test' in space ? { ...initialProgress, realTime: true } : initialProgress;
-    this.#periods = 'base' in space && space.variesFaultPeriod ? new FaultPeriods(space) : undefined;
-    this.#sites = 'test' in space ? undefined : new SiteFaults(space, this.#periods);
-    this.#boots = 'test' in space ? undefined : new SharedBoots(space);
-    this.#budget = 'test' in space ? undefined : new RunBudget(space);
     this.#breadth = breadth;
     this.#random = randomStream(seed, 'explore');
-  }
-
-  /** Whether the nodes are Node.js programs. */
-  get #simulatesPrograms(): boolean {
-    return 'base' in this.#space && this.#space.base.simulator !== undefined;
+    if ('base' in space && space.base.simulator !== undefined)
+      this.#programs = new ProgramRuns(space, this.#random, (choose) => this.#varied(choose, false));
   }
 
   /** The number of runs below which finding nothing means nothing. It is enough to try each preset once. */
@@ -164,16 +140,11 @@ export class Exploration {
   /** Returns the next jobs, usually a round. Long and short runs alternate, so that even part of a round has both. */
   plan(): readonly Job[] {
     if ('test' in this.#space) return this.#realJobs(this.#space);
-    const space = { ...this.#space, isStalled: this.#isStalled && !this.#simulatesPrograms };
-    const { coveredPackages } = space;
+    if (this.#programs !== undefined) return this.#programJobs(this.#programs);
+    const space = { ...this.#space, isStalled: this.#isStalled };
     const random = this.#random;
-    const runsLeft = this.#breadth * longRunsPerRound - (this.#isOpening ? this.#planned : 0);
-    const needsOpening = this.#sites?.isEnabled === true || this.#periods !== undefined;
-    this.#isOpening = needsOpening && (this.#planned === 0 || this.#boots?.isTrialDue === true);
-    return Array.from({ length: this.#isOpening ? 1 : runsLeft }).flatMap(() => [
-      this.#simulatesPrograms
-        ? { ...this.#budgetedJob(space), ...(coveredPackages && { coveredPackages }) }
-        : this.#job(() => chooseLongRun(random, space), false),
+    return Array.from({ length: this.#breadth * longRunsPerRound }).flatMap(() => [
+      this.#job(() => chooseLongRun(random, space), false),
       ...Array.from({ length: space.hasShortRuns ? shortJobsPerLongRun : 0 }, () =>
         this.#job(() => chooseShortRun(random, space), true),
       ),
@@ -181,73 +152,23 @@ export class Exploration {
   }
 
   #job(choose: () => TestSpec, isShort: boolean): Job {
-    const random = this.#random;
-    const spec = this.#inconclusive.choose(random, () => this.#chooseSpec(choose(), isShort));
+    const spec = this.#varied(choose, isShort);
     const runs = isShort ? Math.ceil(shortJobMs / spec.timeLimitMs) : 1;
     const before = this.#planned;
     this.#planned += runs;
-    return { spec: { ...spec, seed: random.below(2 ** 31) }, runs, before };
+    return { spec, runs, before };
   }
 
-  /** Without checkpoints, the boot is so large a part of every run that their costs differ little. */
-  #budgetedJob(space: SearchSpace): Job {
-    const plan = (): Job => this.#programJob(space);
-    if (this.#boots?.plan === undefined || this.#budget === undefined || this.#isOpening) return plan();
-    this.#boots.countRun();
-    return this.#budget.next(plan);
+  #varied(choose: () => TestSpec, isShort: boolean): TestSpec {
+    const spec = this.#inconclusive.choose(this.#random, () => this.#chooseSpec(choose(), isShort));
+    return { ...spec, seed: this.#random.below(2 ** 31) };
   }
 
-  /** Gives a new run its boot, and trims it to what the system's speed allows. */
-  #fitted(spec: TestSpec, mayBootAlone: boolean): TestSpec {
-    if (this.#boots?.plan === undefined || this.#budget === undefined) return spec;
-    return this.#boots.withBoot(this.#random, this.#budget.trimmed(spec), mayBootAlone);
-  }
-
-  /**
-   * Two in three runs aim at I/O sites until each has had its faults, and later one in four. The first round aims only every
-   * other run, because the presets find the shallowest bugs. A system with leaders always gets the smallest share, because
-   * the presets have its failovers and power failures.
-   */
-  #programJob(space: SearchSpace): Job {
-    const [sites, run] = [this.#sites, this.#planned];
-    if (this.#isOpening) return this.#siteJob(this.#withoutFaults(space));
-    if (!sites?.isEnabled) return this.#presetJob(space);
-    const hasLargeShare = sites.hasPending && !space.hasPrimaries;
-    const isTurnOfSites = hasLargeShare ? run % (run < longRunsPerRound ? 2 : 3) !== 0 : run % 4 === 1;
-    if (!isTurnOfSites) return this.#presetJob(space);
-    const aimed = run % recordingInterval === 5 ? undefined : sites.next(this.#random);
-    return this.#siteJob(aimed ?? this.#withoutFaults(space));
-  }
-
-  #siteJob(spec: TestSpec): Job {
-    return { spec, runs: 1, before: this.#planned++, recordsSites: true };
-  }
-
-  /** Returns a run that reveals sites. Every third one of a scenario also reveals those of its background work. */
-  #withoutFaults(space: SearchSpace): TestSpec {
-    const [random, number] = [this.#random, this.#isOpening ? 0 : ++this.#recordingJobs];
-    const chosen = chooseProgramRun(random, space, siteBudgets[number % siteBudgets.length]!);
-    const spec = this.#fitted(withoutUnusedOptions({ ...chosen, nemesis: [], seed: random.below(2 ** 31) }), false);
-    return this.#periods !== undefined && number % 3 === 2 ? this.#periods.prolonged(random, spec) : spec;
-  }
-
-  /** Only the runs with random faults may be derived from earlier ones. */
-  #presetJob(space: SearchSpace): Job {
-    const preset = simulatedRotation[this.#presetJobs++ % simulatedRotation.length]!;
-    const choose = (): TestSpec => {
-      const spec = chooseProgramRun(this.#random, space, preset);
-      return this.#periods?.scaled(spec) ?? spec;
-    };
-    if (preset.faults === undefined) {
-      const job = this.#job(choose, false);
-      const isLong = this.#periods !== undefined && this.#random.chance(1, 2);
-      return { ...job, spec: this.#fitted(isLong ? this.#periods.prolonged(this.#random, job.spec) : job.spec, true) };
-    }
-    return {
-      spec: this.#fitted({ ...choose(), seed: this.#random.below(2 ** 31) }, true),
-      runs: 1,
-      before: this.#planned++,
-    };
+  #programJobs(programs: ProgramRuns): readonly Job[] {
+    const runsPerRound = this.#breadth * longRunsPerRound;
+    this.#isOpening = programs.isOpening;
+    const length = this.#isOpening ? 1 : runsPerRound - (this.#planned % runsPerRound);
+    return Array.from({ length }, () => programs.next(this.#planned++));
   }
 
   /** The first round has one run, so that a target that cannot start is reported at once. */
@@ -284,17 +205,13 @@ export class Exploration {
       if (report === undefined) return;
       const { spec, recordsSites } = jobs[i] as Job;
       this.#lines.add(report.lines);
-      this.#periods?.record(spec, report);
-      this.#boots?.record(spec, report);
-      this.#budget?.costs.record(spec, report);
-      // The runs that aim at the sites of the first one would all have to boot.
-      if (!this.#boots?.isTrialDue) this.#sites?.record(spec, report);
+      this.#programs?.record(jobs[i] as Job, report);
       this.#inconclusive.add(spec, report.runs, report.unknown);
       const isNovel = report.coverageFeatures.some((feature) => !this.#features.has(feature));
       for (const feature of report.coverageFeatures) this.#features.add(feature);
       for (const coveragePoint of report.missedCoveragePoints) this.#coveragePoints.add(coveragePoint);
       // A run with faults at sites lacks the nemeses and their options that the user may have fixed.
-      if (isNovel && !recordsSites && !this.#periods?.isProlonged(spec)) this.#corpus.push(spec);
+      if (isNovel && !recordsSites && !this.#programs?.periods?.isProlonged(spec)) this.#corpus.push(spec);
       if (this.#corpus.length > corpusSizeMax) this.#corpus.shift();
       for (const inconclusiveRun of report.inconclusiveRuns) addInconclusiveRun(this.inconclusiveRuns, inconclusiveRun);
       for (const error of report.errors ?? []) addRunError(this.errors, error);
@@ -306,7 +223,7 @@ export class Exploration {
   }
 
   #recordFindings(spec: TestSpec, report: JobReport): void {
-    if (this.#simulatesPrograms) this.#causes.record(report, this.#sites?.firedIn(spec));
+    if (this.#programs !== undefined) this.#causes.record(report, this.#programs.sites.firedIn(spec));
     for (const finding of report.findings) {
       const name = findingKeyOf(finding, report);
       const known = this.#findings.get(name);
@@ -317,7 +234,7 @@ export class Exploration {
 
   /** Whether a finding depends on random faults, and a fault at an I/O site could replace them. */
   isHardToShrink({ spec, violation }: Finding): boolean {
-    return this.#sites?.hasFaults === true && spec.nemesis.length > 0 && violation.checker !== startUpChecker;
+    return this.#programs?.sites.hasFaults === true && spec.nemesis.length > 0 && violation.checker !== startUpChecker;
   }
 
   /** The first finding of each kind, or one that is easier to shrink. Violations that clients can observe come first. */
@@ -327,7 +244,7 @@ export class Exploration {
 
   /** Like `findings`, but simulated programs have one for each cause of a symptom. */
   get findingsByCause(): readonly Finding[] {
-    return this.#simulatesPrograms
+    return this.#programs !== undefined
       ? visibleFirst(this.#causes.findings(this.sites.map(({ site }) => site)))
       : this.findings;
   }
@@ -339,12 +256,12 @@ export class Exploration {
 
   /** Empty unless the nodes are Node.js programs, and all runs have measured their coverage. */
   get unreachedCode(): readonly UnreachedCode[] {
-    return this.#boots?.plan?.supervised ? [] : this.#lines.unreached;
+    return this.#programs?.boots.plan?.supervised ? [] : this.#lines.unreached;
   }
 
   /** Empty unless the nodes are simulated programs. */
   get sites(): readonly SiteCoverage[] {
-    return this.#sites?.coverage ?? [];
+    return this.#programs?.sites.coverage ?? [];
   }
 
   get progress(): Progress {

@@ -8,13 +8,23 @@ export interface Priority {
   readonly itemsPerRank: number;
 }
 
+interface Entry<Item> {
+  readonly item: Item;
+  readonly rank: number;
+}
+
 export class FairQueue<Item> {
-  readonly #entries: { readonly item: Item; readonly rank: number }[] = [];
+  readonly #entries: Entry<Item>[] = [];
   readonly #keys = new Set<string>();
   readonly #groupSizes = new Map<string, number>();
 
   get isEmpty(): boolean {
     return this.#entries.length === 0;
+  }
+
+  /** The rank of the item that `take` would return. */
+  get nextRank(): number | undefined {
+    return this.#sorted()[0]?.rank;
   }
 
   /** Adds an item, unless one with the same key has ever been added. */
@@ -28,6 +38,10 @@ export class FairQueue<Item> {
 
   /** Removes the oldest item of the lowest rank. */
   take(): Item | undefined {
-    return this.#entries.sort((a, b) => a.rank - b.rank).shift()?.item;
+    return this.#sorted().shift()?.item;
+  }
+
+  #sorted(): Entry<Item>[] {
+    return this.#entries.sort((a, b) => a.rank - b.rank);
   }
 }

@@ -26,6 +26,7 @@ import type { RecordedNearMiss } from './near-misses.ts';
 import { QuickRuns } from './quick-runs.ts';
 import type { Recording } from './real-job.ts';
 import { invariantViolationOf, isSameViolation, type Violation, violationOf } from './violation.ts';
+import { ServiceDelay } from './warm-up.ts';
 
 export interface Job {
   /** The spec of the first run. */
@@ -107,6 +108,10 @@ export interface JobReport extends Counts, Pick<Progress, 'faults' | 'versions'>
   readonly cost?: RunCost;
   /** The length of a scenario's fault period in the last complete run. */
   readonly faultPeriodMs?: number;
+  /** The time that simulated programs took to begin serving in the last run, unless they did so at once. */
+  readonly serviceDelayMs?: number | undefined;
+  /** Their median latency before the first fault. */
+  readonly latencyMs?: number;
   readonly unmodelled?: readonly UnmodelledFeature[];
   /** These three are present only in real time. */
   readonly failoverMs?: number | undefined;
@@ -154,8 +159,15 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     sites = all;
   };
   const covered = (lines: LineCoverage): void => tally.lines.add(lines);
-  const withCoverage: Perform = (each, journal) =>
-    perform(each, { ...journal, covered, coveredPackages, ...(job.recordsSites && { visited }) });
+  let serviceDelay: ServiceDelay | undefined;
+  const withCoverage: Perform = (each, journal) => {
+    serviceDelay = new ServiceDelay();
+    const record = (op: Op): void => {
+      serviceDelay?.record(op);
+      journal.record(op);
+    };
+    return perform(each, { ...journal, record, covered, coveredPackages, ...(job.recordsSites && { visited }) });
+  };
   let suspect: Finding | undefined;
   let done = 0;
   let extensions = 0;
@@ -191,10 +203,12 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     }
     isOver = isVisible || wanted !== undefined || checker === 'recovery';
   }
+  const sums = tally.sums();
   return {
     runs: done,
-    ...tally.sums(),
+    ...sums,
     ...(sites && { sites }),
+    ...(serviceDelay && { serviceDelayMs: serviceDelay.ms(sums.unknown > 0), latencyMs: serviceDelay.latencyMs }),
     ...(suspect && { suspect }),
     findings: [...findings.values()],
   };

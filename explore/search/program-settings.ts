@@ -14,9 +14,13 @@ import {
   withoutUnusedOptions,
 } from './settings.ts';
 
+/** The numbers of nodes to choose from. The commonest comes first. */
+export const preferredSizesOf = ({ base }: SearchSpace): readonly number[] =>
+  base.roles?.[0]?.hasQuorum === false ? [2, 2, 3] : [3, 3, 3, 5];
+
 export function chooseProgramRun(random: Random, space: SearchSpace, preset: SimulatedBudget): TestSpec {
   const { base, fixed, nemeses, services } = space;
-  const nodes = chooseNodes(random, space, base.roles?.[0]?.hasQuorum === false ? [2, 2, 3] : [3, 3, 3, 5]);
+  const nodes = chooseNodes(random, space, preferredSizesOf(space));
   const timeLimitMs = fixed.has('timeLimitMs') ? base.timeLimitMs : random.pick(preset.durationsMs);
   const tolerated = preset.faults?.filter((names) => names.every((name) => nemeses.includes(name))) ?? [];
   const fields = {

@@ -6,14 +6,22 @@ import { specOptions, withOptions } from '../../harness/options/spec-options.ts'
 import { type BootPlan, bootPlanOf, withoutSharedBoot } from '../../harness/run/boot-plan.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { Random } from '../../harness/support/random.ts';
+import { CostModel } from './cost-model.ts';
 import type { JobReport } from './job.ts';
 import type { SearchSpace } from './settings.ts';
 
-/** Each choice of target options needs a checkpoint of its own, so one boot seed gets only this many. */
-const targetOptionsMax = 2;
+/**
+ * A boot seed needs about three boots: a cold run, and checkpoints with and without the disk model. It is kept until its runs
+ * have cost many times as much, within these limits.
+ */
+const series = { plainCostInBoots: 20, runsMin: 24, runsMax: 100 };
 
-/** A search needs several checkpoints for each boot seed, so it keeps one for longer than `runMany` does. */
-const runsPerBoot = 100;
+/** The runs that share a boot seed. They also share their target options, because each choice needs a checkpoint. */
+interface Series {
+  readonly bootSeed: number;
+  readonly targetOption: string | undefined;
+  readonly firstRun: number;
+}
 
 export class SharedBoots {
   readonly #space: SearchSpace;
@@ -21,9 +29,8 @@ export class SharedBoots {
   #plan: BootPlan | undefined;
   /** Whether each scenario has a `prepare` that runs may share, as far as one has shown. */
   readonly #fixedPrepares = new Map<string, boolean>();
-  #runs = 0;
-  #bootSeed: number | undefined;
-  #targetOptions: (string | undefined)[] = [];
+  #series: Series | undefined;
+  #costs: CostModel | undefined;
 
   constructor(space: SearchSpace) {
     this.#space = space;
@@ -38,7 +45,14 @@ export class SharedBoots {
     return this.#plan;
   }
 
-  record(spec: TestSpec, { cost }: JobReport): void {
+  /** Undefined until a run from a checkpoint has worked. */
+  get costs(): CostModel | undefined {
+    return this.#costs;
+  }
+
+  record(spec: TestSpec, report: JobReport): void {
+    this.#costs?.record(spec, report);
+    const { cost } = report;
     const { workload } = spec;
     if (cost !== undefined && !this.#fixedPrepares.has(workload))
       this.#fixedPrepares.set(workload, cost.hasFixedPrepare === true);
@@ -50,42 +64,31 @@ export class SharedBoots {
     } else if (this.#stage === 'trial' && specOptions(spec).bootSeed !== undefined) {
       // A Node.js program may not start under the supervisor, for example if its plan has the paths of a container.
       if (cost === undefined) this.#plan = undefined;
+      else this.#costs = new CostModel(spec, cost, report);
       this.#stage = 'decided';
     }
-  }
-
-  countRun(): void {
-    this.#runs++;
   }
 
   /**
    * Gives a new run its boot.
    *
+   * @param run The number of earlier runs.
    * @param mayBootAlone False for a run that others will repeat with further faults.
    */
-  withBoot(random: Random, spec: TestSpec, mayBootAlone: boolean): TestSpec {
-    if (this.#plan === undefined) return spec;
-    if (this.#runs >= runsPerBoot && mayBootAlone) {
-      this.#runs = 0;
-      this.#bootSeed = undefined;
+  withBoot(random: Random, spec: TestSpec, run: number, mayBootAlone: boolean): TestSpec {
+    if (this.#plan === undefined) return withoutSharedBoot(spec);
+    this.#series ??= { bootSeed: random.below(2 ** 31), targetOption: specOptions(spec).targetOption, firstRun: run };
+    const { firstRun, ...shared } = this.#series;
+    if (mayBootAlone && run - firstRun >= this.#runsPerSeries) {
+      this.#series = undefined;
       return withoutSharedBoot(spec);
     }
-    if (this.#bootSeed === undefined) {
-      this.#bootSeed = random.below(2 ** 31);
-      this.#targetOptions = [];
-    }
-    return withOptions(spec, {
-      ...this.#plan,
-      bootSeed: this.#bootSeed,
-      bootPrepare: this.#fixedPrepares.get(spec.workload),
-      targetOption: this.#sharedTargetOption(random, specOptions(spec).targetOption),
-    });
+    return withOptions(spec, { ...this.#plan, ...shared, bootPrepare: this.#fixedPrepares.get(spec.workload) });
   }
 
-  #sharedTargetOption(random: Random, chosen: string | undefined): string | undefined {
-    if (this.#targetOptions.includes(chosen)) return chosen;
-    if (this.#targetOptions.length === targetOptionsMax) return random.pick(this.#targetOptions);
-    this.#targetOptions.push(chosen);
-    return chosen;
+  get #runsPerSeries(): number {
+    if (this.#costs === undefined) return series.runsMax;
+    const runs = (series.plainCostInBoots * this.#costs.bootCost) / this.#costs.plainCost;
+    return Math.min(series.runsMax, Math.max(series.runsMin, runs));
   }
 }

@@ -131,6 +131,11 @@ export class SiteFaults {
     return !this.#pending.isEmpty;
   }
 
+  /** The priority of the next run. Undefined if none is pending, so that it will be chosen at random. */
+  get nextRank(): number | undefined {
+    return this.#pending.nextRank;
+  }
+
   /** The sites in the order of their discovery. */
   get coverage(): readonly SiteCoverage[] {
     return [...this.#injected].map(([site, faults]) => ({ site, faults: [...faults] }));

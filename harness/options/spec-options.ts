@@ -46,6 +46,7 @@ export const specOptionTypes = {
   dockerfile: types.text,
   tls: types.flag,
   coldStart: types.flag,
+  warmUpMs: types.duration(3600),
   bootSeed: types.integer('a seed', 0, 0xffffffff),
   bootPrepare: types.flag,
   bootRequests: types.integer('a number of requests', 1, 1e6),

@@ -6,13 +6,20 @@ import { unlessAborted } from '../interruption.ts';
 import { type ClusterOptions, PipeCluster } from './cluster.ts';
 import type { Platform } from './platform.ts';
 
-export async function runCluster(session: Session, options: ClusterOptions, platform: Platform): Promise<Execution> {
+/** @param warmUp Awaited between the start of the nodes and the load. */
+export async function runCluster(
+  session: Session,
+  options: ClusterOptions,
+  platform: Platform,
+  warmUp?: () => Promise<void>,
+): Promise<Execution> {
   const { test, journal, signal } = session;
   const observer = new Observer(journal);
   const cluster = new PipeCluster(test, options, platform, observer);
   let execution: Execution;
   try {
     await unlessAborted(cluster.start(), signal);
+    if (warmUp !== undefined) await warmUp();
     observer.begin();
     const decider = session.begin(cluster);
     cluster.begin();

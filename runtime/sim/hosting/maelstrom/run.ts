@@ -1,4 +1,6 @@
 /** Runs a Maelstrom program in the simulation. The harness drives it exactly as it drives real processes. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { specOptions } from '../../../../harness/options/spec-options.ts';
 import type { Execution, Session } from '../../../../harness/run/interfaces.ts';
 import type { ProgramSpec } from '../../../../harness/spec/spec.ts';
 import type { ClusterOptions, NodeCommand } from '../../../stdio-cluster/cluster.ts';
@@ -17,6 +19,8 @@ export async function runMaelstromProgram(
   const { messagesFromMs } = session.journal;
   // Most simulated runs have no diagram. Their messages are only counted.
   const options = { command, announce, messagesFromMs: messagesFromMs ?? Number.POSITIVE_INFINITY };
-  const { messages, ...execution } = await runCluster(session, options, simulatedPlatform(world, session.test));
+  const { warmUpMs } = specOptions(session.test.spec);
+  const warmUp = warmUpMs === undefined ? undefined : () => sleep(warmUpMs);
+  const { messages, ...execution } = await runCluster(session, options, simulatedPlatform(world, session.test), warmUp);
   return messagesFromMs === undefined || messages === undefined ? execution : { ...execution, messages };
 }

@@ -49,6 +49,8 @@ export class Boot {
    * checkpoint would repeat the rest of that.
    */
   async settle(): Promise<void> {
+    const { warmUpMs } = this.#options;
+    if (warmUpMs !== undefined) await this.#sleep(warmUpMs * nsPerMs);
     const { all } = this.#kernels;
     for (let periods = 0; this.#isShared && periods < settling.periodsMax; periods++) {
       const before = all.map(({ work }) => work);

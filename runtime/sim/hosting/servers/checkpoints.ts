@@ -12,8 +12,8 @@ const variantsMax = 4;
 /** Lists what usually changes a boot. It need not be complete, because playback notices any difference. */
 function keyOf({ test, journal }: Session): string {
   const { spec } = test;
-  const { bootSeed, bootPrepare, bootRequests, supervised, targetOption, tls, audit } = specOptions(spec);
-  const system = [spec.target, test.nodeIds, targetOption, tls, supervised, needsDiskModel(test)];
+  const { bootSeed, bootPrepare, bootRequests, supervised, targetOption, tls, audit, warmUpMs } = specOptions(spec);
+  const system = [spec.target, test.nodeIds, targetOption, tls, supervised, warmUpMs, needsDiskModel(test)];
   const scenario = bootPrepare || bootRequests !== undefined ? [spec.workload, bootRequests, audit] : [];
   const key = JSON.stringify([bootSeed, system, scenario, journal.programSteps !== undefined]);
   return createHash('sha1').update(key).digest('hex');

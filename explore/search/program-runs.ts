@@ -1,0 +1,129 @@
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import type { Random } from '../../harness/support/random.ts';
+import { FaultPeriods } from './fault-periods.ts';
+import type { Job, JobReport } from './job.ts';
+import { simulatedRotation, siteBudgets } from './presets.ts';
+import { chooseProgramRun } from './program-settings.ts';
+import { type Candidate, RunBudget } from './run-budget.ts';
+import { type SearchSpace, withoutUnusedOptions } from './settings.ts';
+import { SharedBoots } from './shared-boots.ts';
+import { SiteFaults } from './site-faults.ts';
+import { withCommonSize } from './trimming.ts';
+import { WarmUp } from './warm-up.ts';
+
+/** One run in this many has no faults, even if aimed runs are pending, because other settings may reveal other sites. */
+const recordingInterval = 12;
+
+const earlyRuns = 12;
+
+/** Returns a spec with a new seed. It comes from `choose`, or is derived from a promising earlier run. */
+type Vary = (choose: () => TestSpec) => TestSpec;
+
+export class ProgramRuns {
+  readonly sites: SiteFaults;
+  readonly periods: FaultPeriods | undefined;
+  readonly boots: SharedBoots;
+  readonly #space: SearchSpace;
+  readonly #random: Random;
+  readonly #vary: Vary;
+  readonly #warmUp = new WarmUp();
+  readonly #candidates = new WeakMap<Job, Candidate>();
+  /** Absent without checkpoints, because the boot is then so large a part of every run that their costs differ little. */
+  #budget: RunBudget | undefined;
+  /** The numbers of candidates so far, including those that the budget has dropped. */
+  readonly #proposed = { all: 0, presets: 0, recordings: 0 };
+
+  constructor(space: SearchSpace, random: Random, vary: Vary) {
+    this.#space = space;
+    this.#random = random;
+    this.#vary = vary;
+    this.periods = space.variesFaultPeriod ? new FaultPeriods(space) : undefined;
+    this.sites = new SiteFaults(space, this.periods);
+    this.boots = new SharedBoots(space);
+  }
+
+  /** Whether no other run may be planned before the report of the next one. */
+  get isOpening(): boolean {
+    return this.boots.isTrialDue || (this.#opensWithRecording && this.#proposed.all === 0);
+  }
+
+  get #opensWithRecording(): boolean {
+    return this.sites.isEnabled || this.periods !== undefined;
+  }
+
+  /** @param before the number of runs that have been planned */
+  next(before: number): Job {
+    const { coveredPackages } = this.#space;
+    const candidate = this.#budget?.next(() => this.#propose()) ?? this.#propose();
+    const job = {
+      spec: this.#withStart(candidate, before),
+      runs: 1,
+      before,
+      ...(candidate.kind !== 'preset' && { recordsSites: true }),
+      ...(coveredPackages && { coveredPackages }),
+    };
+    this.#candidates.set(job, candidate);
+    return job;
+  }
+
+  record(job: Job, report: JobReport): void {
+    const { spec } = job;
+    this.periods?.record(spec, report);
+    this.#warmUp.record(job, report);
+    this.boots.record(spec, report);
+    if (this.boots.costs !== undefined) this.#budget ??= new RunBudget(this.#space, this.boots.costs);
+    if (report.cost !== undefined) this.#budget?.record(this.#candidates.get(job)!, report.cost);
+    // The runs that aim at the sites of the first one would all have to boot.
+    if (!this.boots.isTrialDue) this.sites.record(spec, report);
+  }
+
+  /** Decides how a run starts. This happens last, so that a run that has waited gets the current checkpoint. */
+  #withStart({ spec, kind }: Candidate, before: number): TestSpec {
+    if (kind === 'aimed') return spec;
+    const sized = this.boots.isTrialDue ? withCommonSize(spec, this.#space) : spec;
+    const stretched = this.#warmUp.stretched(sized, this.#space.fixed);
+    return this.#warmUp.appliedTo(this.boots.withBoot(this.#random, stretched, before, kind === 'preset'));
+  }
+
+  /**
+   * Two in three runs aim at I/O sites until each has had its faults, and later one in four. Only every other early run
+   * does, because the presets find the shallowest bugs. A system with leaders always gets the smallest share, because
+   * the presets have its failovers and power failures.
+   */
+  #propose(): Candidate {
+    const { sites, isOpening } = this;
+    const run = this.#proposed.all++;
+    if (isOpening) return this.#opensWithRecording ? this.#recording(0) : this.#presetRun(0);
+    const hasLargeShare = sites.hasPending && !this.#space.hasPrimaries;
+    const isTurnOfSites = hasLargeShare ? run % (run < earlyRuns ? 2 : 3) !== 0 : run % 4 === 1;
+    if (!sites.isEnabled || !isTurnOfSites) return this.#presetRun(this.#proposed.presets++);
+    const rank = sites.nextRank;
+    const spec = run % recordingInterval === 5 ? undefined : sites.next(this.#random);
+    return spec === undefined ? this.#recording(++this.#proposed.recordings) : { spec, kind: 'aimed', rank };
+  }
+
+  /** Returns a run that reveals sites. Every third one of a scenario also reveals those of its background work. */
+  #recording(number: number): Candidate {
+    const random = this.#random;
+    const chosen = chooseProgramRun(random, this.#space, siteBudgets[number % siteBudgets.length]!);
+    const spec = withoutUnusedOptions({ ...chosen, nemesis: [], seed: random.below(2 ** 31) });
+    const isLong = this.periods !== undefined && number % 3 === 2;
+    return { spec: isLong ? this.periods.prolonged(random, spec) : spec, kind: 'recording' };
+  }
+
+  /** Only the runs with random faults may be derived from earlier ones. */
+  #presetRun(number: number): Candidate {
+    const random = this.#random;
+    const preset = number % simulatedRotation.length;
+    const settings = simulatedRotation[preset]!;
+    const choose = (): TestSpec => {
+      const spec = chooseProgramRun(random, this.#space, settings);
+      return this.periods?.scaled(spec) ?? spec;
+    };
+    if (settings.faults !== undefined)
+      return { spec: { ...choose(), seed: random.below(2 ** 31) }, kind: 'preset', preset };
+    const spec = this.#vary(choose);
+    const isLong = this.periods !== undefined && random.chance(1, 2);
+    return { spec: isLong ? this.periods.prolonged(random, spec) : spec, kind: 'preset', preset };
+  }
+}
