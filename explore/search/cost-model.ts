@@ -80,6 +80,8 @@ export class CostModel {
 
   /** Estimates the cost of the time beyond that of a plain run. */
   idleCostOf(spec: TestSpec): number {
+    // A member of a cluster that runs alone sends no heartbeats.
+    if (nodeIdsOf(spec).length === 1 && this.#nodeCount > 1) return 0;
     return this.#idleRate * this.#sizeOf(spec) * Math.max(0, spec.timeLimitMs - this.#plainRunMs);
   }
 

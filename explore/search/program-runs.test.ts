@@ -143,6 +143,14 @@ test('restarts become rarer if they cost more than the first start', () => {
   expect(2 * countWith(5)).toBeLessThan(countWith(1));
 });
 
+test('a single server keeps its time for power failures during syncs', () => {
+  const runs = search(systems['frequent heartbeats'], { rounds: 5, space: { workloads: ['register', 'set'] } });
+  expect(runs.find(({ spec }) => spec.nodes === 1).spec).toMatchObject({
+    timeLimitMs: 30_000,
+    nemesisIntervalMs: 2500,
+  });
+});
+
 test('all runs boot if the first one from a checkpoint does not start', () => {
   const change = (job) => (bootSeedOf(job) === undefined ? {} : { cost: undefined, sites: undefined });
   const runs = search(systems['slow starts'], { rounds: 5, change });
