@@ -25,6 +25,8 @@ const native = [
   'cli/rules.test.ts',
   'examples/native-programs.test.ts',
   'examples/ten-bugs.test.ts',
+  'runtime/sim/linux/{call-sequences,probe-coverage,runtime-defaults}.test.ts',
+  '**/{one-disk,replay-inputs}.test.ts',
 ];
 
 /** Tests of client programs, which must start within an op timeout in real time. They run alone. */
@@ -118,7 +120,7 @@ export default defineConfig({
       // `npm test`
       { name: 'unit', ...roomy, ...computing, exclude: [exclude, isolated, systems, native, processes, long].flat() },
       { name: 'isolated', ...waiting, include: isolated, exclude },
-      { name: 'processes', ...lean, ...waiting, include: processes, exclude: [...exclude, ...realTime] },
+      { name: 'processes', ...lean, ...waiting, include: processes, exclude: [...exclude, ...realTime, ...native] },
       // `npm run test:systems`
       { name: 'long', ...roomy, ...computing, include: long, exclude },
       { name: 'containers', ...waiting, include: containers, exclude },

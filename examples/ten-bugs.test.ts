@@ -14,7 +14,7 @@ const store = temporaryFolder();
 /** A part of each service's violation. */
 const violations = {
   wallet: 'the balance is',
-  shifts: 'first returned a row after the commit of transaction',
+  shifts: 'first returned a row after the commit',
   checkout: 'has 2 charges',
   signup: 'every user gets a welcome email',
   prices: 'after a change to',
