@@ -117,7 +117,7 @@ export class ProgramRuns {
     const preset = number % simulatedRotation.length;
     const settings = simulatedRotation[preset]!;
     const choose = (): TestSpec => {
-      const spec = chooseProgramRun(random, this.#space, settings);
+      const spec = chooseProgramRun(random, this.#space, settings, number === preset);
       return this.periods?.scaled(spec) ?? spec;
     };
     if (settings.faults !== undefined)

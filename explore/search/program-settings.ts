@@ -18,7 +18,13 @@ import {
 export const preferredSizesOf = ({ base }: SearchSpace): readonly number[] =>
   base.roles?.[0]?.hasQuorum === false ? [2, 2, 3] : [3, 3, 3, 5];
 
-export function chooseProgramRun(random: Random, space: SearchSpace, preset: SimulatedBudget): TestSpec {
+/** @param isFirst Whether the preset is used for the first time. */
+export function chooseProgramRun(
+  random: Random,
+  space: SearchSpace,
+  preset: SimulatedBudget,
+  isFirst = false,
+): TestSpec {
   const { base, fixed, nemeses, services } = space;
   const nodes = chooseNodes(random, space, preferredSizesOf(space));
   const timeLimitMs = fixed.has('timeLimitMs') ? base.timeLimitMs : random.pick(preset.durationsMs);
@@ -41,7 +47,9 @@ export function chooseProgramRun(random: Random, space: SearchSpace, preset: Sim
     ...(keyCount && spec.workload === 'register' && { keyCount, reads }),
   };
   const chosen = withChosenOptions(spec, options, base);
-  const complete = withoutUnusedOptions(preset.options?.loseUnfsynced ? aimedAtSync(random, space, chosen) : chosen);
+  const complete = withoutUnusedOptions(
+    preset.options?.loseUnfsynced ? aimedAtSync(random, space, chosen, isFirst) : chosen,
+  );
   return base.program === undefined ? withDiskModel(random, complete) : complete;
 }
 
@@ -49,9 +57,16 @@ export function chooseProgramRun(random: Random, space: SearchSpace, preset: Sim
  * Often makes a single server lose power during a sync, if it can run alone and offers a set. That loses any write which it
  * acknowledged too early.
  */
-function aimedAtSync(random: Random, { base, fixed, sizes, workloads }: SearchSpace, spec: TestSpec): TestSpec {
+function aimedAtSync(
+  random: Random,
+  { base, fixed, sizes, workloads, hasPrimaries }: SearchSpace,
+  spec: TestSpec,
+  isFirst: boolean,
+): TestSpec {
   const applies = base.program === undefined && workloads.includes('set') && (sizes?.includes(1) ?? true);
-  if (!applies || !spec.nemesis.includes('lose-unfsynced') || random.chance(1, 3)) return spec;
+  if (!applies || !spec.nemesis.includes('lose-unfsynced')) return spec;
+  // A replicated system begins with this form, because a cluster costs several times as much and can hide the loss.
+  if (random.chance(1, 3) && !(isFirst && hasPrimaries)) return spec;
   // On a server that is mostly idle, the next sync is usually that of a write.
   const load = { timeLimitMs: 30_000, rate: 2, nemesisIntervalMs: 2500 };
   const fields = { nodes: 1, workload: 'set', ...(!fixed.has('timeLimitMs') && !fixed.has('rate') && load) };
