@@ -4,6 +4,7 @@ import { checkLinearizable } from '../../checkers/linearizable/linearizable.ts';
 import { casRegister } from '../../checkers/models/register.ts';
 import { checkAvailability } from '../../checkers/properties/availability.ts';
 import { checkRecovery } from '../../checkers/properties/recovery.ts';
+import { checkSet } from '../../checkers/properties/set.ts';
 import { checkSetFull } from '../../checkers/properties/set-full.ts';
 import { checkListAppend } from '../../checkers/transactional/list-append.ts';
 import { historyOfText } from '../../checkers/transactional/testing/transactions-of-text.ts';
@@ -335,4 +336,11 @@ test('a read of the newest value is never called stale, whatever order of versio
     { kind: 'rw', key: 1, from: 6, to: 2 },
   ];
   expect(missedWrite({ steps }, 'realtime', history).reader.process).toBe(4);
+});
+
+test('a value that was never added lists the faults before its read', () => {
+  const history = historyOf([op(1, 'add', 1), kill, start, op(1, 'read', null, [1, -1])].flat());
+  expect(headlineOf({ checkers: { set: checkSet(history) } }, history)?.context).toMatch(
+    /^Faults before the failure: kill/,
+  );
 });

@@ -57,11 +57,16 @@ export function headlineOf(results: CheckedResults, lines: Lines): Headline | un
     : '';
   // Include the Adya or Elle name of the anomaly for readers who know it.
   const anomalySuffix = code !== undefined && /^G/.test(code) ? ` (${code})` : '';
-  const [from, to] = [violation.isOld === true ? 0 : found.lines[0], found.firstShown ?? found.lines.at(-1)];
+  // A value that no client wrote may have been stored at any earlier time.
+  const hasNoStart = checker === 'set' && code === 'unexpected';
+  const [from, to] = [
+    violation.isOld === true || hasNoStart ? 0 : found.lines[0],
+    found.firstShown ?? found.lines.at(-1),
+  ];
   const { windows } = readFaults(lines, nodesIn(lines));
   const hasWindow = from !== undefined && to !== undefined;
   // The evidence of a scenario names no interval.
-  const period = checker === 'scenario' ? 'before the failure' : undefined;
+  const period = checker === 'scenario' || hasNoStart ? 'before the failure' : undefined;
   const context = hasWindow && windows.length > 0 && describeContext(faultsWithin(windows, from, to), period);
   const timeRange = timeRangeOf(found, lines);
   const certainNs =
