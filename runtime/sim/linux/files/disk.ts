@@ -19,6 +19,7 @@ import { nameServer } from '../sockets/message-sockets.ts';
 import type { SystemCall } from '../system-call.ts';
 import { readRange, removeEntry } from './file-access.ts';
 import { FileMirror } from './file-mirror.ts';
+import { SyncOverlaps } from './sync-overlaps.ts';
 
 /** The user as which the supervisor runs programs. */
 const nobody = `${user.name}:x:${user.id}:${user.id}::${user.home}:${user.shell}\n`;
@@ -28,6 +29,7 @@ export const workingFolder = -100;
 
 export class NativeDisk extends SimulatedDisk {
   readonly kernel: Kernel;
+  readonly overlaps = new SyncOverlaps();
   /** Undefined unless the disk model follows the files. */
   mirror: FileMirror | undefined;
   /** The number of bytes of each log file that have been passed on. */

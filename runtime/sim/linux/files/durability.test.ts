@@ -135,9 +135,9 @@ test.skipIf(!hasPython)('a sync may miss a write that another thread makes while
 import _thread, os, time
 for name in range(20):
     fd = os.open(str(name), os.O_CREAT | os.O_RDWR)
-    os.write(fd, b'a')
-    _thread.start_new_thread(lambda: (time.sleep(0.1), os.write(fd, b'b')), ())
-    os.fsync(fd)`;
+    for late in b'a', b'b':
+        _thread.start_new_thread(lambda: (time.sleep(0.1), os.write(fd, late)), ())
+        os.fsync(fd)`;
   const { result } = await onMachines(1, async (addMachine) => {
     const { disk, python } = addMachine();
     await disk.inject({ f: 'slow-disk', nodes: ['n1'], factor: 500 });

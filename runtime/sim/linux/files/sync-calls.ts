@@ -26,7 +26,11 @@ export function waitForDisk(
   if (disk.mirror === undefined) return { result: complete(), delayNs: disk.beginSync(program, isPristine) };
   if (!disk.hasPower) return untilKilled;
   const delayNs = call.isRetry ? 0 : disk.beginSync(program, isPristine);
-  if (!call.isRetry && !disk.syncsAtStart(program)) return { retryAfterNs: delayNs };
+  if (!call.isRetry) {
+    const { inode } = call.descriptor;
+    disk.overlaps.syncing(inode, program.now + delayNs);
+    if (!disk.overlaps.mayOverlap(inode) || !disk.syncsAtStart(program)) return { retryAfterNs: delayNs };
+  }
   const result = complete();
   return disk.hasPower ? { result, delayNs } : untilKilled;
 }

@@ -44,6 +44,7 @@ function write(call: SystemCall, program: NativeProgram, { descriptorIndex, offs
     return count;
   };
   if (isSync) return waitForDisk(call, program, perform);
+  disk.overlaps.written(call.descriptor.inode, program.now);
   return disk.hasPower ? perform() : untilKilled;
 }
 
