@@ -1,0 +1,70 @@
+/** What one execution of some requests leaves behind, and how two such outcomes differ. */
+
+export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
+
+export type Row = Readonly<Record<string, Json>>;
+
+/** A row that was inserted, updated, or deleted. */
+export interface Change {
+  /** A table, or a pattern of Redis keys. */
+  readonly table: string;
+  readonly before?: Row;
+  readonly after?: Row;
+  /** Set if the row expires. Like an entry of a cache, it may then be missing at any time. */
+  readonly expires?: true;
+}
+
+/** `error` is a server error, or the lack of a reply. */
+export type ReplyKind = 'ok' | 'refused' | 'error';
+
+export interface Reply {
+  readonly kind: ReplyKind;
+  /** Absent if there was no reply. */
+  readonly status?: number;
+  /** Absent unless the body is JSON. */
+  readonly body?: Json;
+}
+
+export interface Outcome {
+  /** The reply to each request, or null if it was not sent. */
+  readonly replies: readonly (Reply | null)[];
+  readonly changes: readonly Change[];
+}
+
+/** The kinds of finding of `races`, the most serious first. */
+export const raceKinds = ['state', 'crash', 'reply', 'error'] as const;
+
+/** `state` and `crash` concern the data, and `reply` and `error` only the replies. */
+export type RaceKind = (typeof raceKinds)[number];
+
+/** A row in a run, and the corresponding row in the most similar serial run. Null means that the run has no such row. */
+export interface RowDifference {
+  /** The columns whose values differ. Empty if only one of the runs has the row. */
+  readonly columns: readonly string[];
+  /** The row before the requests. */
+  readonly before: Row | null;
+  /** The row after the concurrent or interrupted requests. */
+  readonly actual: Row | null;
+  /** The row after the serial requests. */
+  readonly serial: Row | null;
+}
+
+/** The differences in one table. */
+export interface TableDifference {
+  /** A table, a pattern of Redis keys such as `cache price:*`, or `(reply)` for the bodies of the replies. */
+  readonly table: string;
+  /** The number of rows that each of the two runs inserted. */
+  readonly inserted: { readonly actual: number; readonly serial: number };
+  /** The rows that differ. */
+  readonly rows: readonly RowDifference[];
+}
+
+export const replyTable = '(reply)';
+
+/** Returns `TABLE` for each table with an extra or a missing row, and `TABLE.COLUMN` for each column that differs. */
+export function placesOf(differences: readonly TableDifference[]): readonly string[] {
+  const places = differences.flatMap(({ table, rows }) =>
+    rows.flatMap(({ columns }) => (columns.length === 0 ? table : columns.map((column) => `${table}.${column}`))),
+  );
+  return [...new Set(places)].sort();
+}

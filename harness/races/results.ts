@@ -1,0 +1,156 @@
+/** The results of a search for races. Credentials are masked in all of their text, but nothing is escaped. */
+
+import type { RaceKind, Reply, TableDifference } from '../../checkers/serial/outcome.ts';
+
+/** The parts of a finding that depend neither on a seed, nor on source lines, nor on positions in the test. */
+export interface RaceIdentity {
+  /** What differs from all serial orders. */
+  readonly kind: RaceKind;
+  /** The names of the requests, such as `POST /orders/:id/pay` or `mutation refundOrder`. A crash or a job has one. */
+  readonly requests: readonly string[];
+  /** The tables with an extra or a missing row, and the columns that differ, such as `payment` and `order.total`. */
+  readonly places: readonly string[];
+}
+
+/**
+ * How the requests ran: one request sent `twice` at once, a `pair` of two requests of the test, a request beside its own
+ * background `job`, or a request with a `crash` and a retry.
+ */
+export type RaceForm = 'twice' | 'pair' | 'job' | 'crash';
+
+/** A statement before which a request waits. */
+export interface HoldPoint {
+  /** The statement's text without its values. */
+  readonly site: string;
+  /** The number of earlier statements of the request that have the same site. */
+  readonly skip: number;
+}
+
+/** One way of interleaving the requests. */
+export interface RaceOrder {
+  /** The index of the request that starts. */
+  readonly first: number;
+  /** The point at which that request waits or crashes, and then any point at which the other waits. */
+  readonly holds: readonly HoldPoint[];
+  /** The number of copies of the application that get the requests. */
+  readonly copies: 1 | 2;
+}
+
+/** An event of the run that confirmed a finding. */
+export interface RaceStep {
+  /** A `statement` is a SQL statement, a Redis command, or a call of another service, at the time at which it was delivered. */
+  readonly kind: 'request' | 'reply' | 'statement' | 'hold' | 'release' | 'crash' | 'restart';
+  /** Milliseconds since the first request. */
+  readonly atMs: number;
+  /** The index of the request that it belongs to, if that is known. A retry has the index 1. */
+  readonly request?: number;
+  /** The node of the application. */
+  readonly node: string;
+  /** The receiver of a statement. */
+  readonly to?: string;
+  /** Identifies the connection of a statement. */
+  readonly connection?: number;
+  /** The statement with its parameters, the request, or the reply. For a hold or a release, the statement that waits. */
+  readonly text: string;
+  /** The tables and keys that a statement reads. */
+  readonly reads?: readonly string[];
+  /** The tables and keys that it writes. A commit has those of its transaction. */
+  readonly writes?: readonly string[];
+  /** The response to a statement. Only the simulator records it. */
+  readonly response?: string;
+  /** Set if the statement waited for a lock. */
+  readonly waitedForLock?: true;
+  /** The line that issued a statement, such as `orders.ts:41`. Only simulated Node.js programs have it. */
+  readonly source?: string;
+}
+
+/** A difference from all serial orders that has appeared again in a cold start with another seed. */
+export interface RaceFinding extends RaceIdentity {
+  /** How the requests ran. */
+  readonly form: RaceForm;
+  /** The scenario that has the requests. Absent for a test command. */
+  readonly scenario?: string;
+  /** The number of each request in the test, from 1. */
+  readonly requestNumbers: readonly number[];
+  /** The interleaving that shows the difference. */
+  readonly order: RaceOrder;
+  /** The finding in one sentence. */
+  readonly headline: string;
+  /** One line for each table that differs, and for the replies. */
+  readonly details: readonly { readonly subject: string; readonly text: string }[];
+  /** Sentences that describe the interleaving. */
+  readonly explanation: readonly string[];
+  /** The rows that differ from the most similar serial run; at most 20 for each table. */
+  readonly differences: readonly TableDifference[];
+  /** The replies to the requests. After a crash, the only one is that to the retry. */
+  readonly replies: readonly (Reply | null)[];
+  /** The replies in that serial run. Null stands for a request that it leaves out. */
+  readonly serialReplies: readonly (Reply | null)[];
+  /** Other requests that gave the same difference. They have not been repeated from a cold start. */
+  readonly alsoWith: readonly (readonly string[])[];
+  /** The events of the confirming run. */
+  readonly steps: readonly RaceStep[];
+}
+
+/** The result of testing two requests against each other, or one against its job or a crash. */
+export interface RacePair extends Pick<RaceFinding, 'requests' | 'form' | 'scenario' | 'requestNumbers'> {
+  /** `left-out` means that the time was over before its first order, and `not-tested` has a `reason`. */
+  readonly status: 'passed' | 'finding' | 'accepted' | 'not-tested' | 'left-out';
+  /** A clause that says why it was not tested. */
+  readonly reason?: string;
+  /** The number of interleavings or crashes that were compared with the serial orders. */
+  readonly orders: number;
+  /** The number of its known orders for which there was no time. */
+  readonly ordersLeftOut: number;
+}
+
+/** The progress of a search for races. Pairs include requests that are tested against a job or a crash. */
+export interface RaceCounts {
+  /** The requests that the tests sent. */
+  readonly requests: number;
+  /** Those of them that write. */
+  readonly writingRequests: number;
+  /** The writing requests that do different things. */
+  readonly distinctRequests: number;
+  /** All pairs that touch the same data. */
+  readonly pairs: number;
+  /** The pairs with at least one order. */
+  readonly pairsTested: number;
+  /** The pairs that cannot be tested. */
+  readonly pairsNotTested: number;
+  /** The pairs that have not been started. */
+  readonly pairsLeftOut: number;
+  /** The orders that have been compared. */
+  readonly orders: number;
+  /** The remaining orders of the pairs that have been started. */
+  readonly ordersLeftOut: number;
+  /** All runs, including the recordings, the serial orders, and the confirmations. */
+  readonly runs: number;
+}
+
+/** What a search has seen, before it has a verdict. */
+export interface RaceSearchResults {
+  /** The findings that are not accepted, the most serious first. */
+  readonly findings: readonly RaceFinding[];
+  /** The differences that appeared, but are accepted. */
+  readonly accepted: readonly RaceIdentity[];
+  /** Every pair with its result. */
+  readonly pairs: readonly RacePair[];
+  /** The final counts. */
+  readonly counts: RaceCounts;
+  /** For each test that could not be recorded or has nothing to test, a message that may have several lines. */
+  readonly problems: readonly string[];
+  /** Limits of what was tested, one sentence each. */
+  readonly warnings: readonly string[];
+  /** The tables and columns that were not compared, because they also change without a request. */
+  readonly backgroundPlaces: readonly string[];
+}
+
+/** The decisions of a team, and the limits of one search. */
+export interface RaceSettings {
+  /** The tables and columns that are not compared: `TABLE` or `TABLE.COLUMN`, in which `*` stands for any text. */
+  readonly ignore: readonly string[];
+  isAccepted(identity: RaceIdentity): boolean;
+  /** If present, only the pairs of these findings are tested. Each starts with the finding's order, and ends at a finding. */
+  readonly only?: readonly Pick<RaceFinding, 'kind' | 'requests' | 'form' | 'order'>[] | undefined;
+}
