@@ -23,6 +23,7 @@ const commands: Commands = {
   test: async (...call) => (await import('./commands/run.ts')).runCommand(...call),
   bin: async (...call) => (await import('./commands/run.ts')).runProgramCommand(...call),
   explore: async (...call) => (await import('./commands/explore.ts')).exploreCommand(...call),
+  races: async (args, options) => commands.test(['races', ...args], options),
   shrink: async ([run], options) => (await import('./commands/shrink.ts')).shrinkCommand(run!, options),
   replay: async ([run], options) => (await import('./commands/replay.ts')).replayCommand(run!, options),
   merge: async (...call) => (await import('./commands/merge.ts')).mergeCommand(...call),

@@ -1,6 +1,7 @@
 const commands = [
   'test',
   'explore',
+  'races',
   'worker',
   'shrink',
   'check',

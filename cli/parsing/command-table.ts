@@ -60,6 +60,17 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
       ['ftest explore --bin node.js --workload broadcast', 'search a Maelstrom program'],
     ],
   },
+  races: {
+    summary: "find an application's races from its ordinary tests",
+    description:
+      'Records the HTTP requests of a sequential test. Then sends the requests that touch the same data concurrently, and crashes the application between their writes. Reports data and replies that no serial order of the requests gives.',
+    arguments: [['<target>', 'an application from the config file']],
+    examples: [
+      ['ftest races shop', "race the requests of the target's scenarios"],
+      ["ftest races shop --test 'pytest tests/api'", 'race the requests of existing tests, in any language'],
+      ['ftest races shop --accept', 'accept the current findings, so that only new ones fail'],
+    ],
+  },
   shrink: {
     summary: 'minimize a failing run',
     description:

@@ -37,6 +37,27 @@ export const commandOptions = {
     help: 'run the test and the timed faults in this schedule file; command-line options override the file',
     commands: ['test', 'bin'],
   },
+  test: {
+    flags: '--test <command>',
+    type: types.text,
+    group: 'Workload',
+    help: "a shell command that runs your tests against the address in FTEST_URL (default: the target's scenarios)",
+    commands: ['races'],
+  },
+  accept: {
+    flags: '--accept',
+    type: types.flag,
+    group: 'Verdict',
+    help: 'add the findings to the accepted file, so that later searches fail only on new ones',
+    commands: ['races'],
+  },
+  acceptedFile: {
+    flags: '--accepted-file <file>',
+    type: types.text,
+    group: 'Verdict',
+    help: 'the file with accepted findings and ignored tables (default: ftest.races.yml)',
+    commands: ['races'],
+  },
   failFast: {
     flags: '--fail-fast',
     type: types.flag,
@@ -50,8 +71,9 @@ export const commandOptions = {
     group: 'Seeds and repetition',
     help: `the random seed, from 0 to ${seedMax} (default: a new one, which is printed)`,
     commonHelp: 'the random seed, to reproduce a run',
-    commands: ['test', 'bin', 'explore', 'scorecard'],
+    commands: ['test', 'bin', 'explore', 'scorecard', 'races'],
     variants: {
+      races: { group: 'Search' },
       explore: {
         group: 'Search',
         help: `the seed of the search, from 0 to ${seedMax} (default: a new one, which is printed)`,
@@ -92,8 +114,9 @@ export const commandOptions = {
     type: types.duration(86_400),
     group: 'Seeds and repetition',
     help: 'run seeds for this long, such as 5m; --runs limits their number',
-    commands: ['test', 'bin', 'explore', 'shrink'],
+    commands: ['test', 'bin', 'explore', 'shrink', 'races'],
     variants: {
+      races: { group: 'Search', help: 'the time limit of the search, such as 90 or 5m', default: 600_000 },
       explore: {
         group: 'Search',
         help: 'how long to search, such as 90 or 5m; ten minutes in real time',
@@ -142,8 +165,11 @@ export const commandOptions = {
     type: types.text,
     group: 'Seeds and repetition',
     help: `distribute the runs to ${asTyped('ftest worker')} processes through this Redis (redis://…)`,
-    commands: ['test', 'explore'],
-    variants: { explore: { group: 'Search' } },
+    commands: ['test', 'explore', 'races'],
+    variants: {
+      races: { group: 'Search' },
+      explore: { group: 'Search' },
+    },
   },
   expect: {
     flags: '--expect <kind>',
@@ -166,8 +192,9 @@ export const commandOptions = {
     type: types.integer('threads', 1, 256),
     group: 'Search',
     help: 'the number of worker threads, or of clusters that run at once (default: one per core; for clusters, only while the machine is mostly idle)',
-    commands: ['explore', 'worker', 'check'],
+    commands: ['explore', 'worker', 'check', 'races'],
     variants: {
+      races: { help: 'the number of worker threads (default: one per core)' },
       check: { group: 'Limits', help: 'the number of threads that check keys (default: one per core)' },
     },
   },
@@ -195,7 +222,7 @@ export const commandOptions = {
     group: 'Output',
     help: 'the folder in which runs are stored',
     default: 'store',
-    commands: ['test', 'bin', 'explore', 'scorecard', 'shrink', 'open', 'playground', 'serve'],
+    commands: ['test', 'bin', 'explore', 'scorecard', 'shrink', 'open', 'playground', 'serve', 'races'],
   },
   report: {
     flags: '--no-report',
@@ -203,14 +230,14 @@ export const commandOptions = {
     group: 'Output',
     help: 'do not write the HTML report',
     default: true,
-    commands: ['test', 'bin', 'explore', 'scorecard', 'shrink'],
+    commands: ['test', 'bin', 'explore', 'scorecard', 'shrink', 'races'],
   },
   junit: {
     flags: '--junit <file>',
     type: types.text,
     group: 'Output',
     help: 'also write the verdict to this JUnit XML file',
-    commands: ['test', 'bin', 'merge'],
+    commands: ['test', 'bin', 'merge', 'races'],
   },
   kind: {
     flags: '--kind <kind>',
@@ -300,6 +327,7 @@ export const commandOptions = {
       'list',
       'doctor',
       'clean',
+      'races',
     ],
     goesTo: 'terminal',
   },
@@ -308,7 +336,7 @@ export const commandOptions = {
     type: types.flag,
     group: 'Output',
     help: 'print only the summary, without progress',
-    commands: ['test', 'bin', 'explore', 'scorecard', 'worker', 'check'],
+    commands: ['test', 'bin', 'explore', 'scorecard', 'worker', 'check', 'races'],
     variants: {
       worker: { help: 'print nothing' },
       check: { help: 'print only the verdict, without progress or evidence' },

@@ -79,7 +79,19 @@ const rows = {
     group: 'Target',
     help: 'the config file with custom targets, workloads, and nemeses (default: ftest.config.ts, .mts, .js, or .mjs)',
     commonHelp: 'the file with your targets (default: ftest.config.ts)',
-    commands: ['test', 'explore', 'scorecard', 'worker', 'check', 'shrink', 'replay', 'playground', 'list', 'doctor'],
+    commands: [
+      'test',
+      'explore',
+      'scorecard',
+      'worker',
+      'check',
+      'shrink',
+      'replay',
+      'playground',
+      'list',
+      'doctor',
+      'races',
+    ],
     variants: {
       check: { group: 'History', help: 'the config file with custom workloads and models (default: ftest.config.ts)' },
       shrink: { help: 'the config file that defines the target (default: the one recorded in the run)' },
@@ -118,8 +130,9 @@ const rows = {
     group: 'Workload',
     help: "the ops that clients perform, and their checkers (default: the target's default)",
     commonHelp: 'the ops that clients perform, and their checkers',
-    commands: [...allTestCommands, 'check', 'init'],
+    commands: [...allTestCommands, 'check', 'init', 'races'],
     variants: {
+      races: { help: "the scenario whose requests are raced (default: all of the target's scenarios)" },
       init: { help: "the workload of the stack's client: register or tasks (default: register)" },
       bin: {
         flags: '-w, --workload <name>',
@@ -209,8 +222,9 @@ const rows = {
     group: 'Target',
     help: `where the nodes run: ${orList(runtimeNames)} (default: sim for state machines; docker for servers with an image, otherwise process)`,
     commonHelp: 'sim, process, namespace, docker, or external',
-    commands: ['test', 'bin', 'explore', 'scorecard', 'worker'],
+    commands: ['test', 'bin', 'explore', 'scorecard', 'worker', 'races'],
     variants: {
+      races: { help: 'where the application runs: sim, or process for real processes (default: sim)' },
       bin: {
         help: 'process, or sim for JavaScript, TypeScript, and Go built for GOOS=js (default: sim for a .wasm file, otherwise process)',
       },
@@ -226,8 +240,9 @@ const rows = {
     group: 'Target',
     help: "the number of nodes (default: 5, or the target's first size)",
     commonHelp: 'the number of nodes',
-    commands: allTestCommands,
+    commands: [...allTestCommands, 'races'],
     variants: {
+      races: { help: 'the number of copies of the application; with two, requests also race across copies' },
       bin: {
         flags: '--nodes <names>',
         type: types.programNodes(programNodesMax),
@@ -273,7 +288,7 @@ const rows = {
     flags: '--target-option <pairs>',
     group: 'Target',
     help: `options and tuning parameters of the target, as name=value pairs separated by commas; see ${asTyped('ftest list targets TARGET')}`,
-    commands: ['test', 'explore', 'scorecard'],
+    commands: ['test', 'explore', 'scorecard', 'races'],
   },
   programDir: {
     flags: '--program-dir <dir>',
@@ -637,7 +652,7 @@ const rows = {
     flags: '--audit <file>',
     group: 'Verdict',
     help: 'a file of PostgreSQL queries that must return no rows, each after a comment "-- always: RULE" or "-- eventually: RULE"',
-    commands: ['test', 'explore', 'init'],
+    commands: ['test', 'explore', 'init', 'races'],
     variants: { init: { help: 'the audit of the stack, which is created unless it exists' } },
     misuse: (_, system) =>
       system?.kind === 'server' || system?.kind === 'existing-cluster'
@@ -676,8 +691,9 @@ const rows = {
     flags: '--strict',
     group: 'Verdict',
     help: 'report unknown instead of valid if coverage is incomplete, or if clients threw errors without a fault',
-    commands: ['test', 'bin', 'explore', 'merge', 'check'],
+    commands: ['test', 'bin', 'explore', 'merge', 'check', 'races'],
     variants: {
+      races: { help: 'also fail on findings in which only the replies differ' },
       explore: { help: 'treat an error that a client throws before any fault as a finding' },
       merge: { help: 'report unknown instead of valid if the combined coverage is incomplete' },
       check: { group: 'Model', help: 'report unknown instead of valid unless an order that proves validity was found' },
