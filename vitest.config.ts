@@ -23,6 +23,7 @@ const native = [
   'cli/checkpoints.test.ts',
   'cli/holds.test.ts',
   'cli/rules.test.ts',
+  'engine/races/{generated-services,search}.test.ts',
   'examples/native-programs.test.ts',
   'examples/ten-bugs.test.ts',
   'runtime/sim/linux/{call-sequences,probe-coverage,runtime-defaults}.test.ts',

@@ -2,6 +2,7 @@
 
 import type { Progress } from '../explore/search/exploration.ts';
 import type { Finding } from '../explore/search/job.ts';
+import type { RaceCounts, RaceFinding } from '../harness/races/results.ts';
 import type { Results } from '../harness/results/results.ts';
 import { SpecError, type TestSpec } from '../harness/spec/spec.ts';
 import type { ScorecardRow } from '../reports/html/scorecard.ts';
@@ -56,6 +57,10 @@ export type ProgressEvent =
     }
   /** A violation has been shrunk and stored. `finding` is its entry in the results of `explore`. */
   | { readonly type: 'shrunk'; readonly shrunk: ShrunkFinding; readonly finding?: ExploreFinding }
+  /** The state of a search for races, about four times a second. */
+  | { readonly type: 'races'; readonly counts: RaceCounts }
+  /** A race has been confirmed. In the results it may have further places, or a wider finding may have replaced it. */
+  | { readonly type: 'race'; readonly finding: RaceFinding }
   /** A history is being read. The first such event for a file has 0 bytes. */
   | { readonly type: 'reading'; readonly file: string; readonly bytes: number }
   /** A history is being checked. `share` is the part that is done, from 0 to 1, if the checker knows it. */
@@ -101,7 +106,7 @@ export function splitControls<Input extends Controls>(input: Input): readonly [S
       return onProgress?.(event);
     } catch (error) {
       // These events come from timers and cleanup code, where an exception would end the process or leave containers.
-      if (event.type !== 'load' && event.type !== 'search' && event.type !== 'runtime') throw error;
+      if (!['load', 'search', 'races', 'runtime'].includes(event.type)) throw error;
       return process.emitWarning(`onProgress threw ${String(error)}`, 'FtestWarning');
     }
   };

@@ -135,6 +135,14 @@ const parts = {
       return { isRight: status === 0, result: status === 0 ? 'passed' : 'failed' };
     },
   },
+  races: {
+    what: '`races` on 200 generated services that have none',
+    run() {
+      const environment = { FTEST_GENERATED_SERVICES: '200' };
+      const { status } = run('npx', ['vitest', 'run', 'engine/races/generated-services.test.ts'], { environment });
+      return { isRight: status === 0, result: status === 0 ? 'passed' : 'a test failed' };
+    },
+  },
   containers: {
     what: 'each reference target and workload in Docker, under all faults, for 20 s',
     run() {

@@ -45,6 +45,8 @@ export async function perform(
   const isStateMachine = registry.targets.get(spec.target)?.kind === 'state-machine';
   const isWatched = spec.config !== undefined && isStateMachine && capabilitiesOf(spec.runtime).inProcess;
   const run = await performUnwatched(spec, registry, journal, signal, isWatched ? watchedRuntime : undefined);
+  // `races` repeats its findings itself.
+  if (spec.trial !== undefined) return run;
   const { valid, code } = run.results;
   if (code === undefined || (valid !== false && spec.seed % repeatOneIn !== 0) || signal?.aborted) return run;
   const rerun = await performUnwatched(spec, registry, unrecorded, signal);

@@ -9,12 +9,13 @@ import { cachedRegistryOf } from '../config/config.ts';
 import { perform } from './perform.ts';
 
 /** Returns results without `nodeChanges` or a history digest. An error keeps its name and is prefixed with the seed. */
-export async function runUnstored(spec: TestSpec, registry?: Registry): Promise<Results> {
+export async function runUnstored(spec: TestSpec, registry?: Registry, signal?: AbortSignal): Promise<Results> {
   try {
-    const { results } = await perform(spec, registry ?? (await cachedRegistryOf(spec)), undigested);
+    const { results } = await perform(spec, registry ?? (await cachedRegistryOf(spec)), undigested, signal);
     // Only the report needs node changes, and there are many.
     return { ...results, nodeChanges: [] };
   } catch (error) {
+    if (spec.trial !== undefined) throw error;
     const packed = packError(error);
     throw unpackError({ ...packed, message: `seed ${spec.seed}: ${packed.message}` });
   }

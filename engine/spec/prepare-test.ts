@@ -36,7 +36,7 @@ import { withStack } from './stack-target.ts';
 /** Races in a single server, or in a stack with one replica, need more than two clients. */
 const contendingClients = 10;
 
-type TestCommand = 'test' | 'explore' | 'scorecard';
+type TestCommand = 'test' | 'explore' | 'scorecard' | 'races';
 
 /** The fields of a TestSpec that are not options. They are accepted so that the spec of one run can start another. */
 export interface SpecFields {
@@ -118,9 +118,10 @@ export async function prepareTest<Command extends TestCommand>(
   const fields = readOptions(variant, { ...rest, ...parts, bin, schedule: path }, ['target', 'options', 'args']);
   const fromText = readTextOptions(texts ?? {}, bin === undefined && isCustomWorkload(parts.workload));
   const given = { ...file?.options, ...fromText.known, ...fields } as GivenOptions<'test'>;
-  const options = { ...withDefaults(variant as 'test', given), ...overrides } as SpecOptions;
-  // The `forMs` of explore limits the search, not a range of seeds.
-  const seeds = requestedSeeds(command === 'explore' ? { seed: options.seed } : options);
+  const loadDefaults = command === 'races' && withDefaults('test', {});
+  const options = { ...loadDefaults, ...withDefaults(variant as 'test', given), ...overrides } as SpecOptions;
+  // The `forMs` of a search limits that search, not a range of seeds.
+  const seeds = requestedSeeds(command === 'explore' || command === 'races' ? { seed: options.seed } : options);
 
   const stack = options.compose === undefined ? undefined : unnamedStack;
   const targetName = explicitTarget ?? (bin === undefined ? (file?.target ?? stack) : basename(bin));
@@ -155,6 +156,11 @@ export async function prepareTest<Command extends TestCommand>(
     { target: targetName, program: programSpec, registry, seed: seeds.first },
     { ...options, ...clients, ...simulated },
   );
+  if (command === 'races' && !(system?.kind === 'server' && Object.keys(system.databases ?? {}).length > 0)) {
+    throw SpecError.unsupported(
+      `races compares the data of an application, but the target ${created.target} has no field databases: add one, or use explore`,
+    );
+  }
   checkHosting(created, config, byValue);
   checkOptionsApply(created, system, options, (field) => field in fromText.known && !(field in fields));
 
@@ -172,6 +178,7 @@ export async function prepareTest<Command extends TestCommand>(
     ...others,
     ...(nodeNames === undefined ? {} : { nodeNames }),
     ...(isPaced && { paced: true }),
+    ...(command === 'races' && { trial: { testSeed: seeds.first } }),
     // Only custom parts can read an option that ftest does not know.
     options: { ...recordedVariables(system), ...others.options, ...(isCustom ? fromText.unknown : {}) },
     ...(typeof schedule === 'object' ? { schedule } : {}),

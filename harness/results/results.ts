@@ -10,6 +10,7 @@ import { nsAsSeconds } from '../../history/time-units.ts';
 import type { Guarantee } from '../../node-contract/system.ts';
 import { shellWord } from '../diagnostics/shell-word.ts';
 import { specOptions, withOptions } from '../options/spec-options.ts';
+import type { TrialReport } from '../races/trial.ts';
 import { type BootOptions, bootOptionsOf, type RunCost } from '../run/boot-plan.ts';
 import type { BrokenInvariant, Execution, LoadedCode, NodeChange, Server } from '../run/interfaces.ts';
 import { scenarioTimeLimitMs } from '../scenarios/scenario.ts';
@@ -133,6 +134,8 @@ export interface Results {
   readonly unmodelled?: readonly UnmodelledFeature[];
   /** The work that the run took, in units that do not depend on the machine. Present for servers in the simulator. */
   readonly cost?: RunCost;
+  /** @internal */
+  readonly trial?: TrialReport;
   /** The settings of language runtimes that the simulator added, by node. Absent if there are none. */
   readonly runtimeDefaults?: Readonly<Record<string, readonly string[]>>;
   /** Present if the run continued from a checkpoint. Repeating it needs these options as well as `seed`. */
@@ -293,6 +296,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...(halfOpenConnections.length === 0 ? {} : { halfOpenConnections }),
     ...(execution.runtimeDefaults && { runtimeDefaults: execution.runtimeDefaults }),
     ...(boot && { boot }),
+    ...(execution.scenario?.trial && { trial: execution.scenario.trial }),
     ...(execution.cost && { cost: execution.cost }),
     ...(unmodelled.length === 0 ? {} : { unmodelled }),
     checkers,

@@ -5,6 +5,7 @@
  */
 
 import { specOptions } from '../options/spec-options.ts';
+import type { TrialReport } from '../races/trial.ts';
 import { readTimedFault } from '../schedule/fault-syntax.ts';
 import { capabilitiesOf } from '../spec/capabilities.ts';
 import type { Fault } from '../spec/fault.ts';
@@ -100,6 +101,8 @@ export interface ScenarioActivity {
   readonly eventuallyNs: number | undefined;
   /** Its doubtful uses of the context, one sentence each. */
   readonly warnings: readonly string[];
+  /** Present if the run was a trial of `races` that came to its end. @internal */
+  readonly trial?: TrialReport | undefined;
 }
 
 /** Returns the default time limit, which is the least duration of the faults. Real faults take longer to inject. */

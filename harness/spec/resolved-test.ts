@@ -8,6 +8,7 @@ import type { Guarantee, Moment, NodeSystem, Trigger } from '../../node-contract
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import type { Generator } from '../generators/generator.ts';
 import { observed } from '../generators/ops.ts';
+import { commandWorkload } from '../races/trial.ts';
 import {
   asWarning,
   availabilityOf,
@@ -20,6 +21,7 @@ import {
 } from '../results/run-checkers.ts';
 import type { Announce, Runtime } from '../run/interfaces.ts';
 import { healPhase, scheduledRun, wholeRun } from '../run/run-generator.ts';
+import { defineScenario } from '../scenarios/workload.ts';
 import { type ScheduledHold, scheduledHoldsOf } from '../schedule/hold-syntax.ts';
 import { scheduledOps } from '../schedule/op-syntax.ts';
 import { scheduledFaults } from '../schedule/scheduled-faults.ts';
@@ -85,7 +87,7 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
     input.program === undefined
       ? lookUp('target', input.target, registry.targets)
       : programSystem(input, input.program, [...registry.services.keys()]);
-  const workload = lookUp('workload', input.workload, registry.workloads);
+  const workload = workloadOf(input, registry);
   const spec = withScenario(withSimulator(withNodeNames(input, system), system), workload);
   if (system.kind !== 'state-machine') {
     checkUnmasked(spec);
@@ -96,7 +98,7 @@ export function resolveTest(input: TestSpec, registry: Registry): Test {
   lookUp('runtime', spec.runtime, registry.runtimes);
   const nemeses = spec.nemesis.map((name) => lookUp('nemesis', name, registry.nemeses));
   checkCombination(spec, { system, workload, nemeses }, registry.workloads.values());
-  const service = registry.services.get(workload.service);
+  const service = registry.services.get(workload.service) ?? workload.ownService;
   if (service === undefined) throw new Error(`the registry has no service ${workload.service}`);
   const version = versionOf(system, spec, service.name);
   const versions = versionsOf({ ...version, system, service });
@@ -185,6 +187,12 @@ function triggersOf(system: TestedSystem, spec: TestSpec, names: readonly string
   });
   const others = names.filter((name) => !isDeclared(name));
   return [...declared, ...serverTriggersOf(system, spec, others).map(triggerWithBothNames)];
+}
+
+/** The test command of `races` takes the place of a scenario. */
+function workloadOf({ workload, trial }: TestSpec, { workloads }: Registry): Workload {
+  const isCommand = trial !== undefined && workload === commandWorkload;
+  return isCommand ? defineScenario(workload, () => {}) : lookUp('workload', workload, workloads);
 }
 
 function withSimulator(spec: TestSpec, { kind }: TestedSystem): TestSpec {

@@ -1,6 +1,7 @@
 /** The JSON form of a test, as stored in test.json and sent to workers. */
 
 import { BadInput } from '../diagnostics/bad-input.ts';
+import type { Trial } from '../races/trial.ts';
 import { orUndefined } from '../support/or-undefined.ts';
 
 /** The largest seed. The smallest is 0. */
@@ -102,6 +103,8 @@ export interface TestSpec {
   readonly bug: string | null;
   /** Faults at fixed times, in addition to those of the nemeses. */
   readonly schedule?: ScheduleSpec;
+  /** Present if the run is part of a search for races. @internal */
+  readonly trial?: Trial;
   /** All other options, such as `values` and `direction`, as text under their command-line names. */
   readonly options: Readonly<Record<string, string>>;
 }

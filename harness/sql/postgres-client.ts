@@ -1,4 +1,4 @@
-/** Short connections to PostgreSQL, for ftest's own queries. */
+/** Connections to PostgreSQL, for ftest's own queries. */
 import type { Client } from 'pg';
 import { packageLoader } from '../systems/peer-packages.ts';
 
@@ -6,18 +6,30 @@ export type PostgresClient = Client;
 
 export const loadPg = async () => (await packageLoader.load(() => import('pg'))).default;
 
+async function createClient(url: string): Promise<PostgresClient> {
+  const pg = await loadPg();
+  // Otherwise PGSSLMODE, which is meant for the user's own servers, would apply.
+  const client = new pg.Client({ ssl: false, connectionString: url });
+  // A pending query is rejected separately.
+  return client.on('error', () => {});
+}
+
+/** Opens a connection that lasts until `signal` aborts. */
+export async function connectPostgres(url: string, signal: AbortSignal): Promise<PostgresClient> {
+  const client = await createClient(url);
+  signal.addEventListener('abort', () => client.connection.stream.destroy());
+  await client.connect();
+  return client;
+}
+
 /** Connects, does the work, and disconnects. Aborting `signal` breaks the connection. */
 export async function usingPostgres<Result>(
   url: string,
   work: (client: PostgresClient) => Promise<Result>,
   signal?: AbortSignal,
 ): Promise<Result> {
-  const pg = await loadPg();
-  // Otherwise PGSSLMODE, which is meant for the user's own servers, would apply.
-  const client = new pg.Client({ ssl: false, connectionString: url });
+  const client = await createClient(url);
   const disconnect = (): void => void client.connection.stream.destroy();
-  // A pending query is rejected separately.
-  client.on('error', () => {});
   signal?.throwIfAborted();
   signal?.addEventListener('abort', disconnect);
   try {

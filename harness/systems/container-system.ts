@@ -429,6 +429,11 @@ export interface ContainerSystem extends ThirdPartySystem {
    */
   readonly mayExitWithout?: readonly string[];
   /**
+   * For `races`: whether the application has refused a request, although the status is not from 400 to 499. A request that was
+   * refused may have had no effect.
+   */
+  isRefusal?(reply: ApplicationReply): boolean;
+  /**
    * Returns the system's own checksums of the given replicas, which are the nodes that are up at the end of the run.
    * Digests that differ at the same position, in three calls, violate `convergence`. Omit a node that has no digest.
    */
@@ -535,3 +540,20 @@ export const untestedWarnings = (target: TestedSystem): readonly string[] =>
 /** Whether clients find a live node themselves. Reads `clientRouting` or its deprecated name. */
 export const clientsFindNodes = ({ clientRouting, clientsSpeakTo }: ThirdPartySystem): boolean =>
   (clientRouting ?? clientsSpeakTo) === 'cluster';
+
+/** The argument of `isRefusal`. */
+export interface ApplicationReply {
+  /** The method of the request. */
+  readonly method: string;
+  /** The path of the request, with its query. */
+  readonly path: string;
+  /** The HTTP status. */
+  readonly status: number;
+  /** The headers, with names in lower case. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** The body. */
+  readonly text: string;
+  /** The parsed body, or undefined if it is not JSON. */
+  // biome-ignore lint/suspicious/noExplicitAny: the fields depend on the application.
+  readonly json: any;
+}

@@ -12,7 +12,7 @@ export interface NamedNode extends Endpoint {
 }
 
 /** The role of nodes that have none. */
-const defaultRole = 'app';
+export const defaultRole = 'app';
 
 const namesOf = ({ node, role = defaultRole }: NamedNode): readonly string[] => [role, node];
 

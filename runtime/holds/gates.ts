@@ -18,7 +18,10 @@ export interface RequestId {
   readonly number: number;
 }
 
-export type GatedRequest = RequestId & Link & RequestText;
+export interface GatedRequest extends RequestId, Link, RequestText {
+  /** Identifies the connection among those of the sender. */
+  readonly connection: number;
+}
 
 export type GateEvent =
   | ({ readonly type: 'request' } & GatedRequest)
@@ -33,6 +36,8 @@ export interface GateOptions {
   readonly reportsAnswers: boolean;
   /** Whether the HTTP requests of ftest's own process can be held, if the runtime sees them. */
   readonly isScenario?: boolean;
+  /** Whether the queries of ftest's own process are reported too, if the runtime sees them. */
+  readonly reportsOwnQueries?: boolean;
   report(event: GateEvent): void;
 }
 
@@ -71,6 +76,7 @@ const frameBytesMax = 64 * 2 ** 20;
 export class Gates implements GateControl {
   readonly options: GateOptions;
   isWatching: boolean;
+  connections = 0;
   readonly #undecided = new Map<number, (decision: Decision) => void>();
   #requests = 0;
 
@@ -90,7 +96,7 @@ export class Gates implements GateControl {
   }
 
   /** Reports a request, and returns its number. */
-  submit(request: Link & RequestText, onDecision: (decision: Decision) => void): number {
+  submit(request: Omit<GatedRequest, 'number'>, onDecision: (decision: Decision) => void): number {
     const number = ++this.#requests;
     this.#undecided.set(number, onDecision);
     this.options.report({ type: 'request', number, ...request });
@@ -103,6 +109,7 @@ export class Gate {
   isWaiting = false;
   readonly #gates: Gates;
   readonly #link: Link;
+  readonly #connection: number;
   readonly #outlet: Outlet;
   readonly #answers: Answers | undefined;
   readonly #queue = new ByteQueue();
@@ -118,6 +125,7 @@ export class Gate {
   constructor(gates: Gates, link: Link, outlet: Outlet) {
     this.#gates = gates;
     this.#link = link;
+    this.#connection = ++gates.connections;
     this.#outlet = outlet;
     const { reportsAnswers, report } = gates.options;
     if (reportsAnswers) this.#answers = new Answers((number) => report({ type: 'answered', from: link.from, number }));
@@ -171,7 +179,9 @@ export class Gate {
     const request = this.#gates.isWatching ? frame.describe?.() : undefined;
     if (request === undefined) return true;
     this.isWaiting = true;
-    const number = this.#gates.submit({ ...this.#link, ...request }, (decision) => this.#decided(decision));
+    const number = this.#gates.submit({ ...this.#link, ...request, connection: this.#connection }, (decision) =>
+      this.#decided(decision),
+    );
     this.#answers?.expect(number);
     return true;
   }

@@ -1,5 +1,7 @@
 /** The holds of one run, from its scenario and its schedule. It decides on every request that a gate reports. */
+
 import type { Verdict } from '../../checkers/checker.ts';
+import { scenarioSender } from '../../harness/scenarios/hold.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
@@ -28,6 +30,7 @@ export class Holds implements HoldOwner {
   readonly #unknownLinks = new Set<string>();
   #gates: GateControl | undefined;
   #watching: Promise<void> | undefined;
+  #onRequest = (request: GatedRequest): void => this.#match(request);
   #scheduleTimer: NodeJS.Timeout | undefined;
 
   /** @param log receives the beginning and end of each hold if the runtime has no traces. */
@@ -48,6 +51,7 @@ export class Holds implements HoldOwner {
     this.#gates = await installGates({
       reportsAnswers: holds.some(({ until }) => until !== undefined),
       isScenario: scenario !== undefined,
+      reportsOwnQueries: this.spec.trial !== undefined,
       report: (event) => queueMicrotask(() => this.#handle(event)),
     });
     // If the scenario does not await `hold`, its request could overtake the message to a remote gate.
@@ -59,6 +63,21 @@ export class Holds implements HoldOwner {
   watch(): Promise<void> {
     this.#watching ??= this.#gates!.watch();
     return this.#watching;
+  }
+
+  /** Passes all further requests to a caller that orders them itself. It must call `decide` for each. */
+  takeOver(onRequest: (request: GatedRequest) => void): Promise<void> {
+    this.#onRequest = onRequest;
+    return this.watch();
+  }
+
+  decide(request: GatedRequest, decision: Decision): void {
+    this.#gates?.decide(request, decision);
+  }
+
+  /** The links between nodes on which no request can be held. */
+  get unreadableLinks(): readonly string[] {
+    return [...this.#encryptedLinks, ...this.#unknownLinks].filter((link) => !link.startsWith(`${scenarioSender} `));
   }
 
   /** Sets a hold, which needs `watch`. Throws a SpecError if it names an unknown node. */
@@ -123,12 +142,12 @@ export class Holds implements HoldOwner {
   }
 
   #handle(event: GateEvent): void {
-    if (event.type === 'request') this.#decide(event);
+    if (event.type === 'request') this.#onRequest(event);
     else if (event.type === 'answered') for (const hold of this.#holds) hold.answered(event);
     else (event.isEncrypted ? this.#encryptedLinks : this.#unknownLinks).add(`${event.from} → ${event.to}`);
   }
 
-  #decide(request: GatedRequest): void {
+  #match(request: GatedRequest): void {
     const holds = this.#holds.filter((hold) => !(this.isSchedulePaused && this.#scheduled.includes(hold)));
     // Every hold counts the request, so that `skip` does not depend on the other holds.
     const [oldest] = holds.filter((hold) => hold.wants(request));

@@ -1,6 +1,7 @@
 /** Tells a scenario's asynchronous work from the rest of the harness. */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
+import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import type { Random } from '../../harness/support/random.ts';
 
 export interface ScenarioScope {
@@ -12,6 +13,10 @@ export interface ScenarioScope {
   readonly random?: Random;
   /** Called before each request of the scenario is sent. */
   requested?(): void;
+  /** Called at each checkpoint of a trial. */
+  checkpoint?(): void;
+  /** Records the steps of programs until the returned function is called. */
+  beginTrace?(): () => readonly ProgramStep[];
 }
 
 type ErrorHandler = (error: unknown) => void;

@@ -18,8 +18,9 @@ import { stringifyExact } from '../../node-contract/exact-json.ts';
 import type { Outcome, ServiceOp } from '../../node-contract/service.ts';
 import { addressVariablesOf, type NamedNode } from '../cluster/addresses.ts';
 import { parseExact } from '../host/parse-exact.ts';
-import { type Command, type Ended, NodeProcess, type NodeProcessEvents } from '../os/node-process.ts';
+import type { Ended } from '../os/node-process.ts';
 import { Reaper } from '../os/reaper.ts';
+import { type StartClient, startHere } from '../os/start-client.ts';
 import { outcomeOf } from './system-answers.ts';
 
 /** The name of the log that receives the stderr of all clients. */
@@ -36,15 +37,6 @@ interface PendingOp {
   resolve(outcome: Outcome): void;
   reject(error: Error): void;
 }
-
-/** Starts a client's process, with further variables. */
-export type StartClient = (
-  command: Command,
-  events: NodeProcessEvents,
-  env: Record<string, string>,
-) => Pick<NodeProcess, 'write' | 'signal'> & Partial<Pick<NodeProcess, 'group'>>;
-
-const startHere: StartClient = (command, events, env) => new NodeProcess(command, events, { env });
 
 interface ClientProcess {
   readonly child: ReturnType<StartClient>;

@@ -2,10 +2,12 @@
 
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { balanceOf, specOptions } from '../../harness/options/spec-options.ts';
+import type { TrialReport } from '../../harness/races/trial.ts';
 import { requestLog } from '../../harness/recording/program-steps.ts';
 import { assertionsToStderr } from '../../harness/results/assertions.ts';
 import { dependenciesOf } from '../../harness/results/node-exits.ts';
 import type { Completion, Execution, NodeExit, Server } from '../../harness/run/interfaces.ts';
+import type { Scenario } from '../../harness/scenarios/scenario.ts';
 import { registerCommand, registerEnvironment, withSecretsMasked } from '../../harness/secrets/secrets.ts';
 import { type Fault, isClockFault } from '../../harness/spec/fault.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
@@ -38,16 +40,18 @@ import { Holds } from '../holds/holds.ts';
 import { settleAll, unlessAborted } from '../interruption.ts';
 import type { MembershipFault } from '../operator.ts';
 import type { Attach } from '../os/shell.ts';
+import { type StartClient, startHere } from '../os/start-client.ts';
 import type { ClusterParts, Hosting, Proxies } from '../pods/hosting.ts';
 import type { ClusterCallbacks, PodNode } from '../pods/node.ts';
 import type { Pod } from '../pods/pod.ts';
+import { runTrial } from '../races/run-trial.ts';
 import { needsProxy } from '../refusals.ts';
 import { ClockJumps } from '../scenarios/clock-jumps.ts';
 import { ScenarioRunner } from '../scenarios/runner.ts';
 import { RealScope, type ScenarioScope } from '../scenarios/scope.ts';
 import { describeError } from '../with-timeout.ts';
 import { type Certificates, credentialFilesOf, makeCertificates } from './certificates.ts';
-import { ClientCommand, clientLog, type StartClient } from './client-command.ts';
+import { ClientCommand, clientLog } from './client-command.ts';
 import { bypassClosedPorts, DelayProxies } from './delay-proxies.ts';
 import { collectDigests } from './digests.ts';
 import { haproxyPorts, makeHaproxy } from './haproxy.ts';
@@ -101,6 +105,7 @@ export class SystemNodes implements Hosting {
   readonly #joined = new Map<string, { readonly times: number; readonly ids: readonly string[] }>();
   readonly #clockJumps = new ClockJumps();
   #scenario: ScenarioRunner | undefined;
+  #trialReport: TrialReport | undefined;
   #certificates: Certificates | undefined;
   #members: SystemMembers | undefined;
   #callbacks: ClusterCallbacks | undefined;
@@ -248,7 +253,7 @@ export class SystemNodes implements Hosting {
   }
 
   get scenarioActivity(): Execution['scenario'] {
-    return this.#scenario?.activity;
+    return this.#scenario && { ...this.#scenario.activity, trial: this.#trialReport };
   }
 
   get servers(): readonly Server[] {
@@ -287,16 +292,22 @@ export class SystemNodes implements Hosting {
   request(op: Op, node: PodNode): Promise<Completion> {
     const { scenario } = this.#test;
     if (scenario === undefined) return this.#clients.invoke(op, (node as SystemNode).endpoint);
-    this.#scenario ??= new ScenarioRunner({
-      test: this.#test,
-      scenario,
-      nodes: this.namedNodes,
-      holds: this.holds,
-      clockJumps: this.#clockJumps,
-      scope: this.#maker.scenarioScope ?? new RealScope(),
-      signal: this.#closing.signal,
-    });
+    this.#scenario ??= this.#runnerOf(scenario);
     return this.#scenario.invoke(op);
+  }
+
+  #runnerOf(scenario: Scenario): ScenarioRunner {
+    const { scenarioScope: scope = new RealScope(), startClient = startHere } = this.#maker;
+    const parts = { test: this.#test, scenario, nodes: this.namedNodes, holds: this.holds, scope };
+    const options = { ...parts, clockJumps: this.#clockJumps, signal: this.#closing.signal };
+    const { trial } = this.#test.spec;
+    if (trial === undefined) return new ScenarioRunner(options);
+    return new ScenarioRunner({
+      ...options,
+      scenario: async (context) => {
+        this.#trialReport = await runTrial({ ...parts, trial, context, system: this.#system, startClient });
+      },
+    });
   }
 
   faultBegins(fault: Fault): void {

@@ -51,6 +51,7 @@ function executeOnce(outer: Session, options: ExecuteOptions, sharedBoot?: Share
     async (session, world) => {
       const { system, spec } = session.test;
       Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
+      if (spec.trial !== undefined) world.seedClients(spec.trial.testSeed);
       if (system.kind === 'program') {
         return runMaelstromProgram(session, world, announce && ((line) => runAs(undefined, () => announce(line))));
       }

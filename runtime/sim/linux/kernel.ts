@@ -59,10 +59,17 @@ export interface Kernels {
 
 export const kernelsOf = (): Kernels => ({ all: [] });
 
+/** Like `branchKernels`, for a checkpoint after which the shared boot goes on. */
+export function passCheckpoint(world: World): void {
+  const { sharedBoot, all } = world.stateOf(kernelsOf);
+  sharedBoot?.passCheckpoint();
+  for (const kernel of all) kernel.resume();
+}
+
 /** Ends a shared boot, and continues with another seed. Must be called between two steps, outside the simulation. */
 export function branchKernels(world: World, seed: number): void {
   const kernels = world.stateOf(kernelsOf);
-  kernels.sharedBoot?.end();
+  kernels.sharedBoot?.passCheckpoint();
   kernels.sharedBoot = undefined;
   kernels.takesShortSteps = false;
   world.reseed(seed);
@@ -125,8 +132,13 @@ export class Kernel implements Channel {
 
   /** Called when a shared boot has ended, and the random streams have the run's own seed. */
   branch(): void {
-    this.root.moveTo(this.#supervisor.root);
+    this.resume();
     this.#configure();
+  }
+
+  /** Called after each checkpoint, at which another supervisor may have taken over. */
+  resume(): void {
+    this.root.moveTo(this.#supervisor.root);
   }
 
   #configure(): void {

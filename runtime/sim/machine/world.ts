@@ -12,6 +12,9 @@ import { running } from './running.ts';
 /** The number of events between two turns of the real loop, in which the rest of the thread can run. */
 const batchSizeMax = 256;
 
+/** The names of the streams of the scenario, and of the programs on the clients' machine. */
+const clientStream = /^scenario$|^(?:random|timing) clients /;
+
 export interface WorldObserver {
   /** Called whenever an incarnation begins a piece of work. */
   progressed(incarnation: Incarnation): void;
@@ -43,6 +46,7 @@ export class World {
   onTimer: ((owner: Incarnation, delayMs: number) => void) | undefined;
   readonly #streams = new Map<Random, string>();
   readonly #state = new Map<unknown, unknown>();
+  #clientSeed: number | undefined;
   #queue = new EventQueue<Event>();
   #outcome: { readonly value: unknown } | { readonly error: unknown } | undefined;
   /** Real work that must finish before the next event. */
@@ -58,6 +62,7 @@ export class World {
 
   /** Returns a new stream of the seed, which follows `reseed`. */
   randomStream(name: string): Random {
+    if (this.#clientSeed !== undefined && clientStream.test(name)) return randomStream(this.#clientSeed, name);
     const stream = randomStream(this.seed, name);
     this.#streams.set(stream, name);
     return stream;
@@ -67,6 +72,15 @@ export class World {
   reseed(seed: number): void {
     this.seed = seed;
     for (const [stream, name] of this.#streams) reseedStream(stream, seed, `branch ${name}`);
+  }
+
+  /** Gives the clients a seed of their own, which `reseed` does not change. */
+  seedClients(seed: number): void {
+    this.#clientSeed = seed;
+    for (const [stream, name] of [...this.#streams].filter(([, each]) => clientStream.test(each))) {
+      reseedStream(stream, seed, name);
+      this.#streams.delete(stream);
+    }
   }
 
   at(time: number, owner: Incarnation | undefined, work: () => void): void {

@@ -4,13 +4,14 @@
  */
 
 import { type SpecOptions, specOptions } from '../../../../harness/options/spec-options.ts';
+import { checkpointsOf } from '../../../../harness/races/trial.ts';
 import { type RunCost, sourceFileCost } from '../../../../harness/run/boot-plan.ts';
 import type { Completion } from '../../../../harness/run/interfaces.ts';
 import { isFaultOp } from '../../../../harness/spec/fault.ts';
 import type { TestSpec } from '../../../../harness/spec/spec.ts';
 import type { Op } from '../../../../history/op.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
-import { branchKernels, type Kernels, kernelsOf } from '../../linux/kernel.ts';
+import { branchKernels, type Kernels, kernelsOf, passCheckpoint } from '../../linux/kernel.ts';
 import { runAs } from '../../machine/running.ts';
 import { loadedFiles } from '../../machine/stack-traces.ts';
 import type { World } from '../../machine/world.ts';
@@ -26,6 +27,8 @@ export class Boot {
   readonly #kernels: Kernels;
   readonly #includesScenario: boolean;
   #isShared: boolean;
+  /** The number of checkpoints that a trial has yet to pass. It is 0 for other runs. */
+  #checkpointsLeft: number;
   #requestCount = 0;
   #hasBegunPrepare = false;
   #startCosts: Omit<RunCost, 'nativeTotal'> = { nativeStarts: {}, nodejsStarts: {} };
@@ -37,6 +40,7 @@ export class Boot {
     this.#kernels = world.stateOf(kernelsOf);
     const { bootPrepare, bootRequests } = this.#options;
     this.#includesScenario = spec.isScenario === true && (bootPrepare === true || bootRequests !== undefined);
+    this.#checkpointsLeft = spec.trial === undefined ? 0 : 1 + checkpointsOf(spec.trial).length;
     this.#isShared = this.#options.bootSeed !== undefined;
   }
 
@@ -78,6 +82,12 @@ export class Boot {
     if (this.#requestCount++ === this.#options.bootRequests) this.#branch();
   }
 
+  /** Called by a trial, whose boot ends at the last of its checkpoints. */
+  passCheckpoint(): void {
+    if (--this.#checkpointsLeft === 0) this.#branch();
+    else if (this.#isShared) this.#outsideSimulation(() => passCheckpoint(this.#world));
+  }
+
   /** Performs an op of the run. A shared boot includes no fault, and no step of a scenario other than `prepare`. */
   invoke(op: Op, perform: () => Promise<Completion>): Promise<Completion> {
     if (isFaultOp(op)) this.#branch();
@@ -99,11 +109,15 @@ export class Boot {
   }
 
   #branch(): void {
-    if (!this.#isShared) return;
+    if (!this.#isShared || this.#checkpointsLeft > 0) return;
     this.#isShared = false;
     this.#startCosts = { ...this.#startCosts, shared: this.cost.nativeTotal };
+    this.#outsideSimulation(() => branchKernels(this.#world, this.#seed));
+  }
+
+  #outsideSimulation(work: () => void): void {
     try {
-      runAs(undefined, () => branchKernels(this.#world, this.#seed));
+      runAs(undefined, work);
     } catch (error) {
       this.#world.fail(error);
     }

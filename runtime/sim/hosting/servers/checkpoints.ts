@@ -1,43 +1,50 @@
 /** Finds or makes the checkpoint from which a run with a boot seed continues. */
+
 import { createHash, randomUUID } from 'node:crypto';
 import { specOptions } from '../../../../harness/options/spec-options.ts';
+import { checkpointsOf } from '../../../../harness/races/trial.ts';
 import type { Execution, Session } from '../../../../harness/run/interfaces.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
-import { Checkpoint } from '../../linux/checkpoint/checkpoint.ts';
-import { BootAgain, SharedBoot } from '../../linux/checkpoint/shared-boot.ts';
+import { Checkpoint, keptChainsMax } from '../../linux/checkpoint/checkpoint.ts';
+import { BootAgain, routeAlong, SharedBoot } from '../../linux/checkpoint/shared-boot.ts';
 
 /** The number of boots with different inputs that one key may have. */
 const variantsMax = 4;
 
-/** Lists what usually changes a boot. It need not be complete, because playback notices any difference. */
-function keyOf({ test, journal }: Session): string {
+/** Returns a key for each of the run's checkpoints, from what usually changes a boot. That need not be complete, because playback notices any difference. */
+function keysOf({ test, journal }: Session): readonly string[] {
   const { spec } = test;
   const { bootSeed, bootPrepare, bootRequests, supervised, targetOption, tls, audit, warmUpMs } = specOptions(spec);
   const system = [spec.target, test.nodeIds, targetOption, tls, supervised, warmUpMs, needsDiskModel(test)];
   const scenario = bootPrepare || bootRequests !== undefined ? [spec.workload, bootRequests, audit] : [];
-  const key = JSON.stringify([bootSeed, system, scenario, journal.programSteps !== undefined]);
-  return createHash('sha1').update(key).digest('hex');
+  const first = [bootSeed, system, scenario, journal.programSteps !== undefined, spec.trial?.testSeed];
+  const positions = spec.trial === undefined ? [] : checkpointsOf(spec.trial);
+  const later = positions.map((position) => [first, spec.workload, spec.trial?.command, position]);
+  return [first, ...later].map((key) => createHash('sha1').update(JSON.stringify(key)).digest('hex'));
 }
 
 /** Repeats `attempt` until it does not throw a BootAgain. */
 export async function fromCheckpoint(
   session: Session,
   imageFolder: string,
-  attempt: (boot: SharedBoot) => Promise<Execution>,
+  attempt: (boot: SharedBoot | undefined) => Promise<Execution>,
 ): Promise<Execution> {
   const { journal, test } = session;
-  const key = keyOf(session);
+  const keys = keysOf(session);
+  const limits = test.spec.trial && keptChainsMax;
   const refusals = new Map<string, string>();
   for (let variant = 0; ; ) {
     const isShared = variant < variantsMax;
-    const checkpoint = new Checkpoint(imageFolder, isShared ? `${key}-${variant}` : randomUUID());
+    const chain = keys.map((key) => new Checkpoint(imageFolder, isShared ? `${key}-${variant}` : randomUUID(), limits));
     if (!isShared) {
       journal.announce?.(
         `the boots of ${test.spec.target} differ although they have the same seed, so each run boots again: its plan, setUp, and prepare must not keep state between runs`,
       );
     }
+    // A chain cannot be made without playing it back, and a trial does not have to repeat exactly.
+    if (!isShared && chain.length > 1) return attempt(undefined);
     try {
-      const execution = await attempt(new SharedBoot(checkpoint, await checkpoint.open(), refusals));
+      const execution = await attempt(new SharedBoot(await routeAlong(chain), refusals));
       for (const [id, reason] of refusals)
         journal.announce?.(`${id} has no checkpoint, and boots in each run: ${reason}`);
       return execution;
@@ -45,8 +52,7 @@ export async function fromCheckpoint(
       if (!(error instanceof BootAgain)) throw error;
       if (error.hasOtherInputs) variant++;
     } finally {
-      if (isShared) checkpoint.close();
-      else checkpoint.remove();
+      for (const checkpoint of chain) checkpoint[isShared ? 'close' : 'remove']();
     }
   }
 }

@@ -51,7 +51,8 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       if (!program.isAlive) traffic.recorder?.halted(program);
     },
   });
-  const isTraced = journal.programSteps !== undefined;
+  const { trial } = test.spec;
+  const isTraced = journal.programSteps !== undefined || trial?.experiment?.isTraced === true;
   if (isTraced || journal.visited !== undefined || cluster.triggers.watchesSites)
     traffic.recorder = new StepRecorder(world, { isTraced, isScenario: test.scenario !== undefined, listener: sites });
   world.onTimer = (program, delayMs) => {
@@ -73,7 +74,8 @@ export async function runServers(session: Session, system: ContainerSystem, worl
     };
     const driven = await withAudit(session, audit, hosting.namedNodes, observer, (onOp) => {
       observer.begin();
-      traffic.begin(test.nodeIds, journal.messagesFromMs);
+      // A trial traces only its experiment.
+      if (trial === undefined) traffic.begin(test.nodeIds, journal.messagesFromMs);
       return driveRealTime({
         decider: session.begin(cluster),
         journal: { ...journal, record },

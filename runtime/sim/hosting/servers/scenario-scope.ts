@@ -4,6 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { BadInput } from '../../../../harness/diagnostics/bad-input.ts';
 import type { TestedSystem } from '../../../../harness/systems/target-kind.ts';
 import type { ScenarioScope } from '../../../scenarios/scope.ts';
+import { trafficOf } from '../../machine/network/traffic.ts';
 import type { World } from '../../machine/world.ts';
 import type { Boot } from './boot.ts';
 
@@ -16,6 +17,15 @@ export function simulatedScope(world: World, system: TestedSystem, boot: Boot): 
     isCurrent,
     random: world.randomStream('scenario'),
     requested: () => boot.requested(),
+    checkpoint: () => boot.passCheckpoint(),
+    beginTrace() {
+      const { recorder } = world.stateOf(trafficOf);
+      recorder?.begin(world.now);
+      return () => {
+        recorder?.stop();
+        return recorder?.steps ?? [];
+      };
+    },
     run(start, onUncaught) {
       world.harness.onError = (error) =>
         isCurrent() && !(error instanceof BadInput) ? onUncaught(error) : world.fail(error);

@@ -18,7 +18,7 @@ import { branchKernels, kernelsOf } from '../kernel.ts';
 import { hasPython, onMachines, python } from '../testing/machines.ts';
 import { Checkpoint } from './checkpoint.ts';
 import { withImageFolder } from './image-folder.ts';
-import { BootAgain, SharedBoot } from './shared-boot.ts';
+import { BootAgain, routeAlong, SharedBoot } from './shared-boot.ts';
 
 const script = readFileSync(new URL('testing/states.py', import.meta.url), 'utf8');
 const withStates = (...names) => [python, '-Sc', script, ...names];
@@ -26,7 +26,7 @@ const withStates = (...names) => [python, '-Sc', script, ...names];
 /** Runs a command that changes its seed after five seconds. Without a folder, it is never saved or restored. */
 async function branch(command, { imageFolder, project, seed = 2, refusals = new Map() } = {}) {
   const checkpoint = imageFolder && new Checkpoint(imageFolder, 'test');
-  const sharedBoot = checkpoint && new SharedBoot(checkpoint, await checkpoint.open(), refusals);
+  const sharedBoot = checkpoint && new SharedBoot(await routeAlong([checkpoint]), refusals);
   const { result, transcript } = await onMachines(1, async (addMachine, world) => {
     Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
     const { ended } = addMachine('n1', { project }).start(...command);
@@ -92,7 +92,7 @@ time.sleep(10)
 first[:] = second[:] = b'new'; os.fsync(planned); second.flush()`;
     const { result } = await withImageFolder(async (imageFolder) => {
       const checkpoint = new Checkpoint(imageFolder, 'test');
-      const sharedBoot = new SharedBoot(checkpoint, await checkpoint.open(), new Map());
+      const sharedBoot = new SharedBoot(await routeAlong([checkpoint]), new Map());
       return onMachines(1, async (addMachine, world) => {
         Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
         const node = addMachine('n1', { project });

@@ -1,4 +1,5 @@
 /** One checkpoint in the folder of images, which the threads of a command share. The first that needs it makes it. */
+
 import { randomUUID } from 'node:crypto';
 import {
   existsSync,
@@ -13,6 +14,7 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
+import { totalmem } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deserialize, serialize } from 'node:v8';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
@@ -22,6 +24,12 @@ import type { Recording } from './tape.ts';
 /** Before a checkpoint is made, the least recently used ones are removed until the rest is within these limits. */
 const keptMax = { count: 8, bytes: 2 * 2 ** 30 };
 
+/** The limits for a search that returns to many points of one boot. */
+export const keptChainsMax = {
+  count: 200,
+  bytes: Math.min(8 * 2 ** 30, Math.min(totalmem(), process.constrainedMemory() || Infinity) / 4),
+};
+
 const pollMs = 25;
 
 /** The tape of each machine by its id, or the reason why it has no image. */
@@ -30,9 +38,11 @@ export type Contents = ReadonlyMap<string, Recording | string>;
 export class Checkpoint {
   readonly folder: string;
   readonly #name: string;
+  readonly #limits: typeof keptMax;
   #isMaker = false;
 
-  constructor(folder: string, name: string) {
+  constructor(folder: string, name: string, limits = keptMax) {
+    this.#limits = limits;
     this.folder = folder;
     this.#name = name;
   }
@@ -40,14 +50,22 @@ export class Checkpoint {
   /** Returns the contents, after waiting for a thread that is making them. Returns undefined if this one must make them. */
   async open(): Promise<Contents | undefined> {
     for (;;) {
-      const index = orUndefined(() => readFileSync(this.#pathOf('index')));
-      if (index !== undefined) {
-        orUndefined(() => utimesSync(this.#pathOf('index'), new Date(), new Date()));
-        return deserialize(index);
-      }
-      if (this.#claim()) return undefined;
+      const contents = this.read();
+      if (contents !== undefined || this.#claim()) return contents;
       await sleep(pollMs);
     }
+  }
+
+  /** Returns undefined unless the checkpoint is complete. */
+  read(): Contents | undefined {
+    const index = this.touch() ? orUndefined(() => readFileSync(this.#pathOf('index'))) : undefined;
+    return index && deserialize(index);
+  }
+
+  /** Marks the checkpoint as recently used, and returns whether it is complete. */
+  touch(): boolean {
+    orUndefined(() => utimesSync(this.#pathOf('index'), new Date(), new Date()));
+    return existsSync(this.#pathOf('index'));
   }
 
   /** Returns the path of a machine's image, relative to the folder. */
@@ -114,7 +132,7 @@ export class Checkpoint {
       .sort((a, b) => a.usedMs - b.usedMs);
     for (const [removedCount, { name }] of complete.entries()) {
       const { blocks, bfree, bsize } = statfsSync(this.folder);
-      if (complete.length - removedCount < keptMax.count && (blocks - bfree) * bsize <= keptMax.bytes) return;
+      if (complete.length - removedCount < this.#limits.count && (blocks - bfree) * bsize <= this.#limits.bytes) return;
       new Checkpoint(this.folder, name).remove();
     }
   }

@@ -1,6 +1,8 @@
 /**
  * The boot of a run's supervised machines, if it is shared with other runs. It is either recorded or played back, and both
  * end with a restore. A result therefore does not depend on whether the checkpoint already existed.
+ *
+ * A boot may have a chain of checkpoints. Each is made from the one before, and its tape includes the earlier ones.
  */
 import type { World } from '../../machine/world.ts';
 import { SupervisorFailed } from '../launcher.ts';
@@ -22,22 +24,42 @@ export class BootAgain extends Error {
 interface TapedMachine {
   readonly id: string;
   readonly supervisor: Supervisor;
-  readonly tape: TapePlayer | TapeRecorder;
+  tape: TapePlayer | TapeRecorder;
+}
+
+/** What one attempt does with the chain of checkpoints. */
+interface BootRoute {
+  /** The latest checkpoint that exists, and the number of those before it. */
+  readonly from?: { readonly checkpoint: Checkpoint; readonly contents: Contents; readonly index: number } | undefined;
+  /** The checkpoint after that, which this attempt makes. Unless it is the last, the run then starts again. */
+  readonly makes?: { readonly checkpoint: Checkpoint; readonly isLast: boolean } | undefined;
+}
+
+/** Finds the latest checkpoint of a chain, and claims the next. It waits if another thread is making that. */
+export async function routeAlong(chain: readonly Checkpoint[]): Promise<BootRoute> {
+  const latest = chain.map((checkpoint) => checkpoint.touch()).lastIndexOf(true);
+  let from: BootRoute['from'];
+  for (const [index, checkpoint] of [...chain.entries()].slice(Math.max(0, latest))) {
+    const contents = index === latest ? checkpoint.read() : await checkpoint.open();
+    if (contents !== undefined) from = { checkpoint, contents, index };
+    else if (index === latest) return routeAlong(chain);
+    else return { from, makes: { checkpoint, isLast: index === chain.length - 1 } };
+  }
+  return { from };
 }
 
 export class SharedBoot {
-  readonly #checkpoint: Checkpoint;
-  readonly #played: Contents | undefined;
+  readonly #route: BootRoute;
   readonly #refusals: Map<string, string>;
   readonly #machines: TapedMachine[] = [];
+  /** Undefined while the boot is recorded. */
+  #played: Contents | undefined;
+  #passedCheckpoints = 0;
 
-  /**
-   * @param played Undefined if the checkpoint is to be made.
-   * @param refusals The reasons why machines cannot have an image, by their ids. They boot in each run. New ones are added.
-   */
-  constructor(checkpoint: Checkpoint, played: Contents | undefined, refusals: Map<string, string>) {
-    this.#checkpoint = checkpoint;
-    this.#played = played;
+  /** @param refusals The reasons why machines cannot have an image, by their ids. They boot in each run. New ones are added. */
+  constructor(route: BootRoute, refusals: Map<string, string>) {
+    this.#route = route;
+    this.#played = route.from?.contents;
     this.#refusals = refusals;
   }
 
@@ -58,35 +80,51 @@ export class SharedBoot {
   }
 
   /** Must be called between two steps, outside the simulation. Throws a BootAgain if a machine cannot continue. */
-  end(): void {
-    if (this.#played === undefined) this.#saveAndRestore();
-    else this.#restore();
+  passCheckpoint(): void {
+    const { from, makes } = this.#route;
+    if (this.#passedCheckpoints++ === from?.index) {
+      this.#restore(from.checkpoint);
+      if (makes !== undefined) this.#recordFrom(from.contents);
+    } else if (this.#played === undefined && makes !== undefined) {
+      this.#saveAndRestore(makes.checkpoint);
+      if (!makes.isLast) throw new BootAgain(false);
+    }
   }
 
-  #saveAndRestore(): void {
+  #recordFrom(contents: Contents): void {
+    this.#played = undefined;
+    for (const machine of this.#machines) {
+      machine.tape = new TapeRecorder(machine.supervisor.pipes, contents.get(machine.id) as Recording);
+      machine.supervisor.useTape(machine.tape);
+    }
+  }
+
+  #saveAndRestore(checkpoint: Checkpoint): void {
     const recordings = new Map<string, Recording>();
     for (const { id, supervisor, tape } of this.#machines) {
       try {
-        supervisor.save(this.#checkpoint.imageOf(id));
-        supervisor.restore(this.#checkpoint.imageOf(id));
+        supervisor.save(checkpoint.imageOf(id));
+        supervisor.restore(checkpoint.imageOf(id));
         recordings.set(id, (tape as TapeRecorder).recording);
       } catch (error) {
         if (!(error instanceof SupervisorFailed)) throw error;
         this.#refusals.set(id, error.message);
       }
     }
-    this.#checkpoint.publish(new Map<string, Recording | string>([...recordings, ...this.#refusals]));
+    checkpoint.publish(
+      new Map<string, Recording | string>([...(this.#route.from?.contents ?? []), ...recordings, ...this.#refusals]),
+    );
     if (recordings.size < this.#machines.length) throw new BootAgain(false);
   }
 
-  #restore(): void {
+  #restore(checkpoint: Checkpoint): void {
     for (const { tape } of this.#machines) (tape as TapePlayer).expectEnd();
     try {
-      for (const { id, supervisor } of this.#machines) supervisor.restore(this.#checkpoint.imageOf(id));
+      for (const { id, supervisor } of this.#machines) supervisor.restore(checkpoint.imageOf(id));
     } catch (error) {
       if (!(error instanceof SupervisorFailed)) throw error;
       // The image has been restored before, so it has been removed, or a file that it needs has changed.
-      this.#checkpoint.remove();
+      checkpoint.remove();
       throw new BootAgain(false);
     }
   }

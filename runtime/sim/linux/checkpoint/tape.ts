@@ -32,12 +32,16 @@ export interface Tape extends Link {
 
 export class TapeRecorder implements Tape {
   readonly #link: Link;
-  readonly #commands: Buffer[] = [];
-  readonly #events: Buffer[] = [];
-  readonly #accesses: FileAccess[] = [];
+  readonly #commands: Buffer[];
+  readonly #events: Buffer[];
+  readonly #accesses: FileAccess[];
 
-  constructor(link: Link) {
+  /** @param earlier The recording to continue, if the machine has been restored from its image. */
+  constructor(link: Link, earlier?: Recording) {
     this.#link = link;
+    this.#commands = earlier === undefined ? [] : [earlier.commands];
+    this.#events = earlier === undefined ? [] : [earlier.events];
+    this.#accesses = [...(earlier?.accesses ?? [])];
   }
 
   get recording(): Recording {

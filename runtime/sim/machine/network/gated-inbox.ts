@@ -18,7 +18,9 @@ export class SimulatedGates extends Gates {
     // A segment arrives outside any incarnation, but holds use the harness's timers and promises.
     const report = (event: GateEvent): void =>
       world.at(world.now, world.harness, () =>
-        event.type === 'request' && isExempt(event) ? this.decide(event, 'pass') : options.report(event),
+        event.type === 'request' && !options.reportsOwnQueries && isExempt(event)
+          ? this.decide(event, 'pass')
+          : options.report(event),
       );
     super({ ...options, report });
     this.#world = world;

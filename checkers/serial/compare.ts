@@ -1,0 +1,79 @@
+/**
+ * Checks an outcome against the application's own serial behaviour, as Line-Up does (Burckhardt et al., PLDI 2010): whatever
+ * concurrent requests do must equal what they do in some order.
+ */
+
+import { differencesOf } from './differences.ts';
+import type { DataRules } from './generated-values.ts';
+import { type Change, type Outcome, type RaceKind, replyTable, type TableDifference } from './outcome.ts';
+
+export interface Anomaly {
+  readonly kind: RaceKind;
+  /** The most similar serial outcome. */
+  readonly nearest: Outcome;
+  /** Empty if only the kinds of the replies differ. */
+  readonly differences: readonly TableDifference[];
+}
+
+/** Returns the changes with a row for each successful reply, so that its ids are renamed together with those in the data. */
+export const changesWithReplies = ({ changes, replies }: Outcome): readonly Change[] => [
+  ...changes,
+  ...replies.flatMap((reply, request) =>
+    reply?.kind === 'ok'
+      ? { table: replyTable, before: { request }, after: { request, body: reply.body ?? null } }
+      : [],
+  ),
+];
+
+const sizeOf = ({ differences }: Omit<Anomaly, 'kind'>): number =>
+  differences.flatMap(({ rows }) => rows).reduce((size, { columns }) => size + 1 + columns.length / 100, 0);
+
+/** Of equally similar outcomes, the first is returned. */
+const mostSimilar = (kind: RaceKind, candidates: readonly Omit<Anomaly, 'kind'>[]): Anomaly => ({
+  kind,
+  ...candidates.reduce((best, each) => (sizeOf(each) < sizeOf(best) ? each : best)),
+});
+
+const hasError = ({ replies }: Outcome): boolean => replies.some((reply) => reply?.kind === 'error');
+
+/** Whether the same requests have succeeded. A server error leaves that open. */
+const hasSameSuccesses = (actual: Outcome, serial: Outcome): boolean =>
+  actual.replies.every(
+    (reply, index) => reply?.kind === 'error' || (reply?.kind === 'ok') === (serial.replies[index]?.kind === 'ok'),
+  );
+
+/**
+ * Checks concurrent requests. A request that failed may have had no effect, so `serial` may include outcomes that leave
+ * requests out. It must have at least one that does not.
+ */
+export function checkConcurrent(actual: Outcome, serial: readonly Outcome[], rules: DataRules): Anomaly | undefined {
+  const nothing: Outcome = { replies: actual.replies.map(() => null), changes: [] };
+  const compared = [...serial, nothing]
+    .filter(({ replies }) => actual.replies.every((reply, index) => reply?.kind !== 'ok' || replies[index]))
+    .map((nearest) => ({ nearest, differences: differencesOf(actual.changes, nearest.changes, rules) }));
+  const sameData = compared.filter(({ differences }) => differences.length === 0);
+  if (sameData.length === 0) return mostSimilar('state', compared);
+
+  const sameSuccesses = sameData.filter(({ nearest }) => hasSameSuccesses(actual, nearest));
+  if (sameSuccesses.length === 0) return mostSimilar('reply', sameData);
+  if (hasError(actual)) return serial.some(hasError) ? undefined : mostSimilar('error', sameSuccesses);
+
+  const bodies = sameSuccesses.map(({ nearest }) => {
+    const differences = differencesOf(changesWithReplies(actual), changesWithReplies(nearest), rules);
+    return { nearest, differences: differences.filter(({ table }) => table === replyTable) };
+  });
+  return bodies.some(({ differences }) => differences.length === 0) ? undefined : mostSimilar('reply', bodies);
+}
+
+/**
+ * Checks a request that was interrupted by a crash and then retried. It may have taken effect once or twice, and `serial` has
+ * those outcomes. If the retry failed, it may also have had no effect.
+ */
+export function checkRetried(actual: Outcome, serial: readonly Outcome[], rules: DataRules): Anomaly | undefined {
+  if (actual.replies[0]?.kind !== 'ok' && differencesOf(actual.changes, [], rules).length === 0) return undefined;
+  const compared = serial.map((nearest) => ({
+    nearest,
+    differences: differencesOf(actual.changes, nearest.changes, rules),
+  }));
+  return compared.some(({ differences }) => differences.length === 0) ? undefined : mostSimilar('crash', compared);
+}

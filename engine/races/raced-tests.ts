@@ -1,0 +1,74 @@
+/** Turns the input of `races` into a spec for each of its tests. */
+
+import type { RacedTest } from '../../explore/races/trials.ts';
+import { commandWorkload } from '../../harness/races/trial.ts';
+import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import { SpecError, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
+import { displayList } from '../../history/display.ts';
+import { type PreparedTest, prepareTest } from '../spec/prepare-test.ts';
+
+type Prepared = PreparedTest<'races'>;
+
+export interface PreparedRaces extends Prepared {
+  readonly tests: readonly RacedTest[];
+  readonly warnings: readonly string[];
+}
+
+/** A whole test is one step of a scenario. */
+const testMsMax = 86_400_000;
+
+/** Most orders need only one copy of the application, which halves the cost of a boot and of a restore. */
+function racedTestOf({ spec: given, registry, options }: Prepared): RacedTest {
+  const spec = { ...given, opTimeoutMs: testMsMax, trial: { command: options.test, testSeed: given.seed } };
+  const { nodeNames: _, roles, ...unnamed } = spec;
+  const withCopies = (nodes: number): TestSpec =>
+    (!roles?.[0]?.hasQuorum && unlessRejected(() => resolveTest({ ...unnamed, nodes }, registry).spec)) || spec;
+  const hasCopies = roles?.some(({ hasClients, nodes }) => hasClients && nodes.length > 1);
+  return { spec: withCopies(1), withTwoCopies: hasCopies ? withCopies(Math.min(2, spec.nodes)) : undefined };
+}
+
+/** Returns the scenarios that the target lists. Without a list, it has those that no other target names. */
+function scenariosOf({ registry, test: { system } }: Prepared): readonly string[] {
+  const all = [...registry.workloads.values()].flatMap(({ name, scenario }) => (scenario === undefined ? [] : name));
+  const ofOthers = [...registry.targets.values()].flatMap((other) =>
+    other === system ? [] : [other.defaultWorkload, ...(other.workloads ?? [])],
+  );
+  return all.filter(
+    (name) => name === system.defaultWorkload || (system.workloads?.includes(name) ?? !ofOthers.includes(name)),
+  );
+}
+
+/** Throws a SpecError unless the input names an application with a database, and at least one test. */
+export async function prepareRaces(input: {
+  readonly workload?: unknown;
+  readonly test?: unknown;
+  readonly runtime?: unknown;
+}): Promise<PreparedRaces> {
+  const { workload, test: command, runtime = 'sim' } = input;
+  if (workload !== undefined && command !== undefined)
+    throw SpecError.conflict('--test and --workload cannot be combined');
+  const prepare = (name: unknown): Promise<Prepared> => prepareTest('races', { ...input, runtime, workload: name });
+  const prepared = await prepare(workload ?? commandWorkload);
+  const { spec, test, options, isLocal } = prepared;
+  if (test.scenario === undefined)
+    throw SpecError.unsupported(`races needs a scenario or --test, but ${spec.workload} is another kind of workload`);
+  if (options.queue !== undefined && isLocal)
+    throw SpecError.unsupported(
+      'a target or scenario that is passed by value cannot go through the queue: put it in a config file',
+    );
+  if (workload !== undefined || command !== undefined)
+    return { ...prepared, tests: [racedTestOf(prepared)], warnings: [] };
+
+  const names = scenariosOf(prepared);
+  const ordered = names.filter((name) =>
+    /\b(?:hold|inject)\s*\(/.test(String(prepared.registry.workloads.get(name)?.scenario)),
+  );
+  const all = await Promise.all(names.filter((name) => !ordered.includes(name)).map(prepare));
+  if (all[0] === undefined)
+    throw SpecError.missingValue(
+      `${spec.target} has no scenario${ordered.length > 0 ? ' without hold and inject' : ''}: add one to the config's workloads, or name your tests with --test 'COMMAND'`,
+    );
+  const warnings =
+    ordered.length === 0 ? [] : [`Scenarios that call hold or inject were not used: ${displayList(ordered)}.`];
+  return { ...all[0], tests: all.map(racedTestOf), warnings };
+}

@@ -1,0 +1,144 @@
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, test } from 'vitest';
+import { isThorough } from '../../dev/testing/cases.ts';
+import { defineScenario, defineTarget, races } from '../../index.ts';
+import { canSimulate, folderWith } from '../../targets/real/databases/testing/target.ts';
+
+const beside = (name) => fileURLToPath(new URL(name, import.meta.url));
+
+const store = (fields) =>
+  defineTarget({
+    name: 'store',
+    roles: { app: { nodes: 1 } },
+    databases: { db: { kind: 'postgres', schema: beside('testing/store/schema.sql') }, queue: { kind: 'redis' } },
+    clientPorts: [3000],
+    plan: ({ role, ports, urls }) => ({
+      command: ['node', beside('testing/store/server.mjs')],
+      environment: { ROLE: role, PORT: String(ports[3000]), DATABASE_URL: urls.db, REDIS_URL: urls.queue },
+    }),
+    ...fields,
+  });
+
+function search(steps, fields, options) {
+  const workload = defineScenario('steps', ({ url, sql }) =>
+    steps((path, headers) => fetch(url('app', path), { method: 'POST', headers }), sql),
+  );
+  return races({ target: store(fields), workload, seed: 1, ...options });
+}
+
+async function checkOut(post) {
+  const { id, token } = await (await post('/carts')).json();
+  expect((await post(`/pay/${id}`, { authorization: token })).ok).toBe(true);
+}
+
+describe.skipIf(!canSimulate)('a search for races', () => {
+  test("races a request with a later user's, whose token it obtains again", async () => {
+    const { findings, pairs } = await search((post) => checkOut(post).then(() => checkOut(post)));
+    expect(findings).toMatchObject([{ kind: 'state', form: 'pair', requestNumbers: [2, 4], places: ['stock.count'] }]);
+    expect(findings[0].details[0]).toEqual({ subject: 'stock', text: 'count is 9; one after the other, 8' });
+    expect(findings[0].explanation.join(' ')).toMatch(/stock \(.*server\.mjs:\d+\)/);
+    // The payment needs the token from the reply to the first request.
+    expect(pairs.map(({ requestNumbers }) => requestNumbers)).not.toContainEqual([1, 2]);
+  });
+
+  test('needs two copies to defeat a lock in memory', async () => {
+    const { findings } = await search((post) => post('/take-with-mutex'), {
+      roles: { app: { nodes: 2, quorum: false } },
+    });
+    expect(findings).toMatchObject([{ kind: 'state', form: 'twice', order: { copies: 2 } }]);
+  });
+
+  test('holds a request while its own job runs', async () => {
+    const { findings } = await search((post) => post('/orders'), {
+      roles: { app: { nodes: 1 }, worker: { nodes: 1, clients: false } },
+    });
+    expect(findings).toMatchObject([{ kind: 'state', form: 'job', places: ['orders.is_confirmed'] }]);
+  });
+
+  test('lists a server error without failing', async () => {
+    expect(await search((post) => post('/names'))).toMatchObject({ valid: true, findings: [{ kind: 'error' }] });
+  });
+
+  test('lets the target say which replies are refusals', async () => {
+    const take = (post) => post('/take-or-decline');
+    expect((await search(take)).valid).toBe(false);
+    expect(await search(take, { isRefusal: ({ json }) => json.isDeclined })).toMatchObject({
+      valid: true,
+      findings: [],
+    });
+  });
+
+  test('does not test a pair whose serial runs do not repeat', async () => {
+    expect(await search((post) => post('/erratic'))).toMatchObject({
+      valid: 'unknown',
+      findings: [],
+      pairs: [{ status: 'not-tested', reason: 'its serial runs do not repeat: they differ in notes.text' }],
+    });
+  });
+
+  test('tests equal requests once, pairs none across a reset, and reaches the end of a long test', async () => {
+    const { counts, findings } = await search(async (post, sql) => {
+      for (let i = 0; i < 52; i++) await post('/notes');
+      await post('/take-with-mutex');
+      await sql('db', 'TRUNCATE notes');
+      await post('/take');
+    });
+    expect(counts).toMatchObject({ requests: 54, distinctRequests: 3, pairs: 3 });
+    expect(findings).toMatchObject([{ requestNumbers: [54, 54] }]);
+  });
+
+  test('applies an audit to the serial runs too', async () => {
+    const audit = join(
+      folderWith({ 'audit.sql': '-- always: one note\nSELECT 1 FROM notes HAVING count(*) > 1;' }),
+      'audit.sql',
+    );
+    const { findings } = await search((post) => post('/notes'), {}, { audit });
+    expect(findings).toMatchObject([{ headline: 'POST /notes, sent twice one after the other, breaks a rule.' }]);
+  });
+
+  test('runs a command that uses the usual port', async () => {
+    const command = `python3 -c "import urllib.request as r; r.urlopen('http://localhost:3000/take', b'')"`;
+    expect((await races({ target: store(), test: command, seed: 1 })).findings).toMatchObject([
+      { places: ['stock.count'] },
+    ]);
+  });
+
+  test.each([
+    [
+      'echo "no server at $FTEST_URL"; exit 3',
+      /before its first request: it exited with code 3\s+no server at http:..localhost:3000/,
+    ],
+    ['true', /sent no request/],
+    ['redis-cli set a 1', /to a database itself, but no request.*in-process/],
+  ])('says what is wrong with the command %s', async (command, message) => {
+    expect(await races({ target: store(), test: command, seed: 1 })).toMatchObject({
+      valid: 'unknown',
+      problems: [expect.stringMatching(message)],
+    });
+  });
+
+  const example = (target, version) =>
+    races({
+      target,
+      config: beside('../../examples/11-ten-bugs/races.config.ts'),
+      targetOption: `version=${version}`,
+      seed: 1,
+      workers: 1,
+    });
+
+  test.each([
+    ['wallet', 'state', 'wallets.balance'],
+    ['shifts', 'state', 'duties.is_on_call'],
+    ['prices', 'state', 'redis price:*'],
+    ['search', 'state', 'search_index'],
+    ['signup', 'crash', 'emails'],
+    ['logins', 'crash', 'redis attempts:ann'],
+  ])('finds the bug of the example %s', async (target, kind, place) => {
+    expect((await example(target, 'original')).findings[0]).toMatchObject({
+      kind,
+      places: expect.arrayContaining([place]),
+    });
+    if (isThorough) expect((await example(target, 'fixed')).valid).toBe(true);
+  });
+});

@@ -1,0 +1,80 @@
+/** Connects the search for races to the options, the workers, and the progress events. */
+
+import { availableParallelism } from 'node:os';
+import { RaceSearch } from '../../explore/races/race-search.ts';
+import type { RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import { receiveBroadcasts } from '../../harness/support/broadcast.ts';
+import { startLocalPool } from '../../harness/support/worker-pool.ts';
+import type { Session } from '../progress.ts';
+import { type RunPool, startRunPool } from '../runs/run-pool.ts';
+import { runUnstored } from '../runs/unstored-run.ts';
+import { withCheckpoints } from '../simulator/checkpoints.ts';
+import { type PreparedRaces, prepareRaces } from './raced-tests.ts';
+
+const progressEveryMs = 250;
+
+/** The number of pairs that are in progress at once on the workers of a queue. */
+const queueWidth = 32;
+
+async function startPool(
+  { options, registry, isLocal, spec }: PreparedRaces,
+  session: Session,
+): Promise<readonly [RunPool, width: number]> {
+  if (options.queue !== undefined) {
+    const { startQueuePool } = await import('../fleet/queue-pool.ts');
+    const onWarning = (message: string): void => void session.emit({ type: 'warning', message });
+    return [await startQueuePool({ url: options.queue, task: 'runs', perBlock: 1, onWarning }), queueWidth];
+  }
+  if (isLocal || !capabilitiesOf(spec.runtime).deterministic) {
+    const pool = startLocalPool((trial: TestSpec) => runUnstored(trial, registry, session.signal));
+    return [pool, 1];
+  }
+  const width = options.workers ?? availableParallelism();
+  return [startRunPool(width), width];
+}
+
+/** Resolves with the results so far if the session's signal aborts. Throws a SpecError for invalid input. */
+export async function searchRaces(
+  input: object,
+  settings: RaceSettings,
+  session: Session,
+): Promise<RaceSearchResults & { readonly spec: TestSpec }> {
+  const prepared = await prepareRaces(input);
+  const { tests, registry, options, warnings } = prepared;
+  const { trial: _, ...spec } = prepared.spec;
+  const { emit, signal } = session;
+  await emit({ type: 'start', spec });
+  return withCheckpoints(spec, registry, async () => {
+    const [pool, width] = await startPool(prepared, session);
+    const ended = new AbortController();
+    const stopped = AbortSignal.any([signal, ended.signal]);
+    const search = new RaceSearch({
+      ...settings,
+      tests,
+      width,
+      forMs: options.forMs,
+      nowMs: () => performance.now(),
+      async run(trial) {
+        stopped.throwIfAborted();
+        return pool.run(trial, signal).finally(() => stopped.throwIfAborted());
+      },
+      onFinding: (finding) => emit({ type: 'race', finding }),
+    });
+    const stopReceiving = receiveBroadcasts(['notice', 'warning'], emit);
+    const timer = setInterval(() => emit({ type: 'races', counts: search.counts }), progressEveryMs);
+    try {
+      await search.run();
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    } finally {
+      ended.abort();
+      clearInterval(timer);
+      stopReceiving();
+      await pool.close();
+    }
+    const { results } = search;
+    return { ...results, warnings: [...warnings, ...results.warnings], spec };
+  });
+}

@@ -1,0 +1,122 @@
+/** Compares the runs of one pair with its serial runs. A run that equals any of them passes, so the cheapest come first. */
+
+import { getOrInsert } from '../../checkers/group-by.ts';
+import { type Anomaly, checkConcurrent, checkRetried } from '../../checkers/serial/compare.ts';
+import { sharesDifference } from '../../checkers/serial/differences.ts';
+import type { DataRules } from '../../checkers/serial/generated-values.ts';
+import { changedPlacesOf } from '../../checkers/serial/learning.ts';
+import { placesOf } from '../../checkers/serial/outcome.ts';
+import type { RaceForm, RaceOrder } from '../../harness/races/results.ts';
+import type { Script } from '../../harness/races/trial.ts';
+import type { RecordedTest } from './recorded-test.ts';
+import type { SerialRuns, Variation } from './serial-runs.ts';
+import { type Run, Untestable } from './trials.ts';
+
+/** A run that no serial run explains. */
+export interface Suspect extends Anomaly {
+  readonly run: Run;
+  readonly order: RaceOrder;
+  readonly places: readonly string[];
+  readonly rules: DataRules;
+}
+
+/** The run of each test that shows what the application writes whenever it starts. */
+const restarts = new WeakMap<RecordedTest, Promise<Run>>();
+
+export class Comparison {
+  readonly #test: RecordedTest;
+  readonly #form: RaceForm;
+  readonly #serial: SerialRuns;
+  #startUpPlaces: readonly string[] = [];
+
+  constructor(test: RecordedTest, form: RaceForm, serial: SerialRuns) {
+    this.#test = test;
+    this.#form = form;
+    this.#serial = serial;
+  }
+
+  /** Resolves with `missed` if the request never came to the order's first hold. */
+  async attempt(order: RaceOrder): Promise<Suspect | 'passed' | 'missed'> {
+    const run = await this.#serial.perform(this.#scriptOf(order), 'main', { copies: order.copies });
+    if (order.holds.length > 0 && run.holdsReached === 0) return 'missed';
+    if ((await this.#check(run, order, [{}])) === undefined) return 'passed';
+    if (run.brokenRules === undefined) await this.#serial.repeat();
+    let suspect = await this.#check(run, order, this.#variationsFor(order));
+    if (suspect?.kind === 'crash') {
+      const restart = await getOrInsert(restarts, this.#test, () => this.#serial.perform({ type: 'restart' }, 'main'));
+      this.#startUpPlaces = changedPlacesOf(restart.changes, this.#serial.rules);
+      suspect = await this.#check(run, order, this.#variationsFor(order));
+    }
+    return suspect ?? 'passed';
+  }
+
+  /**
+   * Repeats the order from a cold start with another seed, and waits for slow background work. Resolves with undefined if the
+   * result then equals a serial one. Throws an Untestable if it differs in another way.
+   */
+  async confirm({ order, kind, differences, rules }: Suspect): Promise<Suspect | undefined> {
+    const { copies, holds } = order;
+    const run = await this.#serial.perform(this.#scriptOf(order), 'cold', { copies, isPatient: true, isTraced: true });
+    if (holds.length > 0 && run.holdsReached === 0)
+      throw new Untestable('a difference appeared, but the request sent other statements after a cold start');
+    const mayChangeLate = run.hasLateWork || this.#test.background.sites.length > 0;
+    const again = await this.#check(run, order, [
+      ...this.#variationsFor(order),
+      ...(mayChangeLate ? [{ copies, isPatient: true }] : []),
+    ]);
+    if (again === undefined || (again.kind !== kind && (again.kind === 'reply' || again.kind === 'error')))
+      return undefined;
+    if (again.kind === kind && (differences.length === 0 || sharesDifference(differences, again.differences, rules)))
+      return again;
+    throw new Untestable(`its runs do not repeat: they differ in ${again.places[0] ?? 'the replies'}`);
+  }
+
+  #scriptOf({ first, holds }: RaceOrder): Script {
+    if (holds.length === 0) return { type: 'serial', order: [first, 1 - first] };
+    return { type: this.#form === 'twice' || this.#form === 'pair' ? 'race' : this.#form, first, holds };
+  }
+
+  /** Each copy may have its own cache, and a job may run before or after the next request. */
+  #variationsFor({ copies }: RaceOrder): readonly Variation[] {
+    return [{}, { copies }, ...(this.#test.background.pollMs > 0 ? [{ copies, awaitsJobs: true }] : [])];
+  }
+
+  /** Returns the serial orders that may explain a run, in groups that are run only as far as needed. */
+  #ordersFor({ replies }: Run): readonly (readonly number[])[][] {
+    if (this.#form === 'job') return [[[0]]];
+    if (this.#form === 'crash') return [[[0], [0, 1]]];
+    const alone = [0, 1].filter((index) => replies[1 - index]?.kind !== 'ok');
+    return [
+      [
+        [0, 1],
+        [1, 0],
+      ],
+      ...alone.map((index) => [[index]]),
+    ];
+  }
+
+  async #check(run: Run, order: RaceOrder, variations: readonly Variation[]): Promise<Suspect | undefined> {
+    const rules = { ...this.#serial.rules, ignored: [...this.#serial.rules.ignored, ...this.#startUpPlaces] };
+    const serial = new Set<Run>();
+    let anomaly: Anomaly | undefined;
+    for (const variation of variations) {
+      for (const group of this.#ordersFor(run)) {
+        for (const each of group) serial.add(await this.#serial.inOrder(each, variation));
+        anomaly = this.#anomalyOf(run, [...serial], rules);
+        if (anomaly === undefined) return undefined;
+      }
+    }
+    const ruleNames = run.brokenRules?.names.map((name) => `rule ${name}`) ?? [];
+    return anomaly && { ...anomaly, run, order, rules, places: [...placesOf(anomaly.differences), ...ruleNames] };
+  }
+
+  #anomalyOf(run: Run, serial: readonly Run[], rules: DataRules): Anomaly | undefined {
+    const isCrash = this.#form === 'crash';
+    const anomaly = (isCrash ? checkRetried : checkConcurrent)(run, serial, rules);
+    if (anomaly?.kind === 'state' || anomaly?.kind === 'crash') return anomaly;
+    const sameData = { nearest: serial[0] as Run, differences: [] };
+    if (run.brokenRules !== undefined) return { kind: isCrash ? 'crash' : 'state', ...sameData };
+    const hasNewExit = run.exit !== undefined && serial.every(({ exit }) => exit === undefined);
+    return hasNewExit ? { kind: 'error', ...sameData } : anomaly;
+  }
+}

@@ -1,0 +1,98 @@
+/** Says what a confirmed run has left behind. It never says that this is harmful. */
+
+import { type Reply, replyTable, type TableDifference } from '../../checkers/serial/outcome.ts';
+import type { RaceFinding } from '../../harness/races/results.ts';
+import { maskCredentials, withCredentialsMasked } from '../../harness/secrets/secrets.ts';
+import type { Suspect } from './comparison.ts';
+import { describeTable } from './difference-text.ts';
+import { describeOrder } from './order-text.ts';
+
+type Label = Pick<RaceFinding, 'requests' | 'form'>;
+type Description = Omit<RaceFinding, keyof Label | 'requestNumbers' | 'places' | 'alsoWith'>;
+
+const rowsMax = 20;
+
+/** The phrase that introduces the serial run. */
+const contrasts = {
+  twice: 'one after the other',
+  pair: 'one after the other',
+  job: 'without the delay',
+  crash: 'without the crash',
+} as const;
+
+function headlineOf({ requests: [first, second], form }: Label, { kind, order, differences, run }: Suspect): string {
+  const timing =
+    order.holds.length === 0
+      ? 'one after the other'
+      : `at once${order.copies === 2 ? ' to two copies of the application' : ''}`;
+  const subject = {
+    twice: `${first}, sent twice ${timing},`,
+    pair: `${first === second ? `Two different requests ${first}` : `${first} and ${second}`}, sent ${timing},`,
+    job: `${first}, delayed while background work runs,`,
+    crash: `${first}, interrupted by a crash and retried,`,
+  }[form];
+  const s = form === 'pair' ? '' : 's';
+  if (run.brokenRules !== undefined && differences.length === 0) return `${subject} break${s} a rule.`;
+  const serial =
+    { job: 'no run without the delay', crash: 'no run without the crash' }[form as string] ??
+    'no order of the two requests';
+  if (kind === 'reply') return `${subject} get${s} ${second ? 'replies' : 'a reply'} that ${serial} gives.`;
+  if (kind === 'error') return `${subject} cause${s} an error that ${serial} causes.`;
+  return `${subject} leave${s} data that ${serial} leaves.`;
+}
+
+function describeReply({ kind, status }: Reply): string {
+  if (status === undefined) return 'no reply';
+  return kind === 'ok' || status >= 400
+    ? String(status)
+    : `${status} with ${kind === 'error' ? 'an error' : 'a refusal'}`;
+}
+
+const describeReplies = (replies: readonly (Reply | null)[]): string =>
+  replies.flatMap((reply) => (reply === null ? [] : describeReply(reply))).join(' and ');
+
+/** Names the serial run with which the rows are compared, which may leave out a request that has failed. */
+function contrastOf({ form, requests }: Label, { nearest }: Suspect): string {
+  const sent = nearest.replies.flatMap((reply, index) => (reply === null ? [] : index));
+  if (sent.length === 0) return 'without any request';
+  if (form === 'crash' && sent.length === 2) return 'after two complete requests';
+  if (sent.length >= requests.length) return contrasts[form];
+  return `with only ${requests[0] === requests[1] ? 'one request' : requests[sent[0] as number]}`;
+}
+
+export function describeFinding(label: Label, suspect: Suspect): Description {
+  const { kind, run, nearest, rules } = suspect;
+  const { first, holds, copies } = suspect.order;
+  const contrast = contrastOf(label, suspect);
+  const masked = withCredentialsMasked(suspect.differences) as readonly TableDifference[];
+  const [replies, serialReplies] = [describeReplies(run.replies), describeReplies(nearest.replies)];
+  const isComplete = contrast === contrasts[label.form];
+  const details = [
+    ...masked.map((each) => ({
+      subject: each.table === replyTable ? 'bodies' : each.table,
+      text: describeTable(each, contrast, rules),
+    })),
+    ...(run.brokenRules ? [{ subject: 'rule', text: run.brokenRules.reason }] : []),
+    ...(run.exit ? [{ subject: 'exit', text: run.exit }] : []),
+    {
+      subject: { crash: 'retry', job: 'reply' }[label.form as string] ?? 'replies',
+      text: replies === serialReplies || !isComplete ? replies : `${replies}; ${contrast}, ${serialReplies}`,
+    },
+  ];
+  return {
+    kind,
+    order: { first, holds, copies },
+    headline: headlineOf(label, suspect),
+    details: details.map(({ subject, text }) => ({ subject, text: maskCredentials(text) })),
+    explanation: describeOrder(
+      label,
+      first,
+      run.steps,
+      masked.map(({ table }) => table),
+    ),
+    differences: masked.map((each) => ({ ...each, rows: each.rows.slice(0, rowsMax) })),
+    replies: withCredentialsMasked(run.replies) as RaceFinding['replies'],
+    serialReplies: withCredentialsMasked(nearest.replies) as RaceFinding['replies'],
+    steps: run.steps,
+  };
+}

@@ -1,0 +1,118 @@
+/** Keeps one finding for each cause. Only a difference with a new cause is confirmed, which costs a cold start. */
+
+import { raceKinds } from '../../checkers/serial/outcome.ts';
+import type { RaceFinding, RaceIdentity, RacePair, RaceSettings } from '../../harness/races/results.ts';
+import type { Suspect } from './comparison.ts';
+import { describeFinding } from './finding-text.ts';
+
+export type PairLabel = Pick<RacePair, 'requests' | 'form' | 'scenario' | 'requestNumbers'>;
+
+export const isAboutData = ({ kind }: Pick<Suspect, 'kind'>): boolean => kind === 'state' || kind === 'crash';
+
+interface Cause {
+  finding: RaceFinding;
+  /** The tables and rules of the confirmed difference. */
+  readonly subjects: readonly string[];
+}
+
+const subjectsOf = ({ differences, run }: Suspect): readonly string[] => [
+  ...differences.map(({ table }) => table),
+  ...(run.brokenRules?.names ?? []),
+];
+
+const includesAll = (all: readonly string[], some: readonly string[]): boolean =>
+  some.every((each) => all.includes(each));
+
+const haveSameNames = (a: readonly string[], b: readonly string[]): boolean =>
+  String(a.toSorted()) === String(b.toSorted());
+
+const isSamePair = (a: PairLabel, b: PairLabel): boolean => a.form === b.form && haveSameNames(a.requests, b.requests);
+
+const union = (a: readonly string[], b: readonly string[]): readonly string[] => [...new Set([...a, ...b])].sort();
+
+/**
+ * Other orders of the same pair have the same cause unless they affect a further table. Another pair has it if the two share a
+ * request, and exactly the same tables differ in no further column.
+ */
+function explains({ finding, subjects }: Cause, label: PairLabel, suspect: Suspect): boolean {
+  if (finding.kind !== suspect.kind || finding.requests.length !== label.requests.length) return false;
+  if (!isAboutData(suspect)) return haveSameNames(finding.requests, label.requests);
+  if (isSamePair(finding, label)) return includesAll(subjects, subjectsOf(suspect));
+  const sharesRequest = finding.requests.some((name) => label.requests.includes(name));
+  return sharesRequest && haveSameNames(subjects, subjectsOf(suspect)) && includesAll(finding.places, suspect.places);
+}
+
+export class Findings {
+  readonly #accepted = new Map<string, RaceIdentity>();
+  readonly #settings: RaceSettings;
+  readonly #onFinding: (finding: RaceFinding) => void;
+  #causes: Cause[] = [];
+
+  constructor(settings: RaceSettings, onFinding: (finding: RaceFinding) => void) {
+    this.#settings = settings;
+    this.#onFinding = onFinding;
+  }
+
+  get accepted(): readonly RaceIdentity[] {
+    return [...this.#accepted.values()];
+  }
+
+  /** Sorted by kind, and then by the number of tables that differ. */
+  get all(): readonly RaceFinding[] {
+    const rankOf = ({ kind }: RaceFinding): number => raceKinds.indexOf(kind);
+    const startOf = ({ requestNumbers: [first = 0] }: RaceFinding): number => first;
+    return this.#causes
+      .map(({ finding }) => finding)
+      .sort((a, b) => rankOf(a) - rankOf(b) || b.differences.length - a.differences.length || startOf(a) - startOf(b));
+  }
+
+  /** Resolves with undefined if the difference is not confirmed. */
+  async add(
+    label: PairLabel,
+    suspect: Suspect,
+    confirm: () => Promise<Suspect | undefined>,
+  ): Promise<'finding' | 'accepted' | undefined> {
+    const known = this.#recognize(label, suspect);
+    if (known !== undefined) return known;
+    const confirmed = await confirm();
+    // Another worker may have confirmed the same cause meanwhile.
+    return confirmed && (this.#recognize(label, confirmed) ?? this.#addCause(label, confirmed));
+  }
+
+  #recognize(label: PairLabel, suspect: Suspect): 'finding' | 'accepted' | undefined {
+    const { requests } = label;
+    const identity = { kind: suspect.kind, requests, places: suspect.places };
+    if (this.#settings.isAccepted(identity)) {
+      this.#accepted.set(JSON.stringify(identity), identity);
+      return 'accepted';
+    }
+    const cause = this.#causes.find((each) => explains(each, label, suspect));
+    if (cause === undefined) return undefined;
+    const { finding } = cause;
+    const isListed = [finding.requests, ...finding.alsoWith].some((each) => haveSameNames(each, requests));
+    const alsoWith = isListed ? finding.alsoWith : [...finding.alsoWith, requests];
+    cause.finding = { ...finding, places: union(finding.places, suspect.places), alsoWith };
+    return 'finding';
+  }
+
+  /** A difference replaces those of the same pair that affect only some of its tables. */
+  #addCause(label: PairLabel, suspect: Suspect): 'finding' {
+    const subjects = subjectsOf(suspect);
+    const narrower = this.#causes.filter(
+      (each) =>
+        each.finding.kind === suspect.kind && isSamePair(each.finding, label) && includesAll(subjects, each.subjects),
+    );
+    const finding = {
+      ...label,
+      ...describeFinding(label, suspect),
+      places: union(
+        suspect.places,
+        narrower.flatMap((each) => each.finding.places),
+      ),
+      alsoWith: narrower.flatMap((each) => each.finding.alsoWith),
+    };
+    this.#causes = [...this.#causes.filter((each) => !narrower.includes(each)), { finding, subjects }];
+    this.#onFinding(finding);
+    return 'finding';
+  }
+}

@@ -1,0 +1,97 @@
+/** Chooses the statements at which requests are held, from the statements of their serial runs. */
+
+import { conflicts, resourcesOf } from '../../harness/races/access.ts';
+import type { HoldPoint, RaceOrder } from '../../harness/races/results.ts';
+import type { Statement } from '../../harness/races/trial.ts';
+
+/** The groups of a pair's orders. All pairs get one group before any gets the next. */
+export const stages = ['first-writes', 'two-copies', 'other-statements', 'two-holds'] as const;
+export type Stage = (typeof stages)[number];
+
+export interface StagedOrder extends RaceOrder {
+  readonly stage: Stage;
+}
+
+type Point = Statement & HoldPoint;
+
+/** A statement in a loop is held only in its first rounds. */
+const repeatsMax = 3;
+
+function pointsOf(statements: readonly Statement[]): readonly Point[] {
+  const counts = new Map<string, number>();
+  return statements
+    .filter(({ isFromWorker }) => !isFromWorker)
+    .map((statement) => {
+      const skip = counts.get(statement.site) ?? 0;
+      counts.set(statement.site, skip + 1);
+      return { ...statement, skip };
+    });
+}
+
+const holdAt = ({ site, skip }: Point): HoldPoint => ({ site, skip });
+
+/**
+ * Returns the points between a request's permanent writes. A crash inside a transaction is the same as one before it, and a
+ * crash after the last write is the same as a lost reply.
+ */
+export function interruptionsOf(statements: readonly Statement[]): readonly HoldPoint[] {
+  const commits = pointsOf(statements).filter((point) => point.commits);
+  const followUp = commits.find(({ isAfterReply }) => isAfterReply);
+  return commits
+    .slice(1)
+    .filter((point) => point.skip < repeatsMax && (!point.isAfterReply || point === followUp))
+    .map(holdAt);
+}
+
+/** Holding a request before its first conflicting statement would only give a serial order. */
+function conflictingPoints(statements: readonly Statement[], others: readonly Statement[]): readonly Point[] {
+  const resources = resourcesOf(others);
+  // Views and triggers hide tables, so every write counts.
+  const points = pointsOf(statements).filter((point) => point.writes.length > 0 || conflicts(point, resources));
+  const firstAccess = statements.find(
+    ({ reads, writes, isFromWorker }) => !isFromWorker && reads.length + writes.length > 0,
+  );
+  const startsAfterRead =
+    points[0] !== undefined && points[0].writes.length > 0 && points[0].site !== firstAccess?.site;
+  return points.slice(startsAfterRead ? 0 : 1).filter(({ skip }) => skip < repeatsMax);
+}
+
+/** Before its first write, a transaction has read the most without holding a lock. Before its commit, it hides the most. */
+function isFirstWriteOrCommit(point: Point, index: number, points: readonly Point[]): boolean {
+  const isWriteOfTransaction = (other: Point): boolean =>
+    other.transaction === point.transaction && other.writes.length > 0;
+  return point.commits || points.findIndex(isWriteOfTransaction) === index;
+}
+
+/**
+ * Returns the orders in which one request starts.
+ *
+ * @param own The statements that it sends if it runs first.
+ * @param others The statements that the other request sends if that runs first.
+ */
+export function ordersOf(
+  first: number,
+  own: readonly Statement[],
+  others: readonly Statement[],
+): readonly StagedOrder[] {
+  const [points, otherPoints] = [conflictingPoints(own, others), conflictingPoints(others, own)];
+  const likely = points.filter(isFirstWriteOrCommit);
+  const rest = points.filter((point) => !likely.includes(point));
+  const otherWrites = otherPoints.filter(({ writes }) => writes.length > 0);
+  const doubles = likely.flatMap((point) => otherWrites.map((other) => [point, other]));
+  const order =
+    (stage: Stage, copies: 1 | 2) =>
+    (held: Point | Point[]): StagedOrder => ({ stage, first, copies, holds: [held].flat().map(holdAt) });
+  return [
+    // A request with a single statement has no such point, but that statement may still wait while the other runs.
+    ...(likely.length > 0
+      ? likely
+      : pointsOf(own)
+          .filter(({ reads, writes }) => reads.length + writes.length > 0)
+          .slice(-1)
+    ).map(order('first-writes', 1)),
+    ...likely.map(order('two-copies', 2)),
+    ...([1, 2] as const).flatMap((copies) => rest.map(order('other-statements', copies))),
+    ...([1, 2] as const).flatMap((copies) => doubles.map(order('two-holds', copies))),
+  ];
+}

@@ -1,0 +1,132 @@
+/** Works through the orders of one pair, and keeps its result. */
+
+import type { RaceFinding, RacePair } from '../../harness/races/results.ts';
+import { Comparison, type Suspect } from './comparison.ts';
+import { type Findings, isAboutData, type PairLabel } from './findings.ts';
+import { interruptionsOf, ordersOf, type Stage, type StagedOrder } from './orders.ts';
+import type { Pair } from './pairs.ts';
+import type { RecordedTest } from './recorded-test.ts';
+import type { SerialRuns } from './serial-runs.ts';
+import { Untestable } from './trials.ts';
+
+export class PairCheck {
+  readonly pair: Pair;
+  readonly label: PairLabel;
+  /** The earlier finding that is being checked again. Its order comes first, and the check ends if it recurs. */
+  earlier: Pick<RaceFinding, 'kind' | 'order'> | undefined;
+  /** Whether a difference was gone at the end of its cold run. */
+  hasVanishedDifference = false;
+  readonly #test: RecordedTest;
+  readonly #serial: SerialRuns;
+  readonly #comparison: Comparison;
+  readonly #findings: Findings;
+  /** Undefined until the serial runs have shown the statements. */
+  #orders: StagedOrder[] | undefined;
+  #testedOrders = 0;
+  /** Differences in the replies wait, because a difference in the data usually has the same cause. */
+  readonly #postponed: Suspect[] = [];
+  #hasDataDifference = false;
+  #status: 'finding' | 'accepted' | undefined;
+  #obstacle: string | undefined;
+  #work: Promise<void> = Promise.resolve();
+
+  constructor(test: RecordedTest, pair: Pair, serial: SerialRuns, findings: Findings) {
+    const { form, first, second } = pair;
+    const requests = form === 'twice' || form === 'pair' ? [first, second] : [first];
+    const { trial, workload } = test.trials.test.spec;
+    this.pair = pair;
+    this.label = {
+      requests: requests.map(({ name }) => name),
+      form,
+      ...(trial?.command === undefined && { scenario: workload }),
+      requestNumbers: requests.map(({ index }) => index + 1),
+    };
+    this.#test = test;
+    this.#serial = serial;
+    this.#comparison = new Comparison(test, form, serial);
+    this.#findings = findings;
+  }
+
+  get result(): RacePair {
+    const hasMissedAll = this.#orders?.length === 0 && this.#testedOrders === 0;
+    const reason = this.#obstacle ?? (hasMissedAll ? 'none of its statements could be held' : undefined);
+    const status = this.#status ?? (reason ? 'not-tested' : this.#testedOrders > 0 ? 'passed' : 'left-out');
+    const ordersLeftOut = reason ? 0 : (this.#orders?.length ?? 0) + this.#postponed.length;
+    return { ...this.label, status, ...(reason && { reason }), orders: this.#testedOrders, ordersLeftOut };
+  }
+
+  /** An order that has shown a difference is completed even if the time is over. */
+  runStage(stage: Stage, isOver: () => boolean): Promise<void> {
+    return this.#inTurn(async () => {
+      this.#orders ??= await this.#plan();
+      const orders = this.#orders;
+      for (const order of orders.filter((each) => each.stage === stage)) {
+        if (isOver() || !orders.includes(order)) return;
+        const outcome = await this.#comparison.attempt(order);
+        if (typeof outcome === 'object') await this.#handle(outcome);
+        if (outcome !== 'missed') this.#testedOrders++;
+        orders.splice(orders.indexOf(order), 1);
+      }
+    });
+  }
+
+  reportPostponed(): Promise<void> {
+    return this.#inTurn(async () => {
+      for (const suspect of this.#postponed.splice(0)) if (!this.#hasDataDifference) await this.#report(suspect);
+    });
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    this.#work = this.#work
+      .then(() => (this.#obstacle === undefined ? work() : undefined))
+      .catch((error) => {
+        if (!(error instanceof Untestable)) throw error;
+        this.#obstacle = error.message;
+      });
+    return this.#work;
+  }
+
+  async #plan(): Promise<StagedOrder[]> {
+    await this.#serial.prepare();
+    const orders = [
+      ...(this.earlier === undefined ? [] : [{ ...this.earlier.order, stage: 'first-writes' } as const]),
+      ...(await (this.label.requests.length === 1 ? this.#interruptions() : this.#interleavings())),
+    ];
+    return orders.filter(({ copies }) => copies === 1 || this.#test.trials.test.withTwoCopies !== undefined);
+  }
+
+  async #interruptions(): Promise<readonly StagedOrder[]> {
+    const statements = (await this.#serial.statementsOf(0)).filter(
+      ({ site }) => !this.#test.background.sites.includes(site),
+    );
+    return interruptionsOf(statements).map((hold) => ({ stage: 'first-writes', first: 0, copies: 1, holds: [hold] }));
+  }
+
+  async #interleavings(): Promise<readonly StagedOrder[]> {
+    const orders: StagedOrder[] = [];
+    for (const first of this.pair.form === 'pair' ? [0, 1] : [0]) {
+      const { brokenRules } = await this.#serial.inOrder([first, 1 - first]);
+      if (brokenRules !== undefined) orders.unshift({ stage: 'first-writes', first, copies: 1, holds: [] });
+      orders.push(
+        ...ordersOf(first, await this.#serial.statementsOf(first), await this.#serial.statementsOf(1 - first)),
+      );
+    }
+    return orders;
+  }
+
+  async #handle(suspect: Suspect): Promise<void> {
+    if (isAboutData(suspect) || suspect.kind === this.earlier?.kind) await this.#report(suspect);
+    else if (!this.#postponed.some(({ kind }) => kind === suspect.kind)) this.#postponed.push(suspect);
+  }
+
+  async #report(suspect: Suspect): Promise<void> {
+    const status = await this.#findings.add(this.label, suspect, () => this.#comparison.confirm(suspect));
+    if (status === undefined) {
+      this.hasVanishedDifference = true;
+      return;
+    }
+    if (this.#status !== 'finding') this.#status = status;
+    this.#hasDataDifference ||= isAboutData(suspect);
+    if (status === 'finding' && suspect.kind === this.earlier?.kind) this.#orders?.splice(0);
+  }
+}

@@ -1,0 +1,92 @@
+/** Chooses the requests of a test that are raced, and ranks them by how likely they are to have a race. */
+
+import { conflicts } from '../../harness/races/access.ts';
+import type { RaceForm } from '../../harness/races/results.ts';
+import type { Replay } from '../../harness/races/trial.ts';
+import { interruptionsOf } from './orders.ts';
+import type { RecordedTest, TestRequest } from './recorded-test.ts';
+import { changeSameRow, createsRowOf, Replays } from './replays.ts';
+
+export interface Pair {
+  readonly form: RaceForm;
+  readonly first: TestRequest;
+  /** The same as `first` unless the form is `pair`. */
+  readonly second: TestRequest;
+  readonly replay?: Replay;
+  /** The choices of requests to send before the two. The first with which the second request works is used. */
+  readonly setUps: readonly (readonly Replay[])[];
+  /** Whether it is tested before the crashes. */
+  readonly isLikely: boolean;
+}
+
+/** A request is paired with at most this many of the following ones that may write. */
+const distanceMax = 40;
+
+/** A request that was refused has written nothing, but it may succeed in a race. */
+const mayWrite = ({ isWriting, position }: TestRequest): boolean => isWriting || position[1] === 0;
+
+/** Returns the later requests up to the next reset of a database. */
+function followersOf({ index }: TestRequest, requests: readonly TestRequest[]): readonly TestRequest[] {
+  const followers: TestRequest[] = [];
+  for (let at = index + 1; at < requests.length && followers.length < distanceMax; at++) {
+    const request = requests[at] as TestRequest;
+    if (request.follows === 'reset') break;
+    if (mayWrite(request)) followers.push(request);
+  }
+  return followers;
+}
+
+/** Remembers the pairs of all tests, so that those that do the same thing are chosen once. */
+export class PairChooser {
+  readonly #signatures = new Set<string>();
+  readonly #pairKeys = new Set<string>();
+
+  get distinctRequests(): number {
+    return this.#signatures.size;
+  }
+
+  pairsOf(test: RecordedTest): readonly Pair[] {
+    const writing = test.requests.filter(({ isWriting }) => isWriting);
+    return [...writing.flatMap((request) => this.#alone(request, test)), ...this.#together(writing, test)];
+  }
+
+  #alone(request: TestRequest, { background, requests }: RecordedTest): readonly Pair[] {
+    if (this.#signatures.has(request.signature)) return [];
+    this.#signatures.add(request.signature);
+    const canBeInterrupted = interruptionsOf(request.statements).length > 0;
+    const mayHaveJob =
+      background.sites.length > 0 || requests.some(({ statements }) => statements.some((each) => each.isAfterReply));
+    const forms: readonly RaceForm[] = canBeInterrupted
+      ? ['twice', 'crash', ...(mayHaveJob ? (['job'] as const) : [])]
+      : ['twice'];
+    return forms.map((form) => ({ form, first: request, second: request, setUps: [[]], isLikely: form !== 'crash' }));
+  }
+
+  /** Of the pairs that do the same thing, the closest is used. */
+  #together(writing: readonly TestRequest[], { requests }: RecordedTest): readonly Pair[] {
+    const replays = new Replays(requests);
+    const candidates = writing
+      .flatMap((first) => followersOf(first, requests).map((second, distance) => ({ first, second, distance })))
+      .filter(({ first, second }) => conflicts(first, second) && !isSameRequest(first, second))
+      .sort((a, b) => a.distance - b.distance);
+    return candidates.flatMap(({ first, second, distance }): Pair[] => {
+      const [sharesRow, isSameUser] = [changeSameRow(first, second), first.user === second.user];
+      const key = JSON.stringify([
+        first.signature,
+        second.signature,
+        sharesRow,
+        createsRowOf(first, second),
+        isSameUser,
+      ]);
+      const choices = this.#pairKeys.has(key) ? [] : replays.setUpsFor(first, second);
+      if (choices.length === 0) return [];
+      this.#pairKeys.add(key);
+      const setUps = choices.map((choice) => choice.map((request) => replays.replayOf(request)));
+      const isLikely = distance === 0 || (first.name === second.name && (sharesRow || second.reply.kind !== 'ok'));
+      return [{ form: 'pair', first, second, replay: replays.replayOf(second), setUps, isLikely }];
+    });
+  }
+}
+
+const isSameRequest = ({ request: a, user }: TestRequest, { request: b, user: otherUser }: TestRequest): boolean =>
+  a.path === b.path && a.method === b.method && a.body === b.body && user === otherUser;

@@ -1,0 +1,148 @@
+/** The search for races: it records the tests, and then tries the likeliest orders of all pairs before the others. */
+
+import { getOrInsert } from '../../checkers/group-by.ts';
+import type { RaceCounts, RaceFinding, RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
+import { displayList, plural } from '../../history/display.ts';
+import { Findings } from './findings.ts';
+import { stages } from './orders.ts';
+import { PairCheck } from './pair-check.ts';
+import { PairChooser } from './pairs.ts';
+import { type RecordedTest, recordTest, type TestRequest } from './recorded-test.ts';
+import { SerialRuns } from './serial-runs.ts';
+import { type RacedTest, type RunSpec, Trials } from './trials.ts';
+
+export interface RaceSearchOptions extends RaceSettings {
+  readonly tests: readonly RacedTest[];
+  readonly run: RunSpec;
+  /** The number of runs that may be in progress at once. */
+  readonly width: number;
+  /** The time after the recordings in which new orders are started. */
+  readonly forMs: number;
+  nowMs(): number;
+  onFinding(finding: RaceFinding): void;
+}
+
+type Task = () => Promise<unknown>;
+
+async function inParallel(tasks: readonly Task[], width: number): Promise<void> {
+  const queue = tasks.values();
+  const work = async (): Promise<void> => {
+    for (const task of queue) await task();
+  };
+  await Promise.all(Array.from({ length: width }, work));
+}
+
+const sumOf = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+
+/** About half of all races are those of one request with itself. */
+function rankOf({ pair: { form, isLikely } }: PairCheck): number {
+  return form === 'pair' && !isLikely ? 4 : ['twice', 'pair', 'job', 'crash'].indexOf(form);
+}
+
+export class RaceSearch {
+  readonly #options: RaceSearchOptions;
+  readonly #findings: Findings;
+  readonly #chooser = new PairChooser();
+  readonly #tests: RecordedTest[] = [];
+  readonly #checks: PairCheck[] = [];
+  readonly #problems: string[] = [];
+  #runs = 0;
+
+  constructor(options: RaceSearchOptions) {
+    this.#options = options;
+    this.#findings = new Findings(options, options.onFinding);
+  }
+
+  get counts(): RaceCounts {
+    const requests = this.#tests.flatMap((test) => test.requests);
+    const pairs = this.#checks.map(({ result }) => result);
+    const [pairsNotTested = 0, pairsLeftOut = 0] = ['not-tested', 'left-out'].map(
+      (each) => pairs.filter(({ status }) => status === each).length,
+    );
+    return {
+      requests: requests.length,
+      writingRequests: requests.filter(({ isWriting }) => isWriting).length,
+      distinctRequests: this.#chooser.distinctRequests,
+      pairs: pairs.length,
+      pairsTested: pairs.length - pairsNotTested - pairsLeftOut,
+      pairsNotTested,
+      pairsLeftOut,
+      orders: sumOf(pairs.map(({ orders }) => orders)),
+      ordersLeftOut: sumOf(pairs.map(({ ordersLeftOut }) => ordersLeftOut)),
+      runs: this.#runs,
+    };
+  }
+
+  /** The results so far. */
+  get results(): RaceSearchResults {
+    return {
+      findings: this.#findings.all,
+      accepted: this.#findings.accepted,
+      pairs: this.#checks.map(({ result }) => result),
+      counts: this.counts,
+      problems: this.#problems,
+      warnings: this.#warnings(),
+      backgroundPlaces: [...new Set(this.#tests.flatMap(({ backgroundPlaces }) => backgroundPlaces))],
+    };
+  }
+
+  async run(): Promise<void> {
+    const { width, forMs, nowMs } = this.#options;
+    await this.#record();
+    const deadlineMs = nowMs() + forMs;
+    const isOver = (): boolean => nowMs() >= deadlineMs;
+    const checks = this.#checks.toSorted((a, b) => rankOf(a) - rankOf(b));
+    const tasks = stages.flatMap((stage): readonly Task[] => [
+      ...checks.map((check) => async () => isOver() || check.runStage(stage, isOver)),
+      ...checks.map((check) => () => check.reportPostponed()),
+    ]);
+    await inParallel(tasks, width);
+  }
+
+  async #record(): Promise<void> {
+    const { tests, run, ignore, width } = this.#options;
+    const counted: RunSpec = (spec) => run(spec).finally(() => this.#runs++);
+    const recorded: (RecordedTest | string)[] = [];
+    const tasks = tests.map((test, index) => async () => {
+      recorded[index] = await recordTest(new Trials(test, counted), ignore);
+    });
+    await inParallel(tasks, width);
+    for (const test of recorded) {
+      if (typeof test === 'string') this.#problems.push(test);
+      else this.#addChecks(test);
+    }
+    const { requests, writingRequests } = this.counts;
+    if (requests > 0 && writingRequests === 0)
+      this.#problems.push(
+        `The tests sent ${plural(requests, 'request')}, but none changed data that is compared. Only the data at the URLs of the target's databases is compared.`,
+      );
+  }
+
+  #addChecks(test: RecordedTest): void {
+    const { only } = this.#options;
+    const ofSingleRequests = new Map<TestRequest, SerialRuns>();
+    this.#tests.push(test);
+    for (const pair of this.#chooser.pairsOf(test)) {
+      const create = (): SerialRuns => new SerialRuns(test, pair);
+      const serial = pair.form === 'pair' ? create() : getOrInsert(ofSingleRequests, pair.first, create);
+      const check = new PairCheck(test, pair, serial, this.#findings);
+      const names = String(check.label.requests.toSorted());
+      check.earlier = only?.find(({ form, requests }) => form === pair.form && String(requests.toSorted()) === names);
+      if (only === undefined || check.earlier !== undefined) this.#checks.push(check);
+    }
+  }
+
+  #warnings(): readonly string[] {
+    const links = [...new Set(this.#tests.flatMap(({ unreadableLinks }) => unreadableLinks))];
+    const vanished = this.#checks.filter((check) => check.hasVanishedDifference && check.result.status === 'passed');
+    return [
+      ...(links.length === 0
+        ? []
+        : [`ftest cannot read the traffic of ${displayList(links)}, so it held no request there.`]),
+      ...vanished.map(
+        ({ label }) =>
+          `A difference for ${displayList([...new Set(label.requests)])} is not a finding, because it was absent after a cold start and a longer wait for background work.`,
+      ),
+    ];
+  }
+}

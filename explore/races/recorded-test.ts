@@ -1,0 +1,113 @@
+/** Records a test with two seeds, and derives from that what each request does and which of its values are generated. */
+
+import { factsOf } from '../../checkers/serial/facts.ts';
+import type { DataRules } from '../../checkers/serial/generated-values.ts';
+import { changedPlacesOf, withLearnedValues } from '../../checkers/serial/learning.ts';
+import { resourcesOf } from '../../harness/races/access.ts';
+import { requestNameOf } from '../../harness/races/names.ts';
+import type { Background, KeyedChange, RecordedRequest, Recording } from '../../harness/races/trial.ts';
+import { plural } from '../../history/display.ts';
+import type { Trials } from './trials.ts';
+
+export interface TestRequest extends RecordedRequest {
+  /** Its place in the test, from 0. */
+  readonly index: number;
+  readonly name: string;
+  /** Requests with the same signature do the same thing, though perhaps with other rows. */
+  readonly signature: string;
+  /** The credentials that it carries. */
+  readonly user: string;
+  readonly reads: readonly string[];
+  readonly writes: readonly string[];
+  readonly isWriting: boolean;
+  /** Its changes that are compared. */
+  readonly changes: readonly KeyedChange[];
+  /** Its values that depend on the seed. */
+  readonly values: RecordedRequest['values'];
+}
+
+export interface RecordedTest {
+  readonly trials: Trials;
+  readonly requests: readonly TestRequest[];
+  readonly rules: DataRules;
+  readonly background: Background;
+  readonly backgroundPlaces: readonly string[];
+  readonly unreadableLinks: readonly string[];
+}
+
+const credentialHeader = /^(?:authorization|cookie)$|(?:auth|access|session)-token|api-?key|user(?:-id)?$/i;
+
+function testRequestsOf(first: Recording, second: Recording, rules: DataRules): readonly TestRequest[] {
+  const repeats = new Map(second.requests.map((each) => [String(each.position), each]));
+  const backgroundSites = new Set(first.idle?.background.sites);
+  return first.requests.map((recorded, index) => {
+    const { request, position, reply, statements } = recorded;
+    const again = repeats.get(String(position)) ?? recorded;
+    const name = requestNameOf(request, again.request);
+    const own = statements.filter(({ site }) => !backgroundSites.has(site));
+    const changes = factsOf(recorded.changes, rules).map(({ change }) => change);
+    const { reads, writes } = resourcesOf([...own, { reads: [], writes: changes.map(({ table }) => table) }]);
+    return {
+      ...recorded,
+      index,
+      name,
+      signature: JSON.stringify([
+        name,
+        reply.kind,
+        reads.toSorted(),
+        writes.toSorted(),
+        changedPlacesOf(changes, rules),
+      ]),
+      user: String(request.headers.filter(([header]) => credentialHeader.test(header))),
+      reads,
+      writes,
+      isWriting: changes.length > 0,
+      changes,
+      statements: own,
+      values: Object.fromEntries(
+        Object.entries(recorded.values).filter(([path, value]) => again.values[path] !== value),
+      ),
+    };
+  });
+}
+
+function explainNoRequests(isCommand: boolean, { directStatements }: Recording): string {
+  if (!isCommand) return "sent no request to the application. Take the address of each request from url('app', PATH).";
+  const remedy =
+    "Tests that call the application in-process, as with Django's test client or supertest(app), cannot be raced: send HTTP requests to the address in FTEST_URL.";
+  return directStatements > 0
+    ? `sent ${plural(directStatements, 'statement')} to a database itself, but no request to the application. ${remedy}`
+    : `sent no request to the application. ${remedy}`;
+}
+
+/** Resolves with a message for the user if the test cannot be used. */
+export async function recordTest(trials: Trials, ignored: readonly string[]): Promise<RecordedTest | string> {
+  const { trial, workload } = trials.test.spec;
+  const isCommand = trial?.command !== undefined;
+  const subject = isCommand ? 'The test command' : `The scenario ${workload}`;
+  const { recording: first, ...report } = await trials.record();
+  const failure = report.exit ?? report.failure ?? report.brokenRules?.reason;
+  if (failure !== undefined || first === undefined) {
+    const last = first?.requests.at(-1);
+    const when = last
+      ? `after ${requestNameOf(last.request)} got ${last.reply.status ?? 'no reply'}`
+      : 'before its first request';
+    return `${subject} failed without any concurrency or fault${first ? `, ${when}` : ''}: ${failure}`;
+  }
+  if (first.idle === undefined) return `${subject} ${explainNoRequests(isCommand, first)}`;
+  const { recording: second, failure: laterFailure } = await trials.recordAgain();
+  if (laterFailure !== undefined || second === undefined)
+    return `${subject} passed once, but failed with another seed: ${laterFailure}`;
+
+  const { nowMs, idColumns, idle, unreadableLinks } = first;
+  const given: DataRules = { nowMs, idColumns, ignored, generated: new Map() };
+  const backgroundPlaces = changedPlacesOf(idle.changes, given);
+  const changesOf = ({ requests }: Recording): readonly KeyedChange[] => requests.flatMap(({ changes }) => changes);
+  const rules = withLearnedValues(
+    { ...given, ignored: [...ignored, ...backgroundPlaces] },
+    [changesOf(first), changesOf(second)],
+    false,
+  );
+  const requests = testRequestsOf(first, second, rules);
+  return { trials, requests, rules, background: idle.background, backgroundPlaces, unreadableLinks };
+}

@@ -1,0 +1,95 @@
+/** Runs the trials of one test as ordinary specs, and decides which of them share a boot. */
+
+import { withOptions } from '../../harness/options/spec-options.ts';
+import type { Experiment, Observation, Trial, TrialReport } from '../../harness/races/trial.ts';
+import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
+import type { Results } from '../../harness/results/results.ts';
+import { bootPlanOf } from '../../harness/run/boot-plan.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+
+/** A scenario or a test command. */
+export interface RacedTest {
+  readonly spec: TestSpec;
+  /** The same test with two copies of the application. Absent if the target has only one. */
+  readonly withTwoCopies?: TestSpec | undefined;
+}
+
+export type RunSpec = (spec: TestSpec) => Promise<Results>;
+
+/**
+ * Branches of one boot share the state of the application's random generators, so only `other` can show what is generated.
+ * A `cold` run has a third seed, and no checkpoint.
+ */
+export type Boot = keyof typeof seedOffsets;
+const seedOffsets = { main: 0, other: 1, cold: 2, recording: 3 };
+
+/** The results of the checks that apply to every run. */
+interface Violations {
+  /** The names of the audit's rules and the application's assertions that were violated, and a description. */
+  readonly brokenRules?: { readonly names: readonly string[]; readonly reason: string };
+  /** Describes the exit of a node that ftest did not kill. */
+  readonly exit?: string;
+}
+
+export type Run = Observation & Violations;
+
+/** Thrown if a pair cannot be tested. The message is a clause. */
+export class Untestable extends Error {}
+
+function reportOf({ trial, checkers }: Results): TrialReport & Violations {
+  const { nodes, audit } = checkers;
+  const assertions = checkers.assertions as AssertionsVerdict | undefined;
+  const failed = trial === undefined ? Object.values(checkers).find(({ valid }) => valid !== true) : audit;
+  return {
+    ...trial,
+    ...(failed && { failure: String(failed.reason) }),
+    ...(nodes?.valid === false && { exit: String(nodes.reason) }),
+    ...(assertions?.valid === false && {
+      brokenRules: { names: assertions.violated.map(({ message }) => message), reason: String(assertions.reason) },
+    }),
+  };
+}
+
+export class Trials {
+  readonly test: RacedTest;
+  readonly #run: RunSpec;
+  #isSupervised = false;
+
+  constructor(test: RacedTest, run: RunSpec) {
+    this.test = test;
+    this.#run = run;
+  }
+
+  /** The cost of this run decides whether Node.js programs get checkpoints too. */
+  async record(): Promise<TrialReport & Violations> {
+    const results = await this.#run(this.#specOf('recording', { watchesIdle: true }));
+    this.#isSupervised = bootPlanOf(results.cost)?.supervised === true;
+    return reportOf(results);
+  }
+
+  /** Uses the boot of the experiments. A Node.js program that does not work under the supervisor goes without it. */
+  async recordAgain(): Promise<TrialReport & Violations> {
+    const attempt = (): Promise<TrialReport & Violations> => this.#run(this.#specOf('main', {})).then(reportOf);
+    if (!this.#isSupervised) return attempt();
+    const report = await attempt().catch(() => undefined);
+    if (report !== undefined && report.failure === undefined) return report;
+    this.#isSupervised = false;
+    return attempt();
+  }
+
+  /** Throws an Untestable if the run does not get as far as the experiment's end. */
+  async perform(experiment: Experiment, boot: Boot): Promise<Run> {
+    const { observation, failure, ...violations } = reportOf(await this.#run(this.#specOf(boot, { experiment })));
+    if (observation === undefined || failure !== undefined) throw new Untestable(failure?.split('\n')[0]);
+    return { ...observation, ...violations };
+  }
+
+  #specOf(boot: Boot, fields: Partial<Trial>): TestSpec {
+    const base = (fields.experiment?.copies === 2 && this.test.withTwoCopies) || this.test.spec;
+    const seed = (base.seed + seedOffsets[boot]) >>> 0;
+    const spec = { ...base, seed, trial: { ...base.trial, testSeed: base.seed, ...fields } };
+    const isShared = capabilitiesOf(spec.runtime).deterministic && (boot === 'main' || boot === 'other');
+    return isShared ? withOptions(spec, { bootSeed: seed, supervised: this.#isSupervised || undefined }) : spec;
+  }
+}

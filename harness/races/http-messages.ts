@@ -1,0 +1,36 @@
+/** HTTP messages as plain data. A body has one character for each byte. */
+
+import type { Json } from '../../checkers/serial/outcome.ts';
+import { orUndefined } from '../support/or-undefined.ts';
+
+export interface HttpMessage {
+  readonly headers: readonly (readonly [name: string, value: string])[];
+  readonly body: string;
+}
+
+export interface HttpRequest extends HttpMessage {
+  /** The role and the declared port that it is for. */
+  readonly role: string;
+  readonly port: number;
+  readonly method: string;
+  readonly path: string;
+}
+
+export interface HttpResponse extends HttpMessage {
+  readonly status: number;
+}
+
+export const headerOf = ({ headers }: HttpMessage, lowerCaseName: string): string | undefined =>
+  headers.find(([name]) => name.toLowerCase() === lowerCaseName)?.[1];
+
+export const textOf = (body: string): string => Buffer.from(body, 'latin1').toString();
+
+/** Parses JSON. An integer that JavaScript might round becomes a string. */
+export function parseJson(text: string): Json {
+  const hasLongNumber = /\d{16}/.test(text);
+  const quote = (token: string): string => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token);
+  const value = JSON.parse(text);
+  return hasLongNumber ? JSON.parse(text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|[-+.\deE]+/g, quote)) : value;
+}
+
+export const jsonOf = (body: string): Json | undefined => orUndefined(() => parseJson(textOf(body)));

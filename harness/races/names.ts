@@ -1,0 +1,36 @@
+/** Names for requests and Redis keys that stay the same between runs. */
+
+import { uuidPattern } from '../../checkers/serial/generated-values.ts';
+import { truncate } from '../../history/display.ts';
+import { maskSecrets } from '../secrets/secrets.ts';
+import { graphqlOperationOf } from './graphql.ts';
+import type { HttpRequest } from './http-messages.ts';
+
+const nameLengthMax = 120;
+
+/** A name with a digit, such as `v1`, `oauth2`, or `2fa`. */
+const numberedName = /^(?:v\d+(?:\.\d+)?|\d\.\d|[a-z_-]+\d[a-z_-]*|\d[a-z]{2})$/;
+
+function isId(part: string): boolean {
+  if (/\d/.test(part)) return !numberedName.test(part);
+  return part.length >= 12 && part.replace(/[^A-Z]/g, '').length > part.length / 4 && !/^[A-Z]+_[A-Z_]+$/.test(part);
+}
+
+/** Returns a pattern such as `session:*`. */
+export function keyPatternOf(key: string): string {
+  const parts = key.replace(new RegExp(uuidPattern, 'gi'), '*').split(/([:/.])/);
+  return truncate(parts.map((part) => (isId(part) ? '*' : part)).join(''), nameLengthMax);
+}
+
+const segmentsOf = ({ path }: HttpRequest): readonly string[] => path.replace(/\?.*/s, '').split('/');
+
+/**
+ * Returns a name such as `POST /orders/:id/pay` or `mutation refundOrder`.
+ *
+ * @param again The same request in a run with another seed.
+ */
+export function requestNameOf(request: HttpRequest, again = request): string {
+  const otherSegments = segmentsOf(again);
+  const segments = segmentsOf(request).map((each, i) => (isId(each) || each !== otherSegments[i] ? ':id' : each));
+  return truncate(maskSecrets(graphqlOperationOf(request) ?? `${request.method} ${segments.join('/')}`), nameLengthMax);
+}

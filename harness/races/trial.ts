@@ -1,0 +1,155 @@
+/**
+ * A trial is one run of a search for races. It either records the user's test, or runs the test up to one request and then
+ * performs an experiment in its place. Trials and their reports are plain JSON. They hold the test's credentials, so they are
+ * never stored or shown.
+ */
+
+import type { DataRules } from '../../checkers/serial/generated-values.ts';
+import type { Change, Outcome, Reply } from '../../checkers/serial/outcome.ts';
+import type { Access } from './access.ts';
+import type { HttpRequest } from './http-messages.ts';
+import type { HoldPoint, RaceStep } from './results.ts';
+
+export interface Trial {
+  /** The shell command that runs in place of a scenario. */
+  readonly command?: string | undefined;
+  /** The seed of the test's own random numbers. It is the same in all trials, so that the test sends the same requests. */
+  readonly testSeed: number;
+  /** Whether a recording goes on after the test, to see what the application does by itself. */
+  readonly watchesIdle?: boolean;
+  readonly experiment?: Experiment;
+}
+
+/** The workload of trials that have a command. */
+export const commandWorkload = 'test-command';
+
+/**
+ * The place of a request in a test: the number of requests up to it that may write, and the number of others since the last
+ * of those. It stays the same if an earlier part of the test polls more often.
+ */
+export type Position = readonly [unsafe: number, safe: number];
+
+/** A long test gets a checkpoint after every so many requests that may write, from which later checkpoints are made. */
+const requestsPerCheckpoint = 50;
+
+/** Returns the positions at which a trial has a checkpoint, apart from the one before the test. */
+export function checkpointsOf({ experiment }: Trial): readonly Position[] {
+  if (experiment === undefined) return [];
+  const length = Math.floor((experiment.position[0] - 1) / requestsPerCheckpoint);
+  return [...Array.from({ length }, (_, i): Position => [(i + 1) * requestsPerCheckpoint, 0]), experiment.position];
+}
+
+/** A generated value in a recorded request, and the places in earlier exchanges that have its counterpart in another run. */
+export interface Binding {
+  readonly value: string;
+  /** The first that exists is used. */
+  readonly sources: readonly { readonly position: Position; readonly path: string }[];
+}
+
+/** The last values of sequences, by the database's node and the sequence's name. */
+export type SequenceValues = Readonly<Record<string, Readonly<Record<string, string>>>>;
+
+/** A later request of the test, which ftest sends itself. */
+export interface Replay extends Pick<RecordedRequest, 'position' | 'request' | 'sequences'> {
+  readonly bindings: readonly Binding[];
+}
+
+export interface SerialScript {
+  readonly type: 'serial';
+  /** The indexes of the requests to send. */
+  readonly order: readonly number[];
+  /** Whether each request waits for the background work of the one before. */
+  readonly awaitsJobs?: boolean;
+  /** Whether each request is delayed at its first statement, so that durations in the data show up as generated. */
+  readonly isSlow?: boolean;
+}
+
+export type Script =
+  | SerialScript
+  | { readonly type: 'race' | 'job' | 'crash'; readonly first: number; readonly holds: readonly HoldPoint[] }
+  | { readonly type: 'restart' };
+
+/** What the application does without requests. */
+export interface Background {
+  readonly sites: readonly string[];
+  /** The time within which its frequent polls would notice new work. */
+  readonly pollMs: number;
+  /** The time for which it was watched. */
+  readonly watchedMs: number;
+}
+
+export interface Experiment {
+  /** The position of the request with the index 0, which the test itself provides. */
+  readonly position: Position;
+  /** The requests that the second one needs. They are sent first. */
+  readonly setUp: readonly Replay[];
+  /** The request with the index 1. Default: a copy of the first. */
+  readonly second?: Replay | undefined;
+  readonly script: Script;
+  readonly copies: 1 | 2;
+  readonly background: Background;
+  /** A request that makes no progress for this long is taken to be waiting for the other. */
+  readonly stallMs: number;
+  /** Whether either request goes on working after its reply. */
+  readonly hasFollowUps: boolean;
+  /** Whether to wait for slow background work too. */
+  readonly isPatient?: boolean;
+  /** Whether to record responses and source lines. */
+  readonly isTraced?: boolean;
+}
+
+/** A SQL statement, a Redis command, or an HTTP request that one node has sent to another. */
+export interface Statement extends Access {
+  readonly from: string;
+  /** Whether the sender serves no requests. */
+  readonly isFromWorker: boolean;
+  /** The index of the request that was sent last, and whether its reply had already arrived. */
+  readonly during: number | undefined;
+  readonly isAfterReply: boolean;
+}
+
+export interface KeyedChange extends Change {
+  /** The row's primary key, if it has one. */
+  readonly key?: string;
+}
+
+export interface RecordedRequest {
+  readonly position: Position;
+  readonly request: HttpRequest;
+  readonly reply: Omit<Reply, 'body'>;
+  /** The texts in the request and the reply that a later request may repeat, by their paths. */
+  readonly values: Readonly<Record<string, string>>;
+  readonly durationMs: number;
+  readonly statements: readonly Statement[];
+  readonly changes: readonly KeyedChange[];
+  /** The sequences that it advanced, with their values before it. */
+  readonly sequences: SequenceValues;
+  /** What the test did directly to a database since the previous request. */
+  readonly follows?: 'write' | 'reset' | undefined;
+}
+
+export interface Recording extends Pick<DataRules, 'nowMs' | 'idColumns'> {
+  readonly requests: readonly RecordedRequest[];
+  /** The number of statements that the test sent to a database itself. */
+  readonly directStatements: number;
+  /** The links whose traffic ftest cannot read. */
+  readonly unreadableLinks: readonly string[];
+  readonly idle?: { readonly background: Background; readonly changes: readonly Change[] };
+}
+
+export interface Observation extends Outcome {
+  readonly statements: readonly Statement[];
+  /** The number of the script's holds that stopped a statement. */
+  readonly holdsReached: number;
+  /** Whether there was work after the time at which a run that is not patient ends. */
+  readonly hasLateWork: boolean;
+  /** Empty unless the experiment is traced. */
+  readonly steps: readonly RaceStep[];
+}
+
+export interface TrialReport {
+  /** The reason why the test failed or did not reach the experiment. */
+  readonly failure?: string | undefined;
+  readonly recording?: Recording;
+  readonly observation?: Observation;
+}

@@ -1,0 +1,103 @@
+/** Sends requests to the application's nodes, and classifies their replies. */
+
+import { type IncomingMessage, request as startRequest } from 'node:http';
+import zlib from 'node:zlib';
+import type { Reply, ReplyKind } from '../../checkers/serial/outcome.ts';
+import { graphqlOperationOf, graphqlReplyKindOf } from '../../harness/races/graphql.ts';
+import {
+  type HttpMessage,
+  type HttpRequest,
+  type HttpResponse,
+  headerOf,
+  jsonOf,
+  textOf,
+} from '../../harness/races/http-messages.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
+import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import { type NamedNode, nodesNamed } from '../cluster/addresses.ts';
+
+/** A request without a reply for this long has none. */
+const replyMsMax = 60_000;
+
+const bodyBytesMax = 64 * 2 ** 20;
+
+/** These describe one connection, so they are not passed on. */
+const connectionHeader = /^(?:connection|keep-alive|transfer-encoding|expect|upgrade|http2-settings)$/i;
+
+export async function readMessage(message: IncomingMessage): Promise<HttpMessage> {
+  let body = '';
+  for await (const text of message.setEncoding('latin1')) {
+    body += text;
+    if (body.length > bodyBytesMax)
+      throw new RangeError(`a body is larger than the limit of ${bodyBytesMax / 2 ** 20} MiB`);
+  }
+  const { rawHeaders } = message;
+  const headers = rawHeaders.flatMap((name, i) =>
+    i % 2 === 1 || connectionHeader.test(name) ? [] : [[name, rawHeaders[i + 1] as string] as const],
+  );
+  return { headers, body };
+}
+
+export function decompressed(response: HttpResponse): HttpResponse {
+  const encoding = headerOf(response, 'content-encoding');
+  if (encoding === undefined) return response;
+  const decompress = encoding === 'br' ? zlib.brotliDecompressSync : zlib.unzipSync;
+  const bytes = orUndefined(() => decompress(Buffer.from(response.body, 'latin1'), { maxOutputLength: bodyBytesMax }));
+  return { ...response, body: bytes?.toString('latin1') ?? '' };
+}
+
+export class Application {
+  readonly #system: ContainerSystem;
+  readonly #nodes: readonly NamedNode[];
+
+  constructor(system: ContainerSystem, nodes: readonly NamedNode[]) {
+    this.#system = system;
+    this.#nodes = nodes;
+  }
+
+  nodeFor({ role }: Pick<HttpRequest, 'role'>, copy = 0): NamedNode {
+    const copies = nodesNamed(this.#nodes, role);
+    return copies[copy % copies.length] as NamedNode;
+  }
+
+  /** Uses a new connection. Resolves with undefined if there is no complete response. */
+  send(request: HttpRequest, { host, ports } = this.nodeFor(request)): Promise<HttpResponse | undefined> {
+    const { method, path, body } = request;
+    const hasLength = body !== '' || !['GET', 'HEAD'].includes(method);
+    const headers = [
+      ...request.headers.filter(([name]) => name.toLowerCase() !== 'content-length'),
+      ...(hasLength ? [['Content-Length', String(body.length)]] : []),
+    ].flat();
+    return new Promise((resolve) => {
+      const outgoing = startRequest({ host, port: ports[request.port], method, path, headers, agent: false });
+      const finish = (response?: HttpResponse): void => {
+        clearTimeout(timer);
+        outgoing.destroy();
+        resolve(response);
+      };
+      const timer = setTimeout(finish, replyMsMax);
+      outgoing.on('error', () => finish());
+      outgoing.on('response', (incoming) =>
+        readMessage(incoming).then(
+          (message) => finish({ ...message, status: incoming.statusCode as number }),
+          () => finish(),
+        ),
+      );
+      outgoing.end(Buffer.from(body, 'latin1'));
+    });
+  }
+
+  replyOf(request: HttpRequest, response: HttpResponse | undefined): Reply {
+    if (response === undefined) return { kind: 'error' };
+    const { status, body } = decompressed(response);
+    const json = jsonOf(body);
+    const headers = Object.fromEntries(response.headers.map(([name, value]) => [name.toLowerCase(), value]));
+    const { method, path } = request;
+    const kindOf = (): ReplyKind => {
+      if (this.#system.isRefusal?.({ method, path, status, headers, text: textOf(body), json })) return 'refused';
+      if (status >= 400) return status >= 500 ? 'error' : 'refused';
+      return graphqlOperationOf(request) === undefined ? 'ok' : graphqlReplyKindOf(json);
+    };
+    return { kind: kindOf(), status, ...(json !== undefined && { body: json }) };
+  }
+}

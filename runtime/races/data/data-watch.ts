@@ -1,0 +1,48 @@
+/** Watches all of a target's databases. */
+
+import type { KeyedChange, SequenceValues } from '../../../harness/races/trial.ts';
+import type { NamedNode } from '../../cluster/addresses.ts';
+import { PostgresStore } from './postgres.ts';
+import { RedisStore } from './redis.ts';
+import type { Store } from './store.ts';
+
+export class DataWatch {
+  readonly #stores = new Map<string, Store>();
+
+  static async open(nodes: readonly NamedNode[], signal: AbortSignal): Promise<DataWatch> {
+    const watch = new DataWatch();
+    for (const { node, role = node, superuserUrl: url } of nodes) {
+      if (url === undefined) continue;
+      watch.#stores.set(
+        node,
+        url.startsWith('redis:') ? new RedisStore(role, url) : await PostgresStore.open(url, signal),
+      );
+    }
+    return watch;
+  }
+
+  get idColumns(): Store['idColumns'] {
+    return Object.assign({}, ...[...this.#stores.values()].map(({ idColumns }) => idColumns));
+  }
+
+  async mark(): Promise<void> {
+    await Promise.all([...this.#stores.values()].map((store) => store.mark()));
+  }
+
+  async changes(): Promise<readonly KeyedChange[]> {
+    return (await Promise.all([...this.#stores.values()].map((store) => store.changes()))).flat();
+  }
+
+  async readSequences(): Promise<SequenceValues> {
+    const entries = [...this.#stores].map(async ([node, { sequences }]) => [node, (await sequences?.read()) ?? {}]);
+    return Object.fromEntries(await Promise.all(entries));
+  }
+
+  async advanceSequences(values: SequenceValues): Promise<void> {
+    for (const [node, ofNode] of Object.entries(values)) await this.#stores.get(node)?.sequences?.advanceTo(ofNode);
+  }
+
+  async moveSequences(offset: number): Promise<void> {
+    for (const { sequences } of this.#stores.values()) await sequences?.moveToRange(offset);
+  }
+}

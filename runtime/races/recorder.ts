@@ -1,0 +1,126 @@
+/** Records a test's requests with what each reads and writes, and then what the application does by itself. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { groupBy } from '../../checkers/group-by.ts';
+import type { RecordedRequest, Recording, SequenceValues, Statement, TrialReport } from '../../harness/races/trial.ts';
+import { valuesOf } from '../../harness/races/values.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import { Application, decompressed } from './application.ts';
+import type { DataWatch } from './data/data-watch.ts';
+import type { TrialSetting } from './setting.ts';
+import { followUpMs, StatementWatch, untilQuiet } from './statement-watch.ts';
+import type { RequestHandler } from './test-proxy.ts';
+import { UserTest } from './user-test.ts';
+
+const requestsMax = 20_000;
+
+/** The watch covers jobs that run once a minute. It ends sooner in real time, and if the application is busy. */
+const idle = { simulatedMs: 65_000, msMin: 6000, statementsMax: 1000, stepMs: 500 };
+
+/** Ordinary runs do not wait for slower polls. */
+const pollMsMax = 5500;
+
+const reset = /^(?:truncate|drop|flushall|flushdb)\b|^delete from (?!.* where )/i;
+
+function advancedSequences(before: SequenceValues, after: SequenceValues): SequenceValues {
+  const entries = Object.entries(before).map(([node, values]) => {
+    const advanced = Object.entries(values).filter(([name, value]) => after[node]?.[name] !== value);
+    return [node, Object.fromEntries(advanced)];
+  });
+  return Object.fromEntries(entries);
+}
+
+const hasWrite = (statements: readonly Statement[]): boolean => statements.some(({ writes }) => writes.length > 0);
+
+export class Recorder {
+  readonly #setting: TrialSetting;
+  readonly #data: DataWatch;
+  readonly #application: Application;
+  readonly #watch: StatementWatch;
+  readonly #requests: RecordedRequest[] = [];
+  #directStatements = 0;
+  #directChange: RecordedRequest['follows'];
+  /** Undefined if the data may have changed since it was marked. */
+  #markedSequences: SequenceValues | undefined;
+
+  constructor(setting: TrialSetting, data: DataWatch) {
+    this.#setting = setting;
+    this.#data = data;
+    this.#application = new Application(setting.system, setting.nodes);
+    this.#watch = new StatementWatch(setting);
+    this.#watch.listener = { sentByTest: (statement) => this.#noteDirect(statement) };
+  }
+
+  async run(): Promise<TrialReport> {
+    const nowMs = Date.now();
+    await this.#watch.start();
+    const failure = await new UserTest(this.#setting, this.#record).run();
+    const watchesIdle = this.#setting.trial.watchesIdle && failure === undefined && this.#requests.length > 0;
+    const recording = {
+      nowMs,
+      requests: this.#requests,
+      idColumns: this.#data.idColumns,
+      directStatements: this.#directStatements,
+      unreadableLinks: this.#setting.holds.unreadableLinks,
+      ...(watchesIdle && { idle: await this.#watchIdle() }),
+    };
+    return { failure, recording };
+  }
+
+  #noteDirect({ site, writes }: Statement): void {
+    this.#directStatements++;
+    if (reset.test(site)) this.#directChange = 'reset';
+    else if (writes.length > 0) this.#directChange ??= 'write';
+  }
+
+  /** The test gets its reply last, so that nothing that it does next counts as an effect of the request. */
+  readonly #record: RequestHandler = async (request, position, respond) => {
+    if (this.#requests.length === requestsMax)
+      throw new Error(`the test sends more than ${requestsMax} requests, which is the limit`);
+    const [watch, follows] = [this.#watch, this.#directChange];
+    this.#directChange = undefined;
+    if (this.#markedSequences === undefined || follows !== undefined || hasWrite(watch.statements)) {
+      await this.#data.mark();
+      this.#markedSequences = await this.#data.readSequences();
+    }
+    watch.statements.length = 0;
+    const startMs = performance.now();
+    const response = await watch.beforeWorkers(() => watch.during(0, () => this.#application.send(request)));
+    const durationMs = performance.now() - startMs;
+    await untilQuiet(() => watch.progressMs, followUpMs.quiet, followUpMs.limit);
+    const statements = watch.statements.splice(0);
+    const mayWrite = hasWrite(statements) || position[1] === 0;
+    const effects = mayWrite ? await this.#effects(this.#markedSequences) : { changes: [], sequences: {} };
+    const { body: _, ...reply } = this.#application.replyOf(request, response);
+    const values = valuesOf(request, response && decompressed(response));
+    this.#requests.push({ position, request, reply, values, durationMs, statements, follows, ...effects });
+    respond(response);
+  };
+
+  async #effects(before: SequenceValues): Promise<Pick<RecordedRequest, 'changes' | 'sequences'>> {
+    this.#markedSequences = undefined;
+    return {
+      changes: await this.#data.changes(),
+      sequences: advancedSequences(before, await this.#data.readSequences()),
+    };
+  }
+
+  /** The first of two equal periods lets the work of the last requests finish. */
+  async #watchIdle(): Promise<NonNullable<Recording['idle']>> {
+    const limitMs = capabilitiesOf(this.#setting.test.spec.runtime).virtualTime ? idle.simulatedMs : idle.msMin;
+    const { statements } = this.#watch;
+    let watchedMs = 0;
+    for (; watchedMs < (statements.length < idle.statementsMax ? limitMs : idle.msMin); watchedMs += idle.stepMs)
+      await sleep(idle.stepMs);
+    await this.#data.mark();
+    const visits: { readonly statement: Statement; readonly atMs: number }[] = [];
+    this.#watch.listener = { delivered: ({ statement }) => visits.push({ statement, atMs: performance.now() }) };
+    await sleep(watchedMs);
+    const bySite = groupBy(visits, ({ statement }) => statement.site);
+    const gapsMs = [...bySite.values()].flatMap((each) =>
+      each.slice(1).map(({ atMs }, i) => atMs - (each[i]?.atMs ?? 0)),
+    );
+    const pollMs = Math.ceil(gapsMs.reduce((longest, ms) => (ms <= pollMsMax ? Math.max(longest, ms) : longest), 0));
+    return { background: { sites: [...bySite.keys()], pollMs, watchedMs }, changes: await this.#data.changes() };
+  }
+}

@@ -1,0 +1,277 @@
+/**
+ * Sends the requests of an experiment in the order of its script.
+ *
+ * Fault model: a statement waits before its server for at most a few seconds, or the node that sent it is killed and the
+ * statement is lost. Both can happen in production, so a verdict holds even if a hold stops another statement than intended.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Reply } from '../../checkers/serial/outcome.ts';
+import { type HttpRequest, textOf } from '../../harness/races/http-messages.ts';
+import { requestNameOf } from '../../harness/races/names.ts';
+import type { HoldPoint } from '../../harness/races/results.ts';
+import type { Experiment, Observation, SerialScript, Statement } from '../../harness/races/trial.ts';
+import { maskCredentials } from '../../harness/secrets/secrets.ts';
+import { truncate } from '../../history/display.ts';
+import type { Application } from './application.ts';
+import type { TrialSetting } from './setting.ts';
+import { followUpMs, type SeenStatement, StatementWatch, untilQuiet } from './statement-watch.ts';
+import { Timeline } from './timeline.ts';
+
+/** A longer hold would run into the usual timeouts of applications. */
+const holdMsMax = 2500;
+const slowRequestMs = 150;
+/** Background work has ended if it sends nothing for this long after the polls have had their turn. */
+const settling = { quietMs: 300, limitMs: 30_000 };
+const restart = { attemptsMax: 60, pauseMs: 1000 };
+const bodyLengthMax = 2000;
+
+/** A request that has been sent. */
+interface Call {
+  readonly index: number;
+  readonly node: string;
+  readonly replied: Promise<Reply>;
+  hasReplied: boolean;
+  held?: SeenStatement | undefined;
+}
+
+/** A hold that waits for its statement. Without a site, it takes the request's first. */
+interface Trap {
+  readonly call: Call;
+  readonly site: string | undefined;
+  skip: number;
+  onReached(): void;
+}
+
+const bodyText = (text: string): string => truncate(maskCredentials(text), bodyLengthMax);
+
+export class ScriptRunner {
+  readonly #setting: TrialSetting;
+  readonly #experiment: Experiment;
+  readonly #application: Application;
+  readonly #watch: StatementWatch;
+  readonly #backgroundSites: ReadonlySet<string>;
+  readonly #calls: Call[] = [];
+  readonly #replies: (Reply | null)[] = [null, null];
+  #requests: readonly HttpRequest[] = [];
+  #timeline: Timeline | undefined;
+  #trap: Trap | undefined;
+  #holdsReached = 0;
+  /** The time of the last statement that the idle application does not send. */
+  #workedMs = 0;
+
+  constructor(setting: TrialSetting, experiment: Experiment, application: Application) {
+    this.#setting = setting;
+    this.#experiment = experiment;
+    this.#application = application;
+    this.#backgroundSites = new Set(experiment.background.sites);
+    this.#watch = new StatementWatch(setting);
+    this.#watch.listener = {
+      arrived: (seen) => this.#arrived(seen),
+      delivered: (seen) => this.#timeline?.addStatement('statement', seen),
+    };
+  }
+
+  /** Waits for the background work of earlier requests. */
+  async prepare(): Promise<void> {
+    await this.#watch.start();
+    await this.#settle();
+  }
+
+  async run(requests: readonly HttpRequest[]): Promise<Omit<Observation, 'changes'>> {
+    const { isTraced, isPatient, background } = this.#experiment;
+    this.#requests = requests;
+    this.#timeline = isTraced ? new Timeline() : undefined;
+    const endTrace = isTraced ? this.#setting.scope.beginTrace?.() : undefined;
+    await this.#perform();
+    await this.#settle();
+    const steps = this.#timeline?.stepsWith(endTrace?.() ?? []) ?? [];
+    const statements = this.#watch.statements.splice(0);
+    const settledMs = performance.now();
+    if (isPatient) await untilQuiet(() => this.#workedMs, background.watchedMs, 2 * background.watchedMs);
+    const hasLateWork = this.#workedMs > settledMs;
+    return { replies: this.#replies, statements, holdsReached: this.#holdsReached, hasLateWork, steps };
+  }
+
+  #perform(): Promise<void> {
+    const { script } = this.#experiment;
+    switch (script.type) {
+      case 'serial':
+        return this.#inOrder(script);
+      case 'race':
+        return this.#watch.beforeWorkers(() => this.#race(script.first, script.holds), holdMsMax);
+      case 'job':
+        return this.#besideJob(script.holds[0]);
+      case 'crash':
+        return this.#crashAndRetry(script.holds[0]);
+      case 'restart':
+        return this.#restart(this.#application.nodeFor(this.#requests[0] as HttpRequest).node);
+    }
+  }
+
+  async #inOrder({ order, awaitsJobs, isSlow }: SerialScript): Promise<void> {
+    for (const index of order) {
+      await this.#watch.beforeWorkers(async () => {
+        const call = this.#send(index);
+        if (isSlow && (await this.#holdAt(call, undefined, call.replied))) await sleep(slowRequestMs);
+        this.#release(call);
+        await call.replied;
+      });
+      await (awaitsJobs ? this.#settle() : this.#followUps());
+    }
+  }
+
+  /** Only one request runs at a time, until it is held, has its reply, or waits for the other. */
+  async #race(firstIndex: number, [firstHold, secondHold]: readonly HoldPoint[]): Promise<void> {
+    const first = this.#send(firstIndex);
+    await this.#holdAt(first, firstHold, this.#finished(first));
+    await this.#followUps();
+    const second = this.#send(1 - firstIndex);
+    const stopped = this.#finishedOrStalled(second);
+    await (secondHold === undefined ? stopped : this.#holdAt(second, secondHold, stopped));
+    this.#release(first);
+    if (second.held !== undefined) await this.#finishedOrStalled(first);
+    this.#release(second);
+    await Promise.all([first.replied, second.replied]);
+  }
+
+  async #besideJob(hold: HoldPoint | undefined): Promise<void> {
+    const call = this.#send(0);
+    if (await this.#holdAt(call, hold, call.replied)) await this.#settle(holdMsMax);
+    this.#release(call);
+    await call.replied;
+  }
+
+  /** The caller is assumed not to have received the first reply, even if there was one. */
+  async #crashAndRetry(hold: HoldPoint | undefined): Promise<void> {
+    const { isPatient, background } = this.#experiment;
+    const call = this.#send(0);
+    await this.#watch.beforeWorkers(() => this.#holdAt(call, hold, this.#finished(call)));
+    if (call.held === undefined) return;
+    await this.#restart(call.held.statement.from, call.held);
+    await call.replied;
+    const retry = (): Promise<Reply> => this.#watch.beforeWorkers(() => this.#send(1).replied);
+    let reply = await retry();
+    // A server may listen before it can serve.
+    for (let attempts = 1; attempts < restart.attemptsMax && this.#wasNotServed(reply); attempts++) {
+      await sleep(restart.pauseMs);
+      reply = await retry();
+    }
+    if (reply.kind !== 'ok' && isPatient) {
+      // The interrupted request may have left a lock that expires.
+      await sleep(background.watchedMs);
+      reply = await retry();
+    }
+    this.#replies.splice(0, 2, reply, null);
+  }
+
+  #wasNotServed({ kind }: Reply): boolean {
+    return (
+      kind === 'error' &&
+      !this.#watch.statements.some((each) => each.during === 1 && !each.isAfterReply && this.#isWork(each))
+    );
+  }
+
+  async #restart(node: string, lost?: SeenStatement): Promise<void> {
+    const { inject } = this.#setting.context;
+    this.#timeline?.add({ kind: 'crash', node, text: `${node} is killed` });
+    await inject(`kill ${node}`);
+    if (lost !== undefined) this.#watch.finish(lost, 'drop');
+    await inject(`start ${node}`);
+    await this.#settle();
+    this.#timeline?.add({ kind: 'restart', node, text: `${node} has started again` });
+  }
+
+  #send(index: number): Call {
+    const request = this.#requests[index] as HttpRequest;
+    const endpoint = this.#application.nodeFor(request, index % this.#experiment.copies);
+    const place = { request: index, node: endpoint.node };
+    this.#timeline?.add({
+      kind: 'request',
+      ...place,
+      text: `${requestNameOf(request)} ${bodyText(textOf(request.body))}`.trim(),
+    });
+    const replied = this.#watch
+      .during(index, () => this.#application.send(request, endpoint))
+      .then((response) => {
+        const reply = this.#application.replyOf(request, response);
+        const { status = 'no reply', body } = reply;
+        this.#timeline?.add({
+          kind: 'reply',
+          ...place,
+          text: `${status} ${bodyText(JSON.stringify(body) ?? '')}`.trim(),
+        });
+        this.#replies[index] = reply;
+        call.hasReplied = true;
+        return reply;
+      });
+    const call: Call = { index, node: endpoint.node, replied, hasReplied: false };
+    this.#calls.push(call);
+    return call;
+  }
+
+  /** Resolves with whether the request has reached the point before `end`. */
+  async #holdAt(call: Call, point: HoldPoint | undefined, end: Promise<unknown>): Promise<boolean> {
+    const reached = new Promise<void>((onReached) => {
+      this.#trap = { call, site: point?.site, skip: point?.skip ?? 0, onReached };
+    });
+    await Promise.race([reached, end]);
+    this.#trap = undefined;
+    return call.held !== undefined;
+  }
+
+  #release(call: Call): void {
+    if (call.held === undefined) return;
+    this.#timeline?.addStatement('release', call.held);
+    this.#watch.finish(call.held, 'pass');
+    call.held = undefined;
+  }
+
+  #arrived(seen: SeenStatement): boolean {
+    const { statement } = seen;
+    const trap = this.#trap;
+    if (!this.#backgroundSites.has(statement.site)) this.#workedMs = performance.now();
+    this.#timeline?.arrived(seen, this.#senderOf(statement));
+    if (trap === undefined || statement.isFromWorker) return false;
+    const matches = trap.site === undefined ? this.#isWork(statement) : trap.site === statement.site;
+    if (!matches || trap.skip-- > 0) return false;
+    this.#trap = undefined;
+    this.#holdsReached++;
+    this.#timeline?.addStatement('hold', seen);
+    trap.call.held = seen;
+    trap.onReached();
+    return true;
+  }
+
+  #isWork({ site, isFromWorker }: Statement): boolean {
+    return !isFromWorker && !this.#backgroundSites.has(site);
+  }
+
+  /** Returns the index of the only request that can have sent the statement. */
+  #senderOf(statement: Statement): number | undefined {
+    const active = this.#calls.filter(
+      ({ node, held, hasReplied }) =>
+        node === statement.from && !held && (!hasReplied || this.#experiment.hasFollowUps),
+    );
+    return active.length === 1 && this.#isWork(statement) ? active[0]?.index : undefined;
+  }
+
+  #finished({ replied }: Call): Promise<void> {
+    return replied.then(() => this.#followUps());
+  }
+
+  #finishedOrStalled(call: Call): Promise<void> {
+    return Promise.race([
+      this.#finished(call),
+      untilQuiet(() => this.#watch.progressMs, this.#experiment.stallMs, holdMsMax),
+    ]);
+  }
+
+  #followUps(): Promise<void> {
+    return untilQuiet(() => this.#workedMs, followUpMs.quiet, followUpMs.limit);
+  }
+
+  #settle(limitMs = settling.limitMs): Promise<void> {
+    return untilQuiet(() => this.#workedMs, this.#experiment.background.pollMs + settling.quietMs, limitMs);
+  }
+}

@@ -1,0 +1,120 @@
+/** Sees every statement that a node sends, and decides when it is delivered. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { AccessReader, type Protocol } from '../../harness/races/access.ts';
+import type { Statement } from '../../harness/races/trial.ts';
+import { scenarioSender } from '../../harness/scenarios/hold.ts';
+import type { Decision, GatedRequest } from '../holds/gates.ts';
+import { ownStatementTag } from './data/store.ts';
+import type { TrialSetting } from './setting.ts';
+
+export interface SeenStatement {
+  readonly statement: Statement;
+  readonly gated: GatedRequest;
+}
+
+export interface StatementListener {
+  /** Returns true to keep the statement until `finish`. */
+  arrived?(seen: SeenStatement): boolean;
+  delivered?(seen: SeenStatement): void;
+  /** Called for each statement that the test sends to a database itself. */
+  sentByTest?(statement: Statement): void;
+}
+
+/** A request may be waiting for a worker, so workers wait no longer than this. */
+const workerDelayMsMax = 500;
+
+export class StatementWatch {
+  listener: StatementListener = {};
+  /** In the order of their arrival. The caller may remove them. */
+  readonly statements: Statement[] = [];
+  /** The time at which a site was last seen for the first time since the latest request began. */
+  progressMs = 0;
+  readonly #setting: TrialSetting;
+  readonly #reader = new AccessReader();
+  readonly #workers: Set<string>;
+  readonly #sites = new Set<string>();
+  #during: number | undefined;
+  #isAfterReply = true;
+  /** The workers' statements that wait. Undefined while workers may run. */
+  #delayed: SeenStatement[] | undefined;
+
+  constructor(setting: TrialSetting) {
+    this.#setting = setting;
+    this.#workers = new Set(setting.test.roles?.flatMap(({ nodes, hasClients }) => (hasClients ? [] : nodes)));
+  }
+
+  start(): Promise<void> {
+    return this.#setting.holds.takeOver((gated) => this.#receive(gated));
+  }
+
+  /** Labels the statements that arrive during and after a request. */
+  async during<Result>(index: number, send: () => Promise<Result>): Promise<Result> {
+    this.#during = index;
+    this.#isAfterReply = false;
+    this.#sites.clear();
+    this.progressMs = performance.now();
+    const result = await send();
+    this.#isAfterReply ||= this.#during === index;
+    return result;
+  }
+
+  /** Delays the SQL of workers until `work` has ended, so that a job does not race with its own request by chance. */
+  async beforeWorkers<Result>(work: () => Promise<Result>, extraMs = 0): Promise<Result> {
+    const release = (): void => {
+      for (const seen of this.#delayed ?? []) this.finish(seen, 'pass');
+      this.#delayed = undefined;
+    };
+    this.#delayed = [];
+    const timer = setTimeout(release, workerDelayMsMax + extraMs);
+    const result = await work();
+    clearTimeout(timer);
+    release();
+    return result;
+  }
+
+  finish(seen: SeenStatement, decision: Decision): void {
+    this.#setting.holds.decide(seen.gated, decision);
+    if (decision === 'pass') this.listener.delivered?.(seen);
+  }
+
+  #receive(gated: GatedRequest): void {
+    const { from, to, text, connection } = gated;
+    const { role = to, url } = this.#setting.nodes.find(({ node }) => node === to) ?? {};
+    const protocol = (url?.split(':')[0] ?? 'http') as Protocol;
+    if (protocol === 'http') this.#workers.delete(to);
+    const describe = (): Statement => ({
+      ...this.#reader.read(protocol, role, `${from} ${connection}`, text),
+      from,
+      isFromWorker: this.#workers.has(from),
+      during: this.#during,
+      isAfterReply: this.#isAfterReply,
+    });
+    if (from === scenarioSender) {
+      if (protocol !== 'http' && !text.includes(ownStatementTag)) this.listener.sentByTest?.(describe());
+      this.#setting.holds.decide(gated, 'pass');
+      return;
+    }
+    const statement = describe();
+    const seen = { statement, gated };
+    this.statements.push(statement);
+    if (!this.#sites.has(statement.site)) this.progressMs = performance.now();
+    this.#sites.add(statement.site);
+    if (this.listener.arrived?.(seen)) return;
+    if (statement.isFromWorker && protocol === 'postgres' && this.#delayed !== undefined) this.#delayed.push(seen);
+    else this.finish(seen, 'pass');
+  }
+}
+
+/** The pause after a reply, in which work that the request has started at once shows itself. */
+export const followUpMs = { quiet: 30, limit: 500 };
+
+/** Waits until `quietMs` have passed since both the call and `lastMs()`, but no longer than `limitMs`. */
+export async function untilQuiet(lastMs: () => number, quietMs: number, limitMs: number): Promise<void> {
+  const startMs = performance.now();
+  for (;;) {
+    const leftMs = Math.min(Math.max(startMs, lastMs()) + quietMs, startMs + limitMs) - performance.now();
+    if (leftMs < 1) return;
+    await sleep(leftMs);
+  }
+}

@@ -1,0 +1,75 @@
+/** The steps of an experiment, for its explanation. */
+
+import { groupBy } from '../../checkers/group-by.ts';
+import type { RaceStep } from '../../harness/races/results.ts';
+import type { ProgramStep } from '../../harness/recording/program-steps.ts';
+import { maskCredentials } from '../../harness/secrets/secrets.ts';
+import type { SeenStatement } from './statement-watch.ts';
+
+const stepsMax = 10_000;
+
+interface Entry {
+  readonly step: RaceStep;
+  readonly seen?: SeenStatement | undefined;
+}
+
+export class Timeline {
+  readonly #startMs = performance.now();
+  readonly #entries: Entry[] = [];
+  /** The request of each statement, in the order of their arrival. */
+  readonly #owners = new Map<SeenStatement, number | undefined>();
+  readonly #transactionOwners = new Map<number | undefined, number>();
+
+  /** Notes the request that has sent a statement, if that is known. The rest of its transaction belongs to it too. */
+  arrived(seen: SeenStatement, request: number | undefined): void {
+    const { transaction } = seen.statement;
+    this.#owners.set(seen, request);
+    if (request !== undefined && transaction !== undefined && !this.#transactionOwners.has(transaction))
+      this.#transactionOwners.set(transaction, request);
+  }
+
+  add(step: Omit<RaceStep, 'atMs'>, seen?: SeenStatement): void {
+    const atMs = Math.round(1000 * (performance.now() - this.#startMs)) / 1000;
+    if (this.#entries.length < stepsMax) this.#entries.push({ step: { ...step, atMs }, seen });
+  }
+
+  addStatement(kind: 'statement' | 'hold' | 'release', seen: SeenStatement): void {
+    const { from, to, connection, text } = seen.gated;
+    const { reads, writes } = seen.statement;
+    this.add({ kind, node: from, to, connection, text, reads, writes }, seen);
+  }
+
+  /** Returns the steps with the responses and the source lines of a trace. */
+  stepsWith(trace: readonly ProgramStep[]): readonly RaceStep[] {
+    const traced = this.#match(trace);
+    return this.#entries.map(({ step, seen }) => {
+      const { response, lockWaitNs, site, isGuessed } = (seen && traced.get(seen)) ?? {};
+      const request = seen && (this.#owners.get(seen) ?? this.#transactionOwners.get(seen.statement.transaction));
+      return {
+        ...step,
+        text: maskCredentials(step.text),
+        ...(request !== undefined && { request }),
+        ...(site !== undefined && !isGuessed && { source: site }),
+        ...(step.kind === 'statement' && response && { response: maskCredentials(response.text) }),
+        ...(step.kind === 'statement' && lockWaitNs !== undefined && { waitedForLock: true }),
+      };
+    });
+  }
+
+  /** Statements with the same text correspond in order, unless the trace has more or fewer of them. */
+  #match(trace: readonly ProgramStep[]): ReadonlyMap<SeenStatement, ProgramStep> {
+    const keyOf = ({ from, to, text }: Pick<ProgramStep, 'from' | 'to' | 'text'>): string =>
+      `${from} ${to} ${text.split(' [', 1)}`;
+    const steps = groupBy(
+      trace.filter(({ kind }) => kind === 'request'),
+      keyOf,
+    );
+    const pairs = [...groupBy(this.#owners.keys(), ({ gated }) => keyOf(gated))].flatMap(([key, statements]) => {
+      const same = steps.get(key) ?? [];
+      return same.length === statements.length
+        ? statements.map((seen, i) => [seen, same[i] as ProgramStep] as const)
+        : [];
+    });
+    return new Map(pairs);
+  }
+}
