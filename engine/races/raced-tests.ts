@@ -15,7 +15,7 @@ export interface PreparedRaces extends Prepared {
 }
 
 /** A whole test is one step of a scenario. */
-const testMsMax = 86_400_000;
+const testMsMax = 3_600_000;
 
 /** Most orders need only one copy of the application, which halves the cost of a boot and of a restore. */
 function racedTestOf({ spec: given, registry, options }: Prepared): RacedTest {
