@@ -4,6 +4,9 @@ inputs:
   run:
     description: "The arguments for ftest, such as: raft --nemesis partition,kill --for 5m. They are split at spaces, and quotes are not supported."
     required: true
+  test:
+    description: The test command for races or replay, such as pytest tests/api. It is passed as --test, and may contain spaces and quotes.
+    default: ''
   working-directory:
     description: The project folder that contains ftest.config.ts.
     default: .
@@ -22,9 +25,11 @@ runs:
       working-directory: ${{ inputs.working-directory }}
       env:
         FTEST_RUN: ${{ inputs.run }}
+        FTEST_TEST: ${{ inputs.test }}
         FTEST_ACTION: ${{ github.action_path }}
       run: |
         read -r -d '' -a words <<< "$FTEST_RUN" || true
+        [ -z "$FTEST_TEST" ] || words+=(--test "$FTEST_TEST")
         finish() {
           echo "exit-code=$1" >> "$GITHUB_OUTPUT"
           exit "$1"

@@ -42,6 +42,7 @@ export { type ExploreOptions, explore, type ProgramExploreOptions } from './engi
 export type { ExploreFinding, ExploreResults } from './engine/explore/explore-results.ts';
 export { type ShrinkOptions, type ShrinkResults, shrink } from './engine/explore/shrink.ts';
 export type { Controls, ProgressEvent } from './engine/progress.ts';
+export { type RacesOptions, races } from './engine/races/races.ts';
 export { type ReplayOptions, type ReplayResults, replay } from './engine/replay/replay.ts';
 export type { ReplayedSchedules } from './engine/replay/replay-schedules.ts';
 export { type RunNodeOptions, runNode } from './engine/run-node.ts';
@@ -55,6 +56,7 @@ export type { ShardResults } from './engine/runs/shard.ts';
 export type { NearMiss } from './explore/search/near-misses.ts';
 export type { HitRate } from './explore/shrink/shrink-by-repetition.ts';
 export { BadInput, type BadInputCode } from './harness/diagnostics/bad-input.ts';
+export type { RaceResults } from './harness/races/verdict.ts';
 export type { Load } from './harness/results/load.ts';
 export type { Results, RunsResults } from './harness/results/results.ts';
 export type { RunOutcome } from './harness/run/run.ts';

@@ -11,7 +11,9 @@ import type { Verdict } from './checkers/checker.ts';
 import type { Model } from './checkers/models/model.ts';
 import { casRegister } from './checkers/models/register.ts';
 import { type CheckHistoryOptions, type CheckTransactionsOptions, check } from './engine/check/check.ts';
-import { describeFailure } from './engine/fault-test.ts';
+import { describeFailure, describeRaces } from './engine/fault-test.ts';
+import { withDefaults } from './engine/options/table.ts';
+import type { RacesOptions } from './engine/races/races.ts';
 import type { TestedRun } from './engine/runs/perform.ts';
 import type { RunOptions, RunSpec } from './engine/runs/run.ts';
 import type { Scenario, ScenarioContext } from './harness/scenarios/scenario.ts';
@@ -48,8 +50,13 @@ declare module 'vitest' {
 /** The time allowed for a run's start-up, recovery, and checking. */
 const graceMs = 120_000;
 
+/** The time allowed for recording the tests, which precedes the time limit of a search for races. */
+const recordingMs = 900_000;
+
 /** The longest time that shrinking a failure may take. */
 const shrinkForMs = 30_000;
+
+const onWarning = (warning: string): void => console.warn(`ftest: ${warning}`);
 
 /**
  * Registers a test that fails unless every run is valid. It stores the first failing run with its report and logs,
@@ -69,7 +76,6 @@ function registerTest<State, Config, B extends Body, D extends Description>(
 ): void {
   const timeout = runs * (graceMs + timeLimitMs) + 2 * shrinkForMs;
   test(name, { timeout: Math.min(timeout, 2 ** 31 - 1) }, async (context) => {
-    const onWarning = (warning: string): void => console.warn(`ftest: ${warning}`);
     const failure = await describeFailure({ signal: context.signal, ...optionsFor(context) }, shrinkForMs, onWarning);
     if (failure !== undefined) expect.fail(failure);
   });
@@ -89,6 +95,19 @@ export function scenarioTest(name: string, options: ScenarioTest, scenario: Scen
     ...withRuns,
     workload: { ...workload, scenario: withOwnExpectations(scenario, task) },
   }));
+}
+
+/**
+ * Registers a test that fails unless a search for races is valid. It races the requests of `scenario`, or otherwise those
+ * of the test command or the target's scenarios.
+ */
+export function racesTest(name: string, options: RacesOptions, scenario?: Scenario): void {
+  const workload = scenario === undefined ? options.workload : defineScenario('scenario', scenario);
+  const { forMs } = withDefaults('races', { forMs: options.forMs });
+  test(name, { timeout: Number(forMs) + recordingMs }, async ({ signal }) => {
+    const failure = await describeRaces({ signal, ...options, workload }, onWarning);
+    if (failure !== undefined) expect.fail(failure);
+  });
 }
 
 /** Applies `expect.soft`, `expect.assertions`, and `expect.hasAssertions` to each run. Vitest applies them to the whole test. */

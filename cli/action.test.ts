@@ -14,13 +14,16 @@ const cwd = temporaryFolder();
 const output = join(cwd, 'output');
 
 /** Expands the expressions that the action uses. */
-const inputs = (text: string, run: string): string =>
-  text.replace(/\$\{\{ inputs\.run \}\}/, run).replace(/\$\{\{ github\.action_path \}\}/, root);
+const inputs = (text: string, run: string, command: string): string =>
+  text
+    .replace(/\$\{\{ inputs\.test \}\}/, command)
+    .replace(/\$\{\{ inputs\.run \}\}/, run)
+    .replace(/\$\{\{ github\.action_path \}\}/, root);
 
-function runStep(run: string, folder = cwd, path = process.env.PATH) {
+function runStep(run: string, folder = cwd, path = process.env.PATH, command = '') {
   rmSync(output, { force: true });
   const env = Object.fromEntries(
-    Object.entries(script.env as Record<string, string>).map(([k, v]) => [k, inputs(v, run)]),
+    Object.entries(script.env as Record<string, string>).map(([k, v]) => [k, inputs(v, run, command)]),
   );
   // GitHub starts bash with these flags.
   const { status, stdout, stderr } = spawnSync('bash', ['--noprofile', '--norc', '-eo', 'pipefail', '-c', script.run], {
@@ -66,6 +69,11 @@ const judged = { status: 1, stdout: "[ 'a', '*', 'b' ]\n", output: 'exit-code=1\
 
 test('runs the ftest that npm installed', () => {
   expect(runStep('a *  b', projectWith('npm', { [bin]: invalid }))).toMatchObject(judged);
+});
+
+test('passes a test command as one argument', () => {
+  const { stdout } = runStep('races shop', projectWith('races', { [bin]: invalid }), undefined, 'pytest -k "a b"');
+  expect(stdout).toBe(`[ 'races', 'shop', '--test', 'pytest -k "a b"' ]\n`);
 });
 
 test("runs pnpm's shell script, even from a package of a workspace", () => {

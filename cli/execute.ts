@@ -12,7 +12,7 @@ import { displayText } from '../history/display.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
 import { createProgram, type Dispatch, expandShortForm, hasBinFlag } from './parsing/program.ts';
 import { badInputOf } from './parsing/refusal.ts';
-import { annotate, isOnGithub } from './terminal/annotations.ts';
+import { annotate, withoutWorkflowCommands } from './terminal/annotations.ts';
 
 type Commands = {
   readonly [Name in CommandName]: (args: readonly string[], options: GivenOptions<Name>) => Promise<ExitCode>;
@@ -23,7 +23,7 @@ const commands: Commands = {
   test: async (...call) => (await import('./commands/run.ts')).runCommand(...call),
   bin: async (...call) => (await import('./commands/run.ts')).runProgramCommand(...call),
   explore: async (...call) => (await import('./commands/explore.ts')).exploreCommand(...call),
-  races: async (args, options) => commands.test(['races', ...args], options),
+  races: async ([target], options) => (await import('./commands/races.ts')).racesCommand(target!, options),
   shrink: async ([run], options) => (await import('./commands/shrink.ts')).shrinkCommand(run!, options),
   replay: async ([run], options) => (await import('./commands/replay.ts')).replayCommand(run!, options),
   merge: async (...call) => (await import('./commands/merge.ts')).mergeCommand(...call),
@@ -59,15 +59,10 @@ const badInputErrors = new Set([
 /** Errors whose message is sufficient without a stack trace. */
 const explainedErrors = new Set(['StoreFailed', 'DiskFull', 'Interrupted', ...Object.keys(failureClasses)]);
 
-/**
- * Matches lines that GitHub would execute as workflow commands. An error can quote a node's log, which must stay text.
- */
-const githubCommandPrefix = /^\s*(?=::|##\[)/gm;
-
 function printError(rawText: string): void {
   // Escape control characters in the user's text, but keep its line breaks.
   const text = maskSecrets(rawText).replace(/[^\t\r\n]+/g, displayText);
-  process.stderr.write(`ftest: ${isOnGithub() ? text.replaceAll(githubCommandPrefix, '| ') : text}\n`);
+  process.stderr.write(`ftest: ${withoutWorkflowCommands(text)}\n`);
   annotate([{ message: `ftest: ${text}` }]);
 }
 
@@ -101,7 +96,8 @@ export async function execute(args: readonly string[], onError?: (error: unknown
     return reportFailure(error);
   };
   let code: ExitCode = exitCodes.valid;
-  const words = expandShortForm(args);
+  const isTarget = args[0] === 'races' && (await (await import('./commands/races.ts')).meansTarget(args.slice(1)));
+  const words = isTarget ? ['test', ...args] : expandShortForm(args);
   const dispatch: Dispatch = async (command, commandArguments, options) => {
     code = await commands[command](commandArguments, options);
   };

@@ -1,9 +1,10 @@
-/** Implements `faultTest` without depending on Vitest. */
+/** Implements `faultTest` and `racesTest` without depending on Vitest. */
 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
+import { hasFullyPassed } from '../harness/races/verdict.ts';
 import type { ListedRun } from '../harness/results/results.ts';
 import type { BootOptions } from '../harness/run/boot-plan.ts';
 import { capabilitiesOf } from '../harness/spec/capabilities.ts';
@@ -11,11 +12,13 @@ import type { TestSpec } from '../harness/spec/spec.ts';
 import type { Body } from '../node-contract/message.ts';
 import type { Description } from '../node-contract/node.ts';
 import { describeVerdict } from '../reports/explain/verdict.ts';
+import { renderRaces } from '../reports/races/races-terminal.ts';
 import { renderSeeds } from '../reports/terminal/seeds-summary.ts';
 import { renderSummary, type Summary } from '../reports/terminal/terminal.ts';
 import { describeFinding } from './explore/finding-text.ts';
 import { shrink } from './explore/shrink.ts';
 import type { ProgressEvent } from './progress.ts';
+import { type RacesOptions, races } from './races/races.ts';
 import { type RunOptions, run } from './runs/run.ts';
 import { runMany } from './runs/run-many.ts';
 import { checkStore } from './runs/writable.ts';
@@ -101,4 +104,18 @@ export async function describeFailure<State, Config, B extends Body, D extends D
     }
   }
   return [...sections, paths.join('\n')].join('\n\n');
+}
+
+/** Searches for races. Returns the failure message, or undefined if the search is valid. */
+export async function describeRaces(
+  { store = defaultStore(), ...options }: RacesOptions,
+  onWarning: (warning: string) => void,
+): Promise<string | undefined> {
+  const results = await races({ ...options, store });
+  const { valid, pairs, stale, warnings } = results;
+  const text = renderRaces(results, plainTerminal);
+  if (valid !== true)
+    return `expected a valid search for races, but it is ${valid === false ? 'invalid' : 'unknown'}:\n\n${text}`;
+  if (!pairs.every(hasFullyPassed) || stale.length > 0 || warnings.length > 0) onWarning(text);
+  return undefined;
 }

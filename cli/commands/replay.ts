@@ -4,11 +4,13 @@ import { type ReplayResults, replay } from '../../engine/replay/replay.ts';
 import type { ReplayedSchedule, ReplayedSchedules } from '../../engine/replay/replay-schedules.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { displayText, plural } from '../../history/display.ts';
+import { renderRace } from '../../reports/races/races-terminal.ts';
 import { type ExitCode, exitCodeOf, exitCodes } from '../exit.ts';
 import { reportToGithub } from '../terminal/github.ts';
 import { printJson, Transcript } from '../terminal/output.ts';
 import { obtainPrivileges } from '../terminal/privileges.ts';
 import { inTerminal } from '../terminal/session.ts';
+import { plainTerminal } from '../terminal/terminal.ts';
 
 export async function replayCommand(run: string, { json, ...options }: GivenOptions<'replay'>): Promise<ExitCode> {
   const transcript = new Transcript(json);
@@ -78,7 +80,11 @@ const describeFiles = ({ files = 0, sha256 = '' } = {}): string =>
 function describeSchedule(finding: ReplayedSchedule): string {
   const { file } = finding;
   if ('error' in finding) return displayText(`${file}: refused: ${finding.error}`);
-  const { valid, runs, hits, violation, reproduce } = finding;
+  const { valid, runs, hits, violation, reproduce, reason, race } = finding;
+  if (reason !== undefined) {
+    const outcome = `${file}: ${reason}`.split('\n').map(displayText).join('\n  ');
+    return race === undefined ? outcome : `${outcome}\n${renderRace(race, plainTerminal)}`;
+  }
   if (violation !== null) {
     const rate = hits === undefined ? '' : ` in ${hits} of ${plural(runs, 'run')}`;
     return `${displayText(`${file}: reproduced${rate}${hits === 0 ? ', but found another violation' : ''}: ${violation.checker}: ${violation.reason}`)}\n  ${asTyped(reproduce)}`;

@@ -80,8 +80,10 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
   replay: {
     summary: 'repeat a stored run or saved schedules',
     description:
-      'Repeats a stored simulator run and compares the two histories line by line. For schedule files, it reports which violations still occur. If a violation no longer occurs, it tries 100 other seeds. A real run or its schedule is repeated with the same faults, which gives a hit rate.',
-    arguments: [['<run>', "a run's folder such as store/latest, a schedule file, or a folder of schedule files"]],
+      'Repeats a stored simulator run and compares the two histories line by line. For schedule files, it reports which violations still occur. If a violation no longer occurs, it tries 100 other seeds. A real run or its schedule is repeated with the same faults, which gives a hit rate. For a finding of races, it tests every order of that pair of requests again.',
+    arguments: [
+      ['<run>', "a run's folder such as store/latest, a schedule file, a finding of races, or a folder of such files"],
+    ],
   },
   check: {
     summary: 'check recorded histories for consistency',

@@ -16,6 +16,10 @@ const messageMax = 4096;
 
 export const isOnGithub = (): boolean => process.env.GITHUB_ACTIONS === 'true';
 
+/** Prefixes the lines that GitHub would execute as workflow commands, so that a quoted log stays text. */
+export const withoutWorkflowCommands = (text: string): string =>
+  isOnGithub() ? text.replaceAll(/^\s*(?=::|##\[)/gm, '| ') : text;
+
 /** Prints annotations when running in GitHub Actions. They go to stderr, because stdout is reserved for the result. */
 export function annotate(problems: readonly Problem[]): void {
   if (isOnGithub()) process.stderr.write(renderAnnotations(problems));

@@ -20,6 +20,7 @@ const printedTypes = [
   'RunsResults',
   'ShardResults',
   'ExploreResults',
+  'RaceResults',
   'ShrinkResults',
   'ReplayResults',
   'ReplayedSchedules',
@@ -57,7 +58,8 @@ export function apiPart(name: string): string | undefined {
   return listed.map((each) => section(each, all, link)).join('\n\n');
 }
 
-const isChecker = ({ file }: Declaration): boolean => file.startsWith('checkers/');
+const isChecker = ({ file }: Declaration): boolean =>
+  file.startsWith('checkers/') && !file.startsWith('checkers/serial/');
 
 /** Describes a declaration. Fields that another entry or the table of options describes are only named. */
 function section(declaration: Declaration, all: readonly Declaration[], link: (other: Declaration) => string): string {

@@ -22,7 +22,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const dist = join(root, 'dist');
 
 /** The live terminal views, which contain ink and React. They get only plain data from other bundles. */
-const views = ['reports/terminal/live.tsx', 'reports/terminal/live-search.tsx'];
+const views = ['reports/terminal/live.tsx', 'reports/terminal/live-search.tsx', 'reports/races/live-races.tsx'];
 
 /**
  * The entry points of each bundle. Entries of one bundle share chunks, which means more files to load, so commands that
@@ -36,7 +36,7 @@ const bundles = [
     ...['node', 'proxy', 'disks'].map((name) => `cli/${name}.ts`),
     'cli/commands/init/init.ts',
     'cli/commands/check/check.ts',
-    ...'run explore shrink replay merge report scorecard open playground serve worker list doctor clean'
+    ...'run explore races shrink replay merge report scorecard open playground serve worker list doctor clean'
       .split(' ')
       .map((name) => `cli/commands/${name}.ts`),
     'engine/runs/run-worker.ts',

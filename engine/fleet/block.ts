@@ -1,8 +1,9 @@
 /**
  * The messages on the queue: blocks of a few seconds of work, and their results. A block contains names, numbers, and
- * schedules, but never code, or the path of a config file or an installation.
+ * schedules, but never code, or the path of a config file or an installation. A test command is replaced by its hash.
  */
 
+import { createHash } from 'node:crypto';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { Job, JobReport } from '../../explore/search/job.ts';
 import { flagOf, specOptions, withOptions } from '../../harness/options/spec-options.ts';
@@ -26,6 +27,8 @@ export interface Block<Task extends TaskName = TaskName> {
   readonly ftest: string;
   /** The coordinator's build hash, if it has one. */
   readonly build?: string | undefined;
+  /** Identifies the command that sent the block. */
+  readonly coordinator: string;
   readonly task: Task;
   /** Whether the test uses custom parts, which each worker loads from its own config file. */
   readonly usesConfig: boolean;
@@ -34,32 +37,48 @@ export interface Block<Task extends TaskName = TaskName> {
   readonly requests: readonly Tasks[Task]['request'][];
 }
 
-/** The paths that a worker takes from its own command line. */
+/** The paths and the test command that a worker takes from its own command line. */
 export interface WorkerPaths {
   readonly config?: string | undefined;
   readonly programDir?: string | undefined;
+  readonly test?: string | undefined;
 }
 
 /** The replies, in the order of the requests. */
 export type Answers<Task extends TaskName> = readonly WorkerReply<Tasks[Task]['answer']>[];
 
-export function blockOf<Task extends TaskName>(task: Task, requests: readonly Tasks[Task]['request'][]): Block<Task> {
+export function blockOf<Task extends TaskName>(
+  task: Task,
+  requests: readonly Tasks[Task]['request'][],
+  coordinator: string,
+): Block<Task> {
   const specs = requests.map((request): TestSpec => ('spec' in request ? request.spec : request));
   const usesConfig = specs.some(({ config }) => config !== undefined);
   const hasProgramDir = specs.some((spec) => specOptions(spec).programDir !== undefined);
-  return { ftest: version, build, task, usesConfig, hasProgramDir, requests: requests.map(withoutPath) };
+  return { ftest: version, build, coordinator, task, usesConfig, hasProgramDir, requests: requests.map(withoutPath) };
 }
 
 function withoutPath<WorkerRequest extends TestSpec | Job>(request: WorkerRequest): WorkerRequest {
   if ('spec' in request) return { ...request, spec: withoutPath(request.spec) };
   const { config, ...spec } = request as TestSpec;
-  return withOptions(spec, { programDir: undefined }) as WorkerRequest;
+  return {
+    ...withOptions(spec, { programDir: undefined }),
+    ...trialWith(spec, hashOf(spec.trial?.command)),
+  } as WorkerRequest;
 }
 
+const hashOf = (command: string | undefined): string | undefined =>
+  command === undefined ? undefined : createHash('sha256').update(command).digest('hex');
+
+/** Returns the field that replaces a spec's test command, if it has one. */
+const trialWith = ({ trial }: TestSpec, command: string | undefined): Pick<TestSpec, 'trial'> =>
+  trial?.command === undefined ? {} : { trial: { ...trial, command } };
+
 /** Returns the spec of a block's question with the worker's paths in place of the coordinator's. */
-export const withPaths = (spec: TestSpec, block: Block, { config, programDir }: WorkerPaths): TestSpec => ({
+export const withPaths = (spec: TestSpec, block: Block, { config, programDir, test }: WorkerPaths): TestSpec => ({
   ...(block.hasProgramDir && programDir !== undefined ? withOptions(spec, { programDir }) : spec),
   ...(block.usesConfig && config !== undefined && { config }),
+  ...trialWith(spec, test),
 });
 
 /** Whether a spec names an installation, either to start with or to upgrade to. */
@@ -112,6 +131,8 @@ export function refusalOf(
     }
     if (namesInstallation(spec)) return 'a worker accepts no path of an installation from the queue';
     if (spec.program !== undefined || spec.config !== undefined) return 'a worker accepts only targets that it knows';
+    if (spec.trial?.command !== undefined && spec.trial.command !== hashOf(paths.test))
+      return 'a worker runs only the test command that it was given: start it with the same --test as the search';
     if (capabilitiesOf(spec.runtime).deterministic) {
       if (spec.options && specOptions(spec).client !== undefined) return 'a worker accepts no --client from the queue';
       continue;

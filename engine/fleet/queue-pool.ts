@@ -81,6 +81,7 @@ export async function startQueuePool<Task extends TaskName>({
       const block = blockOf(
         task,
         waiting.map(({ request }) => request),
+        coordinatorId,
       );
       const id = `${coordinatorId}-${sentCount++}`;
       const entry = { block, waiting, sinceMs: performance.now() };

@@ -14,6 +14,7 @@ import { type RunPool, startRunPool } from '../runs/run-pool.ts';
 import { version } from '../version.ts';
 import { type Block, pack, refusalOf, type TaskName, type Tasks, type WorkerPaths, withPaths } from './block.ts';
 import { connectRedis, queueName } from './redis.ts';
+import { startTrialPool, TrialPools } from './trial-pools.ts';
 
 /** A block is handed to another worker if its lock is not renewed within this time. */
 const lockMs = 10_000;
@@ -22,6 +23,8 @@ const stalledCheckMs = 5000;
 const attemptsMax = 4;
 /** Runs take seconds, so one that lasts this long is stuck. */
 const requestMsMax = 120_000;
+/** A trial of a search for races may have to migrate a database and run a whole test suite. */
+const trialMsMax = 1_800_000;
 const progressEveryMs = 10_000;
 
 /** Works until the signal is aborted, and then finishes the blocks that it has started. */
@@ -37,7 +40,7 @@ export async function work(
   const { bull, redis, place } = await connectRedis(url);
   const runner = createBlockRunner(
     registry,
-    { config: config?.path, programDir: options.programDir },
+    { config: config?.path, programDir: options.programDir, test: options.test },
     width,
     options.runtime,
   );
@@ -82,9 +85,12 @@ function createBlockRunner(registry: Registry, paths: WorkerPaths, width: number
   let runs: RunPool | undefined;
   let jobs: Workers | undefined;
   const real = new RealRuns(width);
+  const trials = new TrialPools(() => startTrialPool(width));
 
   async function answer(request: Tasks[TaskName]['request'], block: Block): Promise<WorkerReply<unknown>> {
-    const timeout = AbortSignal.timeout(requestMsMax);
+    const isTrial = 'trial' in request;
+    const limitMs = isTrial ? trialMsMax : requestMsMax;
+    const timeout = AbortSignal.timeout(limitMs);
     try {
       if ('spec' in request) {
         const job = { ...request, spec: withPaths(request.spec, block, paths) };
@@ -95,12 +101,14 @@ function createBlockRunner(registry: Registry, paths: WorkerPaths, width: number
         jobs ??= startWorkers(width);
         return { answer: await jobs.run({ job }, timeout) };
       }
+      const spec = withPaths(request, block, paths);
+      if (isTrial) return { answer: await trials.run(block.coordinator, spec, timeout) };
       runs ??= startRunPool(width);
-      return { answer: await runs.run(withPaths(request, block, paths), timeout) };
+      return { answer: await runs.run(spec, timeout) };
     } catch (error) {
       const { name, message } = error as Error;
       if (!timeout.aborted) return { error: { name, message } };
-      return { error: { name: 'TargetFailed', message: `a run did not end within ${requestMsMax / 1000} s` } };
+      return { error: { name: 'TargetFailed', message: `a run did not end within ${limitMs / 1000} s` } };
     }
   }
 
@@ -115,7 +123,7 @@ function createBlockRunner(registry: Registry, paths: WorkerPaths, width: number
     },
 
     async close(): Promise<void> {
-      await Promise.all([runs?.close(), jobs?.close(), real.close()]);
+      await Promise.all([runs?.close(), jobs?.close(), real.close(), trials.close()]);
     },
   };
 }

@@ -42,7 +42,11 @@ export const commandOptions = {
     type: types.text,
     group: 'Workload',
     help: "a shell command that runs your tests against the address in FTEST_URL (default: the target's scenarios)",
-    commands: ['races'],
+    commands: ['races', 'replay', 'worker'],
+    variants: {
+      replay: { help: 'the test command, if a finding of races has one; the stored command is never run' },
+      worker: { help: 'also accept searches for races that have this test command' },
+    },
   },
   accept: {
     flags: '--accept',
@@ -114,9 +118,10 @@ export const commandOptions = {
     type: types.duration(86_400),
     group: 'Seeds and repetition',
     help: 'run seeds for this long, such as 5m; --runs limits their number',
-    commands: ['test', 'bin', 'explore', 'shrink', 'races'],
+    commands: ['test', 'bin', 'explore', 'shrink', 'races', 'replay'],
     variants: {
-      races: { group: 'Search', help: 'the time limit of the search, such as 90 or 5m', default: 600_000 },
+      replay: { help: 'the time limit for each finding of races (default: 10m)' },
+      races: { group: 'Search', help: 'the time limit after the tests are recorded, such as 90 or 5m', default: 600_000 },
       explore: {
         group: 'Search',
         help: 'how long to search, such as 90 or 5m; ten minutes in real time',
@@ -231,6 +236,14 @@ export const commandOptions = {
     help: 'do not write the HTML report',
     default: true,
     commands: ['test', 'bin', 'explore', 'scorecard', 'shrink', 'races'],
+  },
+  source: {
+    flags: '--no-source',
+    type: types.flag,
+    group: 'Output',
+    help: 'do not store or show excerpts of the source code',
+    default: true,
+    commands: ['races'],
   },
   junit: {
     flags: '--junit <file>',

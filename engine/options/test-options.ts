@@ -222,8 +222,9 @@ const rows = {
     group: 'Target',
     help: `where the nodes run: ${orList(runtimeNames)} (default: sim for state machines; docker for servers with an image, otherwise process)`,
     commonHelp: 'sim, process, namespace, docker, or external',
-    commands: ['test', 'bin', 'explore', 'scorecard', 'worker', 'races'],
+    commands: ['test', 'bin', 'explore', 'scorecard', 'worker', 'races', 'replay'],
     variants: {
+      replay: { help: 'the runtime for findings of races; process confirms them with real processes' },
       races: { help: 'where the application runs: sim, or process for real processes (default: sim)' },
       bin: {
         help: 'process, or sim for JavaScript, TypeScript, and Go built for GOOS=js (default: sim for a .wasm file, otherwise process)',

@@ -6,6 +6,7 @@ import { availableParallelism } from 'node:os';
 import { type Validity, worst } from '../../checkers/checker.ts';
 import type { Violation } from '../../explore/search/violation.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import type { RaceFinding } from '../../harness/races/results.ts';
 import { reproduceCommand } from '../../harness/results/results.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { describeMissingVariables } from '../../harness/systems/stack.ts';
@@ -26,6 +27,10 @@ interface ReplayedFinding {
   readonly violation: Violation | null;
   /** The command that reproduces the violation, or the original run if it did not recur. */
   readonly reproduce: string;
+  /** The outcome in words. Present only for a finding of `races`. */
+  readonly reason?: string;
+  /** The finding that its pair of requests has now, if any. */
+  readonly race?: RaceFinding;
 }
 
 /** A schedule that cannot be run, for example because one of its options no longer exists. */
@@ -45,7 +50,10 @@ export interface ReplayedSchedules {
   readonly notTried?: number;
 }
 
-export interface Replayable {
+/** A schedule, or another kind of finding that has its own way to replay. */
+export type Replayable = ReplayableSchedule | { readonly file: string; replay(): Promise<ReplayedSchedule> };
+
+interface ReplayableSchedule {
   readonly file: string;
   prepare(): Promise<Subject>;
   /** The violation that it once showed, if that is known. */
@@ -77,13 +85,16 @@ export async function replaySchedules(
 
 /** Returns undefined after an interrupt. */
 async function replayFile(
-  { file, prepare, original }: Replayable,
+  replayable: Replayable,
   realRuns: number | undefined,
   workers: RunPool,
   { signal, emit }: Session,
 ): Promise<ReplayedSchedule | undefined> {
+  const { file } = replayable;
   try {
     signal.throwIfAborted();
+    if ('replay' in replayable) return await replayable.replay();
+    const { prepare, original } = replayable;
     const subject = await prepare();
     // A run without a variable that enabled the bug would look like a fix.
     const missing = describeMissingVariables(subject.registry.targets.get(subject.spec.target), subject.spec);

@@ -12,16 +12,19 @@ import type { ChangedInput, Journal, LoadedCode, Server } from '../../harness/ru
 import { debugging } from '../../harness/run/step-limit.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import type { RuntimeName } from '../../harness/spec/spec.ts';
 import { displayText } from '../../history/display.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
 import { readHistory } from '../../history/read.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
-import { type RecordedRun, readInputs } from '../../reports/store/recorded-run.ts';
+import { isStoredSearch, type RecordedRun, readInputs } from '../../reports/store/recorded-run.ts';
 import { changedInputsOf } from '../../runtime/sim/hosting/run-inputs.ts';
 import { readOptions } from '../options/read-options.ts';
+import type { GivenOptions } from '../options/table.ts';
 import { type Controls, splitControls } from '../progress.ts';
+import { isFindingFile } from '../races/finding-file.ts';
 import { filesBelow } from '../runs/files-below.ts';
 import { perform } from '../runs/perform.ts';
 import { scheduledTestOf } from '../runs/run-schedule.ts';
@@ -59,7 +62,7 @@ export interface ReplayResults {
   readonly servers?: { readonly recorded: readonly string[]; readonly replaying: readonly string[] };
 }
 
-/** The options of `ftest replay`. `run` may also be a schedule file, or a folder of them. */
+/** The options of `ftest replay`. `run` may also be a schedule file, a finding of `races`, or a folder of them. */
 export interface ReplayOptions<State, Config, B extends Body, D extends Description>
   extends StoredRunInput<State, Config, B, D>,
     Controls {
@@ -67,6 +70,12 @@ export interface ReplayOptions<State, Config, B extends Body, D extends Descript
   readonly runs?: number | undefined;
   /** The client command, if the test has one. The stored command is never run. */
   readonly client?: string | undefined;
+  /** The test command, if a finding of `races` has one. The stored command is never run. */
+  readonly test?: string | undefined;
+  /** The runtime for findings of `races`. `process` confirms them with real processes. */
+  readonly runtime?: RuntimeName | undefined;
+  /** The time limit for each finding of `races`. Default: ten minutes. */
+  readonly forMs?: number | undefined;
   /** The folder of another release to test. The result then says whether the violation recurs, as for a schedule file. */
   readonly programDir?: string | undefined;
   /** Whether to wait for a debugger, and stop at the last step before the violation. */
@@ -87,12 +96,14 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const [session, { run: path, target, workload, nemesis, ...fields }] = splitControls(
     input as ReplayOptions<unknown, unknown, Body, Description>,
   );
-  const { config, runs, client, programDir, inspect, stopAtMs, port } = readOptions('replay', fields, [
-    'run',
-    'target',
-  ]);
+  const options = readOptions('replay', fields, ['run', 'target']);
+  const { config, runs, client, programDir, inspect, stopAtMs, port } = options;
   const parts = { target, workload, nemesis };
   const schedules = existsSync(requiredPath(path)) ? filesBelow(path, /\.ya?ml$/) : [];
+  if (schedules.length === 0 && isStoredSearch(path))
+    throw BadInput.notARun(`${path} is a search for races without findings, so there is nothing to replay`);
+  const raceFiles = schedules.filter(isFindingFile);
+  checkOptionsApply(options, raceFiles.length, schedules.length);
   if (!inspect && (stopAtMs ?? port) !== undefined) throw BadInput.invalidValue('--stop-at and --port need --inspect');
   if (inspect && schedules.length > 0) throw notInspectable(path);
   if (inspect && programDir !== undefined)
@@ -100,10 +111,11 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   debugging.isOn = inspect === true;
   const withClient = (subject: Subject): Subject => ({ ...subject, spec: withGivenClient(subject.spec, client) });
   if (schedules.length > 0) {
-    const files = schedules.map((file) => ({
-      file,
-      prepare: () => prepareSchedule(file, config, parts, programDir).then(withClient),
-    }));
+    const files = schedules.map((file) =>
+      raceFiles.includes(file)
+        ? { file, replay: async () => (await import('./replay-race.ts')).replayRace(file, options, parts, session) }
+        : { file, prepare: () => prepareSchedule(file, config, parts, programDir).then(withClient) },
+    );
     return replaySchedules(files, runs, session);
   }
   const { run, ...subject } = await openRun(path, config, parts, checkReplayable);
@@ -152,6 +164,14 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
         servers: { recorded: versionsOf(run.results.servers), replaying: versionsOf(servers) },
       }),
   };
+}
+
+/** Rejects an option that some file would silently ignore, although it changes what is tested. */
+function checkOptionsApply({ runtime, programDir }: GivenOptions<'replay'>, raceFiles: number, allFiles: number): void {
+  if (runtime !== undefined && (raceFiles === 0 || raceFiles < allFiles))
+    throw BadInput.conflict('--runtime applies only to findings of races: remove it, or replay only such files');
+  if (programDir !== undefined && raceFiles > 0)
+    throw BadInput.conflict('--program-dir does not apply to findings of races: remove it');
 }
 
 const describedChangesMax = 10;

@@ -6,8 +6,10 @@ import { readHistory } from '../../history/read.ts';
 import { renderJunit } from '../../reports/ci/junit.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
 import { readNodeLogs } from '../../reports/html/node-logs.ts';
-import { readRun } from '../../reports/store/recorded-run.ts';
+import { renderRacesJunit } from '../../reports/races/races-junit.ts';
+import { isStoredSearch, readRun } from '../../reports/store/recorded-run.ts';
 import { rewriteReports } from '../../reports/store/store.ts';
+import { readSearch } from '../../reports/store/stored-search.ts';
 import { readOptions } from '../options/read-options.ts';
 import { type Controls, splitControls } from '../progress.ts';
 import { requiredPath } from '../spec/parts.ts';
@@ -28,7 +30,8 @@ export interface ReportResults {
 export async function report(input: ReportOptions): Promise<ReportResults> {
   const [{ emit, signal }, { run: path, ...fields }] = splitControls(input);
   readOptions('report', fields, ['run']);
-  const run = readRun(requiredPath(path));
+  if (isStoredSearch(requiredPath(path))) return reportSearch(path);
+  const run = readRun(path);
   const { results: stored, spec, historyPath, messages } = run;
   if (stored === undefined) {
     throw BadInput.notARun(
@@ -43,5 +46,14 @@ export async function report(input: ReportOptions): Promise<ReportResults> {
   return {
     report: rewriteReports(run, { html, junit: renderJunit([{ results, spec }]) }),
     junit: join(run.path, 'junit.xml'),
+  };
+}
+
+async function reportSearch(path: string): Promise<ReportResults> {
+  const search = readSearch(path);
+  const { renderRacesPage } = await import('../../reports/races/races-page.ts');
+  return {
+    report: rewriteReports(search, { html: renderRacesPage(search), junit: renderRacesJunit(search.results) }),
+    junit: join(search.path, 'junit.xml'),
   };
 }

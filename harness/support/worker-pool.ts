@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
-import { parentPort, Worker } from 'node:worker_threads';
+import { getEnvironmentData, parentPort, setEnvironmentData, Worker } from 'node:worker_threads';
 import { BadInput, type BadInputCode } from '../diagnostics/bad-input.ts';
 import { failureClasses, WorkerEnded } from '../diagnostics/failures.ts';
 import { maskSecrets } from '../secrets/secrets.ts';
@@ -75,8 +75,10 @@ export function startLocalPool<Job, Answer>(work: (job: Job) => Promise<Answer>)
 /**
  * Starts `size` worker threads. `script` must be JavaScript. Workers do not inherit Node's options, because some, such
  * as `--input-type`, break them.
+ *
+ * @param threadData environment data that only these threads get.
  */
-export function startPool<Job, Answer>(script: URL, size: number): Pool<Job, Answer> {
+export function startPool<Job, Answer>(script: URL, size: number, threadData: ThreadData = {}): Pool<Job, Answer> {
   const workers = new Set<Worker>();
   const idle: Worker[] = [];
   const waiting: ((worker: Worker) => void)[] = [];
@@ -86,7 +88,7 @@ export function startPool<Job, Answer>(script: URL, size: number): Pool<Job, Ans
     else next(worker);
   };
   const add = (): void => {
-    const worker = new Worker(script, { resourceLimits: workerLimits, execArgv: [] });
+    const worker = startThread(script, threadData);
     workers.add(worker);
     offer(worker);
   };
@@ -112,6 +114,18 @@ export function startPool<Job, Answer>(script: URL, size: number): Pool<Job, Ans
       await Promise.all([...workers].map((worker) => worker.terminate()));
     },
   };
+}
+
+type ThreadData = Readonly<Record<string, string>>;
+
+function startThread(script: URL, data: ThreadData): Worker {
+  const previous = Object.keys(data).map((key) => [key, getEnvironmentData(key)] as const);
+  for (const [key, value] of Object.entries(data)) setEnvironmentData(key, value);
+  try {
+    return new Worker(script, { resourceLimits: workerLimits, execArgv: [] });
+  } finally {
+    for (const [key, value] of previous) setEnvironmentData(key, value);
+  }
 }
 
 async function replyOf<Job, Answer>(worker: Worker, job: Job, signal?: AbortSignal): Promise<WorkerReply<Answer>> {

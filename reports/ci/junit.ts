@@ -40,7 +40,7 @@ export function escapeXml(text: string): string {
 }
 
 /** Escapes an attribute value, including line breaks and tabs, which parsers would normalize to spaces. */
-const attribute = (text: string): string => escapeXml(text).replace(/\n/g, '&#10;').replace(/\t/g, '&#9;');
+export const attribute = (text: string): string => escapeXml(text).replace(/\n/g, '&#10;').replace(/\t/g, '&#9;');
 
 /** The maximum length of an anomaly's explanation, in sentences. */
 const sentencesMax = 20;
@@ -76,7 +76,7 @@ function evidence(name: string, verdict: Verdict, results: Results, spec: TestSp
 /** Adds a period unless the text already ends in punctuation. */
 const sentence = (text: string): string => (/[.!?]$/.test(text) ? text : `${text}.`);
 
-const secondsOf = (ms: number): string => (ms / 1000).toFixed(3);
+export const secondsOf = (ms: number): string => (ms / 1000).toFixed(3);
 
 /** Lists the options that differ from their defaults, as in `nemesis partition, seed 7`. */
 const describeOptions = (spec: TestSpec): string =>
@@ -135,7 +135,7 @@ function testsuite(results: Results, spec: TestSpec): string {
   ].join('\n');
 }
 
-const documentOf = (suites: readonly string[]): string =>
+export const documentOf = (suites: readonly string[]): string =>
   `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="ftest">\n${suites.join('\n')}\n</testsuites>\n`;
 
 /** Renders a complete document with the runs in the given order. */

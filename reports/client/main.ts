@@ -5,6 +5,7 @@ import { mountCharts } from './charts.ts';
 import { nemesisLanes, nodeLanes } from './cluster-lanes.ts';
 import { mountDrawings } from './drawing.ts';
 import { element } from './elements.ts';
+import { mountLaneViewers } from './lane-viewer.ts';
 import { mountLanes } from './lanes.ts';
 import { mountNodeLogs } from './node-logs.ts';
 import { Range } from './range.ts';
@@ -78,6 +79,7 @@ async function start(): Promise<void> {
   enableFigureInteraction();
   const drawings = embeddedData('drawings');
   if (drawings !== undefined) mountDrawings(JSON.parse(new TextDecoder().decode(await inflate(drawings))) as Drawing[]);
+  await mountLaneViewers();
   const data = embeddedData('data');
   if (data !== undefined) {
     const run = new Run(await inflate(data));

@@ -19,12 +19,14 @@ import { History } from '../../history/history.ts';
 import { readHistory } from '../../history/read.ts';
 import { renderJunit } from '../ci/junit.ts';
 import { decodePage } from '../client/decode.ts';
+import { renderRacesPage } from '../races/races-page.ts';
 import { encodePart, findOps } from '../server/history-parts.ts';
 import { runsPage, testPage } from '../server/runs-pages.ts';
 import { readRun } from '../store/recorded-run.ts';
 import type { StoredRunSummary } from '../store/stored-runs.ts';
 import { longHistory } from '../testing/long-history.ts';
 import { linesOf, type Sample, sampleRun } from '../testing/sample.ts';
+import { sampleFinding, sampleStoredSearch, step } from '../testing/sample-races.ts';
 import { historyReport } from './history-report.ts';
 import { type ReportInput, renderHtml } from './html.ts';
 import { readNodeLogs } from './node-logs.ts';
@@ -172,6 +174,32 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     const dark = await page.evaluate<{ violations: unknown[] }>(`axe.run({ runOnly: ['color-contrast'] })`);
     expect(dark.violations).toEqual([]);
   }
+
+  test('the steps of a race can be selected, unfolded, and searched, even if there are 10,000', async () => {
+    const text = '</script><img src=x>';
+    const noise = Array.from({ length: 10_000 }, (_, i) => step(0, `SELECT ${i} ${text}`));
+    const search = sampleStoredSearch({ headline: text, steps: [...sampleFinding.steps, ...noise] });
+    const { page, complaints } = await openPage(renderRacesPage(search, assets));
+    const count = (selector) => page.locator(selector).count();
+    await page.click('.race-list a');
+    expect(await page.textContent('.excerpt mark')).toContain('load(id)');
+    expect([await count('.lane-step'), await count('.lane-arrows path'), await count('.band-start')]).toEqual([
+      13, 1, 2,
+    ]);
+    await page.press('.lane-step[aria-current]', 'ArrowDown');
+    expect(await page.textContent('.step-details')).toMatch(/^Step 4 .*hold/);
+    await page.keyboard.press('End');
+    await page.keyboard.press('Enter');
+    expect(await count('.lane-step')).toBe(213);
+    await page.fill('.lane-viewer input', 'select 9999');
+    await page.click('.lane-step');
+    expect(await page.textContent('.step-details pre')).toBe(`SELECT 9999 ${text}`);
+    expect([await count('img'), complaints]).toEqual([0, []]);
+    await page.click('text=Reset');
+    await page.click('.has-arrow');
+    await expectAccessible(page);
+    await page.close();
+  });
 
   const checked = (history: ReturnType<typeof longHistory>, linearization = false) => ({
     name: 'history.jsonl',

@@ -37,7 +37,9 @@ export const facts = (rows: readonly (readonly [Part, Part])[]): Markup =>
 
 export const withCount = (label: string, count: string): Markup => markup`${label} <span class="count">${count}</span>`;
 
-const controls: readonly (readonly [string, string])[] = [
+export type KeyHelp = readonly (readonly [keys: string, effect: string])[];
+
+const timelineKeys: KeyHelp = [
   ['1 to 5', 'Switch between the views'],
   ['?', 'Open or close this help'],
   ['+ − 0', 'Zoom the timeline or a chart in, out, or to the whole run'],
@@ -48,24 +50,27 @@ const controls: readonly (readonly [string, string])[] = [
   ['Double-click', 'Show the whole run'],
 ];
 
-const help = markup`<details class="help"><summary>Keys</summary><div id="help">${facts(
-  controls.map(([keys, effect]) => [markup`<kbd>${keys}</kbd>`, effect]),
-)}</div></details>`;
+const help = (controls: KeyHelp): Markup =>
+  markup`<details class="help"><summary>Keys</summary><div id="help">${facts(
+    controls.map(([keys, effect]) => [markup`<kbd>${keys}</kbd>`, effect]),
+  )}</div></details>`;
 
 export interface Report {
   readonly valid: Validity;
   /** The names of the target and its settings, the most important first. */
   readonly identity: readonly string[];
   readonly views: readonly Pane[];
+  /** Default: the keys of a run's report. */
+  readonly keys?: KeyHelp;
 }
 
 /** Returns the `banner` and the `body` of a report's page. */
-export function renderShell({ valid, identity: [name = '', ...rest], views }: Report): {
+export function renderShell({ valid, identity: [name = '', ...rest], views, keys = timelineKeys }: Report): {
   banner: Markup;
   body: Markup;
 } {
   return {
-    banner: markup`<header class="top ${classOf[`${valid}`]}"><h1><span class="sign" aria-hidden="true">${verdictSign(valid)}</span>${wordOf[`${valid}`]}</h1><p class="identity">${name}${rest.map((part) => markup`<span>${part}</span>`)}</p>${links('Views', views)}${help}</header>`,
+    banner: markup`<header class="top ${classOf[`${valid}`]}"><h1><span class="sign" aria-hidden="true">${verdictSign(valid)}</span>${wordOf[`${valid}`]}</h1><p class="identity">${name}${rest.map((part) => markup`<span>${part}</span>`)}</p>${links('Views', views)}${help(keys)}</header>`,
     body: contents(views),
   };
 }

@@ -99,9 +99,11 @@ function runTable(runs: readonly StoredRunSummary[]): Markup {
     markup`<a href="/tests/${pathTo(run.series)}">${displayText(`${run.target}, ${run.workload}`)}</a>`,
     displayText(run.bug === null ? run.nemesis : `${run.nemesis}, bug ${run.bug}`),
     truncate(displayText(run.reason), reasonLengthMax),
-    markup`<input type="checkbox" name="run" value="${run.name}" aria-label="compare the run started at ${whenOf(run)}">`,
+    run.races
+      ? null
+      : markup`<input type="checkbox" name="run" value="${run.name}" aria-label="compare the run started at ${whenOf(run)}">`,
     markup`<a href="/runs/${pathTo(run.name)}/" aria-label="files of the run with seed ${run.seed}">${run.seed}</a>`,
-    displayCount(run.ok),
+    run.races ? '' : displayCount(run.ok),
     run.p99Ns === undefined ? '' : displayMs(run.p99Ns / 1e6),
   ]);
   return table(
@@ -138,22 +140,30 @@ export function testPage(series: string, runs: readonly StoredRunSummary[]): Mar
       }),
       format,
     );
+  const charts = runs.some(({ races }) => races)
+    ? [
+        chart('Findings', displayCount, ({ races }) => races?.findings),
+        chart('Tested pairs', displayCount, ({ races }) => races?.pairsTested),
+      ]
+    : [
+        chart('Ok ops', displayCount, ({ ok }) => ok),
+        chart(
+          'Success rate',
+          (share) => `${share.toFixed(1)} %`,
+          ({ ok, invoke }) => (invoke === 0 ? undefined : (100 * ok) / invoke),
+        ),
+        chart(
+          'p99 latency',
+          (ns) => displayMs(ns / 1e6),
+          ({ p99Ns }) => p99Ns,
+        ),
+      ];
   const valid = finishedRuns.filter(({ state }) => state === 'true').length;
   return markup`${backLink}<header><h1>${displayText(series)}</h1><p class="why">${plural(finishedRuns.length, 'run')}, ${valid} valid</p></header>${section(
     'over-runs',
     'Trends',
     markup`<p class="hint">Each point is a run, with the newest on the right: ✓ valid, ✗ invalid, ? unknown.</p>`,
-    chart('Ok ops', displayCount, ({ ok }) => ok),
-    chart(
-      'Success rate',
-      (share) => `${share.toFixed(1)} %`,
-      ({ ok, invoke }) => (invoke === 0 ? undefined : (100 * ok) / invoke),
-    ),
-    chart(
-      'p99 latency',
-      (ns) => displayMs(ns / 1e6),
-      ({ p99Ns }) => p99Ns,
-    ),
+    charts,
   )}${section('runs', 'Runs', runTable(runs.slice(0, runsOnPage)))}`;
 }
 

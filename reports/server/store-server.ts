@@ -14,8 +14,10 @@ import { renderHtml } from '../html/html.ts';
 import type { Markup } from '../html/markup.ts';
 import { readNodeLogs } from '../html/node-logs.ts';
 import { asServed, builtAssets, renderServedPage } from '../html/page.ts';
-import { readRun } from '../store/recorded-run.ts';
+import { renderRacesPage } from '../races/races-page.ts';
+import { isStoredSearch, readRun } from '../store/recorded-run.ts';
 import { type StoredRunSummary, StoredRuns } from '../store/stored-runs.ts';
+import { readSearch } from '../store/stored-search.ts';
 import { FollowedRun } from './followed-run.ts';
 import { RunQueries } from './history-parts.ts';
 import { renderPlayground, whyNotPlayable } from './playground-page.ts';
@@ -133,6 +135,7 @@ class StorePages {
     const both = await Promise.all(
       names.map(async (name) => {
         const { summary, folder } = await this.#find(name);
+        if (summary.races) throw new HttpError(400, 'A search for races cannot be compared.');
         const { results, spec } = readRun(folder);
         if (results === undefined) throw new HttpError(400, 'A run without a verdict cannot be compared.');
         return { summary, results, spec };
@@ -215,6 +218,7 @@ function sendHtml(response: ServerResponse, html: string, status = 200, policy =
 }
 
 async function reportOf(folder: string): Promise<string> {
+  if (isStoredSearch(folder)) return renderRacesPage(readSearch(folder));
   const { results, spec, historyPath, messages } = readRun(folder);
   if (results === undefined) throw notFound('report for this unfinished run');
   const history = await readHistory(historyPath);
@@ -222,6 +226,7 @@ async function reportOf(folder: string): Promise<string> {
 }
 
 function playgroundOf(folder: string): string {
+  if (isStoredSearch(folder)) throw new HttpError(400, 'A search for races cannot be opened in the playground.');
   const { spec, results } = readRun(folder);
   const customCodeReason = 'it uses custom code, so open it with the ftest playground command instead';
   const reason = spec.config === undefined ? whyNotPlayable(spec) : customCodeReason;

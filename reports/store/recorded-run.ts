@@ -43,7 +43,14 @@ export function findHistory(path: string): string | undefined {
   return ['history.jsonl', 'history.jsonl.gz'].map((name) => join(path, name)).find((file) => existsSync(file));
 }
 
-function readJson(path: string): unknown {
+/** The file that a search for races has in place of test.json and a history. @internal */
+export const searchFileName = 'race-search.json';
+
+/** @internal */
+export const isStoredSearch = (path: string): boolean => existsSync(join(path, searchFileName));
+
+/** Throws NotARun if the file is not JSON. @internal */
+export function readJson(path: string): unknown {
   const text = readFileSync(path, 'utf8');
   try {
     return JSON.parse(text);
@@ -57,6 +64,9 @@ function readJson(path: string): unknown {
 export function readRun(path: string): RecordedRun {
   if (!existsSync(path)) throw new NotARun(`${path} does not exist; specify a run folder, such as store/latest`);
   const folder = realpathSync(path);
+  if (isStoredSearch(folder)) {
+    throw new NotARun(`${path} is a search for races, which has no history; use it with open, report, or replay`);
+  }
   if (!statSync(folder).isDirectory() || !existsSync(join(folder, 'test.json'))) {
     throw new NotARun(`${path} is not a run folder because it has no test.json; try store/latest`);
   }

@@ -255,7 +255,7 @@ export class StoredRun implements Journal {
 }
 
 /** Replaces a file atomically, so that readers never see partial contents. Throws StoreFailed or DiskFull. */
-function replaceFile(path: string, content: string, write: WriteBytes = writeBytes): void {
+export function replaceFile(path: string, content: string, write: WriteBytes = writeBytes): void {
   const temporary = `${path}.partial`;
   try {
     const fd = openSync(temporary, 'w');
@@ -305,13 +305,23 @@ function updateLatestLink(storeDir: string, target: string): void {
 export function createRun(storeDir: string, origin: RunOrigin, write: WriteBytes = writeBytes): StoredRun {
   const { spec } = origin;
   const nemesis = [...spec.nemesis, ...(spec.schedule === undefined ? [] : ['schedule'])].join('+') || 'none';
-  const series = fileName(`${spec.target}-${spec.workload}-${nemesis}`);
+  const name = { series: `${spec.target}-${spec.workload}-${nemesis}`, startedAt: origin.startedAt, seed: spec.seed };
+  return createFolder(storeDir, name, (path) => new StoredRun(path, origin, write));
+}
+
+/** Creates a folder in the store, fills it with `open`, and then makes it the latest. Throws StoreNotWritable. */
+export function createFolder<Opened>(
+  storeDir: string,
+  name: { readonly series: string; readonly startedAt: string; readonly seed: number },
+  open: (path: string) => Opened,
+): Opened {
+  const series = fileName(name.series);
   try {
     mkdirSync(join(storeDir, series), { recursive: true });
-    const folder = makeRunFolder(join(storeDir, series), `${folderTime(origin.startedAt)}-${spec.seed}`);
-    const run = new StoredRun(join(storeDir, series, folder), origin, write);
+    const folder = makeRunFolder(join(storeDir, series), `${folderTime(name.startedAt)}-${name.seed}`);
+    const opened = open(join(storeDir, series, folder));
     updateLatestLink(storeDir, join(series, folder));
-    return run;
+    return opened;
   } catch (error) {
     throw new StoreNotWritable(
       `cannot write to the store ${storeDir} (${errorCode(error)}); choose a writable folder with --store`,
@@ -321,7 +331,10 @@ export function createRun(storeDir: string, origin: RunOrigin, write: WriteBytes
 }
 
 /** Replaces a stored run's reports and returns the path of index.html. Throws StoreFailed or DiskFull. */
-export function rewriteReports(run: RecordedRun, reports: { readonly html: string; readonly junit: string }): string {
+export function rewriteReports(
+  run: Pick<RecordedRun, 'path'>,
+  reports: { readonly html: string; readonly junit: string },
+): string {
   const path = join(run.path, 'index.html');
   replaceFile(path, reports.html);
   replaceFile(join(run.path, 'junit.xml'), reports.junit);

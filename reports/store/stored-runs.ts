@@ -7,7 +7,8 @@ import { type Results, resultsWithBothNames } from '../../harness/results/result
 import { describeNemeses } from '../../harness/spec/spec.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { describeVerdict } from '../explain/verdict.ts';
-import { findHistory, type RunOrigin } from './recorded-run.ts';
+import { findHistory, isStoredSearch, type RunOrigin } from './recorded-run.ts';
+import { readSearch, type StoredSearch } from './stored-search.ts';
 
 /** A run's verdict. Without one, it is `running` while its history is still growing and `ended` afterward. */
 export type RunState = `${Validity}` | 'running' | 'ended';
@@ -33,6 +34,8 @@ export interface StoredRunSummary {
   readonly p50Ns?: number;
   readonly p99Ns?: number;
   readonly wallMs: number;
+  /** Present only for a search for races, which has no ops. */
+  readonly races?: { readonly findings: number; readonly pairsTested: number };
 }
 
 /** If a history has not grown for this long, its harness is presumed dead. */
@@ -84,6 +87,7 @@ async function readJson<Shape>(path: string): Promise<Shape | undefined> {
 
 async function summaryOf(store: string, name: string): Promise<StoredRunSummary | undefined> {
   const folder = join(store, name);
+  if (isStoredSearch(folder)) return orUndefined(() => summaryOfSearch(name, readSearch(folder)));
   const origin = await readJson<RunOrigin>(join(folder, 'test.json'));
   if (typeof origin?.spec?.target !== 'string') return undefined;
   const { spec, startedAt = '' } = origin;
@@ -113,6 +117,27 @@ async function summaryOf(store: string, name: string): Promise<StoredRunSummary 
     ok: stats.ok,
     wallMs,
     ...latencyOf(results),
+  };
+}
+
+function summaryOfSearch(name: string, { startedAt, results }: StoredSearch): StoredRunSummary {
+  const { target, runtime, seed, valid, reason, findings, counts, wallMs } = results;
+  return {
+    name,
+    series: name.slice(0, name.indexOf('/')),
+    startedAt,
+    target,
+    workload: 'races',
+    nemesis: '',
+    runtime,
+    seed,
+    bug: null,
+    state: `${valid}`,
+    reason: valid === true ? '' : reason,
+    invoke: 0,
+    ok: 0,
+    wallMs,
+    races: { findings: findings.length, pairsTested: counts.pairsTested },
   };
 }
 

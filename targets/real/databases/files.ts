@@ -6,7 +6,7 @@ import { SpecError } from '../../../harness/spec/spec.ts';
 const filesMax = 20_000;
 
 /** The files that mark a Python environment, and a folder of stored runs. */
-const marks = ['pyvenv.cfg', 'latest/test.json'];
+const marks = ['pyvenv.cfg', 'latest/test.json', 'latest/race-search.json'];
 
 const isSkipped = (folder: string, name: string): boolean =>
   /^(?:\.|node_modules$|__pycache__$)/.test(name) || marks.some((mark) => existsSync(join(folder, name, mark)));

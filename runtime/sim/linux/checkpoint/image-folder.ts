@@ -60,12 +60,15 @@ export function withImageFolder<Result>(work: (folder: string | undefined) => Pr
   });
 }
 
-interface ImageFolder {
+export interface ImageFolder {
   readonly path: string;
+  /** The environment data with which a worker thread uses this folder. */
+  readonly threadData: Readonly<Record<string, string>>;
   remove(): Promise<void>;
 }
 
-async function createImageFolder(): Promise<ImageFolder | undefined> {
+/** Returns undefined if this system cannot run the supervisor. */
+export async function createImageFolder(): Promise<ImageFolder | undefined> {
   const executable = orUndefined(supervisorExecutable);
   if (executable === undefined) return undefined;
   const holder = spawn(executable, ['--image-folder', folderSize], { stdio: ['pipe', 'pipe', 'ignore'], env: {} });
@@ -78,6 +81,7 @@ async function createImageFolder(): Promise<ImageFolder | undefined> {
   const path = `/proc/${holder.pid}/cwd`;
   return {
     path,
+    threadData: { [environmentKey]: path },
     async remove() {
       // Idle launchers keep the file system alive.
       for (const name of orUndefined(() => readdirSync(path)) ?? [])

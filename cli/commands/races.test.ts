@@ -1,0 +1,56 @@
+/** Follows a race from its discovery to its fix. */
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, test } from 'vitest';
+import { mentioning } from '../../dev/testing/error-with.ts';
+import { canSimulate } from '../../targets/real/databases/testing/target.ts';
+import { racesTest } from '../../vitest.ts';
+import { temporaryFolder } from '../testing/ftest.ts';
+import { ftestHere, rejection } from '../testing/here.ts';
+
+const pathOf = (name) => fileURLToPath(new URL(name, import.meta.url));
+const cwd = temporaryFolder();
+const run = (line) => ftestHere(line.split(' '), { cwd, oneCore: true });
+
+describe.skipIf(!canSimulate)('with PostgreSQL', () => {
+  test('a race is found, accepted, kept as a test, and fixed', async () => {
+    cpSync(pathOf('../testing/deposits'), cwd, { recursive: true });
+    symlinkSync(pathOf('../../node_modules'), join(cwd, 'node_modules'));
+    const found = await run('races bank --seed 1 --accept');
+    expect(found).toMatchObject({ code: 0, stdout: mentioning('POST /deposits', 'accounts.balance', '1 finding') });
+    expect(found.stdout.match(/twice at once/g)).toHaveLength(1);
+    cpSync(join(cwd, 'store/latest/findings'), join(cwd, 'findings'), { recursive: true });
+    const again = JSON.parse((await run('races bank --seed 2 --json')).stdout);
+    expect(again).toMatchObject({ valid: true, findings: [], accepted: [{ kind: 'state' }], stale: [] });
+    expect(await run('replay findings')).toMatchObject({ code: 1, stdout: mentioning('.yaml: reproduced') });
+    const server = join(cwd, 'server.mjs');
+    writeFileSync(server, readFileSync(server, 'utf8').replace('FROM accounts', 'FROM accounts FOR UPDATE'));
+    expect(await run('replay findings')).toMatchObject({ code: 0 });
+  });
+
+  racesTest(
+    'racesTest passes for an atomic request',
+    { target: 'bank', config: pathOf('../testing/deposits/ftest.config.ts'), seed: 1, store: temporaryFolder() },
+    async ({ url }) => expect((await fetch(url('app', '/interest'), { method: 'POST' })).status).toBe(200),
+  );
+});
+
+test.for([
+  ['races bank --accepted-file missing.yml', 'file-access', 'missing.yml'],
+  ['races bank --junit missing/junit.xml', 'file-access', '--junit'],
+  ['races missing', 'unknown-name', 'missing'],
+  ['replay store/latest/missing --runtime process', 'conflict', '--runtime'],
+])('%s is refused', async ([line, code, mention]) => {
+  expect(await run(line)).toMatchObject(rejection(code, mention));
+});
+
+test('a target that is named races still runs with the short form', async () => {
+  const example = JSON.stringify(pathOf('../../docs/examples/one-keeper.ts'));
+  writeFileSync(
+    join(cwd, 'named.mjs'),
+    `import config from ${example}; export default { targets: [{ ...config.targets[0], name: 'races' }] };`,
+  );
+  const { stdout, stderr } = await run('races --time-limit 1 --config named.mjs --seed 1 --no-report --json');
+  expect(stdout, stderr).toContain('"target":"races"');
+});

@@ -1,0 +1,82 @@
+/** Prints a search for races: its progress, each finding as soon as it is confirmed, and the summary. */
+
+import type { GivenOptions } from '../../engine/options/table.ts';
+import type { ProgressEvent } from '../../engine/progress.ts';
+import type { RaceCounts, RaceFinding } from '../../harness/races/results.ts';
+import type { RaceResults } from '../../harness/races/verdict.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import { type RacesSnapshot, startRacesDisplay } from '../../reports/races/races-progress.ts';
+import { renderRace, renderRacesSummary } from '../../reports/races/races-terminal.ts';
+import { describePair } from '../../reports/races/races-text.ts';
+import { withoutWorkflowCommands } from './annotations.ts';
+import type { GithubReport } from './github.ts';
+import { LiveDisplay } from './live-display.ts';
+import { printJson, printProgress } from './output.ts';
+import { isInteractive, plainTerminal, terminal } from './terminal.ts';
+
+const updateEveryMs = 250;
+
+export class RacesOutput {
+  readonly #options: GivenOptions<'races'>;
+  readonly #display = new LiveDisplay<RacesSnapshot>();
+  /** The text of the findings so far. A finding is printed again at the end only if its text has changed. */
+  readonly #printed = new Set<string>();
+  #counts: RaceCounts | undefined;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: GivenOptions<'races'>) {
+    this.#options = options;
+  }
+
+  async onEvent(event: ProgressEvent): Promise<void> {
+    if (this.#options.quiet) return;
+    if (event.type === 'start') await this.#start(event.spec);
+    else if (event.type === 'races') this.#counts = event.counts;
+    else if (event.type === 'runtime') this.#display.print(event.message);
+    else if (event.type === 'race') this.#printFinding(event.finding, this.#options.json || isInteractive());
+  }
+
+  async stop(): Promise<void> {
+    clearInterval(this.#timer);
+    await this.#display.stop();
+  }
+
+  printResults(results: RaceResults): void {
+    if (this.#options.json) {
+      printJson(results);
+      return;
+    }
+    for (const finding of results.findings) this.#printFinding(finding, false);
+    process.stdout.write(withoutWorkflowCommands(`\n${renderRacesSummary(results, terminal())}`));
+  }
+
+  async #start({ target, seed, runtime }: TestSpec): Promise<void> {
+    printProgress(`searching ${target} for races, seed ${seed}${runtime === 'sim' ? '' : `, ${runtime} runtime`}`);
+    const startMs = performance.now();
+    const update = (): void =>
+      this.#display.update({ counts: this.#counts, elapsedMs: performance.now() - startMs });
+    this.#timer ??= setInterval(update, updateEveryMs).unref();
+    await this.#display.start(() => startRacesDisplay(process.stderr, isInteractive()));
+  }
+
+  #printFinding(finding: RaceFinding, isProgress: boolean): void {
+    const text = withoutWorkflowCommands(`\n${renderRace(finding, terminal())}`);
+    if (this.#printed.has(text)) return;
+    this.#printed.add(text);
+    if (isProgress) this.#display.print(text.trimEnd());
+    else process.stdout.write(text);
+  }
+}
+
+export function githubReportOf(results: RaceResults): GithubReport {
+  const { valid, reason, findings } = results;
+  const textOf = (finding: RaceFinding): string => renderRace(finding, plainTerminal).trimEnd();
+  const failures = findings
+    .filter(({ fails }) => fails)
+    .map((finding) => ({ title: describePair(finding), message: textOf(finding) }));
+  return {
+    valid,
+    results: [renderRacesSummary(results, plainTerminal), ...findings.map(textOf)],
+    problems: valid === 'unknown' ? [{ message: `unknown ? ${reason}` }] : failures,
+  };
+}

@@ -1,0 +1,133 @@
+/** The file in which a team accepts findings, and excludes tables and columns from the comparison. */
+
+import { existsSync, writeFileSync } from 'node:fs';
+import { type Document, isAlias, isCollection, isNode, type Node, YAMLMap, YAMLSeq } from 'yaml';
+import { raceKinds } from '../../checkers/serial/outcome.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import type { RaceFinding, RaceIdentity, RaceSearchResults } from '../../harness/races/results.ts';
+import { areSameRequests, hasFullyPassed, type StaleRace } from '../../harness/races/verdict.ts';
+import { readText, YamlFile, type YamlValue } from './yaml-file.ts';
+
+export const defaultAcceptedFile = 'ftest.races.yml';
+
+const template = `# ftest races does not report these differences. Add a comment that says why each one is harmless.
+targets:
+`;
+
+export interface AcceptedEntry extends RaceIdentity, Pick<RaceFinding, 'alsoWith'> {
+  readonly line: number;
+}
+
+/** The part of the file that concerns one target. */
+export interface AcceptedRaces {
+  readonly ignore: readonly string[];
+  readonly entries: readonly AcceptedEntry[];
+}
+
+/** Throws a BadInput if any part of the file is malformed, or if it is required and does not exist. */
+export function readAccepted(path: string, target: string, isRequired = false): AcceptedRaces {
+  if (isRequired && !existsSync(path))
+    throw BadInput.fileAccess(`the accepted file ${path} does not exist: create it with races --accept`);
+  return targetsIn(new YamlFile(path, textAt(path))).get(target) ?? { ignore: [], entries: [] };
+}
+
+const textAt = (path: string): string => (existsSync(path) ? readText(path) : template);
+
+function targetsIn({ root }: YamlFile): ReadonlyMap<string, AcceptedRaces> {
+  const targets = new Map<string, AcceptedRaces>();
+  for (const [name, value] of root.fields(['targets']).targets.entries()) {
+    const { ignore, accepted } = value.fields(['ignore', 'accepted']);
+    targets.set(name, { ignore: ignore.texts(), entries: accepted.items().map(readEntry) });
+  }
+  return targets;
+}
+
+function readEntry(value: YamlValue): AcceptedEntry {
+  const fields = value.fields(['kind', 'requests', 'places', 'also-with']);
+  return { ...readIdentity(fields), alsoWith: fields['also-with'].items().map(readRequests), line: value.line };
+}
+
+export function readIdentity({ kind, requests, places }: Record<keyof RaceIdentity, YamlValue>): RaceIdentity {
+  return { kind: kind.oneOf(raceKinds), requests: readRequests(requests), places: places.texts() };
+}
+
+function readRequests(value: YamlValue): readonly string[] {
+  const names = value.texts();
+  if (names.length === 1 || names.length === 2) return names;
+  return value.refuse(`expected one or two requests, such as [POST /orders, POST /orders], got ${names.length}`);
+}
+
+const namesRequests = (entry: AcceptedEntry, requests: readonly string[]): boolean =>
+  [entry.requests, ...entry.alsoWith].some((each) => areSameRequests(each, requests));
+
+/** Whether an entry has the kind, the requests, and all places of a difference. A table includes its columns. */
+export function accepts(entry: AcceptedEntry, { kind, requests, places }: RaceIdentity): boolean {
+  const isCovered = (place: string): boolean => entry.places.some((each) => `${place}.`.startsWith(`${each}.`));
+  return entry.kind === kind && namesRequests(entry, requests) && places.every(isCovered);
+}
+
+/**
+ * Returns the entries that the search has shown to be unnecessary.
+ *
+ * @param isComplete whether all tests were recorded, so that the search knows every pair.
+ */
+export function staleEntries(
+  entries: readonly AcceptedEntry[],
+  search: Pick<RaceSearchResults, 'accepted' | 'pairs'>,
+  isComplete: boolean,
+): readonly StaleRace[] {
+  return entries.flatMap((entry) => {
+    if (search.accepted.some((identity) => accepts(entry, identity))) return [];
+    const { alsoWith, ...identity } = entry;
+    const pairs = search.pairs.filter(({ requests }) => namesRequests(entry, requests));
+    const isKnown = (names: readonly string[]): boolean =>
+      isComplete || pairs.some(({ requests }) => areSameRequests(requests, names));
+    if (!pairs.every(hasFullyPassed) || ![entry.requests, ...alsoWith].every(isKnown)) return [];
+    const reason = pairs.length === 0 ? 'these tests have no such pair' : 'no order showed this difference';
+    return [{ ...identity, reason }];
+  });
+}
+
+/** Appends findings to the file as it is now, and keeps its comments and line endings. Throws a BadInput. */
+export function addAccepted(path: string, target: string, findings: readonly RaceFinding[]): void {
+  const text = textAt(path);
+  const file = new YamlFile(path, text);
+  // The file may have been edited during the search.
+  targetsIn(file);
+  const { document } = file;
+  const root = collectionFor(document, document.contents, new YAMLMap());
+  document.contents = root;
+  const section = childOf(document, childOf(document, root, 'targets', new YAMLMap()), target, new YAMLMap());
+  const list = childOf(document, section, 'accepted', new YAMLSeq());
+  const inline = (names: readonly string[]): Node => document.createNode(names, { flow: true });
+  for (const { kind, requests, places, alsoWith } of findings) {
+    const others = alsoWith.length > 0 && { 'also-with': alsoWith.map(inline) };
+    list.add(document.createNode({ kind, requests: inline(requests), places: inline(places), ...others }));
+  }
+  const updated = document.toString({ lineWidth: 0, flowCollectionPadding: false });
+  try {
+    writeFileSync(path, text.includes('\r\n') ? updated.replaceAll('\n', '\r\n') : updated);
+  } catch (error) {
+    throw BadInput.fileAccess(`cannot write ${path} (${(error as NodeJS.ErrnoException).code})`, error);
+  }
+}
+
+function childOf<Child extends YAMLMap | YAMLSeq>(
+  document: Document,
+  parent: YAMLMap,
+  key: string,
+  empty: Child,
+): Child {
+  const node = parent.get(key, true);
+  const child = collectionFor(document, node, empty);
+  if (!isAlias(node)) parent.set(key, child);
+  return child;
+}
+
+/** Returns a node's collection in block style. If the node has no value, returns `empty` with the node's comments. */
+function collectionFor<Result extends YAMLMap | YAMLSeq>(document: Document, node: unknown, empty: Result): Result {
+  const resolved = isAlias(node) ? node.resolve(document) : node;
+  if (isCollection(resolved)) return Object.assign(resolved as Result, { flow: false });
+  if (isNode(node)) empty.commentBefore = [node.commentBefore, node.comment].filter(Boolean).join('\n');
+  return empty;
+}

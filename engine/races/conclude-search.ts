@@ -1,0 +1,105 @@
+/** Gives a search for races its verdict, and writes its files. */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { shellWord } from '../../harness/diagnostics/shell-word.ts';
+import type { RaceSearchResults } from '../../harness/races/results.ts';
+import {
+  isFailing,
+  type RaceResults,
+  type ReportedRace,
+  verdictOfRaces,
+  whyInconclusive,
+} from '../../harness/races/verdict.ts';
+import { maskSecrets } from '../../harness/secrets/secrets.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import { readExcerpts } from '../../reports/explain/source-excerpts.ts';
+import { renderRacesJunit } from '../../reports/races/races-junit.ts';
+import { replaceFile } from '../../reports/store/store.ts';
+import { createSearchFolder, findingsFolder, writeSearch } from '../../reports/store/stored-search.ts';
+import { type GivenOptions, withDefaults } from '../options/table.ts';
+import type { Session } from '../progress.ts';
+import { build, version } from '../version.ts';
+import { type AcceptedRaces, addAccepted, defaultAcceptedFile, staleEntries } from './accepted-file.ts';
+import { fileNamesOf, formatFindingFile, testOptionsIn } from './finding-file.ts';
+
+/** The input of a search. */
+export interface SearchOrigin {
+  readonly spec: Pick<TestSpec, 'target' | 'runtime' | 'seed'>;
+  readonly given: GivenOptions<'races'>;
+  readonly accepted: AcceptedRaces;
+  /** Whether a part of the test was passed by value, so that no command line can name it. */
+  readonly isByValue: boolean;
+  readonly startedAt: Date;
+}
+
+export async function concludeSearch(
+  found: RaceSearchResults,
+  origin: SearchOrigin,
+  { signal, commandLine }: Pick<Session, 'signal' | 'commandLine'>,
+): Promise<RaceResults> {
+  const { spec, given } = origin;
+  const { store, source, junit } = withDefaults('races', given);
+  const startedAt = origin.startedAt.toISOString();
+  const folder = createSearchFolder(store, spec, startedAt);
+  const results = resultsOf(found, origin, folder, signal.aborted);
+  const { findings } = results;
+  for (const finding of findings) replaceFile(finding.file, formatFindingFile(spec.target, given, finding));
+  if (results.newlyAccepted > 0) addAccepted(results.acceptedFile, spec.target, findings);
+  const locations = findings.flatMap(({ steps }) => steps.flatMap((step) => step.source ?? []));
+  const search = {
+    versions: { ftest: version, ...(build && { build }), node: process.versions.node },
+    commandLine: maskSecrets(commandLine ?? results.reproduce ?? ''),
+    startedAt,
+    results,
+    excerpts: source ? readExcerpts(locations) : {},
+  };
+  writeSearch(folder, search);
+  const xml = renderRacesJunit(results);
+  replaceFile(join(folder, 'junit.xml'), xml);
+  if (junit !== undefined) writeFileSync(junit, xml);
+  if (results.report !== null) {
+    const { renderRacesPage } = await import('../../reports/races/races-page.ts');
+    replaceFile(results.report, renderRacesPage(search));
+  }
+  return results;
+}
+
+function resultsOf(found: RaceSearchResults, origin: SearchOrigin, folder: string, interrupted: boolean): RaceResults {
+  const { spec, given, accepted, isByValue, startedAt } = origin;
+  const names = fileNamesOf(found.findings);
+  const findings = found.findings.map((finding, index): ReportedRace => {
+    const file = join(folder, findingsFolder, names[index]!);
+    const fails = !given.accept && isFailing(finding.kind, given.strict);
+    return { ...finding, fails, file, replay: isByValue ? null : replayCommandOf(file, { test: given.test }) };
+  });
+  const search = { ...found, findings, interrupted, newlyAccepted: given.accept ? findings.length : 0 };
+  const isComplete = given.workload === undefined && whyInconclusive(search) === undefined;
+  return {
+    ...verdictOfRaces(search),
+    target: spec.target,
+    runtime: spec.runtime,
+    seed: spec.seed,
+    ...search,
+    acceptedFile: given.acceptedFile ?? defaultAcceptedFile,
+    stale: staleEntries(accepted.entries, found, isComplete),
+    ignored: accepted.ignore,
+    reproduce: isByValue ? null : searchCommandOf(origin),
+    store: folder,
+    report: given.report === false ? null : join(folder, 'index.html'),
+    wallMs: Date.now() - startedAt.getTime(),
+  };
+}
+
+const flagsOf = (options: GivenOptions<'races'>): readonly string[] =>
+  testOptionsIn(options).map(([name, value]) =>
+    value === true ? `--${name}` : `--${name} ${shellWord(String(value))}`,
+  );
+
+function searchCommandOf({ spec, given }: SearchOrigin): string {
+  const limit = given.forMs === undefined ? [] : [`--for ${given.forMs / 1000}`];
+  return ['ftest races', shellWord(spec.target), ...flagsOf(given), ...limit, `--seed ${spec.seed}`].join(' ');
+}
+
+export const replayCommandOf = (file: string, options: GivenOptions<'races'>): string =>
+  ['ftest replay', shellWord(file), ...flagsOf(options)].join(' ');

@@ -1,0 +1,113 @@
+/** The file that keeps a finding as a test. It names the test, the requests, and their order, but no seed. */
+
+import { Document } from 'yaml';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import type { RaceFinding, RaceIdentity, RaceOrder } from '../../harness/races/results.ts';
+import { maskSecrets } from '../../harness/secrets/secrets.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
+import { displayText } from '../../history/display.ts';
+import { type GivenOptions, type Option, optionsOf } from '../options/table.ts';
+import { readIdentity } from './accepted-file.ts';
+import { readText, YamlFile, type YamlValue } from './yaml-file.ts';
+
+const formatVersion = 1;
+const nameLengthMax = 80;
+
+/** The options that decide what a search tests. The others control its extent and its output. */
+const testFields = [
+  'config',
+  'workload',
+  'test',
+  'runtime',
+  'nodes',
+  'targetOption',
+  'audit',
+  'strict',
+  'acceptedFile',
+];
+
+const testOptions = (): readonly Option[] => optionsOf('races').filter(({ field }) => testFields.includes(field));
+
+export interface KeptFinding {
+  readonly target: string;
+  readonly options: GivenOptions<'races'>;
+  readonly race: RaceIdentity & Pick<RaceFinding, 'form' | 'order'>;
+}
+
+/** Returns the flag names and the values of the options that decide what is tested, without secrets. */
+export function testOptionsIn(options: Readonly<Record<string, unknown>>): readonly (readonly [string, unknown])[] {
+  return testOptions().flatMap(({ name, field }) => {
+    const value = options[field];
+    if (value === undefined || value === false) return [];
+    return [[name, field === 'test' || field === 'targetOption' ? maskSecrets(String(value)) : value] as const];
+  });
+}
+
+/** Returns a distinct file name for each finding, such as `state-post-orders-id-pay.yaml`. */
+export function fileNamesOf(findings: readonly RaceIdentity[]): readonly string[] {
+  const names = new Set<string>();
+  for (const { kind, requests } of findings) {
+    const words = [kind, ...new Set(requests)]
+      .join(' ')
+      .toLowerCase()
+      .match(/[a-z\d]+/g)!;
+    const stem = words.join('-').slice(0, nameLengthMax);
+    let name = `${stem}.yaml`;
+    for (let number = 2; names.has(name); number++) name = `${stem}-${number}.yaml`;
+    names.add(name);
+  }
+  return [...names];
+}
+
+export function formatFindingFile(target: string, options: GivenOptions<'races'>, finding: RaceFinding): string {
+  const { kind, requests, places, form, order, scenario, headline } = finding;
+  const test = Object.fromEntries(testOptionsIn({ ...options, workload: scenario ?? options.workload }));
+  const content = { version: formatVersion, target, ...test, race: { kind, requests, places, form, order } };
+  const document = new Document(content, { aliasDuplicateObjects: false });
+  document.commentBefore = ` ${displayText(headline)}\n ftest replay checks whether this still happens.`;
+  return document.toString({ lineWidth: 0 });
+}
+
+/** Distinguishes such a file from a schedule file, even if it is malformed. */
+export const isFindingFile = (path: string): boolean =>
+  /^["']?race["']? *:/m.test(orUndefined(() => readText(path)) ?? '');
+
+/** Throws a BadInput that names the line. */
+export function readFindingFile(path: string): KeptFinding {
+  const { root } = new YamlFile(path, readText(path));
+  const version = root.entries().get('version');
+  if (version !== undefined && version.count() > formatVersion)
+    version.refuse(`the file has version ${version.count()}, which needs a newer ftest`);
+  const fields = root.fields(['version', 'target', 'race', ...testOptions().map(({ name }) => name)]);
+  const given = testOptions().filter(({ name }) => !fields[name]!.isAbsent);
+  const race = fields.race!.fields(['kind', 'requests', 'places', 'form', 'order']);
+  return {
+    target: fields.target!.text(),
+    options: Object.fromEntries(given.map((option) => [option.field, readOption(option, fields[option.name]!)])),
+    race: {
+      ...readIdentity(race),
+      form: race.form.oneOf(['twice', 'pair', 'job', 'crash']),
+      order: readOrder(race.order),
+    },
+  };
+}
+
+function readOption({ type, name }: Option, value: YamlValue): unknown {
+  const word = value.word();
+  try {
+    return type.parse(word, name);
+  } catch (error) {
+    if (!(error instanceof BadInput)) throw error;
+    return value.refuse(error.message);
+  }
+}
+
+function readOrder(value: YamlValue): RaceOrder {
+  const { first, holds, copies } = value.fields(['first', 'holds', 'copies']);
+  const points = holds.items().map((hold) => hold.fields(['site', 'skip']));
+  return {
+    first: first.oneOf([0, 1]),
+    holds: points.map(({ site, skip }) => ({ site: site.text(), skip: skip.count() })),
+    copies: copies.oneOf([1, 2]),
+  };
+}

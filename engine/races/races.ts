@@ -1,0 +1,68 @@
+/** `races`: searches an application for races, and stores the findings. */
+
+import type { RaceSettings } from '../../harness/races/results.ts';
+import type { RaceResults } from '../../harness/races/verdict.ts';
+import { registerCommand } from '../../harness/secrets/secrets.ts';
+import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
+import type { Workload } from '../../harness/spec/test-parts.ts';
+import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import { readOptions } from '../options/read-options.ts';
+import { type GivenOptions, type LibraryOptions, withDefaults } from '../options/table.ts';
+import { type Controls, type ProgressEvent, splitControls } from '../progress.ts';
+import { reportedToJunit } from '../runs/runs-results.ts';
+import { checkStore, checkWritable } from '../runs/writable.ts';
+import { splitParts } from '../spec/parts.ts';
+import { accepts, defaultAcceptedFile, readAccepted } from './accepted-file.ts';
+import { concludeSearch } from './conclude-search.ts';
+import { searchRaces } from './search.ts';
+
+/** The options of `ftest races`. */
+export interface RacesOptions extends Omit<LibraryOptions<'races'>, 'workload'>, Controls {
+  /** The name of a target in the config file, or the result of defineTarget. */
+  readonly target: string | ContainerSystem;
+  /** The name of a scenario, or the result of defineScenario. Default: all of the target's scenarios. */
+  readonly workload?: string | Workload | undefined;
+}
+
+/**
+ * Records the requests of sequential tests, runs them concurrently and with crashes, and reports the outcomes that no
+ * serial order has. Resolves with the output of `ftest races --json`. Throws a BadInput for an invalid option or file.
+ */
+export async function races(input: RacesOptions): Promise<RaceResults> {
+  const startedAt = new Date();
+  const [session, { target, workload, ...fields }] = splitControls(input);
+  const { names, byValue } = splitParts({ target, workload });
+  if (names.target === undefined) throw SpecError.missingValue('target is missing: name an application');
+  const given = readOptions('races', { ...fields, workload: names.workload }, ['target']);
+  checkOptions(given);
+  registerCommand(given.test ?? '');
+  const mustExist = given.acceptedFile !== undefined && !given.accept;
+  const accepted = readAccepted(given.acceptedFile ?? defaultAcceptedFile, names.target, mustExist);
+  const settings: RaceSettings = {
+    ignore: accepted.ignore,
+    isAccepted: (identity) => accepted.entries.some((entry) => accepts(entry, identity)),
+  };
+
+  let started: TestSpec | undefined;
+  const emit = (event: ProgressEvent): unknown => {
+    if (event.type === 'start') {
+      // A misspelt target should not leave an empty store behind.
+      checkStore(withDefaults('races', given).store);
+      started = event.spec;
+    }
+    return session.emit(event);
+  };
+  try {
+    const { spec, ...found } = await searchRaces({ ...given, target, workload }, settings, { ...session, emit });
+    return await concludeSearch(found, { spec, given, accepted, isByValue: byValue !== undefined, startedAt }, session);
+  } catch (error) {
+    throw started === undefined ? error : reportedToJunit(error, started, given.junit);
+  }
+}
+
+function checkOptions({ junit, accept, acceptedFile, queue, runtime = 'sim' }: GivenOptions<'races'>): void {
+  if (junit !== undefined) checkWritable('--junit', junit);
+  if (accept) checkWritable('--accepted-file', acceptedFile ?? defaultAcceptedFile);
+  if (queue !== undefined && runtime !== 'sim')
+    throw SpecError.conflict(`races can use a queue only in the simulator: remove --queue or --runtime ${runtime}`);
+}

@@ -1,0 +1,54 @@
+/** Decides whether a finding that was kept as a test still occurs. */
+
+import type { Validity } from '../../checkers/checker.ts';
+import type { RaceFinding, RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
+import { areSameRequests, hasFullyPassed, isFailing } from '../../harness/races/verdict.ts';
+import { displayList, plural } from '../../history/display.ts';
+import { describePair } from '../../reports/races/races-text.ts';
+import { type AcceptedRaces, accepts } from './accepted-file.ts';
+import type { KeptFinding } from './finding-file.ts';
+
+export interface Recheck {
+  readonly valid: Validity;
+  readonly reason: string;
+  readonly race?: RaceFinding;
+}
+
+/**
+ * Limits a search to the finding's pair. The finding counts even if the team has accepted it. Another difference counts
+ * only if it would fail a search, because it would otherwise end the pair before its last order.
+ */
+export function recheckSettings({ race, options }: KeptFinding, { ignore, entries }: AcceptedRaces): RaceSettings {
+  const others = entries.filter((entry) => !accepts(entry, race));
+  return {
+    ignore,
+    only: [race],
+    isAccepted: (identity) =>
+      (identity.kind !== race.kind && !isFailing(identity.kind, options.strict)) ||
+      others.some((entry) => accepts(entry, identity)),
+  };
+}
+
+/** A finding is gone only if its pair still exists, and every order of that pair has passed. */
+export function verdictOfRecheck({ race }: KeptFinding, search: RaceSearchResults): Recheck {
+  const finding = search.findings.find(({ kind }) => kind === race.kind) ?? search.findings[0];
+  if (finding !== undefined) {
+    const sharesPlace = race.places.length === 0 || race.places.some((place) => finding.places.includes(place));
+    const reason = finding.kind === race.kind && sharesPlace ? 'reproduced' : 'the pair has another finding';
+    return { valid: false, reason, race: finding };
+  }
+  const unknown = (cause: string): Recheck => ({ valid: 'unknown', reason: `unknown: ${cause}` });
+  if (search.problems.length > 0) return unknown(search.problems.join('\n'));
+  const pairs = search.pairs.filter(
+    ({ form, requests }) => form === race.form && areSameRequests(requests, race.requests),
+  );
+  if (pairs.length === 0) return unknown(`the recording of the test has no pair "${describePair(race)}"`);
+  const incomplete = pairs.find((pair) => !hasFullyPassed(pair));
+  if (incomplete?.reason !== undefined) return unknown(`the pair was not tested, because ${incomplete.reason}`);
+  if (incomplete !== undefined) return unknown('the time limit was reached before the last order: raise --for');
+  const orders = pairs.reduce((sum, pair) => sum + pair.orders, 0);
+  if (orders === 0) return unknown('no order of the pair was tested');
+  const kinds = [...new Set(search.accepted.map(({ kind }) => kind))];
+  const remark = kinds.length === 0 ? '' : `; differences that do not fail remain (${displayList(kinds)})`;
+  return { valid: true, reason: `not reproduced, in ${plural(orders, 'order')}${remark}` };
+}

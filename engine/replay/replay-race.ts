@@ -1,0 +1,61 @@
+/** Replays a finding of `races`: records its test again, and tests only its pair of requests. */
+
+import { shellWord } from '../../harness/diagnostics/shell-word.ts';
+import { registerCommand } from '../../harness/secrets/secrets.ts';
+import { SpecError } from '../../harness/spec/spec.ts';
+import type { GivenOptions } from '../options/table.ts';
+import type { Session } from '../progress.ts';
+import { defaultAcceptedFile, readAccepted } from '../races/accepted-file.ts';
+import { replayCommandOf } from '../races/conclude-search.ts';
+import { readFindingFile } from '../races/finding-file.ts';
+import { recheckSettings, verdictOfRecheck } from '../races/recheck.ts';
+import { searchRaces } from '../races/search.ts';
+import type { Parts } from '../spec/parts.ts';
+import type { ReplayedSchedule } from './replay-schedules.ts';
+
+/** Throws a BadInput if the file or its test is invalid. */
+export async function replayRace(
+  file: string,
+  { config, runtime, forMs, test: givenTest }: GivenOptions<'replay'>,
+  parts: Parts,
+  session: Session,
+): Promise<ReplayedSchedule> {
+  const kept = readFindingFile(file);
+  const { options } = kept;
+  const test = testCommandFor(options.test, givenTest);
+  const { acceptedFile } = options;
+  const accepted = readAccepted(acceptedFile ?? defaultAcceptedFile, kept.target, acceptedFile !== undefined);
+  const input = {
+    ...options,
+    target: parts.target ?? kept.target,
+    workload: options.workload && (parts.workload ?? options.workload),
+    config: config ?? options.config,
+    runtime: runtime ?? options.runtime,
+    test,
+    forMs,
+  };
+  const search = await searchRaces(input, recheckSettings(kept, accepted), session);
+  for (const message of search.warnings) session.emit({ type: 'warning', message });
+  const recheck = verdictOfRecheck(kept, search);
+  const { race } = recheck;
+  if (race === undefined) session.signal.throwIfAborted();
+  return {
+    file,
+    ...recheck,
+    runs: search.counts.runs,
+    violation: race === undefined ? null : { checker: 'races', kind: race.kind, reason: race.headline, isVisible: true },
+    reproduce: replayCommandOf(file, { config, runtime, test }),
+  };
+}
+
+/** The file may come from someone else, so its test command runs only if the caller gives it again. */
+function testCommandFor(stored: string | undefined, given: string | undefined): string | undefined {
+  if (stored === undefined) return undefined;
+  if (given === undefined) {
+    throw SpecError.missingValue(
+      `the finding has a test command, which runs only if you give it: add --test ${shellWord(stored)}`,
+    );
+  }
+  registerCommand(given);
+  return given;
+}

@@ -1,0 +1,94 @@
+/** The verdict of a search for races. */
+
+import type { Validity } from '../../checkers/checker.ts';
+import type { RaceKind } from '../../checkers/serial/outcome.ts';
+import { plural } from '../../history/display.ts';
+import type { RaceFinding, RaceIdentity, RacePair, RaceSearchResults } from './results.ts';
+
+/** A finding of a search that has ended. */
+export interface ReportedRace extends RaceFinding {
+  /** Whether it makes the search invalid. That is false after `accept`, and for `reply` and `error` without `strict`. */
+  readonly fails: boolean;
+  /** The file with which `replay` checks it again. */
+  readonly file: string;
+  /** The command that does so, or null if a part of the test was passed by value. */
+  readonly replay: string | null;
+}
+
+/** An entry of the accepted file that the search did not need. */
+export interface StaleRace extends RaceIdentity {
+  /** Its line in the file. */
+  readonly line: number;
+  /** A clause that says why it is stale. */
+  readonly reason: string;
+}
+
+/** The result of `races`. */
+export interface RaceResults extends RaceSearchResults {
+  /** False if a finding fails. Otherwise unknown if nothing was tested, a test had a problem, or the search was interrupted. */
+  readonly valid: Validity;
+  /** The reason for the verdict, in one line. */
+  readonly reason: string;
+  /** The findings that were not in the accepted file, the most serious first. */
+  readonly findings: readonly ReportedRace[];
+  /** The name of the target. */
+  readonly target: string;
+  /** The name of the runtime. */
+  readonly runtime: string;
+  /** The seed of the search. */
+  readonly seed: number;
+  /** Whether a signal stopped the search. */
+  readonly interrupted: boolean;
+  /** The path of the accepted file, which need not exist. */
+  readonly acceptedFile: string;
+  /** The number of findings that `accept` has added to that file. */
+  readonly newlyAccepted: number;
+  /** The entries of that file that were not needed. */
+  readonly stale: readonly StaleRace[];
+  /** The tables and columns that the file excludes from the comparison. */
+  readonly ignored: readonly string[];
+  /** The command that repeats the search, or null if a part of the test was passed by value. */
+  readonly reproduce: string | null;
+  /** The folder of the stored search. */
+  readonly store: string;
+  /** The path of its HTML report, or null if none was written. */
+  readonly report: string | null;
+  /** The duration of the search. */
+  readonly wallMs: number;
+}
+
+export const isFailing = (kind: RaceKind, isStrict = false): boolean =>
+  isStrict || kind === 'state' || kind === 'crash';
+
+/** Whether two lists name the same requests, in any order. */
+export const areSameRequests = (one: readonly string[], other: readonly string[]): boolean =>
+  JSON.stringify(one.toSorted()) === JSON.stringify(other.toSorted());
+
+/** Whether every order of a pair was tested without a finding. */
+export const hasFullyPassed = ({ status, reason, ordersLeftOut }: RacePair): boolean =>
+  (status === 'passed' || status === 'accepted') && reason === undefined && ordersLeftOut === 0;
+
+type Extent = Pick<RaceResults, 'counts' | 'problems' | 'interrupted'>;
+
+/** Returns why a search cannot be valid even if it has no finding, or undefined if it can. */
+export function whyInconclusive({ counts, problems, interrupted }: Extent): string | undefined {
+  if (interrupted) return 'the search was interrupted';
+  if (problems.length > 0) return problems[0]!.split('\n', 1)[0]!.replace(/[.:]$/, '');
+  if (counts.pairsTested > 0) return undefined;
+  return counts.pairsLeftOut > 0 ? 'the time limit was reached before any pair was tested' : 'no pair could be tested';
+}
+
+export function verdictOfRaces(
+  search: Extent & Pick<RaceResults, 'findings' | 'accepted' | 'newlyAccepted'>,
+): Pick<RaceResults, 'valid' | 'reason'> {
+  const { findings, accepted, newlyAccepted, counts } = search;
+  const found = plural(findings.length, 'finding');
+  if (findings.some(({ fails }) => fails)) return { valid: false, reason: found };
+  const obstacle = whyInconclusive(search);
+  if (obstacle !== undefined) return { valid: 'unknown', reason: obstacle };
+  if (newlyAccepted > 0) return { valid: true, reason: `${found} accepted` };
+  if (findings.length > 0) return { valid: true, reason: `${found} in which only the replies differ` };
+  const share = counts.pairsTested < counts.pairs ? `${counts.pairsTested} of ` : '';
+  const noun = accepted.length > 0 ? 'new finding' : 'finding';
+  return { valid: true, reason: `no ${noun} in ${share}${plural(counts.pairs, 'pair')}` };
+}

@@ -1,0 +1,103 @@
+/** The pane of one finding in the report of a search for races. */
+
+import type { Json, Reply, Row, RowDifference, TableDifference } from '../../checkers/serial/outcome.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import type { ReportedRace } from '../../harness/races/verdict.ts';
+import { displayText, plural, truncate } from '../../history/display.ts';
+import { type Markup, markup, type Part } from '../html/markup.ts';
+import { scrollable, table } from '../html/page.ts';
+import { facts } from '../html/shell.ts';
+import { describeRequests } from './races-text.ts';
+
+const valueLengthMax = 400;
+
+export const kindBadge = ({ kind, fails }: ReportedRace): Markup =>
+  markup`<span class="count${fails ? ' wrong' : ''}">${kind}</span>`;
+
+export const commandView = (command: string): Markup => markup`<code class="command">${asTyped(command)}</code>`;
+
+export const detailsView = ({ details }: ReportedRace): Markup =>
+  markup`<dl class="race-details">${details.map(
+    ({ subject, text }) => markup`<dt><code>${displayText(subject)}</code></dt><dd>${displayText(text)}</dd>`,
+  )}</dl>`;
+
+/** @param steps the lane viewer */
+export function findingView(finding: ReportedRace, steps: Markup, isSimulated: boolean): Markup {
+  const { headline, explanation, differences, form } = finding;
+  const runName = form === 'crash' ? 'With the crash' : 'Concurrent';
+  return markup`<article class="race">${[
+    markup`<h2>${displayText(headline)}</h2>`,
+    detailsView(finding),
+    explanation.map((sentence) => markup`<p class="lead">${withCodeSpans(sentence)}</p>`),
+    markup`<h3>Differences from the most similar serial run</h3>`,
+    differences.map((difference) => differenceView(difference, runName)),
+    repliesView(finding, runName),
+    markup`<h3>Steps</h3>${steps}<h3>Check it again</h3>`,
+    originView(finding, isSimulated),
+  ]}</article>`;
+}
+
+const withCodeSpans = (sentence: string): Part =>
+  displayText(sentence)
+    .split(/`([^`]*)`/)
+    .map((part, index) => (index % 2 === 0 ? part : markup`<code>${part}</code>`));
+
+const valueView = (value: Json | undefined): Part =>
+  value === undefined ? null : markup`<code>${displayText(truncate(JSON.stringify(value), valueLengthMax))}</code>`;
+
+function differenceView({ table: name, inserted, rows }: TableDifference, runName: string): Markup {
+  const all = rows.flatMap(({ before, actual, serial }) => Object.keys({ ...before, ...actual, ...serial }));
+  // The columns that differ must be visible without scrolling.
+  const columns = [
+    ...new Set([...all.filter((column) => column === 'id'), ...rows.flatMap((row) => row.columns), ...all]),
+  ];
+  const head = ['Run', ...columns].map((column) => markup`<th scope="col">${displayText(column)}</th>`);
+  const counts =
+    inserted.actual === inserted.serial ? '' : `: ${plural(inserted.actual, 'new row')} instead of ${inserted.serial}`;
+  return markup`<h4><code>${displayText(name)}</code>${counts}</h4>${scrollable(
+    `Rows of ${name} that differ`,
+    markup`<table class="race-rows"><thead><tr>${head}</tr></thead>${rows.map((row) => versionsView(row, columns, runName))}</table>`,
+  )}`;
+}
+
+/** Renders one row as it was before the requests, after the serial run, and after the run of the finding. */
+function versionsView(difference: RowDifference, columns: readonly string[], runName: string): Markup {
+  const { before, serial, actual, columns: differing } = difference;
+  const version = (label: string, row: Row | null, tone: string): Markup => {
+    const cell = (column: string): Markup =>
+      tone !== '' && differing.includes(column)
+        ? markup`<td class="${tone}"><strong>${valueView(row?.[column])}</strong></td>`
+        : markup`<td>${valueView(row?.[column])}</td>`;
+    const cells = row === null ? markup`<td colspan="${columns.length}">no such row</td>` : columns.map(cell);
+    return markup`<tr class="${differing.length === 0 ? tone : ''}"><th scope="row">${label}</th>${cells}</tr>`;
+  };
+  return markup`<tbody>${before && version('Before', before, '')}${version('Serial', serial, 'serial')}${version(runName, actual, 'actual')}</tbody>`;
+}
+
+function replyView(reply: Reply | null | undefined): Part {
+  if (!reply) return 'not sent';
+  return reply.status === undefined ? 'no reply' : markup`${reply.status} (${reply.kind}) ${valueView(reply.body)}`;
+}
+
+function repliesView({ form, replies, serialReplies }: ReportedRace, runName: string): Markup {
+  const sent = (all: ReportedRace['replies']): Part =>
+    all.map((reply) => reply && markup`<div>${replyView(reply)}</div>`);
+  const rows =
+    form === 'crash'
+      ? [['Reply', sent(serialReplies), sent(replies)]]
+      : replies.map((reply, index) => [`Request ${index + 1}`, replyView(serialReplies[index]), replyView(reply)]);
+  const head = ['Request', 'Serial', form === 'crash' ? 'Retry after the crash' : runName];
+  return markup`<h4>Replies</h4><div class="race-replies">${table('Replies', head, rows)}</div>`;
+}
+
+function originView(finding: ReportedRace, isSimulated: boolean): Markup {
+  const { scenario, requestNumbers, order, alsoWith, file, replay } = finding;
+  const rows: (readonly [string, Part])[] = [
+    ['position', `request ${[...new Set(requestNumbers)].join(' and ')} of ${scenario ?? 'the test command'}`],
+    ['copies of the application', order.copies],
+  ];
+  if (alsoWith.length > 0) rows.push(['also seen, unconfirmed', alsoWith.map(describeRequests).join('; ')]);
+  rows.push(replay === null ? ['file for replay', markup`<code>${file}</code>`] : ['replay', commandView(replay)]);
+  if (replay !== null && isSimulated) rows.push(['with real processes', commandView(`${replay} --runtime process`)]);
+  return facts(rows);
+}

@@ -1,0 +1,171 @@
+/** Renders the report of a search for races as one self-contained file. */
+
+import type { Validity } from '../../checkers/checker.ts';
+import type { RaceFinding, RacePair } from '../../harness/races/results.ts';
+import { areSameRequests, type RaceResults } from '../../harness/races/verdict.ts';
+import { capitalize, displayCount, displayMs, displayText, plural } from '../../history/display.ts';
+import { laneView } from '../html/lane-view.ts';
+import { type Markup, markup, type Part } from '../html/markup.ts';
+import {
+  builtAssets,
+  classOf,
+  type PageAssets,
+  renderPage,
+  section,
+  table,
+  truncationHint,
+  wordOf,
+} from '../html/page.ts';
+import { facts, type KeyHelp, panes, renderShell, withCount } from '../html/shell.ts';
+import { figures } from '../html/summary.ts';
+import type { StoredSearch } from '../store/stored-search.ts';
+import { commandView, detailsView, findingView, kindBadge } from './finding-view.ts';
+import { traceOf } from './race-trace.ts';
+import { describeLeftOut, describePair, describeRequests, describeStale } from './races-text.ts';
+
+const pairsShownMax = 2000;
+
+const keys: KeyHelp = [
+  ['1 to 3', 'Switch between the views'],
+  ['?', 'Open or close this help'],
+  ['↑ ↓ Home End', 'Move between steps'],
+  ['Enter', 'Open folded steps'],
+];
+
+/** In the order of the table of pairs. */
+const statuses: Readonly<Record<RacePair['status'], readonly [label: string, tone: Validity]>> = {
+  finding: ['differs', false],
+  'not-tested': ['not tested', 'unknown'],
+  accepted: ['accepted', true],
+  passed: ['passed', true],
+  'left-out': ['left out', 'unknown'],
+};
+
+export function renderRacesPage(search: StoredSearch, assets: PageAssets = builtAssets()): string {
+  const { results, excerpts } = search;
+  const { valid, target, seed, runtime, findings } = results;
+  const lanes = findings.map((finding, index) => laneView(`steps-${index + 1}`, traceOf(finding, excerpts)));
+  const findingPanes = findings.map((finding, index) => ({
+    id: `finding-${index + 1}`,
+    label: markup`${index + 1} ${kindBadge(finding)}`,
+    content: findingView(finding, lanes[index]!.content, runtime === 'sim'),
+  }));
+  const findingsView = {
+    id: 'findings',
+    label: withCount('Findings', `${findings.length}`),
+    content: panes('Findings', 'row', findingPanes),
+  };
+  const views = [
+    { id: 'races', label: 'Summary', content: summaryView(results) },
+    ...(findings.length === 0 ? [] : [findingsView]),
+    { id: 'setup', label: 'Setup', content: setupView(search) },
+  ];
+  return renderPage(
+    {
+      title: `${wordOf[`${valid}`]}: races in ${target}`,
+      ...renderShell({ valid, identity: [target, 'races', `seed ${seed}`], views, keys }),
+      data: new Map(lanes.map(({ data }) => data)),
+    },
+    assets,
+  );
+}
+
+function summaryView(results: RaceResults): Part {
+  const { reason, problems, findings, counts, wallMs } = results;
+  const items = findings.map(
+    (finding, index) =>
+      markup`<li>${kindBadge(finding)} <a href="#finding-${index + 1}">${displayText(finding.headline)}</a>${detailsView(finding)}</li>`,
+  );
+  return [
+    markup`<h2 class="headline">${capitalize(displayText(reason))}</h2>`,
+    markup`<p class="context">A finding is an outcome that the application did not produce when it got the same requests one after the other. Whether it is harmful depends on your application.</p>`,
+    problems.map((problem) => markup`<pre class="race-problem">${problem}</pre>`),
+    items.length === 0 ? null : markup`<ol class="race-list">${items}</ol>`,
+    figures([
+      [
+        displayCount(counts.requests),
+        'Requests',
+        `${counts.writingRequests} with writes, ${counts.distinctRequests} of those distinct`,
+      ],
+      [
+        `${displayCount(counts.pairsTested)} of ${displayCount(counts.pairs)}`,
+        'Pairs tested',
+        'Two requests, or one with a crash or its job',
+      ],
+      [displayCount(counts.orders), 'Orders compared', `${plural(counts.runs, 'run')} in ${displayMs(wallMs)}`],
+    ]),
+    limitsView(results),
+    pairsView(results),
+    acceptedView(results),
+  ];
+}
+
+function limitsView(results: RaceResults): Part {
+  const { warnings, backgroundPlaces, ignored, acceptedFile, interrupted } = results;
+  const leftOut = describeLeftOut(results);
+  const limits = [
+    interrupted && 'The search was interrupted.',
+    leftOut !== undefined && `Left out: ${leftOut}.`,
+    backgroundPlaces.length > 0 &&
+      `Not compared, because it also changes without a request: ${backgroundPlaces.join(', ')}.`,
+    ignored.length > 0 && `Ignored by ${acceptedFile}: ${ignored.join(', ')}.`,
+    ...warnings,
+  ].filter((limit) => limit !== false);
+  if (limits.length === 0) return null;
+  return markup`<div class="untested"><h3>Limits of this search</h3><ul>${limits.map((limit) => markup`<li>${displayText(limit)}</li>`)}</ul></div>`;
+}
+
+function pairsView({ pairs, findings }: RaceResults): Part {
+  if (pairs.length === 0) return null;
+  const sorted = Object.keys(statuses).flatMap((status) => pairs.filter((pair) => pair.status === status));
+  const rows = sorted
+    .slice(0, pairsShownMax)
+    .map((pair) => [
+      displayText(describePair(pair)),
+      resultView(pair, findings),
+      displayText(`${pair.scenario ?? ''} #${[...new Set(pair.requestNumbers)].join(', #')}`),
+      pair.ordersLeftOut === 0 ? pair.orders : `${pair.orders} of ${pair.orders + pair.ordersLeftOut}`,
+    ]);
+  const content = table('Pairs', ['Requests', 'Result', 'Position in the test', 'Orders'], rows, 3);
+  return section('pairs', 'Pairs', content, truncationHint(rows.length, pairs.length));
+}
+
+function resultView(pair: RacePair, findings: readonly RaceFinding[]): Markup {
+  const isPartial = pair.status === 'passed' && pair.ordersLeftOut > 0;
+  const [label, tone] = isPartial ? (['partly tested', 'unknown'] as const) : statuses[pair.status];
+  const hasPair = ({ form, requests, alsoWith }: RaceFinding): boolean =>
+    pair.status === 'finding' &&
+    (form === 'crash') === (pair.form === 'crash') &&
+    [requests, ...alsoWith].some((names) => areSameRequests(names, pair.requests));
+  const links = findings.map((finding, index) =>
+    hasPair(finding) ? markup` <a href="#finding-${index + 1}">finding ${index + 1}</a>` : null,
+  );
+  const reason = pair.reason === undefined ? null : `, because ${displayText(pair.reason)}`;
+  return markup`<span class="verdict ${classOf[`${tone}`]}">${label}</span>${reason}${links}`;
+}
+
+function acceptedView({ accepted, stale, acceptedFile }: RaceResults): Part {
+  if (accepted.length + stale.length === 0) return null;
+  const rows = accepted.map(({ kind, requests, places }) =>
+    [describeRequests(requests), kind, places.join(', ')].map(displayText),
+  );
+  return section(
+    'accepted',
+    `Accepted in ${acceptedFile}`,
+    stale.map((entry) => markup`<p class="warning">Stale: ${displayText(describeStale(acceptedFile, entry))}.</p>`),
+    rows.length === 0 ? null : table('Accepted differences', ['Requests', 'Kind', 'Tables and columns'], rows),
+  );
+}
+
+function setupView({ results, versions, startedAt }: StoredSearch): Markup {
+  const { target, runtime, seed, reproduce } = results;
+  const rows: (readonly [string, Part])[] = [
+    ['target', target],
+    ['runtime', runtime],
+    ['seed', seed],
+    ['started', startedAt],
+    ['versions', `ftest ${versions.ftest}, Node.js ${versions.node}`],
+  ];
+  if (reproduce !== null) rows.push(['repeat', commandView(reproduce)]);
+  return section('settings', 'Setup', facts(rows));
+}

@@ -1,0 +1,36 @@
+/** Reports the progress of `ftest races`: as a live view on a terminal, or as periodic lines elsewhere. */
+
+import type { RaceCounts } from '../../harness/races/results.ts';
+import { plural } from '../../history/display.ts';
+import type { Display } from '../terminal/progress.ts';
+import { describeTested } from './races-text.ts';
+
+export interface RacesSnapshot {
+  /** Undefined until a test has been recorded. */
+  readonly counts: RaceCounts | undefined;
+  readonly elapsedMs: number;
+}
+
+const lineEveryMs = 10_000;
+
+export const describeProgress = ({ counts }: RacesSnapshot): string =>
+  counts === undefined || counts.requests === 0
+    ? 'starting the application and recording the tests'
+    : `${plural(counts.requests, 'request')}; tested ${describeTested(counts)}`;
+
+export async function startRacesDisplay(
+  stream: NodeJS.WriteStream,
+  isInteractive: boolean,
+): Promise<Display<RacesSnapshot>> {
+  if (isInteractive) return (await import('./live-races.tsx')).startLiveRaces(stream);
+  let printedAtMs = 0;
+  return {
+    update(snapshot) {
+      if (snapshot.elapsedMs - printedAtMs < lineEveryMs) return;
+      printedAtMs = snapshot.elapsedMs;
+      stream.write(`${Math.round(printedAtMs / 1000)} s: ${describeProgress(snapshot)}\n`);
+    },
+    print: (line) => stream.write(`${line}\n`),
+    stop() {},
+  };
+}

@@ -1,0 +1,135 @@
+/** Renders the findings and the summary of a search for races as text. */
+
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import type { RaceFinding } from '../../harness/races/results.ts';
+import type { RaceResults } from '../../harness/races/verdict.ts';
+import { displayMs, displayText, plural, truncate, wrap } from '../../history/display.ts';
+import { verdictSign, verdictWord } from '../explain/verdict.ts';
+import { SummaryWriter, styleOf, type Terminal } from '../terminal/summary-writer.ts';
+import {
+  abridged,
+  describeLeftOut,
+  describePair,
+  describeRequestCounts,
+  describeRequests,
+  describeStale,
+  describeTested,
+  untestedByReason,
+} from './races-text.ts';
+
+const findingLinesMax = 30;
+const headlineLinesMax = 5;
+const explanationLinesMax = 15;
+const subjectWidthMax = 24;
+const pairsListedMax = 3;
+const placesListedMax = 8;
+const reasonsListedMax = 8;
+
+/** Renders a finding in at most 30 lines, with a trailing newline. */
+export function renderRace({ headline, details, explanation }: RaceFinding, terminal: Terminal): string {
+  const wrapped = (text: string, first: string, indent: number): readonly string[] =>
+    wrap(displayText(text), terminal.columns, first, ' '.repeat(indent)).map((line) =>
+      truncate(line, terminal.columns),
+    );
+  const width = Math.min(subjectWidthMax, Math.max(...details.map(({ subject }) => subject.length)));
+  const head = limited(wrapped(headline, '', 0), headlineLinesMax);
+  const cause = limited(
+    explanation.flatMap((sentence) => wrapped(sentence, '  ', 4)),
+    explanationLinesMax,
+  );
+  const rows = details.flatMap(({ subject, text }) =>
+    wrapped(text, `  ${displayText(subject).padEnd(width)}   `, width + 5),
+  );
+  const writer = new SummaryWriter(terminal);
+  for (const line of head) writer.line(writer.styled('bold', line));
+  for (const line of [...limited(rows, findingLinesMax - head.length - cause.length), ...cause]) writer.line(line);
+  return writer.toString();
+}
+
+const limited = (lines: readonly string[], countMax: number): readonly string[] =>
+  lines.length <= countMax ? lines : [...lines.slice(0, countMax - 1), `  … ${lines.length - countMax + 1} more lines`];
+
+/** Renders the verdict, the list of findings, the extent of the search, and the next commands. */
+export function renderRacesSummary(results: RaceResults, terminal: Terminal): string {
+  const { valid, reason, problems } = results;
+  const writer = new SummaryWriter(terminal);
+  // The verdict's line may already have the whole problem.
+  for (const problem of problems.filter((each) => each.replace(/\.$/, '') !== reason)) {
+    for (const line of problem.trimEnd().split(/\r?\n/)) writer.line(displayText(line.replaceAll('\t', '  ')));
+    writer.line();
+  }
+  const verdict = `${verdictWord(valid)} ${verdictSign(valid)} `;
+  writer.hanging(writer.styled(styleOf(valid), verdict), verdict.length, reason);
+  writeFindings(writer, results);
+  writer.line();
+  writeExtent(writer, results);
+  writeAccepted(writer, results);
+  writer.line();
+  writeCommands(writer, results);
+  return writer.toString();
+}
+
+function writeFindings(writer: SummaryWriter, { findings, newlyAccepted }: RaceResults): void {
+  writer.numbered(
+    findings.map((finding) => {
+      const { kind, places, alsoWith, fails } = finding;
+      const location = places.length === 0 ? '' : `: ${abridged(places, placesListedMax)}`;
+      const others =
+        alsoWith.length === 0 ? '' : ` (also with ${abridged(alsoWith.map(describeRequests), pairsListedMax, '; ')})`;
+      const effect = fails || newlyAccepted > 0 ? '' : ' (fails only with --strict)';
+      return `${kind}  ${describePair(finding)}${location}${others}${effect}`;
+    }),
+  );
+}
+
+function writeExtent(writer: SummaryWriter, results: RaceResults): void {
+  const { counts, pairs, backgroundPlaces, warnings, wallMs, interrupted } = results;
+  writer.field('requests', describeRequestCounts(counts));
+  const cost = `${plural(counts.runs, 'run')} in ${displayMs(wallMs)}${interrupted ? ', until the interrupt' : ''}`;
+  writer.field('tested', `${describeTested(counts)}; ${cost}`);
+  const leftOut = describeLeftOut(results);
+  if (leftOut !== undefined) writer.field('left out', leftOut);
+  const groups = untestedByReason(pairs);
+  for (const [reason, group] of groups.slice(0, reasonsListedMax)) {
+    const examples = abridged(group.map(describePair), pairsListedMax, '; ');
+    writer.field('untested', `${plural(group.length, 'pair')}, because ${reason}: ${examples}`);
+  }
+  const unlisted = groups.slice(reasonsListedMax).flatMap(([, group]) => group);
+  if (unlisted.length > 0) writer.field('untested', `${plural(unlisted.length, 'more pair')}; --json has all reasons`);
+  if (backgroundPlaces.length > 0)
+    writer.field('ignored', `data that also changes without a request: ${abridged(backgroundPlaces, placesListedMax)}`);
+  for (const warning of warnings) writer.field('warning', warning);
+}
+
+function writeAccepted(writer: SummaryWriter, results: RaceResults): void {
+  const { acceptedFile, accepted, newlyAccepted, ignored, stale } = results;
+  if (ignored.length > 0) writer.field('ignored', `by ${acceptedFile}: ${abridged(ignored, placesListedMax)}`);
+  if (accepted.length > 0) writer.field('accepted', `${plural(accepted.length, 'difference')}, by ${acceptedFile}`);
+  if (newlyAccepted > 0)
+    writer.field('added', `${plural(newlyAccepted, 'finding')} to ${acceptedFile}; review and commit that file`);
+  for (const entry of stale) writer.field('stale', describeStale(acceptedFile, entry));
+}
+
+function writeCommands(writer: SummaryWriter, results: RaceResults): void {
+  const { report, store, reproduce, findings, runtime, newlyAccepted } = results;
+  // Paths and commands are not wrapped, so that they can be pasted.
+  const field = (label: string, text: string): void =>
+    writer.line(`  ${writer.styled('dim', label.padEnd(10))}${displayText(text)}`);
+  field(report === null ? 'store' : 'report', report ?? store);
+  if (reproduce === null) return;
+  const replay = findings[0]?.replay;
+  if (!replay || newlyAccepted > 0) {
+    field('repeat', asTyped(reproduce));
+    return;
+  }
+  field('replay', asTyped(replay));
+  if (runtime === 'sim') writer.field('confirm', 'add --runtime process to that command, to use real processes');
+  writer.field('keep', 'each finding has such a file: copy it into your repository, and replay it after the fix');
+  field('accept', asTyped(`${reproduce} --accept`));
+}
+
+/** Renders every finding, and then the summary. */
+export const renderRaces = (results: RaceResults, terminal: Terminal): string =>
+  [...results.findings.map((finding) => renderRace(finding, terminal)), renderRacesSummary(results, terminal)].join(
+    '\n',
+  );
