@@ -14,7 +14,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { folderWith } from '../../../../targets/real/databases/testing/target.ts';
 import { runAs } from '../../machine/running.ts';
-import { branchKernels, kernelsOf } from '../kernel.ts';
+import { branchKernels, kernelsOf, passCheckpoint } from '../kernel.ts';
 import { hasPython, onMachines, python } from '../testing/machines.ts';
 import { Checkpoint } from './checkpoint.ts';
 import { withImageFolder } from './image-folder.ts';
@@ -24,13 +24,14 @@ const script = readFileSync(new URL('testing/states.py', import.meta.url), 'utf8
 const withStates = (...names) => [python, '-Sc', script, ...names];
 
 /** Runs a command that changes its seed after five seconds. Without a folder, it is never saved or restored. */
-async function branch(command, { imageFolder, project, seed = 2, refusals = new Map() } = {}) {
-  const checkpoint = imageFolder && new Checkpoint(imageFolder, 'test');
-  const sharedBoot = checkpoint && new SharedBoot(await routeAlong([checkpoint]), refusals);
+async function branch(command, { imageFolder, project, seed = 2, names = ['test'], refusals = new Map() } = {}) {
+  const chain = imageFolder && names.map((name) => new Checkpoint(imageFolder, name));
+  const sharedBoot = chain && new SharedBoot(await routeAlong(chain), refusals);
   const { result, transcript } = await onMachines(1, async (addMachine, world) => {
     Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
     const { ended } = addMachine('n1', { project }).start(...command);
     await new Promise((resolve) => world.harness.after(5e9, resolve));
+    for (const _ of names.slice(1)) runAs(undefined, () => passCheckpoint(world));
     runAs(undefined, () => branchKernels(world, seed));
     return ended;
   }).catch((error) => Promise.reject(Object.assign(error, { cause: [...refusals.values()].join() })));
@@ -56,6 +57,8 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
       const made = await branch(command, { imageFolder });
       const played = await branch(command, { imageFolder });
       expect([made, played]).toEqual([uninterrupted, uninterrupted]);
+      const chained = () => branch(command, { imageFolder, names: ['test', 'second'] });
+      expect([await chained(), await chained()]).toEqual([uninterrupted, uninterrupted]);
       const other = await branch(command, { imageFolder, seed: 3 });
       expect(other.observed.threads).not.toBe(uninterrupted.observed.threads);
     });
@@ -64,7 +67,10 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
   test("keeps the changes to the project's folder", async () => {
     const project = folderWith({ 'real/replaced': 'old', 'real/kept': 'old' });
     const command = withStates('project_files', 'locks', 'memory');
-    const restored = await withImageFolder((imageFolder) => branch(command, { imageFolder, project }));
+    const restored = await withImageFolder(async (imageFolder) => {
+      await branch(command, { imageFolder, project });
+      return branch(command, { imageFolder, project, names: ['test', 'second'] });
+    });
     expect(restored).toEqual(await branch(command, { project }));
   });
 

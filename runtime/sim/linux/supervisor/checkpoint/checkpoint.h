@@ -13,6 +13,9 @@
 /* Returns the result of a call of the C library, and fails with the call's text if it is negative. */
 #define CHECKED(call) checked((long)(call), "execute " #call)
 
+/* Marks the variables of one transfer. They are cleared before a machine is saved, because it may have been restored. */
+#define TRANSIENT __attribute__((section("transient_variables")))
+
 /* A growing array. APPEND returns a new item of zeros, and invalidates the pointers to the others. */
 #define LIST(type) struct { type *items; size_t count; }
 #define APPEND(list) \

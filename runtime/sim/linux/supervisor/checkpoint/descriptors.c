@@ -9,7 +9,7 @@ struct slot {
   int number, open_file;
   bool closes_on_exec;
 };
-static LIST(struct slot) slots;
+TRANSIENT static LIST(struct slot) slots;
 
 struct lock {
   pid_t process;
@@ -17,7 +17,7 @@ struct lock {
   enum { POSIX_LOCK, OPEN_FILE_LOCK, WHOLE_FILE_LOCK } kind;
   struct flock range;
 };
-static LIST(struct lock) locks;
+TRANSIENT static LIST(struct lock) locks;
 
 /* The oldest process that has an epoll instance adds its entries. */
 struct epoll_entry {
@@ -27,14 +27,14 @@ struct epoll_entry {
   int ready_rank;
   struct epoll_event event;
 };
-static LIST(struct epoll_entry) entries;
+TRANSIENT static LIST(struct epoll_entry) entries;
 
 /* A variable of the supervisor that is to get a descriptor once the processes exist. */
 struct own_descriptor {
   int *variable;
   int open_file;
 };
-static LIST(struct own_descriptor) own_descriptors;
+TRANSIENT static LIST(struct own_descriptor) own_descriptors;
 
 /* From this number on, no process has a descriptor, and the supervisor keeps those that new processes inherit. */
 static int first_spare_descriptor = 64;

@@ -12,13 +12,13 @@ struct header {
 
 bool is_saving;
 int image;
-struct extent *extents;
+TRANSIENT struct extent *extents;
 
-static size_t extent_count;
-static off_t image_length = sizeof(struct header);
+TRANSIENT static size_t extent_count;
+static off_t image_length;
 static char *mapped_image;
-static char *records;
-static size_t records_length, records_capacity;
+TRANSIENT static char *records;
+TRANSIENT static size_t records_length, records_capacity;
 
 long checked(long result, const char *action) {
   check(result, action);
@@ -39,6 +39,7 @@ _Noreturn void refuse_state(const char *state) {
 }
 
 void create_image(const char *path) {
+  image_length = sizeof(struct header);
   is_saving = true;
   image = checked(openat(IMAGE_FOLDER, path, O_CREAT | O_TRUNC | O_WRONLY, 0600), "create an image");
 }

@@ -1,7 +1,8 @@
 /* The order in which the parts of a machine are saved and restored. */
 #include "checkpoint.h"
 
-/* The linker defines these around the variables that are marked SAVED. */
+/* The linker defines these around the variables that are marked SAVED and TRANSIENT. */
+extern char __start_transient_variables[], __stop_transient_variables[];
 extern char __start_saved_variables[], __stop_saved_variables[];
 
 static void transfer_supervisor(void) {
@@ -30,6 +31,7 @@ static void transfer_kernel(void) {
 
 void save_machine(const char *path) {
   signal(SIGALRM, SIG_IGN);
+  memset(__start_transient_variables, 0, __stop_transient_variables - __start_transient_variables);
   create_image(path);
   for (const struct thread *thread = threads; thread != NULL; thread = thread->next) {
     if (thread->is_stopped) refuse_state("a process that a signal has stopped");

@@ -16,7 +16,7 @@ struct mapping {
   bool is_not_forked, is_wiped_on_fork;
   struct content content;
 };
-static LIST(struct mapping) mappings;
+TRANSIENT static LIST(struct mapping) mappings;
 
 /* The supervisor opens each file once, and all new processes inherit it. */
 struct mapped_file {
@@ -27,7 +27,7 @@ struct mapped_file {
   off_t size;
   struct timespec modified;
 };
-static LIST(struct mapped_file) files;
+TRANSIENT static LIST(struct mapped_file) files;
 
 /* One entry of /proc/PID/smaps. */
 struct listed_mapping {

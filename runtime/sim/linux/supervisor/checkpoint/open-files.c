@@ -32,7 +32,7 @@ struct open_file {
     } event;
   };
 };
-static LIST(struct open_file) files;
+TRANSIENT static LIST(struct open_file) files;
 
 static char *path_of_descriptor(int fd) {
   return format_text("/proc/self/fd/%d", fd);

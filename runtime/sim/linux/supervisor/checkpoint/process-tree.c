@@ -40,7 +40,7 @@ struct process {
   struct rlimit limits[RLIM_NLIMITS];
   struct process_settings settings;
 };
-static LIST(struct process) processes;
+TRANSIENT static LIST(struct process) processes;
 
 /* New processes write a byte to the first when they exist, and read one from the second when they are traced. */
 static int created_pipe[2], traced_pipe[2];

@@ -6,8 +6,8 @@
 enum { AREA_DISTANCE = 1 << 20, DATA_BYTES = 1 << 20, AREA_BYTES = 32 << 20 };
 
 static char data[DATA_BYTES];
-static size_t data_length;
-static LIST(struct call) calls;
+TRANSIENT static size_t data_length;
+TRANSIENT static LIST(struct call) calls;
 
 static uint64_t area_start(void) {
   return shared_page_address + AREA_DISTANCE;

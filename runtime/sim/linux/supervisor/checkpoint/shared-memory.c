@@ -8,7 +8,7 @@ struct segment {
   size_t size;
   struct content content;
 };
-static LIST(struct segment) segments;
+TRANSIENT static LIST(struct segment) segments;
 static int next_segment_id;
 
 /* A restore makes a memfd of each. */
@@ -20,14 +20,14 @@ struct memory_file {
   bool is_complete;
   int seals, fd;
 };
-static LIST(struct memory_file) files;
+TRANSIENT static LIST(struct memory_file) files;
 
 struct part {
   int file;
   off_t start, end;
   struct content content;
 };
-static LIST(struct part) parts;
+TRANSIENT static LIST(struct part) parts;
 
 static int index_of_file(dev_t device, ino_t inode) {
   FOR_EACH(file, files) {

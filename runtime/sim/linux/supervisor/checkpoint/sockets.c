@@ -33,13 +33,13 @@ struct unix_socket {
   /* The new socket, or -1. */
   int fd;
 };
-static LIST(struct unix_socket) sockets;
+TRANSIENT static LIST(struct unix_socket) sockets;
 
 struct unread_message {
   ino_t receiver;
   struct blob bytes;
 };
-static LIST(struct unread_message) messages;
+TRANSIENT static LIST(struct unread_message) messages;
 
 /* A restore binds sockets before it mounts the overlays, and a path through an overlay would not lead to them. */
 static ino_t bound_inode(const struct unix_diag_vfs *file) {

@@ -24,14 +24,14 @@ struct thread_state {
   uint64_t signal_mask, robust_list, robust_list_length;
   struct thread_settings settings;
 };
-static LIST(struct thread_state) states;
+TRANSIENT static LIST(struct thread_state) states;
 
 struct pending_signal {
   pid_t thread;
   bool is_for_process;
   siginfo_t info;
 };
-static LIST(struct pending_signal) signals;
+TRANSIENT static LIST(struct pending_signal) signals;
 
 static pid_t last_id;
 static int last_id_file;

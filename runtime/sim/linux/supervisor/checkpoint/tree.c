@@ -22,19 +22,19 @@ struct inode {
   bool stays_staged;
 };
 /* Indexed by number. The mode of an unused number is 0. */
-static LIST(struct inode) inodes;
+TRANSIENT static LIST(struct inode) inodes;
 
 struct entry {
   ino_t inode;
   struct blob path;
 };
-static LIST(struct entry) entries;
+TRANSIENT static LIST(struct entry) entries;
 
 struct attribute {
   ino_t inode;
   struct blob name, value;
 };
-static LIST(struct attribute) attributes;
+TRANSIENT static LIST(struct attribute) attributes;
 
 /* The root folder without the mounts that cover parts of it. */
 static int bare_root;
