@@ -49,6 +49,7 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
       'listeners',
       'edges',
       'memory',
+      'image_pages',
       'threads',
       'timers',
     );
@@ -62,6 +63,12 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
       const other = await branch(command, { imageFolder, seed: 3 });
       expect(other.observed.threads).not.toBe(uninterrupted.observed.threads);
     });
+  });
+
+  test('is not visible in /proc/self/maps', async () => {
+    const { observed } = await withImageFolder((imageFolder) => branch(withStates('maps'), { imageFolder }));
+    expect(observed.maps).toContain('[stack]');
+    expect(observed.maps).not.toContain('image');
   });
 
   test("keeps the changes to the project's folder", async () => {

@@ -1,10 +1,12 @@
 /** Decides what a native program finds at a path in /proc, for all calls that open or inspect a file. */
 import { constants } from 'node:fs';
 import { posix } from 'node:path';
+import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { ProcPath } from '../../machine/proc/proc-path.ts';
-import { existsSync } from '../checkpoint/taped-files.ts';
+import { existsSync, readFileSync } from '../checkpoint/taped-files.ts';
 import type { NativeProgram } from '../program.ts';
 import { failure, type Outcome, type SystemCall } from '../system-call.ts';
+import { withoutImage } from './restored-maps.ts';
 import { processFactsOf } from './thread-info.ts';
 
 /** The kernel's own entries of a process are harmless if they are the same in every run, or are links to other files. */
@@ -53,6 +55,12 @@ export function handleProcPath(call: SystemCall, program: NativeProgram): Outcom
   if (path === undefined || path.entries.length > 0) return 'proceed';
   if (path.process === '1' && supervisorFiles.has(path.name)) {
     return useSnapshot(path, call, program, supervisorFiles.get(path.name));
+  }
+  if (path.name === 'maps') {
+    const maps = withoutImage(
+      orUndefined(() => readFileSync(`${realFolderOf(path, call, program)}/maps`, 'utf8')) ?? '',
+    );
+    if (maps !== undefined) return useSnapshot(path, call, program, maps);
   }
   if (path.process !== undefined && realEntries.test(path.name)) return 'proceed';
   // Nothing is missing from the model if Linux lacks the file too.

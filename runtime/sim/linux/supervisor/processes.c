@@ -137,7 +137,7 @@ static _Noreturn void become_program(char **words, int argument_count, int pipes
   setpgid(0, 0);
   reset_process();
   for (int fd = 0; fd < 3; fd++) dup2(pipes[fd][fd == 0 ? 0 : 1], fd);
-  install_filter();
+  install_filter(false);
   if (chdir(words[0]) == 0) execve(words[1], words + 2, words + argument_count + 3);
   dprintf(STDERR_FILENO, "cannot run %s in %s: %s\n", words[1], words[0], strerror(errno));
   _exit(127);

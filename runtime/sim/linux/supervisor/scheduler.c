@@ -73,8 +73,6 @@ void count_idle_call(struct thread *thread) {
 }
 
 static void begin_call(struct thread *thread) {
-  load_registers(thread);
-  thread->call = call_in_registers(thread);
   thread->is_in_call = true;
   thread->is_retry = thread->has_executed_call = thread->has_wall_deadline = false;
   thread->bytes_transferred = 0;

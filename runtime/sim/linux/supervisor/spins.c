@@ -186,7 +186,16 @@ static _Noreturn void report_hang(const struct thread *thread, bool is_blocked) 
   _exit(1);
 }
 
-/* Runs the thread's own code. Returns the wait status of its next stop, GONE, or SPINNING. */
+/* Loads the call that the thread has entered. Returns false if it stops only after a restore, which the schedule must not show. */
+static bool enter_call(struct thread *thread) {
+  load_registers(thread);
+  thread->call = call_in_registers(thread);
+  if (handler_of(&thread->call) != detach_from_image) return true;
+  detach_from_image(thread);
+  return false;
+}
+
+/* Runs the thread's own code. Returns the wait status of its next stop, GONE, or SPINNING. At a call, it sets `thread->call`. */
 int run_to_next_stop(struct thread *thread) {
   int64_t started = 0, limit = compute_limit_seconds * SECOND;
   int64_t probe_after = (int64_t)(thread->last_spin != 0 ? FIRST_PROBE_AFTER_SPIN : FIRST_PROBE) << thread->vain_probes;
@@ -206,6 +215,7 @@ int run_to_next_stop(struct thread *thread) {
       probe_after *= 2;
       if (length_max < LOOP_LENGTH_MAX) length_max *= 2;
     }
+    if (status >> 16 == PTRACE_EVENT_SECCOMP && !enter_call(thread)) status = NOT_SPINNING;
     if (status != NOT_SPINNING && (status >> 16 != PTRACE_EVENT_STOP || is_group_stop(status))) return status;
     resume(thread, PTRACE_CONT);
   }

@@ -168,6 +168,7 @@ void transfer_descriptor(int *variable);
 ino_t restored_inode(ino_t saved);
 void save_machine(const char *path);
 void restore_machine(const char *path);
+handler detach_from_image;
 _Noreturn void hold_image_folder(const char *size);
 /* These are defined with the state that they transfer. */
 void transfer_file_identities(void);
@@ -462,7 +463,7 @@ struct traced_call traced_call_of(long number);
 const struct path_call *path_call_of(long number);
 handler *handler_of(const struct call *call);
 const struct file_call *file_call_of(long number);
-void install_filter(void);
+void install_filter(bool has_image_pages);
 struct call call_in_registers(const struct thread *thread);
 void put_call(struct thread *thread, const struct call *call);
 void put_result(struct thread *thread, long result);

@@ -163,6 +163,9 @@ struct traced_call traced_call_of(long number) {
   return (size_t)number < COUNT(traced_calls) ? traced_calls[number] : (struct traced_call){NULL, false};
 }
 
+/* Older C libraries do not declare MADV_DONTNEED_LOCKED. */
+enum { ADVICE_DONTNEED_LOCKED = 24 };
+
 /* The calls that stop, and have a special handler, if some bits of an argument have a value. */
 static const struct special_case {
   int number, index;
@@ -179,6 +182,11 @@ static const struct special_case {
   {SYS_fcntl, 1, ~0U, F_NOTIFY, handle_io_signal_request},
   // Only dynamic linkers still pass MAP_DENYWRITE.
   {SYS_mmap, 3, MAP_DENYWRITE | MAP_TYPE, MAP_DENYWRITE | MAP_PRIVATE, handle_library_mapping},
+  {SYS_mremap, 0, 0, 0, detach_from_image},
+  {SYS_madvise, 2, ~0U, MADV_DONTNEED, detach_from_image},
+  {SYS_madvise, 2, ~0U, ADVICE_DONTNEED_LOCKED, detach_from_image},
+  {SYS_madvise, 2, ~0U, MADV_FREE, detach_from_image},
+  {SYS_madvise, 2, ~0U, MADV_WIPEONFORK, detach_from_image},
 };
 
 static bool is_needed(const struct special_case *special) {
@@ -364,10 +372,11 @@ static struct sock_filter *add_special_case(struct sock_filter *rule, const stru
 }
 
 /* Also makes the instructions that read the processor's time stamp counter fault. */
-void install_filter(void) {
+void install_filter(bool has_image_pages) {
   static struct sock_filter rules[512];
   struct sock_filter *end = rules;
   for (size_t i = 0; i < COUNT(special_cases); i++) {
+    if (special_cases[i].handle == detach_from_image && !has_image_pages) continue;
     if (is_needed(&special_cases[i])) end = add_special_case(end, &special_cases[i]);
   }
   end = assemble(end);

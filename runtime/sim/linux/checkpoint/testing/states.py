@@ -136,6 +136,34 @@ def memory():
     yield private[4095:4097], copied[4095:4097], os.pread(memory_file, 9, 0), ctypes.string_at(segment), ids, libc.sbrk(0)
 
 
+def image_pages():
+    part, wipe_on_fork = 1 << 17, 18
+    areas = [mmap.mmap(-1, 3 * part, flags=mmap.MAP_PRIVATE) for _ in range(7)]
+    grown, shrunk, discarded, freed, wiped, inherited, protected = areas
+    for each in areas:
+        each[:part] = each[-part:] = b'x' * part
+    address = ctypes.c_void_p(ctypes.addressof(ctypes.c_char.from_buffer(protected)))
+    libc.mprotect(address, part, 0)
+    yield
+    grown[0:1] = b'y'
+    shrunk.resize(part // 2)
+    discarded.madvise(mmap.MADV_DONTNEED, 4096, 2 * part + 1)
+    for each in grown, shrunk, discarded:
+        each.resize(4 * part)
+    freed.madvise(mmap.MADV_FREE, 0, part)
+    freed[:part] = b'y' * part
+    wiped.madvise(wipe_on_fork)
+    protected.madvise(mmap.MADV_DONTNEED, 0, 4096)
+    libc.mprotect(address, part, mmap.PROT_READ)
+    child = in_child(lambda: inherited.madvise(mmap.MADV_DONTNEED) or inherited[0] + wiped[0])
+    yield os.waitpid(child, 0), [each[::4096] for each in areas]
+
+
+def maps():
+    yield
+    yield [line for line in open('/proc/self/maps') if 'image' in line or '/' not in line]
+
+
 def processes():
     shared = mmap.mmap(-1, 4096)
     shared.write(b'parent ')

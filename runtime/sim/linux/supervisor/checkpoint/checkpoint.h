@@ -62,9 +62,15 @@ void close_image(void);
 struct blob store_bytes(const void *bytes, size_t length);
 struct blob store_text(const char *text);
 const char *bytes_of(struct blob blob);
+bool is_zero_page(const char *page);
 void store_pages(struct content *content, int fd, uint64_t start, uint64_t end, uint64_t position, bool keeps_zeros);
 struct content store_file(int fd);
 void write_content(int fd, struct content content);
+
+/* image-pages.c */
+extern bool maps_image;
+void choose_image_mapping(void);
+bool is_image_device(dev_t device);
 
 /* memory.c */
 /* The addresses of the vDSO and its data, which the kernel maps and which a restore must leave in place. */

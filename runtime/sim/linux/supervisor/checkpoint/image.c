@@ -41,7 +41,9 @@ _Noreturn void refuse_state(const char *state) {
 void create_image(const char *path) {
   image_length = sizeof(struct header);
   is_saving = true;
-  image = checked(openat(IMAGE_FOLDER, path, O_CREAT | O_TRUNC | O_WRONLY, 0600), "create an image");
+  // Processes may still map an earlier image of this name.
+  unlinkat(IMAGE_FOLDER, path, 0);
+  image = checked(openat(IMAGE_FOLDER, path, O_CREAT | O_EXCL | O_WRONLY, 0600), "create an image");
 }
 
 void open_image(const char *path) {
@@ -106,7 +108,7 @@ const char *bytes_of(struct blob blob) {
   return mapped_image + blob.offset;
 }
 
-static bool is_zero_page(const char *page) {
+bool is_zero_page(const char *page) {
   static const char zeros[PAGE_SIZE];
   return memcmp(page, zeros, PAGE_SIZE) == 0;
 }

@@ -1,10 +1,9 @@
-/*
- * The address spaces of processes. A restore copies every changed page. Mapping the image would be faster, but
- * MADV_DONTNEED would then bring back old data instead of zeros.
- */
+/* The address spaces of processes. A restore maps long extents of anonymous memory (see image-pages.c), and copies the rest. */
 #include "checkpoint.h"
 #include <sys/shm.h>
 #include <sys/sysmacros.h>
+
+enum { MAPPED_PAGES_MIN = 8 };
 
 struct mapping {
   pid_t process;
@@ -102,8 +101,9 @@ static struct mapping describe_mapping(pid_t process, const struct listed_mappin
 
 static void save_mapping(pid_t process, const struct listed_mapping *listed, int memory, int page_map) {
   struct mapping mapping = describe_mapping(process, listed);
-  bool is_shared = mapping.flags & MAP_SHARED, is_deleted = strstr(listed->path, " (deleted)") != NULL;
-  const char *path = is_deleted ? saved_path_of(listed->device, listed->inode) : listed->path;
+  bool is_shared = mapping.flags & MAP_SHARED;
+  bool has_no_path = strstr(listed->path, " (deleted)") != NULL || is_image_device(listed->device);
+  const char *path = has_no_path ? saved_path_of(listed->device, listed->inode) : listed->path;
   if (path != NULL && path[0] == '/') {
     mapping.kind = MAPPED_FILE;
     mapping.source = index_of_file(path, is_shared && strstr(listed->flags, " mw") != NULL ? O_RDWR : O_RDONLY);
@@ -115,8 +115,8 @@ static void save_mapping(pid_t process, const struct listed_mapping *listed, int
     mapping.kind = SHARED_MEMORY;
     mapping.source = save_shared_mapping(listed->device, listed->inode, memory, mapping.start, mapping.end, mapping.offset);
   }
-  // A library that was deleted after it was loaded, as the JVM does, becomes anonymous memory.
-  if (mapping.kind == ANONYMOUS && is_deleted) store_pages(&mapping.content, memory, mapping.start, mapping.end, mapping.start, false);
+  // A library that was deleted after it was loaded, as the JVM does, becomes anonymous memory. So does an earlier image.
+  if (mapping.kind == ANONYMOUS && has_no_path) store_pages(&mapping.content, memory, mapping.start, mapping.end, mapping.start, false);
   else if (!is_shared && listed->has_own_pages) save_own_pages(&mapping, memory, page_map);
   *APPEND(mappings) = mapping;
 }
@@ -156,11 +156,17 @@ void transfer_memory(void) {
   TRANSFER_LIST(mappings);
   TRANSFER_LIST(files);
   if (is_saving) return;
+  choose_image_mapping();
   FOR_EACH(file, files) open_mapped_file(file);
 }
 
-static void script_content(struct content content) {
-  FOR_EACH_EXTENT(extent, content) {
+static void script_content(const struct mapping *mapping, int protection) {
+  bool may_map = maps_image && mapping->kind == ANONYMOUS && !(mapping->flags & MAP_GROWSDOWN) && !mapping->is_wiped_on_fork;
+  FOR_EACH_EXTENT(extent, mapping->content) {
+    if (may_map && extent->pages.length >= MAPPED_PAGES_MIN * PAGE_SIZE) {
+      SCRIPT(SYS_mmap, extent->position, extent->pages.length, protection, mapping->flags, image, extent->pages.offset);
+      continue;
+    }
     // One call is cheaper than a fault for each page.
     if (extent->pages.length > 2 * PAGE_SIZE) SCRIPT(SYS_madvise, extent->position, extent->pages.length, MADV_POPULATE_WRITE);
     SCRIPT(SYS_pread64, image, extent->position, extent->pages.length, extent->pages.offset);
@@ -185,7 +191,7 @@ static void script_mapping(const struct mapping *mapping) {
       protection = PROT_READ | PROT_WRITE;
       break;
   }
-  script_content(mapping->content);
+  script_content(mapping, protection);
   if (protection != mapping->protection) SCRIPT(SYS_mprotect, start, length, mapping->protection);
   if (mapping->is_not_forked) SCRIPT(SYS_madvise, start, length, MADV_DONTFORK);
   if (mapping->is_wiped_on_fork) SCRIPT(SYS_madvise, start, length, MADV_WIPEONFORK);

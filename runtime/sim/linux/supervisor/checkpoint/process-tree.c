@@ -137,7 +137,7 @@ static _Noreturn void become_process(const struct process *process) {
   CHECKED(chdir(bytes_of(process->folder)));
   umask(process->umask);
   install_descriptors(process->id);
-  install_filter();
+  install_filter(maps_image);
   execve(words[0], words, words + 1);
   _exit(1);
 }
