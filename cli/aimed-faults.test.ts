@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { sampled } from '../dev/testing/cases.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
 
@@ -49,10 +50,12 @@ export default defineConfig({
 });`,
 );
 
-test.each([
+const bugs = [
   ['late', 'packet', /delay n2>n1 by 330\d ms/],
   ['guarded', 'reset', /io:after WATCH/],
-])(
+];
+
+test.each(sampled(bugs, 1))(
   'a search finds the bug of /%s, and prints a working command before it shrinks',
   async (workload, nemesis, fault) => {
     const options = `--workload ${workload} --nemesis ${nemesis} --runtime sim --seed 1 --workers 1 --for 600 --shrink-for 0.1`;

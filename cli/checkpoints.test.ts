@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, describe, expect, test } from 'vitest';
+import { isThorough } from '../dev/testing/cases.ts';
 import { defineScenario, defineTarget, runMany } from '../index.ts';
 import { hasPython, python } from '../runtime/sim/linux/testing/machines.ts';
 
@@ -81,11 +82,15 @@ describe.skipIf(!hasPython)('with a system that boots slowly', () => {
     expect(repeated).toMatchObject({ valid: false, history: shrunk.history, boot: { bootSeed: 3, bootPrepare: true } });
   });
 
-  test('a search has the same finding with any number of workers', async () => {
-    const search = (workers) =>
-      ftest('explore', ...increments, '--nemesis', 'pause', '--seed', '1', '--rounds', '1', '--workers', workers);
+  const search = (workers) =>
+    ftest('explore', ...increments, '--nemesis', 'pause', '--seed', '1', '--rounds', '1', '--workers', workers);
+
+  test('a search finds the bug from a checkpoint', async () => {
+    expect((await search('1')).findings[0].shrunk.boot).toBeDefined();
+  });
+
+  test.runIf(isThorough)('a search has the same finding with any number of workers', async () => {
     const [one, two] = [await search('1'), await search('2')];
-    expect(one.findings[0].shrunk.boot).toBeDefined();
     expect(two.findings[0].shrunk.history).toEqual(one.findings[0].shrunk.history);
   });
 });

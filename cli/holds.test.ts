@@ -43,7 +43,7 @@ test.skipIf(!canSimulate).each([
   ['the fixed service passes', true],
 ])('%s with every seed', async (_, isFixed) => {
   const target = tutorialTarget(isFixed);
-  for (let seed = 1; seed <= sized(3, 100); seed++) {
+  for (let seed = 1; seed <= sized(1, 100); seed++) {
     const { results } = await run({ target, workload, runtime: 'sim', seed });
     expect(results, `seed ${seed}`).toMatchObject({
       valid: isFixed,

@@ -140,7 +140,7 @@ test('a service that a fault breaks during its first start fails recovery', asyn
   expect(await recoveryAfter('isReady = false;', 'faults: []')).toBe('unknown');
 });
 
-test('a schedule without ops passes a replay if its fault occurs and no server crashes', async () => {
+test.runIf(isThorough)('a schedule without ops passes a replay if its fault occurs and no server crashes', async () => {
   const options =
     'test: { target: items, workload: set-full, runtime: sim, concurrency: 1, cold-start: true, seed: 1 }';
   const replay = (file) => ['replay', file, '--json'];

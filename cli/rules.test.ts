@@ -3,6 +3,7 @@ import { cpSync, existsSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { isThorough } from '../dev/testing/cases.ts';
 import { mentioning } from '../dev/testing/error-with.ts';
 import { ftest, temporaryFolder } from './testing/ftest.ts';
 
@@ -24,7 +25,7 @@ function audited(sql: string) {
 const hasPostgres = existsSync('/usr/lib/postgresql');
 
 describe.skipIf(!hasPostgres)('a scenario in a config', () => {
-  test('finds a race, which shrinks to no faults and replays', async () => {
+  test.runIf(isThorough)('finds a race, which shrinks to no faults and replays', async () => {
     const { findings } = await json('explore seats --target-option bug=race --nemesis kill --seed 1 --workers 1');
     const { shrunk } = findings[0];
     expect(shrunk.headline.line).toEqual(mentioning('ftest.config.ts:25', '2 tickets exist'));
@@ -32,7 +33,7 @@ describe.skipIf(!hasPostgres)('a scenario in a config', () => {
     expect((await ftest(['replay', shrunk.store], { cwd })).stdout).toContain('identical');
   });
 
-  test('passes the fixed service under faults, and so does the audit', async () => {
+  test.runIf(isThorough)('passes the fixed service under faults, and so does the audit', async () => {
     const results = await json('seats --nemesis kill,reset --audit audit.sql --runs 3 --seed 1');
     expect(results).toMatchObject({ valid: true, runs: 3 });
   });

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { isThorough } from '../dev/testing/cases.ts';
 import { mentioning } from '../dev/testing/error-with.ts';
 import { defineTarget, explore, HttpClient, run, runMany } from '../index.ts';
 import { temporaryFolder } from './testing/ftest.ts';
@@ -147,7 +148,7 @@ describe('a search', () => {
     expect(skippedWorkloads.find(({ workload }) => workload === 'causal-reverse').reason).toContain('no write');
   });
 
-  test('uses exactly the workloads that the target lists', async () => {
+  test.runIf(isThorough)('uses exactly the workloads that the target lists', async () => {
     const none = await search(service('', { workloads: [] }), { nemesis: ['none'] });
     expect(none.skippedWorkloads).toContainEqual({ workload: 'set-full', reason: mentioning('not among') });
     const listed = await search(service('', { workloads: ['set-full'] }), { nemesis: ['none'], shrinkForMs: 1 });

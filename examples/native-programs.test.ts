@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../cli/testing/ftest.ts';
 import { ftestHere } from '../cli/testing/here.ts';
+import { sampled } from '../dev/testing/cases.ts';
 import { findProgram } from '../runtime/installed.ts';
 import { hasPython, hasSupervisor, python } from '../runtime/sim/linux/testing/machines.ts';
 import { machineImage } from '../targets/real/postgres/installation.ts';
@@ -31,7 +32,7 @@ describe.runIf(hasSupervisor && findProgram('redis-server') && machineImage('13'
     const config = '--config examples/10-shop/ftest.config.ts';
     const contention = '--rate 300 --time-limit 0.3 --concurrency 8';
 
-    test.each([
+    const bugs = [
       ['lost-update', `shop ${contention}`, 'bank'],
       ['double-booking', `shop --workload unique-ids ${contention}`, 'unique-ids'],
       [
@@ -39,7 +40,9 @@ describe.runIf(hasSupervisor && findProgram('redis-server') && machineImage('13'
         'visits --nemesis pause --pause app --nemesis-interval 0.3 --rate 200 --time-limit 3',
         'counter',
       ],
-    ])('has the bug %s only if it is planted, and replays it', async (bug, line, checker) => {
+    ];
+
+    test.each(sampled(bugs, 1))('has the bug %s only if it is planted, and replays it', async (bug, line, checker) => {
       let [seed, planted] = [0];
       do planted = await simulate(`${line} ${config} --target-option bug=${bug}`, ++seed);
       while (planted.valid === true && seed < 8);

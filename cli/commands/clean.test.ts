@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { isThorough } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { runsOf, whyNoDocker } from '../../runtime/testing/docker.ts';
 import { ftest, temporaryFolder } from '../testing/ftest.ts';
@@ -76,7 +77,7 @@ describe.skipIf(whyNoDocker !== undefined)('ftest --runtime docker', () => {
     expect(JSON.parse(stdout)).toEqual({ containers: 2, volumes: 1, networks: 1, images: 0, clusters: 0, folders: 0 });
   });
 
-  test('a second Ctrl-C exits immediately, and the resources are still removed', async () => {
+  test.runIf(isThorough)('a second Ctrl-C exits immediately, and the resources are still removed', async () => {
     let run = '';
     const interrupt = (name: string, kill: (signal: NodeJS.Signals) => void) => {
       run = name;

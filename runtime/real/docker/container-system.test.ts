@@ -85,7 +85,7 @@ describe.skipIf(whyNoDocker !== undefined)('a third-party system', () => {
     });
   };
 
-  test('is invalid if it loses acknowledged writes in a kill', async () => {
+  test.runIf(isThorough)('is invalid if it loses acknowledged writes in a kill', async () => {
     const { checkers } = await run(
       // A user other than root must be able to write to the volume.
       tinyRegister({}, { user: '1000:1000' }),
@@ -239,7 +239,7 @@ describe.skipIf(whyNoDocker !== undefined)('a third-party system', () => {
     await expect(imageWith('20', ['sh', '-c', ':'])).rejects.toThrow(/could not pull.*does not run/);
   });
 
-  test('reports an image that cannot be found', async () => {
+  test.runIf(isThorough)('reports an image that cannot be found', async () => {
     const nowhere = tinyRegister({}, { image: { image: 'localhost:1/ftest-nowhere:1' } });
     await expect(run(nowhere, { nodes: 1 })).rejects.toThrow(/localhost:1\/ftest-nowhere:1.*could not pull/);
     const without = tinyRegister({}, { image: { programs: [{ name: 'ftest-none', debianPackage: 'none-server' }] } });
