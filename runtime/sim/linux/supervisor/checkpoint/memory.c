@@ -1,9 +1,9 @@
-/* The address spaces of processes. A restore maps long extents of anonymous memory (see image-pages.c), and copies the rest. */
+/* The address spaces of processes. A restore maps most pages from the image (see image-pages.c), and copies the rest. */
 #include "checkpoint.h"
 #include <sys/shm.h>
 #include <sys/sysmacros.h>
 
-enum { MAPPED_PAGES_MIN = 8 };
+enum { MAPPED_PAGES_MIN = 3 };
 
 struct mapping {
   pid_t process;
@@ -23,6 +23,7 @@ struct mapped_file {
   const char *name;
   struct blob path;
   int access, fd;
+  bool has_code;
   off_t size;
   struct timespec modified;
 };
@@ -60,7 +61,7 @@ static int index_of_file(const char *path, int access) {
   // The path of a deleted file exists only during a restore.
   struct stat status = {.st_size = -1};
   stat(path, &status);
-  *APPEND(files) = (struct mapped_file){path, store_text(path), access, -1, status.st_size, status.st_mtim};
+  *APPEND(files) = (struct mapped_file){path, store_text(path), access, -1, false, status.st_size, status.st_mtim};
   return files.count - 1;
 }
 
@@ -107,6 +108,7 @@ static void save_mapping(pid_t process, const struct listed_mapping *listed, int
   if (path != NULL && path[0] == '/') {
     mapping.kind = MAPPED_FILE;
     mapping.source = index_of_file(path, is_shared && strstr(listed->flags, " mw") != NULL ? O_RDWR : O_RDONLY);
+    if (mapping.protection & PROT_EXEC) files.items[mapping.source].has_code = true;
   } else if (strncmp(listed->path, "/SYSV", strlen("/SYSV")) == 0) {
     if (mapping.offset != 0) refuse_state("a part of a shared memory segment");
     mapping.kind = SEGMENT;
@@ -160,10 +162,15 @@ void transfer_memory(void) {
   FOR_EACH(file, files) open_mapped_file(file);
 }
 
+/* Mapped pages count as anonymous. That suits the variables of a library, but a program may discard its changes to a data file. */
+static bool may_map_image(const struct mapping *mapping) {
+  if (!maps_image || mapping->flags & MAP_GROWSDOWN || mapping->is_wiped_on_fork) return false;
+  return mapping->kind == ANONYMOUS || (files.items[mapping->source].has_code && !(mapping->protection & PROT_EXEC));
+}
+
 static void script_content(const struct mapping *mapping, int protection) {
-  bool may_map = maps_image && mapping->kind == ANONYMOUS && !(mapping->flags & MAP_GROWSDOWN) && !mapping->is_wiped_on_fork;
   FOR_EACH_EXTENT(extent, mapping->content) {
-    if (may_map && extent->pages.length >= MAPPED_PAGES_MIN * PAGE_SIZE) {
+    if (may_map_image(mapping) && extent->pages.length >= MAPPED_PAGES_MIN * PAGE_SIZE) {
       SCRIPT(SYS_mmap, extent->position, extent->pages.length, protection, mapping->flags, image, extent->pages.offset);
       continue;
     }
