@@ -12,6 +12,7 @@ import { exampleHint } from '../example-hint.ts';
 import { createRegistry } from '../registry.ts';
 import { withStack } from '../spec/stack-target.ts';
 import { type Config, defineConfig } from './define-config.ts';
+import { sharedTransform } from './shared-translations.ts';
 
 /** The default file names, in order of preference. */
 export const defaultConfigNames = ['ftest.config.ts', 'ftest.config.mts', 'ftest.config.js', 'ftest.config.mjs'];
@@ -77,6 +78,7 @@ async function evaluate(path: string): Promise<unknown> {
     interopDefault: false,
     virtualModules: { ftest },
     sourceMaps: debugging.isOn,
+    transform: sharedTransform(createJiti(file, { fsCache: false })),
   });
   const idle = whenIdle();
   try {
