@@ -38,7 +38,7 @@ const defaults: readonly RuntimeDefault[] = [
   },
   {
     program: /\b(?:node|npm|npx|yarn|pnpm)\b(?![-.])/,
-    choice: /concurrent.recompilation|--single.threaded|--jitless/,
+    choice: /concurrent.recompilation|--single.threaded|--jitless|--interrupt.budget|--invocation.count/,
     setting: '--no-concurrent-recompilation',
     apply: withNodeOption,
   },
@@ -89,6 +89,15 @@ function withJavaOption(launch: NativeLaunch, option: string): NativeLaunch {
 const nodeFolder = '/.ftest/node';
 
 /**
+ * Makes V8 wait 20 times as long before it optimizes a function, which saves a fifth of a large application's start. The
+ * option's name depends on the release, and V8 would print an error for an unknown one.
+ */
+const laterOptimization = `const major = parseInt(process.versions.node);
+const option = major <= 20 ? '--interrupt-budget=1350000' : '--invocation-count-for-turbofan=60000';
+if (major <= 26) require('v8').setFlagsFromString(option);
+`;
+
+/**
  * NODE_OPTIONS does not accept V8's options, so a script finds a wrapper on its PATH. A preloaded file hides the option from
  * `process.execArgv`, because some programs pass that on to a worker or to NODE_OPTIONS, which would reject it.
  */
@@ -96,7 +105,7 @@ function withNodeOption(launch: NativeLaunch, option: string, root: RootFolder):
   const { file, args, env } = launch;
   const options = [option, `--require=${nodeFolder}/hide-options.cjs`];
   const hiding = `process.execArgv = process.execArgv.filter((each) => !${JSON.stringify(options)}.includes(each));\n`;
-  root.write(`${nodeFolder}/hide-options.cjs`, hiding);
+  root.write(`${nodeFolder}/hide-options.cjs`, hiding + laterOptimization);
   if (basename(file) === 'node') return { ...launch, args: [...options, ...args] };
   const node = env.PATH?.split(delimiter)
     .map((folder) => `${folder}/node`)
