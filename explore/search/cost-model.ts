@@ -1,7 +1,10 @@
 /** Estimates what a run from a checkpoint will cost, in the units of `RunCost`. It never uses measured time. */
 import { quantilesOf } from '../../checkers/properties/quantiles.ts';
+import { specOptions } from '../../harness/options/spec-options.ts';
 import { type RunCost, sumOf } from '../../harness/run/boot-plan.ts';
+import type { FaultName } from '../../harness/spec/fault.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
+import { diskFaults } from '../../runtime/disk/node-disk.ts';
 import type { JobReport } from './job.ts';
 import { entriesOf, isCold } from './site-schedules.ts';
 
@@ -16,6 +19,9 @@ const restarting = [
   'ignored-fsync',
   'misdirect',
 ];
+
+const hasDiskFaults = (spec: TestSpec): boolean =>
+  [...spec.nemesis, ...entriesOf(spec).map(({ fault }) => fault.f)].some((name) => diskFaults.has(name as FaultName));
 
 /** A restore takes about this share of the boot. */
 const restoreShare = 1 / 20;
@@ -39,6 +45,9 @@ export class CostModel {
   readonly #samples: number[];
   /** The least work per simulated millisecond so far. It is an upper bound for idle nodes, which long runs tighten. */
   #idleRate: number;
+  /** The boot seed that new runs get. An aimed run keeps that of the run which it repeats. */
+  #bootSeed: number | undefined;
+  readonly #seedsWithDiskModel = new Set<number | undefined>();
 
   /** Takes the first run from a checkpoint. */
   constructor(spec: TestSpec, cost: RunCost, { simulatedMs, faultPeriodMs = 0 }: JobReport) {
@@ -70,12 +79,12 @@ export class CostModel {
   /** Estimates how much more than a plain run this one will cost. */
   extraCostOf(spec: TestSpec): number {
     const furtherNodes = Math.max(0, this.#sizeOf(spec) - 1) * this.#plainWork;
-    return this.#ownBootCostOf(spec) + furtherNodes + this.restartCostOf(spec) + this.idleCostOf(spec);
+    return this.ownBootCostOf(spec) + furtherNodes + this.restartCostOf(spec) + this.idleCostOf(spec);
   }
 
-  /** Returns how much more than a plain run this one did cost. */
-  countedExtraCostOf(spec: TestSpec, cost: RunCost): number {
-    return this.#ownBootCostOf(spec) + Math.max(0, workAfterBoot(cost) - this.#plainWork);
+  /** Returns how much more than a plain run this one did cost after its boot. */
+  countedExtraCostOf(cost: RunCost): number {
+    return Math.max(0, workAfterBoot(cost) - this.#plainWork);
   }
 
   /** Estimates the cost of the time beyond that of a plain run. */
@@ -98,10 +107,19 @@ export class CostModel {
     return costOf(scheduled) + (nemeses * faults * (slowest + costOf(nodeIdsOf(spec)))) / 2;
   }
 
-  /** Larger clusters are so rare that they seldom find a checkpoint. */
-  #ownBootCostOf(spec: TestSpec): number {
+  /** Notes a run that will be made, with its boot seed. */
+  plan(spec: TestSpec): void {
+    const { bootSeed } = specOptions(spec);
+    if (spec.schedule === undefined) this.#bootSeed = bootSeed;
+    if (bootSeed !== undefined && hasDiskFaults(spec)) this.#seedsWithDiskModel.add(bootSeed);
+  }
+
+  /** The disk model needs a checkpoint of its own. Larger clusters are so rare that they seldom find one. */
+  ownBootCostOf(spec: TestSpec): number {
     const size = this.#sizeOf(spec);
-    return size > 1 || isCold(spec) ? size * this.bootCost : 0;
+    const bootSeed = spec.schedule === undefined ? this.#bootSeed : specOptions(spec).bootSeed;
+    const lacksCheckpoint = hasDiskFaults(spec) && !this.#seedsWithDiskModel.has(bootSeed);
+    return size > 1 || isCold(spec) || lacksCheckpoint ? size * this.bootCost : 0;
   }
 
   /** Returns the number of nodes as a multiple of that of a plain run. */

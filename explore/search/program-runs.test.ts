@@ -143,6 +143,12 @@ test('restarts become rarer if they cost more than the first start', () => {
   expect(2 * countWith(5)).toBeLessThan(countWith(1));
 });
 
+test('runs with many slow restarts wait until the search has made plain ones', () => {
+  const system = { start: 80_000, idle: 0.01, load: 3000 };
+  const runs = search(system, { rounds: 20, given: { timeLimitMs: 2000, nemesisIntervalMs: 200 } });
+  expect(runs.findIndex(hasRandomKills)).toBeGreaterThan(24);
+});
+
 test('a single server keeps its time for power failures during syncs', () => {
   const runs = search(systems['frequent heartbeats'], { rounds: 5, space: { workloads: ['register', 'set'] } });
   expect(runs.find(({ spec }) => spec.nodes === 1).spec).toMatchObject({

@@ -62,6 +62,7 @@ export class ProgramRuns {
       ...(candidate.kind !== 'preset' && { recordsSites: true }),
       ...(coveredPackages && { coveredPackages }),
     };
+    this.boots.costs?.plan(job.spec);
     this.#candidates.set(job, candidate);
     return job;
   }

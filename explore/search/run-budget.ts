@@ -28,6 +28,9 @@ const creditShare = { min: 2 / 3, max: 1 };
 /** A run need not wait if its extra cost is at most this share of a plain run. */
 const negligibleShare = 1 / 2;
 
+/** A queue may owe this many plain runs. Otherwise its first run could take all the time of a short search. */
+const debtInPlainRunsMax = 8;
+
 /** After this many costly candidates in a row, there seem to be no others. */
 const postponementsMax = 24;
 
@@ -86,11 +89,10 @@ export class RunBudget {
     }
   }
 
-  /** Replaces the estimate for a run from `next` with its counted cost. */
+  /** Replaces the estimate for a run from `next` with its counted cost. The charge for a boot stays. */
   record(candidate: Candidate, cost: RunCost): void {
     const charge = this.#charges.get(candidate);
-    if (charge !== undefined)
-      charge.queue.credit += charge.estimate - this.#costs.countedExtraCostOf(candidate.spec, cost);
+    if (charge !== undefined) charge.queue.credit += charge.estimate - this.#costs.countedExtraCostOf(cost);
   }
 
   #mustWait({ spec, kind }: Candidate): boolean {
@@ -124,7 +126,8 @@ export class RunBudget {
 
   /** Returns the credit that all queues together must earn before this one's next run is due. */
   #shortfallOf(queue: Queue): number {
-    const needed = queue.isPrepaid ? this.#costs.extraCostOf(queue.waiting[0]!.spec) : 0;
+    const debtMax = queue.isPrepaid ? 0 : debtInPlainRunsMax * this.#costs.plainCost;
+    const needed = Math.max(0, this.#costs.extraCostOf(queue.waiting[0]!.spec) - debtMax);
     return (needed - queue.credit) / this.#shareOf(queue);
   }
 
@@ -133,7 +136,7 @@ export class RunBudget {
     const candidate = queue.waiting.shift()!;
     const estimate = this.#costs.extraCostOf(candidate.spec);
     queue.credit -= estimate;
-    this.#charges.set(candidate, { queue, estimate });
+    this.#charges.set(candidate, { queue, estimate: estimate - this.#costs.ownBootCostOf(candidate.spec) });
     return candidate;
   }
 }
