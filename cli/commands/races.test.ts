@@ -17,11 +17,11 @@ describe.skipIf(!canSimulate)('with PostgreSQL', () => {
   test('a race is found, accepted, kept as a test, and fixed', async () => {
     cpSync(pathOf('../testing/deposits'), cwd, { recursive: true });
     symlinkSync(pathOf('../../node_modules'), join(cwd, 'node_modules'));
-    const found = await run('races bank --seed 1 --accept');
+    const found = await run('races bank --nodes 1 --seed 1 --accept');
     expect(found).toMatchObject({ code: 0, stdout: mentioning('POST /deposits', 'accounts.balance', '1 finding') });
     expect(found.stdout.match(/twice at once/g)).toHaveLength(1);
     cpSync(join(cwd, 'store/latest/findings'), join(cwd, 'findings'), { recursive: true });
-    const again = JSON.parse((await run('races bank --seed 2 --json')).stdout);
+    const again = JSON.parse((await run('races bank --nodes 1 --seed 2 --json')).stdout);
     expect(again).toMatchObject({ valid: true, findings: [], accepted: [{ kind: 'state' }], stale: [] });
     expect(await run('replay findings')).toMatchObject({ code: 1, stdout: mentioning('.yaml: reproduced') });
     const server = join(cwd, 'server.mjs');
@@ -31,7 +31,13 @@ describe.skipIf(!canSimulate)('with PostgreSQL', () => {
 
   racesTest(
     'racesTest passes for an atomic request',
-    { target: 'bank', config: pathOf('../testing/deposits/ftest.config.ts'), seed: 1, store: temporaryFolder() },
+    {
+      target: 'bank',
+      config: pathOf('../testing/deposits/ftest.config.ts'),
+      nodes: 1,
+      seed: 1,
+      store: temporaryFolder(),
+    },
     async ({ url }) => expect((await fetch(url('app', '/interest'), { method: 'POST' })).status).toBe(200),
   );
 });

@@ -6,6 +6,7 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { displayText, plural } from '../../history/display.ts';
 import { renderRace } from '../../reports/races/races-terminal.ts';
 import { type ExitCode, exitCodeOf, exitCodes } from '../exit.ts';
+import { withoutWorkflowCommands } from '../terminal/annotations.ts';
 import { reportToGithub } from '../terminal/github.ts';
 import { printJson, Transcript } from '../terminal/output.ts';
 import { obtainPrivileges } from '../terminal/privileges.ts';
@@ -83,7 +84,7 @@ function describeSchedule(finding: ReplayedSchedule): string {
   const { valid, runs, hits, violation, reproduce, reason, race } = finding;
   if (reason !== undefined) {
     const outcome = `${file}: ${reason}`.split('\n').map(displayText).join('\n  ');
-    return race === undefined ? outcome : `${outcome}\n${renderRace(race, plainTerminal)}`;
+    return withoutWorkflowCommands(race === undefined ? outcome : `${outcome}\n${renderRace(race, plainTerminal)}`);
   }
   if (violation !== null) {
     const rate = hits === undefined ? '' : ` in ${hits} of ${plural(runs, 'run')}`;

@@ -3,6 +3,7 @@
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { registerCommand } from '../../harness/secrets/secrets.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
+import { displayText } from '../../history/display.ts';
 import type { GivenOptions } from '../options/table.ts';
 import type { Session } from '../progress.ts';
 import { defaultAcceptedFile, readAccepted } from '../races/accepted-file.ts';
@@ -34,6 +35,7 @@ export async function replayRace(
     test,
     forMs,
   };
+  session.emit({ type: 'notice', message: displayText(`recording the test of ${file} again`) });
   const search = await searchRaces(input, recheckSettings(kept, accepted), session);
   for (const message of search.warnings) session.emit({ type: 'warning', message });
   const recheck = verdictOfRecheck(kept, search);
@@ -43,7 +45,8 @@ export async function replayRace(
     file,
     ...recheck,
     runs: search.counts.runs,
-    violation: race === undefined ? null : { checker: 'races', kind: race.kind, reason: race.headline, isVisible: true },
+    violation:
+      race === undefined ? null : { checker: 'races', kind: race.kind, reason: race.headline, isVisible: true },
     reproduce: replayCommandOf(file, { config, runtime, test }),
   };
 }
