@@ -104,10 +104,10 @@ function readOption({ type, name }: Option, value: YamlValue): unknown {
 
 function readOrder(value: YamlValue): RaceOrder {
   const { first, holds, copies } = value.fields(['first', 'holds', 'copies']);
-  const points = holds.items().map((hold) => hold.fields(['site', 'skip']));
+  const points = holds.items().map((hold) => hold.fields(['site', 'skip', 'isResponse']));
   return {
     first: first.oneOf([0, 1]),
-    holds: points.map(({ site, skip }) => ({ site: site.text(), skip: skip.count() })),
+    holds: points.map(({ site, skip, isResponse }) => ({ site: site.text(), skip: skip.count(), ...(!isResponse.isAbsent && { isResponse: isResponse.oneOf([true]) }) })),
     copies: copies.oneOf([1, 2]),
   };
 }

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { defineScenario, defineTarget, races } from '../../index.ts';
-import { canSimulate } from '../../targets/real/databases/testing/target.ts';
+import { canSimulate, folderWith } from '../../targets/real/databases/testing/target.ts';
 
 const beside = (name) => fileURLToPath(new URL(`testing/generated/${name}`, import.meta.url));
 
@@ -34,7 +34,7 @@ function search(design, isolation, seed, forMs) {
   const workload = defineScenario('sequence', async ({ url }) => {
     for (const parts of design.requests) await fetch(url('app', parts.join('/')), { method: 'POST' });
   });
-  return races({ target, workload, seed, forMs });
+  return races({ target, workload, seed, forMs, store: folderWith({}), report: false });
 }
 
 describe.skipIf(!canSimulate)('generated services', () => {

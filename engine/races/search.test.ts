@@ -7,6 +7,8 @@ import { canSimulate, folderWith } from '../../targets/real/databases/testing/ta
 
 const beside = (name) => fileURLToPath(new URL(name, import.meta.url));
 
+const settings = () => ({ seed: 1, store: folderWith({}), report: false });
+
 const store = (fields) =>
   defineTarget({
     name: 'store',
@@ -24,7 +26,7 @@ function search(steps, fields, options) {
   const workload = defineScenario('steps', ({ url, sql }) =>
     steps((path, headers) => fetch(url('app', path), { method: 'POST', headers }), sql),
   );
-  return races({ target: store(fields), workload, seed: 1, ...options });
+  return races({ target: store(fields), workload, ...settings(), ...options });
 }
 
 async function checkOut(post) {
@@ -99,7 +101,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
 
   test('runs a command that uses the usual port', async () => {
     const command = `python3 -c "import urllib.request as r; r.urlopen('http://localhost:3000/take', b'')"`;
-    expect((await races({ target: store(), test: command, seed: 1 })).findings).toMatchObject([
+    expect((await races({ target: store(), test: command, ...settings() })).findings).toMatchObject([
       { places: ['stock.count'] },
     ]);
   });
@@ -112,7 +114,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     ['true', /sent no request/],
     ['redis-cli set a 1', /to a database itself, but no request.*in-process/],
   ])('says what is wrong with the command %s', async (command, message) => {
-    expect(await races({ target: store(), test: command, seed: 1 })).toMatchObject({
+    expect(await races({ target: store(), test: command, ...settings() })).toMatchObject({
       valid: 'unknown',
       problems: [expect.stringMatching(message)],
     });
@@ -123,7 +125,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
       target,
       config: beside('../../examples/11-ten-bugs/races.config.ts'),
       targetOption: `version=${version}`,
-      seed: 1,
+      ...settings(),
       workers: 1,
     });
 

@@ -57,7 +57,7 @@ function describeRace(
         : 'does not finish yet';
   const action = stale && (hasFinished || stale.write !== last) ? `writes ${stale.table}${at(stale.write)}` : 'starts';
   return [
-    `${one} ${stale ? `reads ${stale.table}${at(stale.read)}, and ` : ''}is delayed before ${quote(held)}.`,
+    `${one} ${stale ? `reads ${stale.table}${at(stale.read)}, and ` : ''}is delayed ${held.isResponse ? 'after' : 'before'} ${quote(held)}.`,
     `Meanwhile ${other} ${action} and ${end}.`,
   ];
 }

@@ -28,7 +28,19 @@ function pointsOf(statements: readonly Statement[]): readonly Point[] {
     });
 }
 
-const holdAt = ({ site, skip }: Point): HoldPoint => ({ site, skip });
+const holdAt = ({ site, skip, isResponse }: Point): HoldPoint => ({ site, skip, ...(isResponse && { isResponse }) });
+
+/**
+ * Requests often share one connection to Redis, so a command that is held also stops those of the other request. Holding the
+ * preceding response of another server does not.
+ */
+function responsesBeforeRedis(statements: readonly Statement[]): readonly Point[] {
+  return pointsOf(statements).flatMap((point, index, all) => {
+    const next = all[index + 1];
+    const precedesWrite = point.protocol !== 'redis' && next?.protocol === 'redis' && (next.commits || next.transaction !== undefined);
+    return precedesWrite && point.skip < repeatsMax ? { ...point, isResponse: true as const } : [];
+  });
+}
 
 /**
  * Returns the points between a request's permanent writes. A crash inside a transaction is the same as one before it, and a
@@ -90,6 +102,7 @@ export function ordersOf(
           .filter(({ reads, writes }) => reads.length + writes.length > 0)
           .slice(-1)
     ).map(order('first-writes', 1)),
+    ...responsesBeforeRedis(own).map(order('first-writes', 1)),
     ...likely.map(order('two-copies', 2)),
     ...([1, 2] as const).flatMap((copies) => rest.map(order('other-statements', copies))),
     ...([1, 2] as const).flatMap((copies) => doubles.map(order('two-holds', copies))),

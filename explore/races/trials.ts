@@ -1,10 +1,11 @@
 /** Runs the trials of one test as ordinary specs, and decides which of them share a boot. */
 
+import { broadcast } from '../../harness/support/broadcast.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
 import type { Experiment, Observation, Trial, TrialReport } from '../../harness/races/trial.ts';
 import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
 import type { Results } from '../../harness/results/results.ts';
-import { bootPlanOf } from '../../harness/run/boot-plan.ts';
+import { bootPlanOf, supervisorAdvice } from '../../harness/run/boot-plan.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 
@@ -22,7 +23,7 @@ export type RunSpec = (spec: TestSpec) => Promise<Results>;
  * A `cold` run has a third seed, and no checkpoint.
  */
 export type Boot = keyof typeof seedOffsets;
-const seedOffsets = { main: 0, other: 1, cold: 2, recording: 3 };
+const seedOffsets = { main: 0, other: 1, cold: 2 };
 
 /** The results of the checks that apply to every run. */
 interface Violations {
@@ -54,7 +55,8 @@ function reportOf({ trial, checkers }: Results): TrialReport & Violations {
 export class Trials {
   readonly test: RacedTest;
   readonly #run: RunSpec;
-  #isSupervised = false;
+  /** The runs in which Node.js programs are under the supervisor. They have checkpoints there, but no source lines. */
+  #supervised: 'none' | 'shared' | 'all' = 'none';
 
   constructor(test: RacedTest, run: RunSpec) {
     this.test = test;
@@ -63,18 +65,25 @@ export class Trials {
 
   /** The cost of this run decides whether Node.js programs get checkpoints too. */
   async record(): Promise<TrialReport & Violations> {
-    const results = await this.#run(this.#specOf('recording', { watchesIdle: true }));
-    this.#isSupervised = bootPlanOf(results.cost)?.supervised === true;
+    const attempt = (): Promise<Results> => this.#run(this.#specOf('other', { watchesIdle: true }));
+    const results = await attempt().catch((error) => {
+      const [reason, advice] = String(error?.message).split(`: ${supervisorAdvice}`);
+      if (advice === undefined) throw error;
+      broadcast('notice', `the application runs under the supervisor, without source lines, because ${reason}`);
+      this.#supervised = 'all';
+      return attempt();
+    });
+    if (bootPlanOf(results.cost)?.supervised) this.#supervised = 'shared';
     return reportOf(results);
   }
 
   /** Uses the boot of the experiments. A Node.js program that does not work under the supervisor goes without it. */
   async recordAgain(): Promise<TrialReport & Violations> {
     const attempt = (): Promise<TrialReport & Violations> => this.#run(this.#specOf('main', {})).then(reportOf);
-    if (!this.#isSupervised) return attempt();
+    if (this.#supervised !== 'shared') return attempt();
     const report = await attempt().catch(() => undefined);
     if (report !== undefined && report.failure === undefined) return report;
-    this.#isSupervised = false;
+    this.#supervised = 'none';
     return attempt();
   }
 
@@ -89,7 +98,8 @@ export class Trials {
     const base = (fields.experiment?.copies === 2 && this.test.withTwoCopies) || this.test.spec;
     const seed = (base.seed + seedOffsets[boot]) >>> 0;
     const spec = { ...base, seed, trial: { ...base.trial, testSeed: base.seed, ...fields } };
-    const isShared = capabilitiesOf(spec.runtime).deterministic && (boot === 'main' || boot === 'other');
-    return isShared ? withOptions(spec, { bootSeed: seed, supervised: this.#isSupervised || undefined }) : spec;
+    const isShared = capabilitiesOf(spec.runtime).deterministic && boot !== 'cold';
+    const supervised = this.#supervised === 'all' || (isShared && this.#supervised === 'shared');
+    return withOptions(spec, { ...(isShared && { bootSeed: seed }), ...(supervised && { supervised }) });
   }
 }

@@ -24,6 +24,8 @@ export interface HoldPoint {
   readonly site: string;
   /** The number of earlier statements of the request that have the same site. */
   readonly skip: number;
+  /** Set if the statement runs, and its response waits instead. */
+  readonly isResponse?: true;
 }
 
 /** One way of interleaving the requests. */
@@ -58,6 +60,8 @@ export interface RaceStep {
   readonly writes?: readonly string[];
   /** The response to a statement. Only the simulator records it. */
   readonly response?: string;
+  /** Set if a hold or a release applies to the statement's response. */
+  readonly isResponse?: true;
   /** Set if the statement waited for a lock. */
   readonly waitedForLock?: true;
   /** The line that issued a statement, such as `orders.ts:41`. Only simulated Node.js programs have it. */

@@ -6,7 +6,7 @@
 
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import type { Change, Outcome, Reply } from '../../checkers/serial/outcome.ts';
-import type { Access } from './access.ts';
+import type { Access, Protocol } from './access.ts';
 import type { HttpRequest } from './http-messages.ts';
 import type { HoldPoint, RaceStep } from './results.ts';
 
@@ -101,6 +101,7 @@ export interface Experiment {
 /** A SQL statement, a Redis command, or an HTTP request that one node has sent to another. */
 export interface Statement extends Access {
   readonly from: string;
+  readonly protocol: Protocol;
   /** Whether the sender serves no requests. */
   readonly isFromWorker: boolean;
   /** The index of the request that was sent last, and whether its reply had already arrived. */

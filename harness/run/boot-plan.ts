@@ -30,6 +30,9 @@ const nativeStartMin = 4000;
 /** Node.js programs run more slowly under the supervisor, and have no source lines there. */
 const nodejsStartMin = 30_000;
 
+/** Starts the advice in the refusal of a Node.js program that would work under the supervisor. */
+export const supervisorAdvice = "add simulator: 'native' to the plan";
+
 /** Each series of this many runs begins with one that boots by itself. The others share a new boot seed. */
 const runsPerBoot = 50;
 

@@ -4,7 +4,7 @@
  * Until the first hold, a gate forwards every piece at once and unchanged. From then on, it reports each request and waits
  * for a decision. Gates do no matching, because only one place can decide which of two proxies saw the next match.
  *
- * Fault model: a request waits, and so does everything behind it on its connection. Responses never wait. Bytes are never
+ * Fault model: a request waits, and so does everything behind it on its connection. `races` can also make a response wait. Bytes are never
  * reordered, and are lost only together with their connection.
  */
 import type { Link } from '../../harness/spec/fault.ts';
@@ -28,8 +28,8 @@ export type GateEvent =
   | ({ readonly type: 'answered' } & RequestId)
   | ({ readonly type: 'unreadable'; readonly isEncrypted: boolean } & Link);
 
-/** `drop` discards the request and resets its connection. */
-export type Decision = 'pass' | 'drop';
+/** `drop` discards the request and resets its connection. `hold-response` passes it, and needs a second decision for the response. */
+export type Decision = 'pass' | 'drop' | 'hold-response';
 
 export interface GateOptions {
   /** Whether to report `answered`, which requires decoding all traffic. Such gates watch from the start. */
@@ -61,6 +61,8 @@ export interface Outlet {
   /** Called after a decision, when the gate may accept more. */
   resume(): void;
   reset(): void;
+  /** Stops or resumes the other direction. */
+  holdResponses(isHeld: boolean): void;
   after(delayMs: number, work: () => void): void;
 }
 
@@ -91,7 +93,7 @@ export class Gates implements GateControl {
 
   decide({ number }: RequestId, decision: Decision): void {
     const onDecision = this.#undecided.get(number);
-    this.#undecided.delete(number);
+    if (decision !== 'hold-response') this.#undecided.delete(number);
     onDecision?.(decision);
   }
 
@@ -179,9 +181,13 @@ export class Gate {
     const request = this.#gates.isWatching ? frame.describe?.() : undefined;
     if (request === undefined) return true;
     this.isWaiting = true;
-    const number = this.#gates.submit({ ...this.#link, ...request, connection: this.#connection }, (decision) =>
-      this.#decided(decision),
-    );
+    let hasPassed = false;
+    const onDecision = (decision: Decision): void => {
+      if (hasPassed || decision === 'hold-response') this.#outlet.holdResponses(!hasPassed);
+      if (!hasPassed) this.#decided(decision);
+      hasPassed = true;
+    };
+    const number = this.#gates.submit({ ...this.#link, ...request, connection: this.#connection }, onDecision);
     this.#answers?.expect(number);
     return true;
   }

@@ -1,7 +1,7 @@
 /**
  * Sends the requests of an experiment in the order of its script.
  *
- * Fault model: a statement waits before its server for at most a few seconds, or the node that sent it is killed and the
+ * Fault model: a statement or its response waits for at most a few seconds, or the node that sent it is killed and the
  * statement is lost. Both can happen in production, so a verdict holds even if a hold stops another statement than intended.
  */
 
@@ -36,9 +36,8 @@ interface Call {
 }
 
 /** A hold that waits for its statement. Without a site, it takes the request's first. */
-interface Trap {
+interface Trap extends Partial<HoldPoint> {
   readonly call: Call;
-  readonly site: string | undefined;
   skip: number;
   onReached(): void;
 }
@@ -213,7 +212,7 @@ export class ScriptRunner {
   /** Resolves with whether the request has reached the point before `end`. */
   async #holdAt(call: Call, point: HoldPoint | undefined, end: Promise<unknown>): Promise<boolean> {
     const reached = new Promise<void>((onReached) => {
-      this.#trap = { call, site: point?.site, skip: point?.skip ?? 0, onReached };
+      this.#trap = { call, skip: 0, ...point, onReached };
     });
     await Promise.race([reached, end]);
     this.#trap = undefined;
@@ -237,6 +236,7 @@ export class ScriptRunner {
     if (!matches || trap.skip-- > 0) return false;
     this.#trap = undefined;
     this.#holdsReached++;
+    if (trap.isResponse) this.#watch.finish(seen, 'hold-response');
     this.#timeline?.addStatement('hold', seen);
     trap.call.held = seen;
     trap.onReached();

@@ -11,6 +11,7 @@ import type { TrialSetting } from './setting.ts';
 export interface SeenStatement {
   readonly statement: Statement;
   readonly gated: GatedRequest;
+  isDelivered?: true;
 }
 
 export interface StatementListener {
@@ -75,7 +76,9 @@ export class StatementWatch {
 
   finish(seen: SeenStatement, decision: Decision): void {
     this.#setting.holds.decide(seen.gated, decision);
-    if (decision === 'pass') this.listener.delivered?.(seen);
+    if (decision === 'drop' || seen.isDelivered) return;
+    seen.isDelivered = true;
+    this.listener.delivered?.(seen);
   }
 
   #receive(gated: GatedRequest): void {
@@ -86,6 +89,7 @@ export class StatementWatch {
     const describe = (): Statement => ({
       ...this.#reader.read(protocol, role, `${from} ${connection}`, text),
       from,
+      protocol,
       isFromWorker: this.#workers.has(from),
       during: this.#during,
       isAfterReply: this.#isAfterReply,

@@ -32,6 +32,7 @@ export class DelayLine {
   /** Whether `to` is applying backpressure. */
   #isBackpressured = false;
   #isBlocked = false;
+  #isHeld = false;
   #isAbandoned = false;
   #timer: NodeJS.Timeout | undefined;
   #gate: Gate | undefined;
@@ -52,12 +53,16 @@ export class DelayLine {
   }
 
   /** Passes the data through a gate after its delay. Must be called before any data arrives. */
-  addGate(gateFor: (outlet: Outlet) => Gate, reset: () => void): void {
+  addGate(gateFor: (outlet: Outlet) => Gate, reset: () => void, responses: DelayLine): void {
     const gate = gateFor({
       isOpen: () => !this.#isAbandoned,
       forward: (bytes) => this.#write(bytes),
       resume: () => this.#flushDue(),
       reset,
+      holdResponses(isHeld) {
+        responses.#isHeld = isHeld;
+        responses.#flushDue();
+      },
       after: (delayMs, work) => setTimeout(work, delayMs).unref(),
     });
     this.#gate = gate;
@@ -97,7 +102,7 @@ export class DelayLine {
   /** Forwards the entries that are due, as long as `to` accepts them. */
   #flushDue(): void {
     clearTimeout(this.#timer);
-    while (!this.#isBackpressured && !this.#isBlocked && !this.#gate?.isWaiting) {
+    while (!this.#isBackpressured && !this.#isBlocked && !this.#isHeld && !this.#gate?.isWaiting) {
       const first = this.#queue[0];
       if (first === undefined) return;
       const remainingMs = first.dueMs - performance.now();

@@ -96,6 +96,7 @@ export class Relays {
       relay.outbound.addGate(
         (outlet) => gateFor(key, outlet),
         () => relay.reset(),
+        relay.inbound,
       );
     if (key !== undefined) this.log?.watch(key, caller, callee, () => relay.isBroken);
     for (const socket of [caller, callee])

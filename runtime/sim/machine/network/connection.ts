@@ -314,6 +314,7 @@ export class ConnectionEnd {
     else if (peer.#isClosed || peer.#error !== undefined) {
       if (content !== 'fin' && content !== 'reset') this.#reject('ECONNRESET');
     } else if (content === 'syn-ack') peer.#establish(this);
+    else if (this.#gated !== undefined) this.#gated.toClient(() => peer.#isClosed || peer.#receive(segment));
     else if (peer.#gated === undefined) peer.#receive(segment);
     else peer.#gated.add(segment);
   }

@@ -51,6 +51,8 @@ export class GatedInbox {
   readonly #server: ServerEnd;
   readonly #segments: Segment[] = [];
   #latest: Segment | undefined;
+  /** The deliveries to the client that wait. Undefined unless responses are held. */
+  #heldResponses: (() => void)[] | undefined;
 
   constructor(world: World, server: ServerEnd, gateFor: (outlet: Outlet) => Gate) {
     this.#world = world;
@@ -58,6 +60,7 @@ export class GatedInbox {
     this.#gate = gateFor({
       ...server,
       forward: (bytes) => this.#forward(bytes),
+      holdResponses: (isHeld) => this.#holdResponses(isHeld),
       resume: () => this.#drain(),
       after: (delayMs, work) => world.at(world.now + delayMs * nsPerMs, undefined, work),
     });
@@ -71,6 +74,17 @@ export class GatedInbox {
   /** A busy server's time is ahead of the network's, and its answer must not release a request before it is sent. */
   fromServer(bytes: Buffer, sentAt: number): void {
     if (this.#gate.readsAnswers) this.#world.at(sentAt, undefined, () => this.#gate.fromServer(bytes));
+  }
+
+  /** Called when a segment from the server arrives at the client's machine. */
+  toClient(deliver: () => void): void {
+    if (this.#heldResponses === undefined) deliver();
+    else this.#heldResponses.push(deliver);
+  }
+
+  #holdResponses(isHeld: boolean): void {
+    if (!isHeld) for (const deliver of this.#heldResponses ?? []) deliver();
+    this.#heldResponses = isHeld ? (this.#heldResponses ?? []) : undefined;
   }
 
   #forward(bytes: Buffer): void {
