@@ -107,7 +107,11 @@ function readOrder(value: YamlValue): RaceOrder {
   const points = holds.items().map((hold) => hold.fields(['site', 'skip', 'isResponse']));
   return {
     first: first.oneOf([0, 1]),
-    holds: points.map(({ site, skip, isResponse }) => ({ site: site.text(), skip: skip.count(), ...(!isResponse.isAbsent && { isResponse: isResponse.oneOf([true]) }) })),
+    holds: points.map(({ site, skip, isResponse }) => ({
+      site: site.text(),
+      skip: skip.count(),
+      ...(!isResponse.isAbsent && { isResponse: isResponse.oneOf([true]) }),
+    })),
     copies: copies.oneOf([1, 2]),
   };
 }

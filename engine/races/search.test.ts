@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../../dev/testing/cases.ts';
+import { isThorough, sized } from '../../dev/testing/cases.ts';
 import { defineScenario, defineTarget, races } from '../../index.ts';
 import { canSimulate, folderWith } from '../../targets/real/databases/testing/target.ts';
 
@@ -80,14 +80,15 @@ describe.skipIf(!canSimulate)('a search for races', () => {
   });
 
   test('tests equal requests once, pairs none across a reset, and reaches the end of a long test', async () => {
+    const count = sized(4, 1000);
     const { counts, findings } = await search(async (post, sql) => {
-      for (let i = 0; i < 52; i++) await post('/notes');
+      for (let i = 0; i < count - 2; i++) await post('/notes');
       await post('/take-with-mutex');
       await sql('db', 'TRUNCATE notes');
       await post('/take');
     });
-    expect(counts).toMatchObject({ requests: 54, distinctRequests: 3, pairs: 3 });
-    expect(findings).toMatchObject([{ requestNumbers: [54, 54] }]);
+    expect(counts).toMatchObject({ requests: count, distinctRequests: 3, pairs: 3 });
+    expect(findings).toMatchObject([{ requestNumbers: [count, count] }]);
   });
 
   test('applies an audit to the serial runs too', async () => {
@@ -129,18 +130,23 @@ describe.skipIf(!canSimulate)('a search for races', () => {
       workers: 1,
     });
 
-  test.each([
+  const examples = [
     ['wallet', 'state', 'wallets.balance'],
     ['shifts', 'state', 'duties.is_on_call'],
     ['prices', 'state', 'redis price:*'],
     ['search', 'state', 'search_index'],
     ['signup', 'crash', 'emails'],
     ['logins', 'crash', 'redis attempts:ann'],
-  ])('finds the bug of the example %s', async (target, kind, place) => {
-    expect((await example(target, 'original')).findings[0]).toMatchObject({
-      kind,
-      places: expect.arrayContaining([place]),
-    });
-    if (isThorough) expect((await example(target, 'fixed')).valid).toBe(true);
-  });
+  ];
+
+  test.each(examples.filter(([name]) => isThorough || ['prices', 'logins'].includes(name)))(
+    'finds the bug of the example %s',
+    async (target, kind, place) => {
+      expect((await example(target, 'original')).findings[0]).toMatchObject({
+        kind,
+        places: expect.arrayContaining([place]),
+      });
+      if (isThorough) expect((await example(target, 'fixed')).valid).toBe(true);
+    },
+  );
 });

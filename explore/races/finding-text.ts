@@ -3,14 +3,17 @@
 import { type Reply, replyTable, type TableDifference } from '../../checkers/serial/outcome.ts';
 import type { RaceFinding } from '../../harness/races/results.ts';
 import { maskCredentials, withCredentialsMasked } from '../../harness/secrets/secrets.ts';
+import { truncate } from '../../history/display.ts';
 import type { Suspect } from './comparison.ts';
 import { describeTable } from './difference-text.ts';
 import { describeOrder } from './order-text.ts';
+import type { Run } from './trials.ts';
 
 type Label = Pick<RaceFinding, 'requests' | 'form'>;
 type Description = Omit<RaceFinding, keyof Label | 'requestNumbers' | 'places' | 'alsoWith'>;
 
 const rowsMax = 20;
+const errorLengthMax = 200;
 
 /** The phrase that introduces the serial run. */
 const contrasts = {
@@ -60,6 +63,18 @@ function contrastOf({ form, requests }: Label, { nearest }: Suspect): string {
   return `with only ${requests[0] === requests[1] ? 'one request' : requests[sent[0] as number]}`;
 }
 
+/** Returns the last error of a database, or else the body of the reply, if a request has failed with a server error. */
+function errorsOf({ replies, steps }: Run): readonly string[] {
+  const reply = replies.find((each) => each?.kind === 'error');
+  const failed = steps
+    .filter(({ response = '' }) => /^error: (?!current transaction is aborted)/.test(response))
+    .at(-1);
+  if (!reply) return [];
+  const body = reply.body === undefined ? [] : [JSON.stringify(withCredentialsMasked(reply.body))];
+  const texts = failed === undefined ? body : [`${failed.to} answered a statement with ${failed.response}`];
+  return texts.map((text) => truncate(text, errorLengthMax));
+}
+
 export function describeFinding(label: Label, suspect: Suspect): Description {
   const { kind, run, nearest, rules } = suspect;
   const { first, holds, copies } = suspect.order;
@@ -73,6 +88,7 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
       text: describeTable(each, contrast, rules),
     })),
     ...(run.brokenRules ? [{ subject: 'rule', text: run.brokenRules.reason }] : []),
+    ...errorsOf(run).map((text) => ({ subject: 'error', text })),
     ...(run.exit ? [{ subject: 'exit', text: run.exit }] : []),
     {
       subject: { crash: 'retry', job: 'reply' }[label.form as string] ?? 'replies',

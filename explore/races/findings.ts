@@ -32,13 +32,14 @@ const union = (a: readonly string[], b: readonly string[]): readonly string[] =>
 
 /**
  * Other orders of the same pair have the same cause unless they affect a further table. Another pair has it if the two share a
- * request, and exactly the same tables differ in no further column.
+ * request, and exactly the same tables differ in no further column. For replies, the same statement must be held.
  */
 function explains({ finding, subjects }: Cause, label: PairLabel, suspect: Suspect): boolean {
   if (finding.kind !== suspect.kind || finding.requests.length !== label.requests.length) return false;
-  if (!isAboutData(suspect)) return haveSameNames(finding.requests, label.requests);
-  if (isSamePair(finding, label)) return includesAll(subjects, subjectsOf(suspect));
   const sharesRequest = finding.requests.some((name) => label.requests.includes(name));
+  const hasSameHold = finding.order.holds[0]?.site === suspect.order.holds[0]?.site;
+  if (!isAboutData(suspect)) return haveSameNames(finding.requests, label.requests) || (sharesRequest && hasSameHold);
+  if (isSamePair(finding, label)) return includesAll(subjects, subjectsOf(suspect));
   return sharesRequest && haveSameNames(subjects, subjectsOf(suspect)) && includesAll(finding.places, suspect.places);
 }
 

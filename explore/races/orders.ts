@@ -37,7 +37,8 @@ const holdAt = ({ site, skip, isResponse }: Point): HoldPoint => ({ site, skip, 
 function responsesBeforeRedis(statements: readonly Statement[]): readonly Point[] {
   return pointsOf(statements).flatMap((point, index, all) => {
     const next = all[index + 1];
-    const precedesWrite = point.protocol !== 'redis' && next?.protocol === 'redis' && (next.commits || next.transaction !== undefined);
+    const precedesWrite =
+      point.protocol !== 'redis' && next?.protocol === 'redis' && (next.commits || next.transaction !== undefined);
     return precedesWrite && point.skip < repeatsMax ? { ...point, isResponse: true as const } : [];
   });
 }

@@ -47,6 +47,10 @@ export class PairCheck {
     this.#findings = findings;
   }
 
+  get hasPostponed(): boolean {
+    return this.#postponed.length > 0 && !this.#hasDataDifference && this.#obstacle === undefined;
+  }
+
   get result(): RacePair {
     const hasMissedAll = this.#orders?.length === 0 && this.#testedOrders === 0;
     const reason = this.#obstacle ?? (hasMissedAll ? 'none of its statements could be held' : undefined);
@@ -58,6 +62,7 @@ export class PairCheck {
   /** An order that has shown a difference is completed even if the time is over. */
   runStage(stage: Stage, isOver: () => boolean): Promise<void> {
     return this.#inTurn(async () => {
+      if (isOver()) return;
       this.#orders ??= await this.#plan();
       const orders = this.#orders;
       for (const order of orders.filter((each) => each.stage === stage)) {
@@ -70,8 +75,9 @@ export class PairCheck {
     });
   }
 
-  reportPostponed(): Promise<void> {
+  reportPostponed(isOver: () => boolean): Promise<void> {
     return this.#inTurn(async () => {
+      if (isOver()) return;
       for (const suspect of this.#postponed.splice(0)) if (!this.#hasDataDifference) await this.#report(suspect);
     });
   }

@@ -1,10 +1,10 @@
 /** The search for races: it records the tests, and then tries the likeliest orders of all pairs before the others. */
 
-import { getOrInsert } from '../../checkers/group-by.ts';
+import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import type { RaceCounts, RaceFinding, RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
 import { displayList, plural } from '../../history/display.ts';
 import { Findings } from './findings.ts';
-import { stages } from './orders.ts';
+import { type Stage, stages } from './orders.ts';
 import { PairCheck } from './pair-check.ts';
 import { PairChooser } from './pairs.ts';
 import { type RecordedTest, recordTest, type TestRequest } from './recorded-test.ts';
@@ -34,9 +34,11 @@ async function inParallel(tasks: readonly Task[], width: number): Promise<void> 
 
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
+const unlikelyRank = 4;
+
 /** About half of all races are those of one request with itself. */
 function rankOf({ pair: { form, isLikely } }: PairCheck): number {
-  return form === 'pair' && !isLikely ? 4 : ['twice', 'pair', 'job', 'crash'].indexOf(form);
+  return form === 'pair' && !isLikely ? unlikelyRank : ['twice', 'pair', 'job', 'crash'].indexOf(form);
 }
 
 export class RaceSearch {
@@ -92,10 +94,12 @@ export class RaceSearch {
     const deadlineMs = nowMs() + forMs;
     const isOver = (): boolean => nowMs() >= deadlineMs;
     const checks = this.#checks.toSorted((a, b) => rankOf(a) - rankOf(b));
-    const tasks = stages.flatMap((stage): readonly Task[] => [
-      ...checks.map((check) => async () => isOver() || check.runStage(stage, isOver)),
-      ...checks.map((check) => () => check.reportPostponed()),
-    ]);
+    const groups = [...groupBy(checks, (check) => rankOf(check) < unlikelyRank).values()];
+    const tasksOf = (stage: Stage, group: readonly PairCheck[]): readonly Task[] => [
+      ...group.map((check) => () => check.runStage(stage, isOver)),
+      ...group.map((check) => () => check.reportPostponed(isOver)),
+    ];
+    const tasks = stages.flatMap((stage) => groups.flatMap((group) => tasksOf(stage, group)));
     await inParallel(tasks, width);
   }
 
@@ -135,7 +139,11 @@ export class RaceSearch {
   #warnings(): readonly string[] {
     const links = [...new Set(this.#tests.flatMap(({ unreadableLinks }) => unreadableLinks))];
     const vanished = this.#checks.filter((check) => check.hasVanishedDifference && check.result.status === 'passed');
+    const unconfirmed = this.#checks.filter(({ hasPostponed }) => hasPostponed).length;
     return [
+      ...(unconfirmed === 0
+        ? []
+        : [`There was no time to confirm a difference in the replies of ${plural(unconfirmed, 'pair')}.`]),
       ...(links.length === 0
         ? []
         : [`ftest cannot read the traffic of ${displayList(links)}, so it held no request there.`]),

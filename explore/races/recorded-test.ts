@@ -61,7 +61,9 @@ function testRequestsOf(first: Recording, second: Recording, rules: DataRules): 
       user: String(request.headers.filter(([header]) => credentialHeader.test(header))),
       reads,
       writes,
-      isWriting: changes.length > 0,
+      // A key that expires soon is not among the changes, but a race or a crash may make it last.
+      isWriting:
+        changes.length > 0 || (position[1] === 0 && own.some((each) => each.protocol === 'redis' && each.commits)),
       changes,
       statements: own,
       values: Object.fromEntries(

@@ -1,6 +1,5 @@
 /** Runs the trials of one test as ordinary specs, and decides which of them share a boot. */
 
-import { broadcast } from '../../harness/support/broadcast.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
 import type { Experiment, Observation, Trial, TrialReport } from '../../harness/races/trial.ts';
 import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
@@ -8,6 +7,7 @@ import type { Results } from '../../harness/results/results.ts';
 import { bootPlanOf, supervisorAdvice } from '../../harness/run/boot-plan.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { broadcast } from '../../harness/support/broadcast.ts';
 
 /** A scenario or a test command. */
 export interface RacedTest {

@@ -36,7 +36,19 @@ export class Timeline {
   addStatement(kind: 'statement' | 'hold' | 'release', seen: SeenStatement): void {
     const { from, to, connection, text } = seen.gated;
     const { reads, writes } = seen.statement;
-    this.add({ kind, node: from, to, connection, text, reads, writes, ...(kind !== 'statement' && seen.isDelivered && { isResponse: true }) }, seen);
+    this.add(
+      {
+        kind,
+        node: from,
+        to,
+        connection,
+        text,
+        reads,
+        writes,
+        ...(kind !== 'statement' && seen.isDelivered && { isResponse: true }),
+      },
+      seen,
+    );
   }
 
   /** Returns the steps with the responses and the source lines of a trace. */

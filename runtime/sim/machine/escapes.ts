@@ -1,4 +1,5 @@
 /** Ends a run whose program leaves the simulation. Whatever followed could not be replayed. */
+import { supervisorAdvice } from '../../../harness/run/boot-plan.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import type { Incarnation } from './incarnation.ts';
 import { callSiteOf } from './stack-traces.ts';
@@ -16,7 +17,7 @@ export function reportEscape(incarnation: Incarnation, action: string, remedy?: 
   const site = own && library ? `${library} (from ${own})` : (own ?? library);
   const subject = incarnation === world.harness ? "the target's client code" : machine.id;
   const couldBeSupervised = incarnation !== world.harness && incarnation.processes === undefined;
-  const advice = remedy ?? (couldBeSupervised ? "add simulator: 'native' to the plan" : undefined);
+  const advice = remedy ?? (couldBeSupervised ? supervisorAdvice : undefined);
   const alternative = advice === undefined ? '' : `${advice}, or `;
   const message = `${subject} ${action}${site === undefined ? '' : ` at ${site}`}, which the simulator does not support: ${alternative}use a real runtime, such as --runtime process or docker`;
   const rule = incarnation.stateOf(escapeRule);
