@@ -3,6 +3,7 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { isThorough } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { canSimulate } from '../../targets/real/databases/testing/target.ts';
 import { racesTest } from '../../vitest.ts';
@@ -21,14 +22,18 @@ describe.skipIf(!canSimulate)('with PostgreSQL', () => {
     expect(found).toMatchObject({ code: 0, stdout: mentioning('POST /deposits', 'accounts.balance', '1 finding') });
     expect(found.stdout.match(/twice at once/g)).toHaveLength(1);
     cpSync(join(cwd, 'store/latest/findings'), join(cwd, 'findings'), { recursive: true });
+    if (isThorough) {
     const again = JSON.parse((await run('races bank --nodes 1 --seed 2 --json')).stdout);
     expect(again).toMatchObject({ valid: true, findings: [], accepted: [{ kind: 'state' }], stale: [] });
     expect(await run('replay findings')).toMatchObject({ code: 1, stdout: mentioning('.yaml: reproduced') });
+    }
     const server = join(cwd, 'server.mjs');
     writeFileSync(server, readFileSync(server, 'utf8').replace('FROM accounts', 'FROM accounts FOR UPDATE'));
     expect(await run('replay findings')).toMatchObject({ code: 0 });
   });
+});
 
+describe.runIf(canSimulate && isThorough)('in Vitest', () => {
   racesTest(
     'racesTest passes for an atomic request',
     {
