@@ -23,9 +23,9 @@ describe.skipIf(!canSimulate)('with PostgreSQL', () => {
     expect(found.stdout.match(/twice at once/g)).toHaveLength(1);
     cpSync(join(cwd, 'store/latest/findings'), join(cwd, 'findings'), { recursive: true });
     if (isThorough) {
-    const again = JSON.parse((await run('races bank --nodes 1 --seed 2 --json')).stdout);
-    expect(again).toMatchObject({ valid: true, findings: [], accepted: [{ kind: 'state' }], stale: [] });
-    expect(await run('replay findings')).toMatchObject({ code: 1, stdout: mentioning('.yaml: reproduced') });
+      const again = JSON.parse((await run('races bank --nodes 1 --seed 2 --json')).stdout);
+      expect(again).toMatchObject({ valid: true, findings: [], accepted: [{ kind: 'state' }], stale: [] });
+      expect(await run('replay findings')).toMatchObject({ code: 1, stdout: mentioning('.yaml: reproduced') });
     }
     const server = join(cwd, 'server.mjs');
     writeFileSync(server, readFileSync(server, 'utf8').replace('FROM accounts', 'FROM accounts FOR UPDATE'));

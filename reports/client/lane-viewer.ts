@@ -25,6 +25,7 @@ const countOf = (steps: number): string => (steps === 1 ? '1 step' : `${steps} s
 class LaneViewer {
   readonly #id: string;
   readonly #trace: LaneTrace;
+  readonly #table = element('div', { class: 'lane-table' });
   readonly #rows = element('div', { role: 'group', 'aria-label': 'Steps' });
   readonly #arrows = svg('svg', { class: 'lane-arrows', 'aria-hidden': 'true' });
   readonly #details = element('div', {
@@ -62,6 +63,7 @@ class LaneViewer {
       ...lanes.map((title) => element('div', {}, title)),
     );
     const body = element('div', { class: 'lane-body' }, this.#rows, this.#arrows);
+    this.#table.append(titles, body);
     host.replaceChildren(
       ...arrows.map(({ text }) => element('p', { class: 'arrow-legend' }, text)),
       element(
@@ -72,7 +74,7 @@ class LaneViewer {
         this.#status,
         legend,
       ),
-      element('div', { class: 'lane-layout' }, element('div', { class: 'lane-table' }, titles, body), this.#details),
+      element('div', { class: 'lane-layout' }, this.#table, this.#details),
     );
     this.#rows.addEventListener('keydown', (event) => this.#onKey(event));
     this.#refold();
@@ -118,8 +120,17 @@ class LaneViewer {
       next = index + 1;
     }
     this.#rows.replaceChildren(...rows);
+    this.#sizeLanes();
     this.#markSelection();
     this.#drawArrows();
+  }
+
+  /** A lane whose steps are all folded leaves its room to the others. */
+  #sizeLanes(): void {
+    const { steps, lanes } = this.#trace;
+    const used = new Set([...this.#visible].map((index) => steps[index]!.lane));
+    const widths = lanes.map((_, lane) => (used.has(lane) ? 'minmax(0, 1fr)' : '110px'));
+    this.#table.style.setProperty('--lane-widths', widths.join(' '));
   }
 
   /** Creates the row of some steps. A lane has a band there if one transaction spans all of them. */
@@ -150,7 +161,7 @@ class LaneViewer {
       element('span', { class: 'hidden' }, `${lanes[lane]}: `),
       label && element('b', {}, `${label} `),
       element('code', {}, summary),
-      response && element('small', {}, `→ ${response}`),
+      response && response !== summary ? element('small', {}, `→ ${response}`) : undefined,
       source && element('small', {}, source.split('/').at(-1)),
     );
     control.classList.toggle(

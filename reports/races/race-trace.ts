@@ -12,6 +12,7 @@ const notableStepsMax = 8;
 const arrowsMax = 3;
 const summaryLengthMax = 220;
 
+const failure = /^(?:ERROR|FATAL)\b/i;
 const transactionStart = /^\s*(?:BEGIN|START\s+TRANSACTION|MULTI)\b/i;
 const transactionEnd =
   /(?:^|;)\s*(?:COMMIT|END|ROLLBACK|ABORT|EXEC|DISCARD)(?:\s+(?:WORK|TRANSACTION))?[\s;]*(?:\/\*.*\*\/[\s;]*)?$/i;
@@ -48,7 +49,8 @@ function contentOf(step: RaceStep): Omit<LaneStep, 'lane' | 'isFolded'> {
     kind: kind === 'statement' ? kind : kind === 'request' || kind === 'reply' ? 'message' : 'fault',
     atMs,
     label: kind !== 'statement' ? kind : waitedForLock && 'waits for a lock',
-    summary: summaryOf(text),
+    // The statement itself follows its release.
+    summary: kind === 'release' ? '' : summaryOf(text),
     text,
     response,
     source,
@@ -124,7 +126,7 @@ function overtakenReads({ steps, differences }: RaceFinding): readonly LaneArrow
   return (differing.length > 0 ? differing : certain).slice(0, arrowsMax);
 }
 
-/** The ends of arrows, lock waits, writes to the tables that differ, and the bounds of their transactions. */
+/** The ends of arrows, lock waits, errors, writes to the tables that differ, and the bounds of their transactions. */
 function notableSteps(
   { steps, differences, form }: RaceFinding,
   bands: readonly LaneBand[],
@@ -139,7 +141,7 @@ function notableSteps(
       (table) => differs(table) || (form !== 'twice' && form !== 'pair' && step.request === 0),
     );
     const readsHeldWrite = step.reads?.some((table) => heldWrites.includes(table));
-    if (hasNotableWrite || readsHeldWrite || step.waitedForLock)
+    if (hasNotableWrite || readsHeldWrite || step.waitedForLock || failure.test(step.response ?? ''))
       getOrInsert(byRequest, step.request, () => []).push(index);
   }
   const indexes = [
