@@ -50,6 +50,11 @@ test.for([
   expect(githubReportOf(results).problems).toHaveLength(valid === true ? 0 : 1);
 });
 
+test('the reason of a valid search says if pairs were left out', async () => {
+  const { reason } = await conclude({ pairs: [samplePair(), samplePair({ status: 'left-out', orders: 0 })] });
+  expect(reason).toContain('only 1 of 2 pairs');
+});
+
 test('each finding has a file with its test and its order, but no seed', async () => {
   const options = { nodes: 2, targetOption: 'a=1,b=2', strict: true };
   const results = await conclude({ findings: [sampleFinding, sampleFinding] }, { ...options, seed: 7 });

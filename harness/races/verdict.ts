@@ -86,9 +86,11 @@ export function verdictOfRaces(
   if (findings.some(({ fails }) => fails)) return { valid: false, reason: found };
   const obstacle = whyInconclusive(search);
   if (obstacle !== undefined) return { valid: 'unknown', reason: obstacle };
-  if (newlyAccepted > 0) return { valid: true, reason: `${found} accepted` };
-  if (findings.length > 0) return { valid: true, reason: `${found} in which only the replies differ` };
-  const share = counts.pairsTested < counts.pairs ? `${counts.pairsTested} of ` : '';
+  const pairs = plural(counts.pairs, 'pair');
+  const isPartial = counts.pairsTested < counts.pairs;
+  const caveat = isPartial ? `, but the search tested only ${counts.pairsTested} of ${pairs}` : '';
+  if (newlyAccepted > 0) return { valid: true, reason: `${found} accepted${caveat}` };
+  if (findings.length > 0) return { valid: true, reason: `${found} in which only the replies differ${caveat}` };
   const noun = accepted.length > 0 ? 'new finding' : 'finding';
-  return { valid: true, reason: `no ${noun} in ${share}${plural(counts.pairs, 'pair')}` };
+  return { valid: true, reason: `no ${noun}${isPartial ? caveat : ` in ${pairs}`}` };
 }

@@ -37,7 +37,11 @@ test('a transaction ends with its commit or a crash, but not at a savepoint', ()
 test('a long trace folds the steps that do not concern the difference', () => {
   const noise = Array.from({ length: 30 }, () => step(undefined, 'SELECT 1'));
   const { steps, lanes } = trace({
-    steps: [...sampleFinding.steps, ...noise, step(0, 'SELECT 2', { response: 'ERROR: deadlock detected' })],
+    steps: [
+      ...sampleFinding.steps,
+      ...noise,
+      step(0, 'SELECT 2', { reads: ['log'], response: 'error: deadlock detected' }),
+    ],
   });
   expect(lanes).toHaveLength(3);
   expect(steps.filter(({ isFolded }) => isFolded).map(({ text }) => text)).toEqual(

@@ -12,7 +12,6 @@ const notableStepsMax = 8;
 const arrowsMax = 3;
 const summaryLengthMax = 220;
 
-const failure = /^(?:ERROR|FATAL)\b/i;
 const transactionStart = /^\s*(?:BEGIN|START\s+TRANSACTION|MULTI)\b/i;
 const transactionEnd =
   /(?:^|;)\s*(?:COMMIT|END|ROLLBACK|ABORT|EXEC|DISCARD)(?:\s+(?:WORK|TRANSACTION))?[\s;]*(?:\/\*.*\*\/[\s;]*)?$/i;
@@ -126,6 +125,10 @@ function overtakenReads({ steps, differences }: RaceFinding): readonly LaneArrow
   return (differing.length > 0 ? differing : certain).slice(0, arrowsMax);
 }
 
+/** Errors of commands without data do not count, because Redis clients probe for features that way. */
+const hasFailed = ({ response = '', reads = [], writes = [] }: RaceStep): boolean =>
+  response.startsWith('error:') && reads.length + writes.length > 0;
+
 /** The ends of arrows, lock waits, errors, writes to the tables that differ, and the bounds of their transactions. */
 function notableSteps(
   { steps, differences, form }: RaceFinding,
@@ -141,7 +144,7 @@ function notableSteps(
       (table) => differs(table) || (form !== 'twice' && form !== 'pair' && step.request === 0),
     );
     const readsHeldWrite = step.reads?.some((table) => heldWrites.includes(table));
-    if (hasNotableWrite || readsHeldWrite || step.waitedForLock || failure.test(step.response ?? ''))
+    if (hasNotableWrite || readsHeldWrite || step.waitedForLock || hasFailed(step))
       getOrInsert(byRequest, step.request, () => []).push(index);
   }
   const indexes = [
