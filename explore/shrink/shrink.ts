@@ -103,6 +103,8 @@ export async function shrink(finding: Finding, uncached: Shrinker): Promise<Find
 
 /** Finds the violation of a run that booted by itself again from a checkpoint, if that makes all attempts cheaper. */
 async function fromCheckpoint({ spec, cost }: Finding, shrinker: Shrinker): Promise<Finding | undefined> {
+  // A scenario without faults has so little to remove that the boot would not pay.
+  if (spec.isScenario && spec.nemesis.length === 0 && spec.schedule === undefined) return undefined;
   const plan = mayShareBoot(spec) ? bootPlanOf(cost) : undefined;
   return plan && firstOf([withOptions(spec, { ...plan, bootSeed: spec.seed })], shrinker, seedsTried);
 }
