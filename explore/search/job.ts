@@ -38,6 +38,8 @@ export interface Job {
   readonly wanted?: Violation;
   /** Whether the report lists the I/O sites that the run visited. */
   readonly recordsSites?: boolean;
+  /** Set if no program has lines to cover. Measuring them would slow down the simulator itself. */
+  readonly skipsLines?: boolean;
   /** The dependencies that the code coverage includes. */
   readonly coveredPackages?: readonly string[];
   /** Set if the search has lowered the op timeout. A failure that depends on speed must recur with this one. */
@@ -166,7 +168,8 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
       serviceDelay?.record(op);
       journal.record(op);
     };
-    return perform(each, { ...journal, record, covered, coveredPackages, ...(job.recordsSites && { visited }) });
+    const lines = !job.skipsLines && { covered, coveredPackages };
+    return perform(each, { ...journal, record, ...lines, ...(job.recordsSites && { visited }) });
   };
   let suspect: Finding | undefined;
   let done = 0;

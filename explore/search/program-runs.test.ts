@@ -21,14 +21,14 @@ const bootSeedOf = ({ spec }) => specOptions(spec).bootSeed;
 const aimedKillsOf = ({ spec }) => (spec.schedule?.faults ?? []).filter((text) => / kill /.test(text)).length;
 const hasRandomKills = ({ spec }) => spec.nemesis.some((name) => ['kill', 'lose-unfsynced'].includes(name));
 
-function reportOf(job, { start, idle, load, restartFactor = 1 }) {
+function reportOf(job, { start, idle, load, restartFactor = 1, nodejsStarts = {} }) {
   const { spec } = job;
   const randomKills = hasRandomKills(job) ? Math.ceil(spec.timeLimitMs / spec.nemesisIntervalMs) : 0;
   const kill = aimedKillsOf(job) + randomKills;
   const boot = spec.nodes * start;
   const cost = {
     nativeStarts: Object.fromEntries(nodeIdsOf(spec).map((id) => [id, start])),
-    nodejsStarts: {},
+    nodejsStarts,
     nativeTotal: boot + load + idle * spec.nodes * spec.timeLimitMs + restartFactor * kill * start,
     ...(bootSeedOf(job) !== undefined && { shared: boot }),
   };
@@ -147,6 +147,14 @@ test('runs with many slow restarts wait until the search has made plain ones', (
   const system = { start: 80_000, idle: 0.01, load: 3000 };
   const runs = search(system, { rounds: 20, given: { timeLimitMs: 2000, nemesisIntervalMs: 200 } });
   expect(runs.findIndex(hasRandomKills)).toBeGreaterThan(24);
+});
+
+test.each([
+  [{}, 1],
+  [{ n1: 100 }, 12],
+])('with the Node.js programs %j, %i runs measure their lines', (nodejsStarts, count) => {
+  const runs = search({ ...systems['slow starts'], nodejsStarts }, { rounds: 1 });
+  expect(runs.filter(({ skipsLines }) => !skipsLines)).toHaveLength(count);
 });
 
 test('a single server keeps its time for power failures during syncs', () => {

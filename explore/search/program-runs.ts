@@ -60,6 +60,7 @@ export class ProgramRuns {
       runs: 1,
       before,
       ...(candidate.kind !== 'preset' && { recordsSites: true }),
+      ...(this.boots.areAllNative && { skipsLines: true }),
       ...(coveredPackages && { coveredPackages }),
     };
     this.boots.costs?.plan(job.spec);

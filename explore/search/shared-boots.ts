@@ -31,6 +31,7 @@ export class SharedBoots {
   readonly #fixedPrepares = new Map<string, boolean>();
   #series: Series | undefined;
   #costs: CostModel | undefined;
+  #hasNodejs = false;
 
   constructor(space: SearchSpace) {
     this.#space = space;
@@ -45,6 +46,11 @@ export class SharedBoots {
     return this.#plan;
   }
 
+  /** Whether runs start from checkpoints, and none of their programs is in the simulator for Node.js. */
+  get areAllNative(): boolean {
+    return this.#plan !== undefined && (this.#plan.supervised === true || !this.#hasNodejs);
+  }
+
   /** Undefined until a run from a checkpoint has worked. */
   get costs(): CostModel | undefined {
     return this.#costs;
@@ -54,6 +60,7 @@ export class SharedBoots {
     this.#costs?.record(spec, report);
     const { cost } = report;
     const { workload } = spec;
+    this.#hasNodejs ||= Object.keys(cost?.nodejsStarts ?? {}).length > 0;
     if (cost !== undefined && !this.#fixedPrepares.has(workload))
       this.#fixedPrepares.set(workload, cost.hasFixedPrepare === true);
     if (this.#stage === 'first run') {
