@@ -21,7 +21,11 @@ export async function withOptimizer<Result>(flags: Flags, work: () => Promise<Re
   return work().finally(() => setFlags(names, defaults));
 }
 
-/** Ends the tuning of `withOptimizer` early, for work that turns out to run the same code for a long time. */
+/** Postpones optimization until `optimizeAsUsual`, for code that is evaluated again in each run. */
+export function optimizeLater(): void {
+  setFlags(['interrupt-budget'], { 'interrupt-budget': 2_000_000 });
+}
+
 export function optimizeAsUsual(): void {
   setFlags(['interrupt-budget'], defaults);
 }

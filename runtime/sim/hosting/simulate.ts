@@ -3,7 +3,7 @@
 import { Writable } from 'node:stream';
 import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Execution, Journal, Session } from '../../../harness/run/interfaces.ts';
-import { withOptimizer } from '../../../harness/support/optimizer.ts';
+import { optimizeAsUsual } from '../../../harness/support/optimizer.ts';
 import { LineSplitter } from '../../host/wire.ts';
 import { BootAgain } from '../linux/checkpoint/shared-boot.ts';
 import { type Kernels, kernelsOf } from '../linux/kernel.ts';
@@ -26,9 +26,6 @@ import { InputRecorder } from './run-inputs.ts';
 /** Callbacks for the thread that supervises a simulation. */
 export type Supervision = Partial<Pick<WorldObserver, 'progressed' | 'afterBatch' | 'issuing'>>;
 
-/** Each run evaluates the programs' modules again, so optimized code rarely outlives it. */
-const optimizerFlags = { 'interrupt-budget': 2_000_000 };
-
 /** The simulations of a thread run one at a time, because they share its globals. */
 let previousSimulation: Promise<unknown> = Promise.resolve();
 
@@ -41,9 +38,9 @@ export function simulate<Result>(
   const result = previousSimulation.then(async () => {
     install();
     const world = new World(seed, { progressed, afterEvent: unlistTimeouts, afterBatch, issuing });
-    const undos = [isolateGlobals(), observeResources(), saveSharedObjects()];
+    const undos = [isolateGlobals(), observeResources(), saveSharedObjects(), optimizeAsUsual];
     try {
-      return await withOptimizer(optimizerFlags, () => world.run(() => main(world)));
+      return await world.run(() => main(world));
     } finally {
       for (const undo of undos) undo();
     }

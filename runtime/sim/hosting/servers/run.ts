@@ -8,7 +8,6 @@ import { driveRealTime } from '../../../../harness/run/real-time-driver.ts';
 import { startFailureOf } from '../../../../harness/run/start-up.ts';
 import { readAudit } from '../../../../harness/scenarios/audit-file.ts';
 import { FaultPeriod } from '../../../../harness/scenarios/fault-period.ts';
-import { optimizeAsUsual } from '../../../../harness/support/optimizer.ts';
 import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/container-system.ts';
 import { databaseOfNode } from '../../../../harness/systems/databases.ts';
 import type { Op } from '../../../../history/op.ts';
@@ -22,7 +21,6 @@ import { StepRecorder } from '../../machine/recording/step-recorder.ts';
 import { runAs } from '../../machine/running.ts';
 import { unmodelledFeaturesOf } from '../../machine/unmodelled.ts';
 import type { World } from '../../machine/world.ts';
-import { Program } from '../../nodejs/programs/program.ts';
 import { driverTimeOf } from '../driver-time.ts';
 import { Boot } from './boot.ts';
 import { imitationWarnings } from './imitations.ts';
@@ -65,7 +63,6 @@ export async function runServers(session: Session, system: ContainerSystem, worl
     if (startFailure !== undefined) return { duration: 0, ...observer.observed(), ...traffic.observed(), startFailure };
     if (session.startsWithout !== undefined) return { duration: 0, ...observer.observed() };
     boot.ready();
-    if (![...world.incarnations].some((each) => each instanceof Program)) optimizeAsUsual();
     const audit = runAs(undefined, () => readAudit(test.spec));
     const period = new FaultPeriod();
     const record = (op: Op): void => {
