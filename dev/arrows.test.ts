@@ -79,6 +79,7 @@ const withinCheckers: Readonly<Record<string, readonly string[]>> = {
   linearizable: ['models'],
   transactional: ['models'],
   sequential: ['models'],
+  serial: [],
   session: ['models'],
   properties: ['models'],
 };
@@ -119,7 +120,8 @@ const realTimeAllowed: Readonly<Record<string, readonly string[]>> = {
   'harness/run/real-time-driver.ts': ['setTimeout', 'clearTimeout', 'performance'],
   'harness/support/deadline.ts': ['setTimeout'],
   'harness/run/run.ts': ['performance', 'Date'],
-  // Date.UTC does not read the clock.
+  // Date.UTC and Date.parse do not read the clock.
+  'checkers/serial/generated-values.ts': ['Date'],
   'history/dates.ts': ['Date'],
 };
 

@@ -75,7 +75,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     expect(await search((post) => post('/erratic'))).toMatchObject({
       valid: 'unknown',
       findings: [],
-      pairs: [{ status: 'not-tested', reason: 'its serial runs do not repeat: they differ in notes.text' }],
+      pairs: [{ status: 'not-tested', reason: 'the serial runs do not repeat: they differ in notes.text' }],
     });
   });
 

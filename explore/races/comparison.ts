@@ -43,7 +43,9 @@ export class Comparison {
     if (run.brokenRules === undefined) await this.#serial.repeat();
     let suspect = await this.#check(run, order, this.#variationsFor(order));
     if (suspect?.kind === 'crash') {
-      const restart = await getOrInsert(restarts, this.#test, () => this.#serial.perform({ type: 'restart' }, 'main'));
+      const restart = await getOrInsert(restarts, this.#test, () =>
+        this.#serial.perform({ type: 'restart' }, 'main', { isPatient: true }),
+      );
       this.#startUpPlaces = changedPlacesOf(restart.changes, this.#serial.rules);
       suspect = await this.#check(run, order, this.#variationsFor(order));
     }
@@ -68,7 +70,7 @@ export class Comparison {
       return undefined;
     if (again.kind === kind && (differences.length === 0 || sharesDifference(differences, again.differences, rules)))
       return again;
-    throw new Untestable(`its runs do not repeat: they differ in ${again.places[0] ?? 'the replies'}`);
+    throw new Untestable(`the runs do not repeat: they differ in ${again.places[0] ?? 'the replies'}`);
   }
 
   #scriptOf({ first, holds }: RaceOrder): Script {

@@ -63,15 +63,20 @@ function contrastOf({ form, requests }: Label, { nearest }: Suspect): string {
   return `with only ${requests[0] === requests[1] ? 'one request' : requests[sent[0] as number]}`;
 }
 
-/** Returns the last error of a database, or else the body of the reply, if a request has failed with a server error. */
-function errorsOf({ replies, steps }: Run): readonly string[] {
+/** Returns the last error of a database or a log, or else the body of the reply, if a request has failed with a server error. */
+function errorsOf({ replies, steps, loggedError }: Run): readonly string[] {
   const reply = replies.find((each) => each?.kind === 'error');
   const failed = steps
     .filter(({ response = '' }) => /^error: (?!current transaction is aborted)/.test(response))
     .at(-1);
   if (!reply) return [];
   const body = reply.body === undefined ? [] : [JSON.stringify(withCredentialsMasked(reply.body))];
-  const texts = failed === undefined ? body : [`${failed.to} answered a statement with ${failed.response}`];
+  const texts =
+    failed === undefined
+      ? loggedError
+        ? [loggedError]
+        : body
+      : [`${failed.to} answered a statement with ${failed.response}`];
   return texts.map((text) => truncate(text, errorLengthMax));
 }
 

@@ -32,7 +32,7 @@ const union = (a: readonly string[], b: readonly string[]): readonly string[] =>
 
 /**
  * Other orders of the same pair have the same cause unless they affect a further table. Another pair has it if the two share a
- * request, and exactly the same tables differ in no further column. For replies, the same statement must be held.
+ * request or the held statement, and exactly the same tables differ in no further column. For replies, the same statement must be held.
  */
 function explains({ finding, subjects }: Cause, label: PairLabel, suspect: Suspect): boolean {
   if (finding.kind !== suspect.kind || finding.requests.length !== label.requests.length) return false;
@@ -40,7 +40,11 @@ function explains({ finding, subjects }: Cause, label: PairLabel, suspect: Suspe
   const hasSameHold = finding.order.holds[0]?.site === suspect.order.holds[0]?.site;
   if (!isAboutData(suspect)) return haveSameNames(finding.requests, label.requests) || (sharesRequest && hasSameHold);
   if (isSamePair(finding, label)) return includesAll(subjects, subjectsOf(suspect));
-  return sharesRequest && haveSameNames(subjects, subjectsOf(suspect)) && includesAll(finding.places, suspect.places);
+  return (
+    (sharesRequest || hasSameHold) &&
+    haveSameNames(subjects, subjectsOf(suspect)) &&
+    includesAll(finding.places, suspect.places)
+  );
 }
 
 export class Findings {

@@ -56,6 +56,13 @@ export function interruptionsOf(statements: readonly Statement[]): readonly Hold
     .map(holdAt);
 }
 
+/** Returns the point before a request's first commit, if it has one. */
+export const firstCommitOf = (statements: readonly Statement[]): readonly HoldPoint[] =>
+  pointsOf(statements)
+    .filter(({ commits }) => commits)
+    .slice(0, 1)
+    .map(holdAt);
+
 /** Holding a request before its first conflicting statement would only give a serial order. */
 function conflictingPoints(statements: readonly Statement[], others: readonly Statement[]): readonly Point[] {
   const resources = resourcesOf(others);
@@ -76,6 +83,15 @@ function isFirstWriteOrCommit(point: Point, index: number, points: readonly Poin
   return point.commits || points.findIndex(isWriteOfTransaction) === index;
 }
 
+/** A request often decides first, and reads a row only just before it updates it. It then applies a stale decision to fresh data. */
+function readBeforeUpdate(points: readonly Point[]): readonly Point[] {
+  const at = points.findIndex(({ writes }) => writes.length > 0);
+  const write = points[at];
+  if (write === undefined || !/^update/i.test(write.site)) return [];
+  const before = points.slice(0, at);
+  return before.slice(before.findLastIndex((point) => !conflicts(point, write)) + 1).slice(0, 1);
+}
+
 /**
  * Returns the orders in which one request starts.
  *
@@ -88,7 +104,7 @@ export function ordersOf(
   others: readonly Statement[],
 ): readonly StagedOrder[] {
   const [points, otherPoints] = [conflictingPoints(own, others), conflictingPoints(others, own)];
-  const likely = points.filter(isFirstWriteOrCommit);
+  const likely = [...readBeforeUpdate(points), ...points.filter(isFirstWriteOrCommit)];
   const rest = points.filter((point) => !likely.includes(point));
   const otherWrites = otherPoints.filter(({ writes }) => writes.length > 0);
   const doubles = likely.flatMap((point) => otherWrites.map((other) => [point, other]));

@@ -3,7 +3,7 @@
 import type { RaceFinding, RacePair } from '../../harness/races/results.ts';
 import { Comparison, type Suspect } from './comparison.ts';
 import { type Findings, isAboutData, type PairLabel } from './findings.ts';
-import { interruptionsOf, ordersOf, type Stage, type StagedOrder } from './orders.ts';
+import { firstCommitOf, interruptionsOf, ordersOf, type Stage, type StagedOrder, stages } from './orders.ts';
 import type { Pair } from './pairs.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { SerialRuns } from './serial-runs.ts';
@@ -53,7 +53,7 @@ export class PairCheck {
 
   get result(): RacePair {
     const hasMissedAll = this.#orders?.length === 0 && this.#testedOrders === 0;
-    const reason = this.#obstacle ?? (hasMissedAll ? 'none of its statements could be held' : undefined);
+    const reason = this.#obstacle ?? (hasMissedAll ? 'no statement could be held' : undefined);
     const status = this.#status ?? (reason ? 'not-tested' : this.#testedOrders > 0 ? 'passed' : 'left-out');
     const ordersLeftOut = reason ? 0 : (this.#orders?.length ?? 0) + this.#postponed.length;
     return { ...this.label, status, ...(reason && { reason }), orders: this.#testedOrders, ordersLeftOut };
@@ -65,7 +65,9 @@ export class PairCheck {
       if (isOver()) return;
       this.#orders ??= await this.#plan();
       const orders = this.#orders;
-      for (const order of orders.filter((each) => each.stage === stage)) {
+      for (const order of orders.filter((each) => stages.indexOf(each.stage) <= stages.indexOf(stage))) {
+        // Other pairs are more likely to show a new cause.
+        if (stage === stages[0] && this.#hasDataDifference) return;
         if (isOver() || !orders.includes(order)) return;
         const outcome = await this.#comparison.attempt(order);
         if (typeof outcome === 'object') await this.#handle(outcome);
@@ -105,7 +107,13 @@ export class PairCheck {
     const statements = (await this.#serial.statementsOf(0)).filter(
       ({ site }) => !this.#test.background.sites.includes(site),
     );
-    return interruptionsOf(statements).map((hold) => ({ stage: 'first-writes', first: 0, copies: 1, holds: [hold] }));
+    const points = interruptionsOf(statements);
+    return (points.length > 0 ? points : firstCommitOf(statements)).map((hold) => ({
+      stage: 'first-writes',
+      first: 0,
+      copies: 1,
+      holds: [hold],
+    }));
   }
 
   async #interleavings(): Promise<readonly StagedOrder[]> {

@@ -7,6 +7,18 @@ import { interruptionsOf } from './orders.ts';
 import type { RecordedTest, TestRequest } from './recorded-test.ts';
 import { changeSameRow, createsRowOf, Replays } from './replays.ts';
 
+/** The order in which pairs are tested. About half of all known races are those of one request with itself. */
+export const ranks = {
+  twice: 0,
+  rivals: 1,
+  neighboursOnRow: 2,
+  job: 3,
+  crash: 4,
+  neighbours: 5,
+  sameRow: 6,
+  sameTable: 7,
+};
+
 export interface Pair {
   readonly form: RaceForm;
   readonly first: TestRequest;
@@ -15,8 +27,7 @@ export interface Pair {
   readonly replay?: Replay;
   /** The choices of requests to send before the two. The first with which the second request works is used. */
   readonly setUps: readonly (readonly Replay[])[];
-  /** Whether it is tested before the crashes. */
-  readonly isLikely: boolean;
+  readonly rank: keyof typeof ranks;
 }
 
 /** A request is paired with at most this many of the following ones that may write. */
@@ -36,10 +47,23 @@ function followersOf({ index }: TestRequest, requests: readonly TestRequest[]): 
   return followers;
 }
 
+function rankOf(first: TestRequest, second: TestRequest, distance: number): Pair['rank'] {
+  const sharesRow = changeSameRow(first, second);
+  if (first.name === second.name && (sharesRow || second.reply.kind !== 'ok')) return 'rivals';
+  if (distance === 0) return sharesRow ? 'neighboursOnRow' : 'neighbours';
+  return sharesRow ? 'sameRow' : 'sameTable';
+}
+
 /** Remembers the pairs of all tests, so that those that do the same thing are chosen once. */
 export class PairChooser {
   readonly #signatures = new Set<string>();
   readonly #pairKeys = new Set<string>();
+  readonly #keepsAll: boolean;
+
+  /** @param keepsAll Whether to include the pairs that cannot have a race, as those of a finding may be after its fix. */
+  constructor(keepsAll: boolean) {
+    this.#keepsAll = keepsAll;
+  }
 
   get distinctRequests(): number {
     return this.#signatures.size;
@@ -53,13 +77,15 @@ export class PairChooser {
   #alone(request: TestRequest, { background, requests }: RecordedTest): readonly Pair[] {
     if (this.#signatures.has(request.signature)) return [];
     this.#signatures.add(request.signature);
-    const canBeInterrupted = interruptionsOf(request.statements).length > 0;
+    const canBeInterrupted = this.#keepsAll || interruptionsOf(request.statements).length > 0;
     const mayHaveJob =
-      background.sites.length > 0 || requests.some(({ statements }) => statements.some((each) => each.isAfterReply));
-    const forms: readonly RaceForm[] = canBeInterrupted
+      this.#keepsAll ||
+      background.sites.length > 0 ||
+      requests.some(({ statements }) => statements.some((each) => each.isAfterReply));
+    const forms: readonly Exclude<RaceForm, 'pair'>[] = canBeInterrupted
       ? ['twice', 'crash', ...(mayHaveJob ? (['job'] as const) : [])]
       : ['twice'];
-    return forms.map((form) => ({ form, first: request, second: request, setUps: [[]], isLikely: form !== 'crash' }));
+    return forms.map((form) => ({ form, first: request, second: request, setUps: [[]], rank: form }));
   }
 
   /** Of the pairs that do the same thing, the closest is used. */
@@ -67,7 +93,7 @@ export class PairChooser {
     const replays = new Replays(requests);
     const candidates = writing
       .flatMap((first) => followersOf(first, requests).map((second, distance) => ({ first, second, distance })))
-      .filter(({ first, second }) => conflicts(first, second) && !isSameRequest(first, second))
+      .filter(({ first, second }) => (this.#keepsAll || conflicts(first, second)) && !isSameRequest(first, second))
       .sort((a, b) => a.distance - b.distance);
     return candidates.flatMap(({ first, second, distance }): Pair[] => {
       const [sharesRow, isSameUser] = [changeSameRow(first, second), first.user === second.user];
@@ -82,8 +108,16 @@ export class PairChooser {
       if (choices.length === 0) return [];
       this.#pairKeys.add(key);
       const setUps = choices.map((choice) => choice.map((request) => replays.replayOf(request)));
-      const isLikely = distance === 0 || (first.name === second.name && (sharesRow || second.reply.kind !== 'ok'));
-      return [{ form: 'pair', first, second, replay: replays.replayOf(second), setUps, isLikely }];
+      return [
+        {
+          form: 'pair',
+          first,
+          second,
+          replay: replays.replayOf(second),
+          setUps,
+          rank: rankOf(first, second, distance),
+        },
+      ];
     });
   }
 }

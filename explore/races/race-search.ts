@@ -6,7 +6,7 @@ import { displayList, plural } from '../../history/display.ts';
 import { Findings } from './findings.ts';
 import { type Stage, stages } from './orders.ts';
 import { PairCheck } from './pair-check.ts';
-import { PairChooser } from './pairs.ts';
+import { PairChooser, ranks } from './pairs.ts';
 import { type RecordedTest, recordTest, type TestRequest } from './recorded-test.ts';
 import { SerialRuns } from './serial-runs.ts';
 import { type RacedTest, type RunSpec, Trials } from './trials.ts';
@@ -34,17 +34,10 @@ async function inParallel(tasks: readonly Task[], width: number): Promise<void> 
 
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
-const unlikelyRank = 4;
-
-/** About half of all races are those of one request with itself. */
-function rankOf({ pair: { form, isLikely } }: PairCheck): number {
-  return form === 'pair' && !isLikely ? unlikelyRank : ['twice', 'pair', 'job', 'crash'].indexOf(form);
-}
-
 export class RaceSearch {
   readonly #options: RaceSearchOptions;
   readonly #findings: Findings;
-  readonly #chooser = new PairChooser();
+  readonly #chooser: PairChooser;
   readonly #tests: RecordedTest[] = [];
   readonly #checks: PairCheck[] = [];
   readonly #problems: string[] = [];
@@ -52,6 +45,7 @@ export class RaceSearch {
 
   constructor(options: RaceSearchOptions) {
     this.#options = options;
+    this.#chooser = new PairChooser(options.only !== undefined);
     this.#findings = new Findings(options, options.onFinding);
   }
 
@@ -84,7 +78,7 @@ export class RaceSearch {
       counts: this.counts,
       problems: this.#problems,
       warnings: this.#warnings(),
-      backgroundPlaces: [...new Set(this.#tests.flatMap(({ backgroundPlaces }) => backgroundPlaces))],
+      backgroundPlaces: [...new Set(this.#tests.flatMap(({ backgroundPlaces }) => [...backgroundPlaces]))],
     };
   }
 
@@ -93,8 +87,8 @@ export class RaceSearch {
     await this.#record();
     const deadlineMs = nowMs() + forMs;
     const isOver = (): boolean => nowMs() >= deadlineMs;
-    const checks = this.#checks.toSorted((a, b) => rankOf(a) - rankOf(b));
-    const groups = [...groupBy(checks, (check) => rankOf(check) < unlikelyRank).values()];
+    const checks = this.#checks.toSorted((a, b) => ranks[a.pair.rank] - ranks[b.pair.rank]);
+    const groups = [...groupBy(checks, ({ pair }) => ranks[pair.rank] <= ranks.crash).values()];
     const tasksOf = (stage: Stage, group: readonly PairCheck[]): readonly Task[] => [
       ...group.map((check) => () => check.runStage(stage, isOver)),
       ...group.map((check) => () => check.reportPostponed(isOver)),

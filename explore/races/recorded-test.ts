@@ -3,7 +3,7 @@
 import { factsOf } from '../../checkers/serial/facts.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import { changedPlacesOf, withLearnedValues } from '../../checkers/serial/learning.ts';
-import { resourcesOf } from '../../harness/races/access.ts';
+import { resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
 import { requestNameOf } from '../../harness/races/names.ts';
 import type { Background, KeyedChange, RecordedRequest, Recording } from '../../harness/races/trial.ts';
 import { plural } from '../../history/display.ts';
@@ -19,6 +19,8 @@ export interface TestRequest extends RecordedRequest {
   readonly user: string;
   readonly reads: readonly string[];
   readonly writes: readonly string[];
+  /** The tables in which it changes nothing that is compared, such as the time at which a token was last used. */
+  readonly touches: readonly string[];
   readonly isWriting: boolean;
   /** Its changes that are compared. */
   readonly changes: readonly KeyedChange[];
@@ -31,22 +33,39 @@ export interface RecordedTest {
   readonly requests: readonly TestRequest[];
   readonly rules: DataRules;
   readonly background: Background;
-  readonly backgroundPlaces: readonly string[];
+  /** The places that change without a request. Serial runs may reveal more of them. */
+  readonly backgroundPlaces: Set<string>;
   readonly unreadableLinks: readonly string[];
 }
 
 const credentialHeader = /^(?:authorization|cookie)$|(?:auth|access|session)-token|api-?key|user(?:-id)?$/i;
 
+const namingColumn = /^(?:id|name|user_?name|login|handle|slug|email)$/i;
+
+function rowNamesOf({ requests }: Recording): ReadonlySet<string> {
+  const cells = requests.flatMap(({ changes }) => changes).flatMap(({ after = {} }) => Object.entries(after));
+  return new Set(cells.flatMap(([column, value]) => (value && namingColumn.test(column) ? String(value) : [])));
+}
+
+const tablesOf = (changes: readonly KeyedChange[]): readonly string[] => [
+  ...new Set(changes.map(({ table }) => table)),
+];
+
 function testRequestsOf(first: Recording, second: Recording, rules: DataRules): readonly TestRequest[] {
   const repeats = new Map(second.requests.map((each) => [String(each.position), each]));
   const backgroundSites = new Set(first.idle?.background.sites);
+  const rowNames = rowNamesOf(first);
   return first.requests.map((recorded, index) => {
     const { request, position, reply, statements } = recorded;
     const again = repeats.get(String(position)) ?? recorded;
-    const name = requestNameOf(request, again.request);
-    const own = statements.filter(({ site }) => !backgroundSites.has(site));
+    const name = requestNameOf(request, again.request, rowNames);
     const changes = factsOf(recorded.changes, rules).map(({ change }) => change);
-    const { reads, writes } = resourcesOf([...own, { reads: [], writes: changes.map(({ table }) => table) }]);
+    const changed = tablesOf(changes);
+    const touches = tablesOf(recorded.changes).filter((table) => !changed.includes(table));
+    const own = statements
+      .filter(({ site }) => !backgroundSites.has(site))
+      .map((each) => withoutWritesTo(each, touches));
+    const { reads, writes } = resourcesOf([...own, { reads: [], writes: changed }]);
     return {
       ...recorded,
       index,
@@ -61,6 +80,7 @@ function testRequestsOf(first: Recording, second: Recording, rules: DataRules): 
       user: String(request.headers.filter(([header]) => credentialHeader.test(header))),
       reads,
       writes,
+      touches,
       // A key that expires soon is not among the changes, but a race or a crash may make it last.
       isWriting:
         changes.length > 0 || (position[1] === 0 && own.some((each) => each.protocol === 'redis' && each.commits)),
@@ -111,5 +131,12 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
     false,
   );
   const requests = testRequestsOf(first, second, rules);
-  return { trials, requests, rules, background: idle.background, backgroundPlaces, unreadableLinks };
+  return {
+    trials,
+    requests,
+    rules,
+    background: idle.background,
+    backgroundPlaces: new Set(backgroundPlaces),
+    unreadableLinks,
+  };
 }

@@ -6,6 +6,7 @@ import { differencesOf } from '../../checkers/serial/differences.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import { withLearnedValues } from '../../checkers/serial/learning.ts';
 import { placesOf, replyTable } from '../../checkers/serial/outcome.ts';
+import { overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
 import type { Experiment, Replay, Script, SerialScript, Statement } from '../../harness/races/trial.ts';
 import { displayList } from '../../history/display.ts';
 import type { Pair } from './pairs.ts';
@@ -21,8 +22,7 @@ const placesShownMax = 3;
 const mirrored = (run: Run): Run => ({ ...run, replies: run.replies.toReversed() });
 
 export class SerialRuns {
-  /** The test's rules, and what the repeated runs of this pair have added. */
-  rules: DataRules;
+  #rules: DataRules;
   readonly #test: RecordedTest;
   readonly #pair: Pair;
   readonly #runs = new Map<string, Promise<Run>>();
@@ -31,9 +31,14 @@ export class SerialRuns {
   #repeated: Promise<void> | undefined;
 
   constructor(test: RecordedTest, pair: Pair) {
-    this.rules = test.rules;
+    this.#rules = test.rules;
     this.#test = test;
     this.#pair = pair;
+  }
+
+  /** The test's rules, and what repeated runs have added. */
+  get rules(): DataRules {
+    return { ...this.#rules, ignored: [...this.#rules.ignored, ...this.#test.backgroundPlaces] };
   }
 
   /** Throws an Untestable unless the requests behave as in the recording if they are sent in the test's order. */
@@ -70,9 +75,10 @@ export class SerialRuns {
     const first = this.#pair.form === 'pair' ? index : 0;
     const { statements } = await this.inOrder([first, 1 - first]);
     const { sites } = this.#test.background;
-    return statements.filter(
-      ({ during, isAfterReply, site }) => during === first && !(isAfterReply && sites.includes(site)),
-    );
+    const { touches } = index === 0 ? this.#pair.first : this.#pair.second;
+    return statements
+      .filter(({ during, isAfterReply, site }) => during === first && !(isAfterReply && sites.includes(site)))
+      .map((statement) => withoutWritesTo(statement, touches));
   }
 
   perform(script: Script, boot: Boot, variation: Variation = {}): Promise<Run> {
@@ -107,6 +113,13 @@ export class SerialRuns {
     );
   }
 
+  /** A rare job may fall into only one of two equal runs. Its table is one that no request of the test has written. */
+  #noteBackground(one: Run, other: Run): void {
+    const { writes } = resourcesOf(this.#test.requests);
+    for (const { table } of differencesOf(one.changes, other.changes, this.rules))
+      if (!overlaps([table], writes)) this.#test.backgroundPlaces.add(table);
+  }
+
   async #repeatWithOtherSeed(): Promise<void> {
     for (const order of this.#pair.form === 'pair'
       ? [
@@ -117,16 +130,17 @@ export class SerialRuns {
       const once = await this.inOrder(order);
       const again = await this.perform({ type: 'serial', order, isSlow: true }, 'other');
       if (once.replies.some((reply, index) => reply?.kind !== again.replies[index]?.kind))
-        throw new Untestable('its serial runs do not repeat: the replies differ');
+        throw new Untestable('the serial runs do not repeat: the replies differ');
       const both = [changesWithReplies(once), changesWithReplies(again)] as const;
-      this.rules = withLearnedValues(this.rules, both, true);
+      this.#rules = withLearnedValues(this.rules, both, true);
+      this.#noteBackground(again, once);
       const places = placesOf(differencesOf(again.changes, once.changes, this.rules));
       if (places.length > 0)
         throw new Untestable(
-          `its serial runs do not repeat: they differ in ${displayList(places.slice(0, placesShownMax))}`,
+          `the serial runs do not repeat: they differ in ${displayList(places.slice(0, placesShownMax))}`,
         );
       if (differencesOf(...both, this.rules).length > 0)
-        this.rules = { ...this.rules, ignored: [...this.rules.ignored, replyTable] };
+        this.#rules = { ...this.rules, ignored: [...this.rules.ignored, replyTable] };
     }
   }
 }

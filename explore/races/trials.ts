@@ -57,6 +57,8 @@ export class Trials {
   readonly #run: RunSpec;
   /** The runs in which Node.js programs are under the supervisor. They have checkpoints there, but no source lines. */
   #supervised: 'none' | 'shared' | 'all' = 'none';
+  /** The time for which the application runs before the test, so that the jobs of its start do not fall into experiments. */
+  #warmUpMs: number | undefined;
 
   constructor(test: RacedTest, run: RunSpec) {
     this.test = test;
@@ -74,6 +76,8 @@ export class Trials {
       return attempt();
     });
     if (bootPlanOf(results.cost)?.supervised) this.#supervised = 'shared';
+    const { idle } = results.trial?.recording ?? {};
+    if (idle?.hasDelayedStart) this.#warmUpMs = idle.background.watchedMs;
     return reportOf(results);
   }
 
@@ -100,6 +104,10 @@ export class Trials {
     const spec = { ...base, seed, trial: { ...base.trial, testSeed: base.seed, ...fields } };
     const isShared = capabilitiesOf(spec.runtime).deterministic && boot !== 'cold';
     const supervised = this.#supervised === 'all' || (isShared && this.#supervised === 'shared');
-    return withOptions(spec, { ...(isShared && { bootSeed: seed }), ...(supervised && { supervised }) });
+    return withOptions(spec, {
+      warmUpMs: this.#warmUpMs,
+      ...(isShared && { bootSeed: seed }),
+      ...(supervised && { supervised }),
+    });
   }
 }

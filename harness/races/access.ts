@@ -138,3 +138,15 @@ export const resourcesOf = (all: readonly Resources[]): Resources => ({
   reads: [...new Set(all.flatMap(({ reads }) => reads))],
   writes: [...new Set(all.flatMap(({ writes }) => writes))],
 });
+
+/** Returns the access as if it only read these tables. */
+export function withoutWritesTo<Each extends Access>(access: Each, tables: readonly string[]): Each {
+  const writes = access.writes.filter((table) => !tables.includes(table));
+  if (writes.length === access.writes.length) return access;
+  return {
+    ...access,
+    reads: [...access.reads, ...access.writes],
+    writes,
+    commits: access.commits && writes.length > 0,
+  };
+}

@@ -28,9 +28,12 @@ const segmentsOf = ({ path }: HttpRequest): readonly string[] => path.replace(/\
  * Returns a name such as `POST /orders/:id/pay` or `mutation refundOrder`.
  *
  * @param again The same request in a run with another seed.
+ * @param rowNames The names and slugs of the test's rows, which are ids too.
  */
-export function requestNameOf(request: HttpRequest, again = request): string {
+export function requestNameOf(request: HttpRequest, again = request, rowNames?: ReadonlySet<string>): string {
   const otherSegments = segmentsOf(again);
-  const segments = segmentsOf(request).map((each, i) => (isId(each) || each !== otherSegments[i] ? ':id' : each));
+  const segments = segmentsOf(request).map((each, i) =>
+    isId(each) || each !== otherSegments[i] || (i > 1 && rowNames?.has(each)) ? ':id' : each,
+  );
   return truncate(maskSecrets(graphqlOperationOf(request) ?? `${request.method} ${segments.join('/')}`), nameLengthMax);
 }

@@ -135,7 +135,12 @@ export interface Recording extends Pick<DataRules, 'nowMs' | 'idColumns'> {
   readonly directStatements: number;
   /** The links whose traffic ftest cannot read. */
   readonly unreadableLinks: readonly string[];
-  readonly idle?: { readonly background: Background; readonly changes: readonly Change[] };
+  readonly idle?: {
+    readonly background: Background;
+    readonly changes: readonly Change[];
+    /** Whether something wrote long after the test and never again, as a job does that is scheduled at the start. */
+    readonly hasDelayedStart: boolean;
+  };
 }
 
 export interface Observation extends Outcome {
@@ -146,6 +151,8 @@ export interface Observation extends Outcome {
   readonly hasLateWork: boolean;
   /** Empty unless the experiment is traced. */
   readonly steps: readonly RaceStep[];
+  /** The last line about an error that a node has logged during a traced experiment. */
+  readonly loggedError?: string | undefined;
 }
 
 export interface TrialReport {

@@ -109,6 +109,13 @@ export class Recorder {
   async #watchIdle(): Promise<NonNullable<Recording['idle']>> {
     const limitMs = capabilitiesOf(this.#setting.test.spec.runtime).virtualTime ? idle.simulatedMs : idle.msMin;
     const { statements } = this.#watch;
+    const endedMs = performance.now();
+    const lateWrites = new Set<string>();
+    this.#watch.listener = {
+      delivered({ statement: { site, writes } }) {
+        if (writes.length > 0 && performance.now() - endedMs > pollMsMax) lateWrites.add(site);
+      },
+    };
     let watchedMs = 0;
     for (; watchedMs < (statements.length < idle.statementsMax ? limitMs : idle.msMin); watchedMs += idle.stepMs)
       await sleep(idle.stepMs);
@@ -121,6 +128,10 @@ export class Recorder {
       each.slice(1).map(({ atMs }, i) => atMs - (each[i]?.atMs ?? 0)),
     );
     const pollMs = Math.ceil(gapsMs.reduce((longest, ms) => (ms <= pollMsMax ? Math.max(longest, ms) : longest), 0));
-    return { background: { sites: [...bySite.keys()], pollMs, watchedMs }, changes: await this.#data.changes() };
+    return {
+      background: { sites: [...bySite.keys()], pollMs, watchedMs },
+      changes: await this.#data.changes(),
+      hasDelayedStart: [...lateWrites].some((site) => !bySite.has(site)),
+    };
   }
 }

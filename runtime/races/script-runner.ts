@@ -6,6 +6,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { stripVTControlCharacters } from 'node:util';
 import type { Reply } from '../../checkers/serial/outcome.ts';
 import { type HttpRequest, textOf } from '../../harness/races/http-messages.ts';
 import { requestNameOf } from '../../harness/races/names.ts';
@@ -25,6 +26,7 @@ const slowRequestMs = 150;
 const settling = { quietMs: 300, limitMs: 30_000 };
 const restart = { attemptsMax: 60, pauseMs: 1000 };
 const bodyLengthMax = 2000;
+const errorLine = /error|exception|panic|\[E\]/i;
 
 /** A request that has been sent. */
 interface Call {
@@ -84,12 +86,15 @@ export class ScriptRunner {
     const endTrace = isTraced ? this.#setting.scope.beginTrace?.() : undefined;
     await this.#perform();
     await this.#settle();
-    const steps = this.#timeline?.stepsWith(endTrace?.() ?? []) ?? [];
+    const trace = endTrace?.() ?? [];
+    const steps = this.#timeline?.stepsWith(trace) ?? [];
+    const log = trace.findLast(({ kind, text }) => kind === 'log' && errorLine.test(text));
+    const loggedError = log && `${log.from} logged: ${maskCredentials(stripVTControlCharacters(log.text))}`;
     const statements = this.#watch.statements.splice(0);
     const settledMs = performance.now();
     if (isPatient) await untilQuiet(() => this.#workedMs, background.watchedMs, 2 * background.watchedMs);
     const hasLateWork = this.#workedMs > settledMs;
-    return { replies: this.#replies, statements, holdsReached: this.#holdsReached, hasLateWork, steps };
+    return { replies: this.#replies, statements, holdsReached: this.#holdsReached, hasLateWork, steps, loggedError };
   }
 
   #perform(): Promise<void> {
