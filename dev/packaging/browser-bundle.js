@@ -36,7 +36,7 @@ export const bundleClient = () => bundleForBrowser('reports/client', 'report.css
 export const bundlePlayground = () =>
   bundleForBrowser('playground', 'style.css', {
     // Never called in the browser.
-    external: ['node:crypto'],
+    external: ['node:crypto', 'libpg-query'],
     // Only error messages use it, to recognize ftest's own files in a stack.
     define: { 'import.meta.url': '"file:///"' },
     alias: { 'node:timers/promises': './of-node/timers-promises.ts' },

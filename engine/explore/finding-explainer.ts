@@ -4,6 +4,8 @@ import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import type { Journal } from '../../harness/run/interfaces.ts';
 import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
+import { isSql } from '../../harness/sql/short-sql.ts';
+import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
 import { plural } from '../../history/display.ts';
 import { causalPastOf } from '../../reports/explain/causal-past.ts';
 import { type CheckedResults, evidenceExtent } from '../../reports/explain/headline.ts';
@@ -65,9 +67,10 @@ export class FindingExplainer implements Explainer {
     return { ...this.#log.wrapJournal(journal), programSteps, inputs: journal.inputs };
   }
 
-  explain(outcome: TestedRun, stored: StoredRun): TestedRun {
+  async explain(outcome: TestedRun, stored: StoredRun): Promise<TestedRun> {
     const { results, history } = outcome;
     if (evidenceExtent(results, history) === undefined) return outcome;
+    if (this.#programSteps?.some(({ text }) => isSql(text))) await loadSqlParser();
     const run = this.traced(results, history);
     const isSymptom = this.#followsInvariant && results.brokenInvariants.length > 0;
     const defaultTrace = traceOfRun(run, eventsInTerminal);

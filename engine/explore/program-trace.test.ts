@@ -136,7 +136,7 @@ test.skipIf(!existsSync('/usr/lib/postgresql'))(
       (await run({ ...options, schedule: join(shrunk.store, 'schedule.yaml') })).results.history.sha256,
     );
     const trace = shrunk.trace.join(' ');
-    const statements = [...trace.matchAll(/#\d for request (\d): SELECT.*?\[(\/.):(\d)\](.*?)locks\.cjs:(\d)/g)];
+    const statements = [...trace.matchAll(/#\d for request (\d): SELECT.*?'(\/.):(\d)'(.*?)locks\.cjs:(\d)/g)];
     expect(statements).toHaveLength(8);
     for (const [, request, path, line, , namedLine] of statements) {
       expect(trace).toContain(`Request ${request} → app1: GET ${path}`);

@@ -5,6 +5,7 @@ import { RaceSearch } from '../../explore/races/race-search.ts';
 import type { RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
 import { receiveBroadcasts } from '../../harness/support/broadcast.ts';
 import { startLocalPool } from '../../harness/support/worker-pool.ts';
 import type { Session } from '../progress.ts';
@@ -46,6 +47,7 @@ export async function searchRaces(
   const { trial: _, ...spec } = prepared.spec;
   const { emit, signal } = session;
   await emit({ type: 'start', spec });
+  await loadSqlParser();
   return withCheckpoints(spec, registry, async () => {
     const [pool, width] = await startPool(prepared, session);
     const ended = new AbortController();

@@ -1,7 +1,9 @@
 /** `report`: renders the reports of a stored run again. */
+
 import { join } from 'node:path';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
 import { readHistory } from '../../history/read.ts';
 import { renderJunit } from '../../reports/ci/junit.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
@@ -51,6 +53,7 @@ export async function report(input: ReportOptions): Promise<ReportResults> {
 
 async function reportSearch(path: string): Promise<ReportResults> {
   const search = readSearch(path);
+  await loadSqlParser();
   const { renderRacesPage } = await import('../../reports/races/races-page.ts');
   return {
     report: rewriteReports(search, { html: renderRacesPage(search), junit: renderRacesJunit(search.results) }),

@@ -26,7 +26,7 @@ type Origin = Pick<Session, 'commandLine'>;
 /** Observes a run, and adds what it saw to the outcome before that is stored. */
 export interface Explainer {
   watching(journal: Journal): Journal;
-  explain(outcome: TestedRun, run: StoredRun): TestedRun;
+  explain(outcome: TestedRun, run: StoredRun): Promise<TestedRun>;
 }
 
 /** Repeats a deterministic run in a new folder of the store. */
@@ -39,7 +39,7 @@ export async function rerunStored(
 ): Promise<TestedRun> {
   const run = createStoredRun(spec, options, origin);
   const performed = await perform(spec, registry, explainer?.watching(run) ?? run);
-  const outcome = explainer?.explain(performed, run) ?? performed;
+  const outcome = (await explainer?.explain(performed, run)) ?? performed;
   return store(run, await withMessagesNearViolation(outcome, registry, new AbortController().signal), options);
 }
 

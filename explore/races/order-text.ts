@@ -3,20 +3,25 @@
 import { overlaps } from '../../harness/races/access.ts';
 import type { RaceFinding, RaceStep } from '../../harness/races/results.ts';
 import { shortened } from '../../harness/recording/program-steps.ts';
+import { shortRequest } from '../../harness/sql/short-sql.ts';
 import { displayList } from '../../history/display.ts';
 
-const statementLengthMax = 70;
+const statementLength = 90;
+const responseLengthMax = 70;
 const tablesMax = 4;
 
 const at = ({ source }: RaceStep): string => (source === undefined ? '' : ` (${source})`);
 
-const quote = (step: RaceStep): string => `\`${shortened(step.text, statementLengthMax)}\`${at(step)}`;
+const quote = (step: RaceStep): string => `\`${shortRequest(step.text, statementLength)}\`${at(step)}`;
 
-const isWrite = ({ kind, writes = [] }: RaceStep): boolean => kind === 'statement' && writes.length > 0;
+const withoutEffect = /(?:^|; )error: |^(?:skipped after an error|(?:UPDATE|DELETE|INSERT 0) 0)$/;
+
+const isWrite = ({ kind, writes = [], response = '' }: RaceStep): boolean =>
+  kind === 'statement' && writes.length > 0 && !withoutEffect.test(response);
 
 const isCommit = ({ text }: RaceStep): boolean => /^(?:commit|end|exec)\b/i.test(text);
 
-/** Finds a table that the held request has read, and that the other writes during the hold. Tables that differ come first. */
+/** Finds the first of the tables that the held request has read, and that the other writes during the hold. */
 function staleRead(before: readonly RaceStep[], meanwhile: readonly RaceStep[], tables: readonly string[]) {
   const candidates = meanwhile
     .filter((step) => isWrite(step) && !isCommit(step))
@@ -26,7 +31,7 @@ function staleRead(before: readonly RaceStep[], meanwhile: readonly RaceStep[], 
         return read === undefined ? [] : { table, read, write };
       }),
     );
-  return candidates.find(({ table }) => tables.includes(table)) ?? candidates[0];
+  return tables.flatMap((name) => candidates.filter(({ table }) => table === name))[0];
 }
 
 function describeRace(
@@ -45,7 +50,10 @@ function describeRace(
       steps.findIndex(({ kind }) => kind === 'release'),
     )
     .filter(({ request }) => request === 1 - first);
-  const stale = staleRead(before, meanwhile, tables);
+  const heldTables = held.writes ?? [];
+  // Any other table is probably incidental, such as one with the time of the last login.
+  const relevant = [...heldTables.filter((table) => tables.includes(table)), ...tables, ...heldTables];
+  const stale = staleRead(before, meanwhile, relevant);
   const last = meanwhile.findLast(({ kind }) => kind === 'statement');
   const hasFinished = meanwhile.some(({ kind }) => kind === 'reply');
   const end = hasFinished
@@ -86,7 +94,7 @@ function describeInterruption(isCrash: boolean, steps: readonly RaceStep[]): rea
     ({ kind, request, reads = [], writes = [] }) =>
       kind === 'statement' && request === undefined && overlaps([...reads, ...writes], held.writes ?? []),
   );
-  const result = job?.response === undefined ? '' : `, and gets ${shortened(job.response, statementLengthMax)}`;
+  const result = job?.response === undefined ? '' : `, and gets ${shortened(job.response, responseLengthMax)}`;
   return [
     `The request is delayed ${place}.`,
     ...(job ? [`Before it continues, ${job.node} sends ${quote(job)}${result}.`] : []),

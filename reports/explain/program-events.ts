@@ -1,4 +1,5 @@
 /** Turns the steps of programs into events of a trace, and ranks them by their distance from the evidence. */
+import { shortRequest } from '../../harness/sql/short-sql.ts';
 import { firstWhere } from '../../checkers/binary-search.ts';
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
@@ -103,14 +104,18 @@ function subjectOf({ from, to, connection, transaction, op, call, half, isGuesse
     .join(' ');
 }
 
+function bodyOf({ kind, half, text, response }: Part, scale: number): string {
+  const lengthMax = scale * lengthsMax.text;
+  if (kind === 'log') return truncate(shortened(text.replace(timestamp, ''), Number.POSITIVE_INFINITY), lengthMax);
+  if (half === 'response') return shortened(response!.text, lengthMax);
+  // The long trace has statements as they were sent, so that a hold can be copied from it.
+  return scale === 1 && (kind === 'request' || kind === 'hold') ? shortRequest(text, lengthMax) : shortened(text, lengthMax);
+}
+
 /** Returns one line, or two if it would be long. */
 function describePart(part: Part, history: Lines, scale: number): readonly string[] {
-  const { kind, half, response, site, isLost } = part;
-  const lengthMax = scale * lengthsMax.text;
-  const body =
-    kind === 'log'
-      ? truncate(shortened(part.text.replace(timestamp, ''), Number.POSITIVE_INFINITY), lengthMax)
-      : shortened(half === 'response' ? response!.text : part.text, lengthMax);
+  const { kind, site, isLost } = part;
+  const body = bodyOf(part, scale);
   const prefix = kind === 'hold' ? `ftest ${part.action} ` : '';
   const text = `${prefix}${subjectOf(part, history)}${kind === 'log' ? ' logs' : ''}: ${body}`;
   const rest = [

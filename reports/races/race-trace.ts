@@ -2,7 +2,7 @@
 
 import { getOrInsert } from '../../checkers/group-by.ts';
 import type { RaceFinding, RaceStep } from '../../harness/races/results.ts';
-import { shortened } from '../../harness/recording/program-steps.ts';
+import { shortRequest } from '../../harness/sql/short-sql.ts';
 import type { Excerpts, LaneArrow, LaneBand, LaneStep, LaneTrace } from '../html/lane-trace.ts';
 
 /** A trace of up to this many steps is shown whole. */
@@ -10,7 +10,7 @@ const shortTraceMax = 24;
 /** A longer one shows at most this many writes and lock waits in each lane. */
 const notableStepsMax = 8;
 const arrowsMax = 3;
-const summaryLengthMax = 220;
+const summaryLength = 160;
 
 const transactionStart = /^\s*(?:BEGIN|START\s+TRANSACTION|MULTI)\b/i;
 const transactionEnd =
@@ -49,7 +49,7 @@ function contentOf(step: RaceStep): Omit<LaneStep, 'lane' | 'isFolded'> {
     atMs,
     label: kind !== 'statement' ? kind : waitedForLock && 'waits for a lock',
     // The statement itself follows its release.
-    summary: kind === 'release' ? '' : summaryOf(text),
+    summary: kind === 'release' ? '' : shortRequest(text, summaryLength),
     text,
     response,
     source,
@@ -57,12 +57,6 @@ function contentOf(step: RaceStep): Omit<LaneStep, 'lane' | 'isFolded'> {
       value === '' ? [] : [[name, String(value)] as const],
     ),
   };
-}
-
-/** Omits a long list of plain columns, and then the middle, because the condition and the locks are at the end. */
-function summaryOf(text: string): string {
-  const line = text.replace(/\s+/g, ' ').replace(/^(SELECT) (?:(?! FROM )[\w"., ]){60,}( FROM )/i, '$1 …$2');
-  return shortened(line, summaryLengthMax);
 }
 
 /** A transaction lasts until its connection ends it, or its node crashes. Otherwise it is drawn up to its last statement. */

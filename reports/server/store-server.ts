@@ -2,11 +2,13 @@
  * A read-only HTTP server for browsing a store from the local machine. It rejects requests with any other Host header,
  * to prevent DNS rebinding, and never serves a file outside the store.
  */
+
 import { createReadStream } from 'node:fs';
 import { readdir, readFile, realpath, stat } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { join, sep } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
 import { displayText } from '../../history/display.ts';
 import { readHistory } from '../../history/read.ts';
 import { withHeadline } from '../explain/headline.ts';
@@ -218,7 +220,10 @@ function sendHtml(response: ServerResponse, html: string, status = 200, policy =
 }
 
 async function reportOf(folder: string): Promise<string> {
-  if (isStoredSearch(folder)) return renderRacesPage(readSearch(folder));
+  if (isStoredSearch(folder)) {
+    await loadSqlParser();
+    return renderRacesPage(readSearch(folder));
+  }
   const { results, spec, historyPath, messages } = readRun(folder);
   if (results === undefined) throw notFound('report for this unfinished run');
   const history = await readHistory(historyPath);
