@@ -22,6 +22,8 @@ export interface ProgramStep {
   readonly lockWaitNs?: number;
   /** The user's own text, which is not escaped. */
   readonly text: string;
+  /** A request's text with its binary, compressed, or chunked data decoded. Stored schedules depend on `text`. */
+  readonly decodedText?: string | undefined;
   /** The lines of code that issued the step, if they are known. */
   readonly site?: string | undefined;
   /** Identifies the moment at which the user's line issued the step. It is the same in every replay. */

@@ -48,6 +48,8 @@ function decode(decoderOf: (exchanges: Exchanges) => Decoder, ...messages: reado
     request(text) {
       request = { text: text.length > textLengthMax ? `${maskSecrets(text).slice(0, textLengthMax)}…` : text };
     },
+    expectNoResponse: ignore,
+    amend: () => true,
     respond: ignore,
     send: ignore,
     servedBy: ignore,

@@ -1,16 +1,17 @@
+import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { registerSecret } from '../../harness/secrets/secrets.ts';
 import { Conversation } from './conversation.ts';
 
 /** Records alternating writes of a client and a server, each in pieces of a size, and returns the steps. */
-function record(writes, pieceBytes, { isLastRead = true } = {}) {
+function record(writes, pieceBytes, { isLastRead = true, nsPerWrite = 0 } = {}) {
   const steps = [];
   const add = (_, kind, text) => steps[steps.push({ kind, text }) - 1];
   const conversation = new Conversation(Buffer.from(writes[0], 'latin1'), add);
   for (const [i, write] of writes.entries()) {
     const [bytes, side] = [Buffer.from(write, 'latin1'), i % 2 === 0 ? 'fromClient' : 'fromServer'];
     for (let at = 0; at < bytes.length; at += pieceBytes)
-      conversation.sent(side, bytes.subarray(at, at + pieceBytes), 0);
+      conversation.sent(side, bytes.subarray(at, at + pieceBytes), i * nsPerWrite);
     if (isLastRead || i < writes.length - 1) conversation.wasRead(side, bytes.length);
   }
   return steps;
@@ -59,20 +60,43 @@ test('masks the parameters, literals, and results of columns that hold credentia
     execute('UPDATE u SET password = $2 WHERE name = $1', 'a', 'x'),
   ];
   expect(exchangesOf(record(writes, 1000))).toEqual([
-    `INSERT INTO u (name, "passwordHash") VALUES (f(1, $1), $2), ('b,', ***) [a, ***] => (a, ***)`,
+    `INSERT INTO u (name, "passwordHash") VALUES (f(1, $1), $2), ('b,', ***) [a, ***] => (name=a, ***)`,
     'UPDATE u SET password = $2 WHERE name = $1 [a, ***] => undefined',
   ]);
 });
 
-test('decodes binary integers by the description of a prepared statement', () => {
-  const column = `\0\x01n${'\0'.repeat(7)}${int32(23)}${'\0'.repeat(8)}`;
+const prepare = (name, sql) => message('P', `${name}\0${sql}\0\0\0`) + message('D', `S${name}\0`);
+const description = (name, type) =>
+  message('1') +
+  message('t', `\0\x01${int32(type)}`) +
+  message('T', `\0\x01${name}${'\0'.repeat(7)}${int32(type)}${'\0'.repeat(8)}`);
+
+test('decodes binary values by the descriptions of pipelined statements, and keeps the text that holds match', () => {
+  const bind = message('B', `\0a\0\0\x01\0\x01${values('ihce')}\0\x01\0\x01`);
   const writes = [
-    ...[startUp, ready, message('P', '\0SELECT -$1\0\0\0') + sync],
-    message('t', `\0\x01${int32(23)}`) + message('T', column) + ready,
-    execute('SELECT -$1', int32(7)) + sync,
-    message('D', values(int32(-7))) + message('C', 'SELECT 1\0') + ready,
+    ...[startUp, ready, prepare('a', 'SELECT -$1') + prepare('b', 'SELECT $1') + sync],
+    description('n', 23) + description('other', 25) + ready,
+    bind + message('E', '\0\0\0\0\0') + sync,
+    message('D', values(int32(-7))) + message('D', values(int32(8))) + message('C', 'SELECT 2\0') + ready,
   ];
-  expect(exchangesOf(record(writes, 1000))).toEqual(['SELECT -$1 [7] => (-7)']);
+  expect(record(writes, 1000)).toMatchObject([
+    { text: 'SELECT -$1 [ihce]', decodedText: 'SELECT -$1 [1768448869]', response: { text: '(n=-7) (8)' } },
+  ]);
+});
+
+test('shows an error at Parse, a notification, and an error of an idle session as messages', () => {
+  const writes = [
+    ...[int32(8) + int32(80_877_104), 'N', startUp, ready],
+    prepare('a', 'SELECT $1') + prepare('b', 'SELECT x') + sync,
+    description('n', 23) + message('E', 'Mno column x\0\0') + ready,
+    '',
+    message('A', `${int32(1)}jobs\0new\0`) + message('E', 'Mterminating\0\0'),
+  ];
+  expect(record(writes, 1000).map(({ kind, text }) => `${kind} ${text}`)).toEqual([
+    'message error: no column x, while preparing SELECT x',
+    'message notification on jobs new',
+    'message error: terminating',
+  ]);
 });
 
 test('decodes binary integers by the types that the client states', () => {
@@ -144,4 +168,77 @@ test('masks a secret that the limit on length would cut', () => {
   registerSecret('correct-horse-battery');
   const [{ text }] = record([command('SET', `${'x'.repeat(190)}correct-horse-battery`)], 1000);
   expect(text).not.toContain('correct');
+});
+
+const chunk = (data) => `${data.length.toString(16)}\r\n${data}\r\n`;
+const chunked = 'Transfer-Encoding: chunked\r\n\r\n';
+
+test.each([
+  ['gzip', gzipSync],
+  ['br', brotliCompressSync],
+])('decompresses bodies with %s', (encoding, compress) => {
+  const body = compress(`a=1&password=hush&b=${'2'.repeat(40)}`).toString('latin1');
+  const header = `Content-Encoding: ${encoding}\r\n`;
+  const writes = [
+    `POST / HTTP/1.1\r\n${header}Content-Length: ${body.length}\r\n\r\n${body}`,
+    `HTTP/1.1 200 OK\r\n${header}${chunked}${chunk(body.slice(0, 10))}${chunk(body.slice(10))}0\r\nTrailer: 1\r\n\r\n`,
+  ];
+  const plain = `a=1&password=***&b=${'2'.repeat(40)}`;
+  expect(record(writes, 19)).toMatchObject([
+    { text: `POST / (${body.length} bytes)`, decodedText: `POST / ${plain}`, response: { text: `200 ${plain}` } },
+  ]);
+});
+
+test('joins chunks, unless they are sent later', () => {
+  const get = 'GET / HTTP/1.1\r\n\r\n';
+  const writes = [
+    get,
+    `HTTP/1.1 200 OK\r\n${chunked}${chunk('a')}`,
+    '',
+    chunk('b') + chunk(''),
+    get,
+    'HTTP/1.1 204\r\n\r\n',
+  ];
+  expect(exchangesOf(record(writes, 1000))).toEqual(['GET / => 200 ab', 'GET / => 204']);
+  expect(exchangesOf(record(writes, 1000, { nsPerWrite: 1e9 }))).toEqual([
+    'GET / => 200 a',
+    'b => undefined',
+    'GET / => 204',
+  ]);
+});
+
+test.each(['*', '>'])('shows the commands of a subscriber whose messages have the type %s', (type) => {
+  const confirm = (verb, channel, count) => `${type}3${command(verb, channel).slice(2)}:${count}\r\n`;
+  const writes = [
+    command('SUBSCRIBE', 'a', 'b') + command('PING'),
+    `${confirm('subscribe', 'a', 1)}${confirm('subscribe', 'b', 2)}${type}${command('message', 'a', 'hi').slice(1)}+PONG\r\n`,
+    command('UNSUBSCRIBE') + command('SUBSCRIBE', 'c') + command('SMEMBERS', 's'),
+    `${confirm('unsubscribe', 'a', 1)}${confirm('unsubscribe', 'b', 0)}-NOPERM\r\n${command('message', 'x')}`,
+  ];
+  expect(exchangesOf(record(writes, 3))).toEqual([
+    'PING => PONG',
+    'message a hi => undefined',
+    'SMEMBERS s => message x',
+    'error: NOPERM => undefined',
+  ]);
+});
+
+test('pairs the replies of Redis despite skipped ones and attributes', () => {
+  const commands = [
+    'CLIENT REPLY SKIP',
+    'SET k 7',
+    'INCR k',
+    'CLIENT REPLY OFF',
+    'DEL a',
+    'DEL b',
+    'CLIENT REPLY ON',
+    'MGET k',
+  ];
+  const attribute = '|1\r\n+ttl\r\n:3\r\n';
+  const writes = [
+    commands.map((each) => command(...each.split(' '))).join(''),
+    `${attribute}:8\r\n+OK\r\n*1\r\n${attribute}:8\r\n`,
+  ];
+  const answered = exchangesOf(record(writes, 1)).filter((line) => !line.endsWith('(no reply was requested)'));
+  expect(answered).toEqual(['INCR k => 8', 'CLIENT REPLY ON => OK', 'MGET k => 8']);
 });

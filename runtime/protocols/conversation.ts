@@ -1,5 +1,7 @@
 /** Turns the bytes of one connection into steps. It guesses the protocol from the client's first bytes. */
+
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
+import { nsPerMs } from '../../history/time-units.ts';
 import type { Decoder, Exchanges } from './decoder.ts';
 import { httpDecoder } from './http.ts';
 import { isMqtt, mqttDecoder } from './mqtt.ts';
@@ -8,6 +10,9 @@ import { redisDecoder } from './redis.ts';
 
 /** A connection with a longer message is no longer decoded. */
 const messageBytesMax = 16 * 2 ** 20;
+
+/** Later data of a stream is a step of its own, because it may depend on the steps in between. */
+const amendmentNsMax = 2 * nsPerMs;
 
 export type OpenStep = { -readonly [Field in keyof ProgramStep]: ProgramStep[Field] };
 
@@ -20,6 +25,8 @@ export type AddStep = (side: Side, kind: 'request' | 'message', text: string) =>
 class Direction {
   /** The start of an incomplete message. Undefined once decoding has failed. */
   rest: Buffer | undefined = Buffer.alloc(0);
+  /** The step of this side's latest request or response, and the time of that. */
+  latest: { readonly step: OpenStep; readonly atNs: number } | undefined;
   sentBytes = 0;
   readBytes = 0;
   /** The messages and responses that the other side has not read, each with the value of `sentBytes` at its end. */
@@ -48,9 +55,18 @@ export class Conversation {
     let transaction: number | undefined;
     let transactions = 0;
     this.#decoder = decoderFor(first, {
-      request: (text) => void unanswered.push(Object.assign(add(this.#side, 'request', text), { transaction })),
+      request: (text) => {
+        const step = Object.assign(add(this.#side, 'request', text), { transaction });
+        unanswered.push(step);
+        this.#directions.fromClient.latest = { step, atNs: this.#nowNs };
+      },
+      expectNoResponse: () => {
+        unanswered.pop()!.response = { text: '(no reply was requested)', sentNs: this.#nowNs };
+      },
+      amend: (text) => this.#amend(text),
       respond: (text) => {
         lastAnswered = unanswered.shift();
+        this.#directions.fromServer.latest = lastAnswered && { step: lastAnswered, atNs: this.#nowNs };
         if (lastAnswered) this.#dispatch(Object.assign(lastAnswered, { response: { text, sentNs: this.#nowNs } }));
       },
       servedBy: (process) => {
@@ -95,6 +111,14 @@ export class Conversation {
     if (unread.length === 0) return undefined;
     const received = unread.splice(0, unread.findLastIndex(({ end }) => end <= readBytes) + 1);
     return received.map(({ step }) => Object.assign(step, { isLost: false }));
+  }
+
+  #amend(text: string): boolean {
+    const { step, atNs = 0 } = this.#directions[this.#side].latest ?? {};
+    if (step === undefined || this.#nowNs - atNs > amendmentNsMax) return false;
+    if (this.#side === 'fromServer') step.response = { text, sentNs: atNs };
+    else if (text !== step.text) step.decodedText = text;
+    return true;
   }
 
   #dispatch(step: OpenStep): void {

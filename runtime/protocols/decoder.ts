@@ -2,8 +2,12 @@
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 
 export interface Exchanges {
-  /** Reports a request. */
+  /** Reports a request. Holds and I/O sites in stored schedules match this text, so it must not change between releases. */
   request(text: string): void;
+  /** Reports that the latest request will not get a response. */
+  expectNoResponse(): void;
+  /** Gives this side's latest request or response a more complete text. Returns false if that was sent too long ago. */
+  amend(text: string): boolean;
   /** Reports the response to the oldest request that has none. It is ignored if there is no such request. */
   respond(text: string): void;
   /** Reports a message that is neither. */

@@ -1,9 +1,6 @@
 /** Decodes HTTP/1. Any write that does not start with a head is a message, so this also serves unknown protocols. */
-import { maskForms } from '../../harness/secrets/secrets.ts';
-import { type Consume, type Decoder, type Exchanges, payloadText, valueText } from './decoder.ts';
-
-/** A head is reported once this much of its body has followed. */
-const awaitedBytesMax = 4096;
+import { type Decoder, type Exchanges, payloadText } from './decoder.ts';
+import { bodyBytesMax, bodyText, ChunkReader } from './http-body.ts';
 
 const headerOf = (head: string, name: string): string | undefined =>
   new RegExp(`^${name}: *(.*)`, 'im').exec(head)?.[1];
@@ -14,42 +11,90 @@ function firstChunk(body: Buffer): Buffer {
   return body.subarray(sizeLine.length).subarray(0, size ? Number.parseInt(size, 16) : undefined);
 }
 
+const firstLines = { request: /^([A-Z]{3,7} \S+) HTTP\/1/, respond: /^HTTP\/1\.\d (101|[2-5]\d\d)/ };
+
+/** Reads the messages in one direction. */
+class HttpReader {
+  readonly #exchanges: Exchanges;
+  readonly #kind: keyof typeof firstLines;
+  /** The reader of the requests, if this one reads the responses. */
+  readonly #requests: HttpReader | undefined;
+  /** The text of the latest message, without its body. */
+  #title = '';
+  #encoding: string | undefined;
+  /** A later chunk of a form may have a field's value without its name. */
+  #isInForm = false;
+  #bodyBytesLeft = 0;
+  #chunks: ChunkReader | undefined;
+  #chunkedText = '';
+
+  constructor(exchanges: Exchanges, requests?: HttpReader) {
+    this.#exchanges = exchanges;
+    this.#kind = requests === undefined ? 'request' : 'respond';
+    this.#requests = requests;
+  }
+
+  consume(bytes: Buffer): number {
+    if (this.#chunks?.hasEnded === false) return this.#readChunk(this.#chunks, bytes);
+    const skipped = Math.min(this.#bodyBytesLeft, bytes.length);
+    this.#bodyBytesLeft -= skipped;
+    if (skipped > 0) return skipped;
+    const start = bytes.toString('latin1', 0, 16_384);
+    const [, line] = firstLines[this.#kind].exec(start) ?? [];
+    if (line === undefined) {
+      if (!['', '0'].includes(start.trim())) this.#send(bytes);
+      return bytes.length;
+    }
+    const bodyAt = bytes.indexOf('\r\n\r\n') + 4;
+    return bodyAt >= 4 && this.#report(line, start.slice(0, bodyAt), bytes.subarray(bodyAt)) ? bodyAt : 0;
+  }
+
+  /** Returns NaN if the head does not state the body's length. */
+  #lengthOf(line: string, head: string): number {
+    const requests = this.#requests;
+    if (requests !== undefined && (requests.#title.startsWith('HEAD ') || /^[23]04$/.test(line))) return 0;
+    const defaultLength = requests === undefined && headerOf(head, 'transfer-encoding') === undefined ? '0' : '';
+    return Number.parseInt(headerOf(head, 'content-length') ?? defaultLength, 10);
+  }
+
+  /** Returns false if it needs more of the body. */
+  #report(line: string, head: string, rest: Buffer): boolean {
+    const length = this.#lengthOf(line, head);
+    if (rest.length < Math.min(length, bodyBytesMax) && headerOf(head, 'expect') === undefined) return false;
+    // Other headers are left out, because they often hold credentials.
+    const key = headerOf(head, '(?:x-)?idempotency-key');
+    this.#title = key ? `${line} [Idempotency-Key: ${key}]` : line;
+    this.#encoding = headerOf(head, 'content-encoding');
+    this.#isInForm = /form-(?:data|urlencoded)/i.test(headerOf(head, 'content-type') ?? '');
+    const body = length >= 0 ? rest.subarray(0, length) : firstChunk(rest);
+    this.#exchanges[this.#kind](this.#textWith(body));
+    if (this.#encoding !== undefined) this.#exchanges.amend(this.#textWith(body, this.#encoding));
+    if (length >= 0) this.#bodyBytesLeft = length;
+    else if (line !== '101' && /chunked/i.test(headerOf(head, 'transfer-encoding') ?? ''))
+      this.#chunks = new ChunkReader();
+    else this.#bodyBytesLeft = rest.length;
+    return true;
+  }
+
+  #readChunk(chunks: ChunkReader, bytes: Buffer): number {
+    const earlier = chunks.start;
+    const [length, data] = chunks.read(bytes);
+    if (chunks.start !== earlier) this.#chunkedText = this.#textWith(chunks.start, this.#encoding);
+    if (data.length > 0 && !this.#exchanges.amend(this.#chunkedText)) this.#send(data);
+    return length;
+  }
+
+  #textWith(body: Buffer, encoding?: string): string {
+    return [this.#title, bodyText(body, encoding)].filter(Boolean).join(' ');
+  }
+
+  #send(bytes: Buffer): void {
+    this.#exchanges.send(this.#isInForm || this.#encoding ? `(${bytes.length} bytes)` : payloadText(bytes));
+  }
+}
+
 export function httpDecoder(exchanges: Exchanges): Decoder {
-  let isAfterHeadRequest = false;
-  const reading = (firstLine: RegExp, kind: 'request' | 'respond'): Consume => {
-    let bodyBytesLeft = 0;
-    // A later chunk of a form may have a field's value without its name.
-    let isInForm = false;
-    return (bytes) => {
-      const skipped = Math.min(bodyBytesLeft, bytes.length);
-      bodyBytesLeft -= skipped;
-      if (skipped > 0) return skipped;
-      const start = bytes.toString('latin1', 0, 16_384);
-      const [, line] = firstLine.exec(start) ?? [];
-      if (line === undefined) {
-        if (!['', '0'].includes(start.trim()))
-          exchanges.send(isInForm ? `(${bytes.length} bytes)` : payloadText(bytes));
-        return bytes.length;
-      }
-      const bodyAt = bytes.indexOf('\r\n\r\n') + 4;
-      if (bodyAt < 4) return 0;
-      const [head, rest] = [start.slice(0, bodyAt), bytes.subarray(bodyAt)];
-      const isBodiless = kind === 'respond' && (isAfterHeadRequest || /^[23]04$/.test(line));
-      const defaultLength = kind === 'request' && headerOf(head, 'transfer-encoding') === undefined ? '0' : '';
-      const length = isBodiless ? 0 : Number.parseInt(headerOf(head, 'content-length') ?? defaultLength, 10);
-      if (rest.length < Math.min(length, awaitedBytesMax) && headerOf(head, 'expect') === undefined) return 0;
-      const body = length >= 0 ? rest.subarray(0, length) : firstChunk(rest);
-      // Other headers are left out, because they often hold credentials.
-      const key = headerOf(head, '(?:x-)?idempotency-key');
-      exchanges[kind]([line, key && `[Idempotency-Key: ${key}]`, maskForms(valueText(body))].filter(Boolean).join(' '));
-      isInForm = /form-(?:data|urlencoded)/i.test(headerOf(head, 'content-type') ?? '');
-      isAfterHeadRequest = line.startsWith('HEAD ');
-      bodyBytesLeft = length >= 0 ? length : rest.length;
-      return bodyAt;
-    };
-  };
-  return {
-    fromClient: reading(/^([A-Z]{3,7} \S+) HTTP\/1/, 'request'),
-    fromServer: reading(/^HTTP\/1\.\d (101|[2-5]\d\d)/, 'respond'),
-  };
+  const requests = new HttpReader(exchanges);
+  const responses = new HttpReader(exchanges, requests);
+  return { fromClient: (bytes) => requests.consume(bytes), fromServer: (bytes) => responses.consume(bytes) };
 }

@@ -3,14 +3,20 @@
 import { isCredentialName, secretMask } from '../../harness/secrets/secrets.ts';
 import { statementText } from '../../harness/secrets/sql-secrets.ts';
 import { type Consume, type Decoder, type Exchanges, valueText } from './decoder.ts';
+import { binaryText, integerOf, integerTypes } from './postgres-values.ts';
 
-const sslRequestCode = 80_877_103;
+/** The codes of the requests for TLS and for GSSAPI. */
+const encryptionCodes = [80_877_103, 80_877_104];
 const rowsShownMax = 3;
+const unnamed = '?column?';
 
 /** The type bytes of the messages that matter here. The two directions use the same letters for different messages. */
-const frontend = { query: 'Q', parse: 'P', bind: 'B', execute: 'E', sync: 'S' } as const;
+const frontend = { query: 'Q', parse: 'P', bind: 'B', describe: 'D', execute: 'E', sync: 'S' } as const;
 const backend = {
   backendKeyData: 'K',
+  parseComplete: '1',
+  noData: 'n',
+  notification: 'A',
   rowDescription: 'T',
   parameterDescription: 't',
   dataRow: 'D',
@@ -26,46 +32,71 @@ const idleStatus = 'I';
 /** The type of the field of an ErrorResponse that has its message. */
 const messageField = 'M';
 
-/** Whether the first bytes of a connection are a start-up message or a request for TLS. */
+/** Whether the first bytes of a connection are a start-up message or a request for encryption. */
 export const isPostgres = (bytes: Buffer): boolean =>
   bytes.length >= 8 &&
   bytes.readInt32BE(0) === bytes.length &&
-  (bytes.readInt16BE(4) === 3 || bytes.readInt32BE(4) === sslRequestCode);
+  (bytes.readInt16BE(4) === 3 || encryptionCodes.includes(bytes.readInt32BE(4)));
 
 const stringsOf = (body: Buffer): string[] => body.toString('utf8').split('\0');
 
 /** A column or a parameter. `type` is an OID. */
 interface Field {
   readonly type: number;
-  readonly isSecret?: boolean;
+  readonly name?: string;
+  readonly isBinary?: boolean;
 }
 
-const integerTypes = [20, 21, 23];
+/** A statement that is ready to run. */
+interface Portal {
+  readonly sql: string;
+  readonly text: string;
+  /** Present if a parameter is binary. */
+  readonly decodedText?: string | undefined;
+  /** Absent for a simple query, whose description has the formats. */
+  readonly resultFormats?: Formats;
+}
 
-function fieldText(value: Buffer, { type, isSecret }: Field = { type: 0 }): string {
-  if (isSecret) return secretMask;
-  // Drivers such as pgx and asyncpg use the binary format.
-  const isBinaryInteger = integerTypes.includes(type) && value.some((byte) => byte < 32 || byte > 126);
-  return isBinaryInteger
-    ? String(BigInt.asIntN(8 * value.length, BigInt(`0x${value.toString('hex')}`)))
-    : valueText(value);
+/** Whether each value is binary. A single entry applies to all. */
+type Formats = readonly boolean[];
+
+/** A Parse or a Describe that awaits its answer. `batch` is the number of earlier syncs and simple queries. */
+interface Inquiry {
+  readonly sql: string;
+  readonly batch: number;
+}
+
+const formatsAt = (body: Buffer, at: number): Formats =>
+  Array.from({ length: body.readUInt16BE(at) }, (_, i) => body.readUInt16BE(at + 2 + 2 * i) === 1);
+
+const isBinaryAt = (formats: Formats, index: number): boolean => formats[formats.length === 1 ? 0 : index] === true;
+
+const fieldText = (value: Buffer | null, isBinary: boolean, type = 0): string =>
+  value === null ? 'NULL' : isBinary ? binaryText(value, type) : valueText(value);
+
+/** Returns a parameter as holds match it. Stored schedules depend on this guess at the format. */
+function matchedText(value: Buffer | null, type = 0): string {
+  const isInteger = integerTypes.includes(type) && value?.some((byte) => byte < 32 || byte > 126);
+  return value && isInteger ? String(integerOf(value)) : fieldText(value, false);
 }
 
 /** Reads a count and that many values, as in a row or the parameters of a statement. */
-function valuesAt(body: Buffer, offset: number, fields: readonly Field[] = []): string[] {
+function valuesAt(body: Buffer, offset: number): readonly [values: readonly (Buffer | null)[], end: number] {
   let at = offset + 2;
-  return Array.from({ length: body.readUInt16BE(offset) }, (_, i) => {
+  const values = Array.from({ length: body.readUInt16BE(offset) }, () => {
     const length = body.readInt32BE(at);
     at += 4 + Math.max(0, length);
-    return length < 0 ? 'NULL' : fieldText(body.subarray(at - length, at), fields[i]);
+    return length < 0 ? null : body.subarray(at - length, at);
   });
+  return [values, at];
 }
 
-/** Reads a description of rows. Each name is followed by 18 bytes, which include the type. */
+/** Reads a description of rows. Each name is followed by 18 bytes, which include the type and the format. */
 const columnsOf = (body: Buffer): Field[] =>
-  [...body.toString('latin1', 2).matchAll(/([^\0]*)\0.{6}(.{4}).{8}/gs)].map(([, name, type]) => ({
+  [...body.toString('latin1', 2).matchAll(/([^\0]*)\0.{6}(.{4}).{7}(.)/gs)].map(([, name, type, format]) => ({
     type: Buffer.from(type!, 'latin1').readInt32BE(),
-    isSecret: isCredentialName(name!),
+    name: Buffer.from(name!, 'latin1').toString(),
+    isBinary: format !== '\0',
   }));
 
 const parametersOf = (body: Buffer): Field[] =>
@@ -84,16 +115,18 @@ const typed =
 /** Matches the messages of one connection with its statements. */
 class PostgresSession {
   readonly #exchanges: Exchanges;
-  /** The SQL of each prepared statement, and the text of each portal with its parameters, by name. */
+  /** The SQL of each prepared statement, and each portal, by name. */
   readonly #statements = new Map<string, string>();
-  readonly #portals = new Map<string, string>();
+  readonly #portals = new Map<string, Portal>();
   /** The descriptions of each SQL text. */
   readonly #columns = new Map<string, Field[]>();
   readonly #parameters = new Map<string, Field[]>();
-  /** The messages that await a response, and the SQL of those that are not syncs. */
+  /** The messages that await a response, and the portals of those that are not syncs. */
   readonly #pending: ('query' | 'execute' | 'sync')[] = [];
-  readonly #running: string[] = [];
-  #latestSql = '';
+  readonly #running: Portal[] = [];
+  #parses: Inquiry[] = [];
+  #describes: Inquiry[] = [];
+  readonly #batches = { sent: 0, answered: 0 };
   #rows: string[] = [];
   #results: string[] = [];
 
@@ -103,9 +136,14 @@ class PostgresSession {
 
   fromFrontend(type: string, body: Buffer): void {
     switch (type) {
-      case frontend.query:
-        this.#latestSql = stringsOf(body)[0] ?? '';
-        this.#begin('query', statementText(this.#latestSql));
+      case frontend.query: {
+        const [sql = ''] = stringsOf(body);
+        this.#begin('query', { sql, text: statementText(sql) });
+        this.#batches.sent++;
+        break;
+      }
+      case frontend.describe:
+        this.#describe(body);
         break;
       case frontend.parse:
         this.#parse(body);
@@ -113,29 +151,44 @@ class PostgresSession {
       case frontend.bind:
         this.#bind(body);
         break;
-      case frontend.execute:
-        this.#begin('execute', this.#portals.get(stringsOf(body)[0] ?? '') as string);
+      case frontend.execute: {
+        const [name = ''] = stringsOf(body);
+        // A cursor from DECLARE is a portal without a Bind.
+        this.#begin('execute', this.#portals.get(name) ?? { sql: name, text: `FETCH ${name}` });
         break;
+      }
       case frontend.sync:
         this.#pending.push('sync');
+        this.#batches.sent++;
     }
   }
 
   fromBackend(type: string, body: Buffer): void {
     // A driver may have a prepared statement described only once, before it runs.
-    const sql = this.#running[0] ?? this.#latestSql;
+    const described = this.#currentOf(this.#describes);
+    const { sql = '' } = described ?? this.#running[0] ?? {};
     switch (type) {
       case backend.backendKeyData:
         this.#exchanges.servedBy(body.readInt32BE(0));
         break;
+      case backend.parseComplete:
+        this.#parses.shift();
+        break;
+      case backend.notification: {
+        const [channel, payload = ''] = stringsOf(body.subarray(4));
+        this.#exchanges.send(`notification on ${channel} ${valueText(Buffer.from(payload))}`.trimEnd());
+        break;
+      }
       case backend.rowDescription:
+      case backend.noData:
         this.#columns.set(sql, columnsOf(body));
+        if (described !== undefined) this.#describes.shift();
         break;
       case backend.parameterDescription:
         this.#parameters.set(sql, parametersOf(body));
         break;
       case backend.dataRow:
-        this.#addRow(body, sql);
+        this.#addRow(body);
         break;
       case backend.commandComplete:
       case backend.emptyQueryResponse:
@@ -143,7 +196,7 @@ class PostgresSession {
         this.#complete(this.#rows.join(' ') || stringsOf(body)[0]?.replace(/^SELECT 0$/, 'no rows') || 'ok', false);
         break;
       case backend.errorResponse:
-        this.#complete(`error: ${errorMessageOf(body)}`, true);
+        this.#fail(`error: ${errorMessageOf(body)}`);
         break;
       case backend.readyForQuery:
         this.#becomeReady(body.toString('latin1'));
@@ -153,7 +206,7 @@ class PostgresSession {
   #parse(body: Buffer): void {
     const [name = '', sql = ''] = stringsOf(body);
     this.#statements.set(name, sql);
-    this.#latestSql = sql;
+    this.#parses.push({ sql, batch: this.#batches.sent });
     // Drivers such as psycopg state the types, instead of asking the server for them.
     const stated = parametersOf(body.subarray(body.indexOf(0, body.indexOf(0) + 1) + 1));
     if (stated.some((field) => field.type !== 0)) this.#parameters.set(sql, stated);
@@ -161,22 +214,62 @@ class PostgresSession {
 
   #bind(body: Buffer): void {
     const [portal = '', statement = ''] = stringsOf(body);
-    const formatsAt = Buffer.byteLength(portal + statement) + 2;
+    const start = Buffer.byteLength(portal + statement) + 2;
     const sql = this.#statements.get(statement) ?? statement;
-    const values = valuesAt(body, formatsAt + 2 + 2 * body.readUInt16BE(formatsAt), this.#parameters.get(sql));
-    this.#portals.set(portal, statementText(sql, values));
-    this.#latestSql = this.#statements.get(statement) ?? '';
+    const fields = this.#parameters.get(sql) ?? [];
+    const formats = formatsAt(body, start);
+    const [values, end] = valuesAt(body, start + 2 + 2 * formats.length);
+    const matched = values.map((value, i) => matchedText(value, fields[i]?.type));
+    const decoded = formats.includes(true)
+      ? values.map((value, i) => fieldText(value, isBinaryAt(formats, i), fields[i]?.type))
+      : undefined;
+    this.#portals.set(portal, {
+      sql,
+      text: statementText(sql, matched),
+      decodedText: decoded && statementText(sql, decoded),
+      resultFormats: formatsAt(body, end),
+    });
   }
 
-  #begin(kind: 'query' | 'execute', text: string): void {
-    this.#exchanges.request(text);
-    this.#running.push(this.#latestSql);
+  #describe(body: Buffer): void {
+    const [name = ''] = stringsOf(body.subarray(1));
+    const isStatement = body.toString('latin1', 0, 1) === 'S';
+    const sql = (isStatement ? this.#statements.get(name) : this.#portals.get(name)?.sql) ?? name;
+    this.#describes.push({ sql, batch: this.#batches.sent });
+  }
+
+  /** Returns the oldest inquiry if the server has come to its batch. */
+  #currentOf([oldest]: readonly Inquiry[]): Inquiry | undefined {
+    return oldest?.batch === this.#batches.answered ? oldest : undefined;
+  }
+
+  #begin(kind: 'query' | 'execute', portal: Portal): void {
+    this.#exchanges.request(portal.text);
+    if (portal.decodedText !== undefined) this.#exchanges.amend(portal.decodedText);
+    this.#running.push(portal);
     this.#pending.push(kind);
   }
 
-  #addRow(body: Buffer, sql: string): void {
-    if (this.#rows.length < rowsShownMax) this.#rows.push(`(${valuesAt(body, 0, this.#columns.get(sql)).join(', ')})`);
-    else if (this.#rows.length === rowsShownMax) this.#rows.push('…');
+  /** Only the first row names its columns. */
+  #addRow(body: Buffer): void {
+    if (this.#rows.length === rowsShownMax) this.#rows.push('…');
+    if (this.#rows.length > rowsShownMax) return;
+    const { sql = '', resultFormats } = this.#running[0] ?? {};
+    const columns = this.#columns.get(sql) ?? [];
+    const cells = valuesAt(body, 0)[0].map((value, i) => {
+      const { name = unnamed, type, isBinary = false } = columns[i] ?? {};
+      if (isCredentialName(name)) return value === null ? 'NULL' : secretMask;
+      const text = fieldText(value, resultFormats ? isBinaryAt(resultFormats, i) : isBinary, type);
+      return this.#rows.length > 0 || name === unnamed ? text : `${name}=${text}`;
+    });
+    this.#rows.push(`(${cells.join(', ')})`);
+  }
+
+  /** An error outside a statement is a message. A request for the failed Parse would be a new I/O site. */
+  #fail(error: string): void {
+    const parse = this.#currentOf(this.#parses);
+    if (this.#pending[0] === 'query' || this.#pending[0] === 'execute') this.#complete(error, true);
+    else this.#exchanges.send(parse === undefined ? error : `${error}, while preparing ${statementText(parse.sql)}`);
   }
 
   /** Records the result of one command. A simple query may have several. */
@@ -195,6 +288,10 @@ class PostgresSession {
     let kind = this.#pending.shift();
     for (; kind === 'execute'; kind = this.#pending.shift()) this.#respond();
     if (kind === 'query') this.#respond();
+    // The start-up also ends with this message. After an error, the server has skipped the rest of the batch.
+    if (kind !== undefined) this.#batches.answered++;
+    this.#parses = this.#parses.filter(({ batch }) => batch >= this.#batches.answered);
+    this.#describes = this.#describes.filter(({ batch }) => batch >= this.#batches.answered);
     this.#results = [];
     this.#exchanges.ready(status !== idleStatus);
   }
@@ -215,18 +312,18 @@ export function postgresDecoder(exchanges: Exchanges): Decoder {
   const session = new PostgresSession(exchanges);
   const request = typed((type, body) => session.fromFrontend(type, body));
   const response = typed((type, body) => session.fromBackend(type, body));
-  let awaitsSslAnswer = false;
+  let awaitsEncryptionAnswer = false;
   return {
     fromClient(bytes) {
       // Only the first messages have no type, and their length starts with a zero byte.
       if (bytes[0] !== 0) return request(bytes);
       if (bytes.length < 8 || bytes.length < bytes.readInt32BE(0)) return 0;
-      awaitsSslAnswer = bytes.readInt32BE(4) === sslRequestCode;
+      awaitsEncryptionAnswer = encryptionCodes.includes(bytes.readInt32BE(4));
       return bytes.readInt32BE(0);
     },
     fromServer(bytes) {
-      if (!awaitsSslAnswer) return response(bytes);
-      awaitsSslAnswer = false;
+      if (!awaitsEncryptionAnswer) return response(bytes);
+      awaitsEncryptionAnswer = false;
       return 1;
     },
   };

@@ -17,9 +17,9 @@ function readValue(bytes: Buffer, at: number, depth = 0): readonly [text: string
     const valueEnd = end + Number(line);
     return valueEnd + 2 > bytes.length ? undefined : [valueText(bytes.subarray(end, valueEnd)), valueEnd + 2];
   }
-  if (!'*~>%'.includes(type)) return [type === '-' ? `error: ${line}` : line, end];
+  if (!'*~>%|'.includes(type)) return [type === '-' ? `error: ${line}` : line, end];
   const items: string[] = [];
-  while (items.length < Number(line) * (type === '%' ? 2 : 1)) {
+  while (items.length < Number(line) * ('%|'.includes(type) ? 2 : 1)) {
     const item = readValue(bytes, end, depth + 1);
     if (item === undefined) return undefined;
     // The fields of a hash alternate with their values.
@@ -27,6 +27,8 @@ function readValue(bytes: Buffer, at: number, depth = 0): readonly [text: string
     items.push(/^[\w-]+$/.test(previous) && isCredentialName(previous) ? secretMask : item[0]);
     end = item[1];
   }
+  // Attributes annotate the value that follows them.
+  if (type === '|' && depth > 0) return readValue(bytes, end, depth + 1);
   return [depth === 0 && items.length > 0 ? items.join(' ') : `[${items.join(' ')}]`, end];
 }
 
@@ -38,30 +40,74 @@ function scriptNote(command: Buffer): string {
   return ` [script ${createHash('sha1').update(script).digest('hex').slice(0, 8)}]`;
 }
 
+/** The server confirms each channel, with the number of subscriptions that remain. Sharded ones are counted separately. */
+const confirmation = /^[*>]3\r\n\$\d+\r\n(?:p|(s))?(?:un)?subscribe\r\n.*\r\n:(\d+)\r\n$/s;
+
+class RedisSession {
+  readonly #exchanges: Exchanges;
+  /** A primary sends its replica a snapshot and then its writes, which are not responses. */
+  #isReplica = false;
+  #hasSubscribed = false;
+  /** Only for RESP2, in which a subscriber's messages look like responses. */
+  #subscriptions = { plain: 0, sharded: 0 };
+  /**
+   * The commands without a reply so far. A change of subscriptions is not a request, because it may get many replies. Its
+   * entry is the start of the first.
+   */
+  readonly #pending: string[] = [];
+  #replyMode = 'on';
+
+  constructor(exchanges: Exchanges) {
+    this.#exchanges = exchanges;
+  }
+
+  fromClient(bytes: Buffer): number {
+    const [command, length = 0] = readValue(bytes, 0) ?? [];
+    if (command === undefined) return 0;
+    this.#hasSubscribed ||= /^[ps]?subscribe /i.test(command);
+    this.#isReplica ||= /^p?sync\b/i.test(command);
+    if (this.#isReplica) return length;
+    const getsReply = this.#updateReplyMode(command);
+    if (this.#hasSubscribed && /^[ps]?(?:un)?subscribe\b/i.test(command))
+      this.#pending.push(command.toLowerCase().split(' ', 2).join(' '));
+    else {
+      this.#exchanges.request(command.replace(/^(auth|hello) .*/is, '$1') + scriptNote(bytes));
+      if (getsReply) this.#pending.push('request');
+      else this.#exchanges.expectNoResponse();
+    }
+    return length;
+  }
+
+  fromServer(bytes: Buffer): number {
+    if (this.#isReplica) {
+      this.#exchanges.send(payloadText(Buffer.from(bytes.toString('latin1').replace(/^[*$]\d+\r\n/gm, ''), 'latin1')));
+      return bytes.length;
+    }
+    const [text, length = 0] = readValue(bytes, 0) ?? [];
+    const type = bytes.toString('latin1', 0, 1);
+    if (text === undefined || type === '|') return length;
+    const confirmed = text.includes('subscribe') && confirmation.exec(bytes.toString('latin1', 0, length));
+    const { plain, sharded } = this.#subscriptions;
+    if (confirmed && this.#hasSubscribed) {
+      if (text.toLowerCase().startsWith(`${this.#pending[0]} `)) this.#pending.shift();
+      if (type === '*') this.#subscriptions[confirmed[1] ? 'sharded' : 'plain'] = Number(confirmed[2]);
+    } else if (type === '>' ? !confirmed : plain + sharded > 0 && /^[ps]?message /.test(text))
+      this.#exchanges.send(text);
+    else this.#exchanges[this.#pending.shift()?.includes('subscribe') ? 'send' : 'respond'](text);
+    if (type === '+' && text === 'RESET') this.#subscriptions = { plain: 0, sharded: 0 };
+    return length;
+  }
+
+  /** Returns whether the command gets a reply. */
+  #updateReplyMode(command: string): boolean {
+    const former = this.#replyMode;
+    const chosen = /^reset$/i.test(command) ? 'on' : /^client reply (on|off|skip)$/i.exec(command)?.[1]?.toLowerCase();
+    this.#replyMode = former === 'off' && chosen !== 'on' ? 'off' : (chosen ?? 'on');
+    return (chosen ?? former) === 'on';
+  }
+}
+
 export function redisDecoder(exchanges: Exchanges): Decoder {
-  /** A subscriber gets messages that answer no request, so its later requests are not shown. */
-  let isSubscribed = false;
-  /** A primary sends its replica a snapshot and then its writes, which are not responses either. */
-  let isReplica = false;
-  return {
-    fromClient(bytes) {
-      const [command, length = 0] = readValue(bytes, 0) ?? [];
-      if (command === undefined) return 0;
-      isSubscribed ||= /^[ps]?subscribe /i.test(command);
-      isReplica ||= /^p?sync\b/i.test(command);
-      if (!isSubscribed && !isReplica)
-        exchanges.request(command.replace(/^(auth|hello) .*/is, '$1') + scriptNote(bytes));
-      return length;
-    },
-    fromServer(bytes) {
-      if (isReplica) {
-        exchanges.send(payloadText(Buffer.from(bytes.toString('latin1').replace(/^[*$]\d+\r\n/gm, ''), 'latin1')));
-        return bytes.length;
-      }
-      const [text, length = 0] = readValue(bytes, 0) ?? [];
-      const isPush = bytes.toString('latin1', 0, 1) === '>' || (isSubscribed && /^[ps]?message /.test(text ?? ''));
-      if (text !== undefined) exchanges[isPush ? 'send' : 'respond'](text);
-      return length;
-    },
-  };
+  const session = new RedisSession(exchanges);
+  return { fromClient: (bytes) => session.fromClient(bytes), fromServer: (bytes) => session.fromServer(bytes) };
 }

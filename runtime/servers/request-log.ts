@@ -25,11 +25,11 @@ export class RequestLog {
     const write = withoutPolling((line) => this.#write(link, `#${number}: ${line}`));
     const pending: OpenStep[] = [];
     let conversation: Conversation | undefined;
-    const report = ({ text, sentNs, response }: OpenStep): void => {
+    const report = ({ text, decodedText = text, sentNs, response }: OpenStep): void => {
       const tookMs = Math.round(performance.now() - sentNs / 1e6);
       const result = response ? shortened(response.text, 80) : 'no response';
       const loss = isBroken() ? ` ✗ ftest ${response ? 'dropped this response' : 'broke the connection'}` : '';
-      write(`${shortened(text, 220)} → ${result}${tookMs < slowMs ? '' : `, after ${tookMs} ms`}${loss}`);
+      write(`${shortened(decodedText, 220)} → ${result}${tookMs < slowMs ? '' : `, after ${tookMs} ms`}${loss}`);
       if (++this.#requests === requestsMax) write(`this proxy logs nothing after ${plural(requestsMax, 'request')}`);
     };
     const decode = (side: Side) => (bytes: Buffer) => {

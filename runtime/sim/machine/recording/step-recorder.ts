@@ -185,6 +185,7 @@ export class StepRecorder {
     );
     // The step belongs to the same op or request as the one that is held, unless several look alike.
     this.#originOf.set(step, { purpose: others.length === 0 ? request : undefined });
+    if (others.length === 0) step.decodedText = request?.decodedText;
     this.#steps.push(step);
   }
 
