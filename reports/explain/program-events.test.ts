@@ -67,3 +67,36 @@ test('counts the steps before a fault at an I/O site as evidence', () => {
   const history = { length: 1, op: () => kill };
   expect(programEvents(steps, history, [], Number.POSITIVE_INFINITY).anchorsNs).toEqual([1e6, 2e6]);
 });
+
+const shownOf = (...steps) =>
+  eventsOf(...steps).flatMap(({ weight, lines }) => (weight === weights.never ? [] : lines(1)));
+const local = (kind, text) => ({ kind, from: 'app1', text, sentNs: 0 });
+
+test('fills in decoded parameters, except in the long trace', () => {
+  const [{ lines }] = eventsOf({ ...request(1, 'SELECT $1 [(1 bytes)]', 1, 2), decodedText: 'SELECT $1 [false]' });
+  expect([...lines(1), ...lines(50)]).toEqual([
+    'app1 → db1 #1: SELECT false → ok',
+    'app1 → db1 #1: SELECT $1 [false] → ok',
+  ]);
+});
+
+test('omits colour codes and the echo of a statement, but not its error', () => {
+  const logs = [
+    '\x1b[90mquery:\x1b[0m \x1b[94mSELECT\x1b[0m a FROM t WHERE a = 7',
+    '\x1b[31mquery failed:\x1b[0m SELECT a FROM t',
+    'SELECT a FROM u',
+  ];
+  expect(
+    shownOf(...logs.map((text) => local('log', text)), request(1, 'SELECT a FROM t WHERE a = $1 [7]', 1, 2)),
+  ).toEqual([
+    'app1 logs: query failed: SELECT a FROM t',
+    'app1 logs: SELECT a FROM u',
+    'app1 → db1 #1: SELECT a FROM t WHERE a = 7 → ok',
+  ]);
+});
+
+test('omits reads of program files, unless the run changes them', () => {
+  const kept = ['read /data/a.json', 'rename /data/tmp to /data/b.js', 'read /data/b.js'];
+  const texts = ['read /app/main.js', 'stat /app/node_modules/pg/package.json', ...kept];
+  expect(shownOf(...texts.map((text) => local('file', text)))).toEqual(kept.map((text) => `app1: ${text}`));
+});

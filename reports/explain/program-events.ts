@@ -1,11 +1,13 @@
 /** Turns the steps of programs into events of a trace, and ranks them by their distance from the evidence. */
-import { shortRequest } from '../../harness/sql/short-sql.ts';
+
 import { firstWhere } from '../../checkers/binary-search.ts';
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import { isFaultOp } from '../../harness/spec/fault.ts';
+import { shortRequest } from '../../harness/sql/short-sql.ts';
 import { displayTime, truncate } from '../../history/display.ts';
 import { nsPerMs } from '../../history/time-units.ts';
+import { noiseIn, readableStep } from './program-noise.ts';
 import { type Lines, lastLineAt, type Span } from './spans.ts';
 import { type TraceEvent, weights } from './trace-event.ts';
 
@@ -109,7 +111,9 @@ function bodyOf({ kind, half, text, response }: Part, scale: number): string {
   if (kind === 'log') return truncate(shortened(text.replace(timestamp, ''), Number.POSITIVE_INFINITY), lengthMax);
   if (half === 'response') return shortened(response!.text, lengthMax);
   // The long trace has statements as they were sent, so that a hold can be copied from it.
-  return scale === 1 && (kind === 'request' || kind === 'hold') ? shortRequest(text, lengthMax) : shortened(text, lengthMax);
+  return scale === 1 && (kind === 'request' || kind === 'hold')
+    ? shortRequest(text, lengthMax)
+    : shortened(text, lengthMax);
 }
 
 /** Returns one line, or two if it would be long. */
@@ -199,18 +203,20 @@ export interface ProgramEvents {
 
 /** @param ops The ops of the evidence. Without any, the last op that a program served before `endNs` takes their place. */
 export function programEvents(
-  steps: readonly ProgramStep[],
+  recorded: readonly ProgramStep[],
   history: Lines,
   ops: readonly Span[],
   endNs: number,
 ): ProgramEvents {
-  const [past, repeats] = [new Set(pastOf(steps, ops)), repeatsIn(steps)];
+  const steps = recorded.map(readableStep);
+  const noise = noiseIn(steps);
+  const [past, repeats] = [new Set(pastOf(steps, ops)), repeatsIn(steps.filter((step) => !noise.has(step)))];
   const servers = new Set(steps.flatMap(({ kind, to }) => (kind === 'request' ? to : [])));
   // The statements that a database receives say more than its own files.
   const isInternal = ({ kind, from, site, text }: ProgramStep): boolean =>
     kind === 'file' ? !site && servers.has(from) : kind === 'request' && handshake.test(text);
   const bursts = groupBy(
-    steps.filter(({ kind }) => kind === 'log'),
+    steps.filter((step) => step.kind === 'log' && !noise.has(step)),
     ({ from, sentNs }) => `${from} ${displayTime(sentNs)}`,
   );
   const minor = new Set([
@@ -224,7 +230,7 @@ export function programEvents(
     const isMarked =
       step.kind === 'hold' ||
       (step.isLost === true && step.kind !== 'message' && !(step.kind === 'file' && rebuiltFile.test(step.text)));
-    const isHidden = repeats.has(step.whole) || !past.has(step.whole);
+    const isHidden = noise.has(step.whole) || repeats.has(step.whole) || !past.has(step.whole);
     return {
       // A step precedes a fault that it triggers in the same instant.
       position: lastLineAt(history, timeOfStep(step) - 1) + 2 ** -25,
