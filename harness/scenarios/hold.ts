@@ -27,7 +27,7 @@ export interface HeldRequest {
   readonly from: string;
   /** The receiving node. */
   readonly to: string;
-  /** The text as in a trace, such as `INSERT INTO tickets VALUES ($1) [7]`. */
+  /** The text that was matched, such as `INSERT INTO tickets VALUES ($1) [7]`. */
   readonly text: string;
 }
 

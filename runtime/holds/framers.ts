@@ -11,7 +11,7 @@ import { postgresDecoder } from '../protocols/postgres.ts';
 import { redisDecoder } from '../protocols/redis.ts';
 
 export interface RequestText {
-  /** The text as in a trace. */
+  /** The text of its step. */
   readonly text: string;
   /** An HTTP request with more of its body. It is not masked, so it must never be shown. */
   readonly longText?: string;
