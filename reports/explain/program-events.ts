@@ -11,7 +11,7 @@ import { noiseIn, readableStep } from './program-noise.ts';
 import { type Lines, lastLineAt, type Span } from './spans.ts';
 import { type TraceEvent, weights } from './trace-event.ts';
 
-const lengthsMax = { text: 110, response: 60, line: 90 };
+const lengthsMax = { text: 110, response: 60, rows: 110, line: 90 };
 
 /** A request that took longer, or was in flight at a fault, says when it was sent. */
 const slowNs = 20 * nsPerMs;
@@ -78,13 +78,14 @@ function describeResult(
     return response ? '(after waiting for a lock)' : `→ waits for a lock${half ? '' : ', and gets no response'}`;
   if (half !== undefined) return false;
   if (response === undefined) return kind === 'request' && '→ no response';
+  const lengthMax = response.text.startsWith('(') ? lengthsMax.rows : lengthsMax.response;
   const sent =
     response.sentNs - sentNs > slowNs || hasFaultBetween(history, sentNs, response.sentNs)
       ? `, sent at ${displayTime(sentNs)}`
       : '';
   return (
     (response.text !== text.toUpperCase().replace(/;$/, '') || sent !== '') &&
-    `→ ${shortened(response.text, scale * lengthsMax.response)}${sent}`
+    `→ ${shortened(response.text, scale * lengthMax)}${sent}`
   );
 }
 

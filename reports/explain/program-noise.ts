@@ -1,7 +1,7 @@
 /** Recognizes the steps of programs that add nothing to a trace. */
 
-import { isSql } from '../../harness/sql/short-sql.ts';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
+import { isSql } from '../../harness/sql/short-sql.ts';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: colour codes start with an escape character
 const colourCode = /\x1b\[[\d;:]*[mK]/g;
