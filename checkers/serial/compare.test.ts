@@ -82,6 +82,7 @@ describe('equality up to renaming', () => {
     ['2026-01-01T00:00:01.5+00:00', '2026-01-01 02:09:00+02', true],
     [nowMs / 1000 + 3600, nowMs / 1000 + 3700, true],
     ['2026-01-31T00:00:01Z', '2026-03-02T00:00:01Z', false],
+    [1_000_000_010, 1_000_000_020, false],
     ['2026-01-01T00:00:01Z', null, false],
   ])('the times %s and %s', (a, b, areEqual) => {
     expect(placesBetween([insert('t', { at: a })], [insert('t', { at: b })])).toEqual(areEqual ? [] : ['t.at']);
@@ -91,6 +92,8 @@ describe('equality up to renaming', () => {
     const entry = (value) => ({ ...insert('cache', { value }), expires: true });
     expect(placesBetween([], [entry(12)])).toEqual([]);
     expect(placesBetween([entry(10)], [entry(12)])).toEqual(['cache.value']);
+    const deletion = { table: 'cache', before: { value: 10 }, expires: true };
+    expect([placesBetween([deletion], []), placesBetween([], [deletion])]).toEqual([[], ['cache']]);
     expect(placesBetween([entry(10)], [])).toEqual(['cache']);
   });
 
@@ -150,6 +153,7 @@ describe('the kinds of anomaly', () => {
     [outcome(0, refused, refused), singleUse, undefined],
     [outcome(1, ok, ok), repeatable, 'state'],
     [outcome(1, refused, ok), repeatable, undefined],
+    [outcome(2, ok, { ...ok, status: 302 }), repeatable, 'reply'],
     [outcome(2, refused, ok), repeatable, 'reply'],
     [outcome(2, ok, { ...ok, body: 7 }), repeatable, 'reply'],
     [outcome(1, error, ok), [outcome(1, ok, error), outcome(1, error, ok)], undefined],

@@ -20,7 +20,11 @@ export const changesWithReplies = ({ changes, replies }: Outcome): readonly Chan
   ...changes,
   ...replies.flatMap((reply, request) =>
     reply?.kind === 'ok'
-      ? { table: replyTable, before: { request }, after: { request, body: reply.body ?? null } }
+      ? {
+          table: replyTable,
+          before: { request },
+          after: { request, status: reply.status ?? null, body: reply.body ?? null },
+        }
       : [],
   ),
 ];

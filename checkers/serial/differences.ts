@@ -52,14 +52,20 @@ function rowDifferences(actual: readonly Coloured[], serial: readonly Coloured[]
   return [...rows, ...[...unpaired.values()].flat().map((fact) => oneSided(fact, 'serial'))];
 }
 
+const mayBeMissing = ({ change }: Fact): boolean => change.expires === true && change.after !== undefined;
+
 /** Returns no differences if the changes are equal up to a renaming of their generated values. */
 export function differencesOf(
   actualChanges: readonly Change[],
   serialChanges: readonly Change[],
   rules: DataRules,
 ): readonly TableDifference[] {
-  const [actual, serial] = [factsOf(actualChanges, rules), factsOf(serialChanges, rules)];
-  const expired = new Set(without(serial, actual, ({ text }) => text).filter(({ change }) => change.expires));
+  const [found, serial] = [factsOf(actualChanges, rules), factsOf(serialChanges, rules)];
+  const evicted = new Set(
+    without(found, serial, ({ text }) => text).filter(({ change }) => change.expires && !change.after),
+  );
+  const actual = found.filter((fact) => !evicted.has(fact));
+  const expired = new Set(without(serial, actual, ({ text }) => text).filter(mayBeMissing));
   const expected = serial.filter((fact) => !expired.has(fact));
   const mismatch = mismatchOf(actual, expected);
   if (mismatch === undefined) return [];
@@ -74,7 +80,7 @@ export function differencesOf(
   return [...new Set([...actualTables.keys(), ...serialTables.keys()])].sort().flatMap((table) => {
     const [left, right] = [actualTables.get(table) ?? [], serialTables.get(table) ?? []];
     const [extra, missing] = [without(left, right, keyOf), without(right, left, keyOf)];
-    if (extra.length === 0 && missing.every(({ change }) => change.expires)) return [];
+    if (extra.length === 0 && missing.every(mayBeMissing)) return [];
     const inserted = { actual: countInserted(left), serial: countInserted(right) };
     return { table, inserted, rows: rowDifferences(extra, missing) };
   });

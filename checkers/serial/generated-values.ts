@@ -43,6 +43,8 @@ const generatedPart = new RegExp(
 );
 
 const dayMs = 86_400_000;
+/** A number that is further from the present is more likely an amount than a time. */
+const unixDistanceMsMax = 800 * dayMs;
 /** Days begin this long before the runs, so that no usual lifetime, such as an hour or a week, ends near the start of one. */
 const dayStartMs = 83 * 60_000;
 
@@ -57,7 +59,10 @@ export function templateOf(value: string, nowMs: number): Template {
   const day = (timeMs: number): string => `<day ${Math.floor((timeMs - nowMs + dayStartMs) / dayMs)}>`;
   const text = value.replace(generatedPart, (_, id?: string, iso?: string, unix?: string) => {
     if (iso !== undefined) return day(msOfIso(iso));
-    if (unix !== undefined) return day(1000 * Number(unix.slice(0, 10)));
+    if (unix !== undefined) {
+      const timeMs = 1000 * Number(unix.slice(0, 10));
+      return Math.abs(timeMs - nowMs) < unixDistanceMsMax ? day(timeMs) : unix;
+    }
     if (id === undefined) return '<token>';
     symbols.push(id.toLowerCase());
     return '<id>';

@@ -32,7 +32,7 @@ class RenamingSearch {
   mismatchFrom(start: Both<Colours>): Both<Colours> | undefined {
     let colours = start;
     for (let count = -1; ; ) {
-      if (String(this.#factColours(0, colours).sort()) !== String(this.#factColours(1, colours).sort())) return colours;
+      if (!this.#haveSameFacts(colours)) return colours;
       if (this.#visits > visitsMax) return undefined;
       if (countOf(colours[0]) === count) return this.#individualize(colours);
       count = countOf(colours[0]);
@@ -44,6 +44,9 @@ class RenamingSearch {
   #individualize([left, right]: Both<Colours>): Both<Colours> | undefined {
     const [ambiguous] = [...groupBy(left, ([, colour]) => colour).values()].find(({ length }) => length > 1) ?? [];
     if (ambiguous === undefined) return undefined;
+    // Symbols that look alike usually belong to rows that are interchangeable.
+    const inOrder = [this.#numbered(left), this.#numbered(right)] as const;
+    if (this.#haveSameFacts(inOrder)) return undefined;
     const [symbol, colour] = ambiguous;
     const unique = this.#numberOf(`unique ${this.#numbers.size}`);
     let mismatch: Both<Colours> | undefined;
@@ -52,6 +55,18 @@ class RenamingSearch {
       if (mismatch === undefined) break;
     }
     return mismatch;
+  }
+
+  /** Gives the symbols of each colour distinct colours, in the order of their appearance. */
+  #numbered(colours: Colours): Colours {
+    const groups = [...groupBy(colours, ([, colour]) => colour).values()];
+    return new Map(
+      groups.flatMap((group) => group.map(([symbol, colour], i) => [symbol, this.#numberOf(`item ${i} of ${colour}`)])),
+    );
+  }
+
+  #haveSameFacts(colours: Both<Colours>): boolean {
+    return String(this.#factColours(0, colours).sort()) === String(this.#factColours(1, colours).sort());
   }
 
   #factColours(side: 0 | 1, colours: Both<Colours>): number[] {

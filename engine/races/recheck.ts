@@ -39,6 +39,10 @@ export function verdictOfRecheck({ race }: KeptFinding, search: RaceSearchResult
   }
   const unknown = (cause: string): Recheck => ({ valid: 'unknown', reason: `unknown: ${cause}` });
   if (search.problems.length > 0) return unknown(search.problems.join('\n'));
+  const hidden = race.places.find((place) =>
+    search.backgroundPlaces.some((each) => `${place}.`.startsWith(`${each}.`)),
+  );
+  if (hidden !== undefined) return unknown(`${hidden} now changes without a request, so it is not compared`);
   const pairs = search.pairs.filter(
     ({ form, requests }) => form === race.form && areSameRequests(requests, race.requests),
   );

@@ -58,6 +58,17 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     expect(findings).toMatchObject([{ kind: 'state', form: 'job', places: ['orders.is_confirmed'] }]);
   });
 
+  test('allows both jobs to run after both requests', async () => {
+    const { pairs } = await search((post) => post('/reset').then(() => post('/take-and-report')), {
+      roles: { app: { nodes: 1 }, worker: { nodes: 1, clients: false } },
+    });
+    expect(pairs.map(({ form, status }) => `${form} ${status}`)).toEqual([
+      'twice passed',
+      'crash finding',
+      'job passed',
+    ]);
+  });
+
   test('lists a server error without failing', async () => {
     expect(await search((post) => post('/names'))).toMatchObject({ valid: true, findings: [{ kind: 'error' }] });
   });

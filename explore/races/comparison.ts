@@ -41,13 +41,17 @@ export class Comparison {
     if (order.holds.length > 0 && run.holdsReached === 0) return 'missed';
     if ((await this.#check(run, order, [{}])) === undefined) return 'passed';
     if (run.brokenRules === undefined) await this.#serial.repeat();
-    let suspect = await this.#check(run, order, this.#variationsFor(order));
+    let suspect = await this.#check(run, order, this.#variationsFor(order, run));
     if (suspect?.kind === 'crash') {
+      const isLoggedOut = ({ replies }: Run): boolean => replies.some((reply) => reply?.status === 401);
+      if (isLoggedOut(run) && !isLoggedOut(await this.#serial.inOrder([0, 1])))
+        throw new Untestable('the retry gets 401, as it would if sessions did not survive a restart');
       const restart = await getOrInsert(restarts, this.#test, () =>
         this.#serial.perform({ type: 'restart' }, 'main', { isPatient: true }),
       );
       this.#startUpPlaces = changedPlacesOf(restart.changes, this.#serial.rules);
-      suspect = await this.#check(run, order, this.#variationsFor(order));
+      for (const place of this.#startUpPlaces) this.#test.unstablePlaces.add(place);
+      suspect = await this.#check(run, order, this.#variationsFor(order, run));
     }
     return suspect ?? 'passed';
   }
@@ -63,7 +67,7 @@ export class Comparison {
       throw new Untestable('a difference appeared, but the request sent other statements after a cold start');
     const mayChangeLate = run.hasLateWork || this.#test.background.sites.length > 0;
     const again = await this.#check(run, order, [
-      ...this.#variationsFor(order),
+      ...this.#variationsFor(order, run),
       ...(mayChangeLate ? [{ copies, isPatient: true }] : []),
     ]);
     if (again === undefined || (again.kind !== kind && (again.kind === 'reply' || again.kind === 'error')))
@@ -79,8 +83,9 @@ export class Comparison {
   }
 
   /** Each copy may have its own cache, and a job may run before or after the next request. */
-  #variationsFor({ copies }: RaceOrder): readonly Variation[] {
-    return [{}, { copies }, ...(this.#test.background.pollMs > 0 ? [{ copies, awaitsJobs: true }] : [])];
+  #variationsFor({ copies }: RaceOrder, { statements }: Run): readonly Variation[] {
+    const hasJobs = statements.some((each) => each.during !== undefined && (each.isAfterReply || each.isFromWorker));
+    return [{}, { copies }, ...(hasJobs ? (['between', 'last'] as const).map((jobs) => ({ copies, jobs })) : [])];
   }
 
   /** Returns the serial orders that may explain a run, in groups that are run only as far as needed. */

@@ -1,8 +1,8 @@
 /** Says what a confirmed run has left behind. It never says that this is harmful. */
 
-import { type Reply, replyTable, type TableDifference } from '../../checkers/serial/outcome.ts';
+import { type Reply, type Row, replyTable, type TableDifference } from '../../checkers/serial/outcome.ts';
 import type { RaceFinding } from '../../harness/races/results.ts';
-import { maskCredentials, withCredentialsMasked } from '../../harness/secrets/secrets.ts';
+import { couldBeSecret, maskCredentials, secretMask, withCredentialsMasked } from '../../harness/secrets/secrets.ts';
 import { truncate } from '../../history/display.ts';
 import type { Suspect } from './comparison.ts';
 import { describeTable } from './difference-text.ts';
@@ -31,7 +31,7 @@ function headlineOf({ requests: [first, second], form }: Label, { kind, order, d
   const subject = {
     twice: `${first}, sent twice ${timing},`,
     pair: `${first === second ? `Two different requests ${first}` : `${first} and ${second}`}, sent ${timing},`,
-    job: `${first}, delayed while background work runs,`,
+    job: `${first}, delayed so that background work can overtake it,`,
     crash: `${first}, interrupted by a crash and retried,`,
   }[form];
   const s = form === 'pair' ? '' : 's';
@@ -80,11 +80,30 @@ function errorsOf({ replies, steps, loggedError }: Run): readonly string[] {
   return texts.map((text) => truncate(text, errorLengthMax));
 }
 
+/** The table of sessions or tokens often keeps its secret in a column with a plain name. */
+function maskedTable(difference: TableDifference): TableDifference {
+  const hasSecrets = /token|session|verification|api_?key/i.test(difference.table);
+  const isSecret = (column: string, value: unknown): boolean =>
+    hasSecrets && /^(?:key|sid|value|identifier)$/.test(column) && couldBeSecret(String(value));
+  const mask = (row: Row | null): Row | null =>
+    row &&
+    Object.fromEntries(
+      Object.entries(row).map(([column, value]) => [column, isSecret(column, value) ? secretMask : value]),
+    );
+  const rows = difference.rows.map((row) => ({
+    ...row,
+    before: mask(row.before),
+    actual: mask(row.actual),
+    serial: mask(row.serial),
+  }));
+  return withCredentialsMasked({ ...difference, rows }) as TableDifference;
+}
+
 export function describeFinding(label: Label, suspect: Suspect): Description {
   const { kind, run, nearest, rules } = suspect;
   const { first, holds, copies } = suspect.order;
   const contrast = contrastOf(label, suspect);
-  const masked = withCredentialsMasked(suspect.differences) as readonly TableDifference[];
+  const masked = suspect.differences.map(maskedTable);
   const [replies, serialReplies] = [describeReplies(run.replies), describeReplies(nearest.replies)];
   const isComplete = contrast === contrasts[label.form];
   const details = [

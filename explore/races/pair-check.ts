@@ -48,12 +48,15 @@ export class PairCheck {
   }
 
   get hasPostponed(): boolean {
-    return this.#postponed.length > 0 && !this.#hasDataDifference && this.#obstacle === undefined;
+    return this.#postponed.some((suspect) => this.#isDistinct(suspect)) && this.#obstacle === undefined;
   }
 
   get result(): RacePair {
     const hasMissedAll = this.#orders?.length === 0 && this.#testedOrders === 0;
-    const reason = this.#obstacle ?? (hasMissedAll ? 'no statement could be held' : undefined);
+    const isDoubtful =
+      this.hasVanishedDifference && this.earlier !== undefined && this.#test.trials.test.spec.runtime !== 'sim';
+    const doubt = isDoubtful ? 'a difference appeared in one run, but not in its repetition' : undefined;
+    const reason = this.#obstacle ?? doubt ?? (hasMissedAll ? 'no statement could be held' : undefined);
     const status = this.#status ?? (reason ? 'not-tested' : this.#testedOrders > 0 ? 'passed' : 'left-out');
     const ordersLeftOut = reason ? 0 : (this.#orders?.length ?? 0) + this.#postponed.length;
     return { ...this.label, status, ...(reason && { reason }), orders: this.#testedOrders, ordersLeftOut };
@@ -80,8 +83,12 @@ export class PairCheck {
   reportPostponed(isOver: () => boolean): Promise<void> {
     return this.#inTurn(async () => {
       if (isOver()) return;
-      for (const suspect of this.#postponed.splice(0)) if (!this.#hasDataDifference) await this.#report(suspect);
+      for (const suspect of this.#postponed.splice(0)) if (this.#isDistinct(suspect)) await this.#report(suspect);
     });
+  }
+
+  #isDistinct({ kind }: Suspect): boolean {
+    return kind === 'error' || !this.#hasDataDifference;
   }
 
   #inTurn(work: () => Promise<void>): Promise<void> {
@@ -95,12 +102,15 @@ export class PairCheck {
   }
 
   async #plan(): Promise<StagedOrder[]> {
+    const hasCopies = this.#test.trials.test.withTwoCopies !== undefined;
+    if (this.earlier?.order.copies === 2 && !hasCopies)
+      throw new Untestable('the finding needs two copies of the application');
     await this.#serial.prepare();
     const orders = [
       ...(this.earlier === undefined ? [] : [{ ...this.earlier.order, stage: 'first-writes' } as const]),
       ...(await (this.label.requests.length === 1 ? this.#interruptions() : this.#interleavings())),
     ];
-    return orders.filter(({ copies }) => copies === 1 || this.#test.trials.test.withTwoCopies !== undefined);
+    return orders.filter(({ copies }) => copies === 1 || hasCopies);
   }
 
   async #interruptions(): Promise<readonly StagedOrder[]> {

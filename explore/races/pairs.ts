@@ -41,7 +41,7 @@ function followersOf({ index }: TestRequest, requests: readonly TestRequest[]): 
   const followers: TestRequest[] = [];
   for (let at = index + 1; at < requests.length && followers.length < distanceMax; at++) {
     const request = requests[at] as TestRequest;
-    if (request.follows === 'reset') break;
+    if (request.followsReset) break;
     if (mayWrite(request)) followers.push(request);
   }
   return followers;

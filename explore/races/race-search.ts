@@ -134,7 +134,11 @@ export class RaceSearch {
     const links = [...new Set(this.#tests.flatMap(({ unreadableLinks }) => unreadableLinks))];
     const vanished = this.#checks.filter((check) => check.hasVanishedDifference && check.result.status === 'passed');
     const unconfirmed = this.#checks.filter(({ hasPostponed }) => hasPostponed).length;
+    const unstable = this.#tests.flatMap(({ unstablePlaces }) => [...unstablePlaces]);
     return [
+      ...(unstable.length === 0
+        ? []
+        : [`Some pairs were compared without ${displayList(unstable)}, whose values also vary in serial runs.`]),
       ...(unconfirmed === 0
         ? []
         : [`There was no time to confirm a difference in the replies of ${plural(unconfirmed, 'pair')}.`]),

@@ -4,6 +4,7 @@ import { factsOf } from '../../checkers/serial/facts.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import { changedPlacesOf, withLearnedValues } from '../../checkers/serial/learning.ts';
 import { resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
+import type { HttpRequest } from '../../harness/races/http-messages.ts';
 import { requestNameOf } from '../../harness/races/names.ts';
 import type { Background, KeyedChange, RecordedRequest, Recording } from '../../harness/races/trial.ts';
 import { plural } from '../../history/display.ts';
@@ -35,6 +36,8 @@ export interface RecordedTest {
   readonly background: Background;
   /** The places that change without a request. Serial runs may reveal more of them. */
   readonly backgroundPlaces: Set<string>;
+  /** The places that some pairs do not compare, because their numbers vary in serial runs or a restart changes them. */
+  readonly unstablePlaces: Set<string>;
   readonly unreadableLinks: readonly string[];
 }
 
@@ -51,13 +54,20 @@ const tablesOf = (changes: readonly KeyedChange[]): readonly string[] => [
   ...new Set(changes.map(({ table }) => table)),
 ];
 
+/** A test with concurrent requests may send them in another order in its second run. */
+function mayBeSame(one: HttpRequest, other: HttpRequest): boolean {
+  const [a, b] = [requestNameOf(one).split('/'), requestNameOf(other).split('/')];
+  return a.length === b.length && a[0] === b[0] && a[1] === b[1];
+}
+
 function testRequestsOf(first: Recording, second: Recording, rules: DataRules): readonly TestRequest[] {
   const repeats = new Map(second.requests.map((each) => [String(each.position), each]));
   const backgroundSites = new Set(first.idle?.background.sites);
   const rowNames = rowNamesOf(first);
   return first.requests.map((recorded, index) => {
     const { request, position, reply, statements } = recorded;
-    const again = repeats.get(String(position)) ?? recorded;
+    const repeat = repeats.get(String(position));
+    const again = repeat !== undefined && mayBeSame(request, repeat.request) ? repeat : recorded;
     const name = requestNameOf(request, again.request, rowNames);
     const changes = factsOf(recorded.changes, rules).map(({ change }) => change);
     const changed = tablesOf(changes);
@@ -137,6 +147,7 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
     rules,
     background: idle.background,
     backgroundPlaces: new Set(backgroundPlaces),
+    unstablePlaces: new Set(),
     unreadableLinks,
   };
 }

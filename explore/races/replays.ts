@@ -2,7 +2,7 @@
 
 import { getOrInsert } from '../../checkers/group-by.ts';
 import type { Binding, Replay } from '../../harness/races/trial.ts';
-import { containsValue } from '../../harness/races/values.ts';
+import { ValueIndex } from '../../harness/races/values.ts';
 import type { TestRequest } from './recorded-test.ts';
 
 interface Source {
@@ -24,10 +24,19 @@ export const changeSameRow = (a: TestRequest, b: TestRequest): boolean =>
 export const createsRowOf = (a: TestRequest, b: TestRequest): boolean =>
   intersects(rowsOf(a, true), new Set(rowsOf(b, false)));
 
+/** Whether the later request changes a row that the earlier has created, and its path has the number that the row was given. */
+function addressesNewRow(earlier: TestRequest, later: TestRequest): boolean {
+  const numbersOf = ({ request }: TestRequest): readonly string[] => request.path.match(/(?<=\/)\d+(?=[/?]|$)/g) ?? [];
+  const keys = numbersOf(later).filter((number) => !numbersOf(earlier).includes(number));
+  const created = new Set(rowsOf(earlier, true));
+  return rowsOf(later, false).some((row) => created.has(row) && keys.some((key) => row.endsWith(` [${key}]`)));
+}
+
 export class Replays {
   readonly #requests: readonly TestRequest[];
   /** The first appearance of each generated value. */
   readonly #origins = new Map<string, Source>();
+  readonly #index: ValueIndex;
   readonly #valuesUsed = new Map<TestRequest, readonly string[]>();
 
   constructor(requests: readonly TestRequest[]) {
@@ -35,6 +44,7 @@ export class Replays {
     for (const request of requests)
       for (const [path, value] of Object.entries(request.values))
         getOrInsert(this.#origins, value, () => ({ request, path }));
+    this.#index = new ValueIndex(this.#origins.keys());
   }
 
   replayOf(later: TestRequest): Replay {
@@ -58,7 +68,7 @@ export class Replays {
     const later = this.#requests.slice(first.index + 1, second.index + 1);
     for (const request of later)
       if (this.#valuesOf(request).some((value) => this.#sourcesOf(value).every(isMissing))) unavailable.add(request);
-    if (unavailable.has(second)) return [];
+    if (unavailable.has(second) || addressesNewRow(first, second)) return [];
 
     const between = later.filter((request) => request !== second && !unavailable.has(request));
     const needed = [second];
@@ -79,9 +89,9 @@ export class Replays {
 
   #valuesOf(later: TestRequest): readonly string[] {
     return getOrInsert(this.#valuesUsed, later, () =>
-      [...this.#origins].flatMap(([value, { request }]) =>
-        request.index < later.index && containsValue(later.request, value) ? value : [],
-      ),
+      this.#index
+        .valuesIn(later.request)
+        .filter((value) => (this.#origins.get(value) as Source).request.index < later.index),
     );
   }
 

@@ -10,16 +10,24 @@ import { overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/acce
 import type { Experiment, Replay, Script, SerialScript, Statement } from '../../harness/races/trial.ts';
 import { displayList } from '../../history/display.ts';
 import type { Pair } from './pairs.ts';
-import type { RecordedTest } from './recorded-test.ts';
+import type { RecordedTest, TestRequest } from './recorded-test.ts';
 import { type Boot, type Run, Untestable } from './trials.ts';
 
-export type Variation = Partial<Pick<Experiment, 'copies' | 'isPatient' | 'isTraced'>> &
-  Pick<SerialScript, 'awaitsJobs'>;
+export type Variation = Partial<Pick<Experiment, 'copies' | 'isPatient' | 'isTraced'>> & Pick<SerialScript, 'jobs'>;
 
 const stallMsMin = 200;
 const placesShownMax = 3;
 
 const mirrored = (run: Run): Run => ({ ...run, replies: run.replies.toReversed() });
+
+/** A request that has lost its session may be redirected or shown a form instead of being refused, but it then writes nothing. */
+function behavesAsRecorded({ reply, statements }: TestRequest, index: number, run: Run): boolean {
+  const writesOf = (all: readonly Statement[]): readonly string[] =>
+    resourcesOf(all.filter((each) => !each.isAfterReply && !each.isFromWorker)).writes;
+  const [recorded, actual] = [writesOf(statements), writesOf(run.statements.filter(({ during }) => during === index))];
+  const { kind, status } = run.replies[index] ?? {};
+  return kind === reply.kind && status === reply.status && (recorded.length === 0 || overlaps(recorded, actual));
+}
 
 export class SerialRuns {
   #rules: DataRules;
@@ -53,18 +61,15 @@ export class SerialRuns {
     return this.#repeated;
   }
 
-  async inOrder(
-    order: readonly number[],
-    { copies = 1, isPatient = false, awaitsJobs = false }: Variation = {},
-  ): Promise<Run> {
+  async inOrder(order: readonly number[], { copies = 1, isPatient = false, jobs }: Variation = {}): Promise<Run> {
     if (this.#pair.form !== 'pair' && copies === 1 && order[0] === 1)
       return mirrored(
         await this.inOrder(
           order.map((index) => 1 - index),
-          { isPatient, awaitsJobs },
+          { isPatient, jobs },
         ),
       );
-    const script = { type: 'serial', order, awaitsJobs: awaitsJobs && order.length > 1 } as const;
+    const script = { type: 'serial', order, jobs: order.length > 1 ? jobs : undefined } as const;
     return getOrInsert(this.#runs, JSON.stringify([script, copies, isPatient]), () =>
       this.perform(script, 'main', { copies, isPatient }),
     );
@@ -85,6 +90,7 @@ export class SerialRuns {
     const { first, second, replay } = this.#pair;
     const experiment: Experiment = {
       position: first.position,
+      name: first.name,
       setUp: this.#setUp,
       second: replay,
       script,
@@ -103,13 +109,13 @@ export class SerialRuns {
     for (const setUp of setUps) {
       this.#setUp = setUp;
       this.#runs.clear();
-      const { replies } = await this.inOrder([0, 1]);
-      if (recorded.every(({ reply }, index) => replies[index]?.kind === reply.kind)) return;
+      const run = await this.inOrder([0, 1]);
+      if (recorded.every((request, index) => behavesAsRecorded(request, index, run))) return;
     }
     throw new Untestable(
       form === 'pair'
-        ? 'the requests get other replies than in the test if the second is moved up to the first'
-        : 'the request gets another reply than in the recording',
+        ? 'the second request behaves differently if it is moved up to the first'
+        : 'the request does not behave as in the recording',
     );
   }
 
@@ -132,7 +138,10 @@ export class SerialRuns {
       if (once.replies.some((reply, index) => reply?.kind !== again.replies[index]?.kind))
         throw new Untestable('the serial runs do not repeat: the replies differ');
       const both = [changesWithReplies(once), changesWithReplies(again)] as const;
+      const texts = withLearnedValues(this.rules, both, false).generated;
       this.#rules = withLearnedValues(this.rules, both, true);
+      for (const path of this.#rules.generated.keys())
+        if (!texts.has(path) && !path.startsWith(replyTable)) this.#test.unstablePlaces.add(path.replaceAll('"', ''));
       this.#noteBackground(again, once);
       const places = placesOf(differencesOf(again.changes, once.changes, this.rules));
       if (places.length > 0)

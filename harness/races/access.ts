@@ -48,7 +48,9 @@ function sqlResourcesOf(sql: string): Resources {
   let isInTableList = false;
   for (const [index, token] of tokens.entries()) {
     const previous = tokens[index - 1] ?? '';
-    isInTableList = (token === 'from' && previous !== 'distinct') || (isInTableList && !endsTableList.test(token));
+    isInTableList =
+      (token === 'from' && previous !== 'distinct' && tokens[index - 3] !== 'extract') ||
+      (isInTableList && !endsTableList.test(token));
     const isWrite =
       ['into', 'truncate', 'copy'].includes(token) ||
       (token === 'from' && previous === 'delete') ||
@@ -76,8 +78,11 @@ function redisAccessOf(text: string, database: string): Resources & Pick<Access,
   const isScript = command.startsWith('eval');
   const site = isScript ? siteNamesOf({ text })[0] : `${name} ${keyPatternOf(values[0] ?? '')}`;
   const hasOnlyKeys = /^(?:del|unlink|mget|exists|watch)$/.test(command);
-  // A script may use any key.
-  const keys = isScript ? ['*'] : values.slice(0, hasOnlyKeys ? undefined : 1).map(keyPatternOf);
+  // Scripts, and commands that mix several keys with values, count as using any key.
+  const keys =
+    isScript || /move|poplpush|store|^xread|^rename|^mset/.test(command)
+      ? ['*']
+      : values.slice(0, hasOnlyKeys ? undefined : 1).map(keyPatternOf);
   const resources = [...new Set(keys)].map((key) => `${database} ${key}`);
   const isRead = redisRead.test(command) && !/^(?:zrem|set)/.test(command);
   return isRead ? { site, reads: resources, writes: [] } : { site, reads: [], writes: resources };

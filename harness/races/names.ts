@@ -37,3 +37,9 @@ export function requestNameOf(request: HttpRequest, again = request, rowNames?: 
   );
   return truncate(maskSecrets(graphqlOperationOf(request) ?? `${request.method} ${segments.join('/')}`), nameLengthMax);
 }
+
+/** Whether a request may be the one that got this name in another run. */
+export function hasName(request: HttpRequest, name: string): boolean {
+  const [own, given] = [requestNameOf(request).split('/'), name.split('/')];
+  return own.length === given.length && given.every((each, i) => each === ':id' || each === own[i]);
+}

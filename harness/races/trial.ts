@@ -58,8 +58,8 @@ export interface SerialScript {
   readonly type: 'serial';
   /** The indexes of the requests to send. */
   readonly order: readonly number[];
-  /** Whether each request waits for the background work of the one before. */
-  readonly awaitsJobs?: boolean;
+  /** Whether all background work runs between the requests, or the workers wait for both. Default: only a short pause. */
+  readonly jobs?: 'between' | 'last' | undefined;
   /** Whether each request is delayed at its first statement, so that durations in the data show up as generated. */
   readonly isSlow?: boolean;
 }
@@ -79,8 +79,9 @@ export interface Background {
 }
 
 export interface Experiment {
-  /** The position of the request with the index 0, which the test itself provides. */
+  /** The position of the request with the index 0, which the test itself provides, and its name. */
   readonly position: Position;
+  readonly name: string;
   /** The requests that the second one needs. They are sent first. */
   readonly setUp: readonly Replay[];
   /** The request with the index 1. Default: a copy of the first. */
@@ -125,8 +126,8 @@ export interface RecordedRequest {
   readonly changes: readonly KeyedChange[];
   /** The sequences that it advanced, with their values before it. */
   readonly sequences: SequenceValues;
-  /** What the test did directly to a database since the previous request. */
-  readonly follows?: 'write' | 'reset' | undefined;
+  /** Whether the test has reset a database just before it. */
+  readonly followsReset: boolean;
 }
 
 export interface Recording extends Pick<DataRules, 'nowMs' | 'idColumns'> {

@@ -1,5 +1,6 @@
 /** Finds the values that a later request may take from an exchange, and replaces them with those of another run. */
 
+import { groupBy } from '../../checkers/group-by.ts';
 import type { Json } from '../../checkers/serial/outcome.ts';
 import { orUndefined } from '../support/or-undefined.ts';
 import { type HttpMessage, type HttpRequest, type HttpResponse, headerOf, jsonOf } from './http-messages.ts';
@@ -76,10 +77,28 @@ const spellingsOf = (value: string): readonly string[] => [
   decoded(value),
 ];
 
-export const containsValue = ({ path, headers, body }: HttpRequest, value: string): boolean =>
-  spellingsOf(value).some(
-    (each) => path.includes(each) || body.includes(each) || headers.some(([, text]) => text.includes(each)),
-  );
+/** Finds which of many values a request contains, in time that is linear in its size. */
+export class ValueIndex {
+  /** Values often share their start, as times and sortable ids do, so they are indexed by their end. */
+  readonly #byEnd: ReadonlyMap<string, readonly { readonly value: string; readonly spelling: string }[]>;
+
+  constructor(values: Iterable<string>) {
+    const entries = [...values].flatMap((value) =>
+      [...new Set(spellingsOf(value))].map((spelling) => ({ value, spelling })),
+    );
+    this.#byEnd = groupBy(entries, ({ spelling }) => spelling.slice(-lengths.min));
+  }
+
+  valuesIn({ path, headers, body }: HttpRequest): readonly string[] {
+    const text = [path, ...headers.flat(), body].join('\n');
+    const found = new Set<string>();
+    for (let end = lengths.min; end <= text.length; end++) {
+      for (const { value, spelling } of this.#byEnd.get(text.slice(end - lengths.min, end)) ?? [])
+        if (text.endsWith(spelling, end)) found.add(value);
+    }
+    return [...found];
+  }
+}
 
 /** Replaces each key with its value, also in the spelling of a URL. */
 export function withValues(request: HttpRequest, replacements: ReadonlyMap<string, string>): HttpRequest {

@@ -9,6 +9,8 @@ import { orUndefined } from '../support/or-undefined.ts';
 /** The replacement for a secret. */
 export const secretMask = '***';
 
+const jsonWebToken = /(?<![\w-])eyJ[\w-]+\.[\w-]+\.[\w-]+/g;
+
 /** A shorter value is masked only as the password of a URL, because it would also match ordinary text. */
 const lengthMin = 6;
 /** The oldest values are forgotten beyond this, because a target may generate new ones for each run. */
@@ -162,7 +164,8 @@ const maskFields = (text: string, depth: number): string =>
   });
 
 /** Like `maskSecrets`, but also masks each value that follows the name of a credential. It is meant for payloads. */
-export const maskCredentials = (text: string): string => maskFields(maskForms(maskSecrets(text)), 0);
+export const maskCredentials = (text: string): string =>
+  maskFields(maskForms(maskSecrets(text).replace(jsonWebToken, secretMask)), 0);
 
 /** Like `maskCredentials`, for parsed JSON such as a row. Nulls and booleans stay, because they are often the evidence. */
 export function withCredentialsMasked(data: unknown, name = ''): unknown {

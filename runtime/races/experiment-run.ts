@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sequenceRange } from '../../checkers/serial/generated-values.ts';
 import type { HttpRequest, HttpResponse } from '../../harness/races/http-messages.ts';
+import { hasName } from '../../harness/races/names.ts';
 import {
   checkpointsOf,
   type Experiment,
@@ -67,7 +68,11 @@ export class ExperimentRun {
         if (checkpoints.has(String(position))) this.#setting.scope.checkpoint?.();
         if (String(position) !== String(end)) return respond(await this.#send(request, position));
         test.stop();
-        resolve(request);
+        resolve(
+          hasName(request, this.#experiment.name)
+            ? request
+            : 'the test does not always send its requests in the same order',
+        );
         return new Promise(() => {});
       });
       test

@@ -30,6 +30,12 @@ function advancedSequences(before: SequenceValues, after: SequenceValues): Seque
   return Object.fromEntries(entries);
 }
 
+/** An ordinary request may empty one table and fill it again. */
+function resetsData(statements: readonly Statement[]): boolean {
+  const sites = statements.map(({ site }) => site).filter((site) => reset.test(site) && !/^drop/i.test(site));
+  return sites.length > 1 || sites.some((site) => !/^delete/i.test(site));
+}
+
 const hasWrite = (statements: readonly Statement[]): boolean => statements.some(({ writes }) => writes.length > 0);
 
 export class Recorder {
@@ -39,7 +45,7 @@ export class Recorder {
   readonly #watch: StatementWatch;
   readonly #requests: RecordedRequest[] = [];
   #directStatements = 0;
-  #directChange: RecordedRequest['follows'];
+  #hasReset = false;
   /** Undefined if the data may have changed since it was marked. */
   #markedSequences: SequenceValues | undefined;
 
@@ -69,19 +75,21 @@ export class Recorder {
 
   #noteDirect({ site, writes }: Statement): void {
     this.#directStatements++;
-    if (reset.test(site)) this.#directChange = 'reset';
-    else if (writes.length > 0) this.#directChange ??= 'write';
+    this.#hasReset ||= reset.test(site);
+    if (writes.length > 0) this.#markedSequences = undefined;
   }
 
   /** The test gets its reply last, so that nothing that it does next counts as an effect of the request. */
   readonly #record: RequestHandler = async (request, position, respond) => {
     if (this.#requests.length === requestsMax)
       throw new Error(`the test sends more than ${requestsMax} requests, which is the limit`);
-    const [watch, follows] = [this.#watch, this.#directChange];
-    this.#directChange = undefined;
-    if (this.#markedSequences === undefined || follows !== undefined || hasWrite(watch.statements)) {
+    const [watch, followsReset] = [this.#watch, this.#hasReset];
+    this.#hasReset = false;
+    let sequences = this.#markedSequences;
+    if (sequences === undefined || followsReset || hasWrite(watch.statements)) {
       await this.#data.mark();
-      this.#markedSequences = await this.#data.readSequences();
+      sequences = await this.#data.readSequences();
+      this.#markedSequences = sequences;
     }
     watch.statements.length = 0;
     const startMs = performance.now();
@@ -89,11 +97,23 @@ export class Recorder {
     const durationMs = performance.now() - startMs;
     await untilQuiet(() => watch.progressMs, followUpMs.quiet, followUpMs.limit);
     const statements = watch.statements.splice(0);
+    // Some tests ask the application to reset its data. Such a request is not raced.
+    const isReset = resetsData(statements);
+    if (isReset) this.#hasReset = true;
     const mayWrite = hasWrite(statements) || position[1] === 0;
-    const effects = mayWrite ? await this.#effects(this.#markedSequences) : { changes: [], sequences: {} };
+    const effects = mayWrite && !isReset ? await this.#effects(sequences) : { changes: [], sequences: {} };
     const { body: _, ...reply } = this.#application.replyOf(request, response);
     const values = valuesOf(request, response && decompressed(response));
-    this.#requests.push({ position, request, reply, values, durationMs, statements, follows, ...effects });
+    this.#requests.push({
+      position,
+      request,
+      reply,
+      values,
+      durationMs,
+      statements: isReset ? [] : statements,
+      followsReset,
+      ...effects,
+    });
     respond(response);
   };
 

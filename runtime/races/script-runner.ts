@@ -113,16 +113,23 @@ export class ScriptRunner {
     }
   }
 
-  async #inOrder({ order, awaitsJobs, isSlow }: SerialScript): Promise<void> {
-    for (const index of order) {
-      await this.#watch.beforeWorkers(async () => {
-        const call = this.#send(index);
-        if (isSlow && (await this.#holdAt(call, undefined, call.replied))) await sleep(slowRequestMs);
-        this.#release(call);
-        await call.replied;
-      });
-      await (awaitsJobs ? this.#settle() : this.#followUps());
+  async #inOrder({ order, jobs, isSlow }: SerialScript): Promise<void> {
+    for (const group of jobs === 'last' ? [order] : order.map((index) => [index])) {
+      await this.#watch.beforeWorkers(
+        async () => {
+          for (const index of group) await this.#sendAlone(index, isSlow);
+        },
+        jobs === 'last' ? holdMsMax : 0,
+      );
+      await (jobs === 'between' ? this.#settle() : this.#followUps());
     }
+  }
+
+  async #sendAlone(index: number, isSlow = false): Promise<void> {
+    const call = this.#send(index);
+    if (isSlow && (await this.#holdAt(call, undefined, call.replied))) await sleep(slowRequestMs);
+    this.#release(call);
+    await call.replied;
   }
 
   /** Only one request runs at a time, until it is held, has its reply, or waits for the other. */

@@ -143,10 +143,12 @@ export class PostgresStore implements Store, Sequences {
   /** Ends the session's transaction, and thereby its locks. */
   async #versionsIn(client: PostgresClient): Promise<ReadonlyMap<string, RowVersion>> {
     const isRecent = `xmin::text::int8 >= ${this.#horizon}`;
+    // xmax may also number a group of transactions. The check of a foreign key sets it for ever.
+    const mayBeGone = `xmax::text::int8 NOT BETWEEN mxid_age('1') + 2 AND ${this.#horizon} - 1`;
     const selects = this.#tables.map(
       ({ quotedName }, index) => `${index % tablesPerQuery === 0 ? ';' : 'UNION ALL'}
         SELECT ${index} AS table, ctid::text || xmin AS location, ${isRecent} AS "isRecent", to_json(ftest_row)::text AS json
-        FROM ONLY ${quotedName} AS ftest_row WHERE NOT xmax = 0 OR ${isRecent}`,
+        FROM ONLY ${quotedName} AS ftest_row WHERE (NOT xmax = 0 AND ${mayBeGone}) OR ${isRecent}`,
     );
     const versions = await rowsOf<RowVersion>(client, `${selects.join(' ')}; ROLLBACK`);
     return new Map(versions.map((version) => [`${version.table} ${version.location}`, version]));

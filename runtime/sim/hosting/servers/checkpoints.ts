@@ -33,7 +33,7 @@ export async function fromCheckpoint(
   const keys = keysOf(session);
   const limits = test.spec.trial && keptChainsMax;
   const refusals = new Map<string, string>();
-  for (let variant = 0; ; ) {
+  for (let variant = 0, attempts = 0; ; attempts++) {
     const isShared = variant < variantsMax;
     const chain = keys.map((key) => new Checkpoint(imageFolder, isShared ? `${key}-${variant}` : randomUUID(), limits));
     if (!isShared) {
@@ -41,8 +41,8 @@ export async function fromCheckpoint(
         `the boots of ${test.spec.target} differ although they have the same seed, so each run boots again: its plan, setUp, and prepare must not keep state between runs`,
       );
     }
-    // A chain cannot be made without playing it back, and a trial does not have to repeat exactly.
-    if (!isShared && chain.length > 1) return attempt(undefined);
+    // A chain cannot be made without playing it back, or if it does not fit into the memory. A trial does not have to repeat exactly.
+    if (chain.length > 1 && (!isShared || attempts > chain.length + variantsMax)) return attempt(undefined);
     try {
       const execution = await attempt(new SharedBoot(await routeAlong(chain), refusals));
       for (const [id, reason] of refusals)

@@ -130,7 +130,8 @@ export class Checkpoint {
       .map((name) => ({ name, usedMs: statOf(`${this.folder}/${name}/index`)?.mtimeMs ?? 0 }))
       .filter(({ usedMs }) => usedMs > 0)
       .sort((a, b) => a.usedMs - b.usedMs);
-    for (const [removedCount, { name }] of complete.entries()) {
+    // The new checkpoint may be made from the one that was used last.
+    for (const [removedCount, { name }] of complete.slice(0, -1).entries()) {
       const { blocks, bfree, bsize } = statfsSync(this.folder);
       if (complete.length - removedCount < this.#limits.count && (blocks - bfree) * bsize <= this.#limits.bytes) return;
       new Checkpoint(this.folder, name).remove();
