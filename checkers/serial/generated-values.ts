@@ -33,12 +33,15 @@ export interface Template {
 export const uuidPattern = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/i;
 const sequenceNumber = /(?<![\da-z])73\d{7}(?![\da-z])/;
 const isoTime = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d(?::?\d\d)?)?/;
+/** The rest of a time in any other format is its day. */
+const timeOfDay =
+  /(?<![\d:])\d?\d:\d\d:\d\d(?:\.\d+)?(?= ?(?:GMT|UTC|[AP]M|[+-]\d{4}|\d{4}))|(?<=\d{4},? )\d?\d:\d\d:\d\d/;
 const unixTime = /(?<![\w.])[12]\d{9}(?:\d{3}){0,3}(?:\.\d+)?(?!\w)/;
 /** Two of these are equal if they are issued within one second, so they cannot be renamed. */
 const jsonWebToken = /(?<![\w-])eyJ[\w-]+\.[\w-]+\.[\w-]*/;
 
 const generatedPart = new RegExp(
-  `(${uuidPattern.source}|${sequenceNumber.source})|(${isoTime.source})|(${unixTime.source})|${jsonWebToken.source}`,
+  `(${uuidPattern.source}|${sequenceNumber.source})|(${isoTime.source})|(${unixTime.source})|${timeOfDay.source}|${jsonWebToken.source}`,
   'gi',
 );
 
@@ -63,7 +66,7 @@ export function templateOf(value: string, nowMs: number): Template {
       const timeMs = 1000 * Number(unix.slice(0, 10));
       return Math.abs(timeMs - nowMs) < unixDistanceMsMax ? day(timeMs) : unix;
     }
-    if (id === undefined) return '<token>';
+    if (id === undefined) return '<erased>';
     symbols.push(id.toLowerCase());
     return '<id>';
   });

@@ -39,6 +39,7 @@ function search(design, isolation, seed, forMs) {
 
 describe.skipIf(!canSimulate)('generated services', () => {
   const count = Number(process.env.FTEST_GENERATED_SERVICES ?? 1);
+  /** Limits each search, for a quick pass over many services. */
   const forMs = Number(process.env.FTEST_GENERATED_MS ?? 600_000);
   const samples = fc.sample(designs, { seed: 1, numRuns: count, unbiased: true });
 

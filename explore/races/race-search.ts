@@ -34,6 +34,21 @@ async function inParallel(tasks: readonly Task[], width: number): Promise<void> 
 
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
+/** A crash costs a restart, so crashes come late. A short search still tries one after every so many pairs. */
+const pairsPerCrash = 6;
+
+function ranked(checks: readonly PairCheck[]): readonly PairCheck[] {
+  const sorted = checks.toSorted((a, b) => ranks[a.pair.rank] - ranks[b.pair.rank]);
+  const crashes = sorted.filter(({ pair }) => pair.form === 'crash');
+  return [
+    ...new Set(
+      sorted.flatMap((check, i) => ((i + 1) % pairsPerCrash === 0 ? [check, ...crashes.splice(0, 1)] : check)),
+    ),
+  ];
+}
+
+const nameOf = ({ label }: PairCheck): string => [...new Set(label.requests)].join(' with ');
+
 export class RaceSearch {
   readonly #options: RaceSearchOptions;
   readonly #findings: Findings;
@@ -87,7 +102,7 @@ export class RaceSearch {
     await this.#record();
     const deadlineMs = nowMs() + forMs;
     const isOver = (): boolean => nowMs() >= deadlineMs;
-    const checks = this.#checks.toSorted((a, b) => ranks[a.pair.rank] - ranks[b.pair.rank]);
+    const checks = ranked(this.#checks);
     const groups = [...groupBy(checks, ({ pair }) => ranks[pair.rank] <= ranks.crash).values()];
     const tasksOf = (stage: Stage, group: readonly PairCheck[]): readonly Task[] => [
       ...group.map((check) => () => check.runStage(stage, isOver)),
@@ -133,21 +148,21 @@ export class RaceSearch {
   #warnings(): readonly string[] {
     const links = [...new Set(this.#tests.flatMap(({ unreadableLinks }) => unreadableLinks))];
     const vanished = this.#checks.filter((check) => check.hasVanishedDifference && check.result.status === 'passed');
-    const unconfirmed = this.#checks.filter(({ hasPostponed }) => hasPostponed).length;
+    const unconfirmed = this.#checks.filter(({ hasPostponed }) => hasPostponed).map(nameOf);
     const unstable = this.#tests.flatMap(({ unstablePlaces }) => [...unstablePlaces]);
     return [
       ...(unstable.length === 0
         ? []
         : [`Some pairs were compared without ${displayList(unstable)}, whose values also vary in serial runs.`]),
-      ...(unconfirmed === 0
+      ...(unconfirmed.length === 0
         ? []
-        : [`There was no time to confirm a difference in the replies of ${plural(unconfirmed, 'pair')}.`]),
+        : [`There was no time to confirm a difference in the replies to ${displayList(unconfirmed)}.`]),
       ...(links.length === 0
         ? []
         : [`ftest cannot read the traffic of ${displayList(links)}, so it held no request there.`]),
       ...vanished.map(
-        ({ label }) =>
-          `A difference for ${displayList([...new Set(label.requests)])} is not a finding, because it was absent after a cold start and a longer wait for background work.`,
+        (check) =>
+          `A difference for ${nameOf(check)} is not a finding, because it was absent after a cold start and a longer wait for background work.`,
       ),
     ];
   }

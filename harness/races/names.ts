@@ -32,9 +32,12 @@ const segmentsOf = ({ path }: HttpRequest): readonly string[] => path.replace(/\
  */
 export function requestNameOf(request: HttpRequest, again = request, rowNames?: ReadonlySet<string>): string {
   const otherSegments = segmentsOf(again);
-  const segments = segmentsOf(request).map((each, i) =>
-    isId(each) || each !== otherSegments[i] || (i > 1 && rowNames?.has(each)) ? ':id' : each,
-  );
+  const segments: string[] = [];
+  for (const [i, each] of segmentsOf(request).entries()) {
+    // A user may be called admin, so a name counts only after a collection, as in /repos/ann/notes.
+    const namesRow = /s$|^:id$/.test(segments[i - 1] ?? '') && rowNames?.has(each);
+    segments.push(isId(each) || each !== otherSegments[i] || namesRow ? ':id' : each);
+  }
   return truncate(maskSecrets(graphqlOperationOf(request) ?? `${request.method} ${segments.join('/')}`), nameLengthMax);
 }
 

@@ -18,6 +18,11 @@ test.each([
   expect(requestNameOf(request)).toBe(name);
 });
 
+test("a row's name is an id only after a collection", () => {
+  const request = post('/api/admin/repos/admin/notes/star');
+  expect(requestNameOf(request, request, new Set(['admin', 'notes']))).toBe('POST /api/admin/repos/:id/:id/star');
+});
+
 test('a segment that depends on the seed is an id', () => {
   expect(requestNameOf(post('/links/abcdef'), post('/links/uvwxyz'))).toBe('POST /links/:id');
 });

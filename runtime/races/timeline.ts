@@ -55,11 +55,11 @@ export class Timeline {
   stepsWith(trace: readonly ProgramStep[]): readonly RaceStep[] {
     const traced = this.#match(trace);
     return this.#entries.map(({ step, seen }) => {
-      const { response, lockWaitNs, site, isGuessed } = (seen && traced.get(seen)) ?? {};
+      const { decodedText = step.text, response, lockWaitNs, site, isGuessed } = (seen && traced.get(seen)) ?? {};
       const request = seen && (this.#owners.get(seen) ?? this.#transactionOwners.get(seen.statement.transaction));
       return {
         ...step,
-        text: maskCredentials(step.text),
+        text: maskCredentials(decodedText),
         ...(request !== undefined && { request }),
         ...(site !== undefined && !isGuessed && { source: site }),
         ...(step.kind === 'statement' && response && { response: maskCredentials(response.text) }),
