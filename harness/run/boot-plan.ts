@@ -33,8 +33,11 @@ const nodejsStartMin = 30_000;
 /** Starts the advice in the refusal of a Node.js program that would work under the supervisor. */
 export const supervisorAdvice = "add simulator: 'native' to the plan";
 
-/** Each series of this many runs begins with one that boots by itself. The others share a new boot seed. */
-const runsPerBoot = 50;
+/**
+ * Each series of this many runs begins with one that boots by itself. The others share a new boot seed. For a large Node.js
+ * application, those two boots cost as much as 30 runs.
+ */
+const runsPerBootOf = ({ supervised }: BootPlan): number => (supervised ? 100 : 50);
 
 /** The options of the runs that share a boot, apart from its seed. */
 export type BootPlan = Pick<OptionValues, 'bootPrepare' | 'supervised'>;
@@ -58,8 +61,9 @@ export function mayShareBoot(spec: TestSpec): boolean {
 
 /** Returns the run of a series that has this index, from 0. Some runs stay cold, to find races in first requests. */
 export function withSharedBoot(spec: TestSpec, plan: BootPlan | undefined, firstSeed: number, index: number): TestSpec {
-  if (plan === undefined || !mayShareBoot(spec) || index % runsPerBoot === 0) return spec;
-  return withOptions(spec, { ...plan, bootSeed: (firstSeed + index - (index % runsPerBoot) + 1) >>> 0 });
+  if (plan === undefined || !mayShareBoot(spec)) return spec;
+  const place = index % runsPerBootOf(plan);
+  return place === 0 ? spec : withOptions(spec, { ...plan, bootSeed: (firstSeed + index - place + 1) >>> 0 });
 }
 
 /** The options that a run needs, besides its seed, to be repeated. */
