@@ -1,5 +1,5 @@
 /** The commands use checkpoints by themselves, and their results repeat without them. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -93,4 +93,30 @@ describe.skipIf(!hasPython)('with a system that boots slowly', () => {
     const [one, two] = [await search('1'), await search('2')];
     expect(two.findings[0].shrunk.history).toEqual(one.findings[0].shrunk.history);
   });
+});
+
+test.runIf(isThorough && hasPython)('a finding in a large Node.js application has its source lines', async () => {
+  for (let i = 0; i < 2000; i++) writeFileSync(join(cwd, `module${i}.cjs`), '');
+  const server = `for (let i = 0; i < 2000; i++) require('./module' + i + '.cjs');
+    let count = 0;
+    require('node:http').createServer((_, response) => {
+      require('node:fs').writeFileSync('/tmp/count', String(++count));
+      response.end(String(count));
+    }).listen(80);`;
+  const rules = `import assert from 'node:assert/strict';
+    import { defineScenario, defineTarget } from 'ftest';
+    const target = defineTarget({ name: 'large', sizes: [1], clientPorts: [80], plan: () => ({ command: ['node', 'server.cjs'] }) });
+    const counts = defineScenario('counts', async ({ url, eventually }) => {
+      const next = async () => Number(await (await fetch(url('n1', '/'))).text());
+      const first = await next().catch(() => 0);
+      await new Promise((resolve) => setTimeout(resolve, 1500));
+      assert.ok((await eventually(next)) > first);
+    });
+    export default { targets: [target], workloads: [counts] };`;
+  writeFileSync(join(cwd, 'server.cjs'), server);
+  writeFileSync(join(cwd, 'large.mjs'), rules);
+  const options = '--config large.mjs --workload counts --runtime sim --nemesis kill --seed 1 --workers 1 --rounds 1';
+  const [{ reproduce, shrunk }] = (await ftest('explore', 'large', ...options.split(' '), '--no-report')).findings;
+  expect(reproduce).toContain('--supervised');
+  expect(shrunk.trace.join(' ')).toContain('server.cjs:4');
 });
