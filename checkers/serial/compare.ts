@@ -59,7 +59,11 @@ export function checkConcurrent(actual: Outcome, serial: readonly Outcome[], rul
   if (sameData.length === 0) return mostSimilar('state', compared);
 
   const sameSuccesses = sameData.filter(({ nearest }) => hasSameSuccesses(actual, nearest));
-  if (sameSuccesses.length === 0) return mostSimilar('reply', sameData);
+  if (sameSuccesses.length === 0) {
+    // The replies may be those of one order, and the data that of the other.
+    const sameReplies = compared.filter(({ nearest }) => !nearest.replies.includes(null) && hasSameSuccesses(actual, nearest));
+    return mostSimilar('reply', sameReplies.length > 0 ? sameReplies : sameData);
+  }
   if (hasError(actual)) return serial.some(hasError) ? undefined : mostSimilar('error', sameSuccesses);
 
   const bodies = sameSuccesses.map(({ nearest }) => {

@@ -38,26 +38,26 @@ function search(design, isolation, seed, forMs) {
 }
 
 describe.skipIf(!canSimulate)('generated services', () => {
-  const count = Number(process.env.FTEST_GENERATED_SERVICES ?? 1);
+  /** The nightly run sets this. */
+  const count = Number(process.env.FTEST_GENERATED_SERVICES ?? 0);
   /** Limits each search, for a quick pass over many services. */
   const forMs = Number(process.env.FTEST_GENERATED_MS ?? 600_000);
   const samples = fc.sample(designs, { seed: 1, numRuns: count, unbiased: true });
 
   test.each([...samples.entries()])('service %i has no finding', async (seed, design) => {
     const { findings, valid, counts, pairs } = await search(design, 'SERIALIZABLE', seed, forMs);
-    if (count > 1) console.log(seed, JSON.stringify([counts, pairs.flatMap(({ reason }) => reason ?? [])]));
+    console.log(seed, JSON.stringify([counts, pairs.flatMap(({ reason }) => reason ?? [])]));
     expect(findings.map(({ headline, details }) => ({ headline, details, design }))).toEqual([]);
     expect(valid).toBe(true);
   });
 
-  test('the same noise does not hide a lost update under a weaker isolation level', async () => {
-    const design = {
-      ids: 'base64',
-      amount: 2,
-      writers: [{ name: 'scan', everyMs: 1000 }],
-      requests: [['withdraw-receipt', 1]],
-    };
-    const { findings } = await search(design, 'READ COMMITTED', 1, 600_000);
-    expect(findings).toMatchObject([{ kind: 'state', places: ['accounts.balance'] }]);
+  test.each([
+    ['SERIALIZABLE', []],
+    ['READ COMMITTED', [{ kind: 'state', places: ['accounts.balance'] }]],
+  ])('noise neither causes nor hides a lost update under %s', async (isolation, expected) => {
+    const design = { ids: 'base64', amount: 2, writers: [{ name: 'scan', everyMs: 3000 }], requests: [['receipt-withdraw', 1]] };
+    const { findings, counts } = await search(design, isolation, 1, 600_000);
+    expect(findings).toMatchObject(expected);
+    expect(counts.pairsTested).toBe(1);
   });
 });

@@ -39,6 +39,10 @@ function headlineOf({ requests: [first, second], form }: Label, { kind, order, d
   const serial =
     { job: 'no run without the delay', crash: 'no run without the crash' }[form as string] ??
     'no order of the two requests';
+  if (kind === 'reply' && differences.some(({ table }) => table !== replyTable))
+    return `${subject} get${s} the replies of one serial run, but leave${s} the data of another.`;
+  if (kind === 'reply' && differences.length > 0)
+    return `${subject} get${s} ${second ? 'replies' : 'a reply'} that ${serial} gives together with the same data.`;
   if (kind === 'reply') return `${subject} get${s} ${second ? 'replies' : 'a reply'} that ${serial} gives.`;
   if (kind === 'error') return `${subject} cause${s} an error that ${serial} causes.`;
   return `${subject} leave${s} data that ${serial} leaves.`;

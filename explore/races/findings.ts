@@ -32,13 +32,15 @@ const union = (a: readonly string[], b: readonly string[]): readonly string[] =>
 
 /**
  * Other orders of the same pair have the same cause unless they affect a further table. Another pair has it if the two share a
- * request or the held statement, and exactly the same tables differ in no further column. For replies, the same statement must be held.
+ * request or the held statement, and exactly the same tables differ in no further column. For replies, both requests must send the statement that is held.
  */
 function explains({ finding, subjects }: Cause, label: PairLabel, suspect: Suspect): boolean {
   if (finding.kind !== suspect.kind || finding.requests.length !== label.requests.length) return false;
   const sharesRequest = finding.requests.some((name) => label.requests.includes(name));
   const hasSameHold = finding.order.holds[0]?.site === suspect.order.holds[0]?.site;
-  if (!isAboutData(suspect)) return haveSameNames(finding.requests, label.requests) || (sharesRequest && hasSameHold);
+  const { first, holds } = suspect.order;
+  const isSentByBoth = suspect.run.statements.some(({ site, during }) => site === holds[0]?.site && during !== first);
+  if (!isAboutData(suspect)) return haveSameNames(finding.requests, label.requests) || (hasSameHold && isSentByBoth);
   if (isSamePair(finding, label)) return includesAll(subjects, subjectsOf(suspect));
   return (
     (sharesRequest || hasSameHold) &&

@@ -60,7 +60,7 @@ export interface SerialScript {
   readonly order: readonly number[];
   /** Whether all background work runs between the requests, or the workers wait for both. Default: only a short pause. */
   readonly jobs?: 'between' | 'last' | undefined;
-  /** Whether each request is delayed at its first statement, so that durations in the data show up as generated. */
+  /** Whether statements are delayed, so that times and durations in the data show up as generated. */
   readonly isSlow?: boolean;
 }
 

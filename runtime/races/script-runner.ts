@@ -21,7 +21,8 @@ import { Timeline } from './timeline.ts';
 
 /** A longer hold would run into the usual timeouts of applications. */
 const holdMsMax = 2500;
-const slowRequestMs = 150;
+/** A slow run starts in another second, and the first statements of each request take longer. */
+const slow = { startMs: 1100, statementMs: 10, statementsMax: 100 };
 /** Background work has ended if it sends nothing for this long after the polls have had their turn. */
 const settling = { quietMs: 300, limitMs: 30_000 };
 const restart = { attemptsMax: 60, pauseMs: 1000 };
@@ -37,7 +38,7 @@ interface Call {
   held?: SeenStatement | undefined;
 }
 
-/** A hold that waits for its statement. Without a site, it takes the request's first. */
+/** A hold that waits for its statement. */
 interface Trap extends Partial<HoldPoint> {
   readonly call: Call;
   skip: number;
@@ -58,6 +59,7 @@ export class ScriptRunner {
   #timeline: Timeline | undefined;
   #trap: Trap | undefined;
   #holdsReached = 0;
+  #statementsToDelay = 0;
   /** The time of the last statement that the idle application does not send. */
   #workedMs = 0;
 
@@ -114,22 +116,22 @@ export class ScriptRunner {
   }
 
   async #inOrder({ order, jobs, isSlow }: SerialScript): Promise<void> {
+    if (isSlow) await sleep(slow.startMs);
     for (const group of jobs === 'last' ? [order] : order.map((index) => [index])) {
       await this.#watch.beforeWorkers(
         async () => {
           for (const index of group) await this.#sendAlone(index, isSlow);
         },
-        jobs === 'last' ? holdMsMax : 0,
+        jobs === 'last' || isSlow ? holdMsMax : 0,
       );
       await (jobs === 'between' ? this.#settle() : this.#followUps());
     }
   }
 
   async #sendAlone(index: number, isSlow = false): Promise<void> {
-    const call = this.#send(index);
-    if (isSlow && (await this.#holdAt(call, undefined, call.replied))) await sleep(slowRequestMs);
-    this.#release(call);
-    await call.replied;
+    this.#statementsToDelay = isSlow ? slow.statementsMax : 0;
+    await this.#send(index).replied;
+    this.#statementsToDelay = 0;
   }
 
   /** Only one request runs at a time, until it is held, has its reply, or waits for the other. */
@@ -243,9 +245,13 @@ export class ScriptRunner {
     const trap = this.#trap;
     if (!this.#backgroundSites.has(statement.site)) this.#workedMs = performance.now();
     this.#timeline?.arrived(seen, this.#senderOf(statement));
-    if (trap === undefined || statement.isFromWorker) return false;
-    const matches = trap.site === undefined ? this.#isWork(statement) : trap.site === statement.site;
-    if (!matches || trap.skip-- > 0) return false;
+    if (statement.isFromWorker) return false;
+    if (this.#statementsToDelay > 0) {
+      this.#statementsToDelay--;
+      setTimeout(() => this.#watch.finish(seen, 'pass'), slow.statementMs);
+      return true;
+    }
+    if (trap?.site !== statement.site || trap.skip-- > 0) return false;
     this.#trap = undefined;
     this.#holdsReached++;
     if (trap.isResponse) this.#watch.finish(seen, 'hold-response');
