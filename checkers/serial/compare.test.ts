@@ -178,7 +178,11 @@ describe('the kinds of anomaly', () => {
 
   test('the replies of one order with the data of the other are compared with the first', () => {
     const serial = [outcome(2, ok, ok), outcome(1, refused, ok)];
-    expect(checkConcurrent(outcome(1, ok, ok), serial, rules)).toMatchObject({ kind: 'reply', nearest: serial[0], differences: [{ table: 't' }] });
+    expect(checkConcurrent(outcome(1, ok, ok), serial, rules)).toMatchObject({
+      kind: 'reply',
+      nearest: serial[0],
+      differences: [{ table: 't' }],
+    });
   });
 
   test('withdrawals pass exactly if the balance matches the successes and is not negative', () => {

@@ -32,7 +32,7 @@ export const changesWithReplies = ({ changes, replies }: Outcome): readonly Chan
 const sizeOf = ({ differences }: Omit<Anomaly, 'kind'>): number =>
   differences.flatMap(({ rows }) => rows).reduce((size, { columns }) => size + 1 + columns.length / 100, 0);
 
-/** Of equally similar outcomes, the first is returned. */
+/** A tie goes to the earlier outcome. */
 const mostSimilar = (kind: RaceKind, candidates: readonly Omit<Anomaly, 'kind'>[]): Anomaly => ({
   kind,
   ...candidates.reduce((best, each) => (sizeOf(each) < sizeOf(best) ? each : best)),
@@ -61,7 +61,9 @@ export function checkConcurrent(actual: Outcome, serial: readonly Outcome[], rul
   const sameSuccesses = sameData.filter(({ nearest }) => hasSameSuccesses(actual, nearest));
   if (sameSuccesses.length === 0) {
     // The replies may be those of one order, and the data that of the other.
-    const sameReplies = compared.filter(({ nearest }) => !nearest.replies.includes(null) && hasSameSuccesses(actual, nearest));
+    const sameReplies = compared.filter(
+      ({ nearest }) => !nearest.replies.includes(null) && hasSameSuccesses(actual, nearest),
+    );
     return mostSimilar('reply', sameReplies.length > 0 ? sameReplies : sameData);
   }
   if (hasError(actual)) return serial.some(hasError) ? undefined : mostSimilar('error', sameSuccesses);

@@ -1,6 +1,6 @@
 /** Recognizes the values that an application generates, and that therefore differ between equivalent runs. */
 
-/** What a comparison knows about the application's data. */
+/** The knowledge about the application's data that a comparison needs. */
 export interface DataRules {
   /** The wall time at which the runs begin, give or take some minutes. */
   readonly nowMs: number;

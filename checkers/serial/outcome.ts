@@ -1,4 +1,4 @@
-/** What one execution of some requests leaves behind, and how two such outcomes differ. */
+/** The outcome of one execution of some requests, and the differences between two outcomes. */
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
 

@@ -55,7 +55,12 @@ describe.skipIf(!canSimulate)('generated services', () => {
     ['SERIALIZABLE', []],
     ['READ COMMITTED', [{ kind: 'state', places: ['accounts.balance'] }]],
   ])('noise neither causes nor hides a lost update under %s', async (isolation, expected) => {
-    const design = { ids: 'base64', amount: 2, writers: [{ name: 'scan', everyMs: 3000 }], requests: [['receipt-withdraw', 1]] };
+    const design = {
+      ids: 'base64',
+      amount: 2,
+      writers: [{ name: 'scan', everyMs: 3000 }],
+      requests: [['receipt-withdraw', 1]],
+    };
     const { findings, counts } = await search(design, isolation, 1, 600_000);
     expect(findings).toMatchObject(expected);
     expect(counts.pairsTested).toBe(1);

@@ -88,7 +88,7 @@ export class PairChooser {
     return forms.map((form) => ({ form, first: request, second: request, setUps: [[]], rank: form }));
   }
 
-  /** Of the pairs that do the same thing, the closest is used. */
+  /** If several pairs do the same thing, the closest is used. */
   #together(writing: readonly TestRequest[], { requests }: RecordedTest): readonly Pair[] {
     const replays = new Replays(requests);
     const candidates = writing

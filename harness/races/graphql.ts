@@ -1,4 +1,4 @@
-/** GraphQL has one path and answers 200 to everything, so its requests and replies are told apart by their bodies. */
+/** GraphQL has one path and answers 200 to everything, so its requests and replies are distinguished by their bodies. */
 
 import type { Json, ReplyKind } from '../../checkers/serial/outcome.ts';
 import { type HttpRequest, jsonOf } from './http-messages.ts';

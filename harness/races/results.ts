@@ -4,7 +4,7 @@ import type { RaceKind, Reply, TableDifference } from '../../checkers/serial/out
 
 /** The parts of a finding that depend neither on a seed, nor on source lines, nor on positions in the test. */
 export interface RaceIdentity {
-  /** What differs from all serial orders. */
+  /** The kind of difference from the serial orders. */
   readonly kind: RaceKind;
   /** The names of the requests, such as `POST /orders/:id/pay` or `mutation refundOrder`. A crash or a job has one. */
   readonly requests: readonly string[];
@@ -132,7 +132,7 @@ export interface RaceCounts {
   readonly runs: number;
 }
 
-/** What a search has seen, before it has a verdict. */
+/** The results of a search, before it has a verdict. */
 export interface RaceSearchResults {
   /** The findings that are not accepted, the most serious first. */
   readonly findings: readonly RaceFinding[];

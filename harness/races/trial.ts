@@ -69,7 +69,7 @@ export type Script =
   | { readonly type: 'race' | 'job' | 'crash'; readonly first: number; readonly holds: readonly HoldPoint[] }
   | { readonly type: 'restart' };
 
-/** What the application does without requests. */
+/** The activity of the application without requests. */
 export interface Background {
   readonly sites: readonly string[];
   /** The time within which its frequent polls would notice new work. */

@@ -27,7 +27,7 @@ interface TapedMachine {
   tape: TapePlayer | TapeRecorder;
 }
 
-/** What one attempt does with the chain of checkpoints. */
+/** The way of one attempt through the chain of checkpoints. */
 interface BootRoute {
   /** The latest checkpoint that exists, and the number of those before it. */
   readonly from?: { readonly checkpoint: Checkpoint; readonly contents: Contents; readonly index: number } | undefined;
