@@ -57,6 +57,7 @@ export async function searchRaces(
       tests,
       width,
       forMs: options.forMs,
+      isStrict: options.strict === true,
       nowMs: () => performance.now(),
       async run(trial) {
         stopped.throwIfAborted();

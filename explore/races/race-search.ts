@@ -18,6 +18,8 @@ export interface RaceSearchOptions extends RaceSettings {
   readonly width: number;
   /** The time after the recordings in which new orders are started. */
   readonly forMs: number;
+  /** Whether differences in the replies decide the verdict, so that all must be confirmed even if the time is over. */
+  readonly isStrict: boolean;
   nowMs(): number;
   onFinding(finding: RaceFinding): void;
 }
@@ -36,6 +38,9 @@ const sumOf = (numbers: readonly number[]): number => numbers.reduce((a, b) => a
 
 /** A crash costs a restart, so crashes come late. A short search still tries one after every so many pairs. */
 const pairsPerCrash = 6;
+
+/** The number of pairs whose replies are still confirmed after the time limit. */
+const lateConfirmationsMax = 3;
 
 function ranked(checks: readonly PairCheck[]): readonly PairCheck[] {
   const sorted = checks.toSorted((a, b) => ranks[a.pair.rank] - ranks[b.pair.rank]);
@@ -98,7 +103,7 @@ export class RaceSearch {
   }
 
   async run(): Promise<void> {
-    const { width, forMs, nowMs } = this.#options;
+    const { width, forMs, nowMs, isStrict } = this.#options;
     await this.#record();
     const deadlineMs = nowMs() + forMs;
     const isOver = (): boolean => nowMs() >= deadlineMs;
@@ -110,6 +115,13 @@ export class RaceSearch {
     ];
     const tasks = stages.flatMap((stage) => groups.flatMap((group) => tasksOf(stage, group)));
     await inParallel(tasks, width);
+    const late = checks
+      .filter(({ hasPostponed }) => hasPostponed)
+      .slice(0, isStrict ? undefined : lateConfirmationsMax);
+    await inParallel(
+      late.map((check) => () => check.reportPostponed(() => false)),
+      width,
+    );
   }
 
   async #record(): Promise<void> {
@@ -125,10 +137,18 @@ export class RaceSearch {
       else this.#addChecks(test);
     }
     const { requests, writingRequests } = this.counts;
-    if (requests > 0 && writingRequests === 0)
-      this.#problems.push(
-        `The tests sent ${plural(requests, 'request')}, but none changed data that is compared. Only the data at the URLs of the target's databases is compared.`,
-      );
+    if (requests === 0 || writingRequests > 0) return;
+    const scenarios = this.#tests.flatMap(({ trials: { test } }) =>
+      test.spec.trial?.command === undefined ? test.spec.workload : [],
+    );
+    const subject =
+      scenarios.length === 0
+        ? 'The test command'
+        : `The scenario${scenarios.length > 1 ? 's' : ''} ${displayList(scenarios)}`;
+    const advice = scenarios.length === 0 ? '' : " To use tests of your own, add --test 'COMMAND'.";
+    this.#problems.push(
+      `${subject} sent ${plural(requests, 'request')}, but none changed data in the target's databases.${advice}`,
+    );
   }
 
   #addChecks(test: RecordedTest): void {

@@ -124,7 +124,8 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
     const when = last
       ? `after ${requestNameOf(last.request)} got ${last.reply.status ?? 'no reply'}`
       : 'before its first request';
-    return `${subject} failed without any concurrency or fault${first ? `, ${when}` : ''}: ${failure}`;
+    const advice = isCommand && first?.requests.length === 0 ? '\nThe application is at the address in FTEST_URL.' : '';
+    return `${subject} failed without any concurrency or fault${first ? `, ${when}` : ''}: ${failure}${advice}`;
   }
   if (first.idle === undefined) return `${subject} ${explainNoRequests(isCommand, first)}`;
   const { recording: second, failure: laterFailure } = await trials.recordAgain();
