@@ -6,7 +6,7 @@ inputs:
     required: true
   test:
     description: The test command for races or replay, such as pytest tests/api. It is passed as --test, and may contain spaces and quotes.
-    default: ''
+    default: ""
   working-directory:
     description: The project folder that contains ftest.config.ts.
     default: .

@@ -53,8 +53,7 @@ export class RacesOutput {
   async #start({ target, seed, runtime }: TestSpec): Promise<void> {
     printProgress(`searching ${target} for races, seed ${seed}${runtime === 'sim' ? '' : `, ${runtime} runtime`}`);
     const startMs = performance.now();
-    const update = (): void =>
-      this.#display.update({ counts: this.#counts, elapsedMs: performance.now() - startMs });
+    const update = (): void => this.#display.update({ counts: this.#counts, elapsedMs: performance.now() - startMs });
     this.#timer ??= setInterval(update, updateEveryMs).unref();
     await this.#display.start(() => startRacesDisplay(process.stderr, isInteractive()));
   }

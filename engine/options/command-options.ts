@@ -121,7 +121,11 @@ export const commandOptions = {
     commands: ['test', 'bin', 'explore', 'shrink', 'races', 'replay'],
     variants: {
       replay: { help: 'the time limit for each finding of races (default: 10m)' },
-      races: { group: 'Search', help: 'the time limit after the tests are recorded, such as 90 or 5m', default: 600_000 },
+      races: {
+        group: 'Search',
+        help: 'the time limit after the tests are recorded, such as 90 or 5m',
+        default: 600_000,
+      },
       explore: {
         group: 'Search',
         help: 'how long to search, such as 90 or 5m; ten minutes in real time',
