@@ -13,10 +13,10 @@ const store = (fields) =>
   defineTarget({
     name: 'store',
     roles: { app: { nodes: 1 } },
-    databases: { db: { kind: 'postgres', schema: beside('testing/store/schema.sql') }, queue: { kind: 'redis' } },
+    databases: { db: { kind: 'postgres', schema: beside('testing/shop/schema.sql') }, queue: { kind: 'redis' } },
     clientPorts: [3000],
     plan: ({ role, ports, urls }) => ({
-      command: ['node', beside('testing/store/server.mjs')],
+      command: ['node', beside('testing/shop/server.mjs')],
       environment: { ROLE: role, PORT: String(ports[3000]), DATABASE_URL: urls.db, REDIS_URL: urls.queue },
     }),
     ...fields,
