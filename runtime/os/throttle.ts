@@ -5,7 +5,6 @@ const periodMs = 100;
 
 export class Throttle {
   readonly #process: () => Pick<NodeProcess, 'signal'> | undefined;
-  #interval: NodeJS.Timeout | undefined;
   #timeout: NodeJS.Timeout | undefined;
 
   /** @param process Returns the process to throttle, or undefined while there is none or it is paused. */
@@ -15,16 +14,17 @@ export class Throttle {
 
   /** Lets the process run for `percent` of the time. */
   set(percent: number): void {
-    const wasSlow = this.#interval !== undefined;
-    clearInterval(this.#interval);
+    const wasSlow = this.#timeout !== undefined;
     clearTimeout(this.#timeout);
-    this.#interval = undefined;
+    this.#timeout = undefined;
     if (wasSlow) this.#process()?.signal('SIGCONT');
     if (percent >= 100) return;
-    const stoppedMs = (periodMs * (100 - percent)) / 100;
-    this.#interval = setInterval(() => {
-      this.#process()?.signal('SIGSTOP');
-      this.#timeout = setTimeout(() => this.#process()?.signal('SIGCONT'), stoppedMs);
-    }, periodMs);
+    const runningMs = (periodMs * percent) / 100;
+    // With an interval for the stops, a late SIGCONT could follow the next SIGSTOP, and cancel it for a whole period.
+    const alternate = (isStopped: boolean): void => {
+      this.#process()?.signal(isStopped ? 'SIGSTOP' : 'SIGCONT');
+      this.#timeout = setTimeout(alternate, isStopped ? periodMs - runningMs : runningMs, !isStopped);
+    };
+    this.#timeout = setTimeout(alternate, periodMs, true);
   }
 }
