@@ -2,6 +2,7 @@
 
 import { raceKinds } from '../../checkers/serial/outcome.ts';
 import type { RaceFinding, RaceIdentity, RacePair, RaceSettings } from '../../harness/races/results.ts';
+import { areSameRequests } from '../../harness/races/verdict.ts';
 import type { Suspect } from './comparison.ts';
 import { describeFinding } from './finding-text.ts';
 
@@ -23,10 +24,8 @@ const subjectsOf = ({ differences, run }: Suspect): readonly string[] => [
 const includesAll = (all: readonly string[], some: readonly string[]): boolean =>
   some.every((each) => all.includes(each));
 
-const haveSameNames = (a: readonly string[], b: readonly string[]): boolean =>
-  String(a.toSorted()) === String(b.toSorted());
-
-const isSamePair = (a: PairLabel, b: PairLabel): boolean => a.form === b.form && haveSameNames(a.requests, b.requests);
+const isSamePair = (a: PairLabel, b: PairLabel): boolean =>
+  a.form === b.form && areSameRequests(a.requests, b.requests);
 
 const union = (a: readonly string[], b: readonly string[]): readonly string[] => [...new Set([...a, ...b])].sort();
 
@@ -40,11 +39,12 @@ function explains({ finding, subjects }: Cause, label: PairLabel, suspect: Suspe
   const hasSameHold = finding.order.holds[0]?.site === suspect.order.holds[0]?.site;
   const { first, holds } = suspect.order;
   const isSentByBoth = suspect.run.statements.some(({ site, during }) => site === holds[0]?.site && during !== first);
-  if (!isAboutData(suspect)) return haveSameNames(finding.requests, label.requests) || (hasSameHold && isSentByBoth);
+  if (!isAboutData(suspect)) return areSameRequests(finding.requests, label.requests) || (hasSameHold && isSentByBoth);
   if (isSamePair(finding, label)) return includesAll(subjects, subjectsOf(suspect));
   return (
     (sharesRequest || hasSameHold) &&
-    haveSameNames(subjects, subjectsOf(suspect)) &&
+    includesAll(subjectsOf(suspect), subjects) &&
+    includesAll(subjects, subjectsOf(suspect)) &&
     includesAll(finding.places, suspect.places)
   );
 }
@@ -96,7 +96,7 @@ export class Findings {
     const cause = this.#causes.find((each) => explains(each, label, suspect));
     if (cause === undefined) return undefined;
     const { finding } = cause;
-    const isListed = [finding.requests, ...finding.alsoWith].some((each) => haveSameNames(each, requests));
+    const isListed = [finding.requests, ...finding.alsoWith].some((each) => areSameRequests(each, requests));
     const alsoWith = isListed ? finding.alsoWith : [...finding.alsoWith, requests];
     cause.finding = { ...finding, places: union(finding.places, suspect.places), alsoWith };
     return 'finding';

@@ -2,6 +2,7 @@
 
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import type { RaceCounts, RaceFinding, RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
+import { areSameRequests } from '../../harness/races/verdict.ts';
 import { displayList, plural } from '../../history/display.ts';
 import { Findings } from './findings.ts';
 import { type Stage, stages } from './orders.ts';
@@ -159,8 +160,9 @@ export class RaceSearch {
       const create = (): SerialRuns => new SerialRuns(test, pair);
       const serial = pair.form === 'pair' ? create() : getOrInsert(ofSingleRequests, pair.first, create);
       const check = new PairCheck(test, pair, serial, this.#findings);
-      const names = String(check.label.requests.toSorted());
-      check.earlier = only?.find(({ form, requests }) => form === pair.form && String(requests.toSorted()) === names);
+      check.earlier = only?.find(
+        ({ form, requests }) => form === pair.form && areSameRequests(requests, check.label.requests),
+      );
       if (only === undefined || check.earlier !== undefined) this.#checks.push(check);
     }
   }

@@ -2,6 +2,7 @@
 
 import type { Json } from '../../checkers/serial/outcome.ts';
 import { orUndefined } from '../support/or-undefined.ts';
+import { parseExact } from '../support/parse-exact.ts';
 
 export interface HttpMessage {
   readonly headers: readonly (readonly [name: string, value: string])[];
@@ -26,11 +27,7 @@ export const headerOf = ({ headers }: HttpMessage, lowerCaseName: string): strin
 export const textOf = (body: string): string => Buffer.from(body, 'latin1').toString();
 
 /** Parses JSON. An integer that JavaScript might round becomes a string. */
-export function parseJson(text: string): Json {
-  const hasLongNumber = /\d{16}/.test(text);
-  const quote = (token: string): string => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token);
-  const value = JSON.parse(text);
-  return hasLongNumber ? JSON.parse(text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|[-+.\deE]+/g, quote)) : value;
-}
+export const parseJson = (text: string): Json =>
+  parseExact(text, (rounded, digits) => (/^-?\d{16,}$/.test(digits) ? digits : rounded)) as Json;
 
 export const jsonOf = (body: string): Json | undefined => orUndefined(() => parseJson(textOf(body)));

@@ -11,10 +11,10 @@ import { maskCredentials, maskSecrets, withCredentialsMasked } from '../../harne
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import { type PostgresClient, sqlStateOf, usingPostgres } from '../../harness/sql/postgres-client.ts';
+import { parseExact } from '../../harness/support/parse-exact.ts';
 import { displayList, truncate } from '../../history/display.ts';
 import { type NamedNode, postgresNamesOf, postgresOf } from '../cluster/addresses.ts';
 import type { Observer } from '../cluster/observer.ts';
-import { parseExact } from '../host/parse-exact.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';
 import { alwaysReturnsRow } from './query-plan.ts';
 

@@ -6,10 +6,10 @@
  */
 
 import { orUndefined } from '../../harness/support/or-undefined.ts';
+import { parseExact } from '../../harness/support/parse-exact.ts';
 import { isPlainMap } from '../../history/value.ts';
 import { stringifyExact } from '../../node-contract/exact-json.ts';
 import type { Message } from '../../node-contract/message.ts';
-import { parseExact } from '../host/parse-exact.ts';
 
 /** Parses a line. Returns undefined if it is not a message. The body may lack a `type`, so use `typeOf`. */
 export function parseProgramMessage(line: string): Message | undefined {
