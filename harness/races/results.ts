@@ -1,6 +1,7 @@
 /** The results of a search for races. Credentials are masked in all of their text, but nothing is escaped. */
 
 import type { RaceKind, Reply, TableDifference } from '../../checkers/serial/outcome.ts';
+import type { ApplicationStep, Cause } from '../causes/application-trace.ts';
 
 /** The parts of a finding that depend neither on a seed, nor on source lines, nor on positions in the test. */
 export interface RaceIdentity {
@@ -39,34 +40,7 @@ export interface RaceOrder {
 }
 
 /** An event of the run that confirmed a finding. */
-export interface RaceStep {
-  /** A `statement` is a SQL statement, a Redis command, or a call of another service, at the time at which it was delivered. */
-  readonly kind: 'request' | 'reply' | 'statement' | 'hold' | 'release' | 'crash' | 'restart';
-  /** Milliseconds since the first request. */
-  readonly atMs: number;
-  /** The index of the request that it belongs to, if that is known. A retry has the index 1. */
-  readonly request?: number;
-  /** The node of the application. */
-  readonly node: string;
-  /** The receiver of a statement. */
-  readonly to?: string;
-  /** Identifies the connection of a statement. */
-  readonly connection?: number;
-  /** The statement with its parameters, the request, or the reply. For a hold or a release, the statement that waits. */
-  readonly text: string;
-  /** The tables and keys that a statement reads. */
-  readonly reads?: readonly string[];
-  /** The tables and keys that it writes. A commit has those of its transaction. */
-  readonly writes?: readonly string[];
-  /** The response to a statement. Only the simulator records it. */
-  readonly response?: string;
-  /** Set if a hold or a release applies to the statement's response. */
-  readonly isResponse?: true;
-  /** Set if the statement waited for a lock. */
-  readonly waitedForLock?: true;
-  /** The line that issued a statement, such as `orders.ts:41`. Only simulated Node.js programs have it. */
-  readonly source?: string;
-}
+export type RaceStep = ApplicationStep;
 
 /** A difference from all serial orders that has appeared again in a cold start with another seed. */
 export interface RaceFinding extends RaceIdentity {
@@ -84,6 +58,8 @@ export interface RaceFinding extends RaceIdentity {
   readonly details: readonly { readonly subject: string; readonly text: string }[];
   /** Sentences that describe the interleaving. */
   readonly explanation: readonly string[];
+  /** The statements that cause the difference. Searches that were stored without it have only `explanation`. */
+  readonly cause?: Cause;
   /** The rows that differ from the most similar serial run; at most 20 for each table. */
   readonly differences: readonly TableDifference[];
   /** The replies to the requests. After a crash, the only one is that to the retry. */

@@ -8,6 +8,7 @@ import type { History } from '../../history/history.ts';
 import { isRefusal } from '../../history/refusal.ts';
 import { nsAsSeconds } from '../../history/time-units.ts';
 import type { Guarantee } from '../../node-contract/system.ts';
+import type { Cause } from '../causes/application-trace.ts';
 import { shellWord } from '../diagnostics/shell-word.ts';
 import { specOptions, withOptions } from '../options/spec-options.ts';
 import type { TrialReport } from '../races/trial.ts';
@@ -119,6 +120,8 @@ export interface Results {
   readonly headline?: Headline;
   /** The lines of the trace that leads to the violation. Present only in a shrunk run. */
   readonly trace?: readonly string[];
+  /** The statements that cause an application's failure, if an experiment in the simulator has confirmed them. */
+  readonly cause?: Cause;
   /**
    * Why a violation is to be expected: `'bug'` if a bug was enabled, `'limit'` if every violation is a known limitation
    * of the target, and otherwise null.
