@@ -29,7 +29,7 @@ export const commandWorkload = 'test-command';
  */
 export type Position = readonly [unsafe: number, safe: number];
 
-/** A long test gets a checkpoint after every so many requests that may write, from which later checkpoints are made. */
+/** A long test can have a checkpoint after every so many requests that may write, from which later checkpoints are made. */
 const requestsPerCheckpoint = 50;
 
 /** Returns the positions at which a trial has a checkpoint, apart from the one before the test. */

@@ -11,6 +11,9 @@ import { BootAgain, routeAlong, SharedBoot } from '../../linux/checkpoint/shared
 /** The number of boots with different inputs that one key may have. */
 const variantsMax = 4;
 
+/** A chain needs up to three attempts, one more if a machine is refused, and one for each variant. */
+const chainAttemptsMax = 4 + variantsMax;
+
 /** Returns a key for each of the run's checkpoints, from what usually changes a boot. That need not be complete, because playback notices any difference. */
 function keysOf({ test, journal }: Session): readonly string[] {
   const { spec } = test;
@@ -42,7 +45,7 @@ export async function fromCheckpoint(
       );
     }
     // A chain cannot be made without playing it back, or if it does not fit into the memory. A trial does not have to repeat exactly.
-    if (chain.length > 1 && (!isShared || attempts > chain.length + variantsMax)) return attempt(undefined);
+    if (chain.length > 1 && (!isShared || attempts >= chainAttemptsMax)) return attempt(undefined);
     try {
       const execution = await attempt(new SharedBoot(await routeAlong(chain), refusals));
       for (const [id, reason] of refusals)

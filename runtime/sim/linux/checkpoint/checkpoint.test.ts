@@ -65,6 +65,18 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
     });
   });
 
+  test('at the end of a long chain takes three attempts and three images', async () => {
+    const [command, names] = [withStates('files'), [...'abcdefgh']];
+    await withImageFolder(async (imageFolder) => {
+      const attempt = () => branch(command, { imageFolder, names });
+      await expect(attempt()).rejects.toThrow(BootAgain);
+      await expect(attempt()).rejects.toThrow(BootAgain);
+      const uninterrupted = await branch(command);
+      expect([await attempt(), await attempt()]).toEqual([uninterrupted, uninterrupted]);
+      expect(names.filter((name) => new Checkpoint(imageFolder, name).touch())).toEqual(['a', 'g', 'h']);
+    });
+  });
+
   test('is not visible in /proc/self/maps', async () => {
     const { observed } = await withImageFolder((imageFolder) => branch(withStates('maps'), { imageFolder }));
     expect(observed.maps).toContain('[stack]');

@@ -2,7 +2,7 @@
  * The boot of a run's supervised machines, if it is shared with other runs. It is either recorded or played back, and both
  * end with a restore. A result therefore does not depend on whether the checkpoint already existed.
  *
- * A boot may have a chain of checkpoints. Each is made from the one before, and its tape includes the earlier ones.
+ * A boot may have a chain of checkpoints. Each is made from the latest one before it that exists, and its tape starts with that one's.
  */
 import type { World } from '../../machine/world.ts';
 import { SupervisorFailed } from '../launcher.ts';
@@ -31,19 +31,25 @@ interface TapedMachine {
 interface BootRoute {
   /** The latest checkpoint that exists, and the number of those before it. */
   readonly from?: { readonly checkpoint: Checkpoint; readonly contents: Contents; readonly index: number } | undefined;
-  /** The checkpoint after that, which this attempt makes. Unless it is the last, the run then starts again. */
-  readonly makes?: { readonly checkpoint: Checkpoint; readonly isLast: boolean } | undefined;
+  /** The later checkpoint that this attempt makes. Unless it is the last, the run then starts again. */
+  readonly makes?: { readonly checkpoint: Checkpoint; readonly index: number; readonly isLast: boolean } | undefined;
 }
 
-/** Finds the latest checkpoint of a chain, and claims the next. It waits if another thread is making that. */
+/**
+ * Finds the latest checkpoint of a chain, and claims the next that is needed. It waits if another thread is making that.
+ *
+ * Each new checkpoint costs a playback from the start, so making all would take quadratic time. Only three are made: the first,
+ * which all chains share, the last, and the one before that, which chains of a similar length share.
+ */
 export async function routeAlong(chain: readonly Checkpoint[]): Promise<BootRoute> {
   const latest = chain.map((checkpoint) => checkpoint.touch()).lastIndexOf(true);
   let from: BootRoute['from'];
   for (const [index, checkpoint] of [...chain.entries()].slice(Math.max(0, latest))) {
+    if (index > Math.max(0, latest) && index < chain.length - 2) continue;
     const contents = index === latest ? checkpoint.read() : await checkpoint.open();
     if (contents !== undefined) from = { checkpoint, contents, index };
     else if (index === latest) return routeAlong(chain);
-    else return { from, makes: { checkpoint, isLast: index === chain.length - 1 } };
+    else return { from, makes: { checkpoint, index, isLast: index === chain.length - 1 } };
   }
   return { from };
 }
@@ -82,10 +88,11 @@ export class SharedBoot {
   /** Must be called between two steps, outside the simulation. Throws a BootAgain if a machine cannot continue. */
   passCheckpoint(): void {
     const { from, makes } = this.#route;
-    if (this.#passedCheckpoints++ === from?.index) {
+    const index = this.#passedCheckpoints++;
+    if (index === from?.index) {
       this.#restore(from.checkpoint);
       if (makes !== undefined) this.#recordFrom(from.contents);
-    } else if (this.#played === undefined && makes !== undefined) {
+    } else if (index === makes?.index) {
       this.#saveAndRestore(makes.checkpoint);
       if (!makes.isLast) throw new BootAgain(false);
     }
