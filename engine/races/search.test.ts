@@ -73,6 +73,20 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     expect(await search((post) => post('/names'))).toMatchObject({ valid: true, findings: [{ kind: 'error' }] });
   });
 
+  test('reports the replies behind an accepted difference, accepts them with it, and masks their tokens', async () => {
+    const acceptedFile = join(folderWith({}), 'accepted.yml');
+    const searchWith = (options) => search((post) => post('/tokens'), {}, { acceptedFile, strict: true, ...options });
+    const { findings } = await searchWith({ accept: true });
+    expect(findings).toMatchObject([{ kind: 'state' }, { kind: 'reply' }]);
+    expect(JSON.stringify(findings)).not.toContain('c0ffee');
+    expect(await searchWith({})).toMatchObject({ valid: true, stale: [], accepted: [{ kind: 'state' }, { kind: 'reply' }] });
+  });
+
+  test('drops a pair whose second request needs a small id from the first', async () => {
+    const { pairs } = await search((post) => post('/drafts').then(() => post('/lines/1')));
+    expect(pairs.map(({ form, status }) => `${form} ${status}`)).toEqual(['twice passed', 'twice passed']);
+  });
+
   test('lets the target say which replies are refusals', async () => {
     const take = (post) => post('/take-or-decline');
     expect((await search(take)).valid).toBe(false);
@@ -150,7 +164,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     ['logins', 'crash', 'redis attempts:ann'],
   ];
 
-  test.each(examples.filter(([name]) => isThorough || ['prices', 'logins'].includes(name)))(
+  test.each(examples.filter(([name]) => isThorough || name === 'logins'))(
     'finds the bug of the example %s',
     async (target, kind, place) => {
       expect((await example(target, 'original')).findings[0]).toMatchObject({

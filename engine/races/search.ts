@@ -58,6 +58,7 @@ export async function searchRaces(
       width,
       forMs: options.forMs,
       isStrict: options.strict === true,
+      isAccepting: options.accept,
       nowMs: () => performance.now(),
       async run(trial) {
         stopped.throwIfAborted();

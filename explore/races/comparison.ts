@@ -18,6 +18,8 @@ export interface Suspect extends Anomaly {
   readonly order: RaceOrder;
   readonly places: readonly string[];
   readonly rules: DataRules;
+  /** The places of an accepted difference in the same run, which are not compared. */
+  readonly acceptedPlaces: readonly string[];
 }
 
 /** The run of each test that shows what the application writes whenever it starts. */
@@ -56,20 +58,24 @@ export class Comparison {
     return suspect ?? 'passed';
   }
 
+  /** Returns a success or an error that an accepted difference in the data would hide. Bodies usually just show that data. */
+  async behindAccepted({ run, order, places }: Suspect): Promise<Suspect | undefined> {
+    const rest = await this.#check(run, order, this.#variationsFor(order, run), places);
+    return rest?.places.length === 0 ? rest : undefined;
+  }
+
   /**
    * Repeats the order from a cold start with another seed, and waits for slow background work. Resolves with undefined if the
    * result then equals a serial one. Throws an Untestable if it differs in another way.
    */
-  async confirm({ order, kind, differences, rules }: Suspect): Promise<Suspect | undefined> {
+  async confirm({ order, kind, differences, rules, acceptedPlaces }: Suspect): Promise<Suspect | undefined> {
     const { copies, holds } = order;
     const run = await this.#serial.perform(this.#scriptOf(order), 'cold', { copies, isPatient: true, isTraced: true });
     if (holds.length > 0 && run.holdsReached === 0)
       throw new Untestable('a difference appeared, but the request sent other statements after a cold start');
     const mayChangeLate = run.hasLateWork || this.#test.background.sites.length > 0;
-    const again = await this.#check(run, order, [
-      ...this.#variationsFor(order, run),
-      ...(mayChangeLate ? [{ copies, isPatient: true }] : []),
-    ]);
+    const variations = [...this.#variationsFor(order, run), ...(mayChangeLate ? [{ copies, isPatient: true }] : [])];
+    const again = await this.#check(run, order, variations, acceptedPlaces);
     if (again === undefined || (again.kind !== kind && (again.kind === 'reply' || again.kind === 'error')))
       return undefined;
     if (again.kind === kind && (differences.length === 0 || sharesDifference(differences, again.differences, rules)))
@@ -102,8 +108,14 @@ export class Comparison {
     ];
   }
 
-  async #check(run: Run, order: RaceOrder, variations: readonly Variation[]): Promise<Suspect | undefined> {
-    const rules = { ...this.#serial.rules, ignored: [...this.#serial.rules.ignored, ...this.#startUpPlaces] };
+  async #check(
+    run: Run,
+    order: RaceOrder,
+    variations: readonly Variation[],
+    acceptedPlaces: readonly string[] = [],
+  ): Promise<Suspect | undefined> {
+    const ignored = [...this.#serial.rules.ignored, ...this.#startUpPlaces, ...acceptedPlaces];
+    const rules = { ...this.#serial.rules, ignored };
     const serial = new Set<Run>();
     let anomaly: Anomaly | undefined;
     for (const variation of variations) {
@@ -114,7 +126,8 @@ export class Comparison {
       }
     }
     const ruleNames = run.brokenRules?.names.map((name) => `rule ${name}`) ?? [];
-    return anomaly && { ...anomaly, run, order, rules, places: [...placesOf(anomaly.differences), ...ruleNames] };
+    const places = [...placesOf(anomaly?.differences ?? []), ...ruleNames];
+    return anomaly && { ...anomaly, run, order, rules, places, acceptedPlaces };
   }
 
   #anomalyOf(run: Run, serial: readonly Run[], rules: DataRules): Anomaly | undefined {

@@ -3,6 +3,7 @@
 import { raceKinds } from '../../checkers/serial/outcome.ts';
 import type { RaceFinding, RaceIdentity, RacePair, RaceSettings } from '../../harness/races/results.ts';
 import { areSameRequests } from '../../harness/races/verdict.ts';
+import { withSecretsMasked } from '../../harness/secrets/secrets.ts';
 import type { Suspect } from './comparison.ts';
 import { describeFinding } from './finding-text.ts';
 
@@ -64,6 +65,10 @@ export class Findings {
     return [...this.#accepted.values()];
   }
 
+  get willBeAccepted(): boolean {
+    return this.#settings.isAccepting === true;
+  }
+
   /** Sorted by kind, and then by the number of tables that differ. */
   get all(): readonly RaceFinding[] {
     const rankOf = ({ kind }: RaceFinding): number => raceKinds.indexOf(kind);
@@ -111,7 +116,7 @@ export class Findings {
     );
     const finding = {
       ...label,
-      ...describeFinding(label, suspect),
+      ...withSecretsMasked(describeFinding(label, suspect)),
       places: union(
         suspect.places,
         narrower.flatMap((each) => each.finding.places),

@@ -56,6 +56,10 @@ export function interruptionsOf(statements: readonly Statement[]): readonly Hold
     .map(holdAt);
 }
 
+/** Returns the points at which a job can overtake its request. */
+export const jobHoldsOf = (statements: readonly Statement[]): readonly HoldPoint[] =>
+  interruptionsOf(statements.filter(({ isAfterReply }) => !isAfterReply));
+
 /** Returns the point before a request's first commit, if it has one. */
 export const firstCommitOf = (statements: readonly Statement[]): readonly HoldPoint[] =>
   pointsOf(statements)

@@ -1,13 +1,23 @@
 /** Works through the orders of one pair, and keeps its result. */
 
 import type { RaceFinding, RacePair } from '../../harness/races/results.ts';
+import { registerSecret } from '../../harness/secrets/secrets.ts';
 import { Comparison, type Suspect } from './comparison.ts';
 import { type Findings, isAboutData, type PairLabel } from './findings.ts';
-import { firstCommitOf, interruptionsOf, ordersOf, type Stage, type StagedOrder, stages } from './orders.ts';
+import { credentialsIn } from './issued-credentials.ts';
+import {
+  firstCommitOf,
+  interruptionsOf,
+  jobHoldsOf,
+  ordersOf,
+  type Stage,
+  type StagedOrder,
+  stages,
+} from './orders.ts';
 import type { Pair } from './pairs.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { SerialRuns } from './serial-runs.ts';
-import { Untestable } from './trials.ts';
+import { ImpossiblePair, Untestable } from './trials.ts';
 
 export class PairCheck {
   readonly pair: Pair;
@@ -16,6 +26,8 @@ export class PairCheck {
   earlier: Pick<RaceFinding, 'kind' | 'order'> | undefined;
   /** Whether a difference was gone at the end of its cold run. */
   hasVanishedDifference = false;
+  /** Whether it has turned out that no client could send both requests at once. */
+  isImpossible = false;
   readonly #test: RecordedTest;
   readonly #serial: SerialRuns;
   readonly #comparison: Comparison;
@@ -23,9 +35,12 @@ export class PairCheck {
   /** Undefined until the serial runs have shown the statements. */
   #orders: StagedOrder[] | undefined;
   #testedOrders = 0;
+  #missedOrders = 0;
   /** Differences in the replies wait, because a difference in the data usually has the same cause. */
   readonly #postponed: Suspect[] = [];
   #hasDataDifference = false;
+  /** An accepted difference does not count, because nobody will fix its cause. */
+  #hasDataFinding = false;
   #status: 'finding' | 'accepted' | undefined;
   #obstacle: string | undefined;
   #work: Promise<void> = Promise.resolve();
@@ -59,7 +74,14 @@ export class PairCheck {
     const reason = this.#obstacle ?? doubt ?? (hasMissedAll ? 'no statement could be held' : undefined);
     const status = this.#status ?? (reason ? 'not-tested' : this.#testedOrders > 0 ? 'passed' : 'left-out');
     const ordersLeftOut = reason ? 0 : (this.#orders?.length ?? 0) + this.#postponed.length;
-    return { ...this.label, status, ...(reason && { reason }), orders: this.#testedOrders, ordersLeftOut };
+    return {
+      ...this.label,
+      status,
+      ...(reason && { reason }),
+      orders: this.#testedOrders,
+      ordersLeftOut,
+      ...(this.#missedOrders > 0 && { ordersMissed: this.#missedOrders }),
+    };
   }
 
   /** An order that has shown a difference is completed even if the time is over. */
@@ -75,6 +97,8 @@ export class PairCheck {
         const outcome = await this.#comparison.attempt(order);
         if (typeof outcome === 'object') await this.#handle(outcome);
         if (outcome !== 'missed') this.#testedOrders++;
+        // A fix may well have removed the statement of the earlier finding.
+        else if (order.holds !== this.earlier?.order.holds) this.#missedOrders++;
         orders.splice(orders.indexOf(order), 1);
       }
     });
@@ -88,7 +112,7 @@ export class PairCheck {
   }
 
   #isDistinct({ kind }: Suspect): boolean {
-    return kind === 'error' || !this.#hasDataDifference;
+    return kind === 'error' || !this.#hasDataFinding;
   }
 
   #inTurn(work: () => Promise<void>): Promise<void> {
@@ -97,6 +121,7 @@ export class PairCheck {
       .catch((error) => {
         if (!(error instanceof Untestable)) throw error;
         this.#obstacle = error.message;
+        this.isImpossible = error instanceof ImpossiblePair;
       });
     return this.#work;
   }
@@ -117,7 +142,7 @@ export class PairCheck {
     const statements = (await this.#serial.statementsOf(0)).filter(
       ({ site }) => !this.#test.background.sites.includes(site),
     );
-    const points = interruptionsOf(statements);
+    const points = this.pair.form === 'job' ? jobHoldsOf(statements) : interruptionsOf(statements);
     return (points.length > 0 ? points : firstCommitOf(statements)).map((hold) => ({
       stage: 'first-writes',
       first: 0,
@@ -144,13 +169,29 @@ export class PairCheck {
   }
 
   async #report(suspect: Suspect): Promise<void> {
-    const status = await this.#findings.add(this.label, suspect, () => this.#comparison.confirm(suspect));
+    const status = await this.#findings.add(this.label, suspect, () => this.#confirm(suspect));
     if (status === undefined) {
       this.hasVanishedDifference = true;
       return;
     }
     if (this.#status !== 'finding') this.#status = status;
-    this.#hasDataDifference ||= isAboutData(suspect);
     if (status === 'finding' && suspect.kind === this.earlier?.kind) this.#orders?.splice(0);
+    if (!isAboutData(suspect)) return;
+    const isAccepted = status === 'accepted' || this.#findings.willBeAccepted;
+    this.#hasDataDifference = true;
+    this.#hasDataFinding ||= !isAccepted;
+    const hidden = isAccepted ? await this.#comparison.behindAccepted(suspect) : undefined;
+    if (hidden !== undefined && !isAboutData(hidden)) await this.#handle(hidden);
+  }
+
+  /** Registers the credentials in the replies that the finding will show. */
+  async #confirm(suspect: Suspect): Promise<Suspect | undefined> {
+    const confirmed = await this.#comparison.confirm(suspect);
+    for (const [index, { name }] of [this.pair.first, this.pair.second].entries()) {
+      const replies = [confirmed?.run, confirmed?.nearest].flatMap((run) => run?.replies[index] ?? []);
+      for (const value of replies.flatMap((reply) => credentialsIn(reply, name, this.#test.requests)))
+        registerSecret(value);
+    }
+    return confirmed;
   }
 }

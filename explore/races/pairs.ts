@@ -3,7 +3,7 @@
 import { conflicts } from '../../harness/races/access.ts';
 import type { RaceForm } from '../../harness/races/results.ts';
 import type { Replay } from '../../harness/races/trial.ts';
-import { interruptionsOf } from './orders.ts';
+import { interruptionsOf, jobHoldsOf } from './orders.ts';
 import type { RecordedTest, TestRequest } from './recorded-test.ts';
 import { changeSameRow, createsRowOf, Replays } from './replays.ts';
 
@@ -17,6 +17,8 @@ export const ranks = {
   neighbours: 5,
   sameRow: 6,
   sameTable: 7,
+  /** An earlier pair sends the same statements, with other effects. */
+  variant: 8,
 };
 
 export interface Pair {
@@ -58,6 +60,7 @@ function rankOf(first: TestRequest, second: TestRequest, distance: number): Pair
 export class PairChooser {
   readonly #signatures = new Set<string>();
   readonly #pairKeys = new Set<string>();
+  readonly #codePaths = new Set<string>();
   readonly #keepsAll: boolean;
 
   /** @param keepsAll Whether to include the pairs that cannot have a race, as those of a finding may be after its fix. */
@@ -71,17 +74,25 @@ export class PairChooser {
 
   pairsOf(test: RecordedTest): readonly Pair[] {
     const writing = test.requests.filter(({ isWriting }) => isWriting);
-    return [...writing.flatMap((request) => this.#alone(request, test)), ...this.#together(writing, test)];
+    const pairs = [...writing.flatMap((request) => this.#alone(request, test)), ...this.#together(writing, test)];
+    return pairs.map((pair) => this.#postponeVariant(pair));
+  }
+
+  #postponeVariant(pair: Pair): Pair {
+    const { rank, first, second } = pair;
+    const key = JSON.stringify([rank, first.codePath, second.codePath, first.user === second.user]);
+    if (this.#codePaths.has(key)) return { ...pair, rank: 'variant' };
+    this.#codePaths.add(key);
+    return pair;
   }
 
   #alone(request: TestRequest, { background, requests }: RecordedTest): readonly Pair[] {
     if (this.#signatures.has(request.signature)) return [];
     this.#signatures.add(request.signature);
     const canBeInterrupted = this.#keepsAll || interruptionsOf(request.statements).length > 0;
-    const mayHaveJob =
-      this.#keepsAll ||
-      background.sites.length > 0 ||
-      requests.some(({ statements }) => statements.some((each) => each.isAfterReply));
+    const hasJobs =
+      background.sites.length > 0 || requests.some(({ statements }) => statements.some((each) => each.isAfterReply));
+    const mayHaveJob = this.#keepsAll || (hasJobs && jobHoldsOf(request.statements).length > 0);
     const forms: readonly Exclude<RaceForm, 'pair'>[] = canBeInterrupted
       ? ['twice', 'crash', ...(mayHaveJob ? (['job'] as const) : [])]
       : ['twice'];

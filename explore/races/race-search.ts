@@ -1,7 +1,13 @@
 /** The search for races: it records the tests, and then tries the likeliest orders of all pairs before the others. */
 
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
-import type { RaceCounts, RaceFinding, RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
+import type {
+  RaceCounts,
+  RaceFinding,
+  RacePair,
+  RaceSearchResults,
+  RaceSettings,
+} from '../../harness/races/results.ts';
 import { areSameRequests } from '../../harness/races/verdict.ts';
 import { displayList, plural } from '../../history/display.ts';
 import { Findings } from './findings.ts';
@@ -70,9 +76,13 @@ export class RaceSearch {
     this.#findings = new Findings(options, options.onFinding);
   }
 
+  get #pairs(): readonly RacePair[] {
+    return this.#checks.filter(({ isImpossible }) => !isImpossible).map(({ result }) => result);
+  }
+
   get counts(): RaceCounts {
     const requests = this.#tests.flatMap((test) => test.requests);
-    const pairs = this.#checks.map(({ result }) => result);
+    const pairs = this.#pairs;
     const [pairsNotTested = 0, pairsLeftOut = 0] = ['not-tested', 'left-out'].map(
       (each) => pairs.filter(({ status }) => status === each).length,
     );
@@ -95,7 +105,7 @@ export class RaceSearch {
     return {
       findings: this.#findings.all,
       accepted: this.#findings.accepted,
-      pairs: this.#checks.map(({ result }) => result),
+      pairs: this.#pairs,
       counts: this.counts,
       problems: this.#problems,
       warnings: this.#warnings(),
@@ -104,7 +114,7 @@ export class RaceSearch {
   }
 
   async run(): Promise<void> {
-    const { width, forMs, nowMs, isStrict } = this.#options;
+    const { width, forMs, nowMs, isStrict, isAccepting } = this.#options;
     await this.#record();
     const deadlineMs = nowMs() + forMs;
     const isOver = (): boolean => nowMs() >= deadlineMs;
@@ -118,7 +128,7 @@ export class RaceSearch {
     await inParallel(tasks, width);
     const late = checks
       .filter(({ hasPostponed }) => hasPostponed)
-      .slice(0, isStrict ? undefined : lateConfirmationsMax);
+      .slice(0, isStrict || isAccepting ? undefined : lateConfirmationsMax);
     await inParallel(
       late.map((check) => () => check.reportPostponed(() => false)),
       width,
@@ -172,7 +182,13 @@ export class RaceSearch {
     const vanished = this.#checks.filter((check) => check.hasVanishedDifference && check.result.status === 'passed');
     const unconfirmed = this.#checks.filter(({ hasPostponed }) => hasPostponed).map(nameOf);
     const unstable = this.#tests.flatMap(({ unstablePlaces }) => [...unstablePlaces]);
+    const missed = sumOf(this.#pairs.map(({ ordersMissed = 0 }) => ordersMissed));
     return [
+      ...(missed === 0
+        ? []
+        : [
+            `${plural(missed, 'order')} could not be tested, because a request did not send the statement at which it was to be held.`,
+          ]),
       ...(unstable.length === 0
         ? []
         : [`Some pairs were compared without ${displayList(unstable)}, whose values also vary in serial runs.`]),

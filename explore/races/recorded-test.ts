@@ -16,6 +16,8 @@ export interface TestRequest extends RecordedRequest {
   readonly name: string;
   /** Requests with the same signature do the same thing, though perhaps with other rows. */
   readonly signature: string;
+  /** Requests with the same code path send the same statements, though these may change other tables and columns. */
+  readonly codePath: string;
   /** The credentials that it carries. */
   readonly user: string;
   readonly reads: readonly string[];
@@ -87,6 +89,7 @@ function testRequestsOf(first: Recording, second: Recording, rules: DataRules): 
         writes.toSorted(),
         changedPlacesOf(changes, rules),
       ]),
+      codePath: JSON.stringify([name, reply.kind, [...new Set(own.map(({ site }) => site))].sort()]),
       user: String(request.headers.filter(([header]) => credentialHeader.test(header))),
       reads,
       writes,

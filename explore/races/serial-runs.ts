@@ -9,9 +9,10 @@ import { placesOf, replyTable } from '../../checkers/serial/outcome.ts';
 import { overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
 import type { Experiment, Replay, Script, SerialScript, Statement } from '../../harness/races/trial.ts';
 import { displayList } from '../../history/display.ts';
+import { mayUseNewId } from './new-ids.ts';
 import type { Pair } from './pairs.ts';
 import type { RecordedTest, TestRequest } from './recorded-test.ts';
-import { type Boot, type Run, Untestable } from './trials.ts';
+import { type Boot, ImpossiblePair, type Run, Untestable } from './trials.ts';
 
 export type Variation = Partial<Pick<Experiment, 'copies' | 'isPatient' | 'isTraced'>> & Pick<SerialScript, 'jobs'>;
 
@@ -112,6 +113,8 @@ export class SerialRuns {
       const run = await this.inOrder([0, 1]);
       if (recorded.every((request, index) => behavesAsRecorded(request, index, run))) return;
     }
+    if (form === 'pair' && mayUseNewId(first, second, this.#test))
+      throw new ImpossiblePair('the second request needs an id from the first');
     throw new Untestable(
       form === 'pair'
         ? 'the second request behaves differently if it is moved up to the first'

@@ -38,6 +38,9 @@ export type Run = Observation & Violations;
 /** Thrown if a pair cannot be tested. The message is a clause. */
 export class Untestable extends Error {}
 
+/** Thrown if the second request needs the reply to the first, so that no client could send both at once. */
+export class ImpossiblePair extends Untestable {}
+
 function reportOf({ trial, checkers }: Results): TrialReport & Violations {
   const { nodes, audit } = checkers;
   const assertions = checkers.assertions as AssertionsVerdict | undefined;

@@ -82,6 +82,8 @@ export interface RacePair extends Pick<RaceFinding, 'requests' | 'form' | 'scena
   readonly orders: number;
   /** The number of its known orders for which there was no time. */
   readonly ordersLeftOut: number;
+  /** The number of its orders that were not compared, because the request did not send the statement to hold. Absent if 0. */
+  readonly ordersMissed?: number;
 }
 
 /** The progress of a search for races. Pairs include requests that are tested against a job or a crash. */
@@ -131,6 +133,8 @@ export interface RaceSettings {
   /** The tables and columns that are not compared: `TABLE` or `TABLE.COLUMN`, in which `*` stands for any text. */
   readonly ignore: readonly string[];
   isAccepted(identity: RaceIdentity): boolean;
+  /** Whether the findings of this search will be accepted. */
+  readonly isAccepting?: boolean | undefined;
   /** If present, only the pairs of these findings are tested. Each starts with the finding's order, and ends at a finding. */
   readonly only?: readonly Pick<RaceFinding, 'kind' | 'requests' | 'form' | 'order'>[] | undefined;
 }

@@ -25,7 +25,7 @@ class ValueCollector {
     const type = headerOf(message, 'content-type') ?? '';
     if (type.includes('html')) this.#addHtml(`${side} page`, message.body);
     else if (type.includes('urlencoded')) this.#addFields(`${side} form`, message.body.split('&').map(decoded));
-    else this.#addJson(`${side} body`, jsonOf(message.body) ?? message.body.trim(), 0);
+    else this.addJson(`${side} body`, jsonOf(message.body) ?? message.body.trim(), 0);
   }
 
   /** A URL contributes its parts instead of itself. */
@@ -55,10 +55,10 @@ class ValueCollector {
     }
   }
 
-  #addJson(path: string, value: Json, depth: number): void {
+  addJson(path: string, value: Json, depth: number): void {
     if (typeof value !== 'object') this.addText(path, String(value));
     else if (depth < depthMax)
-      for (const [name, field] of Object.entries(value ?? {})) this.#addJson(`${path}.${name}`, field, depth + 1);
+      for (const [name, field] of Object.entries(value ?? {})) this.addJson(`${path}.${name}`, field, depth + 1);
   }
 }
 
@@ -68,6 +68,13 @@ export function valuesOf(request: HttpRequest, response: HttpResponse | undefine
   collector.addText('request url', request.path);
   collector.addMessage('request', request);
   if (response !== undefined) collector.addMessage('reply', response);
+  return Object.fromEntries(collector.values);
+}
+
+/** Like `valuesOf`, for the parsed body of a reply. */
+export function valuesOfBody(body: Json): Readonly<Record<string, string>> {
+  const collector = new ValueCollector();
+  collector.addJson('reply body', body, 0);
   return Object.fromEntries(collector.values);
 }
 

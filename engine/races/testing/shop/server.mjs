@@ -54,6 +54,13 @@ const routes = {
     await query('UPDATE stock SET count = count - 1');
     await redis.rpush('report', 1);
   },
+  drafts: () => query('INSERT INTO orders DEFAULT VALUES RETURNING id'),
+  lines: async (id) => (await query('INSERT INTO lines SELECT id FROM orders WHERE id = $1 RETURNING 1', id)) ?? false,
+  async tokens() {
+    if (await query('SELECT 1 FROM notes')) return false;
+    await query("INSERT INTO notes VALUES ('issued')");
+    return { sha1: `c0ffee${randomBytes(17).toString('hex')}` };
+  },
   reset: () => query('TRUNCATE notes'),
   names: async () => (await query('SELECT 1 FROM names')) === undefined && query("INSERT INTO names VALUES ('a')"),
   notes: () => query("INSERT INTO notes VALUES ('a')"),
