@@ -58,10 +58,21 @@ const realTime = [
   'cli/commands/{clean,playground,check/follow-history}.test.ts',
   'cli/{cluster,config,containers,docker-docs,interrupt,namespace,stack}.test.ts',
   'cli/{client-command,custom-parts,explore-real,program-run,simulated-program}.test.ts',
+  'cli/{scenario-verdicts,service-verdicts,warm-up}.test.ts',
+  'runtime/sim/nodejs/programs/sources.test.ts',
 ];
 
-/** CPU-bound tests that take a minute: the manual's commands, and programs in the Node simulator. */
-const long = ['cli/docs.test.ts', 'cli/io-sites.test.ts', 'engine/simulator/runtime.test.ts'];
+/** Slow CPU-bound tests: the manual's commands, whole searches, benchmarks, and programs in the Node simulator. */
+const long = [
+  ...testsOf('dev/bench'),
+  'cli/{action,aimed-faults,blame,docs,io-sites}.test.ts',
+  'cli/commands/{doctor,explore,init/init-stack,replay-findings}.test.ts',
+  'engine/explore/program-trace.test.ts',
+  'engine/simulator/runtime.test.ts',
+  'explore/search/program-runs.test.ts',
+  'history-check/large-histories.test.ts',
+  'workloads/on-raft.test.ts',
+];
 
 /**
  * Test files share a process, and Node loads their modules natively, because Vite turns every import access into a
@@ -93,7 +104,6 @@ const waiting = { maxWorkers: availableParallelism() + 4, sequence: { groupOrder
 /** Short files that take long. In a fresh clone Vitest starts short files last, and the other workers would be idle. */
 const slow = [
   'cli/commands/clean.test.ts',
-  'cli/docker-docs.test.ts',
   'runtime/real/loopback/run.test.ts',
   'examples/nodes.test.ts',
   'targets/real/etcd/members.test.ts',

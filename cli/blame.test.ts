@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { isThorough } from '../dev/testing/cases.ts';
 import { mentioning } from '../dev/testing/error-with.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
@@ -54,7 +55,7 @@ describe.each([
 ])('%s', (_, way) => {
   const run = (test: string) => ftest(way === 'explore' ? `explore ${test} --rounds 1` : `${test} ${way}`);
 
-  test.each([
+  test.runIf(isThorough || !way.includes('--runs')).each([
     ['good --nemesis typo', 'the nemesis typo', "'typo'"],
     ['good --workload bad-op', 'op of the workload bad-op', "'bad-op'"],
     ['good --workload bad-final', 'finalReads of the workload bad-final', "'bad-final'"],

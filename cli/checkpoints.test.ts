@@ -85,7 +85,7 @@ describe.skipIf(!hasPython)('with a system that boots slowly', () => {
   const search = (workers) =>
     ftest('explore', ...increments, '--nemesis', 'pause', '--seed', '1', '--rounds', '1', '--workers', workers);
 
-  test('a search finds the bug from a checkpoint', async () => {
+  test.runIf(isThorough)('a search finds the bug from a checkpoint', async () => {
     expect((await search('1')).findings[0].shrunk.boot).toBeDefined();
   });
 

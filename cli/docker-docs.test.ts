@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { sampled } from '../dev/testing/cases.ts';
+import { isThorough, sampled } from '../dev/testing/cases.ts';
 import type { Results } from '../harness/results/results.ts';
 import { runsOf, whyNoDocker } from '../runtime/testing/docker.ts';
 import { namespaceRunsOf, whyNoNamespaces } from '../runtime/testing/namespaces.ts';
@@ -30,7 +30,7 @@ for (const [, name, code] of [...text.matchAll(/^```(?:js|ts)\n\/\/ (\S+)\n([\s\
 /** The documented commands. The one without --runtime uses Docker. */
 const lines = [...text.matchAll(/npx ftest (late-store .*?) *#/g)].map(([, line]) => line as string);
 
-test.each(subjects)(
+test.runIf(isThorough).each(subjects)(
   'the documented command finds the violation in the $runtime runtime',
   async ({ runtime, runsOf }) => {
     const line = lines.find((each) => each.includes('--runtime namespace') === (runtime === 'namespace')) as string;

@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { isThorough } from '../dev/testing/cases.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
 
@@ -73,7 +74,7 @@ ops:
   expect((await runWith('GET /store')).checkers.linearizable.valid).toBe(false);
 });
 
-test('--cover adds the lines of a dependency to the coverage of a search', async () => {
+test.runIf(isThorough)('--cover adds the lines of a dependency to the coverage of a search', async () => {
   const { unreachedCode } = await resultsOf(
     'explore relay --rounds 1 --workers 1 --time-limit 0.2 --rate 20 --nemesis pause --cover wait',
   );

@@ -31,22 +31,25 @@ test.skipIf(isMissing || !canRead)('under sudo, output files belong to the calli
   for (const path of written) expect(statSync(join(cwd, path)).uid, path).toBe(caller.uid);
 });
 
-test.skipIf(isMissing)('a second Ctrl-C exits immediately, and the namespaces are still removed', async () => {
-  // Ignore the leftovers of unrelated runs.
-  const before = await namespaceRunsOf((pid) => !isAlive(pid));
-  let interrupts = 0;
-  const { code } = await ftest([...line, '--time-limit', '600', '--nemesis', 'pause', '--no-report'], {
-    cwd,
-    onStderr: (text, kill) => {
-      if (interrupts === 0 ? !/ [1-9]\d* ok/.test(text) : !text.includes('stopping')) return;
-      interrupts++;
-      kill('SIGINT');
-    },
-  });
-  expect(code).toBe(130);
-  const left = async () => [...(await namespaceRunsOf((pid) => !isAlive(pid)))].filter((run) => !before.has(run));
-  while ((await left()).length > 0) await new Promise((resolve) => setTimeout(resolve, 50));
-});
+test.skipIf(!isThorough || isMissing)(
+  'a second Ctrl-C exits immediately, and the namespaces are still removed',
+  async () => {
+    // Ignore the leftovers of unrelated runs.
+    const before = await namespaceRunsOf((pid) => !isAlive(pid));
+    let interrupts = 0;
+    const { code } = await ftest([...line, '--time-limit', '600', '--nemesis', 'pause', '--no-report'], {
+      cwd,
+      onStderr: (text, kill) => {
+        if (interrupts === 0 ? !/ [1-9]\d* ok/.test(text) : !text.includes('stopping')) return;
+        interrupts++;
+        kill('SIGINT');
+      },
+    });
+    expect(code).toBe(130);
+    const left = async () => [...(await namespaceRunsOf((pid) => !isAlive(pid)))].filter((run) => !before.has(run));
+    while ((await left()).length > 0) await new Promise((resolve) => setTimeout(resolve, 50));
+  },
+);
 
 /** Whether the kernel allows unprivileged user namespaces. */
 const mayBeRoot =

@@ -66,7 +66,7 @@ describe('errors without a fault', () => {
     expect(errorsWithoutFaults).toBeUndefined();
   });
 
-  test('are listed once by a search, and are findings of a strict one', async () => {
+  test.runIf(isThorough)('are listed once by a search, and are findings of a strict one', async () => {
     const options = { workload: 'set', nemesis: ['none'] };
     const listed = await search(service('errors'), options);
     expect(listed.valid).toBe(true);
@@ -137,7 +137,7 @@ test('replies in batches are not outages', async () => {
 });
 
 describe('a search', () => {
-  test('leaves out a workload that fails its trial, and says why', async () => {
+  test.runIf(isThorough)('leaves out a workload that fails its trial, and says why', async () => {
     const { valid, skippedWorkloads } = await search(service(''), { nemesis: ['none'] });
     expect(valid).toBe(true);
     expect(skippedWorkloads).toContainEqual({
@@ -168,7 +168,7 @@ describe('a rename of an unsynced file', () => {
     expect((await resultsOf('', { ...powerFailures, diskModel })).valid).toBe(true);
   });
 
-  test('is found by a search, which keeps the model in the shrunk run', async () => {
+  test.runIf(isThorough)('is found by a search, which keeps the model in the shrunk run', async () => {
     const options = { workload: 'set', nemesis: ['lose-unfsynced'], shrinkForMs: 2000 };
     const { findings } = await search(service('unsynced'), options);
     expect(findings[0].shrunk.reproduce).toContain('--disk-model xfs');

@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { isThorough } from '../dev/testing/cases.ts';
 import { ftest, temporaryFolder } from './testing/ftest.ts';
 
 test('--version matches package.json', async () => {
@@ -10,7 +11,7 @@ test('--version matches package.json', async () => {
 
 const cwd = temporaryFolder();
 
-test('replay reports another build of the same version, and a run without a build hash', async () => {
+test.runIf(isThorough)('replay reports another build of the same version, and a run without a build hash', async () => {
   await ftest(['raft', '--time-limit', '1', '--seed', '1'], { cwd });
   const file = join(cwd, 'store/latest/test.json');
   const origin = JSON.parse(readFileSync(file, 'utf8'));

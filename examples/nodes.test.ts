@@ -39,7 +39,7 @@ const programs = [
   ['raft.py', 'python3', 1],
 ] as const;
 
-test.each(sampled(programs, 3))('%s, which needs %s, exits with %i', async (file, language, expected) => {
+test.each(sampled(programs, 2))('%s, which needs %s, exits with %i', async (file, language, expected) => {
   if (!isHere(language)) {
     console.warn(`Skipping ${file}: ${language} is not on the PATH.`);
     return;

@@ -24,7 +24,6 @@ const violations = {
   logins: 'cannot log in',
   search: 'every article is in the search index',
 };
-const quick = ['shifts'];
 
 async function outputOf(name, line, expectedCode) {
   const audit = existsSync(join(cwd, `rules/${name}.sql`)) ? ['--audit', `rules/${name}.sql`] : [];
@@ -34,14 +33,14 @@ async function outputOf(name, line, expectedCode) {
   return stdout.replace(/\s+/g, ' ');
 }
 
-describe.runIf(canSimulate && findProgram('redis-server'))('ten bugs', () => {
+describe.runIf(isThorough && canSimulate && findProgram('redis-server'))('ten bugs', () => {
   for (const [name, violation] of Object.entries(violations)) {
-    test.runIf(isThorough || quick.includes(name))(`${name} has a bug, and its fix passes`, async () => {
+    test(`${name} has a bug, and its fix passes`, async () => {
       const found = await outputOf(name, `explore ${name} --for 600 --shrink-for 1`, 1);
       expect(found).toContain(violation);
       expect(found).toContain(`original/${name}.mjs:`);
       const faults = '--nemesis kill,pause,partition,reset,lost-response';
-      await outputOf(name, `${name} --target-option version=fixed ${faults} --runs ${isThorough ? 50 : 1}`, 0);
+      await outputOf(name, `${name} --target-option version=fixed ${faults} --runs 50`, 0);
     });
   }
 });

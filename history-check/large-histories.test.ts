@@ -1,7 +1,7 @@
 /** Long valid histories of many shapes. `npm run fuzz` makes them much longer. */
 import { expect, test } from 'vitest';
 import { serialHistory } from '../checkers/testing/serial-history.ts';
-import { sized } from '../dev/testing/cases.ts';
+import { sampled, sized } from '../dev/testing/cases.ts';
 import { History } from '../history/history.ts';
 import { createCheckerFor } from './workloads.ts';
 
@@ -39,7 +39,7 @@ const shapes = [
   [1000, 1_000_000],
 ].flatMap(([sessions, keys]) => [true, false].map((realTime) => ({ sessions, keys, realTime })));
 
-test.each(Object.keys(models).flatMap((workload) => shapes.map((shape) => ({ workload, ...shape }))))(
+test.each(Object.keys(models).flatMap((workload) => sampled(shapes, 3).map((shape) => ({ workload, ...shape }))))(
   '$workload is valid with $sessions sessions, $keys keys, and real time $realTime',
   async (shape) => {
     const history = serialHistory({ ...shape, ops: sized(1500, 100_000) });

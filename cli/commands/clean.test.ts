@@ -65,7 +65,7 @@ describe.skipIf(whyNoDocker !== undefined)('ftest --runtime docker', () => {
     expect(await runsOf(() => true)).not.toContain(run);
   });
 
-  test('ftest clean --run removes all resources of a run, even a live one', async () => {
+  test.runIf(isThorough)('ftest clean --run removes all resources of a run, even a live one', async () => {
     let cleaning: ReturnType<typeof ftest> | undefined;
     const run = await whileRunning('cleaned', (name) => {
       cleaning = ftest(['clean', '--run', name, '--json'], { cwd });
@@ -88,7 +88,7 @@ describe.skipIf(whyNoDocker !== undefined)('ftest --runtime docker', () => {
     while ((await runsOf(() => true)).has(run)) await new Promise((resolve) => setTimeout(resolve, 100));
   });
 
-  test('ftest doctor reports Docker as usable', async () => {
+  test.runIf(isThorough)('ftest doctor reports Docker as usable', async () => {
     const { stdout, code } = await ftest(['doctor', '--json']);
     const { docker, findings, faults } = JSON.parse(stdout);
     expect([code, docker]).toEqual([0, true]);

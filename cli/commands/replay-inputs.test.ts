@@ -1,5 +1,6 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { isThorough } from '../../dev/testing/cases.ts';
 import { hasSupervisor } from '../../runtime/sim/linux/testing/machines.ts';
 import { folderWith } from '../../targets/real/databases/testing/target.ts';
 import { ftest } from '../testing/ftest.ts';
@@ -18,7 +19,7 @@ const app = defineTarget({ name: 'app', sizes: [1], clientPorts: [80], plan });
 export default defineConfig({ targets: [app], workloads: [defineScenario('starts', async () => {})] });`;
 
 describe.each([
-  ['a Node.js program', {}, true],
+  ['a Node.js program', {}, isThorough],
   ['a native program', { simulator: 'native' }, hasSupervisor],
 ])('%s', (_, fields, isSupported) => {
   test.runIf(isSupported)('does not see the store, and replay names its changed inputs', async () => {

@@ -72,7 +72,7 @@ describe.skipIf(findProgram('redis-server') === undefined)('with a queue', () =>
     expect(found(there)).toEqual(found(here));
   });
 
-  test('no run is lost or counted twice if a worker is killed and Redis loses its data', async () => {
+  test.runIf(isThorough)('no run is lost or counted twice if a worker is killed and Redis loses its data', async () => {
     const runs = '200';
     let hasKilled = false;
     const line = ['raft', '--nodes', '3', '--time-limit', '5', '--seed', '1', '--runs', runs, '--keep-going', '--json'];

@@ -264,7 +264,7 @@ const findings = revealingTests();
 /** In these targets a primary has no role of its own. */
 const roleless = ['two-phase-commit', 'log-broker'].map((name) => findings.find(({ spec }) => spec.target === name));
 casesIf(isThorough, 'the explanations of every named bug', () => []);
-const sample = (isThorough ? findings : [findings[0], ...roleless]).map(({ spec }) => spec);
+const sample = (isThorough ? findings : roleless).map(({ spec }) => spec);
 
 test.each(sample)('the explanations of $target with $bug agree with the steps', async (spec) => {
   // Nodes that throw leave no results to explain.

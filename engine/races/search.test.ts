@@ -44,7 +44,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     expect(pairs.map(({ requestNumbers }) => requestNumbers)).not.toContainEqual([1, 2]);
   });
 
-  test('needs two copies to defeat a lock in memory', async () => {
+  test.runIf(isThorough)('needs two copies to defeat a lock in memory', async () => {
     const { findings } = await search((post) => post('/take-with-mutex'), {
       roles: { app: { nodes: 2, quorum: false } },
     });
@@ -58,7 +58,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     expect(findings).toMatchObject([{ kind: 'state', form: 'job', places: ['orders.is_confirmed'] }]);
   });
 
-  test('allows both jobs to run after both requests', async () => {
+  test.runIf(isThorough)('allows both jobs to run after both requests', async () => {
     const { pairs } = await search((post) => post('/reset').then(() => post('/take-and-report')), {
       roles: { app: { nodes: 1 }, worker: { nodes: 1, clients: false } },
     });
@@ -79,15 +79,20 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     const { findings } = await searchWith({ accept: true });
     expect(findings).toMatchObject([{ kind: 'state' }, { kind: 'reply' }]);
     expect(JSON.stringify(findings)).not.toContain('c0ffee');
-    expect(await searchWith({})).toMatchObject({ valid: true, stale: [], accepted: [{ kind: 'state' }, { kind: 'reply' }] });
+    if (!isThorough) return;
+    expect(await searchWith({})).toMatchObject({
+      valid: true,
+      stale: [],
+      accepted: [{ kind: 'state' }, { kind: 'reply' }],
+    });
   });
 
-  test('drops a pair whose second request needs a small id from the first', async () => {
+  test.runIf(isThorough)('drops a pair whose second request needs a small id from the first', async () => {
     const { pairs } = await search((post) => post('/drafts').then(() => post('/lines/1')));
     expect(pairs.map(({ form, status }) => `${form} ${status}`)).toEqual(['twice passed', 'twice passed']);
   });
 
-  test('lets the target say which replies are refusals', async () => {
+  test.runIf(isThorough)('lets the target say which replies are refusals', async () => {
     const take = (post) => post('/take-or-decline');
     expect((await search(take)).valid).toBe(false);
     expect(await search(take, { isRefusal: ({ json }) => json.isDeclined })).toMatchObject({
@@ -116,7 +121,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     expect(findings).toMatchObject([{ requestNumbers: [count, count] }]);
   });
 
-  test('applies an audit to the serial runs too', async () => {
+  test.runIf(isThorough)('applies an audit to the serial runs too', async () => {
     const audit = join(
       folderWith({ 'audit.sql': '-- always: one note\nSELECT 1 FROM notes HAVING count(*) > 1;' }),
       'audit.sql',

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { isThorough } from '../../dev/testing/cases.ts';
 import { createRegistry } from '../../engine/registry.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec/spec.ts';
@@ -131,13 +132,13 @@ describe.each(Object.entries(systems))('a system with %s', (_, system) => {
     expect(all.slice(24).filter(bootSeedOf).length).toBeGreaterThan(30);
   });
 
-  test('has kills in most runs if the user asks for them', () => {
+  test.runIf(isThorough)('has kills in most runs if the user asks for them', () => {
     const all = search(system, { rounds: 5, given: { nemesis: ['kill'] } });
     expect(all.filter((run) => hasRandomKills(run) || aimedKillsOf(run) > 0).length).toBeGreaterThan(40);
   });
 });
 
-test('restarts become rarer if they cost more than the first start', () => {
+test.runIf(isThorough)('restarts become rarer if they cost more than the first start', () => {
   const countWith = (restartFactor) =>
     search({ ...systems['slow starts'], restartFactor }).filter(hasRandomKills).length;
   expect(2 * countWith(5)).toBeLessThan(countWith(1));

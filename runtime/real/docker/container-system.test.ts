@@ -120,7 +120,7 @@ describe.skipIf(whyNoDocker !== undefined)('a third-party system', () => {
     );
   });
 
-  test('times out with the reason and the end of the log if a node never becomes ready', async () => {
+  test.runIf(isThorough)('times out with the reason and the end of the log if a node never becomes ready', async () => {
     const now = performance.now.bind(performance);
     const twoMinutesOn = vi.spyOn(performance, 'now');
     const never = tinyRegister({
@@ -158,7 +158,7 @@ describe.skipIf(whyNoDocker !== undefined)('a third-party system', () => {
     expect({ valid, interrupted }).toEqual({ valid: 'unknown', interrupted: true });
   });
 
-  test('reports why its setup failed', async () => {
+  test.runIf(isThorough)('reports why its setup failed', async () => {
     const unwilling = tinyRegister({ setUp: () => Promise.reject(new Error('no room')) });
     await expect(run(unwilling, { nodes: 1 })).rejects.toThrow(/tiny-register.*no room$/);
   });

@@ -179,7 +179,7 @@ describe.skipIf(whyNoDocker !== undefined)('in containers', () => {
     expect(await ownRuns()).toEqual(new Set());
   });
 
-  test('a failed cleanup before or after a run is reported but does not fail the run', async () => {
+  test.runIf(isThorough)('a failed cleanup before or after a run is reported but does not fail the run', async () => {
     vi.mocked(remove).mockRejectedValueOnce(new DockerFailed('Docker could not remove a network: too busy'));
     const Image = await ensureNodeImage(docker);
     const Cmd = [nodeBinary, '-e', 'setInterval(() => {}, 1000)'];
@@ -204,7 +204,7 @@ describe.skipIf(whyNoDocker !== undefined)('in containers', () => {
     ]);
   });
 
-  test('an unsupported fault is refused with its reason, even if the cleanup fails too', async () => {
+  test.runIf(isThorough)('an unsupported fault is refused with its reason, even if the cleanup fails too', async () => {
     const nothing = { containers: 0, volumes: 0, networks: 0 };
     vi.mocked(remove).mockResolvedValueOnce(nothing).mockRejectedValueOnce(new DockerFailed('too busy'));
     const runtime = await puppetRuntime();
@@ -217,7 +217,7 @@ describe.skipIf(whyNoDocker !== undefined)('in containers', () => {
     for (const each of await ownRuns()) await remove(docker, belongsToRun(each));
   });
 
-  test('a kept run stays up and prints how to inspect it', async () => {
+  test.runIf(isThorough)('a kept run stays up and prints how to inspect it', async () => {
     let words = '';
     const kept = (said: string): void => {
       words = said;

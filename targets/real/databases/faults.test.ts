@@ -103,7 +103,7 @@ describe.for(Object.keys(isAvailable))('in the runtime %s', (name) => {
     ['kill', 'db', 'kill', 'start'],
     ['partition', 'app:db', 'partition', 'heal'],
   ])('--%s %s interrupts the service', async ([nemesis, aim, start, end], { skip }) => {
-    skip(!isThorough && name !== 'sim' && `${name} ${nemesis}` !== 'process partition');
+    skip(!isThorough && name !== 'sim');
     const { seen, ...results } = await runUntil(targetWith(databases, 'db'), {
       runtime: createRegistry({ isLocal: true }).runtimes.get(name),
       spec: {

@@ -69,23 +69,28 @@ describe.skipIf(!canSimulate)('preparation', () => {
     expect(rows).toEqual([[db.role, 'é', 0]]);
   });
 
-  test('records the files and warns about a bypassed policy, even if the data is cached', async () => {
-    const schema = folderWith({ 'V1__a.sql': tenants, 'U1__a.sql': 'DROP TABLE notes' });
-    for (const noticeCount of [1, 0]) {
-      const events = [];
-      const target = targetWith({ db: { kind: 'postgres', schema } });
-      const { results } = await run({
-        target,
-        nodes: 1,
-        seed: 1,
-        timeLimitMs: 10,
-        onProgress: (event) => events.push(event),
-      });
-      expect(results.databases).toEqual([{ node: 'db1', schemaFiles: [join(schema, 'V1__a.sql')], tools: ['Flyway'] }]);
-      expect(results.warnings).toContainEqual(mentioning('superuser', 'notes'));
-      expect(events.filter(({ message }) => message?.includes(schema))).toHaveLength(noticeCount);
-    }
-  });
+  test.runIf(isThorough)(
+    'records the files and warns about a bypassed policy, even if the data is cached',
+    async () => {
+      const schema = folderWith({ 'V1__a.sql': tenants, 'U1__a.sql': 'DROP TABLE notes' });
+      for (const noticeCount of [1, 0]) {
+        const events = [];
+        const target = targetWith({ db: { kind: 'postgres', schema } });
+        const { results } = await run({
+          target,
+          nodes: 1,
+          seed: 1,
+          timeLimitMs: 10,
+          onProgress: (event) => events.push(event),
+        });
+        expect(results.databases).toEqual([
+          { node: 'db1', schemaFiles: [join(schema, 'V1__a.sql')], tools: ['Flyway'] },
+        ]);
+        expect(results.warnings).toContainEqual(mentioning('superuser', 'notes'));
+        expect(events.filter(({ message }) => message?.includes(schema))).toHaveLength(noticeCount);
+      }
+    },
+  );
 
   test('names the file and line of an error', async () => {
     const cases = [
@@ -118,7 +123,7 @@ describe.skipIf(!canSimulate)('preparation', () => {
     });
   });
 
-  test("extendTarget changes a database's settings, and can drop another database", async () => {
+  test.runIf(isThorough)("extendTarget changes a database's settings, and can drop another database", async () => {
     const databases = {
       db: { kind: 'postgres', settings: { default_transaction_isolation: 'repeatable read' } },
       cache: { kind: 'redis', settings: { maxmemory: '1mb', save: '60 5', appendonly: false } },
