@@ -5,7 +5,7 @@ import { mountCharts } from './charts.ts';
 import { nemesisLanes, nodeLanes } from './cluster-lanes.ts';
 import { mountDrawings } from './drawing.ts';
 import { element } from './elements.ts';
-import { mountLaneViewers } from './lane-viewer.ts';
+import { mountLaneViewers } from './lane-viewer/viewer.ts';
 import { mountLanes } from './lanes.ts';
 import { mountNodeLogs } from './node-logs.ts';
 import { Range } from './range.ts';

@@ -3,10 +3,10 @@
  * the trace hardly affects the time to open it.
  */
 
-import type { LaneArrow, LaneTrace } from '../html/lane-trace.ts';
-import { button, element, svg } from './elements.ts';
-import { numberIn, onRoute, whenShown, writeRoute } from './router.ts';
-import { inflate } from './run.ts';
+import type { LaneArrow, LaneTrace } from '../../html/lane-trace.ts';
+import { button, element, svg } from '../elements.ts';
+import { numberIn, onRoute, whenShown, writeRoute } from '../router.ts';
+import { inflate } from '../run.ts';
 import { stepDetails } from './step-details.ts';
 
 /** The most steps that one click or one search reveals. */

@@ -1,7 +1,7 @@
 /** The panel of the lane viewer that describes the selected step. */
 
-import type { Excerpt, LaneTrace } from '../html/lane-trace.ts';
-import { element } from './elements.ts';
+import type { Excerpt, LaneTrace } from '../../html/lane-trace.ts';
+import { element } from '../elements.ts';
 
 export function stepDetails({ steps, lanes, excerpts }: LaneTrace, index: number): readonly HTMLElement[] {
   const { lane, atMs, label, text, response, facts, source } = steps[index]!;
