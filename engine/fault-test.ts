@@ -11,11 +11,12 @@ import { capabilitiesOf } from '../harness/spec/capabilities.ts';
 import type { TestSpec } from '../harness/spec/spec.ts';
 import type { Body } from '../node-contract/message.ts';
 import type { Description } from '../node-contract/node.ts';
+import { isApplicationRun } from '../reports/application/run-text.ts';
 import { describeVerdict } from '../reports/explain/verdict.ts';
 import { renderRaces } from '../reports/races/races-terminal.ts';
 import { renderSeeds } from '../reports/terminal/seeds-summary.ts';
 import { renderSummary, type Summary } from '../reports/terminal/terminal.ts';
-import { describeFinding } from './explore/finding-text.ts';
+import { describeApplicationFinding, describeFinding, isApplicationFinding } from './explore/finding-text.ts';
 import { shrink } from './explore/shrink.ts';
 import type { ProgressEvent } from './progress.ts';
 import { type RacesOptions, races } from './races/races.ts';
@@ -61,7 +62,7 @@ export async function describeFailure<State, Config, B extends Body, D extends D
     return undefined;
   }
   const isSimulated = spec !== undefined && capabilitiesOf(spec.runtime).deterministic;
-  const { target, workload, nemesis = [], config, report, signal } = test;
+  const { target, workload, nemesis = [], config, report, source, signal } = test;
   // No command line can name a part that was passed by value.
   const isByValue = [target, workload, ...nemesis].some((part) => typeof part === 'object');
   const [unknown] = all.unknownRuns;
@@ -86,17 +87,32 @@ export async function describeFailure<State, Config, B extends Body, D extends D
   const sections = [expected, renderSummary({ ...failure, results: { ...results, reproduce } }, plainTerminal)];
   const paths = [
     `Failing run, with its logs: ${results.store}`,
-    ...(report === false ? [] : [`Report: ${results.report}`]),
+    ...(report === false || isApplicationRun(failure) ? [] : [`Report: ${results.report}`]),
   ];
   if (results.valid === false && isSimulated && !signal?.aborted) {
     try {
       const { shrunk, schedule } = await shrink({
-        ...{ run: results.store!, target, workload, nemesis, config, store, report, forMs: shrinkForMs, signal },
-        onProgress: (event) =>
-          event.type === 'shrunk' &&
-          sections.push(`Shrunk:\n${describeFinding(event.shrunk, plainTerminal, !isByValue)}`),
+        ...{
+          run: results.store!,
+          target,
+          workload,
+          nemesis,
+          config,
+          store,
+          report,
+          source,
+          forMs: shrinkForMs,
+          signal,
+        },
+        onProgress(event) {
+          if (event.type !== 'shrunk') return;
+          // The shrunk run of an application replaces the original one, so that the failure appears once.
+          if (isApplicationFinding(event.shrunk))
+            sections[1] = describeApplicationFinding(event.shrunk, plainTerminal, isByValue ? reproduce : undefined);
+          else sections.push(`Shrunk:\n${describeFinding(event.shrunk, plainTerminal, !isByValue)}`);
+        },
       });
-      if (shrunk !== null) paths.push(`Shrunk run: ${shrunk.report ?? shrunk.store}`);
+      if (shrunk !== null && !isApplicationRun(failure)) paths.push(`Shrunk run: ${shrunk.report ?? shrunk.store}`);
       paths.push(`Schedule of the shrunk run: ${schedule}`);
     } catch (error) {
       if (!(error instanceof BadInput)) throw error;

@@ -78,7 +78,7 @@ export function faultsHappened(history: History, requested: readonly RequestedNe
     );
     return {
       valid: 'unknown',
-      reason: `no ${names} fault was injected${errorClause}, so that nemesis was not tested`,
+      reason: `no ${names} fault was injected${errorClause}, so that fault was not tested`,
       faults,
     };
   }

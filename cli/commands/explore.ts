@@ -2,12 +2,13 @@ import { availableParallelism } from 'node:os';
 import { join, relative, sep } from 'node:path';
 import { explore } from '../../engine/explore/explore.ts';
 import type { ExploreFinding, ExploreResults } from '../../engine/explore/explore-results.ts';
-import { describeFinding } from '../../engine/explore/finding-text.ts';
+import { describeFinding, isApplicationFinding } from '../../engine/explore/finding-text.ts';
 import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts';
 import type { ProgressEvent } from '../../engine/progress.ts';
 import { type InconclusiveRun, runErrorChecker } from '../../explore/search/job.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { sitesMax } from '../../harness/recording/io-sites.ts';
+import { noActivity, testsApplication } from '../../harness/results/activity.ts';
 import { describeError, kindOfError } from '../../harness/results/errors-without-faults.ts';
 import { describeUnreached } from '../../harness/results/tested.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
@@ -28,8 +29,12 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
   const display = new LiveDisplay<SearchSnapshot>();
   let coveragePoints: Readonly<Record<string, string>> = {};
   let hasFinding = false;
+  let isApplication = false;
+  // A search has no activity until its first run has ended.
+  const counted = <Counts>(counts: Counts): Counts => (isApplication ? { activity: noActivity, ...counts } : counts);
   let interrupt: AbortSignal | undefined;
   const onEvent = async (event: ProgressEvent): Promise<void> => {
+    if (event.type === 'start') isApplication = testsApplication(event.spec);
     if (event.type === 'start' && !options.quiet) {
       const { queue, workers = availableParallelism() } = options;
       const workerText = queue === undefined ? plural(workers, 'worker') : 'queue workers';
@@ -38,20 +43,20 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
         : `${event.spec.runtime} runtime`;
       printProgress(`exploring ${event.spec.target}, seed ${event.spec.seed}, ${runnerText}`);
       await display.start(() => startSearchDisplay(process.stderr, isInteractive()));
-    } else if (event.type === 'search') display.update(event.snapshot);
+    } else if (event.type === 'search') display.update(counted(event.snapshot));
     else if (event.type === 'reproducible') {
       hasFinding = true;
-      if (!options.quiet)
-        display.print(`violation: ${describeViolation(event.violation)}\n  reproduce  ${asTyped(event.reproduce)}`);
+      const violation = (isApplication ? nameViolation : describeViolation)(event.violation);
+      if (!options.quiet) display.print(`violation: ${violation}\n  reproduce  ${asTyped(event.reproduce)}`);
     } else if (event.type === 'searched') {
       void display.stop();
       coveragePoints = event.coveragePoints;
-      transcript.write(`${describeSearch(event.progress)}\n`);
+      transcript.write(`${describeSearch(counted(event.progress))}\n`);
       if (hasFinding && !options.quiet && !interrupt?.aborted)
         printProgress('shrinking; Ctrl-C stops this and stores the smallest run so far');
     } else if (event.type === 'shrunk') {
       const found = `\n${describeFound(event.finding!)}\n  found by  ${asTyped(event.finding!.reproduce)}\n`;
-      transcript.write(found + describeFinding(event.shrunk, terminal()));
+      transcript.write((isApplicationFinding(event.shrunk) ? '\n' : found) + describeFinding(event.shrunk, terminal()));
     }
   };
   const subject = options.bin === undefined ? { target: args[0]! } : { bin: options.bin, args };
@@ -187,6 +192,14 @@ function describeInconclusiveRuns({ progress: { unknown, limits }, doubts }: Exp
 
 const describeViolation = ({ checker, reason, hasHalfOpenConnection }: ExploreFinding['violation']): string =>
   `${checker}${hasHalfOpenConnection ? ', with a half-open connection' : ''}: ${displayText(reason)}`;
+
+/** Leaves out the message, which follows with its line breaks after shrinking. */
+function nameViolation(violation: ExploreFinding['violation']): string {
+  const { checker, kind } = violation;
+  if (checker === 'scenario') return displayText(`the scenario failed${kind === '' ? '' : ` at ${kind}`}`);
+  if (checker === 'assertions') return 'a rule or an assertion does not hold';
+  return describeViolation({ ...violation, reason: violation.reason.split('. ', 1)[0]! });
+}
 
 const describeFound = ({ foundAfterS, violation }: ExploreFinding): string =>
   `Found after ${foundAfterS} s (before shrinking): ${describeViolation(violation)}`;

@@ -4,6 +4,7 @@ import { type ReplayResults, replay } from '../../engine/replay/replay.ts';
 import type { ReplayedSchedule, ReplayedSchedules } from '../../engine/replay/replay-schedules.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { displayText, plural } from '../../history/display.ts';
+import { linesOf } from '../../reports/application/failures.ts';
 import { renderRace } from '../../reports/races/races-terminal.ts';
 import { type ExitCode, exitCodeOf, exitCodes } from '../exit.ts';
 import { withoutWorkflowCommands } from '../terminal/annotations.ts';
@@ -88,7 +89,11 @@ function describeSchedule(finding: ReplayedSchedule): string {
   }
   if (violation !== null) {
     const rate = hits === undefined ? '' : ` in ${hits} of ${plural(runs, 'run')}`;
-    return `${displayText(`${file}: reproduced${rate}${hits === 0 ? ', but found another violation' : ''}: ${violation.checker}: ${violation.reason}`)}\n  ${asTyped(reproduce)}`;
+    const { checker, kind, message = '' } = violation;
+    const title = message === '' ? violation.reason : `Scenario failed${kind && ` at ${kind}`}:`;
+    const outcome = `${file}: reproduced${rate}${hits === 0 ? ', but found another violation' : ''}: ${checker}: ${title}`;
+    const quoted = linesOf(message).map((line) => `    ${line}`.trimEnd());
+    return withoutWorkflowCommands([displayText(outcome), ...quoted, `  ${asTyped(reproduce)}`].join('\n'));
   }
   const outcome = valid === true ? 'not reproduced' : 'unknown, because nothing was tested';
   return displayText(`${file}: ${outcome}, in ${plural(runs, 'run')}`);

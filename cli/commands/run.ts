@@ -6,8 +6,10 @@ import { type ProgramRunSpec, run } from '../../engine/runs/run.ts';
 import { runMany } from '../../engine/runs/run-many.ts';
 import { checkStore } from '../../engine/runs/writable.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { type Activity, addActivity, describeActivity, testsApplication } from '../../harness/results/activity.ts';
 import { describeNemeses, type TestSpec } from '../../harness/spec/spec.ts';
 import { displayMs, displayText, plural } from '../../history/display.ts';
+import { describeTest } from '../../reports/application/run-text.ts';
 import { type ProgressSnapshot, startProgress } from '../../reports/terminal/progress.ts';
 import { renderSummary } from '../../reports/terminal/terminal.ts';
 import type { ExitCode } from '../exit.ts';
@@ -78,7 +80,8 @@ function announce({ spec, runs }: StartEvent, { quiet, forMs, shard }: RunOption
     ...(forMs === undefined ? [] : [`for ${displayMs(forMs)}`]),
   ];
   const faults = `${nemesis.length > 0 ? 'nemesis ' : ''}${describeNemeses(spec)}`;
-  printProgress([target, workload, faults, `${runtime} runtime`, seeds, ...limits].join(', '));
+  const test = testsApplication(spec) ? describeTest(spec) : [target, workload, faults];
+  printProgress([...test, `${runtime} runtime`, seeds, ...limits].join(', '));
 }
 
 /** A simulated run often ends before the live view would have loaded, so the view waits this long. */
@@ -119,15 +122,17 @@ const progressEveryMs = 2000;
 async function runSeeds(input: ProgramRunSpec, options: RunOptions): Promise<ExitCode> {
   const report = new RunsReport();
   let completedRuns = 0;
+  let activity: Activity | undefined;
   let lastProgressMs = performance.now();
   const onEvent = (event: ProgressEvent): unknown => {
     report.onEvent(event);
     if (event.type === 'start') return announce(event, options);
     if (event.type !== 'run' || options.quiet) return undefined;
     completedRuns++;
+    activity = addActivity(activity, event.results.activity);
     if (performance.now() - lastProgressMs >= progressEveryMs) {
       lastProgressMs = performance.now();
-      printProgress(`${plural(completedRuns, 'run')} done`);
+      printProgress(`${plural(completedRuns, 'run')} done${activity ? `, with ${describeActivity(activity)}` : ''}`);
     }
     const { seed, valid } = event.results;
     return valid === true || printProgress(`seed ${seed}: ${valid === false ? 'invalid' : 'unknown'}`);

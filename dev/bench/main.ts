@@ -5,6 +5,7 @@ import { benchCommands } from './commands.ts';
 import { benchPrograms } from './programs.ts';
 import { benchScaling } from './scaling.ts';
 import { benchThroughput } from './throughput.ts';
+import { benchViewer } from './viewer.ts';
 
 const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   commands: benchCommands,
@@ -12,6 +13,7 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   programs: benchPrograms,
   throughput: benchThroughput,
   checkpoints: benchCheckpoints,
+  viewer: benchViewer,
 };
 
 const name = process.argv[2] ?? 'commands';

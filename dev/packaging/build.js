@@ -128,7 +128,7 @@ async function bundle(entryPoints) {
     // Chunks go next to the entry points, which resolve other programs relative to themselves.
     chunkNames: `${dirname(entryPoints[0])}/[name]-[hash]`,
     format: 'esm',
-    external: [...installed, 'ftest'],
+    external: [...installed, 'ftest', 'playwright-core'],
     ...(entryPoints === views && {
       minify: true,
       define: { 'process.env.NODE_ENV': '"production"', 'process.env.DEV': '""' },

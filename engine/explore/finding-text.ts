@@ -6,8 +6,12 @@ import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { diskModelOf, specOptions } from '../../harness/options/spec-options.ts';
 import { describeHalfOpen } from '../../harness/results/half-open.ts';
 import type { Results } from '../../harness/results/results.ts';
+import { isScenarioFault } from '../../harness/scenarios/scenario.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
+import { isFaultOp } from '../../harness/spec/fault.ts';
 import { displayText, plural } from '../../history/display.ts';
+import { renderApplicationSummary } from '../../reports/application/application-terminal.ts';
+import { isApplicationRun } from '../../reports/application/run-text.ts';
 import type { Terminal } from '../../reports/terminal/summary-writer.ts';
 import { renderSummary } from '../../reports/terminal/terminal.ts';
 import type { TestedRun } from '../runs/perform.ts';
@@ -21,6 +25,7 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
   const { outcome, explanation, schedule, violation } = stored;
   const { spec, isSmallest, isInterrupted } = small;
   if (violation === undefined) return '';
+  if (isApplicationFinding({ small, stored })) return describeApplicationFinding({ small, stored }, terminal);
   if (small.hitRate !== undefined) return describeRealFinding({ small, stored }, small.hitRate, terminal, hasCommands);
   // The trace of one run cannot explain why two runs differ.
   if (violation.checker === 'determinism') {
@@ -59,17 +64,66 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
   return [...(hasCommands ? commands : []), '', ...traceLines, ...summary].join('\n');
 }
 
+/** Whether `describeApplicationFinding` applies. Its text needs no introduction, because it starts with the failure. */
+export const isApplicationFinding = ({ stored: { outcome, violation } }: ShrunkFinding): boolean =>
+  outcome?.results.valid === false && violation?.checker !== 'determinism' && isApplicationRun(outcome);
+
+/** @param reproduce replaces the command if no command line can name the test */
+export function describeApplicationFinding(
+  { small, stored }: ShrunkFinding,
+  terminal: Terminal,
+  reproduce?: string,
+): string {
+  const { spec, hitRate, isSmallest } = small;
+  const outcome = stored.outcome!;
+  const schedule = shellWord(stored.schedule);
+  const command =
+    hitRate === undefined
+      ? `ftest ${shellWord(spec.target)} --schedule ${schedule}`
+      : `ftest replay ${schedule}${clientFlagOf(small)}`;
+  const conclusions = [
+    ...describeHalfOpen(outcome.results.halfOpenConnections),
+    ...(hitRate === undefined
+      ? neededFaultsOf(small, outcome)
+      : [...(spec.schedule?.faults ?? []).map((text) => `Fault: ${text}`), describeHitRate(hitRate)]),
+    ...(isSmallest
+      ? []
+      : ['Shrinking did not finish. To continue, pass the folder of this run to the command shrink.']),
+    ...diskModelNeeded(small),
+    ...missingSourceLines(small),
+  ];
+  const results = { ...outcome.results, reproduce: reproduce ?? command, warnings: [] };
+  return renderApplicationSummary({ ...outcome, results }, terminal, conclusions);
+}
+
+/** Shrinking cannot remove the faults that a scenario injects itself, so it shows nothing about them. */
+function neededFaultsOf(small: ShrunkRun, { history }: TestedRun): readonly string[] {
+  const hasOwnFaults = [...history.ops()].some((op) => isFaultOp(op) && isScenarioFault(op.value));
+  return causeOf(small).map((sentence) =>
+    hasOwnFaults ? `Apart from those that the scenario injects, ${sentence.toLowerCase()}` : sentence,
+  );
+}
+
+function clientFlagOf({ spec }: ShrunkRun): string {
+  const command = specOptions(spec).client;
+  return command === undefined ? '' : ` --client ${shellWord(maskSecrets(command))}`;
+}
+
+const describeHitRate = ({ hits, runs }: HitRate): string =>
+  runs === 0
+    ? 'There was no time to measure its hit rate.'
+    : `It reproduced the violation in ${hits} of ${plural(runs, 'run')}.`;
+
 /** A real run has thousands of ops, and repetition cannot prove that a fault is needed, so this shows only the schedule. */
 function describeRealFinding(
   { small, stored: { outcome, schedule } }: ShrunkFinding,
-  { hits, runs }: HitRate,
+  hitRate: HitRate,
   terminal: Terminal,
   hasCommands: boolean,
 ): string {
   const { spec, isSmallest, isInterrupted } = small;
   const faults = spec.schedule?.faults ?? [];
-  const command = specOptions(spec).client;
-  const client = command === undefined ? '' : ` --client ${shellWord(maskSecrets(command))}`;
+  const client = clientFlagOf(small);
   const resume = `to continue, run ${asTyped(`ftest shrink ${outcome?.results.store} --for 20m${client}`)}`;
   const commands = [
     `  replay    ${asTyped(`ftest replay ${schedule}${client}`)}`,
@@ -80,9 +134,7 @@ function describeRealFinding(
     '',
     `Schedule: ${spec.timeLimitMs / 1000} s with ${plural(spec.concurrency, 'client')}${faults.length === 0 ? ' and no faults' : ''}`,
     ...faults.map((text) => `  ${displayText(text)}`),
-    runs === 0
-      ? 'There was no time to measure its hit rate.'
-      : `It reproduced the violation in ${hits} of ${plural(runs, 'run')}.`,
+    describeHitRate(hitRate),
     ...diskModelNeeded(small),
     ...(outcome?.spec.schedule?.file === schedule ? [] : ['This is the original run:']),
     '',

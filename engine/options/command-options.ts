@@ -247,7 +247,8 @@ export const commandOptions = {
     group: 'Output',
     help: 'do not store or show excerpts of the source code',
     default: true,
-    commands: ['races'],
+    commands: ['test', 'explore', 'shrink', 'races', 'report'],
+    variants: { report: { help: 'leave the stored excerpts of the source code out of the report' } },
   },
   junit: {
     flags: '--junit <file>',

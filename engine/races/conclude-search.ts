@@ -13,7 +13,7 @@ import {
 } from '../../harness/races/verdict.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import { readExcerpts } from '../../reports/explain/source-excerpts.ts';
+import { locationsIn, readExcerpts } from '../../reports/explain/source-excerpts.ts';
 import { renderRacesJunit } from '../../reports/races/races-junit.ts';
 import { replaceFile } from '../../reports/store/store.ts';
 import { createSearchFolder, findingsFolder, writeSearch } from '../../reports/store/stored-search.ts';
@@ -46,7 +46,7 @@ export async function concludeSearch(
   const { findings } = results;
   for (const finding of findings) replaceFile(finding.file, formatFindingFile(spec.target, given, finding));
   if (results.newlyAccepted > 0) addAccepted(results.acceptedFile, spec.target, findings);
-  const locations = findings.flatMap(({ steps }) => steps.flatMap((step) => step.source ?? []));
+  const locations = findings.flatMap(({ steps }) => locationsIn(steps));
   const search = {
     versions: { ftest: version, ...(build && { build }), node: process.versions.node },
     commandLine: maskSecrets(commandLine ?? results.reproduce ?? ''),

@@ -12,6 +12,7 @@ import { renderRacesJunit } from '../../reports/races/races-junit.ts';
 import { isStoredSearch, readRun } from '../../reports/store/recorded-run.ts';
 import { rewriteReports } from '../../reports/store/store.ts';
 import { readSearch } from '../../reports/store/stored-search.ts';
+import { loadSteps } from '../../reports/store/stored-steps.ts';
 import { readOptions } from '../options/read-options.ts';
 import { type Controls, splitControls } from '../progress.ts';
 import { requiredPath } from '../spec/parts.ts';
@@ -20,6 +21,8 @@ import { requiredPath } from '../spec/parts.ts';
 export interface ReportOptions extends Controls {
   /** The folder of a stored run, such as `store/latest`. */
   readonly run: string;
+  /** Whether the report shows the stored excerpts of the source code. Default: true. */
+  readonly source?: boolean | undefined;
 }
 
 /** The paths of the files that were written. */
@@ -31,8 +34,8 @@ export interface ReportResults {
 /** Regenerates index.html and junit.xml of a stored run. Throws a BadInput if the run did not finish. */
 export async function report(input: ReportOptions): Promise<ReportResults> {
   const [{ emit, signal }, { run: path, ...fields }] = splitControls(input);
-  readOptions('report', fields, ['run']);
-  if (isStoredSearch(requiredPath(path))) return reportSearch(path);
+  const { source = true } = readOptions('report', fields, ['run']);
+  if (isStoredSearch(requiredPath(path))) return reportSearch(path, source);
   const run = readRun(path);
   const { results: stored, spec, historyPath, messages } = run;
   if (stored === undefined) {
@@ -44,15 +47,16 @@ export async function report(input: ReportOptions): Promise<ReportResults> {
   const [history, { renderHtml }] = await Promise.all([readHistory(historyPath), import('../../reports/html/html.ts')]);
   signal.throwIfAborted();
   const results = withHeadline(stored, history);
-  const html = renderHtml({ results, spec, history, messages, logs: readNodeLogs(run.path) });
+  const steps = { ...(await loadSteps(run.path)), ...(!source && { excerpts: {} }) };
+  const html = renderHtml({ results, spec, history, messages, ...steps, logs: readNodeLogs(run.path) });
   return {
     report: rewriteReports(run, { html, junit: renderJunit([{ results, spec }]) }),
     junit: join(run.path, 'junit.xml'),
   };
 }
 
-async function reportSearch(path: string): Promise<ReportResults> {
-  const search = readSearch(path);
+async function reportSearch(path: string, source: boolean): Promise<ReportResults> {
+  const search = { ...readSearch(path), ...(!source && { excerpts: {} }) };
   await loadSqlParser();
   const { renderRacesPage } = await import('../../reports/races/races-page.ts');
   return {

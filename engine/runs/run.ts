@@ -157,6 +157,7 @@ function follow(journal: Journal, { spec, system }: Test, emit: (event: Progress
         emit({ type: 'runtime', message });
       },
       nodeChanged: (change) => tracker.onNode(change),
+      counted: (counts) => tracker.onCounts(counts),
       invariantBroken: ({ node, violationTitle, name, reason }) =>
         reportViolation(`${violationTitle ?? name} on ${node}: ${reason}`),
       ...(journal.digest === undefined ? {} : { digest: () => journal.digest!() }),

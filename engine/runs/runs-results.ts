@@ -2,6 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { worst } from '../../checkers/checker.ts';
+import { type Activity, addActivity } from '../../harness/results/activity.ts';
 import { warningsOfErrors } from '../../harness/results/errors-without-faults.ts';
 import type { FailedRun, ListedRun, Results, RunsResults, SeedRange } from '../../harness/results/results.ts';
 import { describeUnreached } from '../../harness/results/tested.ts';
@@ -22,6 +23,7 @@ interface RunsContext extends Pick<RunsResults, 'firstFailure' | 'interrupted' |
 /** Accumulates results, which must be added in seed order. */
 export class RunsSum {
   #runs = 0;
+  #activity: Activity | undefined;
   readonly #seeds: SeedRange[] = [];
   #failed = 0;
   #unknown = 0;
@@ -50,6 +52,7 @@ export class RunsSum {
     if (this.#misuses.length === 0)
       this.#misuses = gaps.flatMap(({ kind, warning }) => (kind === 'misuse' ? warning : []));
     this.#runs++;
+    this.#activity = addActivity(this.#activity, results.activity);
     const range = this.#seeds.at(-1);
     if (range?.last === seed - 1) this.#seeds.splice(-1, 1, { first: range.first, last: seed });
     else this.#seeds.push({ first: seed, last: seed });
@@ -76,6 +79,7 @@ export class RunsSum {
     return {
       valid: worst([this.#failed === 0, this.#unknown === 0 && isComplete && isTested ? true : 'unknown']),
       runs: this.#runs,
+      ...(this.#activity && { activity: this.#activity }),
       seeds: this.#seeds,
       failed: this.#failed,
       unknown: this.#unknown,

@@ -8,9 +8,13 @@ import { maskedSpec } from '../../harness/secrets/spec-secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { failuresOf } from '../../reports/application/failures.ts';
+import { isApplicationRun } from '../../reports/application/run-text.ts';
 import { renderJunit } from '../../reports/ci/junit.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
+import { locationsIn, readExcerpts } from '../../reports/explain/source-excerpts.ts';
 import { createRun, type StoredRun } from '../../reports/store/store.ts';
+import type { StoredSteps } from '../../reports/store/stored-steps.ts';
 import type { Session } from '../progress.ts';
 import { build, version } from '../version.ts';
 import { perform, type TestedRun } from './perform.ts';
@@ -19,6 +23,8 @@ import { scheduledTestOf } from './run-schedule.ts';
 export interface StoreOptions {
   readonly store: string;
   readonly report: boolean;
+  /** Whether to store excerpts of an application's source code. */
+  readonly source?: boolean;
 }
 
 type Origin = Pick<Session, 'commandLine'>;
@@ -93,7 +99,7 @@ export function createStoredRun(spec: TestSpec, options: StoreOptions, { command
     commandLine: maskSecrets(commandLine ?? reproduceCommand(spec)),
     startedAt: new Date().toISOString(),
   });
-  if (options.report) run.messagesFromMs = 0;
+  if (options.report && !spec.isScenario) run.messagesFromMs = 0;
   return run;
 }
 
@@ -113,6 +119,7 @@ export async function store(run: StoredRun, outcome: TestedRun, options: StoreOp
     const { scheduleOf } = await import('../../harness/schedule/schedule-of.ts');
     run.writeFile('schedule.yaml', scheduleOf(scheduled));
   }
+  const steps = isApplicationRun(outcome) ? await storeSteps(run, outcome, options) : {};
   if (options.report) {
     const { renderHtml, timeOfInterest, messagesAround } = await import('../../reports/html/html.ts');
     const { readNodeLogs } = await import('../../reports/html/node-logs.ts');
@@ -120,7 +127,16 @@ export async function store(run: StoredRun, outcome: TestedRun, options: StoreOp
     const messages =
       outcome.messages === undefined ? undefined : messagesAround(outcome.messages, timeOfInterest(input));
     if (messages !== undefined) run.writeFile('messages.json', `${JSON.stringify(messages)}\n`);
-    run.writeFile('index.html', renderHtml({ ...input, messages, logs: readNodeLogs(run.path) }));
+    run.writeFile('index.html', renderHtml({ ...input, ...steps, messages, logs: readNodeLogs(run.path) }));
   }
   return { ...outcome, results };
+}
+
+async function storeSteps(run: StoredRun, outcome: TestedRun, { source }: StoreOptions): Promise<StoredSteps> {
+  const { applicationTrace } = outcome;
+  const { loadSteps, writeSteps } = await import('../../reports/store/stored-steps.ts');
+  const checks = failuresOf(outcome).flatMap(({ location }) => location ?? []);
+  const excerpts = source ? readExcerpts([...checks, ...locationsIn(applicationTrace?.steps ?? [])]) : {};
+  writeSteps(run, { applicationTrace, excerpts });
+  return loadSteps(run.path);
 }

@@ -84,6 +84,7 @@ function lastReplyOf({ worker, progress }: Simulator, session: Session): Promise
           else if ('log' in entry) journal.log(...entry.log);
           else if ('notice' in entry) journal.announce?.(entry.notice);
           else if ('announced' in entry) process.stderr.write(`${maskSecrets(entry.announced)}\n`);
+          else if ('counts' in entry) journal.counted?.(entry.counts);
           else journal.nodeChanged?.(entry.change);
         }
         // A run that is stopped from outside must leave its logs.

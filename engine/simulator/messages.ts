@@ -1,5 +1,6 @@
 /** The messages between a thread and the worker that simulates Node.js programs for it. */
 
+import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import type { Execution, LineCoverage, NodeChange, Session } from '../../harness/run/interfaces.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { PackedError } from '../../harness/support/worker-pool.ts';
@@ -24,6 +25,7 @@ export type Entry =
   | { readonly op: Op }
   | { readonly log: readonly [node: string, time: number, text: string] }
   | { readonly change: NodeChange }
+  | { readonly counts: ScenarioCounts }
   | { readonly notice: string }
   | { readonly announced: string };
 

@@ -45,6 +45,7 @@ async function execute({
     record: (op) => void entries.push({ op }),
     log: (...log) => void entries.push({ log }),
     nodeChanged: (change) => void entries.push({ change }),
+    counted: (counts) => void entries.push({ counts }),
     announce: (notice) => void entries.push({ notice }),
     flush() {},
     messagesFromMs,

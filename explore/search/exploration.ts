@@ -13,6 +13,7 @@
  * Runs in real time follow the same scheme, but their results and therefore the later rounds vary.
  */
 
+import { type Activity, addActivity } from '../../harness/results/activity.ts';
 import { errorsChecker } from '../../harness/results/errors-without-faults.ts';
 import { UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
 import { startUpChecker } from '../../harness/run/start-up.ts';
@@ -78,6 +79,8 @@ export interface Progress {
   readonly coverageFeatures: number;
   /** @deprecated Use `coverageFeatures`. */
   readonly traits: number;
+  /** The requests, statements, and faults of all runs. Present only with a scenario or an audit. */
+  readonly activity?: Activity;
   /** The number of injected faults, by kind. */
   readonly faults: Readonly<Record<string, number>>;
 }
@@ -292,7 +295,13 @@ function addReports(
   endsRound: boolean,
 ): Progress {
   const versions = [...new Set([before, ...reports].flatMap((each) => each?.versions ?? []))];
-  const total = { ...before, ...(versions.length > 0 && { versions }), faults: { ...before.faults } };
+  const activity = reports.map((report) => report?.activity).reduce(addActivity, before.activity);
+  const total = {
+    ...before,
+    ...(activity && { activity }),
+    ...(versions.length > 0 && { versions }),
+    faults: { ...before.faults },
+  };
   if (endsRound && reports.every((report) => report !== undefined)) total.rounds++;
   reports.forEach((report, i) => {
     if (report === undefined) return;

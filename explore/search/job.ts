@@ -4,6 +4,7 @@ import { worst } from '../../checkers/checker.ts';
 import type { StatsVerdict } from '../../checkers/properties/stats.ts';
 import { isNodeFailure, ProgramNotStarted } from '../../harness/diagnostics/failures.ts';
 import type { IoSite } from '../../harness/recording/io-sites.ts';
+import { type Activity, addActivity } from '../../harness/results/activity.ts';
 import { type ErrorWithoutFault, kindOfError } from '../../harness/results/errors-without-faults.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { type UnmodelledFeature, UnmodelledFeatures } from '../../harness/results/unmodelled.ts';
@@ -92,7 +93,7 @@ export const inOneLine = (message: string): string => displayText(message.trim()
 
 type Counts = Pick<Progress, 'simulatedMs' | 'unknown' | 'limits' | 'validWhole'>;
 
-export interface JobReport extends Counts, Pick<Progress, 'faults' | 'versions'> {
+export interface JobReport extends Counts, Pick<Progress, 'faults' | 'versions' | 'activity'> {
   readonly runs: number;
   /** The first inconclusive run of each kind and checker. */
   readonly inconclusiveRuns: readonly InconclusiveRun[];
@@ -275,6 +276,7 @@ export class Tally {
   readonly #versions = new Set<string>();
   readonly #counts = { simulatedMs: 0, unknown: 0, limits: 0, validWhole: 0 };
   #scenario: ScenarioVerdict | undefined;
+  #activity: Activity | undefined;
   #abort: Abort | undefined;
   #unservedOps: readonly string[] = [];
   readonly #inconclusiveRuns: InconclusiveRun[] = [];
@@ -294,6 +296,7 @@ export class Tally {
     const { byF = {} } = (checkers.stats ?? {}) as Partial<StatsVerdict>;
     this.#unservedOps = Object.entries(byF).flatMap(([f, { ok, refused }]) => (ok + refused === 0 ? f : []));
     this.cost = results.cost;
+    this.#activity = addActivity(this.#activity, results.activity);
     this.#scenario = scenarioVerdictOf(results);
     if (valid === true) this.#counts.validWhole++;
     if (valid === true || (valid === false && expected !== 'limit')) return;
@@ -345,6 +348,7 @@ export class Tally {
       ...(this.#scenario?.faultPeriodMs !== undefined && { faultPeriodMs: this.#scenario.faultPeriodMs }),
       ...(this.cost && { cost: this.cost }),
       ...(this.#abort && { abort: this.#abort }),
+      ...(this.#activity && { activity: this.#activity }),
       faults: this.#faults,
       missedCoveragePoints: [...this.#missedCoveragePoints],
       lines: this.lines.coverage,

@@ -16,6 +16,8 @@ export interface Violation {
   readonly kind: string;
   /** The checker's explanation. */
   readonly reason: string;
+  /** The message of a scenario's error, if it has several lines. */
+  readonly message?: string;
   /** Whether clients could observe it, as a wrong reply or as an outage. */
   readonly isVisible: boolean;
   /** Set if it is a known limitation of the target. Shrinking never turns a bug into a known limitation. */
@@ -45,7 +47,7 @@ export function violationOf(results: Results, includeLimitations = false): Viola
   const checker = violated.find((name) => !internalCheckers.has(name)) ?? outage ?? violated[0];
   if (checker === undefined) return undefined;
   const verdict = checkers[checker] as Verdict;
-  const { reason = '' } = verdict;
+  const { reason = '', message } = verdict;
   const kind = (checker === 'invariants' ? brokenInvariants[0]?.name : kindOf(verdict)) ?? '';
   const isVisible = !internalCheckers.has(checker) || checker === outage;
   const hasHalfOpenConnection = results.halfOpenConnections?.some(({ isUnanswered }) => isUnanswered);
@@ -53,6 +55,7 @@ export function violationOf(results: Results, includeLimitations = false): Viola
     checker,
     kind,
     reason,
+    ...(checker === 'scenario' && typeof message === 'string' && message.includes('\n') && { message }),
     isVisible,
     ...(expected === 'limit' ? { isLimit: true } : {}),
     ...(hasHalfOpenConnection && { hasHalfOpenConnection }),

@@ -1,5 +1,6 @@
 /** Selects the lines of a node's log that a verdict quotes. */
 
+import { capitalize } from '../../history/display.ts';
 import { isAssertionLine } from '../results/assertions.ts';
 import { maskSecrets } from '../secrets/secrets.ts';
 
@@ -44,17 +45,28 @@ export class LogTail {
   }
 }
 
-/** Quotes the last crash report, or otherwise the last lines, in one sentence without a final period. */
-export function quoteLog(log: readonly string[], possessive = 'its'): string {
-  if (log.length === 0) return `${possessive.charAt(0).toUpperCase()}${possessive.slice(1)} log is empty`;
+/** Selects the start of the last crash report, or otherwise the last lines. The caption has no final punctuation. */
+export function quotedLinesOf(
+  log: readonly string[],
+  possessive = 'its',
+): { readonly caption: string; readonly lines: readonly string[] } {
+  if (log.length === 0) return { caption: `${capitalize(possessive)} log is empty`, lines: [] };
   const informative = log.filter(isInformative);
+  const from = (start: number): readonly string[] => informative.slice(start, start + quotedLinesMax);
   const crash = informative.findLastIndex((line) => crashLine.test(line));
-  const quote = (lines: readonly string[]): string =>
-    lines.map((line) => line.trim().slice(0, quotedLengthMax)).join(' | ');
-  if (crash >= 0)
-    return `A crash report in ${possessive} log begins: ${quote(informative.slice(crash, crash + quotedLinesMax))}`;
+  if (crash >= 0) return { caption: `A crash report in ${possessive} log begins`, lines: from(crash) };
   const heading = informative.findLastIndex((line) => !continuation.test(line));
   if (heading >= 0 && heading < informative.length - quotedLinesMax)
-    return `The last message in ${possessive} log begins: ${quote(informative.slice(heading, heading + quotedLinesMax))}`;
-  return `The end of ${possessive} log: ${quote((informative.length > 0 ? informative : log).slice(-quotedLinesMax))}`;
+    return { caption: `The last message in ${possessive} log begins`, lines: from(heading) };
+  return {
+    caption: `The end of ${possessive} log`,
+    lines: (informative.length > 0 ? informative : log).slice(-quotedLinesMax),
+  };
+}
+
+/** Quotes those lines in one sentence without a final period. */
+export function quoteLog(log: readonly string[], possessive = 'its'): string {
+  const { caption, lines } = quotedLinesOf(log, possessive);
+  const quote = lines.map((line) => line.trim().slice(0, quotedLengthMax)).join(' | ');
+  return lines.length === 0 ? caption : `${caption}: ${quote}`;
 }

@@ -42,7 +42,8 @@ export interface Assertion {
 /** The Go SDK 0.9 reports this as violated whenever it is built without cgo. It says nothing about the system. */
 const cgoNotice = 'Go application under test compiled with CGO enabled';
 
-const detailsLengthMax = 2000;
+/** @internal */
+export const detailsLengthMax = 2000;
 
 /** The variable that enables `ftest/assert`. Its value is `stderr` or the path of a file. */
 export const assertionsVariable = 'FTEST_ASSERTIONS';

@@ -27,6 +27,7 @@ import { expectedOutcome, guaranteesUnderDrift, reasonsNeverGuaranteed } from '.
 import { programDefaults } from '../systems/program-system.ts';
 import { unnamedStack } from '../systems/stack.ts';
 import { bugOf } from '../systems/versions.ts';
+import { type Activity, testsApplication } from './activity.ts';
 import { type ErrorWithoutFault, errorsChecker, warningsOfErrors } from './errors-without-faults.ts';
 import { describeHalfOpen, type HalfOpenConnection } from './half-open.ts';
 import { type Load, loadOf, overloadWarnings } from './load.ts';
@@ -156,6 +157,8 @@ export interface Results {
   readonly messages?: Messages;
   /** The number of client ops, by outcome. */
   readonly stats: OpCounts;
+  /** The requests, statements, and faults. Present only with a scenario or an audit. */
+  readonly activity?: Activity;
   /** The load that the run reached, and how busy the machine was. Present only for runs in real time. */
   readonly load?: Load;
   /** The number of injected faults, by kind. */
@@ -210,6 +213,8 @@ export interface RunsResults {
   readonly valid: Validity;
   /** The number of runs. */
   readonly runs: number;
+  /** The requests, statements, and faults of all runs. Present only with a scenario or an audit. */
+  readonly activity?: Activity;
   /** The seeds that were run, in ascending order. There are gaps if shards ran out of time. */
   readonly seeds: readonly SeedRange[];
   /** The number of invalid runs. */
@@ -308,6 +313,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
       ? {}
       : { messages: { count: execution.traffic?.messages ?? 0, ops: countClientOps(test, history), byType } }),
     stats: countOps(history),
+    ...(testsApplication(spec) && { activity: activityOf(run, faults) }),
     ...(load && { load }),
     faults,
     simulatedMs: Math.round(execution.duration / 1e6),
@@ -362,6 +368,12 @@ function lateBurstWarnings(spec: TestSpec): string[] {
   const lateMs = specOptions(spec).burstAt?.find((ms) => ms >= spec.timeLimitMs);
   return lateMs === undefined ? [] : [`--burst-at ${lateMs / 1000} s had no effect, because the load ends earlier.`];
 }
+
+const activityOf = ({ history, execution: { scenario } }: FinishedRun, faults: Results['faults']): Activity => ({
+  requests: (scenario?.requests ?? history.clientInvocations()).length,
+  statements: scenario?.statements ?? 0,
+  faults: Object.values(faults).reduce((sum, count) => sum + count, 0),
+});
 
 function countOps(history: History): Results['stats'] {
   const counts = { invoke: 0, ok: 0, fail: 0, info: 0, refused: 0 };

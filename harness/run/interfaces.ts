@@ -10,6 +10,7 @@ import type { IoSite } from '../recording/io-sites.ts';
 import type { RecordedMessages } from '../recording/message-log.ts';
 import type { ProgramStep } from '../recording/program-steps.ts';
 import type { Trace } from '../recording/trace.ts';
+import type { ScenarioCounts } from '../results/activity.ts';
 import type { Assertion } from '../results/assertions.ts';
 import type { HalfOpenConnection } from '../results/half-open.ts';
 import type { UnmodelledFeature } from '../results/unmodelled.ts';
@@ -80,6 +81,8 @@ export interface Journal {
   readonly announce?: Announce | undefined;
   /** Called when a node's role changes. */
   nodeChanged?(change: NodeChange): void;
+  /** Called at each request of a scenario, with its counts so far. @internal */
+  counted?(counts: ScenarioCounts): void;
   /** Called when an invariant is violated. */
   invariantBroken?(broken: BrokenInvariant): void;
   /** Called at the end of an any-order run with all of its steps. */

@@ -7,6 +7,7 @@ import { countFaults } from '../../checkers/properties/faults.ts';
 import { type History, HistoryBuilder } from '../../history/history.ts';
 import { encodeHistory } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
+import type { ApplicationTrace } from '../causes/application-trace.ts';
 import { quoteLog } from '../diagnostics/log-tail.ts';
 import type { ClusterView } from '../generators/generator.ts';
 import { specOptions } from '../options/spec-options.ts';
@@ -48,6 +49,8 @@ export interface RunOutcome {
   readonly messages?: RecordedMessages;
   /** @internal */
   readonly transcript?: NativeTranscript;
+  /** The steps of an application, if they were recorded for its report. @internal */
+  readonly applicationTrace?: ApplicationTrace;
 }
 
 /**
@@ -83,6 +86,7 @@ export async function runTest(
     },
     flush: () => journal.flush(),
     nodeChanged: (change) => journal.nodeChanged?.(change),
+    counted: (counts) => journal.counted?.(counts),
     invariantBroken: (broken) => journal.invariantBroken?.(broken),
     messagesFromMs: journal.messagesFromMs,
     announce: journal.announce ?? ((notice) => broadcast('notice', notice)),

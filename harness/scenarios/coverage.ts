@@ -12,7 +12,7 @@ import type { RequestCounts, ScenarioGap, ScenarioVerdict } from './scenario-res
 
 const repliesListedMax = 3;
 
-/** Adds the counts of the requests, and the gaps in what they tested. */
+/** Adds the error's whole message, the counts of the requests, and the gaps in what they tested. */
 export function withCoverage(
   verdict: ScenarioVerdict,
   activity: ScenarioActivity,
@@ -32,6 +32,7 @@ export function withCoverage(
   }
   return {
     ...verdict,
+    ...(activity.message !== undefined && { message: activity.message }),
     faultPeriodMs: Math.round((endNs - startNs) / nsPerMs),
     ...(needsReplies && { requests: countRequests(activity, history) }),
     ...(gaps.length > 0 && { gaps }),

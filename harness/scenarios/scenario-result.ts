@@ -46,6 +46,8 @@ export interface RequestCounts {
 }
 
 export interface ScenarioVerdict extends Verdict {
+  /** The message of the scenario's error, with its line breaks. `reason` has only its start, on one line. */
+  readonly message?: string;
   /** Set if the test itself is wrong. */
   readonly isTestError?: boolean;
   /** Set if the run is unknown for a reason that its faults do not explain, so that it may hide a bug. */

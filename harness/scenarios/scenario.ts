@@ -93,6 +93,10 @@ export interface ScenarioActivity {
   /** See `RunCost.hasFixedPrepare`. */
   readonly hasFixedPrepare: boolean;
   readonly requests: readonly ScenarioRequest[];
+  /** See `Activity.statements`. */
+  readonly statements: number;
+  /** The message of the error that ended it, with its line breaks. */
+  readonly message: string | undefined;
   /** Whether it also used a protocol whose requests are not recorded. */
   readonly hasOtherTraffic: boolean;
   /** Whether a hold stopped the application in the middle of its work, which the scenario may then interrupt on purpose. */

@@ -14,6 +14,7 @@ import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import { maskedSpec } from '../../harness/secrets/spec-secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { displayValue } from '../../history/display.ts';
+import { causeLines } from '../application/cause-text.ts';
 import { sentencesOf } from '../explain/headline.ts';
 import {
   describeCost,
@@ -59,6 +60,9 @@ function evidence(name: string, verdict: Verdict, results: Results, spec: TestSp
       [`${anomaly.anomaly}:`, ...sentences, `Ruled out: ${anomaly.verdict.not.join(', ')}.`].join('\n'),
     );
   }
+  if (name === 'scenario' && String(verdict.message).includes('\n')) explanations.push(String(verdict.message));
+  if (results.cause !== undefined && results.headline?.checker === name)
+    explanations.push(causeLines(results.cause, { colours: false, columns: 120 }, Number.POSITIVE_INFINITY).join('\n'));
   const expected = describeExpected(results);
   const { headline } = results;
   const headlineText = headline?.checker === name ? [[`${headline.line}.`, ...sentencesOf(headline)].join('\n')] : [];

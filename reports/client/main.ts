@@ -93,7 +93,7 @@ async function start(): Promise<void> {
       mountOpSearch(run, (op) => timeline.find(op));
       onRoute('op-timeline', (params) => timeline.restore(params));
     }
-  }
+  } else mountNodeLogs(undefined);
   document.documentElement.dataset.ready = 'true';
 }
 

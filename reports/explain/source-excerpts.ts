@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { getOrInsert } from '../../checkers/group-by.ts';
+import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { truncate } from '../../history/display.ts';
@@ -11,7 +12,12 @@ const contextLines = 5;
 const lineLengthMax = 200;
 
 /** A source map can name any file, and only program text belongs in a report. */
-const sourceLocation = /^(.+\.[cm]?[jt]sx?):(\d+)$/;
+const sourceLocation = /^(.+\.(?:[cm]?[jt]sx?|py|rb|php|go|rs|java|kt|cs|exs?|sql)):(\d+)$/;
+
+export const locationsIn = (steps: readonly ApplicationStep[]): readonly string[] =>
+  steps
+    .flatMap(({ source, frames = [] }) => [source, ...frames.map(({ location }) => location)])
+    .filter((location) => location !== undefined);
 
 /** Takes locations such as `orders.ts:41`, and skips those that cannot be read. Credentials are masked. */
 export function readExcerpts(locations: readonly string[]): Excerpts {

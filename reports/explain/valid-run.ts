@@ -86,7 +86,8 @@ function leaderChanges({ nodeChanges }: Results, lines: Lines): number {
   return changes;
 }
 
-function untestedBy({ faults: injected, nodeChanges, tested }: Results): readonly string[] {
+/** Returns the gaps in the coverage, one sentence each. */
+export function untestedBy({ faults: injected, nodeChanges, tested }: Results): readonly string[] {
   // The crashes of an any-order run are steps, which are not counted as faults.
   const hasCrashes = 'any-order' in injected && nodeChanges.some(({ role }) => role === 'down');
   const faults: Results['faults'] = hasCrashes ? { ...injected, kill: 1 } : injected;

@@ -212,7 +212,9 @@ export function describeCoverage({ tested, checkers }: Results): string {
 const coveragePointsMax = 4;
 
 /** Summarizes the protocol's overhead: elections, and messages and bytes per op. */
-export function describeCost({ tested }: Results): string {
+export function describeCost({ tested, checkers }: Results): string {
+  // The ops of a scenario only resume it.
+  if (checkers.scenario !== undefined) return '';
   const { elections, messagesPerOp, bytesPerOp } = tested ?? {};
   return [
     elections === undefined ? '' : plural(elections, 'election'),
@@ -256,6 +258,8 @@ const runtimePhrases = {
 export function describeRun(results: Results, spec: TestSpec): string {
   const location = runtimePhrases[results.runtime];
   const bug = results.bug === null ? '' : ` with the bug ${results.bug}`;
+  if (spec.isScenario)
+    return `${results.target}${bug} ran the scenario ${results.workload} ${location}, with ${describeFaults(results.faults)}`;
   const load =
     spec.schedule?.ops === undefined
       ? `for ${displayMs(spec.timeLimitMs)} at ${spec.rate} ops/s`

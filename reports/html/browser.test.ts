@@ -26,6 +26,7 @@ import { readRun } from '../store/recorded-run.ts';
 import type { StoredRunSummary } from '../store/stored-runs.ts';
 import { longHistory } from '../testing/long-history.ts';
 import { linesOf, type Sample, sampleRun } from '../testing/sample.ts';
+import { laterSteps, sampleApplication, sampleCause, sampleSteps } from '../testing/sample-application.ts';
 import { sampleFinding, sampleStoredSearch, step } from '../testing/sample-races.ts';
 import { historyReport } from './history-report.ts';
 import { type ReportInput, renderHtml } from './html.ts';
@@ -178,25 +179,84 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
   test('the steps of a race can be selected, unfolded, and searched, even if there are 10,000', async () => {
     const text = '</script><img src=x>';
     const noise = Array.from({ length: 10_000 }, (_, i) => step(0, `SELECT ${i} ${text}`));
-    const search = sampleStoredSearch({ headline: text, steps: [...sampleFinding.steps, ...noise] });
+    const search = sampleStoredSearch({
+      headline: text,
+      cause: { ...sampleCause, steps: [], conflicts: [{ from: 2, to: 7 }] },
+      steps: [...sampleFinding.steps, ...noise],
+    });
     const { page, complaints } = await openPage(renderRacesPage(search, assets));
     const count = (selector) => page.locator(selector).count();
     await page.click('.race-list a');
     expect(await page.textContent('.excerpt mark')).toContain('load(id)');
     expect([await count('.lane-step'), await count('.lane-arrows path'), await count('.band-start')]).toEqual([
-      13, 1, 2,
+      12, 1, 2,
     ]);
     await page.press('.lane-step[aria-current]', 'ArrowDown');
     expect(await page.textContent('.step-details')).toMatch(/^Step 4 .*hold/);
     await page.keyboard.press('End');
     await page.keyboard.press('Enter');
-    expect(await count('.lane-step')).toBe(213);
+    expect(await count('.lane-step')).toBe(212);
     await page.fill('.lane-viewer input', 'select 9999');
     await page.click('.lane-step');
     expect(await page.textContent('.step-details pre')).toBe(`SELECT 9999 ${text}`);
     expect([await count('img'), complaints]).toEqual([0, []]);
     await page.click('text=Reset');
-    await page.click('.has-arrow');
+    await page.click('.is-cause');
+    await expectAccessible(page);
+    await page.close();
+  });
+
+  test('the report of a scenario leads from the cause to the rows and the source, with the keyboard', async () => {
+    const text = '</script><img src=x>';
+    const rows = { columns: [text], values: [[text], ['\u202eneedle']], count: 9 };
+    const steps = [...sampleSteps, ...laterSteps(500), step(6, text, { atMs: 999, rows, frames: [{ name: text }] })];
+    const cause = { ...sampleCause, summary: text, fixes: 'javascript:alert(1)' };
+    const logs = {
+      near: () => ({ lines: [text, 'ready'].map((text) => ({ timeNs: 0, node: 'n1', text })), isAll: true }),
+    };
+    const { page, complaints } = await openPage(renderHtml({ ...sampleApplication({ cause }, steps), logs }, assets));
+    const count = (selector) => page.locator(selector).count();
+    const texts = (selector) => page.locator(selector).allTextContents();
+    const selected = async () => Number(/\d+/.exec(await page.textContent('.step-details h4'))[0]);
+    expect(await texts('.message .added')).toEqual(['+   balance: 10\n']);
+    expect(await texts('.values tr')).toEqual(['$11', 'balance0', 'ownerAda']);
+    await page.press('.frames details:not([open]) summary', 'Enter');
+    expect((await texts('.frames [open] mark')).join()).toMatch(/query.*save/);
+    for (const [selector, number] of Object.entries({
+      '.lane-arrows path': 1,
+      '.band-start': 2,
+      '.lane-row .in-lock-wait': 2,
+      '.across': 1,
+      '.cause a': 3,
+    }))
+      expect(await count(selector), selector).toBe(number);
+
+    await page.press('.cause li:last-child a', 'Enter');
+    await expect.poll(selected).toBe(8);
+    for (const [key, number] of [
+      ['n', 4],
+      ['ArrowRight', 5],
+      ['n', 7],
+      ['ArrowLeft', 8],
+    ]) {
+      await page.keyboard.press(key);
+      expect(await selected(), key).toBe(number);
+    }
+    await page.keyboard.type('/needle\n');
+    expect(await texts('.values tr')).toEqual([text, text, '\ufffdneedle']);
+    await page.click('text=Unfold all');
+    expect([await count('.lane-step'), await count('.lane-title')]).toEqual([steps.length, 7]);
+    await page.click('text=Reset');
+    await page.click('.lane-overview');
+    expect(Math.abs((await selected()) - steps.length / 2)).toBeLessThan(3);
+    await page.click('text=Show all');
+    expect(await count('.clauses.whole')).toBe(1);
+
+    await page.setViewportSize({ width: 390, height: 800 });
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
+    await page.keyboard.press('2');
+    await page.fill('#log-search', 'img');
+    expect([await texts('#log-found'), await count('img'), complaints]).toEqual([['1 line'], 0, []]);
     await expectAccessible(page);
     await page.close();
   });

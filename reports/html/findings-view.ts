@@ -25,7 +25,17 @@ import { renderRoles } from './evidence-picture.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 import { section, table } from './page.ts';
 import { type Pane, panes, signed, verdictLabel, withCount } from './shell.ts';
-import { actions, figures, outcomeMeanings, renderEvidence, renderHeadline, renderOverview } from './summary.ts';
+import {
+  actions,
+  figures,
+  limitsView,
+  outcomeMeanings,
+  renderEvidence,
+  renderHeadline,
+  renderOverview,
+  renderTrace,
+  reproduceView,
+} from './summary.ts';
 import { hasMessages, type Timeline, timelineLink } from './timeline-view.ts';
 import { ByteBudget, renderTransactional } from './transactional.ts';
 
@@ -70,20 +80,6 @@ function rankOf(name: string, { checkers, headline }: Results): number {
 const worstCheckersFirst = (results: Results): [string, Verdict][] =>
   Object.entries(results.checkers).sort(([a], [b]) => rankOf(a, results) - rankOf(b, results));
 
-/** Separates a line's time and indentation from its text, so that the text wraps within its column. */
-function traceLine(line: string): Markup {
-  const [margin] = /^ *(?:[\d.]+ s +)?/.exec(line)!;
-  const text = line.slice(margin.length);
-  const [before = '', marked, after = ''] = text.split(/(^Fault: .*|✗ [a-z ]*[a-z])(.*)/);
-  return markup`<span><span>${margin}</span><span>${before}${marked ? markup`<b>${marked}</b>${after}` : null}\n</span></span>`;
-}
-
-/** Stored results are untrusted, so the trace may have any type. */
-const renderTrace = ({ trace }: Results): Markup | null =>
-  Array.isArray(trace) && trace.length > 0
-    ? markup`<h3>Trace</h3><pre class="trace" tabindex="0">${trace.map((line) => traceLine(displayText(String(line))))}</pre>`
-    : null;
-
 function summary(
   results: Results,
   spec: TestSpec,
@@ -100,17 +96,15 @@ function summary(
   const caveats = warnings
     .filter((warning) => !untested.includes(warning))
     .map((warning) => markup`<p class="warning">Warning: ${warning}</p>`);
-  return markup`${renderHeadline('headline', validRun?.line ?? describeVerdict(results), results)}${valid === false ? null : [renderOverview(timeline), caveats]}${
-    untested.length === 0
-      ? null
-      : markup`<div class="untested"><h3>Limits of this verdict</h3><ul>${untested.map((gap) => markup`<li>${displayText(gap)}</li>`)}</ul></div>`
-  }${valid === false ? renderEvidence('summary', results, timeline) : null}${renderTrace(results)}${actions([
-    [valid !== true && details.get(worst?.[0] ?? '')?.id, 'Full explanation'],
-    ['op-timeline', hasProblems ? 'Show in the timeline' : 'Open the timeline'],
-    [hasProblems && hasMessages(timeline) && 'message-diagram', 'Show the messages'],
-    [valid === false && hasLogs && 'node-logs', 'Show the logs'],
-    [valid === true && 'coverage', 'See the coverage'],
-  ])}${valid === false ? caveats : null}${expected === undefined ? null : markup`<p class="expected">${expected}</p>`}<div class="reproduce"><span id="reproduce-label">Reproduce</span><code id="reproduce" tabindex="0" role="textbox" aria-readonly="true" aria-labelledby="reproduce-label">${asTyped(results.reproduce)}</code><button type="button" id="copy">Copy</button></div>${playground(results, spec)}${section(
+  return markup`${renderHeadline('headline', validRun?.line ?? describeVerdict(results), results)}${valid === false ? null : [renderOverview(timeline), caveats]}${limitsView(untested)}${valid === false ? renderEvidence('summary', results, timeline) : null}${renderTrace(results)}${actions(
+    [
+      [valid !== true && details.get(worst?.[0] ?? '')?.id, 'Full explanation'],
+      ['op-timeline', hasProblems ? 'Show in the timeline' : 'Open the timeline'],
+      [hasProblems && hasMessages(timeline) && 'message-diagram', 'Show the messages'],
+      [valid === false && hasLogs && 'node-logs', 'Show the logs'],
+      [valid === true && 'coverage', 'See the coverage'],
+    ],
+  )}${valid === false ? caveats : null}${expected === undefined ? null : markup`<p class="expected">${expected}</p>`}${reproduceView(results)}${playground(results, spec)}${section(
     'outcomes',
     'Ops',
     outcomes(timeline.measured),

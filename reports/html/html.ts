@@ -3,12 +3,16 @@
  * JavaScript. The script in client/ switches between the views, and draws the timeline and the interactive
  * counterexamples from data embedded in the page.
  */
+
 import type { RecordedMessages } from '../../harness/recording/message-log.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
+import { renderApplicationPage } from '../application/application-page.ts';
+import { isApplicationRun } from '../application/run-text.ts';
 import { type FaultWindow, readFaults } from '../explain/fault-windows.ts';
 import type { Lines } from '../explain/spans.ts';
 import { violationsOf } from '../explain/verdict.ts';
+import type { StoredSteps } from '../store/stored-steps.ts';
 import { drawingId } from './counterexample.ts';
 import { coverageView } from './coverage-view.ts';
 import { DrawingBudget, subjectOf } from './drawing.ts';
@@ -22,7 +26,7 @@ import { setupView } from './setup-view.ts';
 import { renderShell } from './shell.ts';
 import { embeddedOps, encodeTimeline, timelineOf, timelineView } from './timeline-view.ts';
 
-export interface ReportInput {
+export interface ReportInput extends StoredSteps {
   readonly results: Results;
   readonly spec: TestSpec;
   readonly history: Lines;
@@ -40,6 +44,7 @@ const focusTimeOf = ([problem]: readonly PageProblem[], [fault]: readonly FaultW
 
 /** Renders the report, by default with the built assets. Linear in the length of the history. */
 export function renderHtml(input: ReportInput, assets: PageAssets = builtAssets()): string {
+  if (isApplicationRun(input)) return renderApplicationPage(input, assets);
   const { results, spec, history, messages } = input;
   const { valid, target, workload, seed, bug } = results;
   const nodes = nodeIdsOf(spec);

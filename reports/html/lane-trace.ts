@@ -1,19 +1,6 @@
-/** The input of the lane viewer (client/lane-viewer.ts): steps in one order, each in the lane of its actor. */
+/** The input of the lane viewer (client/lane-viewer/): steps in one order, each in the lane of its actor. */
 
-/** Rows as text. Null is SQL's NULL. */
-export interface RowTable {
-  readonly columns: readonly string[];
-  readonly rows: readonly (readonly (string | null)[])[];
-  /** The number of all rows, if only the first are present. */
-  readonly count?: number | undefined;
-}
-
-export interface CallFrame {
-  /** A location such as `orders.ts:41`. */
-  readonly location: string;
-  /** The name of the function. */
-  readonly name?: string | undefined;
-}
+import type { CallingFrame, ResultRows } from '../../harness/causes/application-trace.ts';
 
 /** Its text is masked, but not escaped. */
 export interface LaneStep {
@@ -27,16 +14,16 @@ export interface LaneStep {
   readonly summary: string;
   readonly text: string;
   /** The values of `$1`, `$2`, and so on. */
-  readonly parameters?: readonly (string | null)[] | undefined;
+  readonly parameters?: readonly string[] | undefined;
   readonly response?: string | undefined;
   /** The rows of the response. */
-  readonly rows?: RowTable | undefined;
+  readonly rows?: ResultRows | undefined;
   /** Further names and values, which are shown if the step is selected. */
   readonly facts: readonly (readonly [name: string, value: string])[];
   /** A location such as `orders.ts:41`. */
   readonly source?: string | undefined;
   /** The calls that led to the step, the innermost first. Default: only `source`. */
-  readonly frames?: readonly CallFrame[] | undefined;
+  readonly frames?: readonly CallingFrame[] | undefined;
   /** Present if the statement waited for a lock. `to` is the index of the last step before its response, if that is known. */
   readonly lockWait?: { readonly to?: number | undefined } | undefined;
   /** Whether the step is part of the cause. The ends of arrows are highlighted in any case. */
@@ -56,11 +43,6 @@ export interface LaneBand extends StepRange {
   readonly lane: number;
 }
 
-export interface LaneArrow extends StepRange {
-  /** A sentence that says what connects the two steps. */
-  readonly text: string;
-}
-
 export interface Excerpt {
   /** The number of the first of `lines`, from 1. */
   readonly firstLine: number;
@@ -77,6 +59,7 @@ export interface LaneTrace {
   readonly lanes: readonly string[];
   readonly steps: readonly LaneStep[];
   readonly bands: readonly LaneBand[];
-  readonly arrows: readonly LaneArrow[];
+  /** The pairs of steps that conflict. */
+  readonly arrows: readonly StepRange[];
   readonly excerpts: Excerpts;
 }

@@ -1,6 +1,8 @@
 /** Reads the nodes' logs, merges them by time, and renders the lines nearest to a given time. */
+
 import { closeSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import { markup, type Part } from './markup.ts';
@@ -132,7 +134,7 @@ export const shownLines = ({ lines, isAll }: LogExcerpt): LogExcerpt => ({
   lines: lines.map(({ timeNs, node, text }) => ({
     timeNs,
     node: displayText(node),
-    text: truncate(displayText(text), textMax),
+    text: truncate(displayText(stripVTControlCharacters(text).replaceAll('\t', ' ')), textMax),
   })),
   isAll,
 });
@@ -144,10 +146,29 @@ export function renderNodeLogs(near: LogExcerpt, nodes: readonly string[] = []):
   return section(
     'node-logs',
     'Node logs',
-    markup`<p class="search"><label>Node <select class="field" id="log-node"><option value="">all</option>${[...new Set([...nodes.map(displayText), ...lines.map(({ node }) => node)])].map((node) => markup`<option>${node}</option>`)}</select></label><label>Search <input class="field" type="search" id="log-search"></label><span id="log-found" role="status">${plural(lines.length, 'line')}</span></p><p class="hint">Each timestamp links to the timeline. Lines in the timeline's visible range are highlighted.${
+    markup`${logFilter(lines, nodes)}<p class="hint">Each timestamp links to the timeline. Lines in the timeline's visible range are highlighted.${
       isAll
         ? null
         : markup` <span class="unserved">Only the lines nearest to the start and the end of the first violation, or to the first fault, are included. Use <code>ftest serve</code> to see all of them.</span><span class="served">Only the lines nearest to the visible time range are listed. A search covers the complete logs.</span>`
     }</p><div id="log-lines">${table('Node logs', ['Time', 'Node', 'Line'], rows)}</div>`,
+  );
+}
+
+const logFilter = (lines: readonly LogLine[], nodes: readonly string[]): Part =>
+  markup`<p class="search"><label>Node <select class="field" id="log-node"><option value="">all</option>${[...new Set([...nodes.map(displayText), ...lines.map(({ node }) => node)])].map((node) => markup`<option>${node}</option>`)}</select></label><label>Search <input class="field" type="search" id="log-search"></label><span id="log-found" role="status">${plural(lines.length, 'line')}</span></p>`;
+
+/** Renders the logs for a page without a timeline. */
+export function renderPlainLogs(near: LogExcerpt, nodes: readonly string[]): Part {
+  const { lines, isAll } = shownLines(near);
+  if (lines.length === 0) return section('node-logs', 'Logs', markup`<p>The nodes wrote no logs.</p>`);
+  const rows = lines.map(({ timeNs, node, text }) => [displayTime(timeNs), node, text]);
+  return section(
+    'node-logs',
+    'Logs',
+    logFilter(lines, nodes),
+    isAll
+      ? null
+      : markup`<p class="hint">Some lines are left out. The run's folder has the complete logs in <code>nodes/</code>.</p>`,
+    markup`<div id="log-lines">${table('Log lines', ['Time', 'Node', 'Line'], rows)}</div>`,
   );
 }

@@ -12,18 +12,23 @@ import { facts, type Pane } from './shell.ts';
 
 type Row = readonly [name: string, value: Part | undefined];
 
-const nonEmptyFacts = (rows: readonly Row[]): Part =>
+export const nonEmptyFacts = (rows: readonly Row[]): Part =>
   facts(
     rows.flatMap(([name, value]) => (value === undefined || value === null || value === '' ? [] : [[name, value]])),
   );
 
-const code = (text: string | null | undefined): Part => (text ? markup`<code>${displayText(text)}</code>` : null);
+export const code = (text: string | null | undefined): Part =>
+  text ? markup`<code>${displayText(text)}</code>` : null;
+
+export const otherOptionsOf = ({ options }: TestSpec): string =>
+  Object.entries(options)
+    .map(([name, value]) => `--${name} ${shellWord(value)}`)
+    .join(' ');
 
 /** @param embeddedOps The number of ops in the page. */
 export function setupView(results: Results, spec: TestSpec, embeddedOps: number): Pane {
   const { stats, history } = results;
   const isScheduled = spec.schedule?.ops !== undefined;
-  const options = Object.entries(spec.options).map(([name, value]) => `--${name} ${shellWord(value)}`);
   const test = nonEmptyFacts([
     ['target', results.target],
     ['server', describeServers(results)],
@@ -37,7 +42,7 @@ export function setupView(results: Results, spec: TestSpec, embeddedOps: number)
     ['load', isScheduled ? null : `${spec.rate} ops/s for ${displayMs(spec.timeLimitMs)}`],
     ['op timeout', displayMs(spec.opTimeoutMs)],
     ['seed', results.seed],
-    ['other options', code(options.join(' '))],
+    ['other options', code(otherOptionsOf(spec))],
   ]);
   const run = nonEmptyFacts([
     [capabilitiesOf(results.runtime).virtualTime ? 'simulated time' : 'run time', displayMs(results.simulatedMs)],

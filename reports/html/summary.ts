@@ -2,6 +2,8 @@
 
 import type { Verdict } from '../../checkers/checker.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import type { Results } from '../../harness/results/results.ts';
 import { displayCount, displayText, displayTime, plural } from '../../history/display.ts';
 import { asSentence } from '../explain/field-text.ts';
 import { sentencesOf } from '../explain/headline.ts';
@@ -77,6 +79,28 @@ function findingIn(
   }
   return {};
 }
+
+/** Separates a line's time and indentation from its text, so that the text wraps within its column. */
+function traceLine(line: string): Markup {
+  const [margin] = /^ *(?:[\d.]+ s +)?/.exec(line)!;
+  const text = line.slice(margin.length);
+  const [before = '', marked, after = ''] = text.split(/(^Fault: .*|✗ [a-z ]*[a-z])(.*)/);
+  return markup`<span><span>${margin}</span><span>${before}${marked ? markup`<b>${marked}</b>${after}` : null}\n</span></span>`;
+}
+
+/** Stored results are untrusted, so the trace may have any type. */
+export const renderTrace = ({ trace }: Results): Markup | null =>
+  Array.isArray(trace) && trace.length > 0
+    ? markup`<h3>Trace</h3><pre class="trace" tabindex="0">${trace.map((line) => traceLine(displayText(String(line))))}</pre>`
+    : null;
+
+export const limitsView = (untested: readonly string[]): Part =>
+  untested.length === 0
+    ? null
+    : markup`<div class="untested"><h3>Limits of this verdict</h3><ul>${untested.map((gap) => markup`<li>${displayText(gap)}</li>`)}</ul></div>`;
+
+export const reproduceView = (results: Results): Markup =>
+  markup`<div class="reproduce"><span id="reproduce-label">Reproduce</span><code id="reproduce" tabindex="0" role="textbox" aria-readonly="true" aria-labelledby="reproduce-label">${asTyped(results.reproduce)}</code><button type="button" id="copy">Copy</button></div>`;
 
 /** Renders links as buttons. An entry without a target is skipped. */
 export const actions = (links: readonly (readonly [target: string | false | undefined, text: string])[]): Markup =>

@@ -4,6 +4,8 @@ import type { Json, Reply, Row, RowDifference, TableDifference } from '../../che
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { ReportedRace } from '../../harness/races/verdict.ts';
 import { displayText, plural, truncate } from '../../history/display.ts';
+import { causeView, withCodeSpans } from '../application/cause-view.ts';
+import type { LaneView } from '../html/lane-view.ts';
 import { type Markup, markup, type Part } from '../html/markup.ts';
 import { scrollable, table } from '../html/page.ts';
 import { facts } from '../html/shell.ts';
@@ -21,26 +23,23 @@ export const detailsView = ({ details }: ReportedRace): Markup =>
     ({ subject, text }) => markup`<dt><code>${displayText(subject)}</code></dt><dd>${displayText(text)}</dd>`,
   )}</dl>`;
 
-/** @param steps the lane viewer */
-export function findingView(finding: ReportedRace, steps: Markup, isSimulated: boolean): Markup {
-  const { headline, explanation, differences, form } = finding;
+export function findingView(finding: ReportedRace, viewer: LaneView, isSimulated: boolean): Markup {
+  const { headline, explanation, differences, form, cause } = finding;
   const runName = form === 'crash' ? 'With the crash' : 'Concurrent';
   return markup`<article class="race">${[
     markup`<h2>${displayText(headline)}</h2>`,
     detailsView(finding),
-    explanation.map((sentence) => markup`<p class="lead">${withCodeSpans(sentence)}</p>`),
+    cause
+      ? causeView(cause, viewer.id)
+      : explanation.map((sentence) => markup`<p class="lead">${withCodeSpans(sentence)}</p>`),
+    markup`<h3>Steps</h3>${viewer.content}`,
     markup`<h3>Differences from the most similar serial run</h3>`,
     differences.map((difference) => differenceView(difference, runName)),
     repliesView(finding, runName),
-    markup`<h3>Steps</h3>${steps}<h3>Check it again</h3>`,
+    markup`<h3>Check it again</h3>`,
     originView(finding, isSimulated),
   ]}</article>`;
 }
-
-const withCodeSpans = (sentence: string): Part =>
-  displayText(sentence)
-    .split(/`([^`]*)`/)
-    .map((part, index) => (index % 2 === 0 ? part : markup`<code>${part}</code>`));
 
 const valueView = (value: Json | undefined): Part =>
   value === undefined ? null : markup`<code>${displayText(truncate(JSON.stringify(value), valueLengthMax))}</code>`;

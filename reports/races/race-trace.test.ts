@@ -1,24 +1,13 @@
 import { expect, test } from 'vitest';
-import { read, sampleFinding, step, write } from '../testing/sample-races.ts';
+import { sampleCause } from '../testing/sample-application.ts';
+import { read, sampleFinding, step } from '../testing/sample-races.ts';
 import { traceOf } from './race-trace.ts';
 
 const trace = (fields) => traceOf({ ...sampleFinding, ...fields }, {});
 
-test('an arrow leads from a read to the write that overtakes it', () => {
-  expect(trace({}).arrows).toMatchObject([{ from: 2, to: 7 }]);
-  expect(trace({ steps: [read(0), read(1), write(0), write(1)] }).arrows).toMatchObject([{ from: 1, to: 2 }]);
-});
-
-test.for([
-  ['the requests are serial', { steps: [read(0), write(0), read(1), write(1)] }],
-  ['the table is read again', { steps: [read(0), write(1), read(0), write(0)] }],
-  ['the write waits for a lock', { steps: [read(0), { ...write(1), waitedForLock: true }, write(0)] }],
-  ['the read waits for a lock', { steps: [{ ...read(0), waitedForLock: true }, write(1), write(0)] }],
-  ['the writer is unknown', { steps: [read(0), write(undefined), write(0)] }],
-  ['only a commit follows', { steps: [read(0), write(0), write(1), step(0, 'COMMIT', { writes: ['accounts'] })] }],
-  ['the other only locks', { steps: [read(0), { ...read(1), writes: ['accounts'] }, write(0)] }],
-])('there is no arrow if %s', ([, fields]) => {
-  expect(trace(fields).arrows).toEqual([]);
+test('only the conflicts of a cause have arrows', () => {
+  expect(trace({ cause: undefined }).arrows).toEqual([]);
+  expect(trace({ cause: sampleCause }).arrows).toEqual(sampleCause.conflicts);
 });
 
 test('a transaction ends with its commit or a crash, but not at a savepoint', () => {
@@ -45,6 +34,6 @@ test('a long trace folds the steps that do not concern the difference', () => {
   });
   expect(lanes).toHaveLength(3);
   expect(steps.filter(({ isFolded }) => isFolded).map(({ text }) => text)).toEqual(
-    [read(1), ...noise].map(({ text }) => text),
+    [read(0), read(1), ...noise].map(({ text }) => text.replace(' [1]', '')),
   );
 });

@@ -4,7 +4,7 @@ import type { Validity } from '../../checkers/checker.ts';
 import type { RaceFinding, RacePair } from '../../harness/races/results.ts';
 import { areSameRequests, type RaceResults } from '../../harness/races/verdict.ts';
 import { capitalize, displayCount, displayMs, displayText, plural } from '../../history/display.ts';
-import { laneView } from '../html/lane-view.ts';
+import { laneView, laneViewKeys } from '../html/lane-view.ts';
 import { type Markup, markup, type Part } from '../html/markup.ts';
 import {
   builtAssets,
@@ -16,7 +16,7 @@ import {
   truncationHint,
   wordOf,
 } from '../html/page.ts';
-import { facts, type KeyHelp, panes, renderShell, withCount } from '../html/shell.ts';
+import { facts, panes, renderShell, withCount } from '../html/shell.ts';
 import { figures } from '../html/summary.ts';
 import type { StoredSearch } from '../store/stored-search.ts';
 import { commandView, detailsView, findingView, kindBadge } from './finding-view.ts';
@@ -24,13 +24,6 @@ import { traceOf } from './race-trace.ts';
 import { describeLeftOut, describePair, describeRequests, describeStale } from './races-text.ts';
 
 const pairsShownMax = 2000;
-
-const keys: KeyHelp = [
-  ['1 to 3', 'Switch between the views'],
-  ['?', 'Open or close this help'],
-  ['↑ ↓ Home End', 'Move between steps'],
-  ['Enter', 'Open folded steps'],
-];
 
 /** In the order of the table of pairs. */
 const statuses: Readonly<Record<RacePair['status'], readonly [label: string, tone: Validity]>> = {
@@ -48,7 +41,7 @@ export function renderRacesPage(search: StoredSearch, assets: PageAssets = built
   const findingPanes = findings.map((finding, index) => ({
     id: `finding-${index + 1}`,
     label: markup`${index + 1} ${kindBadge(finding)}`,
-    content: findingView(finding, lanes[index]!.content, runtime === 'sim'),
+    content: findingView(finding, lanes[index]!, runtime === 'sim'),
   }));
   const findingsView = {
     id: 'findings',
@@ -63,7 +56,7 @@ export function renderRacesPage(search: StoredSearch, assets: PageAssets = built
   return renderPage(
     {
       title: `${wordOf[`${valid}`]}: races in ${target}`,
-      ...renderShell({ valid, identity: [target, 'races', `seed ${seed}`], views, keys }),
+      ...renderShell({ valid, identity: [target, 'races', `seed ${seed}`], views, keys: laneViewKeys }),
       data: new Map(lanes.map(({ data }) => data)),
     },
     assets,

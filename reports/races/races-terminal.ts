@@ -4,8 +4,9 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { RaceFinding } from '../../harness/races/results.ts';
 import type { RaceResults } from '../../harness/races/verdict.ts';
 import { displayMs, displayText, plural, truncate, wrap } from '../../history/display.ts';
+import { causeLines, screenLines } from '../application/cause-text.ts';
 import { verdictSign, verdictWord } from '../explain/verdict.ts';
-import { SummaryWriter, styleOf, type Terminal } from '../terminal/summary-writer.ts';
+import { limited, SummaryWriter, styleOf, type Terminal } from '../terminal/summary-writer.ts';
 import {
   abridged,
   describeLeftOut,
@@ -17,7 +18,7 @@ import {
   untestedByReason,
 } from './races-text.ts';
 
-const findingLinesMax = 30;
+const detailLinesMin = 3;
 const headlineLinesMax = 5;
 const explanationLinesMax = 15;
 const subjectWidthMax = 24;
@@ -25,29 +26,31 @@ const pairsListedMax = 3;
 const placesListedMax = 8;
 const reasonsListedMax = 8;
 
-/** Renders a finding in at most 30 lines, with a trailing newline. */
-export function renderRace({ headline, details, explanation }: RaceFinding, terminal: Terminal): string {
+/** Renders a finding with a trailing newline, on one screen unless the steps of its cause need more. */
+export function renderRace({ headline, details, explanation, cause }: RaceFinding, terminal: Terminal): string {
   const wrapped = (text: string, first: string, indent: number): readonly string[] =>
     wrap(displayText(text), terminal.columns, first, ' '.repeat(indent)).map((line) =>
       truncate(line, terminal.columns),
     );
   const width = Math.min(subjectWidthMax, Math.max(...details.map(({ subject }) => subject.length)));
   const head = limited(wrapped(headline, '', 0), headlineLinesMax);
-  const cause = limited(
-    explanation.flatMap((sentence) => wrapped(sentence, '  ', 4)),
-    explanationLinesMax,
-  );
   const rows = details.flatMap(({ subject, text }) =>
     wrapped(text, `  ${displayText(subject).padEnd(width)}   `, width + 5),
   );
+  const room = screenLines - head.length;
+  const reasons = cause
+    ? causeLines(cause, terminal, room - Math.min(rows.length, detailLinesMin))
+    : limited(
+        explanation.flatMap((sentence) => wrapped(sentence, '  ', 4)),
+        explanationLinesMax,
+      );
+  const shownRows = limited(rows, Math.max(detailLinesMin, room - reasons.length));
+  const gap = cause && shownRows.length + reasons.length < room ? [''] : [];
   const writer = new SummaryWriter(terminal);
   for (const line of head) writer.line(writer.styled('bold', line));
-  for (const line of [...limited(rows, findingLinesMax - head.length - cause.length), ...cause]) writer.line(line);
+  for (const line of [...shownRows, ...gap, ...reasons]) writer.line(line);
   return writer.toString();
 }
-
-const limited = (lines: readonly string[], countMax: number): readonly string[] =>
-  lines.length <= countMax ? lines : [...lines.slice(0, countMax - 1), `  … ${lines.length - countMax + 1} more lines`];
 
 /** Renders the verdict, the list of findings, the extent of the search, and the next commands. */
 export function renderRacesSummary(results: RaceResults, terminal: Terminal): string {
@@ -112,20 +115,17 @@ function writeAccepted(writer: SummaryWriter, results: RaceResults): void {
 
 function writeCommands(writer: SummaryWriter, results: RaceResults): void {
   const { report, store, reproduce, findings, runtime, newlyAccepted } = results;
-  // Paths and commands are not wrapped, so that they can be pasted.
-  const field = (label: string, text: string): void =>
-    writer.line(`  ${writer.styled('dim', label.padEnd(10))}${displayText(text)}`);
-  field(report === null ? 'store' : 'report', report ?? store);
+  writer.unwrappedField(report === null ? 'store' : 'report', report ?? store);
   if (reproduce === null) return;
   const replay = findings[0]?.replay;
   if (!replay || newlyAccepted > 0) {
-    field('repeat', asTyped(reproduce));
+    writer.unwrappedField('repeat', asTyped(reproduce));
     return;
   }
-  field('replay', asTyped(replay));
+  writer.unwrappedField('replay', asTyped(replay));
   if (runtime === 'sim') writer.field('confirm', 'add --runtime process to that command, to use real processes');
   writer.field('keep', 'each finding has such a file: copy it into your repository, and replay it after the fix');
-  field('accept', asTyped(`${reproduce} --accept`));
+  writer.unwrappedField('accept', asTyped(`${reproduce} --accept`));
 }
 
 /** Renders every finding, and then the summary. */

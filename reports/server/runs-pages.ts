@@ -3,6 +3,7 @@
 import type { Results } from '../../harness/results/results.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { displayCount, displayMs, displayText, plural, truncate } from '../../history/display.ts';
+import { describeWork } from '../application/run-text.ts';
 import { checkerSummary, describeCounts, describeFaults, describeVerdict, verdictSign } from '../explain/verdict.ts';
 import { type Markup, markup, type Part } from '../html/markup.ts';
 import { classOf, round, scrollable, section, table } from '../html/page.ts';
@@ -92,7 +93,10 @@ function searchForm(runs: readonly StoredRunSummary[], { words, state, target, w
   return markup`<form class="search" action="/" method="get" role="search"><label>Search <input class="field" type="search" name="words" value="${words}"></label>${choice('state', 'Verdict', state, Object.entries(stateLabels))}${choice('target', 'Target', target, valuesOf('target'))}${choice('workload', 'Workload', workload, valuesOf('workload'))}<button class="field" type="submit">Filter</button></form>`;
 }
 
+const hasOps = ({ races, isScenario }: StoredRunSummary): boolean => !races && !isScenario;
+
 function runTable(runs: readonly StoredRunSummary[]): Markup {
+  const showsOps = runs.some(hasOps);
   const rows = runs.map((run) => [
     markup`<a href="${runUrl(run)}">${whenOf(run)}</a>`,
     stateLabel(run.state),
@@ -103,12 +107,13 @@ function runTable(runs: readonly StoredRunSummary[]): Markup {
       ? null
       : markup`<input type="checkbox" name="run" value="${run.name}" aria-label="compare the run started at ${whenOf(run)}">`,
     markup`<a href="/runs/${pathTo(run.name)}/" aria-label="files of the run with seed ${run.seed}">${run.seed}</a>`,
-    run.races ? '' : displayCount(run.ok),
-    run.p99Ns === undefined ? '' : displayMs(run.p99Ns / 1e6),
+    ...(showsOps
+      ? [hasOps(run) ? displayCount(run.ok) : '', run.p99Ns === undefined ? '' : displayMs(run.p99Ns / 1e6)]
+      : []),
   ]);
   return table(
     'Runs',
-    ['Started (UTC)', 'Verdict', 'Test', 'Nemesis', 'Reason', 'Compare', 'Seed', 'Ok ops', 'p99'],
+    ['Started (UTC)', 'Verdict', 'Test', 'Faults', 'Reason', 'Compare', 'Seed', ...(showsOps ? ['Ok ops', 'p99'] : [])],
     rows,
     6,
   );
@@ -145,19 +150,24 @@ export function testPage(series: string, runs: readonly StoredRunSummary[]): Mar
         chart('Findings', displayCount, ({ races }) => races?.findings),
         chart('Tested pairs', displayCount, ({ races }) => races?.pairsTested),
       ]
-    : [
-        chart('Ok ops', displayCount, ({ ok }) => ok),
-        chart(
-          'Success rate',
-          (share) => `${share.toFixed(1)} %`,
-          ({ ok, invoke }) => (invoke === 0 ? undefined : (100 * ok) / invoke),
-        ),
-        chart(
-          'p99 latency',
-          (ns) => displayMs(ns / 1e6),
-          ({ p99Ns }) => p99Ns,
-        ),
-      ];
+    : runs.some(({ isScenario }) => isScenario)
+      ? [
+          chart('Requests', displayCount, ({ activity }) => activity?.requests),
+          chart('Statements', displayCount, ({ activity }) => activity?.statements),
+        ]
+      : [
+          chart('Ok ops', displayCount, ({ ok }) => ok),
+          chart(
+            'Success rate',
+            (share) => `${share.toFixed(1)} %`,
+            ({ ok, invoke }) => (invoke === 0 ? undefined : (100 * ok) / invoke),
+          ),
+          chart(
+            'p99 latency',
+            (ns) => displayMs(ns / 1e6),
+            ({ p99Ns }) => p99Ns,
+          ),
+        ];
   const valid = finishedRuns.filter(({ state }) => state === 'true').length;
   return markup`${backLink}<header><h1>${displayText(series)}</h1><p class="why">${plural(finishedRuns.length, 'run')}, ${valid} valid</p></header>${section(
     'over-runs',
@@ -181,22 +191,27 @@ export function comparePage(one: ComparedRun, other: ComparedRun): Markup {
     const differs = markup`${left}`.text !== markup`${right}`.text;
     return [name, left, right, differs ? 'differs' : ''];
   };
-  const rows = [
-    row('Verdict', ({ summary }) => stateLabel(summary.state)),
-    row('Reason', ({ results }) =>
-      results.valid === true ? '' : truncate(displayText(describeVerdict(results)), 2 * reasonLengthMax),
-    ),
-    row('Seed', ({ results }) => results.seed),
+  const workloadRows = [
     row('Nemesis', ({ summary }) => displayText(summary.nemesis)),
     row('Bug', ({ results }) => results.bug ?? ''),
-    row('Runtime', ({ results }) => results.runtime),
-    row('Nodes', ({ spec }) => nodeIdsOf(spec).length),
     row('Clients', ({ spec }) => spec.concurrency),
     row('Time limit', ({ spec }) => displayMs(spec.timeLimitMs)),
     row('Ops', ({ results }) => describeCounts(results.stats)),
     row('Faults', ({ results }) => describeFaults(results.faults)),
     row('Median latency', ({ summary }) => (summary.p50Ns === undefined ? '' : displayMs(summary.p50Ns / 1e6))),
     row('p99 latency', ({ summary }) => (summary.p99Ns === undefined ? '' : displayMs(summary.p99Ns / 1e6))),
+  ];
+  const rows = [
+    row('Verdict', ({ summary }) => stateLabel(summary.state)),
+    row('Reason', ({ results }) =>
+      results.valid === true ? '' : truncate(displayText(describeVerdict(results)), 2 * reasonLengthMax),
+    ),
+    row('Seed', ({ results }) => results.seed),
+    row('Runtime', ({ results }) => results.runtime),
+    row('Nodes', ({ spec }) => nodeIdsOf(spec).length),
+    ...(both.every(({ spec }) => spec.isScenario)
+      ? [row('Counts', ({ results }) => describeWork(results))]
+      : workloadRows),
     row('Wall time', ({ results }) => displayMs(results.wallMs)),
   ];
   const names = [...new Set(both.flatMap(({ results }) => Object.keys(results.checkers)))];
@@ -236,11 +251,17 @@ export function progressPage(run: StoredRunSummary, spec: TestSpec, snapshot: Pr
     name: `second ${second + 1}: ${value} ok`,
     kind: 'plain' as const,
   }));
+  const content = spec.isScenario
+    ? facts([['Active faults', displayText(activeFaults.join(', ') || 'none')]])
+    : [
+        facts(rows.map(([name, text]) => [name, displayText(text)])),
+        section('rate', 'Throughput', renderTrend('Ok ops per second', rates, displayCount)),
+      ];
   return markup`${backLink}<header class="unknown"><p class="identity">${displayText(run.target)}<span>${displayText(run.workload)}</span><span>${displayText(run.nemesis)}</span><span>seed ${run.seed}</span></p><h1>${run.state === 'running' ? 'Running' : 'Ended without a verdict'}</h1>${
     run.state === 'running'
       ? markup`<p class="hint">This page updates automatically and switches to the report when the run ends.</p>`
       : null
-  }</header>${facts(rows.map(([name, text]) => [name, displayText(text)]))}${section('rate', 'Throughput', renderTrend('Ok ops per second', rates, displayCount))}`;
+  }</header>${content}`;
 }
 
 export const filesPage = (run: StoredRunSummary, files: readonly string[]): Markup =>

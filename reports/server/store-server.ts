@@ -20,6 +20,7 @@ import { renderRacesPage } from '../races/races-page.ts';
 import { isStoredSearch, readRun } from '../store/recorded-run.ts';
 import { type StoredRunSummary, StoredRuns } from '../store/stored-runs.ts';
 import { readSearch } from '../store/stored-search.ts';
+import { loadSteps } from '../store/stored-steps.ts';
 import { FollowedRun } from './followed-run.ts';
 import { RunQueries } from './history-parts.ts';
 import { renderPlayground, whyNotPlayable } from './playground-page.ts';
@@ -227,7 +228,8 @@ async function reportOf(folder: string): Promise<string> {
   const { results, spec, historyPath, messages } = readRun(folder);
   if (results === undefined) throw notFound('report for this unfinished run');
   const history = await readHistory(historyPath);
-  return renderHtml({ results: withHeadline(results, history), spec, history, messages, logs: readNodeLogs(folder) });
+  const recorded = { messages, logs: readNodeLogs(folder), ...(await loadSteps(folder)) };
+  return renderHtml({ results: withHeadline(results, history), spec, history, ...recorded });
 }
 
 function playgroundOf(folder: string): string {

@@ -170,6 +170,8 @@ type RunFile =
   | 'messages.json'
   | 'index.html'
   | 'junit.xml'
+  | 'steps.json'
+  | 'excerpts.json'
   | 'trace.txt'
   | 'schedule.yaml';
 

@@ -3,8 +3,9 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Validity } from '../../checkers/checker.ts';
+import type { Activity } from '../../harness/results/activity.ts';
 import { type Results, resultsWithBothNames } from '../../harness/results/results.ts';
-import { describeNemeses } from '../../harness/spec/spec.ts';
+import { describeNemeses, hasFaults } from '../../harness/spec/spec.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { describeVerdict } from '../explain/verdict.ts';
 import { findHistory, isStoredSearch, type RunOrigin } from './recorded-run.ts';
@@ -34,6 +35,9 @@ export interface StoredRunSummary {
   readonly p50Ns?: number;
   readonly p99Ns?: number;
   readonly wallMs: number;
+  /** Set if the run has a scenario, whose ops mean nothing to a reader. */
+  readonly isScenario?: boolean;
+  readonly activity?: Activity | undefined;
   /** Present only for a search for races, which has no ops. */
   readonly races?: { readonly findings: number; readonly pairsTested: number };
 }
@@ -99,7 +103,8 @@ async function summaryOf(store: string, name: string): Promise<StoredRunSummary 
     startedAt: String(startedAt),
     target: spec.target,
     workload: String(spec.workload),
-    nemesis: describeNemeses(spec),
+    nemesis: spec.isScenario && !hasFaults(spec) ? '' : describeNemeses(spec),
+    ...(spec.isScenario && { isScenario: true, activity: results?.activity }),
     runtime: String(spec.runtime),
     seed: Number(spec.seed),
     bug: spec.bug ?? null,

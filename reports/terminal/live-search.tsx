@@ -13,11 +13,15 @@ import {
 
 function SearchView({ snapshot, columns }: { readonly snapshot: SearchSnapshot; readonly columns: number }) {
   const { done, elapsedMs, unreached, findings } = snapshot;
+  const coverage = [
+    ...(snapshot.activity ? [] : [describeCoverageFeatures(snapshot)]),
+    ...(unreached.length === 0 ? [] : [`not yet reached: ${unreached.join(', ')}`]),
+  ];
   const rows = {
     progress: describeRuns(snapshot),
     speed: describeSpeed(snapshot),
     faults: describeFaultKinds(snapshot) || 'none',
-    coverage: `${describeCoverageFeatures(snapshot)}${unreached.length === 0 ? '' : `; not yet reached: ${unreached.join(', ')}`}`,
+    ...(coverage.length > 0 && { coverage: coverage.join('; ') }),
     ...(findings.length === 0 ? { found: 'no violations yet' } : {}),
   };
   return (

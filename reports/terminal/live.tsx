@@ -3,14 +3,20 @@ import { Box, render, Static, Text } from 'ink';
 import type { ReactNode } from 'react';
 import { describeNemeses, type TestSpec } from '../../harness/spec/spec.ts';
 import { displayCount, displayText } from '../../history/display.ts';
-import { type Display, isLoadOver, type NodeState, type ProgressSnapshot, startingLine } from './progress.ts';
+import {
+  type Display,
+  isLoadOver,
+  type NodeState,
+  type ProgressSnapshot,
+  scenarioLine,
+  startingLine,
+} from './progress.ts';
 
 const sparks = '▁▂▃▄▅▆▇█';
 const redrawEveryMs = 50;
 
 /** Labels for the phases after the faults. They must fit the ten-column label. */
 const phaseLabels: Readonly<Record<string, string>> = {
-  prepare: 'preparing',
   recovery: 'recovery',
   'final-reads': 'reading',
   settling: 'settling',
@@ -88,6 +94,13 @@ export function LiveView({
   const { simulatedMs, counts, activeFaults, phase, throughputPerSecond, nodes, cuts, upcoming, violation, waiting } =
     snapshot;
   if (snapshot.startingMs !== undefined) return <Text dimColor>{startingLine(snapshot)}</Text>;
+  if (spec.isScenario)
+    return (
+      <Box flexDirection="column">
+        <Text>{scenarioLine(snapshot)}</Text>
+        <Row label="nodes">{nodes && <Nodes nodes={nodes} />}</Row>
+      </Box>
+    );
   const width = Math.max(4, Math.min(60, columns - 32));
   const rate = throughputPerSecond.at(-1) ?? 0;
   return (

@@ -3,6 +3,7 @@
  * Writes only to the given stream. ink is loaded lazily because that takes a quarter of a second.
  */
 
+import { type Activity, describeActivity, noActivity, type ScenarioCounts } from '../../harness/results/activity.ts';
 import type { NodeChange } from '../../harness/run/interfaces.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { displayCount, displayMs, displayText } from '../../history/display.ts';
@@ -26,6 +27,8 @@ export interface ProgressSnapshot {
     readonly info: number;
     readonly pending: number;
   };
+  /** The counts of a scenario. Its statements are those before its latest request. */
+  readonly activity?: Activity;
   /** The active faults, such as `partition majority` or `kill n1`. */
   readonly activeFaults: readonly string[];
   /** `faults`, `heal`, `recovery`, or `final-reads`. Undefined before the first phase starts. */
@@ -50,6 +53,7 @@ export class ProgressTracker {
   readonly #faults: FaultTracker;
   readonly #perSecond: number[] = [];
   readonly #counts = { invoke: 0, ok: 0, fail: 0, refused: 0, info: 0, pending: 0 };
+  #scenarioCounts: ScenarioCounts | undefined;
   #timeNs = 0;
 
   readonly #nodes = new Map<string, NodeState>();
@@ -62,6 +66,7 @@ export class ProgressTracker {
 
   /** @param pauseMs The pause between rounds of final reads, if they are repeated. */
   constructor(spec: TestSpec, pauseMs?: number) {
+    if (spec.isScenario) this.#scenarioCounts = noActivity;
     this.#waitsByPhase = {
       recovery: 'waiting for the nodes to recover',
       settling: 'waiting before the final reads; --settle shortens the wait',
@@ -96,6 +101,10 @@ export class ProgressTracker {
     this.#nodes.set(node, { node, role, term, primary });
   }
 
+  onCounts(counts: ScenarioCounts): void {
+    this.#scenarioCounts = counts;
+  }
+
   /** Records a violation. Only the first is kept. */
   onViolation(sentence: string): void {
     this.#violation ??= sentence;
@@ -116,6 +125,7 @@ export class ProgressTracker {
     return {
       simulatedMs: this.#timeNs / 1e6,
       counts: { ...this.#counts },
+      ...(this.#scenarioCounts && { activity: { ...this.#scenarioCounts, faults: this.#faults.windows().length } }),
       activeFaults: this.#faults.active,
       throughputPerSecond: Array.from({ length: seconds }, (_, second) => this.#perSecond[second] ?? 0),
       ...(phase === undefined ? {} : { phase }),
@@ -146,17 +156,25 @@ export const startingLine = ({ startingMs = 0, waiting = '' }: ProgressSnapshot)
 
 /** Whether the time limit has passed, or the run has left the load for another reason. */
 export const isLoadOver = ({ simulatedMs, phase = 'faults' }: ProgressSnapshot, spec: TestSpec): boolean =>
-  spec.isScenario ? phase !== 'faults' && phase !== 'prepare' : phase !== 'faults' || simulatedMs >= spec.timeLimitMs;
+  phase !== 'faults' || simulatedMs >= spec.timeLimitMs;
+
+/** Formats a line such as `running: 12 requests, 340 statements, and 2 faults; kill app1`. */
+export function scenarioLine({ phase, activity = noActivity, activeFaults }: ProgressSnapshot): string {
+  if (phase === 'prepare') return 'running prepare';
+  const state = phase === 'recovery' && activity.faults > 0 ? 'running after the faults' : 'running';
+  return `${state}: ${describeActivity(activity)}${activeFaults.length === 0 ? '' : `; ${displayText(activeFaults.join(', '))}`}`;
+}
 
 /** Formats a line such as `12 s of 60 s: 1,204 ok, 80 refused, 3 fail, 2 info; partition majority`. */
 export function progressLine(snapshot: ProgressSnapshot, spec: TestSpec): string {
   if (snapshot.startingMs !== undefined) return startingLine(snapshot);
+  if (spec.isScenario) return scenarioLine(snapshot);
   const { phase = 'faults', waiting = phase === 'faults' ? [] : phase } = snapshot;
   const { ok, fail, refused, info } = snapshot.counts;
   const activities = [waiting, snapshot.activeFaults].flat();
   const at = isLoadOver(snapshot, spec)
     ? 'load done'
-    : `${Math.floor(snapshot.simulatedMs / 1000)} s${spec.isScenario ? '' : ` of ${Math.round(spec.timeLimitMs / 1000)} s`}`;
+    : `${Math.floor(snapshot.simulatedMs / 1000)} s of ${Math.round(spec.timeLimitMs / 1000)} s`;
   return `${at}: ${displayCount(ok)} ok,${refused === 0 ? '' : ` ${displayCount(refused)} refused,`} ${displayCount(fail)} fail, ${displayCount(info)} info${activities.length === 0 ? '' : `; ${activities.join(', ')}`}`;
 }
 

@@ -1,5 +1,6 @@
 /** Reports the progress of `ftest explore`: as a live view on a terminal, or as periodic lines elsewhere. */
 
+import { type Activity, describeActivity } from '../../harness/results/activity.ts';
 import { displayCount, displayText, plural } from '../../history/display.ts';
 import type { Display } from './progress.ts';
 
@@ -10,6 +11,8 @@ export interface SearchCounts {
   readonly longRuns: number;
   readonly simulatedMs: number;
   readonly realTime?: true;
+  /** Present only with a scenario or an audit. */
+  readonly activity?: Activity;
   readonly versions?: readonly string[];
   readonly coverageFeatures: number;
   readonly faults: Readonly<Record<string, number>>;
@@ -34,10 +37,14 @@ const realLineEveryMs = 30_000;
 
 const hours = (ms: number): string => `${(ms / 3_600_000).toFixed(1)} simulated hours`;
 
-export const describeRuns = ({ rounds, shortRuns, longRuns, simulatedMs, realTime }: SearchCounts): string =>
-  realTime
+export function describeRuns({ rounds, shortRuns, longRuns, simulatedMs, realTime, activity }: SearchCounts): string {
+  const runs = shortRuns + longRuns;
+  if (activity !== undefined)
+    return runs === 0 ? '0 runs' : `${plural(runs, 'run')} with ${describeActivity(activity)}`;
+  return realTime
     ? `${plural(longRuns, 'run')}, ${(simulatedMs / 60_000).toFixed(1)} minutes of testing`
     : `${plural(rounds, 'round')}, ${plural(shortRuns, 'short run')} and ${plural(longRuns, 'long run')}, ${hours(simulatedMs)}`;
+}
 
 export const describeCoverageFeatures = ({ coverageFeatures }: SearchCounts): string =>
   coverageFeatures === 1 ? '1 distinct state or event' : `${coverageFeatures} distinct states and events`;
@@ -49,14 +56,25 @@ export const describeFaultKinds = ({ faults }: SearchCounts): string =>
     .map(([f, count]) => `${f} ${count}`)
     .join(', ');
 
-export function describeSpeed({ shortRuns, longRuns, simulatedMs, elapsedMs, realTime }: SearchSnapshot): string {
+export function describeSpeed({
+  shortRuns,
+  longRuns,
+  simulatedMs,
+  elapsedMs,
+  realTime,
+  activity,
+}: SearchSnapshot): string {
   const minutes = Math.max(1, elapsedMs) / 60_000;
-  if (realTime) return `${(longRuns / minutes).toFixed(1)} runs per minute`;
+  if (realTime || activity) return `${(longRuns / minutes).toFixed(1)} runs per minute`;
   return `${displayCount(Math.round((shortRuns + longRuns) / minutes))} runs and ${hours(simulatedMs / minutes)} per minute`;
 }
 
-export const describeSearch = (counts: SearchCounts): string =>
-  `${describeRuns(counts)}, ${describeCoverageFeatures(counts)}; ${describeFaultKinds(counts) || 'no faults'}${counts.versions ? displayText(`; server version ${counts.versions.join(' and ')}`) : ''}`;
+export function describeSearch(counts: SearchCounts): string {
+  const faults = describeFaultKinds(counts);
+  const versions = counts.versions ? displayText(`; server version ${counts.versions.join(' and ')}`) : '';
+  if (counts.activity !== undefined) return `${describeRuns(counts)}${faults && ` (${faults})`}${versions}`;
+  return `${describeRuns(counts)}, ${describeCoverageFeatures(counts)}; ${faults || 'no faults'}${versions}`;
+}
 
 export function plainSearchDisplay(write: (text: string) => void): SearchDisplay {
   let printedAtMs = 0;

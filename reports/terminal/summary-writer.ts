@@ -22,6 +22,10 @@ export type Style = Parameters<typeof styleText>[0];
 
 export const styleOf = (valid: Validity): Style => (valid === true ? 'green' : valid === false ? 'red' : 'yellow');
 
+/** Replaces the end of too many lines with their number. */
+export const limited = (lines: readonly string[], countMax: number): readonly string[] =>
+  lines.length <= countMax ? lines : [...lines.slice(0, countMax - 1), `  … ${lines.length - countMax + 1} more lines`];
+
 export class SummaryWriter {
   readonly #lines: string[] = [];
   readonly #terminal: Terminal;
@@ -53,6 +57,11 @@ export class SummaryWriter {
 
   field(label: string, text: string): void {
     this.hanging(`  ${this.styled('dim', label.padEnd(10))}`, 12, text);
+  }
+
+  /** Adds a path or a command. It is not wrapped, so that it can be pasted. */
+  unwrappedField(label: string, text: string): void {
+    this.line(`  ${this.styled('dim', label.padEnd(10))}${displayText(text)}`);
   }
 
   /** Starts a section. */

@@ -5,9 +5,10 @@ import type { Finding } from '../../checkers/properties/findings.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { describeLoad } from '../../harness/results/load.ts';
 import type { Results } from '../../harness/results/results.ts';
-import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
-import { displayMs, displayText, displayTime, plural, truncate } from '../../history/display.ts';
+import { displayText, displayTime, plural, truncate } from '../../history/display.ts';
+import { renderApplicationSummary } from '../application/application-terminal.ts';
+import { describeTime, isApplicationRun } from '../application/run-text.ts';
 import { describeAnomaly } from '../explain/anomaly-definitions.ts';
 import { readFaults } from '../explain/fault-windows.ts';
 import { alignColumns, listAtMost } from '../explain/field-text.ts';
@@ -143,6 +144,7 @@ function writeTrace(writer: SummaryWriter, { results, history }: Summary): void 
 
 /** Renders the summary, with a trailing newline. */
 export function renderSummary(summary: Summary, terminal: Terminal): string {
+  if (isApplicationRun(summary)) return renderApplicationSummary(summary, terminal);
   const { results, spec } = summary;
   const writer = new SummaryWriter(terminal);
   const style = styleOf(results.valid);
@@ -167,12 +169,7 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
   );
   if (results.servers !== undefined) writer.field('server', describeServers(results));
   for (const line of describeSchemas(results)) writer.field('schema', line);
-  writer.field(
-    'time',
-    capabilitiesOf(results.runtime).virtualTime
-      ? `${displayMs(results.simulatedMs)} simulated in ${displayMs(results.wallMs)}`
-      : `${displayMs(results.wallMs)}, ${results.runtime} runtime`,
-  );
+  writer.field('time', describeTime(results));
   writer.field('ops', describeCounts(results.stats));
   writer.field('faults', describeFaults(results.faults));
   for (const [label, text] of [
@@ -202,6 +199,8 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
   writeAnomaly(writer, summary);
   writeTrace(writer, summary);
   writer.line();
+  if (results.store !== null && results.trace !== undefined)
+    writer.unwrappedField('trace', `${results.store}/trace.txt`);
   if (results.report !== null) writer.field('report', results.report);
   else if (results.store !== null) writer.field('store', results.store);
   // The command is not wrapped, so that it can be copied.

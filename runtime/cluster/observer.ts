@@ -3,6 +3,7 @@
 import { performance } from 'node:perf_hooks';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { requestLog } from '../../harness/recording/program-steps.ts';
+import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import { AssertionLog, assertionPrefix, coverageOf } from '../../harness/results/assertions.ts';
 import type { Execution, Journal, NodeChange } from '../../harness/run/interfaces.ts';
 import { PostgresLogMask } from '../../harness/secrets/sql-secrets.ts';
@@ -40,6 +41,10 @@ export class Observer {
 
   announce(notice: string): void {
     this.#journal.announce?.(notice);
+  }
+
+  counted(counts: ScenarioCounts): void {
+    this.#journal.counted?.(counts);
   }
 
   mark(name: string): void {

@@ -25,6 +25,8 @@ export interface Frame {
 }
 
 export interface Framer {
+  /** Set if the requests are statements or commands of a database. */
+  readonly hasStatements?: boolean;
   /** Returns the frame at the start of the bytes. After undefined, the next call must have the same bytes and more. */
   next(bytes: Buffer): Frame | undefined;
 }
@@ -78,6 +80,7 @@ const stringAt = (bytes: Buffer, at: number): string => bytes.toString('latin1',
  * frame therefore ends with Bind, and includes the Parse, Describe, and Close messages directly before it.
  */
 class PostgresFramer implements Framer {
+  readonly hasStatements = true;
   /** The Parse message of each prepared statement. */
   readonly #prepared = new Map<string, Buffer>();
 
@@ -108,6 +111,7 @@ class PostgresFramer implements Framer {
 
 /** A command is an array of strings. The position is kept, so that a long command is read only once. */
 class RedisFramer implements Framer {
+  readonly hasStatements = true;
   #at = 0;
   #stringsLeft = 0;
 

@@ -7,6 +7,7 @@
  * Fault model: a request waits, and so does everything behind it on its connection. `races` can also make a response wait. Bytes are never
  * reordered, and are lost only together with their connection.
  */
+import { scenarioSender } from '../../harness/scenarios/hold.ts';
 import type { Link } from '../../harness/spec/fault.ts';
 import { Answers } from './answers.ts';
 import { ByteQueue } from './byte-queue.ts';
@@ -45,6 +46,8 @@ export interface GateOptions {
 export interface GateControl {
   /** Whether the gates are in other processes. Otherwise `watch` takes effect before it returns. */
   readonly isRemote?: boolean;
+  /** The number of statements and commands that nodes have sent to databases. Absent if the gates are remote. */
+  readonly statements?: number;
   /** Makes the gates report requests, for the rest of the run. */
   watch(): Promise<void>;
   /** Must be called once for each reported request, but not during its report. */
@@ -79,6 +82,7 @@ export class Gates implements GateControl {
   readonly options: GateOptions;
   isWatching: boolean;
   connections = 0;
+  statements = 0;
   readonly #undecided = new Map<number, (decision: Decision) => void>();
   #requests = 0;
 
@@ -178,6 +182,7 @@ export class Gate {
     if (frame === undefined) return false;
     this.#frameBytesLeft = frame.length;
     if (frame === unreadable) this.#unreadable = { type: 'unreadable', isEncrypted: startsTls(bytes), ...this.#link };
+    if (frame.describe && this.#framer?.hasStatements && this.#link.from !== scenarioSender) this.#gates.statements++;
     const request = this.#gates.isWatching ? frame.describe?.() : undefined;
     if (request === undefined) return true;
     this.isWaiting = true;

@@ -45,6 +45,11 @@ export class Holds implements HoldOwner {
     return this.#test.scenario !== undefined || this.#test.holds !== undefined;
   }
 
+  /** See `GateControl.statements`. */
+  get statements(): number {
+    return this.#gates?.statements ?? 0;
+  }
+
   /** Must be called before the nodes start, because a gate has to see its connection from the first byte. */
   async install(installGates: (options: GateOptions) => Promise<GateControl>): Promise<void> {
     const { holds = [], scenario } = this.#test;

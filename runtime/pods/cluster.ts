@@ -11,6 +11,7 @@
  */
 
 import type { ClusterView } from '../../harness/generators/generator.ts';
+import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import type { Completion } from '../../harness/run/interfaces.ts';
 import { type Fault, isFaultOp } from '../../harness/spec/fault.ts';
 import { withBothNames } from '../../harness/spec/former-names.ts';
@@ -122,6 +123,8 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
   }
 
   // Callbacks from the nodes.
+
+  readonly counted = (counts: ScenarioCounts): void => this.#observer.counted(counts);
 
   readonly announce = (notice: string): void => this.#observer.announce(notice);
 

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NodeNotReady } from '../../harness/diagnostics/failures.ts';
 import { LogTail } from '../../harness/diagnostics/log-tail.ts';
+import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import type { Announce } from '../../harness/run/interfaces.ts';
 import type { DamagedFile, FileDamage } from '../../harness/spec/fault.ts';
 import { RealNode } from '../cluster/real-nodes.ts';
@@ -16,6 +17,8 @@ const drainTimeoutMs = 30_000;
 
 /** The callbacks through which a node reports to its cluster. */
 export interface ClusterCallbacks {
+  /** Reports the progress of a scenario. */
+  readonly counted?: (counts: ScenarioCounts) => void;
   /** Whether the node's files have been damaged, in which case it may crash and stay down. */
   isDamaged(node: PodNode): boolean;
   log(node: Pick<PodNode, 'id'>, line: string): void;

@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { detailsLengthMax } from '../../harness/results/assertions.ts';
 import type { Execution, Session } from '../../harness/run/interfaces.ts';
 import { backlogLimitsOf } from '../../harness/run/recovery-phases.ts';
 import { type AuditFile, type AuditRule, auditedDatabaseOf } from '../../harness/scenarios/audit-file.ts';
@@ -191,7 +192,7 @@ class Audit {
       hit: true,
       condition: count === 0,
       location: { file: this.#file.path, begin_line: rule.line },
-      details: count > rows.length ? { count, firstRows: rows } : { rows },
+      details: detailsOf(count, rows),
     };
     const origin = { node: this.#database.node, ...(explanation && { explanation: maskCredentials(explanation) }) };
     this.#observer.assertions.add(JSON.stringify({ antithesis_assert: record }), origin, timeNs);
@@ -210,6 +211,14 @@ interface Evaluation {
   readonly count: number;
   /** The first few rows, without credentials. A number that JavaScript would round is text. */
   readonly rows: readonly unknown[];
+}
+
+/** Leaves out whole rows if they are too long, because a report cannot show cut-off JSON as a table. */
+function detailsOf(count: number, rows: readonly unknown[]): object {
+  const details = count > rows.length ? { count, firstRows: rows } : { rows };
+  return rows.length > 1 && JSON.stringify(details).length > detailsLengthMax
+    ? detailsOf(count, rows.slice(0, -1))
+    : details;
 }
 
 /** Runs a rule's query in a read-only transaction. */

@@ -2,6 +2,7 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { locationOf } from '../../harness/diagnostics/error-location.ts';
+import type { ScenarioCounts } from '../../harness/results/activity.ts';
 import type { Completion } from '../../harness/run/interfaces.ts';
 import {
   readInjected,
@@ -30,6 +31,7 @@ import { messageOf, type Outcome, outcomeOf } from './outcome.ts';
 import { RequestWatch } from './request-watch.ts';
 import { ScenarioHolds } from './scenario-holds.ts';
 import type { ScenarioScope } from './scope.ts';
+import { wholeMessageOf } from './whole-message.ts';
 
 export interface RunnerOptions {
   readonly test: Test;
@@ -38,6 +40,8 @@ export interface RunnerOptions {
   readonly clockJumps: ClockJumps;
   readonly scope: ScenarioScope;
   readonly holds: Holds;
+  /** Called before each request outside `prepare`. The counts include it. */
+  readonly onCounts?: ((counts: ScenarioCounts) => void) | undefined;
   /** Aborts when the run ends. */
   readonly signal: AbortSignal;
 }
@@ -80,20 +84,30 @@ export class ScenarioRunner {
   /** An error for each of the calls of `prepare`, `eventually`, and `inject` that have not returned. */
   readonly #openCalls = new Set<TestError>();
   /** Set during `prepare`. Nested and concurrent calls share one period without faults. */
-  #preparation: { calls: number; readonly startNs: number; readonly begun: Promise<void> } | undefined;
+  #preparation:
+    | { calls: number; readonly startNs: number; readonly statements: number; readonly begun: Promise<void> }
+    | undefined;
   /** Undefined until it is known. */
   #hasFixedPrepare: boolean | undefined;
   #hasEnded = false;
+  /** The statements that preceded the scenario, or were sent during `prepare`. */
+  #skippedStatements: number;
+  #message: string | undefined;
 
   constructor(options: RunnerOptions) {
     this.#options = options;
+    this.#skippedStatements = options.holds.statements;
     this.#holds = new ScenarioHolds(options.holds);
     this.#requests = new RequestWatch(
       () => this.#nowNs,
       () => !this.#hasEnded && options.scope.isCurrent(),
       options.signal,
     );
-    this.#requests.onRequest = options.scope.requested;
+    this.#requests.onRequest = () => {
+      options.scope.requested?.();
+      if (this.#preparation === undefined)
+        options.onCounts?.({ requests: this.#requests.requests.length + 1, statements: this.#statements });
+    };
   }
 
   get activity(): ScenarioActivity {
@@ -101,7 +115,16 @@ export class ScenarioRunner {
     const warnings = [...this.#warnings].slice(0, warningsMax);
     const { hasStoppedNode } = this.#holds;
     const hasFixedPrepare = this.#hasFixedPrepare === true;
-    return { requests, hasOtherTraffic, hasStoppedNode, hasFixedPrepare, eventuallyNs: this.#eventuallyNs, warnings };
+    return {
+      requests,
+      statements: this.#statements,
+      message: this.#message,
+      hasOtherTraffic,
+      hasStoppedNode,
+      hasFixedPrepare,
+      eventuallyNs: this.#eventuallyNs,
+      warnings,
+    };
   }
 
   /** Runs the scenario until its next report. */
@@ -113,6 +136,10 @@ export class ScenarioRunner {
     if (outcome instanceof SpecError) throw outcome;
     this.#resume = resume;
     return { process, ...outcome };
+  }
+
+  get #statements(): number {
+    return Math.max(0, this.#options.holds.statements - this.#skippedStatements);
   }
 
   get #nowNs(): number {
@@ -158,6 +185,7 @@ export class ScenarioRunner {
 
   #fail(error: unknown): void {
     const isPreparing = this.#preparation !== undefined;
+    if (!this.#hasEnded) this.#message = wholeMessageOf(error);
     this.#end(outcomeOf(error, { watch: this.#requests, isPreparing, healedNs: this.#healedNs }));
   }
 
@@ -226,7 +254,12 @@ export class ScenarioRunner {
 
   async #prepare<Result>(work: Work<Result>): Promise<Result> {
     this.#checked(() => checkFunction('prepare', work));
-    this.#preparation ??= { calls: 0, startNs: this.#nowNs, begun: this.#request('prepare') };
+    this.#preparation ??= {
+      calls: 0,
+      startNs: this.#nowNs,
+      statements: this.#statements,
+      begun: this.#request('prepare'),
+    };
     const preparation = this.#preparation;
     preparation.calls++;
     this.#options.holds.isSchedulePaused = true;
@@ -244,6 +277,7 @@ export class ScenarioRunner {
     this.#hasFixedPrepare ??= true;
     this.#options.holds.isSchedulePaused = false;
     this.#requests.forgetSince(preparation.startNs);
+    this.#skippedStatements += this.#statements - preparation.statements;
     this.#preparedNs = this.#nowNs;
     this.#eventuallyNs = undefined;
     this.#healedNs = undefined;

@@ -301,7 +301,7 @@ export class SystemNodes implements Hosting {
     const parts = { test: this.#test, scenario, nodes: this.namedNodes, holds: this.holds, scope };
     const options = { ...parts, clockJumps: this.#clockJumps, signal: this.#closing.signal };
     const { trial } = this.#test.spec;
-    if (trial === undefined) return new ScenarioRunner(options);
+    if (trial === undefined) return new ScenarioRunner({ ...options, onCounts: this.#callbacks?.counted });
     return new ScenarioRunner({
       ...options,
       scenario: async (context) => {

@@ -67,6 +67,7 @@ export async function simulateSession(
     record: (op) => void writes.push(() => outer.record(op)),
     log: (node, time, text) => void writes.push(() => outer.log(node, time, text)),
     nodeChanged: (change) => void writes.push(() => outer.nodeChanged?.(change)),
+    counted: (counts) => void writes.push(() => outer.counted?.(counts)),
     flush() {},
     messagesFromMs: outer.messagesFromMs,
     programSteps: outer.programSteps,

@@ -1,0 +1,106 @@
+/** The terminal summary of an application's run: the failure, its cause, the counts, and one command that repeats it. */
+
+import type { ResultRows } from '../../harness/causes/application-trace.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { displayText, truncate, wrap } from '../../history/display.ts';
+import { alignColumns } from '../explain/field-text.ts';
+import { describeSchemas } from '../explain/schemas.ts';
+import { untestedBy } from '../explain/valid-run.ts';
+import { describeExpected, describeServers, verdictSign, verdictWord } from '../explain/verdict.ts';
+import { limited, SummaryWriter, styleOf, type Terminal } from '../terminal/summary-writer.ts';
+import { causeLines, screenLines } from './cause-text.ts';
+import { diffSideOf, type Failure, failuresOf } from './failures.ts';
+import {
+  type ApplicationRun,
+  describePass,
+  describeRows,
+  describeTest,
+  describeTime,
+  describeWork,
+  warningsOf,
+} from './run-text.ts';
+
+/** A failure keeps this many lines even if its cause fills the screen. The report has all of them. */
+const failureLinesMin = 8;
+const failureLinesMax = 60;
+const lineLengthMax = 1000;
+const cellLengthMax = 40;
+
+/** GitHub Actions would execute a quoted line that starts like this. */
+const workflowCommand = /^\s*(?=::|##\[)/;
+
+/**
+ * Renders the summary, with a trailing newline.
+ *
+ * @param conclusions the lines on what shrinking has shown. A shrunk run leaves out the details of its setup.
+ */
+export function renderApplicationSummary(
+  run: ApplicationRun,
+  terminal: Terminal,
+  conclusions?: readonly string[],
+): string {
+  const { results, spec } = run;
+  const { valid, cause, trace, store, report, seed } = results;
+  const writer = new SummaryWriter(terminal);
+  writer.line(writer.styled('bold', writer.styled(styleOf(valid), `${verdictWord(valid)} ${verdictSign(valid)}`)));
+  if (valid === true) {
+    writer.paragraph(`${describePass(run)}.`, '  ', '  ', 'bold');
+    for (const sentence of untestedBy(results)) writer.paragraph(sentence, '  ');
+  } else for (const line of explanationLines(run, terminal)) writer.line(line.replace(workflowCommand, '$&| '));
+  for (const line of conclusions ?? []) writer.paragraph(line, '  ');
+  for (const warning of warningsOf(results)) writer.paragraph(`Warning: ${warning}`, '  ', '  ', 'yellow');
+  const expected = describeExpected(results);
+  if (expected !== undefined) writer.paragraph(expected, '  ', '  ', 'yellow');
+  writer.line();
+  writer.field('test', [...describeTest(spec), `seed ${seed}`].join(', '));
+  if (conclusions === undefined) {
+    if (results.servers !== undefined) writer.field('server', describeServers(results));
+    for (const line of describeSchemas(results)) writer.field('schema', line);
+    writer.field('time', describeTime(results));
+  }
+  writer.field(conclusions === undefined ? 'counts' : 'shrunk to', describeWork(results));
+  if (store !== null && cause !== undefined && trace !== undefined)
+    writer.unwrappedField('trace', `${store}/trace.txt`);
+  if (store !== null) writer.unwrappedField(report === null ? 'store' : 'report', report ?? store);
+  writer.unwrappedField('reproduce', asTyped(results.reproduce));
+  return writer.toString();
+}
+
+/** Returns the failures, followed by their cause, or otherwise by the trace. */
+function explanationLines(run: ApplicationRun, terminal: Terminal): readonly string[] {
+  const { cause, trace = [], headline } = run.results;
+  const failures = failuresOf(run).map((failure) => failureLines(failure, terminal));
+  const within = (linesMax: number): readonly string[] =>
+    failures.flatMap((lines) => limited(lines, Math.max(4, Math.floor(linesMax / failures.length))));
+  if (cause === undefined) {
+    const context = headline?.context === undefined ? [] : wrap(headline.context, terminal.columns, '  ');
+    const events = trace.length === 0 ? context : ['', '  Trace:', ...trace.map((line) => `  ${line}`)];
+    return [...within(failureLinesMax), ...events];
+  }
+  // The verdict and the gap take a line each.
+  const room = screenLines - 2;
+  const reasons = causeLines(cause, terminal, room - within(failureLinesMin).length);
+  return [...within(Math.max(failureLinesMin, room - reasons.length)), '', ...reasons];
+}
+
+function failureLines({ title, lines, rows, note }: Failure, terminal: Terminal): readonly string[] {
+  const writer = new SummaryWriter(terminal);
+  const quoted = lines.map((line) => {
+    const text = `    ${truncate(line, lineLengthMax)}`.trimEnd();
+    const side = diffSideOf(line, lines);
+    return side === undefined ? text : writer.styled(side === 'added' ? 'green' : 'red', text);
+  });
+  return [
+    ...wrap(`${title}${lines.length === 0 ? '.' : ':'}`, terminal.columns, '  ').map((line) =>
+      writer.styled('bold', line),
+    ),
+    ...quoted,
+    ...(rows === undefined ? [] : rowLines(rows, terminal.columns)),
+    ...(note === undefined ? [] : wrap(displayText(note), terminal.columns, '  ')),
+  ];
+}
+
+function rowLines(rows: ResultRows, columns: number): readonly string[] {
+  const cells = [rows.columns, ...rows.values].map((row) => row.map((cell) => truncate(cell, cellLengthMax)));
+  return [`  ${describeRows(rows)}:`, ...alignColumns(cells).map((line) => truncate(`    ${line}`.trimEnd(), columns))];
+}
