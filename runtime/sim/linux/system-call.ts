@@ -54,6 +54,8 @@ export class SystemCall {
   /** Whether the first argument is a prepared file that no call has changed. */
   readonly isPristine: boolean;
   readonly #channel: Channel;
+  /** An integer that the supervisor has read in advance. It is dropped once the memory may have changed. */
+  #prefetched: { readonly address: number; readonly value: number } | undefined;
 
   constructor({ values, payload }: Frame, channel: Channel) {
     const field = (index: number): number => payload.readDoubleLE(8 * index);
@@ -62,9 +64,10 @@ export class SystemCall {
     this.process = field(6);
     this.isRetry = field(7) === 1;
     this.descriptor = { stream: field(8), inode: field(9), position: field(10), flags: field(11) };
-    this.procPath = payload.toString('utf8', 8 * 13);
+    this.procPath = payload.toString('utf8', 8 * 15);
     this.isPristine = field(12) === 1;
     this.#channel = channel;
+    this.#prefetched = { address: field(13), value: field(14) };
   }
 
   int(index: number): number {
@@ -73,6 +76,11 @@ export class SystemCall {
 
   /** Reads the program's memory. Bytes that cannot be read are zero. */
   read(address: number, length: number): Buffer {
+    if (address === this.#prefetched?.address && length === 4) {
+      const bytes = Buffer.allocUnsafe(length);
+      bytes.writeInt32LE(this.#prefetched.value);
+      return bytes;
+    }
     return Buffer.concat([this.#channel.request('readMemory', [address, length]).payload], length);
   }
 
@@ -89,6 +97,7 @@ export class SystemCall {
 
   /** Writes to the program's memory, unless the address is null. Returns 0, the result of a successful call. */
   write(address: number, bytes: Uint8Array): 0 {
+    this.#prefetched = undefined;
     if (address !== 0) this.#channel.send('writeMemory', [address], bytes);
     return 0;
   }
@@ -109,6 +118,7 @@ export class SystemCall {
 
   /** Lets the kernel execute the call, which must not block, and returns its result. */
   execute(): number {
+    this.#prefetched = undefined;
     return this.#channel.request('execute').values[0];
   }
 

@@ -147,14 +147,41 @@ void report_unmodelled(const struct thread *thread, const char *feature, int err
   send_event(UNMODELLED, 0, error, shared->now, text, strlen(text));
 }
 
-/* The payload of the event CALL. The last five numbers describe the first argument, as if it were a descriptor. */
+/* The payload of the event CALL. */
 struct call_description {
   double arguments[6];
   double process, is_retry;
+  /* These describe the first argument, as if it were a descriptor. */
   double stream, private_inode, position, flags, is_pristine;
+  /* An integer in the program's memory, or the address 0. Sending it saves the simulator a round trip. */
+  double integer_address, integer;
   /* Only the characters are sent. See `forward_proc_call`. */
   char proc_path[2 * PATH_MAX + 1];
 };
+
+/* Returns the address of an option's value or of a length that the call reads, or 0. */
+static uint64_t integer_address_of(const struct call *call) {
+  switch (call->number) {
+    case SYS_accept:
+    case SYS_accept4:
+    case SYS_getsockname:
+    case SYS_getpeername:
+      return call->arguments[2];
+    case SYS_setsockopt:
+      return call->arguments[3];
+    case SYS_getsockopt:
+      return call->arguments[4];
+    default:
+      return 0;
+  }
+}
+
+static void add_integer(const struct thread *thread, struct call_description *call) {
+  uint64_t address = integer_address_of(&thread->call);
+  int32_t integer = 0;
+  if (address != 0 && read_memory(thread, address, &integer, sizeof integer) == sizeof integer) call->integer_address = address;
+  call->integer = integer;
+}
 
 static void announce_call(const struct thread *thread, int copy, const char *proc_path) {
   struct call_description call = {.process = thread->leader->id, .is_retry = thread->is_retry};
@@ -169,6 +196,7 @@ static void announce_call(const struct thread *thread, int copy, const char *pro
       call.position = (int)call.flags & O_APPEND ? status.st_size : lseek(copy, 0, SEEK_CUR);
     }
   }
+  add_integer(thread, &call);
   strcpy(call.proc_path, proc_path);
   size_t length = offsetof(struct call_description, proc_path) + strlen(proc_path);
   send_event(CALL, shared->now, thread->program, thread->call.number, &call, length);

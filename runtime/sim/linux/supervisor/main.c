@@ -23,6 +23,7 @@ static _Noreturn void supervise(void) {
   build_root();
   create_shared_page();
   open_streams();
+  match_processor_settings();
   send_event(READY, atoi(outer_pid), exposes_hardware_random(), 0, call_names, sizeof call_names - 1);
   flush_events();
   serve_commands();

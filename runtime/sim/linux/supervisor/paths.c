@@ -23,12 +23,19 @@ static void locate_absolute(const struct thread *thread, const char *name, char 
   }
 }
 
+/* Reads a string from the thread. Each page must be pinned, so the second is read only if the string reaches it. */
+static void read_name(const struct thread *thread, uint64_t address, char name[PATH_MAX]) {
+  size_t in_first_page = PAGE_SIZE - address % PAGE_SIZE;
+  long length = read_memory(thread, address, name, in_first_page < PATH_MAX ? in_first_page : PATH_MAX - 1);
+  if (length > 0 && memchr(name, 0, length) == NULL) read_memory(thread, address, name, PATH_MAX - 1);
+}
+
 /* Writes the path under which the supervisor reaches a call's file. Returns false if only a descriptor names the file. */
 bool locate(const struct thread *thread, struct operand operand, char place[PLACE_BYTES]) {
   const uint64_t *arguments = thread->call.arguments;
   char name[PATH_MAX] = "";
   int descriptor = operand.descriptor == NO_ARGUMENT ? AT_FDCWD : (int)arguments[operand.descriptor];
-  if (operand.path != NO_ARGUMENT) read_memory(thread, arguments[operand.path], name, sizeof name - 1);
+  if (operand.path != NO_ARGUMENT) read_name(thread, arguments[operand.path], name);
   for (size_t length = strlen(name); length > 1 && name[length - 1] == '/';) name[--length] = '\0';
   const char *separator = name[0] == '\0' ? "" : "/";
   if (name[0] == '/') locate_absolute(thread, name, place);
@@ -71,7 +78,7 @@ static bool read_path(const struct thread *thread, const struct path_call *call,
   const struct call *made = &thread->call;
   char name[PATH_MAX] = "";
   if (call->use != LISTED) {
-    read_memory(thread, made->arguments[call->has_descriptor ? 1 : 0], name, sizeof name - 1);
+    read_name(thread, made->arguments[call->has_descriptor ? 1 : 0], name);
     // An empty name stands for the descriptor, which was reported when it was opened.
     if (name[0] == '\0') return false;
   }

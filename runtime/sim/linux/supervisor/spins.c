@@ -11,7 +11,9 @@
 #include <time.h>
 
 enum {
-  TICK_MICROSECONDS = 4000,
+  /* A tick wakes even an idle supervisor, and most programs never spin. Ticks become frequent only at a machine's first spin. */
+  TICK = 32 * MILLISECOND,
+  TICK_AFTER_SPIN = 4 * MILLISECOND,
   /* The CPU time without a stop after which a thread is probed. It doubles after each probe. */
   FIRST_PROBE = 24 * MILLISECOND,
   FIRST_PROBE_AFTER_SPIN = MILLISECOND,
@@ -27,6 +29,8 @@ enum {
 
 SAVED int compute_limit_seconds;
 
+SAVED static bool has_seen_spin;
+
 /* The states of the thread during one pass through the loop. */
 static struct loop_state {
   uint64_t registers, stack_pointer, instruction;
@@ -36,9 +40,13 @@ static void ignore_tick(int signal_number) {
   (void)signal_number;
 }
 
+static int64_t tick_duration(void) {
+  return has_seen_spin ? TICK_AFTER_SPIN : TICK;
+}
+
 /* The timer only interrupts waitpid. */
 void start_spin_timer(void) {
-  struct timeval tick = {0, TICK_MICROSECONDS};
+  struct timeval tick = {0, tick_duration() / MICROSECOND};
   sigaction(SIGALRM, &(struct sigaction){.sa_handler = ignore_tick}, NULL);
   setitimer(ITIMER_REAL, &(struct itimerval){tick, tick}, NULL);
 }
@@ -140,6 +148,8 @@ static int find_spin(struct thread *thread, int length_max) {
     length = record_loop(thread, length_max, &status);
     if (length == 0 || hash_writable_memory(thread) != memory) return status;
     thread->last_spin = hash_instructions(length);
+    has_seen_spin = true;
+    start_spin_timer();
   }
   for (int remaining = choose_place(thread, length); remaining > 0; remaining--) step(thread, &status);
   return SPINNING;
@@ -206,7 +216,7 @@ int run_to_next_stop(struct thread *thread) {
     if (status == TIMER_TICK) {
       if (ticks++ == 0) started = cpu_time_of(thread);
       int64_t used = cpu_time_of(thread) - started;
-      bool is_blocked = used < SECOND && ticks * TICK_MICROSECONDS * MICROSECOND > limit * BLOCKED_TICK_RATIO;
+      bool is_blocked = used < SECOND && ticks * tick_duration() > limit * BLOCKED_TICK_RATIO;
       if (used > limit || is_blocked) report_hang(thread, is_blocked);
       if (used < probe_after) continue;
       status = interrupt(thread, length_max);

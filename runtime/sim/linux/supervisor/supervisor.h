@@ -481,5 +481,6 @@ bool has_script_ended(const struct thread *thread, size_t *remaining, long *resu
 void copy_clock_code(char *page);
 void virtualize_processor(struct thread *thread, uint64_t vdso);
 bool exposes_hardware_random(void);
+void match_processor_settings(void);
 void replace_with_getrandom(const struct thread *thread, uint64_t address, size_t length);
 bool emulate_instruction(struct thread *thread);

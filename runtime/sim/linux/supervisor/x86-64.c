@@ -481,11 +481,18 @@ bool is_safe_to_step(const struct thread *thread) {
   return (uint16_t)bytes != SYSCALL_INSTRUCTION && first != PUSHF && first != POPF && first != INT3;
 }
 
+/* Applies to the supervisor itself. Returns false if the processor cannot trap CPUID. */
+static bool allow_cpuid(bool is_allowed) {
+  return syscall(SYS_arch_prctl, ARCH_SET_CPUID, (long)is_allowed) == 0;
+}
+
 /* Hides the instructions that return random numbers or that can fail at random, and the number of the core. */
 static void emulate_cpuid(struct user_regs_struct *r) {
   const uint32_t core_number = 0xff000000, transactional_memory = 1 << 4 | 1 << 11, read_core_number = 1 << 22;
   uint32_t leaf = r->rax, a, b, c, d;
+  allow_cpuid(true);
   __cpuid_count(leaf, r->rcx, a, b, c, d);
+  allow_cpuid(false);
   if (leaf == 1) b &= ~core_number, c &= ~bit_RDRND;
   if (leaf == 7) b &= ~(bit_RDSEED | transactional_memory), c &= ~read_core_number;
   if (leaf == 0xb || leaf == 0x1f) d = 0;
@@ -499,9 +506,17 @@ bool exposes_hardware_random(void) {
   if (is_known) return is_exposed;
   __cpuid(1, a, b, c, d);
   // Even allowing CPUID fails on such a processor.
-  is_exposed = c & bit_RDRND && syscall(SYS_arch_prctl, ARCH_SET_CPUID, 1) < 0;
+  is_exposed = c & bit_RDRND && !allow_cpuid(true);
   is_known = true;
   return is_exposed;
+}
+
+/*
+ * Makes CPUID fault in the supervisor, as it does in the programs. Otherwise the kernel would write a model-specific register at
+ * each switch between them, which in a virtual machine takes a third of the time of a stop.
+ */
+void match_processor_settings(void) {
+  if (!exposes_hardware_random()) allow_cpuid(false);
 }
 
 /* Called at a segmentation fault. Returns false if it is the program's own. */
