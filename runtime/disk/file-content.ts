@@ -41,8 +41,10 @@ export class FileContent {
   /**
    * Returns content that is already durable. It shares the memory of `bytes`, which must not change afterwards.
    * A page of zeros may be a hole or preallocated, so it counts as allocated but never written.
+   *
+   * @param size If larger than `bytes`, the rest is zeros.
    */
-  static durable(bytes: Uint8Array): FileContent {
+  static durable(bytes: Uint8Array, size = bytes.length): FileContent {
     const content = new FileContent();
     for (const { page, at, count } of slices(0, bytes.length)) {
       const view = new Uint8Array(bytes.buffer, bytes.byteOffset + at, count);
@@ -50,7 +52,8 @@ export class FileContent {
       else if (count === pageBytes) content.#pages.set(page, view);
       else content.#writable(page).set(view);
     }
-    content.#size = bytes.length;
+    for (let page = Math.ceil(bytes.length / pageBytes); page * pageBytes < size; page++) content.#reserved.add(page);
+    content.#size = size;
     content.sync();
     return content;
   }

@@ -51,6 +51,24 @@ function readRangeDirectly(place: string, offset: number, length: number): Buffe
   return withOpenFile(place, 'r', (fd) => bytes.subarray(0, readSync(fd, bytes, 0, length, offset)));
 }
 
+const zeroChunk = Buffer.alloc(16 * pageBytes);
+
+/** Reads a file, but may omit whole pages of zeros at its end. A preallocated log, such as etcd's of 64 MB, has little else. */
+export const readUsedPart = taped(readUsedPartDirectly);
+
+function readUsedPartDirectly(place: string, size: number): Buffer {
+  const chunk = Buffer.allocUnsafe(zeroChunk.length);
+  let end = size;
+  withOpenFile(place, 'r', (fd) => {
+    while (end % pageBytes === 0 && end >= chunk.length) {
+      readSync(fd, chunk, 0, chunk.length, end - chunk.length);
+      if (!chunk.equals(zeroChunk)) return;
+      end -= chunk.length;
+    }
+  });
+  return readRangeDirectly(place, 0, end);
+}
+
 /** Gives a file the size and some pages of `content`. It is not taped, because no shared boot has a fault. */
 export function patchFile(place: string, content: FileContent, pages: readonly number[]): void {
   const { size } = statSync(place);

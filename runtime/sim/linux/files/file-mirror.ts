@@ -11,8 +11,8 @@ import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { type Attributes, type Disk, File, Folder, type Node, Special } from '../../../disk/disk.ts';
 import { type ByteRange, FileContent, pageBytes } from '../../../disk/file-content.ts';
 import { addDurableEntry, attributesOf, isOnDisk } from '../../machine/files/simulated-disk.ts';
-import { lstatSync, readdirSync, readFileSync, readlinkSync, statSync } from '../checkpoint/taped-files.ts';
-import { patchFile, readRange, withAccess } from './file-access.ts';
+import { lstatSync, readdirSync, readlinkSync, statSync } from '../checkpoint/taped-files.ts';
+import { patchFile, readRange, readUsedPart, withAccess } from './file-access.ts';
 import { Rollback } from './rollback.ts';
 import { isBelowOverlay, type RootFolder } from './root-folder.ts';
 
@@ -88,10 +88,11 @@ export class FileMirror {
     if (!stats.isFile()) return new Special(attributes, stats.isSymbolicLink() ? readlinkSync(place) : '', 0);
     const known = this.#filesByInode.get(this.#files.identityOf(stats));
     if (known !== undefined) return known;
+    const size = Number(stats.size);
     // Only a file of the real machine can stay unreadable, and programs cannot change that either.
-    const bytes = orUndefined(() => withAccess(place, () => readFileSync(place)));
+    const bytes = orUndefined(() => readUsedPart(place, size));
     if (bytes === undefined) return undefined;
-    const file = new File(attributes, FileContent.durable(bytes));
+    const file = new File(attributes, FileContent.durable(bytes, size));
     if (!(isBelowOverlay(stats) && stats.nlink > 1)) this.#filesByInode.set(this.#files.identityOf(stats), file);
     return file;
   }
