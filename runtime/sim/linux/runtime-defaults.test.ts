@@ -17,6 +17,7 @@ test.each([
   [['/opt/java', '-XX:+UseG1GC'], { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=4' }, /^$/],
   [['/opt/bun', 'index.ts'], {}, /useConcurrentJIT=0/],
   [['/opt/bun'], { BUN_JSC_useConcurrentJIT: '1' }, /^$/],
+  [['/opt/node'], {}, /^--no-concurrent-recompilation --interrupt-budget=.* --invocation-count-for-turbofan=/],
   [['/opt/node', '--concurrent-recompilation'], {}, /^$/],
   [['/opt/server', '--node', 'java'], {}, /^$/],
 ])('%j with %j gets only the defaults that it has not chosen', (command, env, expected) => {

@@ -19,6 +19,8 @@ interface RuntimeDefault {
   /** Matches a choice of the user in a command, a script, or a variable. */
   readonly choice: RegExp;
   readonly setting: string;
+  /** Further settings that `apply` makes. */
+  readonly implied?: readonly string[];
   /** Returns undefined if it cannot apply the setting. */
   apply(launch: NativeLaunch, setting: string, root: RootFolder): NativeLaunch | undefined;
 }
@@ -26,6 +28,15 @@ interface RuntimeDefault {
 const pythonFolder = '/.ftest/python';
 
 const java = /\b(?:java|mvnw?|gradlew?|JAVA_HOME)\b/;
+
+/**
+ * These make V8 wait 20 times as long before it optimizes a function, which saves a fifth of a large application's start. The
+ * option's name depends on the release of Node.js, and V8 would print an error for an unknown one.
+ */
+const laterOptimization = [
+  { option: '--interrupt-budget=1350000', majorMin: 0, majorMax: 20 },
+  { option: '--invocation-count-for-turbofan=60000', majorMin: 21, majorMax: 26 },
+];
 
 const defaults: readonly RuntimeDefault[] = [
   { program: java, choice: /Tiered|-Xint|-Xcomp/, setting: '-XX:TieredStopAtLevel=1', apply: withJavaOption },
@@ -40,6 +51,9 @@ const defaults: readonly RuntimeDefault[] = [
     program: /\b(?:node|npm|npx|yarn|pnpm)\b(?![-.])/,
     choice: /concurrent.recompilation|--single.threaded|--jitless|--interrupt.budget|--invocation.count/,
     setting: '--no-concurrent-recompilation',
+    implied: laterOptimization.map(
+      ({ option, majorMin, majorMax }) => `${option} (Node.js ${majorMin || 'up'} to ${majorMax})`,
+    ),
     apply: withNodeOption,
   },
   { program: /\bbunx?\b/, choice: /useConcurrentJIT/, setting: 'BUN_JSC_useConcurrentJIT=0', apply: withVariable },
@@ -67,11 +81,11 @@ export function withRuntimeDefaults(
   const choices = [...args, script, ...Object.entries(env).flat()].join('\n');
   const settings: string[] = [];
   let changed = launch;
-  for (const { program, choice, setting, apply } of defaults) {
+  for (const { program, choice, setting, implied = [], apply } of defaults) {
     const next = program.test(commands) && !choice.test(choices) ? apply(changed, setting, root) : undefined;
     if (next === undefined) continue;
     changed = next;
-    settings.push(setting);
+    settings.push(setting, ...implied);
   }
   return [changed, settings];
 }
@@ -88,13 +102,9 @@ function withJavaOption(launch: NativeLaunch, option: string): NativeLaunch {
 
 const nodeFolder = '/.ftest/node';
 
-/**
- * Makes V8 wait 20 times as long before it optimizes a function, which saves a fifth of a large application's start. The
- * option's name depends on the release, and V8 would print an error for an unknown one.
- */
-const laterOptimization = `const major = parseInt(process.versions.node);
-const option = major <= 20 ? '--interrupt-budget=1350000' : '--invocation-count-for-turbofan=60000';
-if (major <= 26) require('v8').setFlagsFromString(option);
+const laterOptimizationCode = `const major = parseInt(process.versions.node);
+for (const { option, majorMin, majorMax } of ${JSON.stringify(laterOptimization)})
+  if (major >= majorMin && major <= majorMax) require('v8').setFlagsFromString(option);
 `;
 
 /**
@@ -105,7 +115,7 @@ function withNodeOption(launch: NativeLaunch, option: string, root: RootFolder):
   const { file, args, env } = launch;
   const options = [option, `--require=${nodeFolder}/hide-options.cjs`];
   const hiding = `process.execArgv = process.execArgv.filter((each) => !${JSON.stringify(options)}.includes(each));\n`;
-  root.write(`${nodeFolder}/hide-options.cjs`, hiding + laterOptimization);
+  root.write(`${nodeFolder}/hide-options.cjs`, hiding + laterOptimizationCode);
   if (basename(file) === 'node') return { ...launch, args: [...options, ...args] };
   const node = env.PATH?.split(delimiter)
     .map((folder) => `${folder}/node`)
