@@ -26,7 +26,7 @@ import type { Session } from '../progress.ts';
 import { perform, type TestedRun } from '../runs/perform.ts';
 import { rerunStored, type StoreOptions } from '../runs/stored-run.ts';
 import { type Explanation, type FindingContext, FindingExplainer } from './finding-explainer.ts';
-import { answer, type WorkerRequest } from './worker-requests.ts';
+import { type AttemptReport, answer, type WorkerRequest } from './worker-requests.ts';
 
 /** A pool of worker threads that run jobs until it is closed. */
 export interface Workers extends Pool<WorkerRequest, JobReport | RecordedSchedule> {
@@ -93,18 +93,21 @@ function shrinkerOf(
     }
   };
   const isOver = (): boolean => signal.aborted || performance.now() >= endMs;
+  const recordings = new WeakMap<TestSpec, RecordedSchedule | undefined>();
   return {
     width: workers.width,
     isOver,
     workloadForExplicitOps: (name) => workloadForExplicitOps(name, finding.spec, registry),
-    record: async (spec) => (await runBeforeDeadline({ record: spec })) as RecordedSchedule | undefined,
+    record: async (spec) =>
+      recordings.get(spec) ?? ((await runBeforeDeadline({ record: spec })) as RecordedSchedule | undefined),
     attempt: (specs, seeds) =>
       Promise.all(
         specs.map(async (spec) => {
           if (!isSupported(spec, registry)) return undefined;
           if (finding.spec.schedule && delaysPastHeal(spec) && !delaysPastHeal(finding.spec)) return undefined;
           const job = { spec, runs: seeds, before: 0, wanted: finding.violation };
-          const report = (await runBeforeDeadline({ job })) as JobReport | undefined;
+          const report = (await runBeforeDeadline({ job })) as AttemptReport | undefined;
+          for (const found of report?.findings ?? []) recordings.set(found.spec, report?.recorded);
           // A half-open connection would be another cause of the same symptom.
           return report?.findings.find(
             ({ violation }) => !violation.hasHalfOpenConnection || finding.violation.hasHalfOpenConnection,

@@ -7,10 +7,34 @@ import { performUnwatched } from '../runs/perform.ts';
 
 export type WorkerRequest = { readonly job: Job } | { readonly record: TestSpec };
 
+export interface AttemptReport extends JobReport {
+  /** The schedule of the last run, which has the wanted violation. Present only for simulated programs. */
+  readonly recorded?: RecordedSchedule | undefined;
+}
+
+/** Recording every attempt is much cheaper than repeating a run of programs in order to record it. */
+async function runRecordedJob(job: Job, perform: Perform, registry: Registry): Promise<AttemptReport> {
+  let recorder: ScheduleRecorder | undefined;
+  const performRecorded: Perform = (spec, journal) => {
+    recorder = new ScheduleRecorder(spec);
+    return perform(spec, {
+      ...journal,
+      record(op) {
+        recorder?.record(op);
+        journal.record(op);
+      },
+    });
+  };
+  const report = await runJob(job, performRecorded, registry);
+  return report.findings.length === 0 ? report : { ...report, recorded: recorder?.schedule() };
+}
+
 export async function answer(request: WorkerRequest, registry: Registry): Promise<JobReport | RecordedSchedule> {
   if ('job' in request) {
+    const { job } = request;
     const perform: Perform = async (spec, journal) => (await performUnwatched(spec, registry, journal)).results;
-    return runJob(request.job, perform, registry);
+    const isShrinkingPrograms = job.wanted !== undefined && job.spec.simulator !== undefined;
+    return (isShrinkingPrograms ? runRecordedJob : runJob)(job, perform, registry);
   }
   const recorder = new ScheduleRecorder(request.record);
   // If a node throws, the schedule up to that point is still useful.

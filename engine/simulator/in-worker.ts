@@ -4,7 +4,7 @@
  */
 
 import { statSync } from 'node:fs';
-import { Worker } from 'node:worker_threads';
+import { isMainThread, Worker } from 'node:worker_threads';
 import { ProgramHung } from '../../harness/diagnostics/failures.ts';
 import type { Execution, Session } from '../../harness/run/interfaces.ts';
 import { stepLimitS } from '../../harness/run/step-limit.ts';
@@ -20,8 +20,11 @@ interface Simulator {
   readonly progress: Int32Array;
 }
 
-/** Idle workers keep their compiled code for this long. They do not keep the process alive. */
-const idleMsMax = 10_000;
+/**
+ * Idle workers keep their compiled code for this long. They do not keep the process alive. A thread of a search often waits
+ * while another restarts a large application, and its workers end with it.
+ */
+const idleMsMax = isMainThread ? 10_000 : 60_000;
 
 /** The idle workers, each with the conditions under which it can be used again. */
 const idle = new Map<Simulator, { readonly key: string; readonly expiry: NodeJS.Timeout }>();
