@@ -55,6 +55,11 @@ describe.skipIf(!hasPython)('with a system that boots slowly', () => {
     expect(await countDistinct(scenario, options)).toEqual({ counts: [2, 7, 7], notices: [] });
   });
 
+  test('every run boots if checkpoints are turned off', async () => {
+    const scenario = async ({ get }) => [await get('/token')];
+    expect(await countDistinct(scenario, { checkpoints: false })).toEqual({ counts: [5], notices: [] });
+  });
+
   test('a prepare that uses random is not shared', async () => {
     const scenario = async ({ get, prepare, random }) => [await prepare(() => random.uint32()), await get('/token')];
     expect(await countDistinct(scenario)).toEqual({ counts: [5, 2], notices: [] });
@@ -82,11 +87,29 @@ describe.skipIf(!hasPython)('with a system that boots slowly', () => {
     expect(repeated).toMatchObject({ valid: false, history: shrunk.history, boot: { bootSeed: 3, bootPrepare: true } });
   });
 
-  const search = (workers) =>
-    ftest('explore', ...increments, '--nemesis', 'pause', '--seed', '1', '--rounds', '1', '--workers', workers);
+  const search = (workers, ...flags) =>
+    ftest(
+      'explore',
+      ...increments,
+      '--nemesis',
+      'pause',
+      '--seed',
+      '1',
+      '--rounds',
+      '1',
+      '--workers',
+      workers,
+      ...flags,
+    );
 
   test.runIf(isThorough)('a search finds the bug from a checkpoint', async () => {
     expect((await search('1')).findings[0].shrunk.boot).toBeDefined();
+  });
+
+  test.runIf(isThorough)('neither a search nor shrinking uses a checkpoint with --no-checkpoints', async () => {
+    const [{ shrunk }] = (await search('1', '--no-checkpoints')).findings;
+    const again = await ftest('shrink', shrunk.store, ...config, '--no-report', '--no-checkpoints');
+    expect([shrunk.boot, again.shrunk.boot]).toEqual([undefined, undefined]);
   });
 
   test.runIf(isThorough)('a search has the same finding with any number of workers', async () => {

@@ -62,7 +62,7 @@ export async function describeFailure<State, Config, B extends Body, D extends D
     return undefined;
   }
   const isSimulated = spec !== undefined && capabilitiesOf(spec.runtime).deterministic;
-  const { target, workload, nemesis = [], config, report, source, signal } = test;
+  const { target, workload, nemesis = [], config, report, source, checkpoints, signal } = test;
   // No command line can name a part that was passed by value.
   const isByValue = [target, workload, ...nemesis].some((part) => typeof part === 'object');
   const [unknown] = all.unknownRuns;

@@ -52,7 +52,7 @@ export async function explore<State, Config, B extends Body, D extends Descripti
   const [session, fields] = splitControls(input);
   const prepared = await prepareTest('explore', fields);
   return withCheckpoints(prepared.spec, prepared.registry, (isAvailable) =>
-    searchAndShrink(prepared, session, isAvailable),
+    searchAndShrink(prepared, session, isAvailable && prepared.options.checkpoints),
   );
 }
 

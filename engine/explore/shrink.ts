@@ -81,7 +81,7 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
     return { shrunk: shrunk.stored.outcome!.results, schedule: shrunk.stored.schedule, hitRate: shrunk.small.hitRate! };
   }
   const { small, stored } = await withCheckpoints(spec, registry, async () => {
-    const finding = { spec, violation, cost: run.results?.cost };
+    const finding = { spec, violation, cost: options.checkpoints ? run.results?.cost : undefined };
     const workers = startWorkers(availableParallelism(), isLocal ? registry : undefined);
     const small = await shrinkFinding(finding, workers, registry, options.forMs, session.signal).finally(() =>
       workers.close(),

@@ -48,7 +48,8 @@ export async function simulatedMode(
     queued: { breadth: 16, jobsPerBlock: 8 },
     workers,
     async shrink(finding, reported) {
-      const small = await shrinkFinding(finding, workers, registry, shrinkForMs, session.signal);
+      const cost = hasCheckpoints ? finding.cost : undefined;
+      const small = await shrinkFinding({ ...finding, cost }, workers, registry, shrinkForMs, session.signal);
       if (hasKnownCause(finding, small, reported)) return undefined;
       const followsInvariant = !options.keepGoing && reported.length > 0;
       return { small, stored: await storeFinding({ ...small, followsInvariant }, registry, options, session) };

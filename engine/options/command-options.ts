@@ -180,6 +180,15 @@ export const commandOptions = {
       explore: { group: 'Search' },
     },
   },
+  checkpoints: {
+    flags: '--no-checkpoints',
+    type: types.flag,
+    group: 'Seeds and repetition',
+    help: 'boot simulated servers in every run, unless the run already has a boot seed',
+    default: true,
+    commands: ['test', 'explore', 'shrink'],
+    variants: { explore: { group: 'Search' } },
+  },
   expect: {
     flags: '--expect <kind>',
     type: types.oneOf(['violation', 'limit']),

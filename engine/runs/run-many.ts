@@ -85,7 +85,8 @@ export async function runMany<State, Config, B extends Body, D extends Descripti
   const stopReceiving = receiveBroadcasts(options.quiet ? [] : ['notice'], session.emit);
   const { tally, firstFailure } = await withCheckpoints(spec, subject.registry, (isAvailable) => {
     const isLongEnough = (options.runs ?? seeds.runs) >= sharingRunsMin;
-    const sharesBoots = isAvailable && isLongEnough && mayShareBoot(spec) && options.queue === undefined;
+    const isAllowed = options.checkpoints && mayShareBoot(spec) && options.queue === undefined;
+    const sharesBoots = isAvailable && isLongEnough && isAllowed;
     const runsOptions = { ...options, runs: seeds.runs, series, sharesBoots, onOutcome, scenarioRuns };
     return search({ ...subject, spec }, runsOptions, session);
   })

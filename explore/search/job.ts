@@ -52,7 +52,7 @@ export interface Finding {
   readonly violation: Violation;
   /** When the invariant broke, if that is the violation. */
   readonly brokenAtNs?: number;
-  /** The cost of the run, if it is known. */
+  /** The cost of the run. Without it, shrinking does not give the run a boot seed. */
   readonly cost?: RunCost | undefined;
   /** The run itself, if it was in real time and therefore cannot be repeated exactly. */
   readonly recording?: Recording;
