@@ -101,6 +101,7 @@ export async function describeFailure<State, Config, B extends Body, D extends D
           store,
           report,
           source,
+          checkpoints,
           forMs: shrinkForMs,
           signal,
         },
