@@ -1,7 +1,10 @@
 /** Tests what the commands print and store for a scenario that fails. */
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { describeFailure } from '../engine/fault-test.ts';
+import { defineScenario, defineTarget } from '../index.ts';
 import { protocolVocabulary } from '../reports/testing/sample-application.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
@@ -48,16 +51,32 @@ test.for([
   expect((stdout + stderr).match(/.*stock: 4.*/g)).toEqual(['    -   stock: 4']);
   expect(stdout).toContain(`${requests} requests, ${2 * requests} statements, and no faults`);
   expect(stdout.match(/ shop --/g)).toHaveLength(1);
-  expect(stdout + stderr + report().replace(/<details><summary>Source.*?<.details>/s, '')).not.toMatch(protocolVocabulary);
+  expect(stdout + stderr + report().replace(/<details><summary>Source.*?<.details>/s, '')).not.toMatch(
+    protocolVocabulary,
+  );
   const hasSource = !command.includes('--no-source');
   expect([existsSync(latest('excerpts.json')), report().includes('apiToken')]).toEqual([hasSource, hasSource]);
   expect(report()).not.toContain('swordfish');
 });
 
-test('report shows the stored source code unless it is turned off', async () => {
+test('a stored run can be checked, and reported with or without its source code', async () => {
   await ftest(shop);
+  const { stdout } = await ftest('check store/latest');
+  expect(stdout.match(/Scenario failed/g)).toHaveLength(1);
+  expect(stdout).not.toMatch(protocolVocabulary);
   await ftest('report store/latest --no-source');
   expect(report()).not.toContain('apiToken');
   await ftest('report store/latest');
   expect(report()).toContain('apiToken');
+});
+
+test('scenarioTest fails with one message and the seed that repeats it', async () => {
+  const plan = () => ({ command: ['node', join(cwd, 'server.cjs')] });
+  const target = defineTarget({ name: 'shop', clientPorts: [80], plan });
+  const workload = defineScenario('scenario', () => expect([3]).toEqual([4]));
+  const options = { target, workload, runtime: 'sim', nodes: 1, seed: 7, store: join(cwd, 'store'), source: false };
+  const message = await describeFailure(options, 60_000);
+  expect(message.match(/^ +- +4$/gm), message).toHaveLength(1);
+  expect(message.match(/reproduce .*/g)).toEqual(['reproduce this test with seed: 7']);
+  expect(message).not.toMatch(protocolVocabulary);
 });

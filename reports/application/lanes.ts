@@ -45,6 +45,7 @@ export function laneTraceOf({ titles, steps, cause, isNotable }: ExplainedSteps,
       // The statement itself follows its release.
       summary:
         step.kind === 'release' ? '' : getOrInsert(summaries, step.text, () => shortRequest(step.text, summaryLength)),
+      result: cause?.steps.find((each) => each.index === index)?.result,
       lockWait: step.waitedForLock && { to: lastStepBeforeResponse(steps, index) },
       isCause: letters.has(index),
       isFolded: !unfolded.has(index),

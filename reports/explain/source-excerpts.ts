@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
-import { maskCredentials } from '../../harness/secrets/secrets.ts';
+import { maskCode } from '../../harness/secrets/code-secrets.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { truncate } from '../../history/display.ts';
 import type { Excerpt, Excerpts } from '../html/lane-trace.ts';
@@ -30,9 +30,7 @@ export function readExcerpts(locations: readonly string[]): Excerpts {
     const line = Number(number);
     if (line > all.length) continue;
     const firstLine = Math.max(1, line - contextLines);
-    const lines = all
-      .slice(firstLine - 1, line + contextLines)
-      .map((text) => truncate(maskCredentials(text), lineLengthMax));
+    const lines = all.slice(firstLine - 1, line + contextLines).map((text) => truncate(maskCode(text), lineLengthMax));
     excerpts[location] = { firstLine, line, lines };
   }
   return excerpts;

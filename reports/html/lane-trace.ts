@@ -12,6 +12,8 @@ export interface LaneStep {
   readonly label?: string | undefined;
   /** The text in the lane. */
   readonly summary: string;
+  /** The part of the response that the lane shows. Default: its start. */
+  readonly result?: string | undefined;
   readonly text: string;
   /** The values of `$1`, `$2`, and so on. */
   readonly parameters?: readonly string[] | undefined;

@@ -11,7 +11,8 @@ import { scrollable, table } from '../html/page.ts';
 import { facts } from '../html/shell.ts';
 import { describeRequests } from './races-text.ts';
 
-const valueLengthMax = 400;
+const valueLengthMax = 2000;
+const unfoldedLengthMax = 90;
 
 export const kindBadge = ({ kind, fails }: ReportedRace): Markup =>
   markup`<span class="count${fails ? ' wrong' : ''}">${kind}</span>`;
@@ -41,8 +42,12 @@ export function findingView(finding: ReportedRace, viewer: LaneView, isSimulated
   ]}</article>`;
 }
 
-const valueView = (value: Json | undefined): Part =>
-  value === undefined ? null : markup`<code>${displayText(truncate(JSON.stringify(value), valueLengthMax))}</code>`;
+function valueView(value: Json | undefined): Part {
+  if (value === undefined) return null;
+  const text = displayText(truncate(JSON.stringify(value), valueLengthMax));
+  if (text.length <= unfoldedLengthMax) return markup`<code>${text}</code>`;
+  return markup`<details><summary><code>${truncate(text, unfoldedLengthMax / 2)}</code></summary><code>${text}</code></details>`;
+}
 
 function differenceView({ table: name, inserted, rows }: TableDifference, runName: string): Markup {
   const all = rows.flatMap(({ before, actual, serial }) => Object.keys({ ...before, ...actual, ...serial }));

@@ -2,7 +2,8 @@
 
 import { AssertionError } from 'node:assert';
 import { inspect, stripVTControlCharacters } from 'node:util';
-import { maskCredentials, maskSecrets } from '../../harness/secrets/secrets.ts';
+import { maskCode } from '../../harness/secrets/code-secrets.ts';
+import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import { truncate } from '../../history/display.ts';
 import { describeError } from '../with-timeout.ts';
 import { StillFailing } from './errors.ts';
@@ -12,7 +13,7 @@ const lengthMax = 8000;
 /** The first line is prose, in which a word such as `password:` need not precede a secret. The others often quote data. */
 export function wholeMessageOf(error: unknown): string {
   const text = maskSecrets(stripVTControlCharacters(withDiff(error))).trim();
-  return truncate(text.replace(/\n.*/s, maskCredentials), lengthMax);
+  return truncate(text.replace(/\n.*/s, maskCode), lengthMax);
 }
 
 function withDiff(error: unknown): string {

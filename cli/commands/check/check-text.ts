@@ -20,7 +20,7 @@ import { type History, okCode } from '../../../history/history.ts';
 import { mapOf, type Value } from '../../../history/value.ts';
 import type { HistoryChecker } from '../../../history-check/history-checker.ts';
 import { describeOpenPairs } from '../../../history-check/proof.ts';
-import { alignColumns } from '../../../reports/explain/field-text.ts';
+import { alignColumns, isRecord } from '../../../reports/explain/field-text.ts';
 import { describeToleratedLosses, verdictWord } from '../../../reports/explain/verdict.ts';
 
 /** The words that name a property and its violation. */
@@ -53,8 +53,11 @@ export function describeChecked(
   const objectPhrase = isObject ? ` on ${withArticle(workload)}${isDetected ? ' (detected)' : ''}` : '';
   const checkPhrase = workload === null ? '' : `, checked for ${wording.property} in ${checked.checkMs} ms`;
   const times = `read in ${checked.parseMs} ms${checkPhrase}`;
-  const lines = [`${file}: ${verdictWord(valid)}, ${plural(ops, 'op')}${objectPhrase}, ${times}`];
-  const headlineLines = headline === undefined ? [] : [`  ${headline.line}.`];
+  // The ops of a scenario only resume it, and its headline only shortens its reason.
+  const isScenario = isRecord(evidence.checkers) && 'scenario' in evidence.checkers;
+  const extent = isScenario ? `scenario ${workload}` : `${plural(ops, 'op')}${objectPhrase}, ${times}`;
+  const lines = [`${file}: ${verdictWord(valid)}, ${extent}`];
+  const headlineLines = headline === undefined || isScenario ? [] : [`  ${headline.line}.`];
   if (quiet) return displayText(valid === true && reason !== undefined ? `${lines[0]}: ${reason}` : lines[0]!);
   if (recorded !== undefined && recorded !== valid) {
     lines.push(

@@ -4,7 +4,7 @@
  */
 
 import type { LaneBand, LaneTrace, StepRange } from '../../html/lane-trace.ts';
-import { button, type Child, element, svg } from '../elements.ts';
+import { type Child, element, svg } from '../elements.ts';
 import { causesOf } from './causes.ts';
 import { columnsOf, extentsOf } from './columns.ts';
 
@@ -140,21 +140,31 @@ export class StepTable {
 
   #contentOf(index: number): readonly Child[] {
     const { steps, lanes } = this.#trace;
-    const { lane, label, summary, response, source } = steps[index]!;
+    const { lane, label, summary, response, result = response, source } = steps[index]!;
     const note = this.#causes.has(index) ? ', highlighted' : '';
     return [
       element('span', { class: 'hidden' }, `Step ${index + 1}${note}, ${lanes[lane]}: `),
-      label && element('b', {}, `${label} `),
-      element('code', {}, summary),
-      response && response !== summary ? element('small', {}, `→ ${response.slice(0, 200)}`) : undefined,
+      element('span', { class: 'step-text' }, label && element('b', {}, `${label} `), element('code', {}, summary)),
+      result && result !== summary ? element('small', {}, `→ ${result.slice(0, 200)}`) : undefined,
       source && element('small', {}, source.split('/').at(-1)),
     ];
   }
 
+  /** Each column has the number of its own folded steps. */
   #foldRow(range: StepRange): HTMLElement {
-    const label = `+ ${countOf(range.to - range.from + 1)}`;
-    const control = button(label, () => this.#listener.unfold(range), { class: 'lane-fold', tabindex: -1 });
-    return element('div', { class: 'lane-row has-fold' }, element('span', {}), ...this.#cells(range), control);
+    const counts = new Map<number, number>();
+    for (let index = range.from; index <= range.to; index++) {
+      const column = this.#columnOf(index);
+      counts.set(column, (counts.get(column) ?? 0) + 1);
+    }
+    const labels = [...counts].map(([column, count]) => {
+      const label = element('span', {}, `+ ${countOf(count)}${column === -1 ? ' in other lanes' : ''}`);
+      label.style.gridArea = column === -1 ? 'auto / 1 / auto / -1' : `1 / ${column + 1}`;
+      return label;
+    });
+    const click = (): void => this.#listener.unfold(range);
+    const control = element('button', { type: 'button', class: 'lane-fold', tabindex: -1, click }, ...labels);
+    return element('div', { class: 'lane-row' }, element('span', {}), ...this.#cells(range), control);
   }
 
   #onKey(event: KeyboardEvent): void {
