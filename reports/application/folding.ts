@@ -5,7 +5,7 @@ import type { ApplicationStep, Cause } from '../../harness/causes/application-tr
 import type { StepRange } from '../html/lane-trace.ts';
 import { connectionOf } from './transactions.ts';
 
-/** A trace of up to this many steps is shown whole. */
+/** A trace of up to this many steps is shown whole, except for the background work of nodes that did nothing notable. */
 const shortTraceMax = 24;
 /** A longer one shows at most this many statements of each request, apart from those of the cause. */
 const notableStepsMax = 8;
@@ -26,7 +26,6 @@ export function unfoldedSteps(
   cause: Cause | undefined,
   isNotable: (step: ApplicationStep) => boolean,
 ): ReadonlySet<number> {
-  if (steps.length <= shortTraceMax) return new Set(steps.keys());
   const indexesOf = (matches: (step: ApplicationStep) => unknown): readonly number[] =>
     steps.flatMap((step, index) => (matches(step) ? index : []));
   const causes = [
@@ -42,6 +41,12 @@ export function unfoldedSteps(
   );
   const byRequest = [...groupBy(notable, (index) => steps[index]!.request).values()];
   const statements = [...causes, ...byRequest.flatMap((all) => all.slice(0, notableStepsMax))];
+  if (steps.length <= shortTraceMax) {
+    const isInvolved = (step: ApplicationStep, index: number): boolean =>
+      step.request !== undefined || step.kind !== 'statement' || statements.includes(index);
+    const nodes = new Set(steps.filter(isInvolved).map(({ node }) => node));
+    return new Set(indexesOf(({ node }) => nodes.size === 0 || nodes.has(node)));
+  }
   const around = transactions.filter(({ from, to }) =>
     statements.some(
       (index) => from <= index && index <= to && connectionOf(steps[index]!) === connectionOf(steps[from]!),

@@ -34,3 +34,12 @@ test('a transaction is not drawn up to a crash if another fault may have ended i
   const faults = ['fault', 'crash'].map((kind) => step(undefined, '', { kind }));
   expect(transactionsIn([step(0, 'BEGIN'), step(0, 'SELECT 1'), ...faults])).toEqual([{ from: 0, to: 1 }]);
 });
+
+test('a short trace folds only the background work of uninvolved nodes', () => {
+  const { steps } = trace([
+    step(0, 'SELECT 1'),
+    step(undefined, 'SELECT 2'),
+    step(undefined, 'PING', { node: 'worker1' }),
+  ]);
+  expect(steps.map(({ isFolded }) => isFolded)).toEqual([false, false, true]);
+});

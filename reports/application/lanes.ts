@@ -10,7 +10,9 @@ import type { Excerpts, LaneStep, LaneTrace } from '../html/lane-trace.ts';
 import { isFault, unfoldedSteps } from './folding.ts';
 import { transactionsIn } from './transactions.ts';
 
-const summaryLength = 120;
+const summaryLength = 70;
+/** Shortening is slow, so later folded statements keep their placeholders and share a summary. */
+const filledSummariesMax = 1000;
 
 export interface ExplainedSteps {
   /** The title of each request's lane. */
@@ -37,20 +39,24 @@ export function laneTraceOf({ titles, steps, cause, isNotable }: ExplainedSteps,
   const unfolded = unfoldedSteps(steps, transactions, cause, isNotable);
   const letters = new Map(cause?.steps.map(({ index }, position) => [index, letterOf(position)]));
   const summaries = new Map<string, string>();
-  const laneSteps = steps.map(
-    (step, index): LaneStep => ({
-      ...contentOf(step),
+  const summaryOf = (text: string): string => getOrInsert(summaries, text, () => shortRequest(text, summaryLength));
+  const laneSteps = steps.map((step, index): LaneStep => {
+    const content = contentOf(step);
+    const isFolded = !unfolded.has(index);
+    const { text } = isFolded && summaries.size >= filledSummariesMax ? content : step;
+    const ofCause = step.kind === 'statement' ? cause?.steps.find((each) => each.index === index) : undefined;
+    return {
+      ...content,
       lane: laneOf(step),
       label: labelOf(step, letters.get(index)),
       // The statement itself follows its release.
-      summary:
-        step.kind === 'release' ? '' : getOrInsert(summaries, step.text, () => shortRequest(step.text, summaryLength)),
-      result: cause?.steps.find((each) => each.index === index)?.result,
+      summary: step.kind === 'release' ? '' : (ofCause?.text ?? summaryOf(text)),
+      result: ofCause?.result,
       lockWait: step.waitedForLock && { to: lastStepBeforeResponse(steps, index) },
       isCause: letters.has(index),
-      isFolded: !unfolded.has(index),
-    }),
-  );
+      isFolded,
+    };
+  });
   const locations = new Set(locationsIn(steps));
   return {
     lanes,

@@ -88,7 +88,9 @@ function withTimes({ texts }: ColumnsHead, columns: PageColumns, { neverUs, dura
 
 /** Decodes embedded data, which is gzipped and base64-encoded. */
 export async function inflate(base64: string): Promise<Uint8Array> {
-  const compressed = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+  const binary = atob(base64);
+  const compressed = new Uint8Array(binary.length);
+  for (let at = 0; at < binary.length; at++) compressed[at] = binary.charCodeAt(at);
   const stream = new Blob([compressed]).stream().pipeThrough(new DecompressionStream('gzip'));
   return new Uint8Array(await new Response(stream).arrayBuffer());
 }

@@ -65,3 +65,19 @@ export interface LaneTrace {
   readonly arrows: readonly StepRange[];
   readonly excerpts: Excerpts;
 }
+
+/**
+ * A trace as a page embeds it. An ORM repeats its long statements, so a step's `text`, `frames`, and `facts`, and the
+ * `columns` of its rows, are indexes into `shared`.
+ */
+export interface PackedTrace extends Omit<LaneTrace, 'steps'> {
+  readonly steps: readonly PackedStep[];
+  readonly shared: readonly unknown[];
+}
+
+interface PackedStep extends Omit<LaneStep, 'text' | 'frames' | 'facts' | 'rows'> {
+  readonly text: number;
+  readonly frames: number;
+  readonly facts: number;
+  readonly rows?: (Omit<ResultRows, 'columns'> & { readonly columns: number }) | undefined;
+}

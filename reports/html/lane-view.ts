@@ -1,7 +1,8 @@
 /** Embeds a lane viewer in a page. */
 
+import { getOrInsert } from '../../checkers/group-by.ts';
 import { displayText } from '../../history/display.ts';
-import type { LaneTrace } from './lane-trace.ts';
+import type { LaneTrace, PackedTrace } from './lane-trace.ts';
 import { type Markup, markup } from './markup.ts';
 import type { KeyHelp } from './shell.ts';
 
@@ -39,6 +40,20 @@ export function laneView(id: string, trace: LaneTrace): LaneView {
   return {
     id,
     content: markup`<div class="lane-viewer" id="${id}"><ol>${items.slice(0, listedStepsMax)}</ol></div>`,
-    data: [`${id}-data`, Buffer.from(JSON.stringify(trace, printable))],
+    data: [`${id}-data`, Buffer.from(JSON.stringify(pack(trace), printable))],
   };
+}
+
+function pack(trace: LaneTrace): PackedTrace {
+  const shared: unknown[] = [];
+  const indexes = new Map<string, number>();
+  const share = (value: unknown): number => getOrInsert(indexes, JSON.stringify(value), () => shared.push(value) - 1);
+  const steps = trace.steps.map(({ text, frames = [], facts, rows, ...rest }) => ({
+    ...rest,
+    text: share(text),
+    frames: share(frames),
+    facts: share(facts),
+    rows: rows && { ...rows, columns: share(rows.columns) },
+  }));
+  return { ...trace, steps, shared };
 }

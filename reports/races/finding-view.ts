@@ -97,7 +97,10 @@ function repliesView({ form, replies, serialReplies }: ReportedRace, runName: st
 function originView(finding: ReportedRace, isSimulated: boolean): Markup {
   const { scenario, requestNumbers, order, alsoWith, file, replay } = finding;
   const rows: (readonly [string, Part])[] = [
-    ['position', `request ${[...new Set(requestNumbers)].join(' and ')} of ${scenario ?? 'the test command'}`],
+    [
+      'position',
+      `request ${[...new Set(requestNumbers)].join(' and ')} of ${scenario === undefined ? 'the test command' : `the scenario ${scenario}`}`,
+    ],
     ['copies of the application', order.copies],
   ];
   if (alsoWith.length > 0) rows.push(['also seen, unconfirmed', alsoWith.map(describeRequests).join('; ')]);

@@ -5,6 +5,15 @@ import { svg } from '../elements.ts';
 import { causesOf } from './causes.ts';
 import { columnsOf, extentsOf } from './columns.ts';
 
+/** More steps would be too narrow to tell apart. */
+const separateStepsMax = 400;
+
+/** Joins consecutive steps of one lane. */
+function runsOf({ steps }: LaneTrace): readonly StepRange[] {
+  const starts = [...steps.keys()].filter((index) => steps[index]!.lane !== steps[index - 1]?.lane);
+  return starts.map((from, run) => ({ from, to: (starts[run + 1] ?? steps.length) - 1 }));
+}
+
 export class Overview {
   readonly element: SVGSVGElement;
   readonly #cursor = svg('path', { class: 'cursor' });
@@ -33,7 +42,7 @@ export class Overview {
         'aria-label': 'All steps from left to right',
       },
       layer('transactions', bands, 0.1),
-      layer('all', all, 0.35),
+      layer('all', steps.length > separateStepsMax ? runsOf(trace) : all, 0.35),
       layer('faults', faults, 0.2),
       layer('causes', causes, 0.2),
       this.#cursor,

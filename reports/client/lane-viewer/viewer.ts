@@ -1,6 +1,6 @@
 /** The lane viewer. It decides which steps are visible, and which one is selected. */
 
-import type { LaneStep, LaneTrace, StepRange } from '../../html/lane-trace.ts';
+import type { LaneStep, LaneTrace, PackedTrace, StepRange } from '../../html/lane-trace.ts';
 import { button, element } from '../elements.ts';
 import { numberIn, onRoute, whenShown, writeRoute } from '../router.ts';
 import { inflate } from '../run.ts';
@@ -21,10 +21,21 @@ export async function mountLaneViewers(): Promise<void> {
   for (const host of document.querySelectorAll<HTMLElement>('.lane-viewer')) {
     const bytes = await inflate(document.getElementById(`${host.id}-data`)?.textContent ?? '');
     whenShown(host.id, () => {
-      const trace: LaneTrace = JSON.parse(new TextDecoder().decode(bytes));
+      const trace = unpack(JSON.parse(new TextDecoder().decode(bytes)));
       if (trace.steps.length > 0) new LaneViewer(host, trace).mount();
     });
   }
+}
+
+function unpack({ shared, ...trace }: PackedTrace): LaneTrace {
+  const steps = trace.steps.map((step) => ({
+    ...step,
+    text: shared[step.text],
+    frames: shared[step.frames],
+    facts: shared[step.facts],
+    rows: step.rows && { ...step.rows, columns: shared[step.rows.columns] },
+  }));
+  return { ...trace, steps: steps as readonly LaneStep[] };
 }
 
 function searchTextOf({ label, summary, text, parameters, response, rows, source, frames }: LaneStep): string {
