@@ -21,7 +21,7 @@ const systems = [
 const native = [
   ...testsOf('targets/real/databases'),
   'cli/checkpoints.test.ts',
-  'engine/explore/worker-requests.test.ts',
+  'engine/explore/{application-cause,worker-requests}.test.ts',
   'cli/commands/races.test.ts',
   'cli/holds.test.ts',
   'cli/rules.test.ts',

@@ -1,12 +1,14 @@
-/** Records the steps of a shrunk run, and derives its trace and the additions to its headline. */
+/** Records the steps of a failing run, and derives its trace, its cause, and the additions to its headline. */
 
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import type { Journal } from '../../harness/run/interfaces.ts';
 import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { isSql } from '../../harness/sql/short-sql.ts';
 import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
 import { plural } from '../../history/display.ts';
+import { isApplicationRun } from '../../reports/application/run-text.ts';
 import { causalPastOf } from '../../reports/explain/causal-past.ts';
 import { type CheckedResults, evidenceExtent } from '../../reports/explain/headline.ts';
 import { traceOfRun } from '../../reports/explain/run-trace.ts';
@@ -18,6 +20,7 @@ import type { TracedRun } from '../../reports/explain/trace-events.ts';
 import type { StoredRun } from '../../reports/store/store.ts';
 import type { TestedRun } from '../runs/perform.ts';
 import type { Explainer } from '../runs/stored-run.ts';
+import { withCause } from './application-cause.ts';
 
 const eventsInTerminal = 70;
 /** For a long trace of a symptom of a broken invariant, which is a finding with a trace of its own. */
@@ -34,10 +37,12 @@ export interface Explanation {
 }
 
 export interface FindingContext {
-  /** Whether shrinking finished. */
+  /** Whether shrinking finished. Absent if the run was not shrunk. */
   readonly isSmallest?: boolean;
   /** Whether the search has already explained a broken invariant. */
   readonly followsInvariant?: boolean;
+  /** Ends the experiments that look for a cause. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 const noteOn = (omitted: number, pointer = ''): readonly string[] =>
@@ -51,13 +56,11 @@ export class FindingExplainer implements Explainer {
   readonly #log = new StepLog();
   #programSteps: readonly ProgramStep[] | undefined;
   readonly #spec: TestSpec;
-  readonly #isMinimal: boolean;
-  readonly #followsInvariant: boolean;
+  readonly #context: FindingContext;
 
-  constructor(spec: TestSpec, { isSmallest = false, followsInvariant = false }: FindingContext) {
-    this.#followsInvariant = followsInvariant;
+  constructor(spec: TestSpec, context: FindingContext) {
     this.#spec = spec;
-    this.#isMinimal = isSmallest && spec.nemesis.length === 0;
+    this.#context = context;
   }
 
   watching(journal: Journal): Journal {
@@ -67,12 +70,13 @@ export class FindingExplainer implements Explainer {
     return { ...this.#log.wrapJournal(journal), programSteps, inputs: journal.inputs };
   }
 
-  async explain(outcome: TestedRun, stored: StoredRun): Promise<TestedRun> {
+  async explain(outcome: TestedRun, stored: StoredRun, registry: Registry): Promise<TestedRun> {
+    const { isSmallest, followsInvariant, signal } = this.#context;
     const { results, history } = outcome;
     if (evidenceExtent(results, history) === undefined) return outcome;
     if (this.#programSteps?.some(({ text }) => isSql(text))) await loadSqlParser();
     const run = this.traced(results, history);
-    const isSymptom = this.#followsInvariant && results.brokenInvariants.length > 0;
+    const isSymptom = followsInvariant && results.brokenInvariants.length > 0;
     const defaultTrace = traceOfRun(run, eventsInTerminal);
     const { lines, omitted } = isSymptom && defaultTrace.omitted > 0 ? traceOfRun(run, eventsForSymptom) : defaultTrace;
     const states = describeStates(run.log, run.past);
@@ -81,8 +85,14 @@ export class FindingExplainer implements Explainer {
     const file = stored.writeFile('trace.txt', `${fileLines.join('\n').trimEnd()}\n`);
     const pointer = long.omitted < omitted ? ` A longer trace is in ${file}` : '';
     this.explanation = { trace: [...lines, ...noteOn(omitted, pointer)], states };
-    const headline = results.headline && { ...results.headline, ...shrunkFacts(run, this.#isMinimal) };
-    return { ...outcome, results: { ...results, ...(headline && { headline }), trace: this.explanation.trace } };
+    const facts = isSmallest !== undefined && shrunkFacts(run, isSmallest && this.#spec.nemesis.length === 0);
+    const headline = results.headline && { ...results.headline, ...facts };
+    const traced = {
+      ...outcome,
+      results: { ...results, ...(headline && { headline }), trace: this.explanation.trace },
+    };
+    const steps = this.#programSteps;
+    return steps !== undefined && isApplicationRun(outcome) ? withCause(traced, steps, registry, signal) : traced;
   }
 
   /** Explains a run that ended in an error instead of a verdict. */

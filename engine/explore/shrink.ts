@@ -86,7 +86,7 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
     const small = await shrinkFinding(finding, workers, registry, options.forMs, session.signal).finally(() =>
       workers.close(),
     );
-    const stored = await storeFinding(small, registry, options, session);
+    const stored = await storeFinding({ ...small, signal: session.signal }, registry, options, session);
     return { small, stored };
   });
   if (stored.violation?.checker !== violation.checker) {

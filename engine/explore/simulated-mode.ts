@@ -52,7 +52,10 @@ export async function simulatedMode(
       const small = await shrinkFinding({ ...finding, cost }, workers, registry, shrinkForMs, session.signal);
       if (hasKnownCause(finding, small, reported)) return undefined;
       const followsInvariant = !options.keepGoing && reported.length > 0;
-      return { small, stored: await storeFinding({ ...small, followsInvariant }, registry, options, session) };
+      return {
+        small,
+        stored: await storeFinding({ ...small, followsInvariant, signal: session.signal }, registry, options, session),
+      };
     },
   };
 }

@@ -35,12 +35,15 @@ export interface TestedRun extends RunOutcome {
  *
  * A Node.js program can leave the simulation unnoticed, so each of its violations and a sample of its other runs are
  * repeated. If the histories differ, the run is at best unknown.
+ *
+ * @param violationJournal Observes the repetition of a violation.
  */
 export async function perform(
   spec: TestSpec,
   registry: Registry,
   journal: Journal,
   signal?: AbortSignal,
+  violationJournal = unrecorded,
 ): Promise<TestedRun> {
   const isStateMachine = registry.targets.get(spec.target)?.kind === 'state-machine';
   const isWatched = spec.config !== undefined && isStateMachine && capabilitiesOf(spec.runtime).inProcess;
@@ -49,7 +52,7 @@ export async function perform(
   if (spec.trial !== undefined) return run;
   const { valid, code } = run.results;
   if (code === undefined || (valid !== false && spec.seed % repeatOneIn !== 0) || signal?.aborted) return run;
-  const rerun = await performUnwatched(spec, registry, unrecorded, signal);
+  const rerun = await performUnwatched(spec, registry, valid === false ? violationJournal : unrecorded, signal);
   const difference =
     transcriptDifference(run.transcript, rerun.transcript) ??
     firstDifference([...run.history.ops()], [...rerun.history.ops()], spec);

@@ -23,7 +23,7 @@ import { RunSeries } from './run-series.ts';
 import { RunsSum, reportedToJunit, writeRunsJunit } from './runs-results.ts';
 import { inSeedOrder, type SeedRunner, type SeedTally, searchSeeds, TimeBox } from './seed-search.ts';
 import { readShard, type ShardResults, storeShard } from './shard.ts';
-import { type InMemoryRun, performInMemory, rerunStored } from './stored-run.ts';
+import { explainerOfWholeRun, type InMemoryRun, performInMemory, rerunStored } from './stored-run.ts';
 import { runUnstored } from './unstored-run.ts';
 import { checkStore, checkWritable } from './writable.ts';
 
@@ -160,7 +160,13 @@ async function searchSimulator(
     await scenarioRuns?.checkForKeptState((seed) => runUnstored(series.specOf(seed), registry));
   const failed = firstFailureOf(tally, options);
   if (failed === undefined) return { tally, firstFailure: undefined };
-  const firstFailure = await rerunStored(failed, registry, options, session);
+  const firstFailure = await rerunStored(
+    failed,
+    registry,
+    options,
+    session,
+    await explainerOfWholeRun(failed, session.signal),
+  );
   if (firstFailure.results.valid !== false) {
     const message = `seed ${failed.seed} failed, but passed when it was repeated, so ${spec.target} is not deterministic: its nodes must not use a clock, randomness, or state outside the result of create`;
     session.emit({ type: 'notice', message });

@@ -21,7 +21,7 @@ import type { Parts } from '../spec/parts.ts';
 import { prepareTest, type SpecFields } from '../spec/prepare-test.ts';
 import { perform, type TestedRun } from './perform.ts';
 import { reportedToJunit } from './runs-results.ts';
-import { createStoredRun, store, withMessagesNearViolation } from './stored-run.ts';
+import { createStoredRun, explainerOfWholeRun, store, withMessagesNearViolation } from './stored-run.ts';
 import { checkStore, checkWritable } from './writable.ts';
 
 const manyRunsFields = ['runs', 'forMs', 'shard', 'queue', 'keepGoing'] as const;
@@ -93,7 +93,17 @@ export async function run<State, Config, B extends Body, D extends Description>(
   const follower = isReported || options.failFast ? follow(folder ?? unrecorded, test, onEvent) : undefined;
   const stopped = AbortSignal.any([session.signal, violated.signal]);
   try {
-    let outcome = await perform(spec, registry, follower?.journal ?? folder ?? unrecorded, stopped);
+    const explainer = folder && (await explainerOfWholeRun(spec, stopped));
+    let outcome = await perform(
+      spec,
+      registry,
+      follower?.journal ?? folder ?? unrecorded,
+      stopped,
+      explainer?.watching(unrecorded),
+    );
+    const { valid, checkers } = outcome.results;
+    if (folder && explainer && valid === false && checkers.determinism === undefined && !stopped.aborted)
+      outcome = await explainer.explain(outcome, folder, registry);
     if (folder !== undefined)
       outcome = await store(folder, await withMessagesNearViolation(outcome, registry, stopped), options);
     if (options.junit !== undefined) writeFileSync(options.junit, renderJunit([outcome]));

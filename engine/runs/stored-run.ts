@@ -32,7 +32,14 @@ type Origin = Pick<Session, 'commandLine'>;
 /** Observes a run, and adds what it saw to the outcome before that is stored. */
 export interface Explainer {
   watching(journal: Journal): Journal;
-  explain(outcome: TestedRun, run: StoredRun): Promise<TestedRun>;
+  explain(outcome: TestedRun, run: StoredRun, registry: Registry): Promise<TestedRun>;
+}
+
+/** Returns undefined unless the run simulates programs. The trace of a state machine is readable only after shrinking. */
+export async function explainerOfWholeRun(spec: TestSpec, signal: AbortSignal): Promise<Explainer | undefined> {
+  if (spec.simulator === undefined || spec.program !== undefined) return undefined;
+  const { FindingExplainer } = await import('../explore/finding-explainer.ts');
+  return new FindingExplainer(spec, { signal });
 }
 
 /** Repeats a deterministic run in a new folder of the store. */
@@ -45,7 +52,7 @@ export async function rerunStored(
 ): Promise<TestedRun> {
   const run = createStoredRun(spec, options, origin);
   const performed = await perform(spec, registry, explainer?.watching(run) ?? run);
-  const outcome = (await explainer?.explain(performed, run)) ?? performed;
+  const outcome = (await explainer?.explain(performed, run, registry)) ?? performed;
   return store(run, await withMessagesNearViolation(outcome, registry, new AbortController().signal), options);
 }
 

@@ -6,8 +6,12 @@ import { sharesDifference } from '../../checkers/serial/differences.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import { changedPlacesOf } from '../../checkers/serial/learning.ts';
 import { placesOf } from '../../checkers/serial/outcome.ts';
-import type { RaceForm, RaceOrder } from '../../harness/races/results.ts';
+import type { Cause } from '../../harness/causes/application-trace.ts';
+import { type ChangedRun, inconclusive } from '../../harness/causes/intervention.ts';
+import type { HoldPoint, RaceForm, RaceOrder } from '../../harness/races/results.ts';
 import type { Script } from '../../harness/races/trial.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import { isAboutData } from './findings.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { SerialRuns, Variation } from './serial-runs.ts';
 import { type Run, Untestable } from './trials.ts';
@@ -20,6 +24,8 @@ export interface Suspect extends Anomaly {
   readonly rules: DataRules;
   /** The places of an accepted difference in the same run, which are not compared. */
   readonly acceptedPlaces: readonly string[];
+  /** Absent until the difference is confirmed. */
+  readonly cause?: Cause | undefined;
 }
 
 /** The run of each test that shows what the application writes whenever it starts. */
@@ -81,6 +87,24 @@ export class Comparison {
     if (again.kind === kind && (differences.length === 0 || sharesDifference(differences, again.differences, rules)))
       return again;
     throw new Untestable(`the runs do not repeat: they differ in ${again.places[0] ?? 'the replies'}`);
+  }
+
+  /** Runs a suspect's order with another first hold. Only the simulator records the responses that an explanation needs. */
+  async withHold({ order: original, kind, places, acceptedPlaces }: Suspect, hold: HoldPoint): Promise<ChangedRun> {
+    if (!capabilitiesOf(this.#test.trials.test.spec.runtime).deterministic) return inconclusive;
+    const order = { ...original, holds: original.holds.with(0, hold) };
+    try {
+      const run = await this.#serial.perform(this.#scriptOf(order), 'main', { copies: order.copies, isTraced: true });
+      if (run.holdsReached === 0) return inconclusive;
+      const again = await this.#check(run, order, this.#variationsFor(order, run), acceptedPlaces);
+      const hasPassed = again === undefined || (isAboutData({ kind }) && !isAboutData(again));
+      const hasFailed =
+        again?.kind === kind && (places.length === 0 || again.places.some((place) => places.includes(place)));
+      return { hasPassed, hasFailed, steps: run.steps };
+    } catch (error) {
+      if (error instanceof Untestable) return inconclusive;
+      throw error;
+    }
   }
 
   #scriptOf({ first, holds }: RaceOrder): Script {

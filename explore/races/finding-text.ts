@@ -1,12 +1,12 @@
 /** Says what a confirmed run has left behind. It never says that this is harmful. */
 
 import { type Reply, type Row, replyTable, type TableDifference } from '../../checkers/serial/outcome.ts';
+import { sentencesOfCause } from '../../harness/causes/cause-draft.ts';
 import type { RaceFinding } from '../../harness/races/results.ts';
 import { couldBeSecret, maskCredentials, secretMask, withCredentialsMasked } from '../../harness/secrets/secrets.ts';
 import { truncate } from '../../history/display.ts';
 import type { Suspect } from './comparison.ts';
 import { describeTable } from './difference-text.ts';
-import { describeOrder } from './order-text.ts';
 import type { Run } from './trials.ts';
 
 type Label = Pick<RaceFinding, 'requests' | 'form'>;
@@ -104,7 +104,7 @@ function maskedTable(difference: TableDifference): TableDifference {
 }
 
 export function describeFinding(label: Label, suspect: Suspect): Description {
-  const { kind, run, nearest, rules } = suspect;
+  const { kind, run, nearest, rules, cause } = suspect;
   const { first, holds, copies } = suspect.order;
   const contrast = contrastOf(label, suspect);
   const masked = suspect.differences.map(maskedTable);
@@ -128,12 +128,8 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
     order: { first, holds, copies },
     headline: headlineOf(label, suspect),
     details: details.map(({ subject, text }) => ({ subject, text: maskCredentials(text) })),
-    explanation: describeOrder(
-      label,
-      first,
-      run.steps,
-      masked.map(({ table }) => table),
-    ),
+    explanation: cause === undefined ? [] : sentencesOfCause(cause),
+    ...(cause && { cause }),
     differences: masked.map((each) => ({ ...each, rows: each.rows.slice(0, rowsMax) })),
     replies: withCredentialsMasked(run.replies) as RaceFinding['replies'],
     serialReplies: withCredentialsMasked(nearest.replies) as RaceFinding['replies'],

@@ -60,11 +60,10 @@ export function interruptionsOf(statements: readonly Statement[]): readonly Hold
 export const jobHoldsOf = (statements: readonly Statement[]): readonly HoldPoint[] =>
   interruptionsOf(statements.filter(({ isAfterReply }) => !isAfterReply));
 
-/** Returns the point before a request's first commit, if it has one. */
-export const firstCommitOf = (statements: readonly Statement[]): readonly HoldPoint[] =>
+/** Returns the points at which a request makes writes permanent. */
+export const commitsOf = (statements: readonly Statement[]): readonly HoldPoint[] =>
   pointsOf(statements)
     .filter(({ commits }) => commits)
-    .slice(0, 1)
     .map(holdAt);
 
 /** Holding a request before its first conflicting statement would only give a serial order. */

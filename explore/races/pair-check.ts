@@ -1,20 +1,14 @@
 /** Works through the orders of one pair, and keeps its result. */
 
-import type { RaceFinding, RacePair } from '../../harness/races/results.ts';
+import type { Cause } from '../../harness/causes/application-trace.ts';
+import type { HoldPoint, RaceFinding, RacePair } from '../../harness/races/results.ts';
 import { registerSecret } from '../../harness/secrets/secrets.ts';
 import { Comparison, type Suspect } from './comparison.ts';
 import { type Findings, isAboutData, type PairLabel } from './findings.ts';
 import { credentialsIn } from './issued-credentials.ts';
-import {
-  firstCommitOf,
-  interruptionsOf,
-  jobHoldsOf,
-  ordersOf,
-  type Stage,
-  type StagedOrder,
-  stages,
-} from './orders.ts';
+import { commitsOf, interruptionsOf, jobHoldsOf, ordersOf, type Stage, type StagedOrder, stages } from './orders.ts';
 import type { Pair } from './pairs.ts';
+import { RaceCause } from './race-cause.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { SerialRuns } from './serial-runs.ts';
 import { ImpossiblePair, Untestable } from './trials.ts';
@@ -143,7 +137,7 @@ export class PairCheck {
       ({ site }) => !this.#test.background.sites.includes(site),
     );
     const points = this.pair.form === 'job' ? jobHoldsOf(statements) : interruptionsOf(statements);
-    return (points.length > 0 ? points : firstCommitOf(statements)).map((hold) => ({
+    return (points.length > 0 ? points : commitsOf(statements).slice(0, 1)).map((hold) => ({
       stage: 'first-writes',
       first: 0,
       copies: 1,
@@ -184,7 +178,7 @@ export class PairCheck {
     if (hidden !== undefined && !isAboutData(hidden)) await this.#handle(hidden);
   }
 
-  /** Registers the credentials in the replies that the finding will show. */
+  /** Also registers the credentials in the replies that the finding will show, and finds its cause. */
   async #confirm(suspect: Suspect): Promise<Suspect | undefined> {
     const confirmed = await this.#comparison.confirm(suspect);
     for (const [index, { name }] of [this.pair.first, this.pair.second].entries()) {
@@ -192,6 +186,13 @@ export class PairCheck {
       for (const value of replies.flatMap((reply) => credentialsIn(reply, name, this.#test.requests)))
         registerSecret(value);
     }
-    return confirmed;
+    return confirmed && { ...confirmed, cause: await this.#causeOf(confirmed) };
+  }
+
+  async #causeOf(confirmed: Suspect): Promise<Cause | undefined> {
+    const backgroundSites = this.#test.background.sites;
+    const commits = commitsOf(await this.#serial.statementsOf(0)).filter(({ site }) => !backgroundSites.includes(site));
+    const withHold = (hold: HoldPoint) => this.#comparison.withHold(confirmed, hold);
+    return new RaceCause(this.label, confirmed, { withHold, commits, backgroundSites }).find();
   }
 }

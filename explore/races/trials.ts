@@ -74,7 +74,7 @@ export class Trials {
     const results = await attempt().catch((error) => {
       const [reason, advice] = String(error?.message).split(`: ${supervisorAdvice}`);
       if (advice === undefined) throw error;
-      broadcast('notice', `the application runs under the supervisor, without source lines, because ${reason}`);
+      broadcast('notice', `the application runs under the supervisor, because ${reason}`);
       this.#supervised = 'all';
       return attempt();
     });

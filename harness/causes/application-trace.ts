@@ -25,8 +25,12 @@ export interface ApplicationStep {
     | 'message'
     | 'file'
     | 'log';
-  /** Milliseconds since the trace began. A statement is placed where it reached its server, or else where it was sent. */
+  /** Milliseconds since the trace began. A statement is placed at a time at which its server had it, if there is one. */
   readonly atMs: number;
+  /** The time at which a statement was sent. Absent in `races`, whose statements are placed at their arrival. */
+  readonly sentMs?: number;
+  /** Set if an experiment has made the statement wait. @internal */
+  readonly isDelayed?: true;
   /** The index of the request that it belongs to, if that is known. In `races`, a retry has the index 1. */
   readonly request?: number;
   /** The node of the application. It is empty for a fault other than a crash. */

@@ -4,6 +4,7 @@
  */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
+import type { ProgramStep } from '../recording/program-steps.ts';
 import { siteNamesOf } from '../recording/site-names.ts';
 import { tokensOf } from '../sql/sql-tokens.ts';
 import { keyPatternOf } from './names.ts';
@@ -97,6 +98,9 @@ interface OpenTransaction {
 const beginning = /^(?:begin|start transaction|multi)\b/i;
 const ending = /(?:^|; ?)(?:(commit|end|exec)|rollback|abort|discard)(?: transaction| work)?[; ]*$/i;
 
+/** Whether a site is that of a commit or a rollback. */
+export const endsTransaction = (site: string): boolean => ending.test(site.replace(/^(\w+) after .*/s, '$1'));
+
 /** Follows the transactions on all connections of a run. */
 export class AccessReader {
   readonly #open = new Map<string, OpenTransaction>();
@@ -116,6 +120,12 @@ export class AccessReader {
     if (end !== undefined) this.#open.delete(connection);
     if (commit === undefined || open.lastWrite === undefined) return access;
     return { ...access, site: `${commit} after ${open.lastWrite}`, writes: [...open.writes], commits: true };
+  }
+
+  /** Returns undefined unless the step is a statement. */
+  readStep({ kind, protocol, from, to = '', connection, text }: ProgramStep): Access | undefined {
+    if (kind !== 'request' || protocol === undefined || protocol === 'mqtt') return undefined;
+    return this.read(protocol, to, `${from} ${connection}`, text);
   }
 
   #describe(protocol: Protocol, receiver: string, text: string): Resources & Pick<Access, 'site'> {

@@ -39,9 +39,6 @@ export interface RaceOrder {
   readonly copies: 1 | 2;
 }
 
-/** An event of the run that confirmed a finding. */
-export type RaceStep = ApplicationStep;
-
 /** A difference from all serial orders that has appeared again in a cold start with another seed. */
 export interface RaceFinding extends RaceIdentity {
   /** How the requests ran. */
@@ -56,7 +53,7 @@ export interface RaceFinding extends RaceIdentity {
   readonly headline: string;
   /** One line for each table that differs, and for the replies. */
   readonly details: readonly { readonly subject: string; readonly text: string }[];
-  /** Sentences that describe the interleaving. */
+  /** The cause as lines of text. */
   readonly explanation: readonly string[];
   /** The statements that cause the difference. Searches that were stored without it have only `explanation`. */
   readonly cause?: Cause;
@@ -69,7 +66,7 @@ export interface RaceFinding extends RaceIdentity {
   /** Other requests that gave the same difference. They have not been repeated from a cold start. */
   readonly alsoWith: readonly (readonly string[])[];
   /** The events of the confirming run. */
-  readonly steps: readonly RaceStep[];
+  readonly steps: readonly ApplicationStep[];
 }
 
 /** The result of testing two requests against each other, or one against its job or a crash. */

@@ -6,9 +6,10 @@
 
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import type { Change, Outcome, Reply } from '../../checkers/serial/outcome.ts';
+import type { ApplicationStep } from '../causes/application-trace.ts';
 import type { Access, Protocol } from './access.ts';
 import type { HttpRequest } from './http-messages.ts';
-import type { HoldPoint, RaceStep } from './results.ts';
+import type { HoldPoint } from './results.ts';
 
 export interface Trial {
   /** The shell command that runs in place of a scenario. */
@@ -151,7 +152,7 @@ export interface Observation extends Outcome {
   /** Whether there was work after the time at which a run that is not patient ends. */
   readonly hasLateWork: boolean;
   /** Empty unless the experiment is traced. */
-  readonly steps: readonly RaceStep[];
+  readonly steps: readonly ApplicationStep[];
   /** The last line about an error that a node has logged during a traced experiment. */
   readonly loggedError?: string | undefined;
 }

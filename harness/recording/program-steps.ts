@@ -1,3 +1,4 @@
+import type { CallingFrame, ResultRows } from '../causes/application-trace.ts';
 import { maskCredentials } from '../secrets/secrets.ts';
 
 /**
@@ -26,6 +27,7 @@ export interface ProgramStep {
   readonly decodedText?: string | undefined;
   /** The lines of code that issued the step, if they are known. */
   readonly site?: string | undefined;
+  readonly frames?: readonly CallingFrame[] | undefined;
   /** Identifies the moment at which the user's line issued the step. It is the same in every replay. */
   readonly issue?: string | undefined;
   /** The history index of the op that the program was serving, if that is known. */
@@ -36,6 +38,14 @@ export interface ProgramStep {
   readonly isGuessed?: boolean | undefined;
   /** The result of a file operation, or the response to a request. Absent if the server never answered. */
   readonly response?: { readonly text: string; readonly sentNs: number };
+  /** The rows of that response. */
+  readonly rows?: ResultRows | undefined;
+  /** The protocol of a request. */
+  readonly protocol?: 'postgres' | 'redis' | 'http' | 'mqtt';
+  /** Set if the receiver read the message or the response in pieces that divide a character of UTF-8. */
+  readonly isSplitInCharacter?: boolean;
+  /** Set if an experiment has made the request or its response wait. */
+  readonly isDelayed?: boolean;
   /** Set if the message or the response never arrived, or if the write was not durable when the power failed. */
   readonly isLost?: boolean;
 }
@@ -49,4 +59,16 @@ export function shortened(text: string, lengthMax: number): string {
   if (characters.length > lengthMax)
     characters.splice(Math.ceil(lengthMax / 2), characters.length - lengthMax + 1, '…');
   return characters.join('');
+}
+
+const lossNotes: Readonly<Record<string, string>> = {
+  request: 'this response never arrived',
+  message: 'never arrived',
+  file: 'not durable when the power failed',
+};
+
+/** Returns a phrase that says what the network or the disk did to a step, if that is worth knowing. */
+export function noteOf({ kind, isLost, isSplitInCharacter }: ProgramStep): string | undefined {
+  if (isLost) return lossNotes[kind];
+  return isSplitInCharacter ? 'arrived in two reads, which divide a UTF-8 character' : undefined;
 }

@@ -119,7 +119,7 @@ export interface Results {
   readonly valid: Validity;
   /** A summary of the violation. Absent if there is none, and in runs stored by older versions of ftest. */
   readonly headline?: Headline;
-  /** The lines of the trace that leads to the violation. Present only in a shrunk run. */
+  /** The lines of the trace that leads to the violation. Present in a shrunk run, and in a stored run of simulated servers. */
   readonly trace?: readonly string[];
   /** The statements that cause an application's failure, if an experiment in the simulator has confirmed them. */
   readonly cause?: Cause;

@@ -1,5 +1,6 @@
 /** The JSON form of a test, as stored in test.json and sent to workers. */
 
+import type { Intervention } from '../causes/intervention.ts';
 import { BadInput } from '../diagnostics/bad-input.ts';
 import type { Trial } from '../races/trial.ts';
 import { orUndefined } from '../support/or-undefined.ts';
@@ -105,6 +106,8 @@ export interface TestSpec {
   readonly schedule?: ScheduleSpec;
   /** Present if the run is part of a search for races. @internal */
   readonly trial?: Trial;
+  /** Present if the run tests the explanation of a failure. @internal */
+  readonly intervention?: Intervention;
   /** All other options, such as `values` and `direction`, as text under their command-line names. */
   readonly options: Readonly<Record<string, string>>;
 }

@@ -7,6 +7,9 @@ import { SummaryWriter, type Terminal } from '../terminal/summary-writer.ts';
 /** A failure and its cause should fit on one screen. */
 export const screenLines = 30;
 
+/** A longer statement is written out only once. */
+const repeatedLengthMax = 64;
+
 const indent = ' '.repeat(6);
 
 /** Returns phrases such as `pay (src/orders.ts:41)`. A directory that repeats the previous one is left out. */
@@ -35,7 +38,9 @@ export function causeLines(cause: Cause, terminal: Terminal, linesMax: number): 
     ...(fixes ? [`  Usual fixes: ${displayText(fixes)}`] : []),
   ];
   const actorWidth = Math.max(...steps.map(({ actor }) => actor.length));
-  const statements = steps.map((step, position) => stepLines(step, position, actorWidth, terminal.columns));
+  const statements = steps.map((step, position) =>
+    stepLines(withoutRepeat(step, steps), position, actorWidth, terminal.columns),
+  );
   const calls = steps.map((_, position) => frameLines(steps, position, terminal.columns));
   for (let excess = [head, tail, ...statements, ...calls].flat().length - linesMax; excess > 0; excess--) {
     const lengthMax = Math.max(2, ...calls.map(({ length }) => length));
@@ -46,6 +51,12 @@ export function causeLines(cause: Cause, terminal: Terminal, linesMax: number): 
     ...calls[position]!.map((line) => writer.styled('dim', line)),
   ]);
   return [...head, ...body, ...tail];
+}
+
+function withoutRepeat(step: CauseStep, steps: readonly CauseStep[]): CauseStep {
+  const first = steps.findIndex(({ text }) => text === step.text);
+  const isRepeat = steps[first] !== step && step.text.length > repeatedLengthMax;
+  return isRepeat ? { ...step, text: `${step.text.split(' ', 1)} as in (${letterOf(first)})` } : step;
 }
 
 function stepLines(

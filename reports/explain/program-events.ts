@@ -2,12 +2,12 @@
 
 import { firstWhere } from '../../checkers/binary-search.ts';
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
-import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
+import { noteOf, type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import { isFaultOp } from '../../harness/spec/fault.ts';
 import { shortRequest } from '../../harness/sql/short-sql.ts';
 import { displayTime, truncate } from '../../history/display.ts';
 import { nsPerMs } from '../../history/time-units.ts';
-import { noiseIn, readableStep } from './program-noise.ts';
+import { handshake, noiseIn, readableStep } from './program-noise.ts';
 import { type Lines, lastLineAt, type Span } from './spans.ts';
 import { type TraceEvent, weights } from './trace-event.ts';
 
@@ -23,9 +23,6 @@ const repeatsKept = 3;
 
 /** Only the last steps of an op attract others, because its earlier ones are often attempts that failed. */
 const anchorsPerOp = 16;
-
-/** Redis clients send these commands on each new connection, and ignore their errors. */
-const handshake = /^(?:hello$|info$|client (?:setinfo|maint_notifications) )/i;
 
 /** PostgreSQL rebuilds these files after a crash, so it loses hundreds of writes to them without harm. */
 const rebuiltFile = /^\w+ (?:\S*\/)?(?:base\/(?:\d+\/|pgsql_tmp)|global\/(?:\d|pg_)|pg_(?!wal)[a-z_]+\/|postmaster\.)/;
@@ -89,14 +86,6 @@ function describeResult(
   );
 }
 
-const lossNotes = {
-  request: '✗ this response never arrived',
-  message: '✗ never arrived',
-  file: '✗ not durable when the power failed',
-  log: '',
-  hold: '',
-};
-
 function subjectOf({ from, to, connection, transaction, op, call, half, isGuessed }: Part, history: Lines): string {
   if (from === 'clients') return half === 'response' ? `Request ${call} ← ${to}` : `Request ${call} → ${to}`;
   const receiver = to && `${half === 'response' ? '←' : '→'} ${to}`;
@@ -119,13 +108,14 @@ function bodyOf({ kind, half, text, response }: Part, scale: number): string {
 
 /** Returns one line, or two if it would be long. */
 function describePart(part: Part, history: Lines, scale: number): readonly string[] {
-  const { kind, site, isLost } = part;
+  const { kind, site } = part;
+  const note = part.half === 'request' ? undefined : noteOf(part);
   const body = bodyOf(part, scale);
   const prefix = kind === 'hold' ? `ftest ${part.action} ` : '';
   const text = `${prefix}${subjectOf(part, history)}${kind === 'log' ? ' logs' : ''}: ${body}`;
   const rest = [
     describeResult(part, history, scale),
-    isLost && lossNotes[kind],
+    note && `✗ ${note}`,
     site && `(${part.isGuessed && (part.op ?? part.call) === undefined ? 'probably ' : ''}${site})`,
   ]
     .filter(Boolean)
@@ -230,6 +220,7 @@ export function programEvents(
   const events = sorted.map((step): TraceEvent => {
     const isMarked =
       step.kind === 'hold' ||
+      step.isSplitInCharacter === true ||
       (step.isLost === true && step.kind !== 'message' && !(step.kind === 'file' && rebuiltFile.test(step.text)));
     const isHidden = noise.has(step.whole) || repeats.has(step.whole) || !past.has(step.whole);
     return {

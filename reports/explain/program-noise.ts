@@ -11,6 +11,9 @@ const statementStart =
   /\b(?:BEGIN|START TRANSACTION|COMMIT|ROLLBACK)\b|\b(?:SELECT|INSERT INTO|UPDATE|DELETE FROM|WITH|SAVEPOINT) [\w\s".,*]{1,60}/;
 const complaint = /error|fail|exception|warn|slow|timeout|deadlock|retry/i;
 
+/** Redis clients send these commands on each new connection, and ignore their errors. */
+export const handshake = /^(?:hello$|info$|client (?:setinfo|maint_notifications) )/i;
+
 const fileRead = /^(?:read|readlink|scandir|open|access|[lf]?stat) (.*)/;
 const programFile = /\/node_modules\/|\/(?:package|tsconfig)\.json$|\.(?:[cm]?[jt]sx?|js\.map)$/;
 

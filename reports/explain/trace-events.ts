@@ -131,7 +131,7 @@ const nodesOf = ({ value }: Op): readonly string[] | undefined =>
 function faultEvents(nemesis: readonly Op[], { nodeIds, programSteps }: TracedRun): readonly TraceEvent[] {
   return nemesis.flatMap((invocation, i) => {
     const op = nemesis[i + 1] ?? invocation;
-    // A state machine reports its restart at once, but a program runs for a while before it is found ready.
+    // A state machine reports its restart at once, but a program runs for a while before it is ready.
     if (i % 2 === 1 || !isFaultOp(op) || (op.f === 'start' && programSteps === undefined)) return [];
     if (op.error !== undefined || nodesOf(op)?.length === 0) return [];
     return {
@@ -199,7 +199,8 @@ function clusterEvents({ log, past, programSteps }: TracedRun): readonly TraceEv
       continue;
     }
     const replacedBy = log[entry.place - 1];
-    if (before?.role === 'down') add(`${node} ${programSteps ? 'is found ready' : 'restarts'}.`, { replacedBy });
+    if (before?.role === 'down')
+      add(programSteps ? `ftest stops waiting for ${node} to start.` : `${node} restarts.`, { replacedBy });
     const title = titleOf(entry.change);
     const isPromoted = promotions.has(entry.change);
     if (primary && before === undefined) add(`${node} starts as ${title}.`);

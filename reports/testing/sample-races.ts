@@ -1,22 +1,23 @@
 /** Fixed results of a search for races: two deposits, of which one is lost. */
 
-import type { RaceFinding, RacePair, RaceSearchResults, RaceStep } from '../../harness/races/results.ts';
+import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
+import type { RaceFinding, RacePair, RaceSearchResults } from '../../harness/races/results.ts';
 import type { StoredSearch } from '../store/stored-search.ts';
 
 export const deposit = 'POST /accounts/:id/deposits';
 
-export function step(request: number, text: string, fields: Partial<RaceStep> = {}): RaceStep {
+export function step(request: number, text: string, fields: Partial<ApplicationStep> = {}): ApplicationStep {
   return { kind: 'statement', atMs: 1, request, node: 'app1', to: 'db1', connection: request, text, ...fields };
 }
 
-export const read = (request: number): RaceStep =>
+export const read = (request: number): ApplicationStep =>
   step(request, 'SELECT balance FROM accounts WHERE id = $1 [1]', {
     reads: ['accounts'],
     response: '(0)',
     source: 'bank.ts:2',
   });
 
-export const write = (request: number): RaceStep =>
+export const write = (request: number): ApplicationStep =>
   step(request, 'UPDATE accounts SET balance = $1 WHERE id = $2 [10, 1]', {
     reads: ['accounts'],
     writes: ['accounts'],

@@ -103,6 +103,16 @@ export class Holds implements HoldOwner {
     for (const hold of this.#scheduled.splice(0)) hold.end(when);
   }
 
+  /** Lets every request continue that is being held. */
+  releaseAll(): void {
+    for (const hold of this.#holds) hold.releaseEarly();
+  }
+
+  /** Lets the test go on as if its remaining holds had stopped this request, at which an experiment has killed the node. */
+  waiveAll(request: GatedRequest): void {
+    for (const hold of this.#holds) hold.waive(request);
+  }
+
   nodeStopped(node: string): void {
     for (const hold of this.#holds) hold.nodeStopped(node);
   }

@@ -86,6 +86,17 @@ export class RequestHold {
     this.#finish('pass');
   }
 
+  releaseEarly(): void {
+    this.#finish('pass');
+  }
+
+  waive(request: GatedRequest): void {
+    if (this.#state !== 'set') return;
+    this.request = request;
+    this.cancel();
+    this.#settle(request);
+  }
+
   /** Discards the request if this node sent it, as if the node had crashed just before. */
   nodeStopped(node: string): void {
     if (this.request?.from === node) this.#finish('drop');

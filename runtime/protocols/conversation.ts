@@ -2,7 +2,7 @@
 
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import { nsPerMs } from '../../history/time-units.ts';
-import type { Decoder, Exchanges } from './decoder.ts';
+import type { Decoder } from './decoder.ts';
 import { httpDecoder } from './http.ts';
 import { isMqtt, mqttDecoder } from './mqtt.ts';
 import { isPostgres, postgresDecoder } from './postgres.ts';
@@ -33,13 +33,16 @@ class Direction {
   readonly unread: { readonly step: OpenStep; readonly end: number }[] = [];
 }
 
-function decoderFor(first: Buffer, exchanges: Exchanges): Decoder {
-  if (isPostgres(first)) return postgresDecoder(exchanges);
-  if (isMqtt(first)) return mqttDecoder(exchanges);
-  return /^\*\d+\r\n\$/.test(first.toString('latin1', 0, 16)) ? redisDecoder(exchanges) : httpDecoder(exchanges);
+const decoders = { postgres: postgresDecoder, mqtt: mqttDecoder, redis: redisDecoder, http: httpDecoder };
+
+function protocolOf(first: Buffer): keyof typeof decoders {
+  if (isPostgres(first)) return 'postgres';
+  if (isMqtt(first)) return 'mqtt';
+  return /^\*\d+\r\n\$/.test(first.toString('latin1', 0, 16)) ? 'redis' : 'http';
 }
 
 export class Conversation {
+  readonly protocol: keyof typeof decoders;
   /** The requests without a response, the oldest first. */
   readonly unanswered: OpenStep[] = [];
   /** The id of the server's process, if the protocol reveals it. */
@@ -49,12 +52,13 @@ export class Conversation {
   #side: Side = 'fromClient';
   #nowNs = 0;
 
-  constructor(first: Buffer, add: AddStep) {
+  constructor(first: Buffer, add: AddStep, keepsRows = false) {
     const { unanswered } = this;
     let lastAnswered: OpenStep | undefined;
     let transaction: number | undefined;
     let transactions = 0;
-    this.#decoder = decoderFor(first, {
+    this.protocol = protocolOf(first);
+    this.#decoder = decoders[this.protocol]({
       request: (text) => {
         const step = Object.assign(add(this.#side, 'request', text), { transaction });
         unanswered.push(step);
@@ -64,8 +68,9 @@ export class Conversation {
         unanswered.pop()!.response = { text: '(no reply was requested)', sentNs: this.#nowNs };
       },
       amend: (text) => this.#amend(text),
-      respond: (text) => {
+      respond: (text, readRows) => {
         lastAnswered = unanswered.shift();
+        if (lastAnswered && keepsRows) lastAnswered.rows = readRows?.();
         this.#directions.fromServer.latest = lastAnswered && { step: lastAnswered, atNs: this.#nowNs };
         if (lastAnswered) this.#dispatch(Object.assign(lastAnswered, { response: { text, sentNs: this.#nowNs } }));
       },
@@ -84,6 +89,11 @@ export class Conversation {
   /** Whether the server has read all that the client sent. */
   get isCaughtUp(): boolean {
     return this.#directions.fromClient.readBytes >= this.#directions.fromClient.sentBytes;
+  }
+
+  /** Returns the steps whose message or response this side has sent, and the other has not read. */
+  unreadFrom(side: Side): readonly OpenStep[] {
+    return this.#directions[side].unread.map(({ step }) => step);
   }
 
   sent(side: Side, bytes: Buffer, nowNs: number): void {

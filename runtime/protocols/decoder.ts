@@ -1,4 +1,5 @@
 /** The decoders of application protocols, which describe requests and responses for traces. */
+import type { ResultRows } from '../../harness/causes/application-trace.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 
 export interface Exchanges {
@@ -9,7 +10,7 @@ export interface Exchanges {
   /** Gives this side's latest request or response a more complete text. Returns false if that was sent too long ago. */
   amend(text: string): boolean;
   /** Reports the response to the oldest request that has none. It is ignored if there is no such request. */
-  respond(text: string): void;
+  respond(text: string, readRows?: () => ResultRows): void;
   /** Reports a message that is neither. */
   send(text: string): void;
   /** Reports the id of the server's process for this connection. */

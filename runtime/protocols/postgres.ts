@@ -1,5 +1,6 @@
 /** Decodes version 3 of PostgreSQL's protocol (https://www.postgresql.org/docs/current/protocol-message-formats.html). */
 
+import type { ResultRows } from '../../harness/causes/application-trace.ts';
 import { isCredentialName, secretMask } from '../../harness/secrets/secrets.ts';
 import { statementText } from '../../harness/secrets/sql-secrets.ts';
 import { type Consume, type Decoder, type Exchanges, valueText } from './decoder.ts';
@@ -8,6 +9,7 @@ import { binaryText, integerOf, integerTypes } from './postgres-values.ts';
 /** The codes of the requests for TLS and for GSSAPI. */
 const encryptionCodes = [80_877_103, 80_877_104];
 const rowsShownMax = 3;
+const rowsKeptMax = 20;
 const unnamed = '?column?';
 
 /** The type bytes of the messages that matter here. The two directions use the same letters for different messages. */
@@ -102,6 +104,34 @@ const columnsOf = (body: Buffer): Field[] =>
 const parametersOf = (body: Buffer): Field[] =>
   Array.from({ length: body.readUInt16BE() }, (_, i) => ({ type: body.readInt32BE(2 + 4 * i) }));
 
+/** The first rows of a result, which are decoded only as far as they are shown. */
+interface RawRows {
+  readonly columns: readonly Field[];
+  readonly formats: Formats | undefined;
+  readonly bodies: Buffer[];
+  count: number;
+}
+
+function decodeRows({ columns, formats, bodies, count }: RawRows, rowsMax = rowsKeptMax): ResultRows {
+  const values = bodies.slice(0, rowsMax).map((body) =>
+    valuesAt(body, 0)[0].map((value, i) => {
+      const { name = unnamed, type, isBinary = false } = columns[i] ?? {};
+      if (value !== null && isCredentialName(name)) return secretMask;
+      return fieldText(value, formats ? isBinaryAt(formats, i) : isBinary, type);
+    }),
+  );
+  return { columns: values[0]?.map((_, i) => columns[i]?.name ?? unnamed) ?? [], values, count };
+}
+
+/** Only the first row names its columns. */
+function rowsText(rows: RawRows): string {
+  const { columns, values, count } = decodeRows(rows, rowsShownMax);
+  const named = (text: string, i: number): string =>
+    columns[i] === unnamed || isCredentialName(columns[i]!) ? text : `${columns[i]}=${text}`;
+  const texts = values.map((row, i) => `(${(i === 0 ? row.map(named) : row).join(', ')})`);
+  return [...texts, ...(count > rowsShownMax ? ['…'] : [])].join(' ');
+}
+
 /** Frames the messages that start with a type and a length. */
 const typed =
   (handle: (type: string, body: Buffer) => void): Consume =>
@@ -127,7 +157,9 @@ class PostgresSession {
   #parses: Inquiry[] = [];
   #describes: Inquiry[] = [];
   readonly #batches = { sent: 0, answered: 0 };
-  #rows: string[] = [];
+  #rows: RawRows | undefined;
+  /** The rows of the current query's latest command that had any. */
+  #completedRows: RawRows | undefined;
   #results: string[] = [];
 
   constructor(exchanges: Exchanges) {
@@ -193,7 +225,10 @@ class PostgresSession {
       case backend.commandComplete:
       case backend.emptyQueryResponse:
       case backend.portalSuspended:
-        this.#complete(this.#rows.join(' ') || stringsOf(body)[0]?.replace(/^SELECT 0$/, 'no rows') || 'ok', false);
+        this.#complete(
+          (this.#rows && rowsText(this.#rows)) || stringsOf(body)[0]?.replace(/^SELECT 0$/, 'no rows') || 'ok',
+          false,
+        );
         break;
       case backend.errorResponse:
         this.#fail(`error: ${errorMessageOf(body)}`);
@@ -250,19 +285,10 @@ class PostgresSession {
     this.#pending.push(kind);
   }
 
-  /** Only the first row names its columns. */
   #addRow(body: Buffer): void {
-    if (this.#rows.length === rowsShownMax) this.#rows.push('…');
-    if (this.#rows.length > rowsShownMax) return;
     const { sql = '', resultFormats } = this.#running[0] ?? {};
-    const columns = this.#columns.get(sql) ?? [];
-    const cells = valuesAt(body, 0)[0].map((value, i) => {
-      const { name = unnamed, type, isBinary = false } = columns[i] ?? {};
-      if (isCredentialName(name)) return value === null ? 'NULL' : secretMask;
-      const text = fieldText(value, resultFormats ? isBinaryAt(resultFormats, i) : isBinary, type);
-      return this.#rows.length > 0 || name === unnamed ? text : `${name}=${text}`;
-    });
-    this.#rows.push(`(${cells.join(', ')})`);
+    this.#rows ??= { columns: this.#columns.get(sql) ?? [], formats: resultFormats, bodies: [], count: 0 };
+    if (++this.#rows.count <= rowsKeptMax) this.#rows.bodies.push(body);
   }
 
   /** An error outside a statement is a message. A request for the failed Parse would be a new I/O site. */
@@ -275,7 +301,8 @@ class PostgresSession {
   /** Records the result of one command. A simple query may have several. */
   #complete(result: string, isError: boolean): void {
     this.#results.push(result);
-    this.#rows = [];
+    this.#completedRows = isError ? undefined : (this.#rows ?? this.#completedRows);
+    this.#rows = undefined;
     const [current, next] = this.#pending;
     // A sync commits the last statement, which can still fail then, as with a deferred constraint.
     if (current !== 'execute' || (next === 'sync' && !isError)) return;
@@ -298,7 +325,9 @@ class PostgresSession {
 
   #respond(): void {
     this.#running.shift();
-    this.#exchanges.respond(this.#results.join('; ') || 'skipped after an error');
+    const rows = this.#completedRows;
+    this.#exchanges.respond(this.#results.join('; ') || 'skipped after an error', rows && (() => decodeRows(rows)));
+    this.#completedRows = undefined;
     this.#results = [];
   }
 }

@@ -91,7 +91,9 @@ export class ScriptRunner {
     const trace = endTrace?.() ?? [];
     const steps = this.#timeline?.stepsWith(trace) ?? [];
     const log = trace.findLast(({ kind, text }) => kind === 'log' && errorLine.test(text));
-    const loggedError = log && `${log.from} logged: ${maskCredentials(stripVTControlCharacters(log.text))}`;
+    const loggedError =
+      log &&
+      `${log.from} logged: ${maskCredentials(stripVTControlCharacters(log.text))}${log.site ? ` (${log.site})` : ''}`;
     const statements = this.#watch.statements.splice(0);
     const settledMs = performance.now();
     if (isPatient) await untilQuiet(() => this.#workedMs, background.watchedMs, 2 * background.watchedMs);
@@ -204,8 +206,9 @@ export class ScriptRunner {
       ...place,
       text: `${requestNameOf(request)} ${bodyText(textOf(request.body))}`.trim(),
     });
+    const send = () => this.#application.send(request, endpoint);
     const replied = this.#watch
-      .during(index, () => this.#application.send(request, endpoint))
+      .during(index, () => this.#setting.scope.numbered?.(index, send) ?? send())
       .then((response) => {
         const reply = this.#application.replyOf(request, response);
         const { status = 'no reply', body } = reply;

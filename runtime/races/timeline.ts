@@ -1,7 +1,9 @@
 /** The steps of an experiment, for its explanation. */
 
 import { groupBy } from '../../checkers/group-by.ts';
-import type { RaceStep } from '../../harness/races/results.ts';
+import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
+import { stackTag } from '../../harness/causes/calling-frames.ts';
+import { callerOf, outcomeOf } from '../../harness/causes/step-details.ts';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
 import type { SeenStatement } from './statement-watch.ts';
@@ -9,7 +11,7 @@ import type { SeenStatement } from './statement-watch.ts';
 const stepsMax = 10_000;
 
 interface Entry {
-  readonly step: RaceStep;
+  readonly step: ApplicationStep;
   readonly seen?: SeenStatement | undefined;
 }
 
@@ -28,14 +30,14 @@ export class Timeline {
       this.#transactionOwners.set(transaction, request);
   }
 
-  add(step: Omit<RaceStep, 'atMs'>, seen?: SeenStatement): void {
+  add(step: Omit<ApplicationStep, 'atMs'>, seen?: SeenStatement): void {
     const atMs = Math.round(1000 * (performance.now() - this.#startMs)) / 1000;
     if (this.#entries.length < stepsMax) this.#entries.push({ step: { ...step, atMs }, seen });
   }
 
   addStatement(kind: 'statement' | 'hold' | 'release', seen: SeenStatement): void {
     const { from, to, connection, text } = seen.gated;
-    const { reads, writes } = seen.statement;
+    const { site, transaction, reads, writes } = seen.statement;
     this.add(
       {
         kind,
@@ -43,6 +45,8 @@ export class Timeline {
         to,
         connection,
         text,
+        site,
+        ...(transaction !== undefined && { transaction }),
         reads,
         writes,
         ...(kind !== 'statement' && seen.isDelivered && { isResponse: true }),
@@ -52,20 +56,24 @@ export class Timeline {
   }
 
   /** Returns the steps with the responses and the source lines of a trace. */
-  stepsWith(trace: readonly ProgramStep[]): readonly RaceStep[] {
+  stepsWith(trace: readonly ProgramStep[]): readonly ApplicationStep[] {
     const traced = this.#match(trace);
     return this.#entries.map(({ step, seen }) => {
-      const { decodedText = step.text, response, lockWaitNs, site, isGuessed } = (seen && traced.get(seen)) ?? {};
-      const request = seen && (this.#owners.get(seen) ?? this.#transactionOwners.get(seen.statement.transaction));
+      const recorded = seen && traced.get(seen);
+      const request = seen && this.#requestOf(seen, recorded);
       return {
         ...step,
-        text: maskCredentials(decodedText),
+        text: maskCredentials((recorded?.decodedText ?? step.text).replace(stackTag, '')),
         ...(request !== undefined && { request }),
-        ...(site !== undefined && !isGuessed && { source: site }),
-        ...(step.kind === 'statement' && response && { response: maskCredentials(response.text) }),
-        ...(step.kind === 'statement' && lockWaitNs !== undefined && { waitedForLock: true }),
+        ...(recorded && callerOf(recorded)),
+        ...(recorded && step.kind === 'statement' && outcomeOf(recorded)),
       };
     });
+  }
+
+  #requestOf(seen: SeenStatement, recorded: ProgramStep | undefined): number | undefined {
+    const followed = recorded?.isGuessed || seen.statement.isFromWorker ? undefined : recorded?.op;
+    return followed ?? this.#owners.get(seen) ?? this.#transactionOwners.get(seen.statement.transaction);
   }
 
   /** Statements with the same text correspond in order, unless the trace has more or fewer of them. */

@@ -17,6 +17,8 @@ export interface ScenarioScope {
   checkpoint?(): void;
   /** Records the steps of programs until the returned function is called. */
   beginTrace?(): () => readonly ProgramStep[];
+  /** Gives the steps that follow from `send` this number as their `op`. */
+  numbered?<Result>(index: number, send: () => Result): Result;
 }
 
 type ErrorHandler = (error: unknown) => void;

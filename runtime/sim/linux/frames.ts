@@ -75,6 +75,7 @@ export const events = [
   /** A program, and the call in which it is blocked, or -1 if it computes. The payload names the process. */
   'hung',
   // The supervisor continues after the remaining events. Each ends with its time, and the first three start with a stream.
+  /** The stream of the request that the writer was serving, or 0. */
   'received',
   /** The index in `endings`. */
   'ended',

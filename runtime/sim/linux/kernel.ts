@@ -32,7 +32,8 @@ const logWriteNs = 2000;
 /** The simulator's end of a pipe or a socket. */
 export interface Stream {
   readonly owner: Incarnation;
-  written?(bytes: Buffer): void;
+  /** @param served The socket of the request that the writer was serving, if that is known. */
+  written?(bytes: Buffer, served: Stream | undefined): void;
   ended?(ending: Ending): void;
   /** Called in place of `ended` just before a killed owner ends. */
   killed?(ending: Ending): void;
@@ -272,7 +273,7 @@ export class Kernel implements Channel {
     else if (stream?.owner.isAlive !== true) return;
     else if (stream.owner === this.#beingKilled) {
       if (type === 'ended') stream.killed?.(endings[value] as Ending);
-    } else if (type === 'received') stream.written?.(payload);
+    } else if (type === 'received') stream.written?.(payload, this.streams.get(value));
     else if (type === 'ended') stream.ended?.(endings[value] as Ending);
     else stream.congested?.(value === 1);
   }

@@ -1,6 +1,9 @@
 /** Reduces stack traces to the frames of the user's program. */
+
 import { relative } from 'node:path';
 import { getOrInsert } from '../../../checkers/group-by.ts';
+import type { CallingFrame } from '../../../harness/causes/application-trace.ts';
+import { frameAt, framesMax, isDataAccessFile } from '../../../harness/causes/calling-frames.ts';
 import type { Incarnation } from './incarnation.ts';
 import { runAs } from './running.ts';
 import { type SourceLine, sourceMapOf } from './source-maps.ts';
@@ -33,6 +36,18 @@ export interface CallSite {
   readonly callee: string;
   /** Whether `own` is not running, but waits for the running code. */
   readonly isAwaiting: boolean;
+  /** Absent if only drivers and ORMs are on the stack. */
+  readonly callers: Callers | undefined;
+}
+
+/** The frames of the application and its frameworks. */
+export interface Callers {
+  /** The innermost line. */
+  readonly line: string;
+  /** Whether that line waits for the running code. */
+  readonly isAwaiting: boolean;
+  /** Most stacks are never shown, so they are read on demand. */
+  frames(): readonly CallingFrame[];
 }
 
 function currentFrames(): readonly NodeJS.CallSite[] {
@@ -78,7 +93,15 @@ export function callSiteOf(incarnation: Incarnation): CallSite {
     return source && `${runAs(undefined, () => relative('', source.file))}:${source.line}`;
   };
   const callees = own ? frames.slice(0, frames.indexOf(own)).slice(-2) : [];
+  const isCaller = (frame: NodeJS.CallSite): boolean => !isDataAccessFile(sourceOf(frame).file);
+  const caller = inProgram.find(isCaller);
+  const describe = (frame: NodeJS.CallSite): CallingFrame => frameAt(lineOf(frame) as string, frame.getFunctionName());
   return {
+    callers: caller && {
+      line: `${fileOf(caller)}:${caller.getLineNumber()}`,
+      isAwaiting: caller.isAsync(),
+      frames: () => inProgram.filter(isCaller).slice(0, framesMax).map(describe),
+    },
     own: lineOf(own),
     isAwaiting: own?.isAsync() ?? false,
     library: inProgram[0] === own ? undefined : lineOf(inProgram[0]),

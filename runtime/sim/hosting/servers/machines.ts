@@ -17,6 +17,7 @@ import { nativeLaunchOf, needsSupervisor } from '../../linux/launch.ts';
 import { NativeProgram } from '../../linux/program.ts';
 import { Machine } from '../../machine/incarnation.ts';
 import { type Links, linksOf } from '../../machine/network/links.ts';
+import { withStackTags } from '../../machine/recording/stack-tags.ts';
 import { runAs } from '../../machine/running.ts';
 import type { World } from '../../machine/world.ts';
 import { offload } from '../../nodejs/apis/thread-pool.ts';
@@ -97,7 +98,9 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     const sandboxFor = (each: ContainerPlan) =>
       sandboxForPlan(each, (programPlan) => new SimulatedSandbox(disk, programPlan));
     disk.disk.model = diskModelOf(this.#test.spec);
-    let latest = sandboxFor(plan);
+    const { spec } = this.#test;
+    const confirmsRace = spec.trial?.experiment?.isTraced && specOptions(spec).bootSeed === undefined;
+    let latest = sandboxFor(isNative && confirmsRace ? withStackTags(plan) : plan);
     return {
       sandbox: latest.sandbox,
       async upgraded(next) {

@@ -1,6 +1,5 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
 import { describeUnmodelled } from '../../../../harness/results/unmodelled.ts';
 import type { Completion, Execution, Session, StartFailure } from '../../../../harness/run/interfaces.ts';
@@ -24,12 +23,11 @@ import type { World } from '../../machine/world.ts';
 import { driverTimeOf } from '../driver-time.ts';
 import { Boot } from './boot.ts';
 import { imitationWarnings } from './imitations.ts';
+import { intervenerOf } from './interventions.ts';
 import { SimulatedMachines } from './machines.ts';
 import { listeningHints, missingServerHints } from './port-hints.ts';
 import { siteTriggersOf } from './site-triggers.ts';
 import { SiteWatcher } from './site-watcher.ts';
-
-const deliveryMs = 20;
 
 export async function runServers(session: Session, system: ContainerSystem, world: World): Promise<Execution> {
   const { test, journal, signal } = session;
@@ -49,10 +47,18 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       if (!program.isAlive) traffic.recorder?.halted(program);
     },
   });
-  const { trial } = test.spec;
+  const { trial, intervention } = test.spec;
+  const intervener =
+    intervention &&
+    intervenerOf(intervention, {
+      world,
+      holds: hosting.holds,
+      invoke: (op) => cluster.invoke(op),
+    });
+  const listeners = intervener === undefined ? [sites] : [sites, intervener];
   const isTraced = journal.programSteps !== undefined || trial?.experiment?.isTraced === true;
   if (isTraced || journal.visited !== undefined || cluster.triggers.watchesSites)
-    traffic.recorder = new StepRecorder(world, { isTraced, isScenario: test.scenario !== undefined, listener: sites });
+    traffic.recorder = new StepRecorder(world, { isTraced, isScenario: test.scenario !== undefined, listeners });
   world.onTimer = (program, delayMs) => {
     const { recorder } = traffic;
     if (journal.visited && recorder?.hasBegun && program !== world.harness)
@@ -81,6 +87,8 @@ export async function runServers(session: Session, system: ContainerSystem, worl
         triggers: cluster.triggers,
         invoke(op) {
           onOp();
+          const skipped = intervener?.skip(op);
+          if (skipped !== undefined) return boot.invoke(op, async () => skipped);
           const perform = (): Promise<Completion> => traffic.during(op, () => cluster.invoke(op, signal));
           return siteTriggers.invoke(op, () => boot.invoke(op, perform));
         },
@@ -130,8 +138,6 @@ async function start(
       .filter((hints) => hints.length > 0);
     const unmodelled = describeUnmodelled(world.stateOf(unmodelledFeaturesOf).all);
     error.message = [error.message, ...listening, ...missingServerHints(world, system), ...unmodelled].join('\n');
-    // Otherwise the trace would say that the responses in flight never arrived.
-    if (session.tracesStart) await sleep(deliveryMs);
     return startFailureOf(error, session);
   }
 }

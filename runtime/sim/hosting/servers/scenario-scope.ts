@@ -26,6 +26,10 @@ export function simulatedScope(world: World, system: TestedSystem, boot: Boot): 
         return recorder?.steps ?? [];
       };
     },
+    numbered(index, send) {
+      const { recorder } = world.stateOf(trafficOf);
+      return recorder === undefined ? send() : recorder.during({ index, process: 0 }, send);
+    },
     run(start, onUncaught) {
       world.harness.onError = (error) =>
         isCurrent() && !(error instanceof BadInput) ? onUncaught(error) : world.fail(error);

@@ -2,6 +2,7 @@
  * A TCP socket of a native program, on the simulated network. The kernel buffers its data in a Unix socket, and the
  * supervisor answers its reads and writes (streams.c).
  */
+
 import { constants } from 'node:os';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { type Address, ConnectionEnd, type ConnectionError, type Receiver } from '../../machine/network/connection.ts';
@@ -10,6 +11,7 @@ import { isIpv6 } from '../../machine/network/ports.ts';
 import { unmodelledFeaturesOf } from '../../machine/unmodelled.ts';
 import { descriptorInfoOf } from '../files/descriptor-info.ts';
 import { type Ending, type StreamState, streamStates } from '../frames.ts';
+import type { Stream } from '../kernel.ts';
 import type { NativeProgram } from '../program.ts';
 import { failure, type Outcome, type SystemCall } from '../system-call.ts';
 import { transcriptOf } from '../transcript.ts';
@@ -191,7 +193,7 @@ export class TcpSocket extends Socket implements Receiver {
 
   // The calls of the supervisor.
 
-  written(bytes: Buffer): void {
+  written(bytes: Buffer, served?: Stream): void {
     const { kernel, world } = this.owner;
     const connection = this.#connection;
     world.stateOf(transcriptOf).addOutput(bytes);
@@ -201,7 +203,9 @@ export class TcpSocket extends Socket implements Receiver {
       if (error !== undefined && !this.isReading) this.failed(error);
       else kernel.send('throttle', [this.id, 0]);
     };
-    if (connection?.end.write(bytes, onWritable) === false) kernel.send('throttle', [this.id, 1]);
+    if (connection === undefined) return;
+    connection.end.served = served instanceof TcpSocket ? served.#connection?.end : undefined;
+    if (!connection.end.write(bytes, onWritable)) kernel.send('throttle', [this.id, 1]);
   }
 
   ended(ending: Ending): void {

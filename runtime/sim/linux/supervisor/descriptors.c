@@ -137,6 +137,7 @@ static bool is_socket_call(const struct thread *thread) {
 static void receive(struct thread *thread, int flags, struct iovec buffer) {
   struct descriptor descriptor;
   if (!inspect(thread, flags, &descriptor)) return;
+  note_stream_read(descriptor.stream, thread, descriptor.copy);
   bool is_forwarded = stream_state_of(descriptor.stream) == FORWARDED;
   // TCP names no sender, whereas the Unix socket would name the supervisor.
   uint64_t length_to_clear = descriptor.stream == 0 || is_forwarded ? 0 : sender_length_address(thread);
@@ -291,6 +292,7 @@ static bool is_forwarded_write(const struct descriptor *descriptor, int flags, b
 static void transmit(struct thread *thread, int flags, const struct buffers *buffers, bool has_address) {
   struct descriptor descriptor;
   if (!inspect(thread, flags, &descriptor)) return;
+  note_stream_write(descriptor.stream, thread);
   if (S_ISFIFO(descriptor.status.st_mode)) notice_write(&descriptor.status);
   if (is_private_file(&descriptor.status)) {
     if (is_socket_call(thread)) proceed(thread);

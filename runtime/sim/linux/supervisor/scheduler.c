@@ -45,6 +45,7 @@ void suspend(struct thread *thread, enum wait_kind wait, int64_t wakes_at) {
   thread->wait = wait;
   thread->wakes_at = wakes_at;
   thread->is_retry = true;
+  note_wait(thread);
 }
 
 void wake(struct thread *thread) {

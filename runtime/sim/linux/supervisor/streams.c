@@ -24,6 +24,10 @@ struct stream {
   /* The process that last used the program's end, and its descriptor. */
   pid_t user;
   int user_fd;
+  bool is_accepted;
+  /* The thread that last wrote to it, and the stream that this thread was serving. */
+  pid_t writer;
+  int served_stream;
   bool is_throttled;
   bool has_read_end;
   bool shuts_down_when_sent;
@@ -128,6 +132,7 @@ long open_socket_stream(struct thread *thread, int id, int flags, enum stream_st
   int copy = copy_descriptor(thread, number);
   check(bind(copy, (struct sockaddr *)&address, sizeof address), "name a socket");
   create_stream(id, state);
+  streams[id].is_accepted = state == CONNECTED;
   note_stream_user(id, thread, number);
   if (state != UNCONNECTED) attach_stream(id, copy, state);
   if (parent >= 0) inherit_timeouts(copy, parent);
@@ -199,6 +204,36 @@ int stream_id_of(int copy) {
 void note_stream_user(int id, const struct thread *thread, int number) {
   streams[id].user = thread->leader->id;
   streams[id].user_fd = number;
+}
+
+void note_stream_read(int id, struct thread *thread, int copy) {
+  if (id == 0 || !streams[id].is_accepted || thread->interleaves_requests || thread->served_stream == id) return;
+  int unread = 0;
+  if (ioctl(copy, FIONREAD, &unread) < 0 || unread == 0) return;
+  thread->interleaves_requests = thread->served_stream != 0 && streams[thread->served_stream].fd >= 0;
+  thread->served_stream = thread->interleaves_requests ? 0 : id;
+}
+
+void note_stream_write(int id, struct thread *thread) {
+  if (id == 0) return;
+  if (thread->served_stream == id) thread->served_stream = 0;
+  streams[id].writer = thread->id;
+  streams[id].served_stream = thread->served_stream;
+}
+
+void note_wait(struct thread *thread) {
+  if (thread->served_stream == 0 || thread->waits_for_responses || thread->watched_count != 1) return;
+  int id = stream_id_of(thread->watched[0].fd);
+  thread->waits_for_responses = id != 0 && !streams[id].is_accepted && streams[id].state == CONNECTED;
+}
+
+/*
+ * Returns the stream of the request for which the latest data was written, or 0. That is known only for a thread that
+ * serves one request at a time. An event loop or a thread that runs goroutines never blocks for a single server.
+ */
+static int served_stream_of(const struct stream *stream) {
+  const struct thread *writer = stream->served_stream == 0 ? NULL : find_thread(stream->writer);
+  return writer != NULL && writer->waits_for_responses ? stream->served_stream : 0;
 }
 
 /* A descriptor that is not a stream counts as connected, because the kernel handles its reads and writes. */
@@ -317,7 +352,9 @@ static void drain(int id, bool is_closed) {
     count = read(stream->fd, chunk, sizeof chunk);
     size_t skipped = count < 0 ? 0 : (size_t)count < stream->filler_length ? (size_t)count : stream->filler_length;
     stream->filler_length -= skipped;
-    if (count > (ssize_t)skipped) send_event(RECEIVED, id, 0, shared->now, chunk + skipped, count - skipped);
+    if (count > (ssize_t)skipped) {
+      send_event(RECEIVED, id, served_stream_of(stream), shared->now, chunk + skipped, count - skipped);
+    }
   } while (count == sizeof chunk || (count > 0 && is_closed));
   if (!is_closed && count != 0) return;
   enum ending closing = count < 0 && errno == ECONNRESET ? WAS_RESET : WAS_CLOSED;

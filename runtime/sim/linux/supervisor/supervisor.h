@@ -91,6 +91,10 @@ struct thread {
   bool has_polled_as_go;
   /* Set only while the thread sleeps. */
   bool is_go_monitor;
+  /* The accepted stream from which the thread has read a request that it has not answered, or 0. */
+  int served_stream;
+  /* Whether it has ever had two such requests, and whether it has ever blocked until one server responded. */
+  bool interleaves_requests, waits_for_responses;
 
   /* Set from the entry of a call until its outcome is decided. */
   bool is_in_call;
@@ -397,6 +401,9 @@ void resume_streams(void);
 int stream_id_in(const void *name);
 int stream_id_of(int copy);
 void note_stream_user(int id, const struct thread *thread, int number);
+void note_stream_read(int id, struct thread *thread, int copy);
+void note_stream_write(int id, struct thread *thread);
+void note_wait(struct thread *thread);
 enum stream_state stream_state_of(int id);
 void set_stream_state(int id, enum stream_state state);
 bool overrides_stream_read(int id, int copy, int flags, long *result);

@@ -73,6 +73,8 @@ export class ConnectionEnd {
   /** Whether even a close without unread data resets the connection (`SO_LINGER` with a time of 0). */
   resetsOnClose = false;
   peer: ConnectionEnd | undefined;
+  /** The end at which a native program received the request for which it is writing, if that is known. */
+  served: ConnectionEnd | undefined;
   readonly #world: World;
   readonly #links: Links;
   readonly #traffic: Traffic;
@@ -90,6 +92,7 @@ export class ConnectionEnd {
   #inbox: Segment[] = [];
   #error: ConnectionError | undefined;
   #isReadScheduled = false;
+  #isInputHeld = false;
   #isShutDown = false;
   #hasReceivedFin = false;
   #isClosed = false;
@@ -216,7 +219,7 @@ export class ConnectionEnd {
 
   /** Undefined turns the probes off. */
   keepAlive(settings: KeepAliveSettings | undefined): void {
-    if (!this.#isClosed && this.#error === undefined) this.#keepAlive.configure(settings);
+    if (this.isOpen) this.#keepAlive.configure(settings);
   }
 
   /** Limits how long data may stay unacknowledged, or unsent because the peer does not read (`TCP_USER_TIMEOUT`). */
@@ -228,6 +231,22 @@ export class ConnectionEnd {
   /** Whether this end has sent its FIN, and the peer has acknowledged it. */
   get isFinAcknowledged(): boolean {
     return this.#isShutDown && this.#outbox.segments.length === 0;
+  }
+
+  get isOpen(): boolean {
+    return !this.#isClosed && this.#error === undefined;
+  }
+
+  /** Keeps what arrives from the program, as a slow network would. Unlike a gate, this changes nothing until it is used. */
+  holdInput(isHeld: boolean): void {
+    this.#isInputHeld = isHeld;
+    if (!isHeld) this.scheduleRead();
+  }
+
+  /** Resets the connection, and discards what this end has not read. */
+  discardInput(): void {
+    this.#inbox = [];
+    this.#reset();
   }
 
   /** Passes on what has arrived, if the socket is reading. */
@@ -242,7 +261,7 @@ export class ConnectionEnd {
     this.#isReadScheduled = false;
     const { receiver, peer } = this;
     const inbox = this.#inbox;
-    if (!receiver?.isReading) return;
+    if (!receiver?.isReading || this.#isInputHeld) return;
     const pieces: Buffer[] = [];
     let sizeBytes = 0;
     while (inbox[0]?.content instanceof Buffer && sizeBytes + inbox[0].sizeBytes <= segmentBytesMax) {
@@ -252,7 +271,7 @@ export class ConnectionEnd {
       this.#traffic.arrived(segment.logRow);
     }
     if (pieces.length > 0) {
-      this.#traffic.recorder?.wasRead(peer as ConnectionEnd, sizeBytes);
+      this.#traffic.recorder?.wasRead(peer as ConnectionEnd, sizeBytes, pieces[0]);
       if (peer !== undefined) peer.#acknowledgeRead(sizeBytes);
       this.scheduleRead();
       receiver.received(pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces));
@@ -354,7 +373,7 @@ export class ConnectionEnd {
     callee.isEncrypted = this.isEncrypted;
     callee.#listener = listener;
     callee.#gated = this.#links.gates?.inboxFor(this.owner.machine, this.#to, {
-      isOpen: () => !callee.#isClosed && callee.#error === undefined,
+      isOpen: () => callee.isOpen,
       receive: (segment) => callee.#receive(segment),
       reset: this.#reset,
     });

@@ -92,6 +92,7 @@ export class Origins {
       ...inherited,
       own: inherited.own ?? site.own,
       library: site.library ?? inherited.library,
+      callers: site.callers?.isAwaiting === false ? site.callers : (inherited.callers ?? site.callers),
       isInherited: true,
     };
   }
@@ -119,7 +120,8 @@ export function callersOf(guesses: readonly Origin[], waiters: readonly Waiter[]
   const last = origins.at(-1);
   if (last === undefined) return guesses;
   return guesses.map((guess, i) => {
-    const isLike = (origin: Origin) => (other: Origin) => origin.purpose === other.purpose && origin.own === other.own;
+    const isLike = (origin: Origin) => (other: Origin) =>
+      origin.purpose === other.purpose && (origin.own ?? origin.callers?.line) === (other.own ?? other.callers?.line);
     const caller =
       origins.length === guesses.length ? origins[i]! : guesses.length === 1 && origins.every(isLike(last)) && last;
     if (guess.isInherited === false && (origins.some(isLike(guess)) || (caller && caller.own === undefined)))

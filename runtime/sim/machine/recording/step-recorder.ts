@@ -1,15 +1,22 @@
 /** Records what programs do, for the trace of a finding and for faults at I/O sites. It must not change the run. */
+
 import { getOrInsert } from '../../../../checkers/group-by.ts';
+import type { CallingFrame } from '../../../../harness/causes/application-trace.ts';
+import { framesFromTags, sourceOf } from '../../../../harness/causes/calling-frames.ts';
 import type { ProgramStep } from '../../../../harness/recording/program-steps.ts';
 import { assertionPrefix } from '../../../../harness/results/assertions.ts';
 import { type HeldRequest, scenarioSender } from '../../../../harness/scenarios/hold.ts';
 import type { Op } from '../../../../history/op.ts';
+import { nsPerMs } from '../../../../history/time-units.ts';
 import { type AddStep, Conversation, type OpenStep, type Side } from '../../../protocols/conversation.ts';
 import { payloadText } from '../../../protocols/decoder.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
+import { runAs } from '../running.ts';
 import type { World } from '../world.ts';
 import { watchLockWaits } from './lock-waits.ts';
+import { LogEntry } from './log-entry.ts';
 import { callersOf, type Origin, Origins, type Purpose, type Waiter } from './origins.ts';
+import { StackTagReader } from './stack-tags.ts';
 
 const stepsMax = 100_000;
 
@@ -18,6 +25,9 @@ export interface Speaker {
   readonly owner: Incarnation;
   readonly peer?: Speaker | undefined;
   readonly isEncrypted?: boolean;
+  readonly isOpen?: boolean;
+  /** See `ConnectionEnd.served`. */
+  readonly served?: Speaker | undefined;
 }
 
 interface Connection {
@@ -39,13 +49,18 @@ interface Connection {
 /** A line that returns a connection to its pool may thereby send the request of another caller. */
 const handsOver = /release|\bend\b|close|destroy/i;
 
-const sourceFrame = /\sat (?!.*node:).*:\d+:\d+/;
+/** A native program may write the lines of one log entry separately. */
+const logEntryNsMax = 5 * nsPerMs;
+
+/** Data that was sent this shortly before the end of the run may still have been on its way. */
+const inFlightNsMax = 1000 * nsPerMs;
 
 /** Is notified once the load has begun. Times are nanoseconds since then. */
-interface StepListener {
-  stepped(step: ProgramStep, program: Incarnation): void;
+export interface StepListener {
+  /** @param client The end that is sending the step, if that is a request. */
+  stepped(step: OpenStep, program: Incarnation, client?: Speaker): void;
   responded(step: ProgramStep, reader: Incarnation, atNs: number): void;
-  connecting(program: Incarnation, to: string, atNs: number): void;
+  connecting?(program: Incarnation, to: string, atNs: number): void;
 }
 
 export interface RecorderOptions {
@@ -53,7 +68,7 @@ export interface RecorderOptions {
   readonly isTraced: boolean;
   /** Whether the clients' requests are steps too, because the history does not list them. */
   readonly isScenario: boolean;
-  readonly listener?: StepListener;
+  readonly listeners: readonly StepListener[];
 }
 
 export class StepRecorder {
@@ -65,6 +80,10 @@ export class StepRecorder {
   readonly #connections = new Map<Speaker, Connection>();
   /** The origins of the connections that have sent nothing yet. */
   readonly #openers = new WeakMap<Speaker, Origin>();
+  readonly #logEntries = new WeakMap<OpenStep, LogEntry>();
+  readonly #stackTags = new StackTagReader();
+  readonly #lastLogs = new WeakMap<Incarnation, OpenStep>();
+  readonly #folder = runAs(undefined, () => process.cwd());
   readonly #harness: Incarnation;
   readonly #options: RecorderOptions;
   #begunNs: number | undefined;
@@ -83,7 +102,9 @@ export class StepRecorder {
       for (const [i, caller] of callersOf(guesses, waiters).entries()) this.#originOf.set(requests[i]!, caller);
     }
     // A request precedes the steps that serve it.
-    for (const step of this.#steps) Object.assign(step, attributionOf(step, this.#originOf.get(step)!));
+    for (const step of this.#steps)
+      Object.assign(step, attributionOf(step, this.#originOf.get(step)!, this.#reportedFramesOf(step)));
+    this.#unmarkStepsInFlight();
     return this.#steps;
   }
 
@@ -106,12 +127,13 @@ export class StepRecorder {
     return now - (this.#begunNs ?? 0);
   }
 
-  during<Result>({ index, process }: Op, invoke: () => Result): Result {
+  during<Result>({ index, process }: Pick<Op, 'index' | 'process'>, invoke: () => Result): Result {
     return process === 'nemesis' ? invoke() : this.#origins.serving({ op: index }, invoke);
   }
 
   connecting(end: Speaker, to: Machine): void {
-    if (this.hasBegun) this.#options.listener?.connecting(end.owner, to.id, this.timeOf(end.owner));
+    for (const listener of this.hasBegun ? this.#options.listeners : [])
+      listener.connecting?.(end.owner, to.id, this.timeOf(end.owner));
     this.#openers.set(end, { ...this.#origins.of(end.owner), isInherited: true });
   }
 
@@ -131,14 +153,16 @@ export class StepRecorder {
   }
 
   /** Called when the peer of `from` is about to handle some of its bytes. */
-  wasRead(from: Speaker, sizeBytes: number): void {
+  wasRead(from: Speaker, sizeBytes: number, firstPiece?: Buffer): void {
     const connection = this.#connections.get(from);
     if (connection === undefined || from.peer === undefined) return;
     const { conversation, client, request, origin, purposes, waiters } = connection;
     const received = conversation.wasRead(sideOf(from, connection), sizeBytes);
     const reader = from.peer.owner;
-    for (const step of received ?? []) this.#options.listener?.responded(step, reader, this.timeOf(reader));
+    for (const step of received ?? [])
+      for (const listener of this.#options.listeners) listener.responded(step, reader, this.timeOf(reader));
     if (!this.#options.isTraced) return;
+    if (received?.[0] && startsInCharacter(firstPiece, received[0])) received[0].isSplitInCharacter = true;
     const isResponse = from !== client && reader !== this.#harness && received !== undefined;
     this.#origins.reading(
       reader,
@@ -151,26 +175,31 @@ export class StepRecorder {
     connection.waiters = [];
   }
 
-  /** Indented lines continue the previous step. Only the first source line of a stack trace is kept. */
   logged(program: Incarnation, line: string): void {
-    if (line.trim() === '' || line.includes(assertionPrefix)) return;
-    const last: OpenStep | undefined = this.#steps.at(-1);
-    const continues = last?.kind === 'log' && last.from === program.machine.id && last.sentNs === this.timeOf(program);
-    if (!continues || !/^[\s}]/.test(line)) this.add(program, { kind: 'log', text: line });
-    else if (!/^\s+at /.test(line) || (sourceFrame.test(line) && !sourceFrame.test(last.text))) last.text += line;
+    if (!this.#options.isTraced || line.trim() === '' || line.includes(assertionPrefix)) return;
+    const last = this.#lastLogs.get(program);
+    const entry = last && this.timeOf(program) - last.sentNs <= logEntryNsMax ? this.#logEntries.get(last) : undefined;
+    if (last && entry?.append(line)) {
+      last.text = entry.text;
+      return;
+    }
+    const step = this.add(program, { kind: 'log', text: line });
+    this.#lastLogs.set(program, step);
+    this.#logEntries.set(step, new LogEntry(line, this.#folder));
   }
 
   add(
     program: Incarnation,
     fields: Omit<ProgramStep, 'from' | 'sentNs'>,
     origin = this.#origins.of(program),
+    client?: Speaker,
   ): OpenStep {
     const step = { ...fields, from: program.machine.id, sentNs: this.timeOf(program) };
     this.#originOf.set(step, origin);
     if (!this.hasBegun) return step;
     if (this.#options.isTraced && this.#steps.length < stepsMax) this.#steps.push(step);
     else this.stop();
-    this.#options.listener?.stepped(step, program);
+    for (const listener of this.#options.listeners) listener.stepped(step, program, client);
     return step;
   }
 
@@ -196,8 +225,23 @@ export class StepRecorder {
       Object.assign(step, { sentNs }, step.response && { response: { ...step.response, sentNs } });
   }
 
+  /** Returns the frames that the program itself has written into a log entry or a statement. */
+  #reportedFramesOf(step: OpenStep): readonly CallingFrame[] | undefined {
+    return this.#logEntries.get(step)?.frames ?? runAs(undefined, () => this.#stackTags.framesOf(step.text));
+  }
+
+  #unmarkStepsInFlight(): void {
+    const earliestNs = this.timeOf(this.#harness) - inFlightNsMax;
+    for (const [sender, connection] of this.#connections) {
+      for (const step of sender.peer?.isOpen ? connection.conversation.unreadFrom(sideOf(sender, connection)) : [])
+        if ((step.response ?? step).sentNs >= earliestNs) step.isLost = false;
+    }
+  }
+
   #originOfWrite(from: Speaker): Origin {
     if (!this.hasBegun) return {};
+    const served = from.served && this.#connections.get(from.served);
+    if (served?.conversation.unanswered.length === 1) return { purpose: served.request ?? served.origin.purpose };
     const [current, opener] = [this.#origins.of(from.owner), this.#openers.get(from)];
     // A request may have waited for its connection. Its line then is the one that connected, unless another op is running.
     const hasWaited = current.own === undefined && opener?.purpose !== undefined;
@@ -225,13 +269,13 @@ export class StepRecorder {
       const origin = connection.origin === lastOrigin ? {} : connection.origin;
       lastOrigin = connection.origin;
       if (this.#options.isTraced) connection.purposes.add(origin.purpose);
-      const step = this.add(owner, fields, origin);
+      const step = this.add(owner, { ...fields, protocol: connection.conversation.protocol }, origin, client);
       connection.request = kind === 'request' ? step : undefined;
       return step;
     };
     const connection: Connection = {
       client,
-      conversation: new Conversation(first, add),
+      conversation: new Conversation(first, add, this.#options.isTraced),
       origin: {},
       purposes: new Set(),
       waiters: [],
@@ -246,16 +290,32 @@ export class StepRecorder {
   }
 }
 
-function attributionOf(
-  { kind, to }: OpenStep,
-  { own, library, purpose, issue, isInherited }: Origin,
-): Partial<ProgramStep> {
-  // The line at which a library writes to a socket or a log says nothing.
-  const lines = [kind === 'file' && library?.replace(/.*node_modules./, ''), own];
-  const site = lines.filter(Boolean).join(', from ') || undefined;
+/** Whether a read begins with the rest of a character that the step's text has. Binary data has such bytes by chance. */
+function startsInCharacter(piece: Buffer | undefined, step: OpenStep): boolean {
+  const isContinuation = (piece?.[0] ?? 0) >> 6 === 0b10;
+  return isContinuation && Buffer.from((step.response ?? step).text?.replace(/…/g, '') ?? '').includes(piece![0]!);
+}
+
+/** A statement that a driver sends in a callback has lost the frames further out, apart from the application's line. */
+function framesOf({ kind, text }: OpenStep, { own, callers }: Origin): readonly CallingFrame[] {
+  if (kind !== 'request' && own === undefined) return [];
+  const frames = callers?.frames() ?? framesFromTags(text);
+  return own === undefined || frames.some(({ isLibrary }) => !isLibrary) ? frames : [...frames, { location: own }];
+}
+
+function attributionOf(step: OpenStep, origin: Origin, traceback: readonly CallingFrame[] = []): Partial<ProgramStep> {
+  const { kind, to } = step;
+  const { own, library, purpose, issue, isInherited } = origin;
+  const frames = traceback.length > 0 ? traceback : framesOf(step, origin);
+  // The line at which a driver writes to a socket or a log says nothing.
+  const lines =
+    traceback.length > 0
+      ? traceback.slice(0, 3).map(({ location }) => location)
+      : [kind === 'file' && library, own ?? sourceOf(frames)];
+  const site = lines.flatMap((line) => (line ? line.replace(/.*node_modules./, '') : [])).join(', from ') || undefined;
   // A library that sends messages on its own, such as a broker, serves many ops at once.
   const { op, call, isGuessed }: Purpose = (kind === 'message' && own === undefined ? undefined : purpose) ?? {};
-  return { site, issue, op, call, isGuessed: isGuessed || (to !== undefined && isInherited) };
+  return { site, frames, issue, op, call, isGuessed: isGuessed || (to !== undefined && isInherited) };
 }
 
 const sideOf = (end: Speaker, { client }: Connection): Side => (end === client ? 'fromClient' : 'fromServer');

@@ -1,0 +1,173 @@
+/** Finds the cause of a failed scenario or audit, by repeating its run with one change at a time. */
+
+import type { ApplicationStep, Cause } from '../../harness/causes/application-trace.ts';
+import { confirmedConflict } from '../../harness/causes/conflict.ts';
+import { causeOfConflict } from '../../harness/causes/conflict-cause.ts';
+import { causeOfFault, causeOfInterruption, mainWriteOf } from '../../harness/causes/fault-cause.ts';
+import type { Intervention } from '../../harness/causes/intervention.ts';
+import { type ChangedRun, inconclusive } from '../../harness/causes/intervention.ts';
+import {
+  areRelated,
+  endOf,
+  haveSameSender,
+  isRead,
+  isWrite,
+  ranked,
+  Statements,
+  startOf,
+  tablesOf,
+  touches,
+} from '../../harness/causes/statements.ts';
+import { type SuspectedConflict, suspectedConflicts } from './suspected-conflicts.ts';
+
+type Step = ApplicationStep;
+
+export interface FailedRun {
+  readonly steps: readonly Step[];
+  /** The steps at which faults begin. */
+  readonly faults: readonly Step[];
+  /** The text of the failed check, with its rows and its query. */
+  readonly check: string;
+  /** The number of runs that the search may make. */
+  readonly runsMax: number;
+  repeat(intervention: Intervention): Promise<ChangedRun>;
+}
+
+const conflictsMax = 4;
+
+/** Returns the tables that the check names, and those that the last request read, since a scenario checks its reply. */
+function checkedTablesOf(run: Statements, check: string): readonly string[] {
+  const lastQuery = run.steps.findLast(({ kind }) => kind === 'request');
+  const words = new Set(`${check} ${lastQuery?.text}`.match(/\w+/g));
+  const lastReads =
+    lastQuery === undefined ? [] : run.after(lastQuery).filter((each) => isRead(each) && each.node === lastQuery.node);
+  return [
+    ...new Set([...run.all.flatMap(tablesOf).filter((table) => words.has(table)), ...lastReads.flatMap(tablesOf)]),
+  ];
+}
+
+const isUnanswered = ({ response, note }: Step): boolean => response === undefined || /never arrived/.test(note ?? '');
+
+export class CauseSearch {
+  readonly #run: FailedRun;
+  readonly #failing: Statements;
+  readonly #tables: readonly string[];
+  #runs = 0;
+
+  constructor(run: FailedRun) {
+    this.#run = run;
+    this.#failing = new Statements(run.steps);
+    this.#tables = checkedTablesOf(this.#failing, run.check);
+  }
+
+  /** A fault often only gives a race its chance, so the likeliest conflict is tried before the faults. */
+  async find(): Promise<Cause | undefined> {
+    const [likeliest, ...others] = suspectedConflicts(this.#failing, this.#tables).slice(0, conflictsMax);
+    let cause = (likeliest && (await this.#tryConflict(likeliest))) ?? (await this.#tryFaults());
+    for (const other of others) cause ??= await this.#tryConflict(other);
+    return cause;
+  }
+
+  async #repeat(intervention: Intervention): Promise<ChangedRun> {
+    return this.#runs++ < this.#run.runsMax ? this.#run.repeat(intervention) : inconclusive;
+  }
+
+  /** Any delay may hide a race by chance, so the failure must also survive the same delay just after the statement. */
+  async #tryConflict({ pairs, exclusion }: SuspectedConflict): Promise<Cause | undefined> {
+    const swapped = await this.#repeat({ ...exclusion, isControl: false });
+    const control = swapped.hasPassed ? await this.#repeat({ ...exclusion, isControl: true }) : inconclusive;
+    if (!control.hasFailed) return undefined;
+    const failing = this.#failing;
+    const experiment = {
+      failing,
+      swapped: new Statements(swapped.steps),
+      control: new Statements(control.steps),
+      places: this.#tables,
+    };
+    for (const early of new Set(pairs.map((pair) => pair.early))) {
+      if (!experiment.swapped.counterpartOf(early, failing)?.isDelayed) continue;
+      const conflict = confirmedConflict(
+        experiment,
+        early,
+        pairs.flatMap((pair) => (pair.early === early ? pair.late : [])),
+      );
+      if (conflict !== undefined) return causeOfConflict(conflict);
+    }
+    return undefined;
+  }
+
+  /** Bisects for the fault with which the failure appears. */
+  async #tryFaults(): Promise<Cause | undefined> {
+    const { faults } = this.#run;
+    const { all } = this.#failing;
+    const hits = all.filter((each) => isUnanswered(each) && (each.writes?.length ?? 0) > 0);
+    if (!all.some(isWrite) || (hits.length === 0 && faults.every(({ kind }) => kind !== 'crash'))) return undefined;
+    let [passes, fails] = [-1, faults.length];
+    let undisturbed: Statements | undefined;
+    while (fails - passes > 1) {
+      const middle = (passes + fails) >> 1;
+      const run = await this.#repeat({ type: 'fewer-faults', fromMs: faults[middle]!.atMs });
+      if (run.hasPassed) [passes, undisturbed] = [middle, new Statements(run.steps)];
+      else if (run.hasFailed) fails = middle;
+      else return undefined;
+    }
+    const fault = faults[passes];
+    if (fault === undefined || undisturbed === undefined) return undefined;
+    const interruption = fault.kind === 'crash' ? await this.#tryCrash(fault, undisturbed) : undefined;
+    const isHitByFault = (step: Step): boolean => {
+      const counterpart = undisturbed.counterpartOf(step, this.#failing);
+      return (
+        counterpart !== undefined &&
+        !isUnanswered(counterpart) &&
+        startOf(step) < (faults[fails]?.atMs ?? Number.POSITIVE_INFINITY)
+      );
+    };
+    const [hit] = ranked(
+      hits.filter(isHitByFault),
+      (each) => Number(touches(each, this.#tables)) + Number(each.response !== undefined),
+    );
+    return interruption ?? (hit && causeOfFault(this.#failing, fault, hit, fails === faults.length, this.#tables));
+  }
+
+  /** The run without the crash shows the writes that the crash has prevented. */
+  async #tryCrash(crash: Step, undisturbed: Statements): Promise<Cause | undefined> {
+    const failing = this.#failing;
+    const commitsIn = (run: Statements): readonly Step[] => [
+      ...new Set(run.all.flatMap((each) => (each.node === crash.node && isWrite(each) && run.commitOf(each)) || [])),
+    ];
+    const executed = commitsIn(failing).filter((each) => startOf(each) <= crash.atMs);
+    const counterparts = new Set(executed.map((each) => undisturbed.counterpartOf(each, failing)));
+    const prevented = commitsIn(undisturbed).filter((each) => !counterparts.has(each) && endOf(each) > crash.atMs);
+    // A write without a response may lack its request in the failing run.
+    const twinOf = (step: Step): Step => undisturbed.counterpartOf(step, failing) ?? step;
+    const done = executed.findLast((each) => prevented.some((other) => areRelated(twinOf(each), other)));
+    if (done === undefined) return undefined;
+    const twin = twinOf(done);
+    const rest = prevented.filter((each) => areRelated(each, twin));
+    const last = rest.findLast((each) => haveSameSender(each, twin)) ?? rest[0]!;
+    const passesWithCrashAt = async (step: Step, isAfter: boolean): Promise<boolean> => {
+      const place = { node: step.node, site: step.site!, sentMs: startOf(step), isAfter };
+      const run = await this.#repeat({
+        type: 'fewer-faults',
+        fromMs: isAfter ? crash.atMs : Math.min(crash.atMs, place.sentMs),
+        crash: place,
+      });
+      return run.hasPassed && run.steps.some(({ isDelayed }) => isDelayed);
+    };
+    if (!(await passesWithCrashAt(done, false))) return undefined;
+    const passesIfLater = await passesWithCrashAt(last, true);
+    const write = mainWriteOf(rest[0]!, undisturbed, this.#tables);
+    const sent = failing.counterpartOf(write, undisturbed);
+    const missing = sent !== undefined && startOf(sent) <= crash.atMs ? sent : write;
+    return causeOfInterruption({
+      failing,
+      crash,
+      done,
+      missing,
+      isOneRequest: haveSameSender(twin, write),
+      passesIfEarlier: true,
+      passesIfLater,
+      tables: this.#tables,
+    });
+  }
+}

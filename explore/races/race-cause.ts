@@ -1,0 +1,176 @@
+/** Finds the cause of a difference by moving the hold or the crash that shows it. */
+
+import type { ApplicationStep, Cause } from '../../harness/causes/application-trace.ts';
+import { CauseDraft } from '../../harness/causes/cause-draft.ts';
+import { type Conflict, confirmedConflict } from '../../harness/causes/conflict.ts';
+import { causeOfConflict } from '../../harness/causes/conflict-cause.ts';
+import { causeOfInterruption } from '../../harness/causes/fault-cause.ts';
+import type { ChangedRun } from '../../harness/causes/intervention.ts';
+import {
+  haveSameSender,
+  isCommit,
+  isRead,
+  isWrite,
+  mayConflict,
+  ranked,
+  Statements,
+  touches,
+} from '../../harness/causes/statements.ts';
+import type { HoldPoint, RaceFinding } from '../../harness/races/results.ts';
+import { withSecretsMasked } from '../../harness/secrets/secrets.ts';
+import type { Suspect } from './comparison.ts';
+
+type Step = ApplicationStep;
+
+export interface RaceExperiments {
+  /** Runs the order with this in place of its first hold. */
+  withHold(hold: HoldPoint): Promise<ChangedRun>;
+  /** The statements at which the request makes writes permanent. */
+  readonly commits: readonly HoldPoint[];
+  readonly backgroundSites: readonly string[];
+}
+
+const earlierCrashesMax = 3;
+
+export class RaceCause {
+  readonly #label: Pick<RaceFinding, 'form' | 'requests'>;
+  readonly #suspect: Suspect;
+  readonly #experiments: RaceExperiments;
+  readonly #failing: Statements;
+  readonly #tables: readonly string[];
+
+  constructor(label: Pick<RaceFinding, 'form' | 'requests'>, suspect: Suspect, experiments: RaceExperiments) {
+    this.#label = label;
+    this.#suspect = suspect;
+    this.#experiments = experiments;
+    this.#failing = new Statements(withSecretsMasked(suspect.run.steps));
+    this.#tables = suspect.differences.map(({ table }) => table);
+  }
+
+  /** Resolves with undefined if the requests were not interleaved. */
+  async find(): Promise<Cause | undefined> {
+    const held = this.#failing.steps.find(({ kind }) => kind === 'hold');
+    const [hold] = this.#suspect.order.holds;
+    if (held === undefined || hold === undefined) return undefined;
+    if (this.#label.form === 'crash') return this.#ofCrash(held, hold);
+    const earlier = this.#label.form === 'job' ? undefined : await this.#moveHoldBack(held);
+    const conflict =
+      earlier && isRead(earlier.early) ? earlier : ((await this.#moveHoldForward(held, hold)) ?? earlier);
+    return conflict === undefined ? this.#unconfirmed(held) : causeOfConflict(conflict, this.#names);
+  }
+
+  get #names(): readonly string[] | undefined {
+    return this.#label.requests.length === 1 ? ['the request', 'the retry'] : undefined;
+  }
+
+  /**
+   * Bisects the held request's earlier statements for the one that decides: the failure disappears if the request waits just
+   * before it, and remains if the request waits just after it.
+   */
+  async #moveHoldBack(held: Step): Promise<Conflict | undefined> {
+    const failing = this.#failing;
+    const { first } = this.#suspect.order;
+    const others = failing.all.filter((each) => each.request === 1 - first && !isCommit(each));
+    const partnersOf = (step: Step): readonly Step[] => others.filter((other) => mayConflict(step, other));
+    const candidates = failing.before(held).filter((each) => each.request === first && partnersOf(each).length > 0);
+    const holdAt = (step: Step): HoldPoint => ({ site: step.site!, skip: failing.repeatOf(step) });
+    let swapped: ChangedRun | undefined;
+    let [passes, fails] = [-1, candidates.length];
+    while (fails - passes > 1) {
+      const middle = (passes + fails) >> 1;
+      const run = await this.#experiments.withHold(holdAt(candidates[middle]!));
+      if (run.hasPassed) [passes, swapped] = [middle, run];
+      else fails = middle;
+    }
+    const early = candidates[passes];
+    if (early === undefined || swapped === undefined) return undefined;
+    const control = await this.#experiments.withHold({ ...holdAt(early), isResponse: true });
+    return this.#confirm(swapped, control, [early], partnersOf);
+  }
+
+  /** Lets the held write take effect before the request waits, and looks for the statement whose result changes. */
+  async #moveHoldForward(held: Step, hold: HoldPoint): Promise<Conflict | undefined> {
+    const failing = this.#failing;
+    const release = failing.steps.find(({ kind }) => kind === 'release');
+    const delivered = release && failing.after(release)[0];
+    if (release === undefined || delivered === undefined || hold.isResponse) return undefined;
+    const writes = failing
+      .transactionOf(delivered)
+      .filter((each) => isWrite(each) && failing.commitOf(each) === delivered);
+    const partnersOf = (step: Step): readonly Step[] => writes.filter((write) => mayConflict(step, write));
+    const meanwhile = failing
+      .after(held)
+      .filter((each) => each.atMs < release.atMs && !isCommit(each) && partnersOf(each).length > 0)
+      .filter(({ site = '' }) => !this.#experiments.backgroundSites.includes(site));
+    if (meanwhile.length === 0) return undefined;
+    const swapped = await this.#experiments.withHold({ ...hold, isResponse: true });
+    if (!swapped.hasPassed) return undefined;
+    const candidates = ranked(meanwhile, (each) => Number(touches(each, this.#tables)));
+    return this.#confirm(swapped, await this.#experiments.withHold(hold), candidates, partnersOf);
+  }
+
+  #confirm(
+    swapped: ChangedRun,
+    control: ChangedRun,
+    candidates: readonly Step[],
+    partnersOf: (step: Step) => readonly Step[],
+  ): Conflict | undefined {
+    if (!control.hasFailed) return undefined;
+    const experiment = {
+      failing: this.#failing,
+      swapped: new Statements(swapped.steps),
+      control: new Statements(control.steps),
+      places: this.#suspect.places,
+    };
+    return candidates.flatMap((early) => confirmedConflict(experiment, early, partnersOf(early)) ?? [])[0];
+  }
+
+  async #ofCrash(held: Step, hold: HoldPoint): Promise<Cause> {
+    const failing = this.#failing;
+    const { commits, withHold } = this.#experiments;
+    const crash = failing.steps.find(({ kind }) => kind === 'crash')!;
+    const stepAt = ({ site, skip }: HoldPoint): Step | undefined =>
+      failing.before(held).filter((each) => each.site === site)[skip];
+    const position = commits.findIndex(({ site, skip }) => site === hold.site && skip === hold.skip);
+    const earlier = commits.slice(0, Math.max(0, position)).filter(stepAt).slice(-earlierCrashesMax).reverse();
+    if (earlier.length === 0) return this.#unconfirmed(held);
+    let harmless: HoldPoint | undefined;
+    for (const point of earlier) harmless ??= (await withHold(point)).hasPassed ? point : undefined;
+    const passesIfLater = (await withHold({ ...commits.at(-1)!, isResponse: true })).hasPassed;
+    const done = stepAt(harmless ?? earlier[0]!)!;
+    const passesIfEarlier = harmless !== undefined;
+    return causeOfInterruption(
+      {
+        failing,
+        crash,
+        done,
+        missing: held,
+        isOneRequest: haveSameSender(done, held),
+        passesIfEarlier,
+        passesIfLater,
+        tables: this.#tables,
+      },
+      this.#names,
+    );
+  }
+
+  /** Shows the hold, and the statements around it that use the tables that differ. */
+  #unconfirmed(held: Step): Cause {
+    const failing = this.#failing;
+    const tables = [...this.#tables, ...(held.writes ?? [])];
+    const crash = failing.steps.find(({ kind }) => kind === 'crash');
+    const read = failing.before(held).findLast((each) => each.request === held.request && touches(each, tables));
+    const writes = failing.after(held).filter((each) => isWrite(each) && touches(each, tables));
+    const firstOfEach = [0, 1, undefined].map((index) => writes.find(({ request }) => request === index));
+    const draft = new CauseDraft(failing, [held, crash, read, ...firstOfEach], {
+      names: this.#names,
+      ...(crash && { interruption: crash }),
+    });
+    const place = `${held.isResponse ? 'the response to ' : ''}${draft.refer(held)}`;
+    return draft.finish({
+      isConfirmed: false,
+      summary: `The difference appears if ${crash ? `${crash.node} is killed before ${place}` : `${place} is delayed`}.`,
+      evidence: 'No experiment confirmed which statements cause it.',
+    });
+  }
+}

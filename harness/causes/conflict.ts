@@ -1,0 +1,58 @@
+/** Turns two experiments into a confirmed conflict, after checking that they had the orders that were intended. */
+
+import type { ApplicationStep } from './application-trace.ts';
+import { changeBetween, isAliasOf, type ResultChange } from './result-change.ts';
+import { compareRows, effectOf, endOf, isRead, isWrite, ranked, type Statements } from './statements.ts';
+
+export interface OrderExperiment {
+  /** The run that is explained. */
+  readonly failing: Statements;
+  /** A run in which the early statement came later, and which passed. */
+  readonly swapped: Statements;
+  /** A run that failed, and that has the same seed and similar delays. */
+  readonly control: Statements;
+  /** The tables and columns in the failed check, such as `payment` and `order.total`. */
+  readonly places: readonly string[];
+}
+
+/** Two statements of the failing run. The failure disappears if the early one follows the late one and its commit. */
+export interface Conflict extends OrderExperiment {
+  readonly early: ApplicationStep;
+  readonly late: ApplicationStep;
+  /** The early statement's result in that order. */
+  readonly change: ResultChange | undefined;
+}
+
+/** Rates how well a write accounts for the change in a read's result. */
+function fitOf(read: ApplicationStep, write: ApplicationStep, change: ResultChange | undefined): number {
+  const { verb, assigned } = effectOf(write) ?? {};
+  const { columns = [] } = change ?? {};
+  const setsColumn = [...(assigned?.keys() ?? [])].some((column) => columns.some((alias) => isAliasOf(alias, column)));
+  const isMainTable = write.writes?.[0] === read.reads?.[0];
+  return 4 * Number(setsColumn) + 2 * Number(verb !== 'update') + Number(isMainTable);
+}
+
+const finalStatementOf = (step: ApplicationStep, run: Statements): ApplicationStep | undefined =>
+  isWrite(step) ? run.commitOf(step) : step;
+
+/** @param candidates The statements of the other request that may conflict with `early`. */
+export function confirmedConflict(
+  experiment: OrderExperiment,
+  early: ApplicationStep,
+  candidates: readonly ApplicationStep[],
+): Conflict | undefined {
+  const { failing, swapped, control } = experiment;
+  const [moved, unmoved] = [swapped, control].map((run) => run.counterpartOf(early, failing));
+  if (moved?.response === undefined || unmoved === undefined) return undefined;
+  const change = changeBetween(unmoved, moved);
+  // A read that returns the same either way has only changed the timing of something else.
+  if (isRead(early) && change === undefined) return undefined;
+  const hasChangedPlace = (late: ApplicationStep): boolean => {
+    const counterpart = swapped.counterpartOf(late, failing);
+    const final = counterpart && finalStatementOf(counterpart, swapped);
+    const wasLater = endOf(early) < endOf(finalStatementOf(late, failing) ?? late);
+    return wasLater && final !== undefined && endOf(final) <= endOf(moved) && compareRows(early, late) !== 'different';
+  };
+  const [late] = ranked(candidates.filter(hasChangedPlace), (each) => (isRead(early) ? fitOf(early, each, change) : 0));
+  return late && { ...experiment, early, late, change };
+}

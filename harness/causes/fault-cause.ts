@@ -1,0 +1,109 @@
+/** Explains a failure that depends on a fault. */
+
+import { capitalize } from '../../history/display.ts';
+import type { ApplicationStep, Cause } from './application-trace.ts';
+import { CauseDraft } from './cause-draft.ts';
+import {
+  areRelated,
+  hasFailed,
+  haveSameSender,
+  isCommit,
+  isWrite,
+  ranked,
+  type Statements,
+  tablesOf,
+  touches,
+} from './statements.ts';
+
+type Step = ApplicationStep;
+
+/** A crash between two statements that make writes permanent. */
+export interface Interruption {
+  readonly failing: Statements;
+  readonly crash: Step;
+  readonly done: Step;
+  /** A statement that the server never got. It may belong to another run. */
+  readonly missing: Step;
+  /** Whether both are known to belong to one request. */
+  readonly isOneRequest: boolean;
+  /** Whether the failure disappears if the crash comes before `done`, and if it follows the last write. */
+  readonly passesIfEarlier: boolean;
+  readonly passesIfLater: boolean;
+  /** The tables in the failed check. */
+  readonly tables: readonly string[];
+}
+
+/** Returns the write that stands for a commit's transaction. */
+export function mainWriteOf(step: Step, run: Statements, tables: readonly string[]): Step {
+  const writes = isCommit(step) ? run.transactionOf(step).filter(isWrite) : [];
+  return ranked(writes, (each) => Number(touches(each, tables)))[0] ?? step;
+}
+
+/** @param names The names of the requests. */
+export function causeOfInterruption(interruption: Interruption, names?: readonly string[]): Cause {
+  const { failing, crash, done, missing, passesIfEarlier, passesIfLater, tables } = interruption;
+  const first = mainWriteOf(done, failing, tables);
+  const second = failing.steps.includes(missing) ? mainWriteOf(missing, failing, tables) : missing;
+  const later = failing
+    .after(crash)
+    .filter((each) => each !== missing && (each.request !== undefined || done.request === undefined));
+  const repeated = later.find(({ site }) => site === first.site);
+  const found = later.find((each) => each.reads?.[0] === first.writes?.[0]);
+  const draft = new CauseDraft(failing, [first, done, crash, second, missing, repeated ?? found], {
+    names,
+    interruption: crash,
+  });
+  const [before, after] = [draft.refer(first, done), draft.refer(second, missing)];
+  const isConfirmed = passesIfEarlier && passesIfLater;
+  const isProved = isConfirmed && interruption.isOneRequest;
+  const order = `the write ${before} takes effect, but ${after} does not, because ${crash.node} is killed.`;
+  const moves = [passesIfEarlier && `before ${draft.refer(done)}`, passesIfLater && 'after the last write'].filter(
+    Boolean,
+  );
+  return draft.finish({
+    isConfirmed: moves.length > 0,
+    ...(isProved && { pattern: 'writes-without-transaction' }),
+    summary: isProved ? `Two writes without a transaction: ${order}` : capitalize(order),
+    evidence:
+      moves.length > 0
+        ? `Confirmed: the failure disappears if the crash comes ${moves.join(', or ')}.`
+        : 'No experiment confirmed that the failure depends on this place of the crash.',
+  });
+}
+
+const followersMax = 3;
+
+/**
+ * Shows what an application did about a statement that a fault has hit.
+ *
+ * @param isLast Whether the run has no later fault. The experiment left those out too.
+ */
+export function causeOfFault(
+  failing: Statements,
+  fault: Step,
+  hit: Step,
+  isLast: boolean,
+  tables: readonly string[],
+): Cause {
+  const write = mainWriteOf(hit, failing, tables);
+  const later = failing.after(hit);
+  const repeated = later.find(({ text }) => text === write.text) ?? later.find(({ site }) => site === write.site);
+  const earlier = failing.before(write).findLast((each) => haveSameSender(each, hit) && isWrite(each));
+  const followers = later.filter(
+    (each) => areRelated(each, hit) && (isWrite(each) || (hasFailed(each) && tablesOf(each).length > 0)),
+  );
+  const reply = failing.steps.find(({ kind, request }) => kind === 'reply' && request === hit.request);
+  const [follower, ...others] = followers.slice(0, hit.request === undefined ? 1 : followersMax);
+  const draft = new CauseDraft(failing, [fault, hit, write, follower, repeated, reply, earlier, ...others]);
+  const outcome =
+    hit.response === undefined
+      ? `${draft.senderOf(hit)} gets no response to ${draft.refer(hit)}`
+      : `${hit.to} executes ${draft.refer(hit)}, but ${draft.senderOf(hit)} never gets the response`;
+  const again =
+    repeated?.text === write.text ? ` ${draft.refer(repeated)} is the same statement as ${draft.refer(write)}.` : '';
+  return draft.finish({
+    isConfirmed: true,
+    summary: `With the fault ${draft.refer(fault)}, ${outcome}.${again}`,
+    evidence: `Confirmed: the failure disappears without ${draft.refer(fault)}${isLast ? '' : ' and the later faults, but remains if only the later ones are left out'}.`,
+  });
+}

@@ -1,0 +1,99 @@
+/** Proves that a conflict follows a well-known pattern. Any doubt means that it has no name. */
+
+import { overlaps } from '../races/access.ts';
+import type { ApplicationStep, BugPattern } from './application-trace.ts';
+import type { Conflict } from './conflict.ts';
+import { isAliasOf, isTime } from './result-change.ts';
+import { compareRows, effectOf, endOf, haveSameSender, isRead, isWrite, mayConflict } from './statements.ts';
+
+type Step = ApplicationStep;
+
+export interface PatternProof {
+  readonly pattern: Exclude<BugPattern, 'writes-without-transaction'>;
+  /** The write that the sender of the early statement makes after it. */
+  readonly write: Step;
+  /** The column that a lost update overwrites. */
+  readonly column?: string;
+}
+
+/** Returns the read by which the sender of the late statement, in turn, missed a write of the other. */
+export function missedReadOf(
+  { failing, early, late }: Conflict,
+  write: Step,
+  isSameSender = haveSameSender,
+): Step | undefined {
+  const visibleMs = endOf(failing.commitOf(write) ?? write);
+  const reads = failing
+    .before(late)
+    .filter((each) => isRead(each) && isSameSender(each, late) && endOf(each) < visibleMs)
+    .filter((each) => mayConflict(each, write) && compareRows(each, write) !== 'different');
+  return reads.findLast(({ site }) => site === early.site) ?? reads.at(-1);
+}
+
+/** Whether the application decides against the write if it reads the current data. */
+const isAvoided = ({ swapped, control }: Conflict, { site }: Step): boolean =>
+  swapped.countOf(site) < control.countOf(site);
+
+const changesOneRow = ({ response, rows }: Step): boolean =>
+  /^(?:UPDATE 1|OK)$/.test(response ?? '') || rows?.count === 1;
+
+function lostUpdateBy(write: Step, conflict: Conflict): PatternProof | undefined {
+  const { failing, swapped, control, early, late, change, places } = conflict;
+  if (compareRows(write, late) !== 'same' || !failing.commitOf(write) || ![write, late].every(changesOneRow))
+    return undefined;
+  const [first, last] = endOf(late) < endOf(write) ? [late, write] : [write, late];
+  if (last === late && missedReadOf(conflict, write) === undefined) return undefined;
+  const dependsOnRead = (column: string): boolean => {
+    const [one, other] = [swapped, control].map((run) => {
+      const counterpart = run.counterpartOf(write, failing);
+      return counterpart && effectOf(counterpart)?.assigned.get(column);
+    });
+    return one !== undefined && other !== undefined && one !== other && !isTime(one);
+  };
+  const isLost = (column: string): boolean =>
+    effectOf(last)?.assigned.get(column) !== undefined &&
+    (early.rows === undefined
+      ? compareRows(early, write) === 'same'
+      : change!.columns.some((alias) => isAliasOf(alias, column))) &&
+    (places.includes(`${write.writes?.[0]}.${column}`) || dependsOnRead(column));
+  const column = [...(effectOf(first)?.assigned.keys() ?? [])].find(isLost);
+  return column === undefined ? undefined : { pattern: 'lost-update', write, column };
+}
+
+function checkedInsertBy(write: Step, conflict: Conflict): PatternProof | undefined {
+  const { failing, late } = conflict;
+  const areInserts = [write, late].every((each) => effectOf(each)?.verb === 'insert') && mayConflict(write, late);
+  const isDuplicate = failing.commitOf(write) !== undefined || /duplicate key/.test(write.response ?? '');
+  return areInserts && isDuplicate && isAvoided(conflict, write)
+    ? { pattern: 'check-before-insert', write }
+    : undefined;
+}
+
+function writeSkewBy(write: Step, conflict: Conflict): PatternProof | undefined {
+  const { failing, early, late } = conflict;
+  const writesOf = (step: Step): readonly Step[] =>
+    failing.all.filter((each) => isWrite(each) && haveSameSender(each, step));
+  const areDisjoint = (a: Step, b: Step): boolean =>
+    !overlaps(a.writes ?? [], b.writes ?? []) ||
+    compareRows(a, b) === 'different' ||
+    [a, b].every((each) => effectOf(each)?.verb === 'insert');
+  // Another read of the same table may be about other rows.
+  const isMutual = missedReadOf(conflict, write)?.site === early.site;
+  if (!isMutual || !failing.commitOf(write) || !isAvoided(conflict, write) || write.site !== late.site)
+    return undefined;
+  const others = writesOf(late);
+  return writesOf(early).every((a) => others.every((b) => areDisjoint(a, b)))
+    ? { pattern: 'write-skew', write }
+    : undefined;
+}
+
+export function proofOf(conflict: Conflict): PatternProof | undefined {
+  const { failing, early, late } = conflict;
+  if (!isRead(early) || haveSameSender(early, late) || failing.commitOf(late) === undefined) return undefined;
+  const writes = failing
+    .after(early)
+    .filter((each) => isWrite(each) && haveSameSender(each, early) && mayConflict(each, early));
+  return [lostUpdateBy, checkedInsertBy, writeSkewBy].flatMap((prove) =>
+    writes.flatMap((write) => prove(write, conflict) ?? []),
+  )[0];
+}

@@ -1,0 +1,143 @@
+/** Answers questions about the statements of one run. */
+
+import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
+import { conflicts, overlaps } from '../races/access.ts';
+import { isSql } from '../sql/short-sql.ts';
+import { type SqlEffect, sqlEffectOf } from '../sql/sql-effect.ts';
+import type { ApplicationStep } from './application-trace.ts';
+
+type Step = ApplicationStep;
+
+const failure = /(?:^|; )error: |^skipped after an error$/;
+const noChange = /^(?:(?:UPDATE|DELETE|INSERT 0) 0|ROLLBACK|nil)$/;
+
+export const isCommit = ({ text }: Step): boolean => /^\s*(?:commit|end|exec)\b/i.test(text);
+export const hasFailed = ({ response = '' }: Step): boolean => failure.test(response);
+
+/** Whether the statement tries to change data itself. A commit only repeats the writes of its transaction. */
+export const isWrite = (step: Step): boolean => (step.writes?.length ?? 0) > 0 && !isCommit(step);
+export const isRead = ({ reads = [], writes = [] }: Step): boolean => reads.length > 0 && writes.length === 0;
+export const hasEffect = (step: Step): boolean =>
+  step.response !== undefined && !hasFailed(step) && !noChange.test(step.response);
+
+export const tablesOf = ({ reads = [], writes = [] }: Step): readonly string[] => [...new Set([...writes, ...reads])];
+export const touches = (step: Step, tables: readonly string[]): boolean => overlaps(tablesOf(step), tables);
+
+/** Whether the two use the same table or pattern of keys, and one of them writes to it. */
+export const mayConflict = (a: Step, b: Step): boolean =>
+  a.to === b.to &&
+  conflicts({ reads: a.reads ?? [], writes: a.writes ?? [] }, { reads: b.reads ?? [], writes: b.writes ?? [] });
+
+/** The time by which a statement had been executed. */
+export const endOf = ({ respondedMs = Number.POSITIVE_INFINITY }: Step): number => respondedMs;
+/** A time before which it had not been executed. */
+export const startOf = ({ sentMs, atMs }: Step): number => sentMs ?? atMs;
+
+/** Whether one request or one transaction is known to have sent both. */
+export const haveSameSender = (a: Step, b: Step): boolean =>
+  (a.transaction !== undefined && a.transaction === b.transaction) ||
+  (a.request !== undefined && a.request === b.request && a.node === b.node);
+
+/** Whether the two are likely to have the same sender. No sentence may rely on that. */
+export const areRelated = (a: Step, b: Step): boolean =>
+  haveSameSender(a, b) ||
+  ((a.request ?? b.request) === undefined && a.node === b.node && (a.to !== b.to || a.connection === b.connection));
+
+const effects = new WeakMap<Step, { readonly effect: SqlEffect | undefined }>();
+
+/** A plain GET or SET of Redis is like a statement about the column `value` of one row. */
+function redisEffectOf(text: string): SqlEffect | undefined {
+  const [, key, value] = /^get (\S+)$/i.exec(text) ?? /^set (\S+) (.*)/is.exec(text) ?? [];
+  if (key === undefined || /…|\*\*\*/.test(key) || / nx\b/i.test(value ?? '')) return undefined;
+  const assigned = new Map(value === undefined ? [] : [['value', value]]);
+  return {
+    verb: value === undefined ? 'select' : 'update',
+    hasCondition: true,
+    key: new Map([['key', key]]),
+    assigned,
+  };
+}
+
+export const effectOf = (step: Step): SqlEffect | undefined =>
+  getOrInsert(effects, step, () => ({ effect: isSql(step.text) ? sqlEffectOf(step.text) : redisEffectOf(step.text) }))
+    .effect;
+
+/** Compares the conditions of two statements about one table. */
+export function compareRows(a: Step, b: Step): 'same' | 'different' | 'unknown' {
+  const [one, other] = [effectOf(a)?.key, effectOf(b)?.key];
+  if (!one || !other || new Set([...tablesOf(a), ...tablesOf(b)]).size !== 1) return 'unknown';
+  if ([a, b].every((each) => effectOf(each)?.verb === 'update' && !effectOf(each)?.hasCondition)) return 'same';
+  const shared = [...one.keys()].filter((column) => other.has(column));
+  if (shared.some((column) => one.get(column) !== other.get(column))) return 'different';
+  return shared.length > 0 && shared.length === Math.min(one.size, other.size) ? 'same' : 'unknown';
+}
+
+/** Returns the items by falling score. Equal ones keep their order. */
+export const ranked = <Item>(items: readonly Item[], scoreOf: (item: Item) => number): readonly Item[] =>
+  items
+    .map((item) => ({ item, score: scoreOf(item) }))
+    .sort((a, b) => b.score - a.score)
+    .map(({ item }) => item);
+
+const seriesOf = ({ request, node, site }: Step): string => `${request} ${node} ${site}`;
+
+export class Statements {
+  readonly steps: readonly Step[];
+  readonly all: readonly Step[];
+  readonly #transactions: ReadonlyMap<number | undefined, readonly Step[]>;
+  readonly #sentAt: ReadonlyMap<number | undefined, readonly Step[]>;
+  readonly #series: ReadonlyMap<string, readonly Step[]>;
+
+  constructor(steps: readonly Step[]) {
+    this.steps = steps;
+    this.all = steps.filter(({ kind }) => kind === 'statement');
+    this.#transactions = groupBy(this.all, ({ transaction }) => transaction);
+    this.#sentAt = groupBy(this.all, ({ sentMs }) => sentMs);
+    this.#series = groupBy(
+      this.all.toSorted((a, b) => startOf(a) - startOf(b)),
+      seriesOf,
+    );
+  }
+
+  /** Returns the statements of the step's transaction, or else only the step. */
+  transactionOf(step: Step): readonly Step[] {
+    return (step.transaction !== undefined && this.#transactions.get(step.transaction)) || [step];
+  }
+
+  /** Returns the statement that made a write permanent, which may be the write itself. */
+  commitOf(write: Step): Step | undefined {
+    const statements = this.transactionOf(write);
+    const last = statements.at(-1)!;
+    const isUndone = statements.some((each) => /^\s*rollback\b/i.test(each.text) && each.atMs > write.atMs);
+    const isEnd = write.transaction === undefined || /^(?:commit|end|exec) after /i.test(last.site ?? '');
+    return isEnd && !isUndone && hasEffect(write) && hasEffect(last) ? last : undefined;
+  }
+
+  before(step: Step): readonly Step[] {
+    return this.steps.slice(0, this.steps.indexOf(step)).filter(({ kind }) => kind === 'statement');
+  }
+
+  after(step: Step): readonly Step[] {
+    return this.steps.slice(this.steps.indexOf(step) + 1).filter(({ kind }) => kind === 'statement');
+  }
+
+  /** Returns the number of earlier statements that have the same request, node, and site. */
+  repeatOf(step: Step): number {
+    return this.#series.get(seriesOf(step))?.indexOf(step) ?? -1;
+  }
+
+  /** Returns the statement that has the same place in this run as `step` has in `run`. */
+  counterpartOf(step: Step, run: Statements): Step | undefined {
+    // Up to an intervention, two runs send the same statements, but a response may reveal the request in only one of them.
+    const identical = this.#sentAt
+      .get(step.sentMs ?? -1)
+      ?.find(
+        ({ node, connection, text }) => node === step.node && connection === step.connection && text === step.text,
+      );
+    return identical ?? this.#series.get(seriesOf(step))?.[run.repeatOf(step)];
+  }
+
+  countOf(site: string | undefined): number {
+    return this.all.filter((each) => each.site === site).length;
+  }
+}

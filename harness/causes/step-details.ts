@@ -1,0 +1,26 @@
+/** Copies what the simulator has recorded about a step into its masked form. */
+
+import { nsPerMs } from '../../history/time-units.ts';
+import { noteOf, type ProgramStep } from '../recording/program-steps.ts';
+import { maskCredentials } from '../secrets/secrets.ts';
+import type { ApplicationStep } from './application-trace.ts';
+import { sourceOf } from './calling-frames.ts';
+
+/** Returns nothing if the caller is uncertain. */
+export function callerOf({ frames = [], isGuessed }: ProgramStep): Pick<ApplicationStep, 'source' | 'frames'> {
+  const source = sourceOf(frames);
+  return isGuessed || frames.length === 0 ? {} : { frames, ...(source && { source }) };
+}
+
+type Outcome = Pick<ApplicationStep, 'response' | 'respondedMs' | 'rows' | 'waitedForLock' | 'note'>;
+
+export function outcomeOf(step: ProgramStep): Outcome {
+  const { response, rows, lockWaitNs } = step;
+  const note = noteOf(step);
+  return {
+    ...(response && { response: maskCredentials(response.text), respondedMs: response.sentNs / nsPerMs }),
+    ...(rows && { rows: { ...rows, values: rows.values.map((row) => row.map(maskCredentials)) } }),
+    ...(lockWaitNs !== undefined && { waitedForLock: true }),
+    ...(note && { note }),
+  };
+}

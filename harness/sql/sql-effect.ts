@@ -1,0 +1,71 @@
+/** Reads from a statement's syntax tree which rows it addresses, and what it assigns. It needs `loadSqlParser`. */
+
+import type { Node } from 'libpg-query';
+import { boundStatementOf } from './sql-parameters.ts';
+import { syntaxTreeOf } from './sql-parser.ts';
+
+export interface SqlEffect {
+  readonly verb: 'select' | 'insert' | 'upsert' | 'update' | 'delete';
+  readonly hasCondition: boolean;
+  /** The value that the condition requires of each column, as far as it is a conjunction of equalities. */
+  readonly key: ReadonlyMap<string, string>;
+  /** The columns that an UPDATE sets. A value is undefined unless it is a constant. */
+  readonly assigned: ReadonlyMap<string, string | undefined>;
+}
+
+const parsedLengthMax = 100_000;
+
+/** Recording shortens long values and masks secrets, so such a value may stand for several. */
+const incomplete = /…|\*\*\*|^\(\d+ bytes\)$/;
+
+function constantOf(node: Node | undefined, literals: readonly string[]): string | undefined {
+  if (node === undefined) return undefined;
+  if ('TypeCast' in node) return constantOf(node.TypeCast.arg, literals);
+  if ('List' in node) return node.List.items?.length === 1 ? constantOf(node.List.items[0], literals) : undefined;
+  if ('ParamRef' in node) return literals[(node.ParamRef.number ?? 0) - 1]?.replace(/^'|'$/g, '') ?? '…';
+  if (!('A_Const' in node)) return undefined;
+  // The tree leaves out zero, false, and the empty string.
+  const { ival, fval, boolval, sval } = node.A_Const;
+  if (ival !== undefined) return String(ival.ival ?? 0);
+  if (boolval !== undefined) return String(boolval.boolval ?? false);
+  return sval === undefined ? (fval?.fval ?? 'NULL') : (sval.sval ?? '');
+}
+
+const nameOf = (node: Node | undefined): string | undefined =>
+  node && 'String' in node ? node.String.sval : undefined;
+
+function equalitiesOf(node: Node | undefined, literals: readonly string[]): (readonly [string, string])[] {
+  if (node === undefined) return [];
+  if ('BoolExpr' in node && node.BoolExpr.boolop === 'AND_EXPR')
+    return node.BoolExpr.args?.flatMap((each) => equalitiesOf(each, literals)) ?? [];
+  if (!('A_Expr' in node)) return [];
+  const { kind, name, lexpr, rexpr } = node.A_Expr;
+  const isEquality = (kind === 'AEXPR_OP' || kind === 'AEXPR_IN') && nameOf(name?.[0]) === '=';
+  const column = lexpr && 'ColumnRef' in lexpr ? nameOf(lexpr.ColumnRef.fields?.at(-1)) : undefined;
+  const value = constantOf(rexpr, literals);
+  return isEquality && column !== undefined && value !== undefined && !incomplete.test(value) ? [[column, value]] : [];
+}
+
+/** Takes a statement with its parameters. Returns undefined for any other kind, and for several statements. */
+export function sqlEffectOf(recorded: string): SqlEffect | undefined {
+  if (recorded.length > parsedLengthMax) return undefined;
+  const { sql, literals } = boundStatementOf(recorded);
+  const [{ stmt } = {}, ...others] = syntaxTreeOf(sql)?.stmts ?? [];
+  if (stmt === undefined || others.length > 0) return undefined;
+  // The tree has an x for each character outside ASCII, so it cannot distinguish such strings.
+  const isExact = !/[\u0080-\uffff]/.test(sql);
+  const effect = (verb: SqlEffect['verb'], condition?: Node, targets: readonly Node[] = []): SqlEffect => ({
+    verb,
+    hasCondition: condition !== undefined,
+    key: new Map(equalitiesOf(condition, literals).filter(([, value]) => isExact || !value.includes('x'))),
+    assigned: new Map(
+      targets.flatMap((each) =>
+        'ResTarget' in each ? [[each.ResTarget.name ?? '', constantOf(each.ResTarget.val, literals)] as const] : [],
+      ),
+    ),
+  });
+  if ('SelectStmt' in stmt) return effect('select', stmt.SelectStmt.whereClause);
+  if ('InsertStmt' in stmt) return effect(stmt.InsertStmt.onConflictClause ? 'upsert' : 'insert');
+  if ('UpdateStmt' in stmt) return effect('update', stmt.UpdateStmt.whereClause, stmt.UpdateStmt.targetList);
+  return 'DeleteStmt' in stmt ? effect('delete', stmt.DeleteStmt.whereClause) : undefined;
+}

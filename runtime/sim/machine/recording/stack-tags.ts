@@ -1,0 +1,81 @@
+/**
+ * Finds the calling frames of a Node.js program under the supervisor, whose stack the simulator cannot see. A preloaded script
+ * appends them as a comment to each statement of the driver `pg`. That changes the run, so only trials of `races` use it.
+ */
+
+import { relative } from 'node:path';
+import { getOrInsert } from '../../../../checkers/group-by.ts';
+import type { CallingFrame } from '../../../../harness/causes/application-trace.ts';
+import { frameAt, framesMax, isDataAccessFile, stackTag } from '../../../../harness/causes/calling-frames.ts';
+import { orUndefined } from '../../../../harness/support/or-undefined.ts';
+import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import { sourceMapOf } from '../source-maps.ts';
+
+const scriptPath = '/etc/ftest-stack-tags.cjs';
+
+const script = String.raw`
+const Module = require('node:module');
+
+function stackOf(callee) {
+  const { stackTraceLimit, prepareStackTrace } = Error;
+  const holder = {};
+  Object.assign(Error, { stackTraceLimit: 40, prepareStackTrace: (_, frames) => frames });
+  Error.captureStackTrace(holder, callee);
+  const frames = holder.stack.filter((frame) => /^(?:file:)?\//.test(frame.getFileName()));
+  Object.assign(Error, { stackTraceLimit, prepareStackTrace });
+  // Beyond a pool is the code that has released the connection.
+  const poolAt = frames.findIndex((frame) => frame.getFileName().includes('/pg-pool/'));
+  return frames
+    .slice(0, poolAt < 0 ? undefined : poolAt)
+    .map((frame) => [frame.getFileName(), frame.getLineNumber(), frame.getColumnNumber(), frame.getFunctionName()]);
+}
+
+function addTags({ prototype }) {
+  const original = prototype.query;
+  prototype.query = function query(config, ...rest) {
+    const text = typeof config === 'string' ? config : config?.text;
+    // The text of a named statement must not change.
+    if (typeof text !== 'string' || config.name || config.submit || text.includes('/*ftest-stack '))
+      return original.call(this, config, ...rest);
+    const tagged = text + ' /*ftest-stack ' + Buffer.from(JSON.stringify(stackOf(query))).toString('hex') + '*/';
+    return original.call(this, typeof config === 'string' ? tagged : Object.create(config, { text: { value: tagged } }), ...rest);
+  };
+}
+
+const { load } = Module.prototype;
+Module.prototype.load = function (file) {
+  load.call(this, file);
+  if (file.endsWith('/pg/lib/client.js') || file.endsWith('/pg-pool/index.js')) addTags(this.exports);
+};
+`;
+
+export const withStackTags = (plan: ContainerPlan): ContainerPlan => ({
+  ...plan,
+  files: { ...plan.files, [scriptPath]: script },
+  environment: {
+    ...plan.environment,
+    NODE_OPTIONS: `${plan.environment?.NODE_OPTIONS ?? ''} --require ${scriptPath}`.trim(),
+  },
+});
+
+type TaggedFrame = readonly [url: string, line: number, column: number, name: string | null];
+
+export class StackTagReader {
+  readonly #sourceMaps = new Map<string, ReturnType<typeof sourceMapOf>>();
+
+  /** Returns undefined if the statement has no such comment. Must be called outside the simulation. */
+  framesOf(statement: string): readonly CallingFrame[] | undefined {
+    const [, encoded] = stackTag.exec(statement) ?? [];
+    if (encoded === undefined) return undefined;
+    const frames: readonly TaggedFrame[] = orUndefined(() => JSON.parse(Buffer.from(encoded, 'hex').toString())) ?? [];
+    return frames.flatMap((frame) => this.#describe(frame) ?? []).slice(0, framesMax);
+  }
+
+  #describe([url, line, column, name]: TaggedFrame): CallingFrame | undefined {
+    const file = url.replace('file://', '');
+    const source = file.includes('node_modules')
+      ? { file, line }
+      : getOrInsert(this.#sourceMaps, file, () => sourceMapOf(file))(line, column);
+    return isDataAccessFile(source.file) ? undefined : frameAt(`${relative('', source.file)}:${source.line}`, name);
+  }
+}
