@@ -60,6 +60,7 @@ const realTime = [
   'cli/{cluster,config,containers,docker-docs,interrupt,namespace,stack}.test.ts',
   'cli/{client-command,custom-parts,explore-real,program-run,simulated-program}.test.ts',
   'cli/{scenario-verdicts,service-verdicts,warm-up}.test.ts',
+  'engine/runs/replica-checks.test.ts',
   'runtime/sim/nodejs/programs/sources.test.ts',
 ];
 

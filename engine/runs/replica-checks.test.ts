@@ -39,7 +39,6 @@ test('a run reports two leaders of one term, and diverged replicas as its headli
     runtime: 'process',
     nodes: 2,
     timeLimitMs: 200,
-    settleTimeoutMs: 3000,
     seed: 1,
   });
   expect(results.brokenInvariants).toMatchObject([{ name: 'election-safety' }]);
