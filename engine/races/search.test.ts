@@ -165,6 +165,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     ['shifts', 'state', 'duties.is_on_call'],
     ['prices', 'state', 'redis price:*'],
     ['search', 'state', 'search_index'],
+    ['invoices', 'state', 'redis last-invoice.value'],
     ['signup', 'crash', 'emails'],
     ['logins', 'crash', 'redis attempts:ann'],
   ];

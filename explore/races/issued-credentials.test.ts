@@ -18,3 +18,8 @@ test('an opaque value is a credential if the request is named after one', () => 
   expect(credentialsIn({ body }, 'POST /users/:id/tokens', [])).toEqual([hex]);
   expect(credentialsIn({ body }, 'POST /authors', [])).toEqual([]);
 });
+
+test('the opaque id of a row is not a credential', () => {
+  const ids = { id: hex, members: [{ organizationId: hex, user_id: hex }], sessionId: `${hex}1` };
+  expect(credentialsIn({ body: ids }, 'POST /api/auth/organization/create', [])).toEqual([ids.sessionId]);
+});

@@ -8,6 +8,9 @@ import type { TestRequest } from './recorded-test.ts';
 
 const issuingRequest = /token|keys?\b|secret|session|log_?in|sign[-_]?in|auth(?!ors?\b)/i;
 
+/** The ids of rows are often opaque too. That of a session may be its credential. */
+const rowIdPath = /(?<![sS]ession_?)(?:[._]id|Id|ID)s?(?:\.\d+)?$/;
+
 /** A UUID is more often the id of a row, which a finding should show. */
 const isOpaque = (value: string): boolean =>
   /^[\w+/=.:*-]{20,}$/.test(value) &&
@@ -21,7 +24,7 @@ const carriesCredential = (path: string): boolean =>
 
 /**
  * Returns the values in the fields of a reply from which the test has taken a credential. If the request's name suggests that
- * it issues credentials, all opaque values count.
+ * it issues credentials, all opaque values except ids count.
  */
 export function credentialsIn({ body }: Reply, name: string, requests: readonly TestRequest[]): readonly string[] {
   const valuesIn = (some: readonly TestRequest[]): readonly (readonly [string, string])[] =>
@@ -30,6 +33,8 @@ export function credentialsIn({ body }: Reply, name: string, requests: readonly 
   const recorded = valuesIn(requests.filter((request) => request.name === name));
   const paths = new Set(recorded.flatMap(([path, value]) => (sent.has(value) ? path : [])));
   return Object.entries(valuesOfBody(body ?? null))
-    .filter(([path, value]) => paths.has(path) || (issuingRequest.test(name) && isOpaque(value)))
+    .filter(
+      ([path, value]) => paths.has(path) || (issuingRequest.test(name) && isOpaque(value) && !rowIdPath.test(path)),
+    )
     .map(([, value]) => value);
 }
