@@ -183,7 +183,7 @@ describe.skipIf(!existsSync('/usr/lib/postgresql'))('the cause of a failed scena
     });
     expect(results.cause.pattern).toBe(pattern);
     expect(results.cause.steps.map(({ text }) => text)).toEqual([
-      ...(pattern ? ['INSERT INTO orders VALUES (1)'] : []),
+      'INSERT INTO orders VALUES (1)',
       'INSERT INTO lines VALUES (1)',
       'app1 is killed',
     ]);
@@ -195,8 +195,10 @@ test.skipIf(!existsSync('/usr/bin/redis-server')).each([
   ['loop', 0],
 ])('a native program with %s names the right request or none', async (mode, namedMin) => {
   const { applicationTrace } = await runScenario(
-    async ({ url }) =>
-      expect(await Promise.all(['/a', '/b', '/c', '/d'].map((path) => fetch(url('app', path))))).toHaveLength(0),
+    async ({ url }) => {
+      await fetch(url('app', '/alone'));
+      expect(await Promise.all(['/a', '/b', '/c', '/d'].map((path) => fetch(url('app', path))))).toHaveLength(0);
+    },
     {
       target: defineTarget({
         name: 'native',

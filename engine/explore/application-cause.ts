@@ -13,7 +13,7 @@ import { applicationTraceOf } from '../../reports/explain/application-steps.ts';
 import { performUnwatched, type TestedRun } from '../runs/perform.ts';
 
 /** The number of experiments for one failure. It is lower if each has to boot a large application. */
-const runsMax = { usual: 12, costly: 6 };
+const runsMax = { usual: 12, costly: 7 };
 const costlyStartMin = 30_000;
 
 function runsMaxFor({ results: { cost } }: TestedRun): number {

@@ -7,6 +7,7 @@ import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { isSql } from '../../harness/sql/short-sql.ts';
 import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
+import { broadcast } from '../../harness/support/broadcast.ts';
 import { plural } from '../../history/display.ts';
 import { isApplicationRun } from '../../reports/application/run-text.ts';
 import { causalPastOf } from '../../reports/explain/causal-past.ts';
@@ -92,7 +93,11 @@ export class FindingExplainer implements Explainer {
       results: { ...results, ...(headline && { headline }), trace: this.explanation.trace },
     };
     const steps = this.#programSteps;
-    return steps !== undefined && isApplicationRun(outcome) ? withCause(traced, steps, registry, signal) : traced;
+    if (steps === undefined || !isApplicationRun(outcome)) return traced;
+    return withCause(traced, steps, registry, signal).catch((error) => {
+      broadcast('warning', `ftest could not look for the cause of the failure: ${error}`);
+      return traced;
+    });
   }
 
   /** Explains a run that ended in an error instead of a verdict. */

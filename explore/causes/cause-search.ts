@@ -34,6 +34,7 @@ export interface FailedRun {
 }
 
 const conflictsMax = 4;
+const interruptedWritesMax = 100;
 
 /** Returns the tables that the check names, and those that the last request read, since a scenario checks its reply. */
 function checkedTablesOf(run: Statements, check: string): readonly string[] {
@@ -100,8 +101,8 @@ export class CauseSearch {
   async #tryFaults(): Promise<Cause | undefined> {
     const { faults } = this.#run;
     const { all } = this.#failing;
-    const hits = all.filter((each) => isUnanswered(each) && (each.writes?.length ?? 0) > 0);
-    if (!all.some(isWrite) || (hits.length === 0 && faults.every(({ kind }) => kind !== 'crash'))) return undefined;
+    const isHit = (step: Step): boolean => isUnanswered(step) && (step.writes?.length ?? 0) > 0;
+    if (!all.some(isWrite) || (!all.some(isHit) && faults.every(({ kind }) => kind !== 'crash'))) return undefined;
     let [passes, fails] = [-1, faults.length];
     let undisturbed: Statements | undefined;
     while (fails - passes > 1) {
@@ -113,9 +114,10 @@ export class CauseSearch {
     }
     const fault = faults[passes];
     if (fault === undefined || undisturbed === undefined) return undefined;
-    const interruption = fault.kind === 'crash' ? await this.#tryCrash(fault, undisturbed) : undefined;
+    const failing = this.#failing.withCallersFrom(undisturbed);
+    const interruption = fault.kind === 'crash' ? await this.#tryCrash(fault, failing, undisturbed) : undefined;
     const isHitByFault = (step: Step): boolean => {
-      const counterpart = undisturbed.counterpartOf(step, this.#failing);
+      const counterpart = undisturbed.counterpartOf(step, failing);
       return (
         counterpart !== undefined &&
         !isUnanswered(counterpart) &&
@@ -123,39 +125,38 @@ export class CauseSearch {
       );
     };
     const [hit] = ranked(
-      hits.filter(isHitByFault),
+      failing.all.filter(isHit).filter(isHitByFault),
       (each) => Number(touches(each, this.#tables)) + Number(each.response !== undefined),
     );
-    return interruption ?? (hit && causeOfFault(this.#failing, fault, hit, fails === faults.length, this.#tables));
+    return interruption ?? (hit && causeOfFault(failing, fault, hit, fails === faults.length, this.#tables));
   }
 
   /** The run without the crash shows the writes that the crash has prevented. */
-  async #tryCrash(crash: Step, undisturbed: Statements): Promise<Cause | undefined> {
-    const failing = this.#failing;
+  async #tryCrash(crash: Step, failing: Statements, undisturbed: Statements): Promise<Cause | undefined> {
     const commitsIn = (run: Statements): readonly Step[] => [
       ...new Set(run.all.flatMap((each) => (each.node === crash.node && isWrite(each) && run.commitOf(each)) || [])),
     ];
     const executed = commitsIn(failing).filter((each) => startOf(each) <= crash.atMs);
     const counterparts = new Set(executed.map((each) => undisturbed.counterpartOf(each, failing)));
     const prevented = commitsIn(undisturbed).filter((each) => !counterparts.has(each) && endOf(each) > crash.atMs);
-    // A write without a response may lack its request in the failing run.
-    const twinOf = (step: Step): Step => undisturbed.counterpartOf(step, failing) ?? step;
-    const done = executed.findLast((each) => prevented.some((other) => areRelated(twinOf(each), other)));
+    const done = executed
+      .slice(-interruptedWritesMax)
+      .findLast((each) => prevented.some((other) => areRelated(each, other)));
     if (done === undefined) return undefined;
-    const twin = twinOf(done);
-    const rest = prevented.filter((each) => areRelated(each, twin));
-    const last = rest.findLast((each) => haveSameSender(each, twin)) ?? rest[0]!;
-    const passesWithCrashAt = async (step: Step, isAfter: boolean): Promise<boolean> => {
+    const rest = prevented.filter((each) => areRelated(each, done));
+    const last = rest.findLast((each) => haveSameSender(each, done)) ?? rest[0]!;
+    const crashAt = async (step: Step, isAfter: boolean): Promise<ChangedRun> => {
       const place = { node: step.node, site: step.site!, sentMs: startOf(step), isAfter };
       const run = await this.#repeat({
         type: 'fewer-faults',
-        fromMs: isAfter ? crash.atMs : Math.min(crash.atMs, place.sentMs),
+        fromMs: crash.atMs,
         crash: place,
       });
-      return run.hasPassed && run.steps.some(({ isDelayed }) => isDelayed);
+      return run.steps.some(({ isDelayed }) => isDelayed) ? run : inconclusive;
     };
-    if (!(await passesWithCrashAt(done, false))) return undefined;
-    const passesIfLater = await passesWithCrashAt(last, true);
+    // The moved crash is also shorter, so it must still cause the failure at the original place.
+    if (!(await crashAt(done, false)).hasPassed || !(await crashAt(done, true)).hasFailed) return undefined;
+    const passesIfLater = (await crashAt(last, true)).hasPassed;
     const write = mainWriteOf(rest[0]!, undisturbed, this.#tables);
     const sent = failing.counterpartOf(write, undisturbed);
     const missing = sent !== undefined && startOf(sent) <= crash.atMs ? sent : write;
@@ -164,7 +165,7 @@ export class CauseSearch {
       crash,
       done,
       missing,
-      isOneRequest: haveSameSender(twin, write),
+      isOneRequest: haveSameSender(done, write),
       passesIfEarlier: true,
       passesIfLater,
       tables: this.#tables,

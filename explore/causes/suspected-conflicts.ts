@@ -31,7 +31,8 @@ const marginMs = 50;
 interface Intrusion {
   readonly early: Step;
   readonly late: Step;
-  readonly start: Step;
+  /** Absent if the other request had not sent anything yet. */
+  readonly start: Step | undefined;
   readonly commit: Step;
   /** The end of the intruder's own write, if each has missed the write of the other. */
   readonly ownEnd: Step | undefined;
@@ -66,42 +67,47 @@ function intrusionsInto(late: Step, commit: Step, run: Statements, tables: reado
   const own = [...work, late]
     .filter((each) => tablesOf(each).length > 0 && each.atMs > (previous?.atMs ?? -1))
     .sort((a, b) => startOf(a) - startOf(b));
+  const laterWrites = near.filter((each) => isWrite(each) && endOf(each) > endOf(commit));
+  const isOvertaken = (read: Step): boolean => isRead(read) && laterWrites.some((write) => haveSameSender(write, read));
   const intruders = near.filter(
     (each) =>
       each !== late &&
       !haveSameSender(each, late) &&
       endOf(each) < endOf(commit) &&
-      startOf(each) >= startOf(own[0]!) &&
-      mayMatter(each, late),
+      mayMatter(each, late) &&
+      (startOf(each) >= startOf(own[0]!) || isOvertaken(each)),
   );
   return intruders.slice(-intrudersPerWriteMax).flatMap((early) => {
     const before = own.filter((each) => each !== early && startOf(each) <= startOf(early));
     const following = workOf(early, near).filter((each) => each.atMs > early.atMs && each !== late);
     const missedBy = (write: Step): readonly Step[] => before.filter((each) => isRead(each) && mayMatter(each, write));
-    const writes = [early, ...following].filter((each) => isWrite(each) && missedBy(each).length > 0);
+    // The scripts and polls of a queue seem to conflict with everything in it.
+    const isPlain = (step: Step): boolean => step.to === early.to || haveSameSender(step, early);
+    const writes = [early, ...following].filter((each) => isWrite(each) && isPlain(each) && missedBy(each).length > 0);
     const write = writes.find(({ site }) => site === late.site) ?? writes[0];
     const reads = write === undefined ? [] : missedBy(write);
     const start = reads.findLast(({ site }) => site === early.site) ?? reads.at(-1) ?? before.at(-1);
-    if (start === undefined || (write === undefined && start === late && commit === late)) return [];
+    if ((start === undefined || (write === undefined && start === commit)) && !isOvertaken(early)) return [];
     const isReadAgain = following.some(
       (each) => haveSameSender(each, early) && isRead(each) && mayMatter(each, late) && each.atMs < (write?.atMs ?? 0),
     );
     const score =
       8 * Number(touches(late, tables)) +
       4 * Number(write !== undefined || early.request === undefined) +
+      4 * Number(!areRelated(early, late)) +
       2 * Number(isRead(early)) +
-      Number(start.site === early.site) +
+      Number(start?.site === early.site) +
       Number(!isReadAgain) +
-      Number(early.text === start.text || compareRows(early, late) === 'same');
+      Number(early.text === start?.text || compareRows(early, late) === 'same');
     return { early, late, start, commit, ownEnd: write && (run.commitOf(write) ?? write), score };
   });
 }
 
-const sectionOf = (start: Step, end: Step | undefined, waits: boolean): Section => ({
-  start: start.site!,
+const sectionOf = (start: Step | undefined, end: Step | undefined, waits: boolean): Section => ({
+  start: start?.site,
   end: end?.site,
   waits,
-  isInTransaction: start.transaction !== undefined && start.transaction === end?.transaction,
+  isInTransaction: start?.transaction !== undefined && start.transaction === end?.transaction,
 });
 
 /** @param tables The tables that the failed check is about. Returns the likeliest conflict first. */
@@ -122,10 +128,12 @@ export function suspectedConflicts(run: Statements, tables: readonly string[]): 
       exclusion: {
         type: 'exclusion',
         sections: [
-          sectionOf(start, commit, ownEnd !== undefined || start.site === early.site),
+          sectionOf(start, commit, ownEnd !== undefined || start?.site === early.site),
           sectionOf(early, ownEnd, true),
         ],
-        limitMs: marginMs + 2 * Math.max(...group.map((each) => endOf(each.commit) - startOf(each.start))),
+        fromMs: Math.min(...group.map((each) => startOf(each.start ?? each.early))),
+        limitMs:
+          marginMs + 2 * Math.max(...group.map((each) => endOf(each.commit) - startOf(each.start ?? each.early))),
       },
     };
   });

@@ -97,7 +97,7 @@ export class Comparison {
       const run = await this.#serial.perform(this.#scriptOf(order), 'main', { copies: order.copies, isTraced: true });
       if (run.holdsReached === 0) return inconclusive;
       const again = await this.#check(run, order, this.#variationsFor(order, run), acceptedPlaces);
-      const hasPassed = again === undefined || (isAboutData({ kind }) && !isAboutData(again));
+      const hasPassed = again === undefined || (isAboutData({ kind }) && again.kind === 'reply');
       const hasFailed =
         again?.kind === kind && (places.length === 0 || again.places.some((place) => places.includes(place)));
       return { hasPassed, hasFailed, steps: run.steps };

@@ -186,7 +186,8 @@ export class PairCheck {
       for (const value of replies.flatMap((reply) => credentialsIn(reply, name, this.#test.requests)))
         registerSecret(value);
     }
-    return confirmed && { ...confirmed, cause: await this.#causeOf(confirmed) };
+    // The finding must survive an interrupt during the experiments.
+    return confirmed && { ...confirmed, cause: await this.#causeOf(confirmed).catch(() => undefined) };
   }
 
   async #causeOf(confirmed: Suspect): Promise<Cause | undefined> {

@@ -110,7 +110,7 @@ export interface Cause {
   readonly conflicts: readonly { readonly from: number; readonly to: number }[];
   /** The number of statements that `steps` leaves out. */
   readonly foldedStatements: number;
-  /** The address of the manual's section on the pattern's usual fixes. */
+  /** The manual's section on the pattern's usual fixes, relative to the ftest package. */
   readonly fixes?: string;
 }
 

@@ -5,7 +5,7 @@ import { isComment, tokensOf } from '../sql/sql-tokens.ts';
 import { orUndefined } from '../support/or-undefined.ts';
 import type { CallingFrame } from './application-trace.ts';
 
-export const framesMax = 16;
+export const framesMax = 20;
 const shownFramesMax = 3;
 
 /** Drivers, pools, ORMs, and helpers for promises, which only pass on the statements of their callers. */
@@ -68,10 +68,12 @@ export function notableFrames(
     (frame) => frame === frames[0] || !otherStacks.every((stack) => isShared(frame, stack)),
   );
   const candidates = isOwnDistinct ? own : frames;
+  // Anonymous functions of one file are the same only if one line has called both.
+  const isSameCall = (frame: CallingFrame, stack: readonly CallingFrame[], at: number): boolean =>
+    functionOf(stack[at]!) === functionOf(frame) &&
+    (frame.name !== undefined || stack[at + 1]?.location === frames[frames.indexOf(frame) + 1]?.location);
   const forkAt = candidates.findLastIndex((frame) =>
-    otherStacks.some(
-      (stack) => !isShared(frame, stack) && stack.some((other) => functionOf(other) === functionOf(frame)),
-    ),
+    otherStacks.some((stack) => !isShared(frame, stack) && stack.some((_, at) => isSameCall(frame, stack, at))),
   );
   if (forkAt < shownFramesMax) return candidates.slice(0, forkAt < 0 || isOwnDistinct ? shownFramesMax : forkAt + 1);
   return [candidates[0]!, ...candidates.slice(forkAt + 2 - shownFramesMax, forkAt + 1)];

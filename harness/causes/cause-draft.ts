@@ -17,6 +17,8 @@ export interface DraftOptions {
   readonly names?: readonly string[] | undefined;
   /** Selects the columns that results show. */
   readonly change?: ResultChange | undefined;
+  /** The column that statements keep if they are shortened. */
+  readonly column?: string | undefined;
   /** The step that is followed by those which only another run has. */
   readonly interruption?: Step;
 }
@@ -89,7 +91,7 @@ export class CauseDraft {
     return {
       ...(index >= 0 && { index }),
       actor: kind === 'crash' || kind === 'fault' ? '' : this.senderOf(step) + suffix,
-      text: prefix + shortRequest(step.text, textLength),
+      text: prefix + shortRequest(step.text, textLength, this.#options.column),
       ...(result && { result }),
       frames: isFirstWithStack ? notableFrames(frames, otherStacks) : [],
     };

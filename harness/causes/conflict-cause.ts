@@ -42,7 +42,7 @@ function consequencesOf({ failing, early, late, places }: Conflict): readonly St
     (write) => write === writes.find(({ site }) => site === write.site) || hasFailed(write),
   );
   return ranked(distinct, scoreOf)
-    .filter((write, i) => i === 0 || scoreOf(write) > 1)
+    .filter((write, i) => scoreOf(write) > 1 || (i === 0 && (haveSameSender(write, early) || write.to === early.to)))
     .slice(0, consequencesMax);
 }
 
@@ -118,6 +118,11 @@ export function causeOfConflict(conflict: Conflict, names?: readonly string[]): 
     !proof && !missed && trigger,
     !isRead(early) && firstHalf,
     !proof && otherWrite,
+    !proof &&
+      write &&
+      failing
+        .after(late)
+        .find((each) => haveSameSender(each, late) && each.to !== late.to && isWrite(each) && mayConflict(each, write)),
     ownCommit && endOf(ownCommit) < endOf(late) && ownCommit,
     ...(proof ? [] : consequences),
     failing.steps.find(
@@ -130,7 +135,11 @@ export function causeOfConflict(conflict: Conflict, names?: readonly string[]): 
         each.request === early.request,
     ),
   ];
-  const draft = new CauseDraft(failing, [early, late, commit, write, ...context], { names, change });
+  const draft = new CauseDraft(failing, [early, late, commit, write, ...context], {
+    names,
+    change,
+    column: proof?.column,
+  });
   return draft.finish(
     {
       isConfirmed: true,

@@ -23,13 +23,17 @@ export interface Conflict extends OrderExperiment {
   readonly change: ResultChange | undefined;
 }
 
+function setsChangedColumn(write: ApplicationStep, change: ResultChange | undefined): boolean {
+  const columns = [...(effectOf(write)?.assigned.keys() ?? [])];
+  return columns.some((column) => change?.columns.some((alias) => isAliasOf(alias, column)));
+}
+
 /** Rates how well a write accounts for the change in a read's result. */
 function fitOf(read: ApplicationStep, write: ApplicationStep, change: ResultChange | undefined): number {
-  const { verb, assigned } = effectOf(write) ?? {};
-  const { columns = [] } = change ?? {};
-  const setsColumn = [...(assigned?.keys() ?? [])].some((column) => columns.some((alias) => isAliasOf(alias, column)));
   const isMainTable = write.writes?.[0] === read.reads?.[0];
-  return 4 * Number(setsColumn) + 2 * Number(verb !== 'update') + Number(isMainTable);
+  return (
+    4 * Number(setsChangedColumn(write, change)) + 2 * Number(effectOf(write)?.verb !== 'update') + Number(isMainTable)
+  );
 }
 
 const finalStatementOf = (step: ApplicationStep, run: Statements): ApplicationStep | undefined =>
@@ -54,5 +58,8 @@ export function confirmedConflict(
     return wasLater && final !== undefined && endOf(final) <= endOf(moved) && compareRows(early, late) !== 'different';
   };
   const [late] = ranked(candidates.filter(hasChangedPlace), (each) => (isRead(early) ? fitOf(early, each, change) : 0));
-  return late && { ...experiment, early, late, change };
+  // A read of the clock changes with any delay.
+  if (late === undefined || (isRead(early) && change?.hasOnlyTimes && !setsChangedColumn(late, change)))
+    return undefined;
+  return { ...experiment, early, late, change };
 }

@@ -1,6 +1,6 @@
 /** Explains a failure that depends on a fault. */
 
-import { capitalize } from '../../history/display.ts';
+import { incompleteValue } from '../sql/sql-effect.ts';
 import type { ApplicationStep, Cause } from './application-trace.ts';
 import { CauseDraft } from './cause-draft.ts';
 import {
@@ -11,6 +11,7 @@ import {
   isWrite,
   ranked,
   type Statements,
+  startOf,
   tablesOf,
   touches,
 } from './statements.ts';
@@ -41,12 +42,15 @@ export function mainWriteOf(step: Step, run: Statements, tables: readonly string
 
 /** @param names The names of the requests. */
 export function causeOfInterruption(interruption: Interruption, names?: readonly string[]): Cause {
-  const { failing, crash, done, missing, passesIfEarlier, passesIfLater, tables } = interruption;
+  const { failing, crash, done, missing, isOneRequest, passesIfEarlier, passesIfLater, tables } = interruption;
   const first = mainWriteOf(done, failing, tables);
   const second = failing.steps.includes(missing) ? mainWriteOf(missing, failing, tables) : missing;
   const later = failing
     .after(crash)
-    .filter((each) => each !== missing && (each.request !== undefined || done.request === undefined));
+    .filter(
+      (each) =>
+        each !== missing && startOf(each) > crash.atMs && (each.request !== undefined || done.request === undefined),
+    );
   const repeated = later.find(({ site }) => site === first.site);
   const found = later.find((each) => each.reads?.[0] === first.writes?.[0]);
   const draft = new CauseDraft(failing, [first, done, crash, second, missing, repeated ?? found], {
@@ -54,20 +58,17 @@ export function causeOfInterruption(interruption: Interruption, names?: readonly
     interruption: crash,
   });
   const [before, after] = [draft.refer(first, done), draft.refer(second, missing)];
-  const isConfirmed = passesIfEarlier && passesIfLater;
-  const isProved = isConfirmed && interruption.isOneRequest;
-  const order = `the write ${before} takes effect, but ${after} does not, because ${crash.node} is killed.`;
-  const moves = [passesIfEarlier && `before ${draft.refer(done)}`, passesIfLater && 'after the last write'].filter(
-    Boolean,
-  );
+  const isProved = passesIfEarlier && passesIfLater && isOneRequest;
+  const end = isOneRequest ? "the request's last write" : after;
   return draft.finish({
-    isConfirmed: moves.length > 0,
+    isConfirmed: passesIfEarlier,
     ...(isProved && { pattern: 'writes-without-transaction' }),
-    summary: isProved ? `Two writes without a transaction: ${order}` : capitalize(order),
-    evidence:
-      moves.length > 0
-        ? `Confirmed: the failure disappears if the crash comes ${moves.join(', or ')}.`
-        : 'No experiment confirmed that the failure depends on this place of the crash.',
+    summary: isProved
+      ? `Two writes without a transaction: ${before} takes effect, but ${after} does not, because ${crash.node} is killed.`
+      : `${done.to} gets ${before}, but ${crash.node} is killed before ${after} takes effect.`,
+    evidence: passesIfEarlier
+      ? `Confirmed: the failure disappears if the crash comes before ${draft.refer(done)}${passesIfLater ? `, or after ${end}` : ''}.`
+      : 'No experiment confirmed that the failure depends on this place of the crash.',
   });
 }
 
@@ -100,7 +101,9 @@ export function causeOfFault(
       ? `${draft.senderOf(hit)} gets no response to ${draft.refer(hit)}`
       : `${hit.to} executes ${draft.refer(hit)}, but ${draft.senderOf(hit)} never gets the response`;
   const again =
-    repeated?.text === write.text ? ` ${draft.refer(repeated)} is the same statement as ${draft.refer(write)}.` : '';
+    repeated?.text === write.text && !incompleteValue.test(write.text)
+      ? ` ${draft.refer(repeated)} is the same statement as ${draft.refer(write)}.`
+      : '';
   return draft.finish({
     isConfirmed: true,
     summary: `With the fault ${draft.refer(fault)}, ${outcome}.${again}`,

@@ -10,7 +10,8 @@ export interface StatementPlace {
 
 /** The statements of a request or a job, from one site to another. */
 export interface Section {
-  readonly start: string;
+  /** Absent if the section is in progress once, from the exclusion's start. */
+  readonly start?: string | undefined;
   /** Absent if nothing has to wait for this section. */
   readonly end?: string | undefined;
   /** Whether its first statement waits while any section is in progress. */
@@ -23,6 +24,8 @@ export interface Section {
 export interface Exclusion {
   readonly type: 'exclusion';
   readonly sections: readonly Section[];
+  /** The start of the first overlap. Up to that time, the run stays exactly the same. */
+  readonly fromMs: number;
   /** A section that takes another path counts as ended after this time. */
   readonly limitMs: number;
   /** In a control run, a statement is executed at once, and only its response waits. */

@@ -13,6 +13,7 @@ export interface ResultChange {
   /** The columns that differ in the first row that differs. Times count only if nothing else does. */
   readonly columns: readonly string[];
   readonly row: number;
+  readonly hasOnlyTimes?: boolean;
   /** A phrase for the other run's result, such as `balance=1`. */
   readonly text: string;
 }
@@ -41,6 +42,9 @@ export function describeResult(step: ApplicationStep, change?: ResultChange): st
   return shortened(response, hasFailed(step) ? shown.errorLengthMax : shown.responseLengthMax);
 }
 
+/** An id or a time from another run would contradict those that are shown. */
+const withoutGeneratedValue = (cell: string): string => cell.replace(/^(.*?)=(?=.*\d).{8,}$/s, 'another $1');
+
 /** Returns undefined if the results are the same, or if one is missing. */
 export function changeBetween(first: ApplicationStep, other: ApplicationStep): ResultChange | undefined {
   const [before, after] = [first.rows, other.rows];
@@ -53,11 +57,17 @@ export function changeBetween(first: ApplicationStep, other: ApplicationStep): R
   }
   for (const ignoresTimes of [true, false]) {
     for (const [row, values] of before.values.entries()) {
-      const areTimes = (i: number): boolean => isTime(values[i]!) && isTime(after.values[row]?.[i] ?? '');
+      const hasTime = (i: number): boolean => isTime(values[i]!) || isTime(after.values[row]?.[i] ?? '');
       const columns = before.columns.filter(
-        (_, i) => values[i] !== after.values[row]?.[i] && !(ignoresTimes && areTimes(i)),
+        (_, i) => values[i] !== after.values[row]?.[i] && !(ignoresTimes && hasTime(i)),
       );
-      if (columns.length > 0) return { columns, row, text: displayList(cellsOf(other, { columns, row })) };
+      if (columns.length > 0)
+        return {
+          columns,
+          row,
+          hasOnlyTimes: !ignoresTimes,
+          text: displayList(cellsOf(other, { columns, row }).map(withoutGeneratedValue)),
+        };
     }
   }
   return undefined;

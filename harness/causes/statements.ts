@@ -11,7 +11,7 @@ type Step = ApplicationStep;
 const failure = /(?:^|; )error: |^skipped after an error$/;
 const noChange = /^(?:(?:UPDATE|DELETE|INSERT 0) 0|ROLLBACK|nil)$/;
 
-export const isCommit = ({ text }: Step): boolean => /^\s*(?:commit|end|exec)\b/i.test(text);
+export const isCommit = ({ text }: Step): boolean => /^\s*(?:\/\*.*?\*\/\s*)?(?:commit|end|exec)\b/i.test(text);
 export const hasFailed = ({ response = '' }: Step): boolean => failure.test(response);
 
 /** Whether the statement tries to change data itself. A commit only repeats the writes of its transaction. */
@@ -33,10 +33,11 @@ export const endOf = ({ respondedMs = Number.POSITIVE_INFINITY }: Step): number 
 /** A time before which it had not been executed. */
 export const startOf = ({ sentMs, atMs }: Step): number => sentMs ?? atMs;
 
-/** Whether one request or one transaction is known to have sent both. */
+/** Whether one request is known to have sent both, or else one transaction. A misused pool mixes requests in a transaction. */
 export const haveSameSender = (a: Step, b: Step): boolean =>
-  (a.transaction !== undefined && a.transaction === b.transaction) ||
-  (a.request !== undefined && a.request === b.request && a.node === b.node);
+  a.request !== undefined && b.request !== undefined
+    ? a.request === b.request && a.node === b.node
+    : a.transaction !== undefined && a.transaction === b.transaction;
 
 /** Whether the two are likely to have the same sender. No sentence may rely on that. */
 export const areRelated = (a: Step, b: Step): boolean =>
@@ -52,7 +53,7 @@ function redisEffectOf(text: string): SqlEffect | undefined {
   const assigned = new Map(value === undefined ? [] : [['value', value]]);
   return {
     verb: value === undefined ? 'select' : 'update',
-    hasCondition: true,
+    isKeyComplete: true,
     key: new Map([['key', key]]),
     assigned,
   };
@@ -64,12 +65,15 @@ export const effectOf = (step: Step): SqlEffect | undefined =>
 
 /** Compares the conditions of two statements about one table. */
 export function compareRows(a: Step, b: Step): 'same' | 'different' | 'unknown' {
-  const [one, other] = [effectOf(a)?.key, effectOf(b)?.key];
+  const [one, other] = [effectOf(a), effectOf(b)];
   if (!one || !other || new Set([...tablesOf(a), ...tablesOf(b)]).size !== 1) return 'unknown';
-  if ([a, b].every((each) => effectOf(each)?.verb === 'update' && !effectOf(each)?.hasCondition)) return 'same';
-  const shared = [...one.keys()].filter((column) => other.has(column));
-  if (shared.some((column) => one.get(column) !== other.get(column))) return 'different';
-  return shared.length > 0 && shared.length === Math.min(one.size, other.size) ? 'same' : 'unknown';
+  const shared = [...one.key.keys()].filter((column) => other.key.has(column));
+  const differing = shared.filter((column) => one.key.get(column) !== other.key.get(column));
+  // One row has different versions at different times.
+  if (differing.some((column) => !one.assigned.has(column) && !other.assigned.has(column))) return 'different';
+  const isWhole = ({ key, isKeyComplete, verb }: SqlEffect): boolean =>
+    isKeyComplete && key.size === shared.length && verb !== 'insert' && verb !== 'upsert';
+  return differing.length === 0 && isWhole(one) && isWhole(other) ? 'same' : 'unknown';
 }
 
 /** Returns the items by falling score. Equal ones keep their order. */
@@ -85,6 +89,8 @@ export class Statements {
   readonly steps: readonly Step[];
   readonly all: readonly Step[];
   readonly #transactions: ReadonlyMap<number | undefined, readonly Step[]>;
+  /** By transaction. It includes rollbacks to a savepoint. */
+  readonly #lastRollbacksMs: ReadonlyMap<number | undefined, number>;
   readonly #sentAt: ReadonlyMap<number | undefined, readonly Step[]>;
   readonly #series: ReadonlyMap<string, readonly Step[]>;
 
@@ -92,6 +98,8 @@ export class Statements {
     this.steps = steps;
     this.all = steps.filter(({ kind }) => kind === 'statement');
     this.#transactions = groupBy(this.all, ({ transaction }) => transaction);
+    const rollbacks = this.all.filter(({ site = '' }) => /^rollback\b/i.test(site));
+    this.#lastRollbacksMs = new Map(rollbacks.map(({ transaction, atMs }) => [transaction, atMs]));
     this.#sentAt = groupBy(this.all, ({ sentMs }) => sentMs);
     this.#series = groupBy(
       this.all.toSorted((a, b) => startOf(a) - startOf(b)),
@@ -106,9 +114,9 @@ export class Statements {
 
   /** Returns the statement that made a write permanent, which may be the write itself. */
   commitOf(write: Step): Step | undefined {
-    const statements = this.transactionOf(write);
-    const last = statements.at(-1)!;
-    const isUndone = statements.some((each) => /^\s*rollback\b/i.test(each.text) && each.atMs > write.atMs);
+    const last = this.transactionOf(write).at(-1)!;
+    const isUndone =
+      write.transaction !== undefined && (this.#lastRollbacksMs.get(write.transaction) ?? -1) > write.atMs;
     const isEnd = write.transaction === undefined || /^(?:commit|end|exec) after /i.test(last.site ?? '');
     return isEnd && !isUndone && hasEffect(write) && hasEffect(last) ? last : undefined;
   }
@@ -128,13 +136,26 @@ export class Statements {
 
   /** Returns the statement that has the same place in this run as `step` has in `run`. */
   counterpartOf(step: Step, run: Statements): Step | undefined {
-    // Up to an intervention, two runs send the same statements, but a response may reveal the request in only one of them.
-    const identical = this.#sentAt
-      .get(step.sentMs ?? -1)
-      ?.find(
-        ({ node, connection, text }) => node === step.node && connection === step.connection && text === step.text,
-      );
-    return identical ?? this.#series.get(seriesOf(step))?.[run.repeatOf(step)];
+    return this.#identicalTo(step) ?? this.#series.get(seriesOf(step))?.[run.repeatOf(step)];
+  }
+
+  /** Returns this run with the callers that only another one knows, because it has the responses that a fault has lost here. */
+  withCallersFrom(other: Statements): Statements {
+    const completed = (step: Step): Step => {
+      const { request, frames } = other.#identicalTo(step) ?? {};
+      return request === undefined && frames === undefined
+        ? step
+        : { ...(request !== undefined && { request }), ...(frames && { frames }), ...step };
+    };
+    return new Statements(this.steps.map(completed));
+  }
+
+  /** Up to an intervention, two runs send the same statements at the same times. */
+  #identicalTo(step: Step): Step | undefined {
+    const isSame = ({ node, connection, text }: Step): boolean =>
+      node === step.node && connection === step.connection && text === step.text;
+    const [found, ambiguous] = this.#sentAt.get(step.sentMs ?? -1)?.filter(isSame) ?? [];
+    return ambiguous === undefined ? found : undefined;
   }
 
   countOf(site: string | undefined): number {

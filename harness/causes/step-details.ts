@@ -6,10 +6,9 @@ import { maskCredentials } from '../secrets/secrets.ts';
 import type { ApplicationStep } from './application-trace.ts';
 import { sourceOf } from './calling-frames.ts';
 
-/** Returns nothing if the caller is uncertain. */
-export function callerOf({ frames = [], isGuessed }: ProgramStep): Pick<ApplicationStep, 'source' | 'frames'> {
+export function callerOf({ frames = [] }: ProgramStep): Pick<ApplicationStep, 'source' | 'frames'> {
   const source = sourceOf(frames);
-  return isGuessed || frames.length === 0 ? {} : { frames, ...(source && { source }) };
+  return frames.length === 0 ? {} : { frames, ...(source && { source }) };
 }
 
 type Outcome = Pick<ApplicationStep, 'response' | 'respondedMs' | 'rows' | 'waitedForLock' | 'note'>;

@@ -6,6 +6,7 @@
 import { getOrInsert } from '../../checkers/group-by.ts';
 import type { ProgramStep } from '../recording/program-steps.ts';
 import { siteNamesOf } from '../recording/site-names.ts';
+import { maskSecrets } from '../secrets/secrets.ts';
 import { tokensOf } from '../sql/sql-tokens.ts';
 import { keyPatternOf } from './names.ts';
 
@@ -73,7 +74,7 @@ const redisRead =
   /^(?:[hm]{0,2}get(?:all|range|bit)?|h?exists|p?ttl|type|watch|h?keys|hvals|.*len|.card|.*range(?:by\w+)?|lindex|lpos|s\w*members?|zm?score|z\w*rank|.*count|.scan|xread|xpending|xinfo|.*_ro)$/;
 
 function redisAccessOf(text: string, database: string): Resources & Pick<Access, 'site'> {
-  const [name = '', ...values] = text.split(' ');
+  const [name = '', ...values] = maskSecrets(text).split(' ');
   const command = name.toLowerCase();
   if (redisWithoutKey.test(command)) return { site: name, reads: [], writes: [] };
   const isScript = command.startsWith('eval');

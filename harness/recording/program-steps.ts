@@ -27,6 +27,7 @@ export interface ProgramStep {
   readonly decodedText?: string | undefined;
   /** The lines of code that issued the step, if they are known. */
   readonly site?: string | undefined;
+  /** Empty unless they are certain. */
   readonly frames?: readonly CallingFrame[] | undefined;
   /** Identifies the moment at which the user's line issued the step. It is the same in every replay. */
   readonly issue?: string | undefined;

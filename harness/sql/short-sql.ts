@@ -30,13 +30,15 @@ function shortToken(token: string): string {
   return token.replace(/^"(\w+)"$/, '$1');
 }
 
-/** Cuts at a space. The start of the last condition and the locks survive. */
+/** Cuts at a space. The start of the outermost condition and the locks survive. */
 function cut(outline: SqlOutline, lengthMax: number): string {
   const { words } = outline;
   const textFrom = (start: number): string => outline.textOf([start, words.length]);
   const startOf = (text: string, length: number): string =>
     text.length <= length ? text : `${truncate(text, length).replace(/(?: …)? \S*$|…$/, '')} ${ellipsis}`;
-  const whereAt = words.includes('where') ? words.lastIndexOf('where') : words.length;
+  let whereAt = 0;
+  while (whereAt < words.length && words[whereAt] !== 'where') whereAt = outline.after(whereAt);
+  if (whereAt >= words.length && words.includes('where')) whereAt = words.lastIndexOf('where');
   const condition = startOf(textFrom(whereAt), lengthMax / overflow);
   const text = `${startOf(outline.textOf([0, whereAt]), lengthMax - condition.length)} ${condition}`.trim();
   const locks = words.flatMap((word, at) => (word === 'for' && lock.exec(textFrom(at))?.[0]) || []);
@@ -46,8 +48,10 @@ function cut(outline: SqlOutline, lengthMax: number): string {
 /**
  * Masks a request and puts it on one line. SQL gets its parameters filled in, and is shortened by its structure if
  * `loadSqlParser` has been called. It may then be about twice as long as desired.
+ *
+ * @param keptColumn A column whose assignment is never left out.
  */
-export function shortRequest(text: string, desiredLength: number): string {
+export function shortRequest(text: string, desiredLength: number, keptColumn?: string): string {
   if (text.length > parsedLengthMax || !isSql(text)) return shortened(text, desiredLength);
   // Masking comes first, because it needs the names that may be left out.
   const { sql, literals, unassigned } = boundStatementOf(maskCredentials(text));
@@ -56,7 +60,7 @@ export function shortRequest(text: string, desiredLength: number): string {
   if (outline.textOf().length > desiredLength) {
     outline.rewrite(shortToken);
     const tree = syntaxTreeOf(sql);
-    if (tree !== undefined) new SqlOmissions(outline, tree).shortenTo(desiredLength);
+    if (tree !== undefined) new SqlOmissions(outline, tree).shortenTo(desiredLength, keptColumn);
   }
   const [whole, lengthMax] = [outline.textOf(), overflow * desiredLength];
   const statement = whole.length <= lengthMax ? whole : cut(outline, lengthMax);

@@ -13,7 +13,7 @@ test.each([
 ])('reads %s', (sql, verb, key, assigned) => {
   expect(sqlEffectOf(sql)).toEqual({
     verb,
-    hasCondition: sql.includes('WHERE'),
+    isKeyComplete: verb.startsWith('up'),
     key: new Map(Object.entries(key)),
     assigned: new Map(Object.entries(assigned)),
   });

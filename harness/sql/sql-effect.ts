@@ -6,7 +6,8 @@ import { syntaxTreeOf } from './sql-parser.ts';
 
 export interface SqlEffect {
   readonly verb: 'select' | 'insert' | 'upsert' | 'update' | 'delete';
-  readonly hasCondition: boolean;
+  /** Whether the condition consists only of the equalities in `key`. */
+  readonly isKeyComplete: boolean;
   /** The value that the condition requires of each column, as far as it is a conjunction of equalities. */
   readonly key: ReadonlyMap<string, string>;
   /** The columns that an UPDATE sets. A value is undefined unless it is a constant. */
@@ -16,7 +17,7 @@ export interface SqlEffect {
 const parsedLengthMax = 100_000;
 
 /** Recording shortens long values and masks secrets, so such a value may stand for several. */
-const incomplete = /…|\*\*\*|^\(\d+ bytes\)$/;
+export const incompleteValue = /…|\*\*\*|\(\d+ bytes\)/;
 
 function constantOf(node: Node | undefined, literals: readonly string[]): string | undefined {
   if (node === undefined) return undefined;
@@ -34,16 +35,22 @@ function constantOf(node: Node | undefined, literals: readonly string[]): string
 const nameOf = (node: Node | undefined): string | undefined =>
   node && 'String' in node ? node.String.sval : undefined;
 
-function equalitiesOf(node: Node | undefined, literals: readonly string[]): (readonly [string, string])[] {
+function conjunctsOf(node: Node | undefined): readonly Node[] {
   if (node === undefined) return [];
-  if ('BoolExpr' in node && node.BoolExpr.boolop === 'AND_EXPR')
-    return node.BoolExpr.args?.flatMap((each) => equalitiesOf(each, literals)) ?? [];
+  return 'BoolExpr' in node && node.BoolExpr.boolop === 'AND_EXPR'
+    ? (node.BoolExpr.args ?? []).flatMap(conjunctsOf)
+    : [node];
+}
+
+function equalityOf(node: Node, literals: readonly string[]): (readonly [string, string])[] {
   if (!('A_Expr' in node)) return [];
   const { kind, name, lexpr, rexpr } = node.A_Expr;
   const isEquality = (kind === 'AEXPR_OP' || kind === 'AEXPR_IN') && nameOf(name?.[0]) === '=';
   const column = lexpr && 'ColumnRef' in lexpr ? nameOf(lexpr.ColumnRef.fields?.at(-1)) : undefined;
   const value = constantOf(rexpr, literals);
-  return isEquality && column !== undefined && value !== undefined && !incomplete.test(value) ? [[column, value]] : [];
+  return isEquality && column !== undefined && value !== undefined && !incompleteValue.test(value)
+    ? [[column, value]]
+    : [];
 }
 
 /** Takes a statement with its parameters. Returns undefined for any other kind, and for several statements. */
@@ -54,10 +61,17 @@ export function sqlEffectOf(recorded: string): SqlEffect | undefined {
   if (stmt === undefined || others.length > 0) return undefined;
   // The tree has an x for each character outside ASCII, so it cannot distinguish such strings.
   const isExact = !/[\u0080-\uffff]/.test(sql);
+  const keyOf = (condition: Node | undefined): SqlEffect['key'] =>
+    new Map(
+      conjunctsOf(condition)
+        .flatMap((each) => equalityOf(each, literals))
+        .filter(([, value]) => isExact || !value.includes('x')),
+    );
   const effect = (verb: SqlEffect['verb'], condition?: Node, targets: readonly Node[] = []): SqlEffect => ({
     verb,
-    hasCondition: condition !== undefined,
-    key: new Map(equalitiesOf(condition, literals).filter(([, value]) => isExact || !value.includes('x'))),
+    key: keyOf(condition),
+    // A test for NULL usually only excludes deleted rows.
+    isKeyComplete: keyOf(condition).size === conjunctsOf(condition).filter((each) => !('NullTest' in each)).length,
     assigned: new Map(
       targets.flatMap((each) =>
         'ResTarget' in each ? [[each.ResTarget.name ?? '', constantOf(each.ResTarget.val, literals)] as const] : [],

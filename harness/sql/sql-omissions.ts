@@ -48,14 +48,14 @@ export class SqlOmissions {
   }
 
   /** Leaves out the least important parts first. The main table, the condition, and locks stay even if it never fits. */
-  shortenTo(length: number): void {
+  shortenTo(length: number, keptColumn?: string): void {
     const stages = [
       () => this.#dropNotation(),
       () => this.#omitResultColumns(),
       () => this.#omitEndsOfLists(),
       () => this.#omitOrder(),
       () => this.#omitJoins(),
-      () => this.#omitAssignments(assignmentsOverflow * length),
+      () => this.#omitAssignments(assignmentsOverflow * length, keptColumn),
     ];
     for (const stage of stages) if (this.#outline.textOf().length > length) stage();
   }
@@ -171,7 +171,7 @@ export class SqlOmissions {
   }
 
   /** Leaves out routine values, and then the last ones. Each list keeps at least one. */
-  #omitAssignments(lengthMax: number): void {
+  #omitAssignments(lengthMax: number, keptColumn: string | undefined): void {
     const outline = this.#outline;
     const lists = [
       ...this.#all<object>('UpdateStmt', 'onConflictClause').map((node) => this.#updatedColumns(node)),
@@ -182,7 +182,8 @@ export class SqlOmissions {
       for (const range of ranges) outline.omit(range);
     };
     const optional = lists.flatMap((list) => {
-      const kept = list.find((each) => !isRoutine(each)) ?? list[0];
+      const wanted = list.find(({ ranges }) => outline.textOf(ranges[0]).split(/[ =]/)[0] === keptColumn);
+      const kept = wanted ?? list.find((each) => !isRoutine(each)) ?? list[0];
       return list.filter((each) => each !== kept);
     });
     const others = optional.filter((each) => !isRoutine(each));

@@ -35,7 +35,7 @@ export function causeLines(cause: Cause, terminal: Terminal, linesMax: number): 
   const head = paragraph(summary);
   const tail = [
     ...paragraph(`${evidence} ${describeFolded(cause)}`),
-    ...(fixes ? [`  Usual fixes: ${displayText(fixes)}`] : []),
+    ...(fixes ? [`  Usual fixes: ${displayText(fixes)} in the ftest package`] : []),
   ];
   const actorWidth = Math.max(...steps.map(({ actor }) => actor.length));
   const statements = steps.map((step, position) =>
@@ -56,7 +56,7 @@ export function causeLines(cause: Cause, terminal: Terminal, linesMax: number): 
 function withoutRepeat(step: CauseStep, steps: readonly CauseStep[]): CauseStep {
   const first = steps.findIndex(({ text }) => text === step.text);
   const isRepeat = steps[first] !== step && step.text.length > repeatedLengthMax;
-  return isRepeat ? { ...step, text: `${step.text.split(' ', 1)} as in (${letterOf(first)})` } : step;
+  return isRepeat ? { ...step, text: `${step.text.split(' ', 1)} like (${letterOf(first)})` } : step;
 }
 
 function stepLines(

@@ -36,7 +36,5 @@ function stepView(
   ]}</div></li>`;
 }
 
-const fixesView = (address: string): Markup =>
-  address.startsWith('https://')
-    ? markup`<a href="${address}" rel="noreferrer">Usual fixes</a>`
-    : markup`Usual fixes: <code>${displayText(address)}</code>`;
+const fixesView = (page: string): Markup =>
+  markup`Usual fixes: <code>${displayText(page)}</code> in the ftest package.`;

@@ -2,6 +2,7 @@
 
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { type ApplicationStep, type Cause, letterOf } from '../../harness/causes/application-trace.ts';
+import { startOf } from '../../harness/causes/statements.ts';
 import { isSql, shortRequest } from '../../harness/sql/short-sql.ts';
 import { boundStatementOf } from '../../harness/sql/sql-parameters.ts';
 import { displayMs } from '../../history/display.ts';
@@ -98,7 +99,8 @@ function contentOf(step: ApplicationStep): Omit<LaneStep, 'lane' | 'summary' | '
     node,
     receiver: to,
     connection,
-    'answered after': respondedMs === undefined || respondedMs < atMs ? undefined : displayMs(respondedMs - atMs),
+    'answered after':
+      respondedMs === undefined || respondedMs < startOf(step) ? undefined : displayMs(respondedMs - startOf(step)),
     reads: reads?.join(', '),
     writes: writes?.join(', '),
   };

@@ -92,16 +92,6 @@ function stepsOf(step: ProgramStep, request: number | undefined, access: Access 
   ];
 }
 
-/** The guess at a statement's caller is right if another statement of its transaction certainly has that request. */
-function withConfirmedGuesses(steps: readonly ProgramStep[]): readonly ProgramStep[] {
-  const keyOf = ({ connection, transaction, op, call }: ProgramStep): string =>
-    String([connection, transaction, op, call]);
-  const certain = new Set(
-    steps.filter(({ isGuessed, transaction, op }) => !isGuessed && transaction && op !== undefined).map(keyOf),
-  );
-  return steps.map((step) => (step.isGuessed && certain.has(keyOf(step)) ? { ...step, isGuessed: false } : step));
-}
-
 /** A transaction belongs to a request if those of its statements that name one agree. */
 function withRequestsOfTransactions(steps: readonly Step[]): readonly Step[] {
   const owners = new Map<number | undefined, number | undefined>();
@@ -141,7 +131,7 @@ export function applicationTraceOf(
   history: Lines,
   nodeIds: readonly string[],
 ): TraceWithFaults {
-  const readable = withConfirmedGuesses(recorded.map(readableStep));
+  const readable = recorded.map(readableStep);
   const noise = noiseIn(readable);
   const databases = new Set(
     recorded.flatMap(({ protocol, to }) => (protocol === 'postgres' || protocol === 'redis' ? to : [])),

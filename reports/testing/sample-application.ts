@@ -55,7 +55,7 @@ export const sampleCause: Cause = {
   evidence: 'With (a) after (b), the failure disappears.',
   conflicts: [{ from: 3, to: 6 }],
   foldedStatements: 5,
-  fixes: 'https://example.com/fixes#lost-update',
+  fixes: 'docs/guides/fixes.md#lost-update',
 };
 
 /** Returns the steps of further requests, each with 100 of them. Their statements are as long as those of an ORM. */

@@ -57,7 +57,11 @@ export class Timeline {
 
   /** Returns the steps with the responses and the source lines of a trace. */
   stepsWith(trace: readonly ProgramStep[]): readonly ApplicationStep[] {
-    const traced = this.#match(trace);
+    // A gate may spell binary parameters differently than the trace.
+    const traced = new Map([
+      ...this.#match(trace, (text) => text.split(' [', 1)[0]!),
+      ...this.#match(trace, (text) => text),
+    ]);
     return this.#entries.map(({ step, seen }) => {
       const recorded = seen && traced.get(seen);
       const request = seen && this.#requestOf(seen, recorded);
@@ -77,9 +81,12 @@ export class Timeline {
   }
 
   /** Statements with the same text correspond in order, unless the trace has more or fewer of them. */
-  #match(trace: readonly ProgramStep[]): ReadonlyMap<SeenStatement, ProgramStep> {
+  #match(
+    trace: readonly ProgramStep[],
+    comparedPartOf: (text: string) => string,
+  ): ReadonlyMap<SeenStatement, ProgramStep> {
     const keyOf = ({ from, to, text }: Pick<ProgramStep, 'from' | 'to' | 'text'>): string =>
-      `${from} ${to} ${text.split(' [', 1)}`;
+      `${from} ${to} ${comparedPartOf(text)}`;
     const steps = groupBy(
       trace.filter(({ kind }) => kind === 'request'),
       keyOf,

@@ -46,9 +46,14 @@ export interface Callers {
   readonly line: string;
   /** Whether that line waits for the running code. */
   readonly isAwaiting: boolean;
+  /** Whether the running code may be handing a connection to another caller. */
+  mayHandOver(): boolean;
   /** Most stacks are never shown, so they are read on demand. */
   frames(): readonly CallingFrame[];
 }
+
+/** A line that returns a connection to its pool may thereby send the request of another caller. */
+export const handsOver = /release|\bend\b|close|destroy/i;
 
 function currentFrames(): readonly NodeJS.CallSite[] {
   const { stackTraceLimit, prepareStackTrace } = Error;
@@ -100,6 +105,8 @@ export function callSiteOf(incarnation: Incarnation): CallSite {
     callers: caller && {
       line: `${fileOf(caller)}:${caller.getLineNumber()}`,
       isAwaiting: caller.isAsync(),
+      mayHandOver: () =>
+        frames.slice(0, frames.indexOf(caller)).some((frame) => handsOver.test(frame.getFunctionName() ?? '')),
       frames: () => inProgram.filter(isCaller).slice(0, framesMax).map(describe),
     },
     own: lineOf(own),

@@ -37,7 +37,10 @@ async def serve(reader, writer):
 
 
 async def main():
-    await (await asyncio.start_server(serve, "0.0.0.0", 8000)).serve_forever()
+    await asyncio.start_server(serve, "0.0.0.0", 8000)
+    while True:
+        await asyncio.sleep(0.01)
+        get("timer")
 
 
 threading.Thread(target=poll).start()

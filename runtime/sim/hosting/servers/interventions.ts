@@ -69,18 +69,22 @@ const deliveryNs = 20 * nsPerMs;
 
 interface Execution {
   readonly section: Section;
-  readonly first: SentStatement;
+  readonly first: SentStatement | undefined;
 }
 
 class SectionLock extends Intervener<Exclusion> {
   readonly #running = new Set<Execution>();
-  readonly #waiting: Execution[] = [];
+  readonly #waiting: (Execution & { readonly first: SentStatement })[] = [];
+  readonly #withoutStart = this.plan.sections.filter(({ start }) => start === undefined);
 
   protected sent(first: SentStatement): void {
     const { site, step, transaction, client } = first;
-    const section = this.plan.sections.find(({ start }) => start === site);
-    if (section === undefined) return;
-    if (transaction !== undefined && [...this.#running].some((each) => each.first.transaction === transaction)) return;
+    const section = this.plan.sections.find(
+      ({ start, isInTransaction }) => start === site && (transaction !== undefined || !isInTransaction),
+    );
+    if (section === undefined || step.sentNs / nsPerMs < this.plan.fromMs) return;
+    for (const each of this.#withoutStart.splice(0)) this.#start({ section: each, first: undefined });
+    if (transaction !== undefined && [...this.#running].some((each) => each.first?.transaction === transaction)) return;
     if (!section.waits || this.#running.size === 0) {
       this.#start({ section, first });
       return;
@@ -94,9 +98,9 @@ class SectionLock extends Intervener<Exclusion> {
 
   protected override answered({ site, transaction, step }: SentStatement): void {
     const ended = [...this.#running].find(({ section, first }) =>
-      section.isInTransaction && first.transaction !== undefined
-        ? first.transaction === transaction && (section.end === site || endsTransaction(site))
-        : section.end === site && first.step.from === step.from,
+      section.isInTransaction
+        ? first?.transaction === transaction && (section.end === site || endsTransaction(site))
+        : section.end === site && (first === undefined || first.step.from === step.from),
     );
     if (ended !== undefined) this.#end(ended);
   }

@@ -211,7 +211,7 @@ void note_stream_read(int id, struct thread *thread, int copy) {
   int unread = 0;
   if (ioctl(copy, FIONREAD, &unread) < 0 || unread == 0) return;
   thread->interleaves_requests = thread->served_stream != 0 && streams[thread->served_stream].fd >= 0;
-  thread->served_stream = thread->interleaves_requests ? 0 : id;
+  thread->served_stream = thread->interleaves_requests || thread->has_waited_with_epoll ? 0 : id;
 }
 
 void note_stream_write(int id, struct thread *thread) {
@@ -222,6 +222,7 @@ void note_stream_write(int id, struct thread *thread) {
 }
 
 void note_wait(struct thread *thread) {
+  if (thread->watched_count > 0) thread->has_waited_with_epoll = handler_of(&thread->call) == handle_epoll_wait;
   if (thread->served_stream == 0 || thread->waits_for_responses || thread->watched_count != 1) return;
   int id = stream_id_of(thread->watched[0].fd);
   thread->waits_for_responses = id != 0 && !streams[id].is_accepted && streams[id].state == CONNECTED;

@@ -95,6 +95,8 @@ struct thread {
   int served_stream;
   /* Whether it has ever had two such requests, and whether it has ever blocked until one server responded. */
   bool interleaves_requests, waits_for_responses;
+  /* Whether its last wait for descriptors used epoll, as that of an event loop does. */
+  bool has_waited_with_epoll;
 
   /* Set from the entry of a call until its outcome is decided. */
   bool is_in_call;

@@ -17,6 +17,8 @@ export interface Origin extends Partial<CallSite>, Pick<ProgramStep, 'issue'> {
   readonly purpose?: Purpose | undefined;
   /** Whether `own` is not on the stack, but started the asynchronous work that is running. */
   readonly isInherited?: boolean;
+  /** The callers that are on the stack itself, even if they only wait. */
+  readonly onStack?: CallSite['callers'];
 }
 
 /** A promise that a program settled as it read some data. */
@@ -84,7 +86,7 @@ export class Origins {
     if (site.own !== undefined && !site.isAwaiting) {
       const issue = `${program.machine.id} ${program.now} ${site.own}`;
       program.world.observer.issuing?.(issue);
-      return { ...inherited, ...site, issue, isInherited: false };
+      return { ...inherited, ...site, issue, isInherited: false, onStack: site.callers };
     }
     // The line that waits may be further out than the one that started the work.
     return {
@@ -94,6 +96,7 @@ export class Origins {
       library: site.library ?? inherited.library,
       callers: site.callers?.isAwaiting === false ? site.callers : (inherited.callers ?? site.callers),
       isInherited: true,
+      onStack: site.callers,
     };
   }
 
@@ -128,7 +131,7 @@ export function callersOf(guesses: readonly Origin[], waiters: readonly Waiter[]
       return guess;
     if (caller) return { ...caller, isInherited: false };
     // A pool first hands the connection to the next caller, and then answers the previous one.
-    if (guesses.length === 1) return { ...last, isInherited: true };
+    if (guesses.length === 1) return { ...last, isInherited: true, onStack: guess.onStack };
     return origins.some(isLike(guess)) ? guess : {};
   });
 }

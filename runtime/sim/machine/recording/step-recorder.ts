@@ -12,6 +12,7 @@ import { type AddStep, Conversation, type OpenStep, type Side } from '../../../p
 import { payloadText } from '../../../protocols/decoder.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import { runAs } from '../running.ts';
+import { handsOver } from '../stack-traces.ts';
 import type { World } from '../world.ts';
 import { watchLockWaits } from './lock-waits.ts';
 import { LogEntry } from './log-entry.ts';
@@ -45,9 +46,6 @@ interface Connection {
   /** The promises that the client has settled since it last received a complete response. */
   waiters: Waiter[];
 }
-
-/** A line that returns a connection to its pool may thereby send the request of another caller. */
-const handsOver = /release|\bend\b|close|destroy/i;
 
 /** A native program may write the lines of one log entry separately. */
 const logEntryNsMax = 5 * nsPerMs;
@@ -134,7 +132,7 @@ export class StepRecorder {
   connecting(end: Speaker, to: Machine): void {
     for (const listener of this.hasBegun ? this.#options.listeners : [])
       listener.connecting?.(end.owner, to.id, this.timeOf(end.owner));
-    this.#openers.set(end, { ...this.#origins.of(end.owner), isInherited: true });
+    this.#openers.set(end, { ...this.#origins.of(end.owner), isInherited: true, onStack: undefined });
   }
 
   sent(from: Speaker, to: Machine, bytes: Buffer): void {
@@ -315,7 +313,10 @@ function attributionOf(step: OpenStep, origin: Origin, traceback: readonly Calli
   const site = lines.flatMap((line) => (line ? line.replace(/.*node_modules./, '') : [])).join(', from ') || undefined;
   // A library that sends messages on its own, such as a broker, serves many ops at once.
   const { op, call, isGuessed }: Purpose = (kind === 'message' && own === undefined ? undefined : purpose) ?? {};
-  return { site, frames, issue, op, call, isGuessed: isGuessed || (to !== undefined && isInherited) };
+  const isDoubtful = to !== undefined && isInherited;
+  // A statement without a response has only the evidence of the stack on which it was written.
+  const certainFrames = !isDoubtful ? frames : origin.onStack?.mayHandOver() === false ? origin.onStack.frames() : [];
+  return { site, frames: certainFrames, issue, op, call, isGuessed: isGuessed || isDoubtful };
 }
 
 const sideOf = (end: Speaker, { client }: Connection): Side => (end === client ? 'fromClient' : 'fromServer');
