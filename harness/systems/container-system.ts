@@ -186,6 +186,8 @@ export interface ContainerPlan {
   readonly simulator?: 'native';
   /** Restarts the node one second after it exits unexpectedly. The exit still counts as a crash; see `mayExitWithout`. */
   readonly restart?: 'always';
+  /** Makes the node ready at the first matching line of its log after each start, instead of by its port or by `ready`. */
+  readonly readyInLog?: RegExp | undefined;
   /** Environment variables. */
   readonly environment?: Readonly<Record<string, string>>;
   /** The user to run as, given as `name` or `uid:gid`. Default: the image's user. */

@@ -90,6 +90,7 @@ describe('a plan', () => {
     [{ command: 'node -e 1' }, 'command', '"node -e 1"'],
     [{ entrypoint: ['node', 1] }, 'entrypoint', '["node",1]'],
     [{ volumes: '/data' }, 'volumes', '"/data"'],
+    [{ readyInLog: 'up' }, 'readyInLog', '"up"'],
     [{ logFiles: {} }, 'logFiles', '{}'],
     [{ user: 1000 }, 'user', 1000],
     [{ environment: ['A=b'] }, 'environment', '["A=b"]'],

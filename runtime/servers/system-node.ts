@@ -21,6 +21,7 @@ import { type ClusterCallbacks, type Incarnation, type NodeOptions, PodNode } fr
 import type { Sandbox } from '../pods/sandbox.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';
 import { acceptsConnections } from './accepts-connections.ts';
+import { LogReadiness } from './log-readiness.ts';
 import { ServerVersion } from './server-versions.ts';
 import { StatusIntervals, statusEveryMs } from './status-intervals.ts';
 
@@ -85,6 +86,9 @@ type SystemNodeOptions = NodeOptions &
     readonly role: string | undefined;
     /** Whether a fault waits for a change of the node's status. */
     readonly hasStatusTrigger?: boolean;
+    readonly readyInLog?: RegExp | undefined;
+    /** Whether the target declares neither clients, nor ports, nor a `ready` check for the node. */
+    readonly isWorker?: boolean;
   };
 
 export class SystemNode extends PodNode {
@@ -104,6 +108,7 @@ export class SystemNode extends PodNode {
   #incarnations = 0;
   /** Whether the run waits for the node to become ready. Only the first start is awaited, unless it is a cold start. */
   #isAwaited = true;
+  #logReadiness: LogReadiness;
   #retired = false;
   #hasPower = true;
   /** The version that the node will run from its next start. */
@@ -128,6 +133,7 @@ export class SystemNode extends PodNode {
     this.versions = [new ServerVersion(id, options.source?.())];
     this.#system = system;
     this.#options = options;
+    this.#logReadiness = new LogReadiness(options.readyInLog);
     options.disk?.ended
       .then(() => callbacks.fail(new RuntimeFailed(`the disk server for ${options.id} exited`)))
       .catch(() => {});
@@ -215,6 +221,7 @@ export class SystemNode extends PodNode {
   async switchToPlan(plan: ContainerPlan): Promise<void> {
     const sandbox = await this.#options.upgraded(plan);
     this.#upgrade = new ServerVersion(this.id, this.#options.source?.());
+    this.#logReadiness = new LogReadiness(plan.readyInLog);
     await this.upgrade(sandbox);
   }
 
@@ -227,6 +234,7 @@ export class SystemNode extends PodNode {
   override log(line: string): void {
     this.versions.at(-1)?.read(line, this.#system.versionInLog);
     if (this.#options.hasStatusTrigger) this.#statusIntervals.logged(line);
+    this.#logReadiness.logged(line);
     super.log(line);
   }
 
@@ -246,6 +254,7 @@ export class SystemNode extends PodNode {
 
   protected override async starting(): Promise<void> {
     this.#incarnations++;
+    this.#logReadiness = new LogReadiness(this.#logReadiness.pattern);
     this.#restartsOnCrash = false;
     if (this.#upgrade !== undefined) this.versions.push(this.#upgrade);
     this.#upgrade = undefined;
@@ -275,21 +284,30 @@ export class SystemNode extends PodNode {
     return true;
   }
 
+  /** The default readiness check. A worker may listen on the target's first port, although it declares none. */
+  #hasStarted(): Promise<boolean> {
+    if (this.#logReadiness.pattern !== undefined) return Promise.resolve(this.#logReadiness.poll());
+    return this.#options.isWorker && this.#logReadiness.poll() ? Promise.resolve(true) : this.#acceptsConnections();
+  }
+
   async #acceptsConnections(): Promise<boolean> {
     const listens = (await this.#options.openPorts?.())?.includes(mainPortOf(this.#system, this.id)) ?? true;
     return listens && acceptsConnections(this.endpoint.address);
   }
 
-  /** Waits for the first readiness, using the target's `ready` callback or else a TCP connection. */
+  /** Waits for the first readiness, using the plan's `readyInLog`, the target's `ready` callback, or the default check. */
   async #awaitReady(incarnation: Incarnation): Promise<boolean> {
-    const ready = this.#system.ready?.bind(this.#system);
+    const { pattern } = this.#logReadiness;
+    const ready = pattern === undefined ? this.#system.ready?.bind(this.#system) : undefined;
     const deadlineMs = performance.now() + readyTimeoutMs;
-    let reason = `it does not accept connections on port ${mainPortOf(this.#system, this.id)}`;
+    let reason = pattern
+      ? `no line of its log matches ${pattern}`
+      : `it does not accept connections on port ${mainPortOf(this.#system, this.id)}`;
     while (this.isCurrent(incarnation) && !this.#retired) {
       try {
         const isReady =
           ready === undefined
-            ? await this.#acceptsConnections()
+            ? await this.#hasStarted()
             : await withTimeout(answerTimeoutMs, (signal) => ready(this.endpoint, signal));
         if (isReady) return this.isCurrent(incarnation);
         if (ready !== undefined) reason = "the target's ready check returned false";
@@ -318,11 +336,10 @@ export class SystemNode extends PodNode {
   protected override async awaitRecovery(incarnation: Incarnation): Promise<boolean> {
     const deadlineMs = performance.now() + restartTimeoutMs;
     while (this.isCurrent(incarnation) && !this.#retired) {
-      if (await this.#acceptsConnections()) return this.isCurrent(incarnation);
+      if (await this.#hasStarted()) return this.isCurrent(incarnation);
       if (performance.now() >= deadlineMs) {
-        this.log(
-          `${this.id} does not accept connections ${restartTimeoutMs / 1000} s after starting, but is treated as up`,
-        );
+        const symptom = this.#logReadiness.pattern ? 'has not logged its readyInLog' : 'does not accept connections';
+        this.log(`${this.id} ${symptom} ${restartTimeoutMs / 1000} s after starting, but is treated as up`);
         return this.isCurrent(incarnation);
       }
       await sleep(readyEveryMs);

@@ -401,7 +401,13 @@ export class SystemNodes implements Hosting {
     const tls = this.#certificates?.client;
     const hasStatusTrigger = hasTriggerOn('status', this.#test.triggers);
     const options = { id, role, pod: pods.get(id) as Pod, restarts, hasStatusTrigger, ...(tls && { tls }), ...sandbox };
-    return new SystemNode(this.#system.watcherOf?.(role) ?? this.#system, options, callbacks);
+    const readiness = { readyInLog: plan.readyInLog, isWorker: this.#isWorker(placement) };
+    return new SystemNode(this.#system.watcherOf?.(role) ?? this.#system, { ...options, ...readiness }, callbacks);
+  }
+
+  #isWorker({ id, role }: NodePlacement): boolean {
+    const hasClients = this.#test.roles?.find((each) => each.role === role)?.hasClients ?? true;
+    return !hasClients && this.#system.ready === undefined && this.#system.clientPortsOf?.(id).length === 0;
   }
 }
 
