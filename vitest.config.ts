@@ -24,6 +24,7 @@ const native = [
   'engine/explore/{application-cause,worker-requests}.test.ts',
   'cli/commands/races.test.ts',
   'cli/holds.test.ts',
+  'cli/commands/init/check-app.test.ts',
   'cli/rules.test.ts',
   'engine/races/{generated-services,search}.test.ts',
   'examples/native-programs.test.ts',

@@ -270,7 +270,7 @@ export const commandOptions = {
     flags: '--kind <kind>',
     type: types.oneOf(['app', 'stack', 'service', 'state-machine']),
     group: 'Target',
-    help: 'app (a Node.js application), stack (a Compose file), service (a program with an HTTP or TCP API), or state-machine (a protocol for the simulator) (default: service with --command or --port, app for a Node.js project with PostgreSQL or Redis unless its Compose file builds an image, stack if there is a Compose file, otherwise state-machine)',
+    help: 'app (a web application), stack (a Compose file), service (a program with an HTTP or TCP API), or state-machine (a protocol for the simulator) (default: service with --command or --port, app with --check, or for a recognized application unless its Compose file builds an image, stack if there is a Compose file, otherwise state-machine)',
     commands: ['init'],
   },
   language: {
@@ -319,6 +319,14 @@ export const commandOptions = {
     group: 'Debugging',
     help: 'with --inspect, stop instead at the steps that have this time in the trace',
     commands: ['replay'],
+  },
+  check: {
+    flags: '--check',
+    type: types.flag,
+    group: 'Target',
+    help: 'start the application as a trial, and exit with 1 if there are obstacles; if a config file exists, write nothing',
+    commands: ['init'],
+    goesTo: 'terminal',
   },
   yes: {
     flags: '--yes',

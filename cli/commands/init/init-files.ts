@@ -2,6 +2,8 @@
  * The files that `ftest init` writes. The templates are valid as they are, and the user's answers replace constants.
  */
 import { readFileSync } from 'node:fs';
+import { indented, lineWidth, table } from '../../terminal/layout.ts';
+import { projectDependencies } from './project-folder.ts';
 
 export const kinds = ['service', 'state-machine'] as const;
 export type Kind = (typeof kinds)[number];
@@ -20,6 +22,29 @@ export type UserSystem = Service | { readonly kind: 'state-machine' };
 /** Paths relative to the project. The deepest comes first, because it is the most likely to be unwritable. */
 export const fileNames = ['.github/workflows/ftest.yml', 'faults.test.ts', 'ftest.config.ts'] as const;
 export type FileName = (typeof fileNames)[number];
+
+const purposes: Readonly<Record<FileName, string>> = {
+  'ftest.config.ts': 'your target; the comments that start with "Edit" say what to change',
+  'faults.test.ts': 'a Vitest test',
+  '.github/workflows/ftest.yml': 'a GitHub Actions workflow',
+};
+
+export function describeFiles(names: readonly FileName[]): string {
+  const rows = names.toReversed().map((name) => [name, purposes[name]]);
+  return `Created:\n${indented(table(rows, lineWidth() - 2))}`;
+}
+
+/** Lists the packages that the generated files need and package.json lacks. */
+export function missingPackages(manager = 'npm'): readonly string[] {
+  const packages = projectDependencies();
+  const add = manager === 'npm' ? 'npm install --save-dev' : `${manager} add -D`;
+  return [
+    ...(packages.includes('ftest')
+      ? []
+      : ['The workflow needs ftest in package.json. See docs/install.md in the ftest package.']),
+    ...(packages.includes('vitest') ? [] : [`faults.test.ts needs vitest:\n  ${add} vitest`]),
+  ];
+}
 
 /** The name that the templates give to the target of each kind. */
 export const targetNames: Readonly<Record<Kind, string>> = { service: 'my-service', 'state-machine': 'my-protocol' };

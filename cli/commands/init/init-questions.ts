@@ -49,6 +49,12 @@ export function askFor(
   });
 }
 
+/** Asks a question whose default is yes. The end of the input and Ctrl-C mean no. */
+export const confirm = (question: string, streams: Streams): Promise<boolean> =>
+  interview(streams, (ask) => ask(question, 'yes', (text) => /^y/i.test(text))).catch((error) =>
+    error instanceof BadInput ? false : Promise.reject(error),
+  );
+
 /** Runs `questions` on the streams. Throws a BadInput if the input ends or the user presses Ctrl-C. */
 export async function interview<Answers>(
   { input, output }: Streams,

@@ -48,14 +48,12 @@ function withWriteErrors<Result>(name: string, action: () => Result): Result {
 export const hasLockFile = (): boolean => ['package-lock.json', 'npm-shrinkwrap.json'].some((name) => existsSync(name));
 
 interface Manifest {
-  readonly main?: string;
-  readonly scripts?: Readonly<Record<string, string>>;
   readonly dependencies?: object;
   readonly devDependencies?: object;
 }
 
 /** Returns the contents of package.json, or nothing if it is missing or invalid. */
-export const readManifest = (): Manifest => orUndefined(() => JSON.parse(readFileSync('package.json', 'utf8'))) ?? {};
+const readManifest = (): Manifest => orUndefined(() => JSON.parse(readFileSync('package.json', 'utf8'))) ?? {};
 
 export function projectDependencies(): readonly string[] {
   const { dependencies, devDependencies } = readManifest();

@@ -1,0 +1,92 @@
+/** Fills in the template of an application's ftest.config.ts. */
+import { environmentOf } from './app-environment.ts';
+import { quoted, withConstant } from './init-files.ts';
+import { Nodejs } from './project/languages/nodejs.ts';
+import type { Project } from './project/project.ts';
+import { type Command, shellLineOf } from './project/shell-commands.ts';
+
+/** The lines that replace each line of the template, by the start of that line. They get its indentation. */
+type Replacements = Readonly<Record<string, readonly string[] | undefined>>;
+
+const keyOf = (name: string): string => (/^[a-z_]\w*$/i.test(name) ? name : quoted(name));
+
+function wordOf(word: string): string {
+  if (!word.includes('$PORT')) return quoted(word);
+  if (word === '$PORT') return 'String(ownPort)';
+  return `\`${word.replace(/[`\\]|\$(?!PORT)/g, '\\$&').replaceAll('$PORT', `\${ownPort}`)}\``;
+}
+
+const listOf = (words: Command): string => `[${words.map(wordOf).join(', ')}]`;
+
+export function appConfigOf(template: string, project: Project): string {
+  const { language, usesPostgres, usesRedis, start } = project;
+  const nativePackage = language instanceof Nodejs && start?.command[0] === 'node' && language.nativePackage;
+  const replacements: Replacements = {
+    ...commandLinesOf(project),
+    'const db =': usesPostgres ? undefined : [],
+    'const redis =': usesRedis ? undefined : [],
+    'PORT:': [...environmentOf(project)].map(([name, value]) => `${keyOf(name)}: ${value},`),
+    'DATABASE_URL:': [],
+    'REDIS_URL:': [],
+    'simulator:': nativePackage ? [`simulator: 'native', // ${nativePackage} needs an addon or a thread.`] : [],
+    'db: {': [...(usesPostgres ? postgresLinesOf(project) : []), ...(usesRedis ? ["redis: { kind: 'redis' },"] : [])],
+  };
+  const lines = template.split('\n').flatMap((line) => {
+    const replacement = Object.entries(replacements).find(([prefix]) => line.trimStart().startsWith(prefix))?.[1];
+    return replacement?.map((text) => line.replace(/\S.*/, () => text)) ?? [line];
+  });
+  return withConstant(lines.join('\n'), 'port', String(project.port));
+}
+
+function commandLinesOf({ start, workers }: Project): Replacements {
+  const command = start?.command ?? ['node', 'server.js'];
+  const takesPort = command.some((word) => word.includes('$PORT'));
+  const definition = `const ${takesPort ? 'commandOf = (ownPort = port) =>' : 'command ='} ${listOf(command)};`;
+  const use = takesPort ? 'commandOf(ports[port])' : 'command';
+  if (workers.size === 0)
+    return { 'const command =': [definition], 'command,': takesPort ? [`command: ${use},`] : undefined };
+  return {
+    'const command =': [
+      definition,
+      'const workers: Record<string, string[]> = {',
+      ...[...workers].map(([role, words]) => `  ${keyOf(role)}: ${listOf(words)},`),
+      '};',
+    ],
+    'clientPorts:': [
+      'roles: {',
+      '  app: { nodes: 2, quorum: false },',
+      ...[...workers.keys()].map((role) => `  ${keyOf(role)}: { nodes: 1, clients: false },`),
+      '},',
+      'clientPorts: [port],',
+      'clientPortsOf: (node) => (/^app\\d+$/.test(node) ? [port] : []),',
+    ],
+    'plan:': ['plan: ({ role, ports, urls }) => ({'],
+    'command,': [`command: workers[role!] ?? ${use},`],
+  };
+}
+
+function postgresLinesOf({ migration, seed, language }: Project): readonly string[] {
+  const schemas: string[] = [];
+  const commands: Command[] = [];
+  if (typeof migration === 'object') {
+    if ('schema' in migration) schemas.push(migration.schema);
+    else commands.push(migration.command);
+  }
+  if (typeof seed === 'string') schemas.push(seed);
+  else if (seed !== undefined) commands.push(seed);
+
+  const fields = ["kind: 'postgres'"];
+  if (schemas.length > 0) fields.push(`schema: ${schemas.length === 1 ? quoted(schemas[0]!) : listOf(schemas)}`);
+  if (commands.length === 0) return [`db: { ${fields.join(', ')} },`];
+  // Unlike ftest, a shell does not look for programs in node_modules.
+  const isPackage = ([program]: Command): boolean =>
+    language instanceof Nodejs && !/^(?:npm|node|bun)$|\//.test(program!);
+  const script = commands
+    .map((each) => `${isPackage(each) ? 'node_modules/.bin/' : ''}${shellLineOf(each)}`)
+    .join(' && ');
+  fields.push(
+    `migrate: ${listOf(commands.length === 1 ? commands[0]! : ['sh', '-c', script])}`,
+    'migrateEnvironment: (db) => environmentOf({ db })',
+  );
+  return ['db: {', ...fields.map((field) => `  ${field},`), '},'];
+}

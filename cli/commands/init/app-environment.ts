@@ -1,0 +1,96 @@
+/** Chooses the variables of a generated target. Values are TypeScript expressions over `db`, `redis`, and `ownPort`. */
+import { quoted } from './init-files.ts';
+import type { Project } from './project/project.ts';
+
+const urlName = /(?:UR[LI]|DSN|SOURCE|CONNECTION(?:_?STRING)?)$/;
+
+/** The expression for each part of an address, by the end of the variable's name. `URL` stands for the database's URL. */
+const addressParts: readonly (readonly [RegExp, string])[] = [
+  [/(?:HOST(?:NAME)?|SERVER)$/, 'URL.hostname'],
+  [/ADDR(?:ESS)?$/, 'URL.host'],
+  [/PORT$/, 'URL.port'],
+  [/USER(?:_?NAME)?$/, 'URL.username'],
+  [/(?:PASS(?:WORD)?|PWD)$/, 'URL.password'],
+  [/^(?!.*(?:REDIS|VALKEY)).*(?:DATABASE|DB|(?:DB|DATABASE|POSTGRES)_?NAME)$/, 'URL.pathname.slice(1)'],
+];
+
+/** Variables that describe the application's own address, or a server that a test must not reach. */
+const fixedValues: readonly (readonly [RegExp, string])[] = [
+  [/^(?:(?:APP|API|(?:QUARKUS_)?HTTP|SERVER|LISTEN)_)?PORT$/, 'String(ownPort)'],
+  [/^(?:(?:APP|API|HTTP|SERVER|LISTEN)_)?HOST$/, "'0.0.0.0'"],
+  [/^(?:(?:APP|API|HTTP|SERVER|LISTEN|BIND)_)*ADDR(?:ESS)?$/, `\`0.0.0.0:\${ownPort}\``],
+  [/^(?:DJANGO_)?ALLOWED_HOSTS$/, "'*'"],
+  // Mail clients often connect at start-up.
+  [/(?:SMTP|MAIL)_(?:HOST|SERVER)$/, "'mail.invalid'"],
+];
+
+/** Values for variables without which many applications refuse to start. */
+const placeholders: readonly (readonly [RegExp, string])[] = [
+  [/^NODE_ENV$/, 'development'],
+  [/SECRET(?:_KEY(?:_BASE)?)?$/, 'a-placeholder-that-is-only-for-tests'],
+];
+
+const lookUp = (rows: readonly (readonly [RegExp, string])[], name: string): string | undefined =>
+  rows.find(([pattern]) => pattern.test(name))?.[1];
+
+/** Returns the variables to set, with their expressions. */
+export function environmentOf(project: Project): ReadonlyMap<string, string> {
+  const { variables, usesPostgres, usesRedis } = project;
+  const names = [...variables.keys()];
+  const has = (part: RegExp): boolean => names.some((name) => part.test(expressionOf(name, project) ?? ''));
+  // PostgreSQL's clients read the PG variables themselves.
+  const needsDefaults = !has(/\bdb\.h(?:ost|ref)/) || variables.has('PGDATABASE');
+  const implied = [
+    'PORT',
+    ...(usesPostgres && needsDefaults ? ['DATABASE_URL', 'PGHOST', 'PGPORT', 'PGUSER', 'PGDATABASE'] : []),
+    ...(usesRedis && !has(/^redis\.h/) ? ['REDIS_URL'] : []),
+  ];
+  const entries = [...implied, ...names].map((name) => [name, expressionOf(name, project)] as const);
+  return new Map(entries.filter((entry): entry is [string, string] => entry[1] !== undefined));
+}
+
+function expressionOf(name: string, project: Project): string | undefined {
+  const example = project.variables.get(name) ?? '';
+  const address =
+    lookUp(fixedValues, name) ??
+    (project.usesRedis ? redisExpressionOf(name, example) : undefined) ??
+    (project.usesPostgres ? postgresExpressionOf(name, example, project) : undefined);
+  if (address !== undefined || example.endsWith('://')) return address;
+  const logLevel = project.language.name === 'Node.js' && name.endsWith('LOG_LEVEL') ? 'info' : undefined;
+  const value = example || (logLevel ?? lookUp(placeholders, name));
+  return value && quoted(value);
+}
+
+function redisExpressionOf(name: string, example: string): string | undefined {
+  if (/^rediss?:\/\//.test(example) || (name.endsWith('BROKER_URL') && example === '')) return 'redis.href';
+  if (!/REDIS|VALKEY/.test(name)) return undefined;
+  return urlName.test(name) ? 'redis.href' : lookUp(addressParts, name)?.replace('URL', 'redis');
+}
+
+function postgresExpressionOf(name: string, example: string, project: Project): string | undefined {
+  const scheme = /^((?:jdbc:)?postgres[\w+]*:)\/\//.exec(example)?.[1];
+  if (scheme !== undefined) return postgresUrlOf(scheme, project);
+  const isPostgres = /^PG|^DSN$|POSTGRES|(?:^|_)(?:DB|DATABASE|DATASOURCE|SQL)(?:_|$)/.test(name);
+  if (!isPostgres || /MONGO|MYSQL|REDIS|VALKEY|CLICKHOUSE|GEO|SKIP|REPLICA/.test(name)) return undefined;
+  const driver = driverOf(name, example, project);
+  if (driver !== undefined) return quoted(driver);
+  if (/SSL_?MODE$/.test(name)) return "'disable'";
+  return urlName.test(name) ? postgresUrlOf(undefined, project) : lookUp(addressParts, name)?.replace('URL', 'db');
+}
+
+/** Returns the value of a variable that selects the driver. An example may select SQLite, which would leave PostgreSQL untested. */
+function driverOf(name: string, example: string, { language, frameworkNames }: Project): string | undefined {
+  if (name === 'DB_CONNECTION' && language.name === 'PHP') return 'pgsql';
+  if (!/^DB$|_(?:CLIENT|DIALECT|TYPE|DRIVER|ENGINE)$/.test(name)) return undefined;
+  if (/postg|^pg/i.test(example)) return example;
+  if (name.endsWith('ENGINE') && frameworkNames.includes('Django')) return 'django.db.backends.postgresql';
+  return name.endsWith('CLIENT') ? 'pg' : 'postgres';
+}
+
+function postgresUrlOf(exampleScheme: string | undefined, { language }: Project): string {
+  // SQLAlchemy rejects the scheme `postgres`.
+  const defaults: Readonly<Record<string, string>> = { Java: 'jdbc:postgresql:', Python: 'postgresql:' };
+  const scheme = exampleScheme ?? defaults[language.name] ?? 'postgres:';
+  if (scheme.startsWith('jdbc:')) return `\`jdbc:postgresql://\${db.host}\${db.pathname}\``;
+  return language.name === 'Python' && scheme !== 'postgres:' ? `db.href.replace('postgres:', '${scheme}')` : 'db.href';
+}

@@ -1,0 +1,74 @@
+/** The text that `ftest init` prints about an application. */
+import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
+import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
+import { displayList, displayText } from '../../../history/display.ts';
+import { indented, lineWidth, table } from '../../terminal/layout.ts';
+import { environmentOf } from './app-environment.ts';
+import type { Project } from './project/project.ts';
+
+const namesMax = 12;
+
+const abbreviated = (names: readonly string[]): string =>
+  [...names.slice(0, namesMax), ...(names.length > namesMax ? [`and ${names.length - namesMax} more`] : [])].join(', ');
+
+/** Lists what was found, so that the user can correct it. */
+export function describeApp(project: Project): string {
+  const { language, frameworkNames, start, workers, usesPostgres, usesRedis, variables } = project;
+  const environment = environmentOf(project);
+  const command = start && `${start.command.join(' ')}${start.source ? ` (from ${start.source})` : ''}`;
+  const rows = [
+    ['project', [language.name, ...frameworkNames].join(', ')],
+    ['command', command ?? 'not found: set it in ftest.config.ts'],
+    ...[...workers].map(([role, words]) => [role, words.join(' ')]),
+    ['databases', [usesPostgres && 'PostgreSQL', usesRedis && 'Redis'].filter(Boolean).join(', ')],
+    ['migrations', usesPostgres ? describeMigration(project) : ''],
+    ['seeds', usesPostgres ? [project.seed ?? []].flat().join(' ') : ''],
+    ['variables', abbreviated([...environment.keys()])],
+    ['left unset', abbreviated([...variables.keys()].filter((name) => !environment.has(name)))],
+    ['tests', project.tests ?? 'found none that call a running server'],
+  ];
+  const shown = rows.filter(([, text]) => text !== '').map((row) => row.map(displayText));
+  return `Found:\n${indented(table(shown, lineWidth() - 2))}`;
+}
+
+function describeMigration({ migration }: Project): string {
+  if (migration === undefined) return 'not found: set schema or migrate, unless the application creates its tables';
+  if (migration === 'at start') return 'left to the application, when it starts';
+  return 'schema' in migration ? migration.schema : migration.command.join(' ');
+}
+
+/** Returns a paragraph if the project may keep data in a database that ftest does not run. */
+export function databaseWarnings({ databases, usesPostgres, hasSupportedDatabase }: Project): readonly string[] {
+  const others = displayList(databases.filter((name) => name !== 'PostgreSQL' && name !== 'Redis'));
+  if (databases.length === 0)
+    return ['The dependencies include no client for PostgreSQL or Redis, and races needs one of them.'];
+  if (databases.every((name) => name === 'PostgreSQL' || name === 'Redis')) return [];
+  if (usesPostgres) return [`The project also has a client for ${others}. The target provides PostgreSQL instead.`];
+  const consequence = hasSupportedDatabase
+    ? 'races compares only the data in Redis'
+    : 'races cannot test this application';
+  return [
+    `The project uses ${others}, which is not yet a kind in databases, so ${consequence}.\nUse PostgreSQL if the application supports it, or test its Compose file with --kind stack.`,
+  ];
+}
+
+/** Explains why a project gets no target. */
+export function whyUnrecognized(project: Project | undefined): string {
+  const reason =
+    project === undefined
+      ? 'it has no manifest of Node.js, Python, Go, Ruby, Java, or PHP'
+      : `found no ${project.start ? 'database client' : 'start command'} in this ${project.language.name} project`;
+  return `init did not recognize an application in this folder: ${reason}.\nTo test one, run init in the application's own folder, or pass --kind app and complete the target.`;
+}
+
+export const checkStep = ({ build }: Project): string =>
+  `${build ? 'Build the application, and check that it' : 'Check that the application'} starts:\n${build ? `  ${build}\n` : ''}  ${asTyped('ftest init --check')}`;
+
+export function searchStep(target: string, tests: string | undefined, hasDatabase: boolean): string {
+  if (!hasDatabase)
+    return `Next, write your rule in the scenario, and search for a violation:\n  ${asTyped(`ftest explore ${target}`)}`;
+  const races = asTyped(`ftest races ${target}`);
+  return tests === undefined
+    ? `Next, make the scenario send a few requests that write, and search for races:\n  ${races}`
+    : `Next, search for races in the requests of your tests:\n  ${races} --test ${shellWord(tests)}`;
+}

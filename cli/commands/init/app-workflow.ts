@@ -1,0 +1,51 @@
+/** Writes the GitHub Actions workflow of an application, with the project's language version, package manager, and build. */
+import { stringify } from 'yaml';
+import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
+import type { Step } from './project/language.ts';
+import { Nodejs } from './project/languages/nodejs.ts';
+import type { Project } from './project/project.ts';
+
+const yamlOf = (step: Step): string => stringify([step], { lineWidth: 0, singleQuote: true }).trimEnd();
+
+export function appWorkflowOf(project: Project): string {
+  const { language, usesPostgres, usesRedis, build } = project;
+  const { setUp, install } = language.toolchain;
+  const servers = [usesPostgres && 'postgresql', usesRedis && 'redis-server'].filter(Boolean).join(' ');
+  const steps = [
+    '- uses: actions/checkout@v7',
+    ...(servers ? [`- run: sudo apt-get update && sudo apt-get install -y ${servers}`] : []),
+    '# The simulator needs user namespaces.',
+    '- run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0',
+    ...setUp.map(yamlOf),
+    ...[install, build].flatMap((run) => (run === undefined ? [] : yamlOf({ run }))),
+    ...testStepsOf(project),
+    '- uses: actions/upload-artifact@v7',
+    '  if: always()',
+    '  with: { name: ftest, path: store/ }',
+  ];
+  return `name: ftest
+on: [push, pull_request]
+jobs:
+  ftest:
+    runs-on: ubuntu-latest
+    steps:
+${steps.join('\n').replace(/^/gm, '      ')}
+`;
+}
+
+/** Without tests, the job explores the scenario, because `races` has no verdict until the scenario writes something. */
+function testStepsOf({ language, tests, hasSupportedDatabase }: Project): readonly string[] {
+  const test = hasSupportedDatabase ? tests : undefined;
+  const run = `${test === undefined ? 'explore' : 'races'} my-app --for 300`;
+  if (language instanceof Nodejs) {
+    const commands = [
+      'vitest run faults.test.ts',
+      `ftest ${run}${test === undefined ? '' : ` --test ${shellWord(test)}`}`,
+    ];
+    return commands.map((command) => yamlOf({ run: `${language.executor} ${command}` }));
+  }
+  return [
+    "# Edit: the owner and the commit of your copy of ftest's repository.",
+    yamlOf({ uses: 'OWNER/ftest@COMMIT', with: { run, ...(test && { test }), artifact: '' } }),
+  ];
+}

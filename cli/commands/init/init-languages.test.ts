@@ -1,0 +1,253 @@
+/** Tests what init recognizes in each language. It evaluates the generated config, but starts nothing. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { transformSync } from 'esbuild';
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { mentioning } from '../../../dev/testing/error-with.ts';
+import { defineTarget } from '../../../engine/config/define-server.ts';
+import { folderWith } from '../../../targets/real/databases/testing/target.ts';
+import { ftestHere, rejection } from '../../testing/here.ts';
+
+const urls = { db: 'postgres://user:secret@db:5432/shop', redis: 'redis://cache:6379' };
+
+/** Runs init, and returns its output and the plans for the port 99. */
+async function initialized(files, ...flags) {
+  const cwd = folderWith(files);
+  const { code, stdout, stderr } = await ftestHere(['init', ...flags], { cwd, environment: { VIRTUAL_ENV: '' } });
+  expect(code, stderr).toBe(0);
+  const read = (name) => readFileSync(join(cwd, name), 'utf8');
+  const module = { exports: {} };
+  const compiled = transformSync(read('ftest.config.ts'), { loader: 'ts', format: 'cjs' }).code;
+  new Function('module', 'require', compiled)(module, () => ({ defineTarget, defineConfig() {}, defineScenario() {} }));
+  const { plan, clientPorts, databases, roles } = module.exports.myApp;
+  const planOf = (role) => plan({ role, urls, ports: { [clientPorts[0]]: 99 } });
+  const ownRoles = Object.keys(roles).filter((role) => !(role in databases));
+  const { steps } = parse(read('.github/workflows/ftest.yml')).jobs.ftest;
+  return {
+    ...Object.fromEntries(ownRoles.map((role) => [role, planOf(role).command.join(' ')])),
+    environment: planOf('app').environment,
+    migrate: databases.db?.migrate?.join(' '),
+    schema: databases.db?.schema,
+    workflow: steps.map((step) => step.run ?? Object.entries(step.with ?? {}).join(' ')).join('\n'),
+    names: readdirSync(cwd),
+    stdout,
+  };
+}
+
+const packageJson = (fields, ...packages) => ({
+  'package.json': JSON.stringify({ ...fields, dependencies: Object.fromEntries(packages.map((name) => [name, '*'])) }),
+});
+
+const django = {
+  'requirements.txt': 'Django==5.2\npsycopg[binary]\ncelery[redis]>=5\ngunicorn\npytest # for CI\n# mysqlclient\n',
+  'manage.py': "os.environ.setdefault('DJANGO_SETTINGS_MODULE', 'shop.settings')",
+  'shop/celery.py': "app = Celery('shop')",
+  'shop/settings.py': "os.environ['DB_HOST']; env.list('ALLOWED_HOSTS'); os.getenv('BROKER', 'redis://localhost')",
+};
+
+test.each([
+  [
+    'Next.js with pnpm',
+    {
+      ...packageJson(
+        {
+          packageManager: 'pnpm@10.0.0',
+          engines: { node: '>=24' },
+          scripts: { start: 'next start -p 4000', build: 'next build' },
+        },
+        'next',
+        'postgres',
+      ),
+      'src/index.ts': '',
+    },
+    {
+      app: 'node_modules/.bin/next start --hostname 0.0.0.0 --port 99',
+      workflow: mentioning('node-version,24', 'pnpm install\npnpm run build\npnpm exec vitest'),
+    },
+  ],
+  [
+    'Bun',
+    {
+      ...packageJson({ scripts: { start: 'bun run --hot index.ts' } }, 'pg'),
+      'index.ts': '',
+      'schema.sql': '',
+      'seed.sql': '',
+    },
+    { app: 'bun run index.ts', schema: ['schema.sql', 'seed.sql'] },
+  ],
+  [
+    'NestJS',
+    {
+      ...packageJson(
+        { scripts: { start: 'nest start', seed: 'ts-node seed.ts', 'test:e2e': 'jest' } },
+        '@nestjs/core',
+        'typeorm',
+        'ts-node',
+        'pg',
+      ),
+      'src/main.ts': '',
+      'src/data-source.ts': '',
+      'test/users.e2e-spec.ts': "import request from 'supertest'; request('http://localhost:3000')",
+    },
+    {
+      app: 'node --require ts-node/register src/main.ts',
+      migrate: expect.stringMatching(/^sh -c node_modules\/.bin\/typeorm.* && npm run seed$/),
+      stdout: mentioning("races my-app --test 'npm run test:e2e'"),
+    },
+  ],
+  [
+    'Django beside a front end',
+    {
+      ...django,
+      ...packageJson({}, 'react'),
+      'index.js': '',
+      '.python-version': '3.10\n',
+      'tests/test_api.py': "import os, requests\nURL = os.environ['FTEST_URL']",
+      'tests/test_mail.py': "import requests\nfrom unittest import mock\nURL = 'http://localhost:8000'",
+    },
+    {
+      app: '.venv/bin/python manage.py runserver --noreload 0.0.0.0:99',
+      worker: mentioning('.venv/bin/celery -A shop.celery worker'),
+      migrate: '.venv/bin/python manage.py migrate',
+      environment: { DB_HOST: 'db', BROKER: urls.redis, ALLOWED_HOSTS: '*', DJANGO_SETTINGS_MODULE: 'shop.settings' },
+      names: expect.not.arrayContaining(['faults.test.ts']),
+      workflow: mentioning(
+        'python-version,3.10',
+        'pip install -r requirements.txt',
+        'pytest tests/test_api.py artifact',
+      ),
+      stdout: expect.not.stringMatching(/vitest|package\.json|MySQL/i),
+    },
+  ],
+  [
+    'a Procfile',
+    {
+      ...django,
+      Procfile:
+        'web: python manage.py migrate --noinput && gunicorn -b :80 --reload shop.wsgi 2>&1\nmail_worker: celery -A shop worker',
+    },
+    {
+      app: '.venv/bin/gunicorn shop.wsgi --bind 0.0.0.0:99',
+      'mail-worker': '.venv/bin/celery -A shop worker',
+      migrate: '.venv/bin/python manage.py migrate --noinput',
+    },
+  ],
+  [
+    "a Dockerfile's entrypoint script",
+    {
+      ...django,
+      Dockerfile: 'ENTRYPOINT ["/boot.sh"]',
+      'docker/boot.sh': `#!/bin/sh\n# Don't wait\nexec gunicorn \\\n -w \${N:-3} shop.wsgi\n`,
+    },
+    { app: '.venv/bin/gunicorn -w 3 shop.wsgi --bind 0.0.0.0:99' },
+  ],
+  [
+    'FastAPI with uv',
+    {
+      'pyproject.toml': 'dependencies = ["fastapi[standard]", "asyncpg>=0.30", "alembic"]',
+      'uv.lock': '',
+      'alembic.ini': '',
+      'api/main.py': 'class Settings(BaseSettings):\n    secret_key: str\napp = FastAPI()',
+      '.env.example': 'STORE=postgresql+asyncpg://localhost/a',
+    },
+    {
+      app: '.venv/bin/python -m uvicorn api.main:app --host 0.0.0.0 --port 99',
+      migrate: '.venv/bin/alembic upgrade head',
+      environment: { STORE: 'postgresql+asyncpg://user:secret@db:5432/shop', SECRET_KEY: expect.any(String) },
+      workflow: mentioning('uv sync'),
+    },
+  ],
+  [
+    'Go',
+    {
+      'go.mod': 'module example.com/shop/v2\nrequire (\n\tgithub.com/jackc/pgx/v5 v5.7.0\n)',
+      'cmd/api/main.go': 'func main() { os.Getenv("LISTEN_ADDR"); os.Getenv("DB_SOURCE") }',
+      'cmd/worker/main.go': 'func main() {}',
+      'migrations/1_a.up.sql': '',
+      Dockerfile: 'RUN go build -o /out/service ./cmd/api\nCMD ["/service", "serve"]',
+    },
+    {
+      app: 'ftest-bin/api serve',
+      worker: 'ftest-bin/worker',
+      schema: 'migrations',
+      environment: { LISTEN_ADDR: '0.0.0.0:99', DB_SOURCE: urls.db },
+      workflow: mentioning('go build -o ftest-bin/ ./cmd/api ./cmd/worker'),
+    },
+  ],
+  [
+    'Rails',
+    {
+      Gemfile: "ruby '3.3.1'\ngem 'rails'\ngem 'pg'\ngem 'sidekiq'",
+      'db/seeds.rb': '',
+      'test/hook_test.rb': "require 'test_helper'; Net::HTTP.get('http://localhost:1')",
+    },
+    {
+      app: 'bundle exec rails server --binding 0.0.0.0 --port 99',
+      worker: 'bundle exec sidekiq',
+      migrate: 'sh -c bundle exec rails db:migrate && bundle exec rails db:seed',
+      environment: { DATABASE_URL: urls.db, REDIS_URL: urls.redis },
+      workflow: mentioning('ruby-version,3.3.1'),
+      stdout: expect.not.stringContaining('--test'),
+    },
+  ],
+  [
+    'Spring Boot',
+    {
+      'pom.xml': `<parent><artifactId>spring-boot-starter-parent</artifactId><version>3</version></parent>
+        <artifactId>shop</artifactId><version>1</version><java.version>17</java.version>
+        <dependencies><artifactId>postgresql</artifactId><artifactId>flyway-core</artifactId></dependencies>`,
+      'src/main/resources/db/migration/V1__a.sql': '',
+    },
+    {
+      app: 'java -jar target/shop-1.jar',
+      schema: undefined,
+      environment: { SERVER_PORT: '99', SPRING_DATASOURCE_URL: 'jdbc:postgresql://db:5432/shop' },
+      workflow: mentioning('java-version,17', 'mvn -B -DskipTests package'),
+    },
+  ],
+  [
+    'Laravel',
+    {
+      'composer.json': '{ "require": { "php": "^8.2", "laravel/framework": "*" } }',
+      artisan: '',
+      'public/index.php': '',
+      'config/database.php': "env('DB_CONNECTION', 'sqlite'); 'pgsql' => env('DB_DATABASE')",
+    },
+    {
+      app: 'php -S 0.0.0.0:99 -t public',
+      migrate: 'php artisan migrate --force',
+      environment: { DB_CONNECTION: 'pgsql', DB_DATABASE: 'shop', PHP_CLI_SERVER_WORKERS: '4' },
+    },
+  ],
+])('recognizes %s', async (_, files, expected) => {
+  expect(await initialized(files)).toMatchObject(expected);
+});
+
+test('takes commands and settings from a Compose file, but no credentials', async () => {
+  const compose = `services:
+  web: { build: ., command: 'python manage.py runserver 8000', environment: [MODE=fast, API_KEY=private, 'HOOK=https://a/private'] }
+  empty:`;
+  const { app, environment } = await initialized({ ...django, 'compose.yml': compose }, '--kind', 'app');
+  expect([app, environment.MODE]).toEqual(['.venv/bin/python manage.py runserver --noreload 0.0.0.0:99', 'fast']);
+  expect(JSON.stringify(environment)).not.toContain('private');
+});
+
+test('tolerates invalid declarations, and scripts that call each other', async () => {
+  const scripts = { start: 'npm run dev', dev: 'npm start', worker: 1 };
+  const files = { ...packageJson({ scripts }, 'pg'), 'app.js': '', 'compose.yml': '{[', Dockerfile: 'CMD ["a' };
+  expect((await initialized(files)).app).toBe('node app.js');
+});
+
+test('says that MySQL is not supported, and does not suggest races', async () => {
+  const { stdout } = await initialized({ ...packageJson({}, 'mysql2'), 'app.js': '' });
+  expect(stdout).toContain('MySQL, which is not yet a kind in databases');
+  expect(stdout).not.toContain('races my-app');
+});
+
+test('says that it does not recognize a project, and then writes nothing with --check', async () => {
+  const cwd = folderWith({ 'Cargo.toml': '' });
+  expect(await ftestHere(['init', '--check'], { cwd })).toMatchObject(rejection('missing-value', 'did not recognize'));
+  expect(readdirSync(cwd)).toEqual(['Cargo.toml']);
+  expect(await ftestHere(['init'], { cwd })).toMatchObject({ code: 0, stderr: mentioning('did not recognize') });
+});

@@ -1,0 +1,100 @@
+/** The files of a project, from which `init` recognizes it. */
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { orUndefined } from '../../../../harness/support/or-undefined.ts';
+
+const skippedFolders = /^(?:\.|(?:node_modules|vendor|__pycache__|dist|build|target|coverage|public|frontend)$)/;
+const testPath = /(?:^|\/)(?:e2e|spec|cypress|testdata|_*tests?_*)\/|[._-](?:test|spec)\.\w+$|(?:^|\/)test_\w+\.py$/;
+
+/** Java's packages are nested deeply. */
+const depthMax = 10;
+/** Larger files are generated, or contain data. */
+const fileBytesMax = 500_000;
+
+const depthOf = (path: string): number => path.split('/').length;
+
+/** All paths are relative to the project, with forward slashes. A file that cannot be read counts as empty. */
+export class ProjectFiles {
+  readonly #root: string;
+  readonly #texts = new Map<string, string>();
+  #paths: readonly string[] | undefined;
+
+  constructor(root: string) {
+    this.#root = root;
+  }
+
+  has(path: string): boolean {
+    return this.#sizeOf(path) !== undefined;
+  }
+
+  /** Returns the first of the files that exists. */
+  firstOf(...paths: readonly string[]): string | undefined {
+    return paths.find((path) => this.has(path));
+  }
+
+  text(path: string | undefined): string {
+    if (path === undefined) return '';
+    if (!this.#texts.has(path)) {
+      const size = this.#sizeOf(path);
+      const isReadable = size !== undefined && size <= fileBytesMax;
+      const text = isReadable ? orUndefined(() => readFileSync(join(this.#root, path), 'utf8')) : undefined;
+      this.#texts.set(path, text?.replaceAll('\r\n', '\n') ?? '');
+    }
+    return this.#texts.get(path)!;
+  }
+
+  /** Returns an empty object if the file is missing or invalid. */
+  json<Content>(path: string): Partial<Content> {
+    return orUndefined(() => JSON.parse(this.text(path))) ?? {};
+  }
+
+  /** Returns the first group of `pattern` in a file. */
+  capture(path: string | undefined, pattern: RegExp): string | undefined {
+    return pattern.exec(this.text(path))?.[1];
+  }
+
+  /** Lists the matching files other than tests, the shallowest first. */
+  matching(path: RegExp): readonly string[] {
+    return this.#all.filter((each) => path.test(each) && !testPath.test(each));
+  }
+
+  /** Returns the shallowest file, other than a test, whose path and content match. */
+  find(path: RegExp, content?: RegExp): string | undefined {
+    return this.matching(path).find((each) => content?.test(this.text(each)) ?? true);
+  }
+
+  /** Lists the matching tests and their support files. */
+  tests(path: RegExp): readonly string[] {
+    return this.#all.filter((each) => path.test(each) && testPath.test(each));
+  }
+
+  /** Lists the names in one folder, even if searches skip it. */
+  namesIn(folder: string): readonly string[] {
+    return orUndefined(() => readdirSync(join(this.#root, folder)).sort()) ?? [];
+  }
+
+  get #all(): readonly string[] {
+    this.#paths ??= this.#below('.').sort((a, b) => depthOf(a) - depthOf(b));
+    return this.#paths;
+  }
+
+  #sizeOf(path: string): number | undefined {
+    const stats = orUndefined(() => statSync(join(this.#root, path)));
+    return stats?.isFile() ? stats.size : undefined;
+  }
+
+  #below(folder: string): string[] {
+    const entries = orUndefined(() => readdirSync(join(this.#root, folder), { withFileTypes: true })) ?? [];
+    return entries.flatMap((entry) => {
+      const path = posix.join(folder, entry.name);
+      if (entry.isFile()) return [path];
+      if (!entry.isDirectory() || skippedFolders.test(entry.name) || depthOf(path) > depthMax) return [];
+      const isVirtualEnvironment = existsSync(join(this.#root, path, 'pyvenv.cfg'));
+      return isVirtualEnvironment || path === 'client' ? [] : this.#below(path);
+    });
+  }
+}
+
+/** Returns the first group of each match of a global pattern. */
+export const capturesOf = (text: string, pattern: RegExp): readonly string[] =>
+  [...text.matchAll(pattern)].map(([, group]) => group!);

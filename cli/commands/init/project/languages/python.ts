@@ -1,0 +1,103 @@
+/** Python projects, whose programs are in a virtual environment. */
+import { capturesOf, type ProjectFiles } from '../files.ts';
+import { type LanguageReader, pinnedVersionOf, type Toolchain } from '../language.ts';
+import { type Command, programOf } from '../shell-commands.ts';
+
+const manifests = ['pyproject.toml', 'Pipfile', 'setup.py', 'setup.cfg'];
+
+/** A name at the start of a line or of a string, as in `flask>=3`, `"flask[async]"`, and `flask = "*"`. */
+const requirement = /(?:^[ \t]*|["'])([a-z][\w.-]*)(?=[ \t]*(?:[[(<>=~!;@"']|$))/gim;
+
+export const readPython: LanguageReader = (files) => {
+  const requirementFiles = files
+    .namesIn('.')
+    .flatMap((name) => (name === 'requirements' ? files.namesIn(name).map((each) => `${name}/${each}`) : name))
+    .filter((path) => /^requirements.*\.txt$/.test(path));
+  if (files.firstOf(...manifests, ...requirementFiles, 'manage.py') === undefined) return undefined;
+  const dependencies = [...manifests, ...requirementFiles].flatMap((path) => dependenciesIn(files.text(path)));
+  const ownEnvironment = ['.venv', 'venv', 'env'].find((name) => files.has(`${name}/pyvenv.cfg`));
+  const environment = ownEnvironment ?? '.venv';
+  // The path of an environment outside the project would not work on another machine.
+  const bin = ownEnvironment === undefined && process.env.VIRTUAL_ENV ? '' : `${environment}/bin/`;
+
+  function localize(command: Command): Command | undefined {
+    const program = programOf(command);
+    const [, ...args] = command;
+    if (/^(?:uv|poetry|pipenv|pdm)$/.test(program)) return args[0] === 'run' ? localize(args.slice(1)) : undefined;
+    if (program.endsWith('.py')) return localize(['python', ...command]);
+    if (/^python[\d.]*$/.test(program)) {
+      const script = args.find((word) => word.endsWith('.py'));
+      return (script ? files.has(script) : args.includes('-m')) ? [`${bin}python`, ...args] : undefined;
+    }
+    const isInstalled = dependencies.includes(program) || files.has(`${environment}/bin/${program}`);
+    // uWSGI keeps its paths and its port in a file that is written for the image.
+    return isInstalled && !/^(?:uwsgi|pip.*)$/.test(program) ? [bin + program, ...args] : undefined;
+  }
+
+  const script = files.find(/^(?:src\/)?(?:main|app|server|run)\.py$/);
+  return {
+    name: 'Python',
+    sourcePath: /\.py$/,
+    dependencies,
+    toolchain: toolchainOf(files, environment, requirementFiles),
+    defaultPort: 8000,
+    variables: { PYTHONUNBUFFERED: '1' },
+    conventionalStart: script === undefined ? undefined : localize(['python', script]),
+    localize,
+    testCommand: (paths) =>
+      localize(['python', '-m', dependencies.includes('pytest') ? 'pytest' : 'unittest', ...paths]),
+  };
+};
+
+/** Includes extras, because `celery[redis]` installs the client for Redis. */
+function dependenciesIn(manifest: string): readonly string[] {
+  const text = manifest.replace(/#.*/g, '');
+  const extras = capturesOf(text, /\w\[([\w, -]+)\]/g).flatMap((list) => list.split(/, */));
+  return [...capturesOf(text, requirement), ...extras].map((name) => name.toLowerCase().replaceAll('_', '-'));
+}
+
+function toolchainOf(files: ProjectFiles, environment: string, requirementFiles: readonly string[]): Toolchain {
+  const version =
+    pinnedVersionOf(files, 'python', '.python-version', 'runtime.txt') ??
+    files.capture(
+      files.firstOf('Pipfile', 'pyproject.toml'),
+      /^(?:requires-python|python|python_version) *=\D*(3\.\d+)/m,
+    ) ??
+    files.capture(files.firstOf('Dockerfile', 'docker/Dockerfile'), /^FROM \S*python:(3\.\d+)/m);
+  const create = `python3 -m venv ${environment}`;
+  const activate = `${create} && . ${environment}/bin/activate`;
+  const manager = [
+    { name: 'uv', file: 'uv.lock', install: environment === '.venv' ? 'uv sync' : `${activate} && uv sync --active` },
+    { name: 'poetry', file: 'poetry.lock', install: `${activate} && poetry install` },
+    { name: 'pipenv', file: 'Pipfile', install: `${activate} && pipenv install --dev` },
+  ].find(({ file }) => files.has(file));
+  const preferred = requirementFiles.filter((path) => /^requirements(?:.(?:base|dev|local|tests?))?\.txt$/.test(path));
+  const packages = (preferred.length > 0 ? preferred : requirementFiles).map((path) => `-r ${path}`).join(' ');
+  return {
+    setUp: [
+      { uses: 'actions/setup-python@v6', with: { 'python-version': version ?? '3.x' } },
+      ...(manager ? [{ run: `pipx install ${manager.name}` }] : []),
+      { run: `echo "$PWD/${environment}/bin" >> "$GITHUB_PATH"` },
+    ],
+    install: manager?.install ?? `${create} && ${environment}/bin/pip install ${packages || '-e .'}`,
+  };
+}
+
+/** Finds the object that a call such as `Flask(…)` creates. `name` is undefined if a function creates it. */
+export function pythonObjectOf(
+  files: ProjectFiles,
+  className: string,
+): { readonly module: string; readonly name: string | undefined } | undefined {
+  const assignment = new RegExp(`^(\\w+)(?:: *\\w+)? = (?:\\w+\\.)?${className}\\(`, 'm');
+  const fromFactory = /^(app|application)(?:: *\w+)? = \w+_app\w*\(/m;
+  const patterns = className === 'Celery' ? [assignment] : [assignment, fromFactory];
+  for (const pattern of [...patterns, new RegExp(`= (?:\\w+\\.)?${className}\\(`)]) {
+    const path = files.find(/\.py$/, pattern);
+    if (path === undefined) continue;
+    return {
+      module: path.replace(/(?:\/__init__)?\.py$/, '').replaceAll('/', '.'),
+      name: files.capture(path, pattern),
+    };
+  }
+  return undefined;
+}

@@ -1,0 +1,239 @@
+/**
+ * Recognizes an application from its files, without running any of its code. The project's declarations come first, then
+ * the table of frameworks, and then the conventions of its language.
+ */
+import { posix } from 'node:path';
+import { type Declarations, type DeclaredProcess, readDeclarations } from './declarations.ts';
+import { ProjectFiles } from './files.ts';
+import { type DatabaseName, type Framework, frameworks, type Migration, sqlMigrationsOf } from './frameworks.ts';
+import { httpTestsOf } from './http-tests.ts';
+import type { Language } from './language.ts';
+import { readGo } from './languages/go.ts';
+import { readJava } from './languages/java.ts';
+import { Nodejs, readNodejs, runsCompiledOutput } from './languages/nodejs.ts';
+import { readPhp } from './languages/php.ts';
+import { readPython } from './languages/python.ts';
+import { readRuby } from './languages/ruby.ts';
+import { type Command, withoutOptions } from './shell-commands.ts';
+import { type Variables, variablesOf } from './variables.ts';
+
+export interface Start {
+  readonly command: Command;
+  /** The file that declares the command. Undefined if it is inferred. */
+  readonly source?: string;
+}
+
+const readers = [readNodejs, readPython, readGo, readRuby, readJava, readPhp];
+
+const migrationWords = /migrat(?!ions\b)|migrations:|\bupgrade\b|db:prepare/;
+const seedWords = /\bseed|loaddata/;
+const otherTaskWords = /makemigrations|collectstatic|compile|createsuperuser|\bwait|\b(?:py)?test\b/;
+const addressOption = /^(?:-[bpoH]|--(?:bind(?:ing)?|host(?:name)?|port))$/;
+const portInSource =
+  /\.listen\(\s*(?:\{[^}]*?port:\s*)?(\d+)|\bPORT\s*=\s*(\d+)|\.(?:ListenAndServe|Run|Start|Listen)\("[\d.]*:(\d+)/;
+
+/** Returns undefined if the folder has no manifest of a known language. */
+export function recognizeProject(folder: string): Project | undefined {
+  const files = new ProjectFiles(folder);
+  const projects = readers.flatMap((read) => read(files) ?? []).map((language) => new Project(files, language));
+  // Beside another manifest, package.json usually belongs to the front end, or only installs ftest.
+  return (
+    projects.find(({ start, hasSupportedDatabase }) => start && hasSupportedDatabase) ??
+    projects.find(({ start, databases }) => start && databases.length > 0) ??
+    projects.findLast(({ start }) => start) ??
+    projects.at(-1)
+  );
+}
+
+/** Treats a folder without a manifest as a Node.js project, so that the user gets a template to fill in. */
+export function blankProject(folder: string): Project {
+  const files = new ProjectFiles(folder);
+  return new Project(files, new Nodejs(files));
+}
+
+export class Project {
+  readonly language: Language;
+  /** The databases for which the project has a client, including those that ftest cannot run. */
+  readonly databases: readonly DatabaseName[];
+  readonly start: Start | undefined;
+  readonly #files: ProjectFiles;
+  readonly #declarations: Declarations;
+  readonly #frameworks: readonly Framework[];
+  #variables: Variables | undefined;
+
+  constructor(files: ProjectFiles, language: Language) {
+    this.language = language;
+    this.#files = files;
+    this.#declarations = readDeclarations(files);
+    // Prisma names its database in its schema, instead of a dependency.
+    const usesPrisma = language.dependencies.some((name) => name.includes('prisma'));
+    const providers = (usesPrisma ? files.matching(/\.prisma$/) : []).flatMap(
+      (path) => files.capture(path, /provider\s*=\s*"(postgres|mysql|mongodb|sqlite)/) ?? [],
+    );
+    const dependencies = [...language.dependencies, ...providers];
+    this.#frameworks = frameworks[language.name].filter(({ dependency }) =>
+      dependencies.some((name) => dependency.test(name)),
+    );
+    this.databases = [...new Set(this.#frameworks.flatMap(({ database }) => database ?? []))];
+    this.start = this.#findStart();
+  }
+
+  get frameworkNames(): readonly string[] {
+    return this.#frameworks.flatMap(({ name }) => name ?? []);
+  }
+
+  get usesPostgres(): boolean {
+    return this.databases.includes('PostgreSQL');
+  }
+
+  get usesRedis(): boolean {
+    return this.databases.includes('Redis');
+  }
+
+  get hasSupportedDatabase(): boolean {
+    return this.usesPostgres || this.usesRedis;
+  }
+
+  /** The shell command that must run before the application can start, if any. */
+  get build(): string | undefined {
+    const commands = [this.start?.command ?? [], ...this.workers.values()];
+    const runsSource = (command: Command): boolean =>
+      !runsCompiledOutput(command) && !command.some((word) => /^(?:node_modules\/\.bin|\.output)\//.test(word));
+    return this.language instanceof Nodejs && commands.every(runsSource) ? undefined : this.language.toolchain.build;
+  }
+
+  /** The commands of the workers, by role. */
+  get workers(): ReadonlyMap<string, Command> {
+    const declared = this.#declaredServers('worker');
+    // A Procfile and a Compose file may declare the same worker under two names.
+    const ofFirstFile = declared.filter(({ source }) => source === declared[0]!.source);
+    if (ofFirstFile.length > 0) return new Map(ofFirstFile.map(({ name, command }) => [roleNameOf(name), command]));
+    const command = this.language.worker ?? this.#frameworkCommand('worker');
+    return new Map(command && [['worker', command]]);
+  }
+
+  get migration(): Migration | undefined {
+    const framework = this.#frameworks.find(({ migration }) => migration?.(this.#files));
+    const known = framework?.migration?.(this.#files);
+    const declared = this.language.migrate ?? this.#declaredTask(migrationWords);
+    if (declared !== undefined && framework?.prefersDeclared !== false) return { command: declared };
+    if (known === undefined) return this.#sqlSchema();
+    if (known === 'at start' || 'schema' in known) return known;
+    return { command: this.#adapt(known.command) ?? known.command };
+  }
+
+  /** A command or a SQL file that adds initial rows after the migration. */
+  get seed(): Command | string | undefined {
+    const { migration } = this;
+    if (migration === undefined || migration === 'at start') return undefined;
+    const command = this.#declaredTask(seedWords) ?? this.language.seed ?? this.#frameworkCommand('seed');
+    if ('command' in migration) return String(command) === String(migration.command) ? undefined : command;
+    return command ?? this.#files.matching(/\bseeds?\.sql$/).find((path) => !path.startsWith(migration.schema));
+  }
+
+  get variables(): Variables {
+    this.#variables ??= new Map([
+      ...variablesOf(this.#files, this.language, this.#declarations),
+      ...Object.entries(this.language.variables ?? {}),
+      ...this.#frameworks.flatMap(({ variables }) => Object.entries(variables?.(this.#files) ?? {})),
+    ]);
+    return this.#variables;
+  }
+
+  get port(): number {
+    const source = this.#files.text(this.#files.find(this.language.sourcePath, portInSource));
+    const candidates = [
+      portInSource.exec(source)?.slice(1).join(''),
+      this.variables.get('PORT'),
+      this.variables.get('APP_PORT'),
+      this.#declarations.port,
+    ];
+    const isUsable = (port: number): boolean =>
+      Number.isInteger(port) && port > 0 && port < 65_536 && ![5432, 6379].includes(port);
+    return candidates.map(Number).find(isUsable) ?? this.language.defaultPort;
+  }
+
+  /** The shell command of the tests that `races` can record. */
+  get tests(): string | undefined {
+    return httpTestsOf(this.#files, this.language);
+  }
+
+  #findStart(): Start | undefined {
+    const { startScripts = [], conventionalStart } = this.language;
+    const inferred = this.#frameworkCommand('start') ?? conventionalStart;
+    const candidates: readonly Start[] = [
+      ...startScripts.map((command) => ({ command, source: 'package.json' })),
+      ...this.#declaredServers('web'),
+      ...(inferred ? [{ command: inferred }] : []),
+    ];
+    const start = candidates.find(({ command }) => !runsCompiledOutput(command)) ?? candidates[0];
+    return start && { ...start, command: this.#listeningEverywhere(start.command) };
+  }
+
+  /** Replaces the address in the command of a known server, and removes its file watcher. */
+  #listeningEverywhere(command: Command): Command {
+    const listen = this.#frameworks.find((each) => each.listen?.[0].test(command.join(' ')))?.listen;
+    if (listen === undefined) return command;
+    const [, ...args] = listen;
+    const isReplaced = (word: string, i: number, words: Command): boolean =>
+      /^--(?:no)?reload$|^[\d.]+:(?:\d+|\$PORT)$/.test(word) || (words[i - 1] === 'runserver' && !word.startsWith('-'));
+    return [...withoutOptions(command, addressOption).filter((...each) => !isReplaced(...each)), ...args];
+  }
+
+  /** Returns the last command of each process that runs a program of the project, and is not a preparation. */
+  #declaredServers(purpose: DeclaredProcess['purpose']): readonly (Required<Start> & { readonly name: string })[] {
+    const isTask = (command: Command): boolean =>
+      [migrationWords, seedWords, otherTaskWords].some((words) => words.test(command.join(' ')));
+    return this.#declarations.processes
+      .filter((each) => each.purpose === purpose)
+      .flatMap(({ name, source, commands }) => {
+        const command = commands
+          .filter((each) => !isTask(each))
+          .map((each) => this.language.localize(each))
+          .findLast(Boolean);
+        const isUsable = command && !hasVariable(command, purpose === 'web' ? '$PORT' : '');
+        return isUsable ? [{ name, source, command }] : [];
+      });
+  }
+
+  #declaredTask(words: RegExp): Command | undefined {
+    const { language } = this;
+    return this.#declarations.processes
+      .flatMap(({ commands }) => commands)
+      .filter((command) => words.test(command.join(' ')) && !hasVariable(command))
+      .map((command) => (language.localizeTask ? language.localizeTask(command) : language.localize(command)))
+      .find(Boolean);
+  }
+
+  #frameworkCommand(part: 'start' | 'worker' | 'seed'): Command | undefined {
+    const command = this.#frameworks.map((framework) => framework[part]?.(this.#files)).find(Boolean);
+    return command && this.#adapt(command);
+  }
+
+  #adapt(command: Command): Command | undefined {
+    return this.language instanceof Nodejs ? command : this.language.localize(command);
+  }
+
+  #sqlSchema(): Migration | undefined {
+    const paths = this.#files.matching(/^(?!.*\b(?:mysql|sqlite|h2|clickhouse|query|queries)\b).*\.sql$/);
+    const numbered = paths.find((path) => /\/V?\d[^/]*$/.test(path));
+    const schema =
+      sqlMigrationsOf(this.#files) ??
+      (numbered && posix.dirname(numbered)) ??
+      paths.find((path) => /\b(?:schema|structure|init|tables|database|db)\.sql$/.test(path)) ??
+      paths[0];
+    return schema === undefined ? undefined : { schema };
+  }
+}
+
+/** Whether a command depends on a shell variable, whose value is unknown. */
+const hasVariable = (command: Command, except = ''): boolean =>
+  command.some((word) => word.replaceAll(except, '').includes('$'));
+
+/** The name of a role starts and ends with a letter. */
+const roleNameOf = (name: string): string =>
+  name
+    .toLowerCase()
+    .replace(/[^a-z\d]+/g, '-')
+    .replace(/^[^a-z]+|-$/g, '')
+    .replace(/\d$/, '$&-node');

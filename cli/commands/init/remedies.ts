@@ -1,0 +1,94 @@
+/** Chooses the edits for an obstacle of a trial start. Each needs evidence in the error or in the log. */
+import type { Obstacle } from '../../../engine/runs/trial-start.ts';
+import { supervisorAdvice } from '../../../harness/run/boot-plan.ts';
+import { displayList } from '../../../history/display.ts';
+import type { Project } from './project/project.ts';
+
+type Remedy = readonly [evidence: RegExp, edit: (match: RegExpExecArray, project: Project) => string];
+
+function installAndBuild({ language, build }: Project): string {
+  const commands = [language.toolchain.install, build].filter(Boolean).join(' && ');
+  return commands === ''
+    ? 'Install it, or correct the command.'
+    : `Correct the name, or install and build the project: ${commands}`;
+}
+
+const remedies: readonly Remedy[] = [
+  [new RegExp(supervisorAdvice), () => "Add simulator: 'native' to the plan."],
+  [/which is not installed: (.*)/, ([, instructions]) => `Install it: ${instructions}`],
+  [
+    /cannot find (bun|bundle|php|java|python3?),/,
+    ([, program]) => `Install ${program}, or write its full path in the command.`,
+  ],
+  [
+    /cannot find (?!(?:bun|bundle|php|java|python3?),)\S+, the program|Cannot find (?:module|package)|No module named|Unable to access jarfile|GemNotFound|vendor\/autoload|production build|: not found$/m,
+    (_, project) => installAndBuild(project),
+  ],
+  [
+    /listens on (.*), but clients connect to \S+:(\d+)/,
+    ([, addresses, port]) => {
+      const publicPort = /port (\d+)/.exec(addresses!)?.[1];
+      return publicPort === undefined
+        ? `Make the application listen on 0.0.0.0:${port}, with a flag in its command or a variable in its environment.`
+        : `Change the target's port from ${port} to ${publicPort}.`;
+    },
+  ],
+  [
+    /pass urls\.(\w+) to the program/,
+    ([, name]) => `Set the variable from which the application reads this address to urls.${name}.`,
+  ],
+  [
+    /localhost:6379, where nothing listens\. Declare/,
+    () => "Add redis: { kind: 'redis' } to databases, and pass urls.redis in the environment.",
+  ],
+  [
+    /localhost:5432, where nothing listens\. Declare/,
+    () => "Add db: { kind: 'postgres' } to databases, and pass urls.db in the environment.",
+  ],
+  [
+    /:3306\b/,
+    () => 'MySQL is not yet a kind in databases. Configure the application for PostgreSQL if it supports that.',
+  ],
+  [
+    /a host outside the cluster/,
+    () => 'Turn off this call with a variable, or give the host a name that ends in .invalid.',
+  ],
+  [/DisallowedHost|Invalid HTTP_HOST/, () => "Add '*' to ALLOWED_HOSTS in the settings that the test uses."],
+  [
+    /SSL is not enabled|does not support SSL/,
+    () => 'Turn off TLS for the database, for example with ?sslmode=disable after its URL.',
+  ],
+  [
+    /relation "[^"]+" already exists/,
+    () => 'If the application creates its tables when it starts, remove schema from the database.',
+  ],
+  [
+    /has no tables|schema is not up to date|(?:pending|unapplied) migration|relation "[^"]+" does not exist/,
+    () => "Set the database's schema or migrate. If one is set, check that the environment selects PostgreSQL.",
+  ],
+];
+
+const fallbacks: Readonly<Record<Obstacle['part'], string>> = {
+  migration: "Correct the database's schema, migrate, or migrateEnvironment.",
+  node: "ftest does not know this error. Check the plan's command and environment against it.",
+  other: 'ftest does not know an edit for this error. ftest doctor checks this machine.',
+};
+
+export function remediesFor(obstacle: Obstacle, project: Project): readonly string[] {
+  const known = remedies.flatMap(([evidence, edit]) => {
+    const match = evidence.exec(obstacle.message);
+    return match === null ? [] : [edit(match, project)];
+  });
+  const unset = unsetVariablesIn(obstacle, project).map((name) => `${name}: '…'`);
+  const edits = [...known, ...(unset.length > 0 ? [`Add ${displayList(unset)} to the environment.`] : [])];
+  return edits.length > 0 ? edits : [fallbacks[obstacle.part]];
+}
+
+/** Lists the variables that the application reads, that the plan does not set, and that the error calls missing. */
+function unsetVariablesIn({ message, variables }: Obstacle, project: Project): readonly string[] {
+  const complaints = message.match(
+    /^.*(?:KeyError|missing|required|must |not set|Set the|undefined|not found|failed|placeholder).*|^\w+$/gim,
+  );
+  const words = new Set(complaints?.join(' ').match(/\w+/g));
+  return [...project.variables.keys()].filter((name) => words.has(name) && !variables.includes(name));
+}
