@@ -30,7 +30,7 @@ function headlineOf({ requests: [first, second], form }: Label, { kind, order, d
       : `at once${order.copies === 2 ? ' to two copies of the application' : ''}`;
   const subject = {
     twice: `${first}, sent twice ${timing},`,
-    pair: `${first === second ? `Two different requests ${first}` : `${first} and ${second}`}, sent ${timing},`,
+    pair: `${first === second ? `Two different calls of ${first}` : `${first} and ${second}`}, sent ${timing},`,
     job: `${first}, delayed so that background work can overtake it,`,
     crash: `${first}, interrupted by a crash and retried,`,
   }[form];

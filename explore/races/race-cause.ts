@@ -145,7 +145,7 @@ export class RaceCause {
         crash,
         done,
         missing: held,
-        isOneRequest: haveSameSender(done, held),
+        isRetried: true, isOneRequest: haveSameSender(done, held),
         passesIfEarlier,
         passesIfLater,
         tables: this.#tables,

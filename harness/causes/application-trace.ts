@@ -8,6 +8,8 @@ export interface CallingFrame {
   readonly name?: string;
   /** Set if the line belongs to a framework or another dependency. */
   readonly isLibrary?: true;
+  /** Set if a cause leaves out frames between the previous one and this one. */
+  readonly followsGap?: true;
 }
 
 /** An event in the run of an application. */

@@ -76,5 +76,5 @@ export function notableFrames(
     otherStacks.some((stack) => !isShared(frame, stack) && stack.some((_, at) => isSameCall(frame, stack, at))),
   );
   if (forkAt < shownFramesMax) return candidates.slice(0, forkAt < 0 || isOwnDistinct ? shownFramesMax : forkAt + 1);
-  return [candidates[0]!, ...candidates.slice(forkAt + 2 - shownFramesMax, forkAt + 1)];
+  return [candidates[0]!, { ...candidates[forkAt - 1], followsGap: true }, candidates[forkAt]!];
 }

@@ -1,5 +1,7 @@
 /** The steps of a cause, while its sentences are being written. */
 
+import { displayList, truncate } from '../../history/display.ts';
+import { groupBy } from '../../checkers/group-by.ts';
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { shortRequest } from '../sql/short-sql.ts';
 import { type ApplicationStep, type Cause, type CauseStep, letterOf } from './application-trace.ts';
@@ -10,6 +12,7 @@ import { effectOf, hasEffect, isCommit, isWrite, type Statements } from './state
 type Step = ApplicationStep;
 
 const stepsMax = 8;
+const titleLength = 50;
 const textLength = 72;
 
 export interface DraftOptions {
@@ -68,11 +71,24 @@ export class CauseDraft {
     const transactions = new Map<number, number>();
     return {
       ...sentences,
+      summary: [sentences.summary, ...this.#describeRequests()].join(' '),
       steps: this.#steps.map((step) => this.#describe(step, transactions)),
       conflicts: conflicts.map(([from, to]) => ({ from: steps.indexOf(from), to: steps.indexOf(to) })),
       foldedStatements: all.filter((step) => !this.#steps.includes(step)).length,
       ...(sentences.pattern && { fixes: `docs/guides/fixes.md#${sentences.pattern}` }),
     };
+  }
+
+  /** Says what the numbered requests are, unless the run has only one kind. */
+  #describeRequests(): readonly string[] {
+    const titleOf = ({ text }: Step): string => truncate(text.split(' ', 2).join(' '), titleLength);
+    const all = this.#run.steps.filter(({ kind }) => kind === 'request');
+    if (new Set(all.map(titleOf)).size < 2) return [];
+    const shown = all.filter(({ request }) => request !== undefined && this.#steps.some((step) => step.request === request));
+    return [...groupBy(shown, titleOf)].map(([title, requests]) => {
+      const numbers = displayList(requests.map(({ request }) => String(request! + 1)));
+      return requests.length === 1 ? `Request ${numbers} is ${title}.` : `Requests ${numbers} are ${title}.`;
+    });
   }
 
   #describe(step: Step, transactions: Map<number, number>): CauseStep {

@@ -1,5 +1,7 @@
 /** Explains a confirmed conflict. Each sentence states only what the steps or the experiments show. */
 
+import { contextOfPattern, contextWithoutPattern } from './conflict-context.ts';
+import { capitalize } from '../../history/display.ts';
 import { displayList, plural } from '../../history/display.ts';
 import { overlaps } from '../races/access.ts';
 import type { ApplicationStep, Cause } from './application-trace.ts';
@@ -21,31 +23,6 @@ import {
 
 type Step = ApplicationStep;
 
-const consequencesMax = 2;
-
-/** Returns the writes that follow from the early statement, those about the failed check first. */
-function consequencesOf({ failing, early, late, places }: Conflict): readonly Step[] {
-  const isInPlace = (table: string): boolean =>
-    places.some((place) => place === table || place.startsWith(`${table}.`));
-  const setsPlace = (write: Step): boolean =>
-    [...(effectOf(write)?.assigned.keys() ?? [])].some((column) => places.includes(`${write.writes?.[0]}.${column}`));
-  const scoreOf = (write: Step): number =>
-    8 * Number(hasFailed(write)) +
-    4 * Number(setsPlace(write)) +
-    2 * Number(write.writes?.some(isInPlace)) +
-    Number(mayConflict(write, late));
-  const later = failing.after(early).filter((each) => areRelated(each, early) && !haveSameSender(each, late));
-  // A connection or a worker goes on to other work, which starts with the same statement.
-  const next = later.findIndex((each) => !haveSameSender(each, early) && each.site === early.site);
-  const writes = later.slice(0, next < 0 ? undefined : next).filter((each) => isWrite(each) && each !== late);
-  const distinct = writes.filter(
-    (write) => write === writes.find(({ site }) => site === write.site) || hasFailed(write),
-  );
-  return ranked(distinct, scoreOf)
-    .filter((write, i) => scoreOf(write) > 1 || (i === 0 && (haveSameSender(write, early) || write.to === early.to)))
-    .slice(0, consequencesMax);
-}
-
 /** Names the table or the key that two statements share. */
 function subjectOf(early: Step, late: Step): string {
   const table = tablesOf(late).find((each) => overlaps([each], tablesOf(early))) ?? '';
@@ -57,25 +34,24 @@ function subjectOf(early: Step, late: Step): string {
 const verbOf = (step: Step): string =>
   isRead(step) ? 'reads' : (effectOf(step)?.verb ?? 'select') === 'select' ? 'uses' : 'writes to';
 
-function summaryOf(
-  conflict: Conflict,
-  proof: PatternProof | undefined,
-  otherRead: Step | undefined,
-  draft: CauseDraft,
-): string {
-  const { failing, early, late } = conflict;
+/** Says which of the two statements came first. */
+function orderOf({ failing, early, late, rival }: Conflict, draft: CauseDraft): string {
   const one = haveSameSender(early, late) ? 'background work' : draft.senderOf(early);
-  const [other, subject, commit] = [
-    draft.senderOf(late),
-    subjectOf(early, late),
-    isWrite(late) && failing.commitOf(late),
-  ];
+  const subject = displayList([late, ...(rival ? [rival] : [])].map((each) => subjectOf(early, each)));
+  const [pronoun, commit] = [rival ? 'them' : 'it', isWrite(late) && failing.commitOf(late)];
   const action =
     commit && endOf(late) <= endOf(early)
-      ? `commits its write to it ${draft.refer(late, commit)}`
-      : `${verbOf(late)} it ${draft.refer(late)}`;
-  const order = `${one} ${verbOf(early)} ${subject} ${draft.refer(early)} before ${other} ${action}`;
-  if (proof === undefined) return `Cause: ${order}.`;
+      ? `commits its write to ${pronoun} ${draft.refer(late, rival, commit)}`
+      : `${verbOf(late)} ${pronoun} ${draft.refer(late, rival)}`;
+  return `${one} ${verbOf(early)} ${subject} ${draft.refer(early)} before ${draft.senderOf(late)} ${action}`;
+}
+
+function describePattern(conflict: Conflict, proof: PatternProof, otherRead: Step | undefined, draft: CauseDraft): string {
+  const { early, late } = conflict;
+  const [one, other] = [draft.senderOf(early), draft.senderOf(late)];
+  const isJoined = early.reads?.[0] !== late.writes?.[0] && /\bjoin\b/i.test(early.text);
+  const subject = `${subjectOf(early, late)}${isJoined ? ' in a join' : ''}`;
+  const order = orderOf({ ...conflict, rival: undefined }, draft);
   const { pattern, write, column } = proof;
   const both = displayList([one, other].sort());
   const isSymmetric = otherRead?.site === early.site;
@@ -98,55 +74,21 @@ function evidenceOf({ failing, swapped, early, late, change }: Conflict, draft: 
   return `Confirmed: in a run with ${draft.refer(early)} after ${draft.refer(final)}, ${result}the failure disappears.${extent}`;
 }
 
+function describeWithoutPattern(conflict: Conflict, trigger: Step | undefined, draft: CauseDraft): string {
+  const { late } = conflict;
+  const order = `Cause: ${orderOf(conflict, draft)}.`;
+  const isBeforeCommit = trigger && haveSameSender(trigger, late) && [trigger, late].every(isWrite) && late.transaction !== undefined;
+  return isBeforeCommit ? `${order} ${capitalize(draft.senderOf(late))} sends ${draft.refer(trigger)} to ${trigger.to} before its commit.` : order;
+}
+
 /** @param names The names of the requests. */
 export function causeOfConflict(conflict: Conflict, names?: readonly string[]): Cause {
   const { failing, early, late, change } = conflict;
   const proof = proofOf(conflict);
-  const consequences = consequencesOf(conflict);
-  const write = proof?.write ?? consequences[0];
-  const missed = write && missedReadOf(conflict, write, proof ? haveSameSender : areRelated);
+  const { steps, otherRead, trigger } = proof ? contextOfPattern(conflict, proof) : contextWithoutPattern(conflict);
   const commit = isWrite(late) && failing.commitOf(late);
-  // If the two share nothing else, the other's last call of another server shows what has started the work or made it stale.
-  const trigger = failing
-    .before(early)
-    .findLast((each) => areRelated(each, late) && each.to !== late.to && tablesOf(each).length > 0);
-  const otherWrite = write && failing.all.find((each) => each.site === write.site && haveSameSender(each, late));
-  const firstHalf = failing.before(early).findLast((each) => isWrite(each) && haveSameSender(each, early));
-  const ownCommit = write && failing.commitOf(write);
-  const context = [
-    (proof || missed?.site === early.site) && missed,
-    !proof && !missed && trigger,
-    !isRead(early) && firstHalf,
-    !proof && otherWrite,
-    !proof &&
-      write &&
-      failing
-        .after(late)
-        .find((each) => haveSameSender(each, late) && each.to !== late.to && isWrite(each) && mayConflict(each, write)),
-    ownCommit && endOf(ownCommit) < endOf(late) && ownCommit,
-    ...(proof ? [] : consequences),
-    failing.steps.find(
-      (each) =>
-        each.kind === 'log' &&
-        /error|exception|NotExist/i.test(each.text) &&
-        each.frames &&
-        each.node === early.node &&
-        each.atMs >= early.atMs &&
-        each.request === early.request,
-    ),
-  ];
-  const draft = new CauseDraft(failing, [early, late, commit, write, ...context], {
-    names,
-    change,
-    column: proof?.column,
-  });
-  return draft.finish(
-    {
-      isConfirmed: true,
-      ...(proof && { pattern: proof.pattern }),
-      summary: summaryOf(conflict, proof, missed, draft),
-      evidence: evidenceOf(conflict, draft),
-    },
-    [[early, commit && endOf(late) <= endOf(early) ? commit : late]],
-  );
+  const draft = new CauseDraft(failing, [early, late, commit, ...steps], { names, change, column: proof?.column });
+  const summary = proof ? describePattern(conflict, proof, otherRead, draft) : describeWithoutPattern(conflict, trigger, draft);
+  const overtaken = commit && endOf(late) <= endOf(early) ? commit : late;
+  return draft.finish({ isConfirmed: true, ...(proof && { pattern: proof.pattern }), summary, evidence: evidenceOf(conflict, draft) }, [[early, overtaken]]);
 }

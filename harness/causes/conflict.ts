@@ -1,5 +1,6 @@
 /** Turns two experiments into a confirmed conflict, after checking that they had the orders that were intended. */
 
+import { mayConflict } from './statements.ts';
 import type { ApplicationStep } from './application-trace.ts';
 import { changeBetween, isAliasOf, type ResultChange } from './result-change.ts';
 import { compareRows, effectOf, endOf, isRead, isWrite, ranked, type Statements } from './statements.ts';
@@ -19,20 +20,23 @@ export interface OrderExperiment {
 export interface Conflict extends OrderExperiment {
   readonly early: ApplicationStep;
   readonly late: ApplicationStep;
+  /** A write of another table that has also changed the early statement's result. Either may be the one that matters. */
+  readonly rival: ApplicationStep | undefined;
   /** The early statement's result in that order. */
   readonly change: ResultChange | undefined;
 }
 
-function setsChangedColumn(write: ApplicationStep, change: ResultChange | undefined): boolean {
+/** Returns the first changed column of a result that the write sets. */
+function changedColumnOf(write: ApplicationStep, change: ResultChange | undefined): string | undefined {
   const columns = [...(effectOf(write)?.assigned.keys() ?? [])];
-  return columns.some((column) => change?.columns.some((alias) => isAliasOf(alias, column)));
+  return change?.columns.find((alias) => columns.some((column) => isAliasOf(alias, column)));
 }
 
 /** Rates how well a write accounts for the change in a read's result. */
 function fitOf(read: ApplicationStep, write: ApplicationStep, change: ResultChange | undefined): number {
   const isMainTable = write.writes?.[0] === read.reads?.[0];
   return (
-    4 * Number(setsChangedColumn(write, change)) + 2 * Number(effectOf(write)?.verb !== 'update') + Number(isMainTable)
+    4 * Number(changedColumnOf(write, change) !== undefined) + 2 * Number(effectOf(write)?.verb !== 'update') + Number(isMainTable)
   );
 }
 
@@ -57,9 +61,12 @@ export function confirmedConflict(
     const wasLater = endOf(early) < endOf(finalStatementOf(late, failing) ?? late);
     return wasLater && final !== undefined && endOf(final) <= endOf(moved) && compareRows(early, late) !== 'different';
   };
-  const [late] = ranked(candidates.filter(hasChangedPlace), (each) => (isRead(early) ? fitOf(early, each, change) : 0));
+  const [late, ...others] = ranked(candidates.filter(hasChangedPlace), (each) => (isRead(early) ? fitOf(early, each, change) : 0));
   // A read of the clock changes with any delay.
-  if (late === undefined || (isRead(early) && change?.hasOnlyTimes && !setsChangedColumn(late, change)))
+  if (late === undefined || (isRead(early) && change?.hasOnlyTimes && !changedColumnOf(late, change)))
     return undefined;
-  return { ...experiment, early, late, change };
+  const column = changedColumnOf(late, change);
+  const rival = others.find((each) => !mayConflict(each, late) && (changedColumnOf(each, change) ?? column) !== column);
+  const preferred = [column, rival && changedColumnOf(rival, change)];
+  return { ...experiment, early, late, rival, change: changeBetween(unmoved, moved, preferred) };
 }

@@ -1,5 +1,6 @@
 /** Explains a failure that depends on a fault. */
 
+import { capitalize } from '../../history/display.ts';
 import { incompleteValue } from '../sql/sql-effect.ts';
 import type { ApplicationStep, Cause } from './application-trace.ts';
 import { CauseDraft } from './cause-draft.ts';
@@ -27,6 +28,8 @@ export interface Interruption {
   readonly missing: Step;
   /** Whether both are known to belong to one request. */
   readonly isOneRequest: boolean;
+  /** Whether the only later request is a retry, whose generated values may differ. */
+  readonly isRetried?: boolean;
   /** Whether the failure disappears if the crash comes before `done`, and if it follows the last write. */
   readonly passesIfEarlier: boolean;
   readonly passesIfLater: boolean;
@@ -42,7 +45,7 @@ export function mainWriteOf(step: Step, run: Statements, tables: readonly string
 
 /** @param names The names of the requests. */
 export function causeOfInterruption(interruption: Interruption, names?: readonly string[]): Cause {
-  const { failing, crash, done, missing, isOneRequest, passesIfEarlier, passesIfLater, tables } = interruption;
+  const { failing, crash, done, missing, isOneRequest, isRetried, passesIfEarlier, passesIfLater, tables } = interruption;
   const first = mainWriteOf(done, failing, tables);
   const second = failing.steps.includes(missing) ? mainWriteOf(missing, failing, tables) : missing;
   const later = failing
@@ -51,23 +54,29 @@ export function causeOfInterruption(interruption: Interruption, names?: readonly
       (each) =>
         each !== missing && startOf(each) > crash.atMs && (each.request !== undefined || done.request === undefined),
     );
-  const repeated = later.find(({ site }) => site === first.site);
+  const repeated = later.find(({ text }) => text === first.text) ?? later.find(({ site }) => site === first.site);
   const found = later.find((each) => each.reads?.[0] === first.writes?.[0]);
   const draft = new CauseDraft(failing, [first, done, crash, second, missing, repeated ?? found], {
     names,
     interruption: crash,
   });
   const [before, after] = [draft.refer(first, done), draft.refer(second, missing)];
-  const isProved = passesIfEarlier && passesIfLater && isOneRequest;
+  // If a retry makes both writes, nothing is left half done.
+  const isRepeatOf = (write: Step, step: Step): boolean =>
+    (isRetried ? step.site === write.site : step.text === write.text) && failing.commitOf(step) !== undefined;
+  const isRedone = [first, second].every((write) => later.some((step) => isRepeatOf(write, step)));
+  const isProved = passesIfEarlier && passesIfLater && isOneRequest && !isRedone;
+  const transaction = (first.transaction ?? second.transaction) === undefined ? 'transaction' : 'shared transaction';
+  const again = isRedone ? ` ${capitalize(draft.senderOf(repeated!))} then makes the first write again ${draft.refer(repeated)}.` : '';
   const end = isOneRequest ? "the request's last write" : after;
   return draft.finish({
     isConfirmed: passesIfEarlier,
     ...(isProved && { pattern: 'writes-without-transaction' }),
     summary: isProved
-      ? `Two writes without a transaction: ${before} takes effect, but ${after} does not, because ${crash.node} is killed.`
-      : `${done.to} gets ${before}, but ${crash.node} is killed before ${after} takes effect.`,
+      ? `Two writes without a ${transaction}: ${before} takes effect, but ${after} does not, because ${crash.node} is killed.`
+      : `${done.to} gets ${before}, but ${crash.node} is killed before ${after} takes effect.${again}`,
     evidence: passesIfEarlier
-      ? `Confirmed: the failure disappears if the crash comes before ${draft.refer(done)}${passesIfLater ? `, or after ${end}` : ''}.`
+      ? `Confirmed: the failure disappears if the crash comes before ${draft.refer(done)}${passesIfLater && !isRedone ? `, or after ${end}` : ''}.`
       : 'No experiment confirmed that the failure depends on this place of the crash.',
   });
 }

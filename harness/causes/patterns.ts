@@ -12,8 +12,8 @@ export interface PatternProof {
   readonly pattern: Exclude<BugPattern, 'writes-without-transaction'>;
   /** The write that the sender of the early statement makes after it. */
   readonly write: Step;
-  /** The column that a lost update overwrites. */
-  readonly column?: string;
+  /** The column that a lost update overwrites, or one by which the check before an insert looks for rows. */
+  readonly column?: string | undefined;
 }
 
 /** Returns the read by which the sender of the late statement, in turn, missed a write of the other. */
@@ -60,12 +60,18 @@ function lostUpdateBy(write: Step, conflict: Conflict): PatternProof | undefined
   return column === undefined ? undefined : { pattern: 'lost-update', write, column };
 }
 
+function checkedColumnOf(read: Step, insert: Step): string | undefined {
+  const inserted = new Set(/\(([^)]*)/.exec(insert.text)?.[1]?.match(/\w+/g));
+  const condition = read.text.split(/\bwhere\b/i)[1];
+  return condition?.match(/\w+/g)?.find((word) => inserted.has(word));
+}
+
 function checkedInsertBy(write: Step, conflict: Conflict): PatternProof | undefined {
   const { failing, late } = conflict;
   const areInserts = [write, late].every((each) => effectOf(each)?.verb === 'insert') && mayConflict(write, late);
   const isDuplicate = failing.commitOf(write) !== undefined || /duplicate key/.test(write.response ?? '');
   return areInserts && isDuplicate && isAvoided(conflict, write)
-    ? { pattern: 'check-before-insert', write }
+    ? { pattern: 'check-before-insert', write, column: checkedColumnOf(conflict.early, write) }
     : undefined;
 }
 

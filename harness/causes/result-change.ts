@@ -1,5 +1,6 @@
 /** Compares the results of one statement in two runs, and describes results by the part that matters. */
 
+import { ranked } from './statements.ts';
 import { displayList, plural, truncate } from '../../history/display.ts';
 import { shortened } from '../recording/program-steps.ts';
 import type { ApplicationStep } from './application-trace.ts';
@@ -45,8 +46,8 @@ export function describeResult(step: ApplicationStep, change?: ResultChange): st
 /** An id or a time from another run would contradict those that are shown. */
 const withoutGeneratedValue = (cell: string): string => cell.replace(/^(.*?)=(?=.*\d).{8,}$/s, 'another $1');
 
-/** Returns undefined if the results are the same, or if one is missing. */
-export function changeBetween(first: ApplicationStep, other: ApplicationStep): ResultChange | undefined {
+/** Returns undefined if the results are the same, or if one is missing. The preferred columns come first. */
+export function changeBetween(first: ApplicationStep, other: ApplicationStep, preferred: readonly (string | undefined)[] = []): ResultChange | undefined {
   const [before, after] = [first.rows, other.rows];
   if (first.response === undefined || other.response === undefined) return undefined;
   if (before === undefined || before.count !== after?.count) {
@@ -58,9 +59,10 @@ export function changeBetween(first: ApplicationStep, other: ApplicationStep): R
   for (const ignoresTimes of [true, false]) {
     for (const [row, values] of before.values.entries()) {
       const hasTime = (i: number): boolean => isTime(values[i]!) || isTime(after.values[row]?.[i] ?? '');
-      const columns = before.columns.filter(
+      const differing = before.columns.filter(
         (_, i) => values[i] !== after.values[row]?.[i] && !(ignoresTimes && hasTime(i)),
       );
+      const columns = ranked(differing, (column) => Number(preferred.includes(column)));
       if (columns.length > 0)
         return {
           columns,

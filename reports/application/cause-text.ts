@@ -16,10 +16,10 @@ const indent = ' '.repeat(6);
 export function describeFrames(frames: readonly CallingFrame[]): readonly string[] {
   const paths = frames.map(({ location = '' }) => location.replace(/.*node_modules\//, ''));
   const directories = paths.map((path) => path.slice(0, path.lastIndexOf('/') + 1));
-  return frames.map(({ name = '' }, index) => {
+  return frames.map(({ name = '', followsGap }, index) => {
     const directory = directories[index]!;
     const place = paths[index]!.slice(directory === directories[index - 1] ? directory.length : 0);
-    return displayText(name && place ? `${name} (${place})` : name || place);
+    return (followsGap ? '… ← ' : '') + displayText(name && place ? `${name} (${place})` : name || place);
   });
 }
 
