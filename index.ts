@@ -129,3 +129,4 @@ export type { Scorecard } from './reports/html/scorecard.ts';
 export { type ComposeOptions, fromCompose } from './runtime/real/docker/compose.ts';
 export { thirdPartyTargets } from './targets/real/index.ts';
 export { type AskedOp, defineWorkload, type Turn, type WorkloadDefinition } from './workloads/define-workload.ts';
+export type { Mail, StandIn, StandInCall } from './harness/systems/stand-ins.ts';

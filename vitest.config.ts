@@ -30,7 +30,7 @@ const native = [
   'examples/native-programs.test.ts',
   'examples/ten-bugs.test.ts',
   'runtime/sim/linux/{call-sequences,probe-coverage,runtime-defaults}.test.ts',
-  '**/{one-disk,replay-inputs}.test.ts',
+  '**/{one-disk,replay-inputs,stand-ins}.test.ts',
 ];
 
 /** Tests of client programs, which must start within an op timeout in real time. They run alone. */

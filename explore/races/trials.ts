@@ -41,13 +41,15 @@ export class Untestable extends Error {}
 /** Thrown if the second request needs the reply to the first, so that no client could send both at once. */
 export class ImpossiblePair extends Untestable {}
 
-function reportOf({ trial, checkers }: Results): TrialReport & Violations {
+function reportOf({ trial, checkers, warnings = [] }: Results): TrialReport & Violations {
   const { nodes, audit } = checkers;
   const assertions = checkers.assertions as AssertionsVerdict | undefined;
   const failed = trial === undefined ? Object.values(checkers).find(({ valid }) => valid !== true) : audit;
+  const failure = failed ? String(failed.reason) : trial?.failure;
+  const missingHosts = warnings.filter((warning) => warning.includes('standIns'));
   return {
     ...trial,
-    ...(failed && { failure: String(failed.reason) }),
+    ...(failure !== undefined && { failure: [failure, ...missingHosts].join('\n') }),
     ...(nodes?.valid === false && { exit: String(nodes.reason) }),
     ...(assertions?.valid === false && {
       brokenRules: { names: assertions.violated.map(({ message }) => message), reason: String(assertions.reason) },

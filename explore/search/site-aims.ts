@@ -1,5 +1,6 @@
 /** The faults that a search aims at I/O sites. */
 
+import { refusalOperations } from '../../harness/systems/stand-ins.ts';
 import type { OptionField } from '../../harness/options/spec-options.ts';
 import type { SiteKind, SiteVisit } from '../../harness/recording/io-sites.ts';
 import type { Fault } from '../../harness/spec/fault.ts';
@@ -44,7 +45,7 @@ const pause: Aim['faultsAt'] = ({ from }) => [
 const kill = { nemesis: 'kill', option: 'kill', faultsAt: ({ from }: SiteVisit) => crash('kill', from) } as const;
 const killReceiver = {
   ...kill,
-  faultsAt: ({ to }: SiteVisit) => (to === undefined ? undefined : crash('kill', to)),
+  faultsAt: ({ to, isToStandIn }: SiteVisit) => (to === undefined || isToStandIn ? undefined : crash('kill', to)),
 } as const;
 const reset = (percent: number): Omit<Aim, 'rank'> => ({
   nemesis: 'reset',
@@ -125,6 +126,16 @@ export const aims: readonly Aim[] = [
   { ...reset(30), rank: { change: 0, read: 0 }, recurs: true, isPerReceiver: true },
   // A crash during a race needs several tries.
   { ...kill, rank: { change: 2, read: 4 }, lastsMs: 300, recurs: true },
+  ...refusalOperations.map(
+    ({ name: operation }): Aim => ({
+      nemesis: 'operation',
+      option: 'operation',
+      rank: { change: 1, read: 2 },
+      faultsAt: ({ to, isToStandIn }) =>
+        isToStandIn ? [{ f: 'operate', operation, nodes: [to!], everyMs: 0 }, { f: 'end-operations' }] : undefined,
+      lastsMs: 50,
+    }),
+  ),
 ];
 
 export const isBrief = ({ lastsMs, recurs, nemesis }: Aim): boolean =>

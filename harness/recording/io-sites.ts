@@ -21,6 +21,7 @@ export interface SiteVisit {
   readonly from: string;
   /** Absent for a file operation. */
   readonly to?: string | undefined;
+  readonly isToStandIn?: boolean;
   readonly atNs: number;
   /** The time at which a trigger for the site would last have fired within `triggerLeadNs` before this visit, or -1. */
   readonly previousNs: number;

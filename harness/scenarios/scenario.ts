@@ -4,6 +4,7 @@
  * for any other error.
  */
 
+import { type Mail, type StandInCall } from '../systems/stand-ins.ts';
 import { specOptions } from '../options/spec-options.ts';
 import type { TrialReport } from '../races/trial.ts';
 import { readTimedFault } from '../schedule/fault-syntax.ts';
@@ -54,6 +55,10 @@ export interface ScenarioContext {
    *   await first;
    */
   hold(match: string | RegExp | HoldOptions): Hold & Promise<Hold>;
+  /** Returns the requests that the stand-in for a host has executed. Repeats of an idempotency key are not among them. */
+  calls(host: string): readonly StandInCall[];
+  /** Returns the messages in the target's inboxes. */
+  mail(): readonly Mail[];
   /** A generator that the run's seed determines. */
   readonly random: Random;
   /** Aborts when the run ends. */

@@ -3,6 +3,7 @@
  * to it. The simulator can run such a target too, unless it needs a container image.
  */
 
+import { type StandIn, type StandInState } from './stand-ins.ts';
 import type { ReplicaDigest } from '../../checkers/properties/convergence.ts';
 import type { Outcome, ServiceName, ServiceOp } from '../../node-contract/service.ts';
 import type { Guarantee, NodeSystem, Target, TargetOption, TuningParameter } from '../../node-contract/system.ts';
@@ -252,6 +253,8 @@ export interface Endpoint {
   readonly inside?: string;
   /** With `--tls`, the CA to trust and the client certificate to present. */
   readonly tls?: Credentials;
+  /** Present if the node is a stand-in. @internal */
+  readonly standIn?: StandInState;
 }
 
 /** The argument of the function that opens a client. */
@@ -460,6 +463,8 @@ export interface ContainerSystem extends ThirdPartySystem {
    * `roles`, the target's own nodes get the role `app`, and there are two by default.
    */
   readonly databases?: Readonly<Record<string, Database>>;
+  /** The replacements for outside services, by host name, such as `api.stripe.com`. They need the simulator. */
+  readonly standIns?: Readonly<Record<string, StandIn>>;
   /** The ports that clients connect to, the main port first. They are published on 127.0.0.1. */
   readonly clientPorts: readonly number[];
   /** Returns the client ports of one node, its main port first. Default: all of `clientPorts`. */

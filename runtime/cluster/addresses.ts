@@ -1,4 +1,5 @@
 /** Finds the nodes of a system by name, including those that receive no ops. */
+import { type StandInState } from '../../harness/systems/stand-ins.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import type { Endpoint } from '../../harness/systems/container-system.ts';
@@ -21,6 +22,14 @@ export function nodesNamed(nodes: readonly NamedNode[], name: string): readonly 
   const found = nodes.filter((node) => namesOf(node).includes(name));
   if (found.length > 0) return found;
   throw SpecError.unknownName(unknownName('service with a port', String(name), new Set(nodes.flatMap(namesOf))));
+}
+
+/** Throws a SpecError if the host has no stand-in. */
+export function standInFor(nodes: readonly NamedNode[], host: string): StandInState {
+  const all = nodes.flatMap(({ standIn }) => standIn ?? []);
+  const found = all.find((each) => each.host === host);
+  if (found !== undefined) return found;
+  throw SpecError.unknownName(unknownName('stand-in', String(host), all.map((each) => each.host)));
 }
 
 const isPostgres = ({ url }: NamedNode): boolean => url?.startsWith('postgres:') === true;

@@ -78,7 +78,7 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
   }
 
   isSpared(id: string): boolean {
-    return this.#hosting.isSpared?.(id) ?? false;
+    return this.#hosting.isSpared?.(id) ?? this.#hosting.isStandIn?.(id) ?? false;
   }
 
   get atTrigger(): ClusterView['atTrigger'] {
@@ -257,7 +257,8 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
       case 'end-operations':
         return { ...fault, calls: (await this.#hosting.operations?.end()) ?? [] };
       default:
-        return this.injectIntoNodes(fault);
+        if (!('nodes' in fault)) return this.injectIntoNodes(fault);
+        return this.injectIntoNodes({ ...fault, nodes: fault.nodes.filter((id) => !this.#hosting.isStandIn?.(id)) });
     }
   }
 }

@@ -31,6 +31,8 @@ export interface ClusterParts {
 
 /** The kind of nodes that a cluster runs: state machines or a third-party system. */
 export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> {
+  /** Whether the node replaces an outside service, so that only its links and its operations have faults. */
+  isStandIn?(id: string): boolean;
   /** The ports that clients use and the TCP settings that the nodes need. */
   readonly network: Pick<PodSpec, 'ports' | 'tcpRetries'>;
   /** Returns a node's host names other than its id. */

@@ -1,5 +1,6 @@
 /** Executes a scenario, and turns its requests to the nemesis and its end into the completions of its ops. */
 
+import { standInFor } from '../cluster/addresses.ts';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { locationOf } from '../../harness/diagnostics/error-location.ts';
 import type { ScenarioCounts } from '../../harness/results/activity.ts';
@@ -218,6 +219,8 @@ export class ScenarioRunner {
         // Several statements have a result each.
         return [results].flat().at(-1)?.rows ?? [];
       },
+      calls: (host) => [...this.#checked(() => standInFor(nodes, host)).calls],
+      mail: () => nodes.flatMap(({ standIn }) => standIn?.mail ?? []),
       prepare: (work) => this.#whileOpen('prepare', () => this.#prepare(work)),
       attempt: (work) => this.#attempt(work),
       hold: (...args) => this.#checked(() => this.#holds.add(args)),
@@ -302,6 +305,7 @@ export class ScenarioRunner {
       if (this.#preparation !== undefined) throw new TestError('prepare runs without faults: call inject after it');
       const { f } = readInjected(text, spec);
       if (basicFaults.includes(f) || faults?.includes(f)) return;
+      if ((f === 'operate' || f === 'end-operations') && this.#options.nodes.some(({ standIn }) => standIn)) return;
       throw new TestError(`a scenario can inject ${f} only if one of the test's nemeses has that fault`);
     });
     this.#healedNs = undefined;

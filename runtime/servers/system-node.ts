@@ -1,5 +1,6 @@
 /** A node of a third-party system, which ftest observes only through the target's callbacks. */
 
+import { type StandInState } from '../../harness/systems/stand-ins.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Announce, TermPoll } from '../../harness/run/interfaces.ts';
@@ -60,6 +61,7 @@ export interface SystemSandbox {
   source?(): string | undefined;
   /** Set if no client connects to the node. It then counts as ready as soon as it runs. */
   readonly hasNoClients?: boolean;
+  readonly standIn?: StandInState;
   /**
    * Returns the ports on which the node listens for outside connections. Present if a forwarder accepts connections on
    * its behalf, so that a successful connection does not prove that the node listens.
@@ -129,6 +131,7 @@ export class SystemNode extends PodNode {
       address,
       inside,
       ...(tls && { tls }),
+      ...(options.standIn && { standIn: options.standIn }),
     };
     this.versions = [new ServerVersion(id, options.source?.())];
     this.#system = system;

@@ -1,5 +1,6 @@
 /** Hosts the nodes of a third-party system, using the target's plans, callbacks, and clients. */
 
+import { hostOfNode } from '../../harness/systems/stand-ins.ts';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { balanceOf, specOptions } from '../../harness/options/spec-options.ts';
 import type { TrialReport } from '../../harness/races/trial.ts';
@@ -160,7 +161,11 @@ export class SystemNodes implements Hosting {
   }
 
   startsFirst(id: string): boolean {
-    return databaseOf(this.#system, roleOf(id, this.#test.roles).role) !== undefined;
+    return this.isStandIn(id) || databaseOf(this.#system, roleOf(id, this.#test.roles).role) !== undefined;
+  }
+
+  isStandIn(id: string): boolean {
+    return hostOfNode(this.#system, id) !== undefined;
   }
 
   get startsCold(): boolean {
@@ -168,7 +173,8 @@ export class SystemNodes implements Hosting {
   }
 
   hostNames(id: string): readonly string[] {
-    return this.#system.hostNames?.(id) ?? [];
+    const host = hostOfNode(this.#system, id);
+    return host === undefined ? (this.#system.hostNames?.(id) ?? []) : [host];
   }
 
   async create(parts: ClusterParts): Promise<readonly PodNode[]> {
@@ -313,6 +319,7 @@ export class SystemNodes implements Hosting {
   faultBegins(fault: Fault): void {
     this.#clockJumps.record(fault);
     this.#command?.faultBegins();
+    for (const { standIn } of fault.f === 'end-operations' ? this.namedNodes : []) if (standIn) standIn.refusal = undefined;
   }
 
   /** Records the crash and lets the run continue. A checker decides whether it is a violation. */

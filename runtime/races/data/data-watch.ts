@@ -1,5 +1,6 @@
-/** Watches all of a target's databases. */
+/** Watches all of a target's databases and stand-ins. */
 
+import { StandInStore } from './stand-in.ts';
 import type { KeyedChange, SequenceValues } from '../../../harness/races/trial.ts';
 import type { NamedNode } from '../../cluster/addresses.ts';
 import { PostgresStore } from './postgres.ts';
@@ -11,7 +12,8 @@ export class DataWatch {
 
   static async open(nodes: readonly NamedNode[], signal: AbortSignal): Promise<DataWatch> {
     const watch = new DataWatch();
-    for (const { node, role = node, superuserUrl: url } of nodes) {
+    for (const { node, role = node, superuserUrl: url, standIn } of nodes) {
+      if (standIn !== undefined) watch.#stores.set(node, new StandInStore(role, standIn));
       if (url === undefined) continue;
       watch.#stores.set(
         node,

@@ -1,5 +1,7 @@
 /** An incarnation that runs an unmodified Linux program, with its threads and child processes, under the supervisor. */
 
+import { linksOf } from '../machine/network/links.ts';
+import { redirectTrustStore, trustVariables } from './files/trust-stores.ts';
 import { constants } from 'node:os';
 import { FileError } from '../../disk/disk.ts';
 import { refuse } from '../machine/escapes.ts';
@@ -51,7 +53,8 @@ export class NativeProgram extends Incarnation implements Supervised {
   constructor(disk: NativeDisk, launch: NativeLaunch & Streams) {
     const { kernel } = disk;
     const { cwd, file, args } = launch;
-    const env = { ...(kernel.exposesHardwareRandom && withoutHardwareRandom), ...launch.env };
+    const { hasStandIns } = kernel.machine.world.stateOf(linksOf);
+    const env = { ...(kernel.exposesHardwareRandom && withoutHardwareRandom), ...(hasStandIns && trustVariables), ...launch.env };
     super(kernel.machine);
     this.kernel = kernel;
     this.disk = disk;
@@ -129,7 +132,7 @@ export class NativeProgram extends Incarnation implements Supervised {
   }
 
   handle(call: SystemCall): Outcome {
-    if (call.procPath !== '') return handleProcPath(call, this);
+    if (call.procPath !== '') return redirectTrustStore(call, this) ?? handleProcPath(call, this);
     try {
       for (const handlers of handlerTables) {
         const handle = (): Outcome | undefined => handlers[call.name]?.(call, this);

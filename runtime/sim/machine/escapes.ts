@@ -1,4 +1,5 @@
 /** Ends a run whose program leaves the simulation. Whatever followed could not be replayed. */
+import { standInAdvice } from '../../../harness/systems/stand-ins.ts';
 import { supervisorAdvice } from '../../../harness/run/boot-plan.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import type { Incarnation } from './incarnation.ts';
@@ -33,7 +34,7 @@ export function refuse(incarnation: Incarnation, action: string): never {
 }
 
 /** Like `refuse`, for a host that is not a node. */
-export function refuseHost(incarnation: Incarnation, action: string): never {
-  const remedy = 'run a stand-in as a role, make the host unreachable with a name that ends in .invalid';
-  throw reportEscape(incarnation, `${action} (a host outside the cluster)`, remedy);
+export function refuseHost(incarnation: Incarnation, verb: string, host: string): never {
+  const remedy = `${standInAdvice(host) ?? 'run a stand-in as a role'}, make the host unreachable with a name that ends in .invalid`;
+  throw reportEscape(incarnation, `${verb} ${host} (a host outside the cluster)`, remedy);
 }

@@ -20,6 +20,8 @@ export class Machine {
   speedPercent = 100;
   /** Called after a clock fault. */
   onClockChange: (() => void) | undefined;
+  /** Set if the machine replaces an outside service. */
+  standIn: { readonly host: string; readonly protocol: 'http' | 'smtp' } | undefined;
   starts = 0;
 
   constructor(world: World, id: string, address: string) {

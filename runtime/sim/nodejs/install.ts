@@ -1,4 +1,5 @@
 /** Installs the simulated APIs in this thread. Code outside a simulation keeps getting the real ones. */
+import { installTrust } from './apis/trust.ts';
 import { syncBuiltinESMExports } from 'node:module';
 import process from 'node:process';
 import { SpecError } from '../../../harness/spec/spec.ts';
@@ -37,6 +38,7 @@ const installers = [
   installZlib,
   installDns,
   installTcp,
+  installTrust,
   installUdp,
   installHttp,
   installFetch,

@@ -1,5 +1,6 @@
-/** Expands a target's `databases` into roles, ports, plans, and readiness checks. */
+/** Expands a target's `databases` and `standIns` into roles, ports, plans, and readiness checks. */
 
+import { checkStandIns, hostOfNode, refusalOperations, roleOfHost } from '../../../harness/systems/stand-ins.ts';
 import { asJson } from '../../../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
@@ -68,8 +69,9 @@ function checkDatabase(name: string, database: Database): void {
 
 /** Expanding a target twice, as `extendTarget` does, has the same result as expanding it once. */
 export function withDatabases<System extends ContainerSystem>(system: System): System {
-  const { databases, roles, clientPorts, peerPorts } = system;
-  if (databases === undefined) return system;
+  const { databases = {}, standIns = {}, roles, clientPorts, peerPorts, operations = [] } = system;
+  if (system.databases === undefined && system.standIns === undefined) return system;
+  checkStandIns(system.name, standIns);
   if (typeof databases !== 'object' || databases === null || Array.isArray(databases)) {
     throw SpecError.invalidDefinition(
       `the target ${system.name} has invalid databases: expected an object such as { db: { kind: 'postgres' } }, got ${asJson(databases)}`,
@@ -78,15 +80,17 @@ export function withDatabases<System extends ContainerSystem>(system: System): S
   for (const [name, database] of Object.entries(databases)) checkDatabase(name, database);
   const ports: readonly number[] = Object.values(databases).map(({ kind }) => databasePorts[kind]);
   const ownPorts = clientPorts.filter((port) => !ports.includes(port));
+  const standInRoles = Object.keys(standIns).map(roleOfHost);
+  const addedRoles = [...Object.keys(databases), ...standInRoles];
   const withRoles = (given: Roles = { app: { nodes: system.sizes?.[0] ?? appNodesDefault, quorum: false } }): Roles => {
     // An earlier expansion has added the roles that have a watcher.
     const own = Object.fromEntries(Object.entries(given).filter(([role]) => system.watcherOf?.(role) === undefined));
-    const taken = Object.keys(databases).find((name) => Object.hasOwn(own, name));
+    const taken = addedRoles.find((name, i) => Object.hasOwn(own, name) || addedRoles.indexOf(name) < i);
     if (taken !== undefined)
-      throw SpecError.invalidDefinition(`the target ${system.name} has both a role and a database named ${taken}`);
+      throw SpecError.invalidDefinition(`the target ${system.name} has both a role and a ${standInRoles.includes(taken) ? 'stand-in' : 'database'} named ${taken}`);
     return {
       ...own,
-      ...Object.fromEntries(Object.keys(databases).map((name) => [name, { nodes: 1, clients: false }])),
+      ...Object.fromEntries(addedRoles.map((name) => [name, { nodes: 1, clients: false }])),
     };
   };
   return {
@@ -97,15 +101,20 @@ export function withDatabases<System extends ContainerSystem>(system: System): S
     ...(system.clientRouting !== 'cluster' && {
       balancedPorts: system.balancedPorts ?? Object.fromEntries(ownPorts.map((port) => [port, {}])),
     }),
+    ...(standInRoles.length > 0 && { operations: [...new Set([...operations, ...refusalOperations])] }),
     clientPortsOf(id) {
+      if (hostOfNode(system, id) !== undefined) return [];
       const database = databaseOfNode(system, id);
       return database === undefined ? (system.clientPortsOf?.(id) ?? ownPorts) : [databasePorts[database.kind]];
     },
     plan(placement) {
+      // The simulator serves a stand-in itself.
+      if (hostOfNode(system, placement.id) !== undefined) return { command: ['node', 'stand-in'] };
       const database = databaseOf(system, placement.role);
       return database === undefined ? system.plan(placement) : kindOf(database).plan(database, placement);
     },
     watcherOf(role) {
+      if (standInRoles.includes(role ?? '')) return { clientPorts: ownPorts };
       const database = databaseOf(system, role);
       if (database === undefined) return undefined;
       // Each connection to PostgreSQL starts a process, so the readiness check also fetches the version.

@@ -1,5 +1,8 @@
 /** Provides simulated machines in place of pods, so that the cluster code of the real runtimes runs unchanged. */
 
+import { type ContainerSystem } from '../../../../harness/systems/container-system.ts';
+import { standInSandboxOf } from '../stand-ins/sandbox.ts';
+import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import { diskModelOf, specOptions } from '../../../../harness/options/spec-options.ts';
 import type { Test } from '../../../../harness/spec/resolved-test.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
@@ -54,9 +57,11 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
   readonly #world: World;
   readonly #machines = new Map<string, Machine>();
   readonly #test: Test;
+  readonly #system: ContainerSystem;
   #clientDisk: NativeDisk | undefined;
 
-  constructor(world: World, test: Test, boot: Boot) {
+  constructor(world: World, test: Test, system: ContainerSystem, boot: Boot) {
+    this.#system = system;
     this.#test = test;
     this.#world = world;
     this.scenarioScope = simulatedScope(world, test.system, boot);
@@ -93,6 +98,8 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
 
   async sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
     const machine = this.#machines.get(id) as Machine;
+    const host = hostOfNode(this.#system, id);
+    if (host !== undefined) return { ...standInSandboxOf(machine, host, this.#system.standIns![host]!), clock: clockOf(machine) };
     const isNative = needsSupervisor(plan) || specOptions(this.#test.spec).supervised;
     const disk = isNative ? new NativeDisk(machine, needsDiskModel(this.#test)) : diskOf(machine);
     const sandboxFor = (each: ContainerPlan) =>

@@ -1,5 +1,6 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
+import { unknownHostHints } from '../../machine/network/unknown-hosts.ts';
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
 import { describeUnmodelled } from '../../../../harness/results/unmodelled.ts';
 import type { Completion, Execution, Session, StartFailure } from '../../../../harness/run/interfaces.ts';
@@ -33,7 +34,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
   const { test, journal, signal } = session;
   const observer = new Observer(journal);
   const boot = new Boot(world, test.spec);
-  const machines = new SimulatedMachines(world, test, boot);
+  const machines = new SimulatedMachines(world, test, system, boot);
   const hosting = new SystemNodes(system, test, machines);
   const cluster = new PodCluster(test, machines, hosting, observer);
   const traffic = world.stateOf(trafficOf);
@@ -41,6 +42,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
   const sites = new SiteWatcher({
     nodeIds: test.nodeIds,
     watchedIds: test.nodeIds.filter((id) => !databaseOfNode(system, id)),
+    standInIds: test.nodeIds.filter((id) => hosting.isStandIn(id)),
     records: journal.visited !== undefined,
     onVisit(program, visit) {
       if (cluster.triggers.watchesSites) siteTriggers.visited(program, visit);
@@ -104,7 +106,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       cost: { ...boot.cost, ...(hosting.scenarioActivity?.hasFixedPrepare && { hasFixedPrepare: true }) },
       scenario: hosting.scenarioActivity,
       halfOpenConnections: ConnectionEnd.halfOpenIn(world).filter(({ from }) => test.nodeIds.includes(from)),
-      remarks: [...missingServerHints(world, system), ...imitationWarnings(world)],
+      remarks: [...missingServerHints(world, system), ...unknownHostHints(world), ...imitationWarnings(world)],
       servers: hosting.servers.filter(({ version }) => version !== null),
       ...hosting.preparedDatabases,
       thrownErrors: hosting.thrownErrors,
@@ -137,7 +139,7 @@ async function start(
       .map((id) => listeningHints(world, id, mainPortOf(system, id)))
       .filter((hints) => hints.length > 0);
     const unmodelled = describeUnmodelled(world.stateOf(unmodelledFeaturesOf).all);
-    error.message = [error.message, ...listening, ...missingServerHints(world, system), ...unmodelled].join('\n');
+    error.message = [error.message, ...listening, ...missingServerHints(world, system), ...unknownHostHints(world), ...unmodelled].join('\n');
     return startFailureOf(error, session);
   }
 }

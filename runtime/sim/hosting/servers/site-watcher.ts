@@ -38,6 +38,7 @@ export interface SiteWatcherOptions {
   readonly nodeIds: readonly string[];
   /** The nodes that have sites. */
   readonly watchedIds: readonly string[];
+  readonly standInIds: readonly string[];
   /** Whether the visits are kept for `sitesBetween`. */
   readonly records: boolean;
   onVisit(program: Incarnation, visit: OpenVisit): void;
@@ -65,6 +66,7 @@ export class SiteWatcher {
     const names = siteNamesOf(step);
     if (names[0] === '') return;
     const visit: OpenVisit = { names, kind: 'step', from, to, atNs: sentNs };
+    if (this.#options.standInIds.includes(to ?? '')) visit.isToStandIn = true;
     if (kind === 'request') this.#requested(step, program, visit);
     this.#add(program, visit);
   }

@@ -4,6 +4,7 @@
  * the changes that the model has lost.
  */
 
+import { trustFiles } from './trust-stores.ts';
 import { File } from '../../../disk/disk.ts';
 import type { TreeEntry } from '../../../disk/file-tree.ts';
 import { user } from '../../machine/facts.ts';
@@ -62,10 +63,11 @@ export class NativeDisk extends SimulatedDisk {
     root.exposeMentioned(words.join('\n'));
     if (this.#hasStarted) return;
     this.#hasStarted = true;
-    const hosts = [['localhost', { address: '127.0.0.1' }] as const, ...this.machine.world.stateOf(linksOf).hostNames];
+    const { hostNames, hasStandIns } = this.machine.world.stateOf(linksOf);
+    const hosts = [['localhost', { address: '127.0.0.1' }] as const, ...hostNames];
     root.write('/etc/hosts', hosts.map(([name, { address }]) => `${address} ${name}\n`).join(''));
     root.write('/etc/resolv.conf', `nameserver ${nameServer.address}\n`);
-    for (const [path, text] of Object.entries(systemFiles)) root.write(path, text);
+    for (const [path, text] of Object.entries({ ...systemFiles, ...(hasStandIns && trustFiles()) })) root.write(path, text);
   }
 
   /** Resolves a path as the calling process would. */

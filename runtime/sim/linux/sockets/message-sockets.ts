@@ -1,4 +1,5 @@
 /** The sockets of native programs whose messages the simulator holds, so that every read and write is forwarded. */
+import { noteDnsQuery } from '../../machine/network/unknown-hosts.ts';
 import { constants } from 'node:os';
 import type { Address } from '../../machine/network/connection.ts';
 import { DatagramSocket, isBroadcast } from '../../machine/network/datagrams.ts';
@@ -136,6 +137,7 @@ export class UdpSocket extends MessageSocket {
   }
 
   #answerQuery(query: Buffer): number {
+    noteDnsQuery(this.owner, query);
     const response = Buffer.concat([query], Math.max(4, query.length));
     response.writeUInt16BE(noSuchName, 2);
     this.#receive(response, nameServer);

@@ -92,6 +92,16 @@ static bool read_path(const struct thread *thread, const struct path_call *call,
   return true;
 }
 
+/* Whether this is a usual name for a list of certificate authorities, which the simulator may replace. */
+static bool is_trust_store(const char *path) {
+  static const char *const endings[] = {"/ca-certificates.crt", "/ca-bundle.crt", "/cacert.pem", "/security/cacerts"};
+  size_t length = strlen(path);
+  for (size_t i = 0; i < COUNT(endings); i++) {
+    if (length >= strlen(endings[i]) && strcmp(path + length - strlen(endings[i]), endings[i]) == 0) return true;
+  }
+  return false;
+}
+
 /* Lets the simulator decide what a program finds in /proc. Returns whether that has ended the call. */
 bool answer_for_proc(struct thread *thread) {
   const struct path_call *call = path_call_of(thread->call.number);
@@ -99,7 +109,9 @@ bool answer_for_proc(struct thread *thread) {
   bool always_stops = traced_call_of(thread->call.number).handle != NULL;
   if (call == NULL || call->use == LISTED || !always_stops || !read_path(thread, call, path)) return false;
   // /etc/mtab is a link into /proc.
-  if (strstr(path, "/proc/") != NULL || strcmp(path, "/etc/mtab") == 0) forward_proc_call(thread, path);
+  if (strstr(path, "/proc/") != NULL || strcmp(path, "/etc/mtab") == 0 || is_trust_store(path)) {
+    forward_proc_call(thread, path);
+  }
   return !thread->is_in_call;
 }
 

@@ -5,6 +5,9 @@
  * A writer waits once a megabyte is unread. The kernel accepts and acknowledges for a paused process, and closes or
  * resets the connections of one that has ended. A machine without power does neither.
  */
+import { SpecError } from '../../../../harness/spec/spec.ts';
+import { implicitTlsPorts } from '../../../../harness/systems/stand-ins.ts';
+import { isClientHello, TlsTerminator } from '../tls/terminator.ts';
 import type { HalfOpenConnection } from '../../../../harness/results/half-open.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
@@ -89,6 +92,8 @@ export class ConnectionEnd {
   #listener: Listener | undefined;
   /** Precedes the inbox of a server's end, if the test may set holds. */
   #gated: GatedInbox | undefined;
+  /** Sits between the program and the network, if the program speaks TLS to a stand-in. */
+  #terminator: TlsTerminator | undefined;
   #inbox: Segment[] = [];
   #error: ConnectionError | undefined;
   #isReadScheduled = false;
@@ -139,6 +144,7 @@ export class ConnectionEnd {
   static connect(owner: Incarnation, to: Machine, remote: Address, local = sourceFor(owner, remote)): ConnectionEnd {
     const end = new ConnectionEnd(owner, local, to, remote);
     end.#isCaller = true;
+    if (to.standIn && implicitTlsPorts.includes(remote.port)) end.#terminator = new TlsTerminator(to.standIn.host);
     end.#traffic.recorder?.connecting(end, to);
     end.#send('syn');
     return end;
@@ -162,13 +168,19 @@ export class ConnectionEnd {
     return this.#isSilent && (this.#isClosed || this.#error !== undefined);
   }
 
+  /** Notes that the program speaks TLS. The traffic of a stand-in is decrypted before it enters the network. */
+  markEncrypted(): void {
+    this.isEncrypted = this.#to.standIn === undefined;
+  }
+
   /** Sends bytes, and returns false if the writer must wait for `onWritable`. */
-  write(bytes: Buffer, onWritable: (error?: ConnectionError) => void): boolean {
+  write(written: Buffer, onWritable: (error?: ConnectionError) => void): boolean {
     if (this.#error !== undefined) {
       const error = this.#error === 'ETIMEDOUT' ? this.#error : 'EPIPE';
       this.owner.complete(() => onWritable(error), 0);
       return false;
     }
+    const bytes = this.#to.standIn === undefined ? written : this.#decrypted(written, this.#to.standIn);
     if (bytes.length === 0) return true;
     if (!this.#sentLast) this.#applyConnectionFaults();
     const logRow = this.#traffic.sent(this, this.#to, bytes);
@@ -186,6 +198,16 @@ export class ConnectionEnd {
     this.#onWritable = onWritable;
     this.#watchFullWindow();
     return false;
+  }
+
+  #decrypted(bytes: Buffer, { host, protocol }: NonNullable<Machine['standIn']>): Buffer {
+    if (protocol === 'smtp' && isClientHello(bytes)) this.#terminator ??= new TlsTerminator(host);
+    if (this.#terminator === undefined) return bytes;
+    const plain = this.#terminator.fromClient(bytes);
+    const { problem } = this.#terminator;
+    if (problem !== undefined) this.#world.fail(SpecError.unsupported(`${this.owner.machine.id} ${problem}`));
+    this.scheduleRead();
+    return plain;
   }
 
   shutDown(): void {
@@ -251,8 +273,8 @@ export class ConnectionEnd {
 
   /** Passes on what has arrived, if the socket is reading. */
   scheduleRead(): void {
-    if (this.#isReadScheduled || !this.receiver?.isReading || (this.#inbox.length === 0 && this.#error === undefined))
-      return;
+    const hasInput = this.#inbox.length > 0 || this.#error !== undefined || this.#terminator?.hasOwnRecords;
+    if (this.#isReadScheduled || !this.receiver?.isReading || !hasInput) return;
     this.#isReadScheduled = true;
     this.owner.after(0, this.#read);
   }
@@ -262,6 +284,14 @@ export class ConnectionEnd {
     const { receiver, peer } = this;
     const inbox = this.#inbox;
     if (!receiver?.isReading || this.#isInputHeld) return;
+    const terminator = this.#terminator;
+    if (inbox[0]?.content === 'fin') terminator?.close();
+    if (terminator?.hasOwnRecords) {
+      this.scheduleRead();
+      receiver.received(terminator.takeOwnRecords());
+      return;
+    }
+    if (terminator?.isEstablished === false && inbox[0]?.content instanceof Buffer) return;
     const pieces: Buffer[] = [];
     let sizeBytes = 0;
     while (inbox[0]?.content instanceof Buffer && sizeBytes + inbox[0].sizeBytes <= segmentBytesMax) {
@@ -274,7 +304,8 @@ export class ConnectionEnd {
       this.#traffic.recorder?.wasRead(peer as ConnectionEnd, sizeBytes, pieces[0]);
       if (peer !== undefined) peer.#acknowledgeRead(sizeBytes);
       this.scheduleRead();
-      receiver.received(pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces));
+      const bytes = pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces);
+      receiver.received(terminator?.toClient(bytes) ?? bytes);
     } else if (inbox.shift() !== undefined) receiver.received(null);
     else if (this.#error !== undefined) receiver.failed(this.#error);
   };

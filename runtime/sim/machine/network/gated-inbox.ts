@@ -30,7 +30,7 @@ export class SimulatedGates extends Gates {
   /** Returns undefined if holds do not apply to the connection. */
   inboxFor(from: Machine, to: Machine, server: ServerEnd): GatedInbox | undefined {
     const isOwn = from === this.#world.harness.machine;
-    if (from === to || (isOwn && !this.#isScenario)) return undefined;
+    if (from === to || to.standIn?.protocol === 'smtp' || (isOwn && !this.#isScenario)) return undefined;
     const link = { from: isOwn ? scenarioSender : from.id, to: to.id };
     return new GatedInbox(this.#world, server, (outlet) => new Gate(this, link, outlet));
   }

@@ -124,12 +124,16 @@ export class Links implements PodNetwork, Proxies {
 
   /** Like `resolve`, but a host outside the cluster ends the run. */
   resolveOrRefuse(from: Incarnation, address: string): Machine {
-    return this.resolve(from.machine, address) ?? refuseHost(from, `contacted ${address}`);
+    return this.resolve(from.machine, address) ?? refuseHost(from, 'contacted', address);
   }
 
   /** The names of all machines, for /etc/hosts. */
   get hostNames(): readonly (readonly [string, Machine])[] {
     return [...this.#byName].filter(([name, { address }]) => name !== address);
+  }
+
+  get hasStandIns(): boolean {
+    return [...this.machines].some(({ standIn }) => standIn !== undefined);
   }
 
   get machines(): Iterable<Machine> {

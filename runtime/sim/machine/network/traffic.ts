@@ -45,7 +45,8 @@ export class Traffic {
   /** Returns the row for `arrived`. Status polls and loopback traffic are left out. */
   sent(sender: Speaker, to: Machine, bytes: Buffer): number {
     const from = sender.owner.machine;
-    if (from === to) return -1;
+    // The dialogue with an inbox has passwords that no mask would recognize.
+    if (from === to || (from.standIn ?? to.standIn)?.protocol === 'smtp') return -1;
     this.recorder?.sent(sender, to, bytes);
     const clients = this.#world.harness.machine;
     const isBetweenNodes = from !== clients && to !== clients;

@@ -18,7 +18,7 @@ function addressOf(incarnation: Incarnation, name: string): string | undefined {
   if (isLoopback(name.toLowerCase())) return '127.0.0.1';
   const machine = incarnation.world.stateOf(linksOf).resolve(incarnation.machine, name);
   if (machine !== undefined || reservedDomains.test(name)) return machine?.address;
-  return refuseHost(incarnation, `looked up ${name}`);
+  return refuseHost(incarnation, 'looked up', name);
 }
 
 /** Returns the values for the callback, or the error. */

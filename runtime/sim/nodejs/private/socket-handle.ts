@@ -72,14 +72,14 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
 
     encrypt(socket: tls.TLSSocket): void {
       this.#tlsSocket = socket;
-      if (this.#end !== undefined) this.#end.isEncrypted = true;
+      this.#end?.markEncrypted();
     }
 
     #attach(end: ConnectionEnd | undefined): void {
       this.#end = end;
       if (end === undefined) return;
       end.receiver = this;
-      end.isEncrypted ||= this.#tlsSocket !== undefined;
+      if (this.#tlsSocket !== undefined) end.markEncrypted();
     }
 
     // The calls of the connection.

@@ -1,0 +1,91 @@
+/** Passes HTTP requests to the function of a stand-in, and records them. */
+
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { orUndefined } from '../../../../harness/support/or-undefined.ts';
+import { implicitTlsPorts, type StandIn, type StandInState } from '../../../../harness/systems/stand-ins.ts';
+import { readMessage } from '../../../races/application.ts';
+
+const idempotencyHeaders = ['idempotency-key', 'x-idempotency-key', 'paypal-request-id'];
+
+/** Public services keep idle connections for longer than their clients do. */
+const keepAliveMs = 600_000;
+
+interface Answer {
+  readonly status: number;
+  readonly headers: readonly (readonly [string, string])[];
+  readonly body: Buffer;
+}
+
+const answerOf = async (response: Response): Promise<Answer> => ({
+  status: response.status,
+  headers: [...response.headers],
+  body: Buffer.from(await response.arrayBuffer()),
+});
+
+function parsed(text: string, contentType = ''): unknown {
+  if (contentType.includes('x-www-form-urlencoded')) return Object.fromEntries(new URLSearchParams(text));
+  return orUndefined(() => JSON.parse(text)) ?? text;
+}
+
+type Handler = Exclude<StandIn, string>;
+
+export class HttpStandIn {
+  readonly #state: StandInState;
+  readonly #handler: Handler;
+  readonly #onError: (error: unknown) => void;
+  /** By the request and its idempotency key. */
+  readonly #answers = new Map<string, Promise<Answer>>();
+
+  constructor(state: StandInState, handler: Handler, onError: (error: unknown) => void) {
+    this.#state = state;
+    this.#handler = handler;
+    this.#onError = onError;
+  }
+
+  listen(port: number): void {
+    const origin = `${implicitTlsPorts.includes(port) ? 'https' : 'http'}://${this.#state.host}`;
+    createServer({ keepAliveTimeout: keepAliveMs }, (incoming, outgoing) => this.#serve(origin, incoming, outgoing).catch(this.#onError)).listen(port);
+  }
+
+  async #serve(origin: string, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
+    // A fault may break the connection in the middle of the request.
+    const message = await readMessage(incoming).catch((error) => (error instanceof RangeError ? Promise.reject(error) : undefined));
+    if (message === undefined) return;
+    const { method = 'GET', url = '/' } = incoming;
+    const body = Buffer.from(message.body, 'latin1');
+    const headers = message.headers.map(([name, value]) => [name, value] as [string, string]);
+    const request = new Request(origin + url, { method, headers, ...(!['GET', 'HEAD'].includes(method) && { body }) });
+    const answer = await this.#answer(request, body.toString());
+    outgoing.statusCode = answer.status;
+    for (const [name, value] of answer.headers) outgoing.appendHeader(name, value);
+    outgoing.end(answer.body);
+  }
+
+  /** A request with a known idempotency key gets the first answer again, unless that asked for a retry. */
+  async #answer(request: Request, text: string): Promise<Answer> {
+    const { refusal: status } = this.#state;
+    if (status !== undefined) {
+      const error = { message: `ftest injected the status ${status}` };
+      return answerOf(Response.json({ error }, { status, headers: { 'retry-after': '1' } }));
+    }
+    const [key] = idempotencyHeaders.flatMap((name) => request.headers.get(name) || []);
+    if (key === undefined || request.method === 'GET') return this.#execute(request, text);
+    const id = `${request.method} ${request.url} ${key}`;
+    const pending = this.#answers.get(id) ?? this.#execute(request, text);
+    this.#answers.set(id, pending);
+    const answer = await pending;
+    if (answer.status === 429 || answer.status >= 500) this.#answers.delete(id);
+    return answer;
+  }
+
+  async #execute(request: Request, text: string): Promise<Answer> {
+    const { method, url } = request;
+    const { pathname, search } = new URL(url);
+    const headers = Object.fromEntries(request.headers);
+    const response = await this.#handler(request);
+    if (typeof response?.arrayBuffer !== 'function') throw new TypeError(`it returned no Response for ${method} ${pathname}`);
+    const body = parsed(text, headers['content-type']);
+    this.#state.calls.push({ method, path: pathname + search, headers, body, status: response.status });
+    return answerOf(response);
+  }
+}

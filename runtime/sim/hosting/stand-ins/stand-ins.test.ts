@@ -1,0 +1,88 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { temporaryFolder } from '../../../../cli/testing/ftest.ts';
+import { defineScenario, defineTarget, explore, races, run } from '../../../../index.ts';
+
+const fixture = (name) => join(import.meta.dirname, 'testing', name);
+const host = 'api.example.com';
+const store = temporaryFolder();
+
+const shop = (fields = {}) =>
+  defineTarget({
+    name: 'shop',
+    roles: { app: { nodes: 1 } },
+    clientPorts: [80],
+    standIns: { [host]: async (request) => new Response(await request.text()), 'smtp.example.com': 'smtp' },
+    plan: () => ({ command: ['node', fixture('shop.mjs')] }),
+    ...fields,
+  });
+
+const scenarioOf = (scenario) =>
+  defineScenario('rule', (context) =>
+    scenario({ ...context, post: async (path) => (await fetch(context.url('app', path), { method: 'POST' })).text() }),
+  );
+
+async function expectValid(scenario, options = {}) {
+  // A run with this seed is repeated, and is unknown if the two differ.
+  const { results } = await run({ target: shop(), workload: scenarioOf(scenario), seed: 0, ...options });
+  expect(Object.values(results.checkers).filter(({ valid }) => valid !== true)).toEqual([]);
+  return results;
+}
+
+test('HTTPS reaches the function, once for each idempotency key', () =>
+  expectValid(async ({ post, calls }) => {
+    expect(await Promise.all(['/charge/a', '/charge/a', '/charge/b', '/charge'].map(post))).toEqual(Array(4).fill('200'));
+    expect(calls(host)).toMatchObject(Array(3).fill({ method: 'POST', path: '/charges', body: { amount: '5' } }));
+    expect(await post('/echo/1000000')).toBe('1000000');
+  }));
+
+test('an inbox takes mail with either kind of TLS', () =>
+  expectValid(async ({ post, mail }) => {
+    expect([await post('/mail/465'), await post('/mail/587')]).toEqual(['undefined', 'undefined']);
+    expect(mail()).toMatchObject([465, 587].map((port) => ({ to: ['ann@example.com'], subject: `Café ${port}`, text: 'paid\n' })));
+  }));
+
+test('a native program trusts stand-ins, repeats from a checkpoint, and gets advice on another host', async () => {
+  const { warnings } = await expectValid(
+    async ({ post, mail }) => expect([await post('/'), mail()[0].subject]).toEqual(['hello', 'Receipt']),
+    { target: shop({ plan: () => ({ command: ['python3', fixture('shop.py')] }) }), bootSeed: 1 },
+  );
+  expect(warnings.join()).toContain("add standIns: { 'api.example.org': (request) => Response.json({}) }");
+});
+
+test('a stand-in refuses requests during that fault, and is never killed', () =>
+  expectValid(async ({ post, inject, calls }) => {
+    await inject('operate answer-429 api-example-com1');
+    expect([await post('/charge'), calls(host)]).toEqual(['429', []]);
+    await inject('end-operations');
+    await inject('kill api-example-com1');
+    expect(await post('/charge')).toBe('200');
+  }));
+
+test.each([
+  ['/unknown', {}, "add standIns: { 'api.example.org'"],
+  ['/charge', { target: shop({ standIns: { [host]: () => ({}) } }) }, 'returned no Response for POST /charges'],
+  ['/charge', { runtime: 'process' }, 'sim'],
+])('%s with %# is refused', (path, options, message) => expect(expectValid(({ post }) => post(path), options)).rejects.toThrow(message));
+
+test('explore loses the reply of a stand-in', async () => {
+  const workload = scenarioOf(async ({ post, attempt, calls }) => {
+    await attempt(() => post('/retry'));
+    expect(calls(host).length).toBeLessThan(2);
+  });
+  expect((await explore({ target: shop(), workload, seed: 1, rounds: 3, shrinkForMs: 1, store, report: false })).valid).toBe(false);
+});
+
+test.skipIf(!existsSync('/usr/lib/postgresql')).each([
+  ['', ['state', 'crash']],
+  ['yes', []],
+])('races counts calls as effects, with FIXED=%s', async (FIXED, kinds) => {
+  const target = shop({
+    databases: { db: { kind: 'postgres', schema: fixture('schema.sql') } },
+    plan: ({ urls }) => ({ command: ['node', fixture('shop.mjs')], environment: { DB: urls.db, FIXED } }),
+  });
+  const { findings, valid } = await races({ target, workload: scenarioOf(({ post }) => post('/pay')), seed: 1, store, report: false });
+  expect(findings).toMatchObject(kinds.map((kind) => ({ kind, places: ['api-example-com'] })));
+  expect(valid).toBe(kinds.length === 0);
+});

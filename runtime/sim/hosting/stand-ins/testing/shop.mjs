@@ -1,0 +1,30 @@
+// A shop that charges a card and sends a receipt. With FIXED, it uses an idempotency key.
+import { createServer } from 'node:http';
+import { createTransport } from 'nodemailer';
+import pg from 'pg';
+
+const { DB, FIXED } = process.env;
+const pool = new pg.Pool({ connectionString: DB });
+
+const charge = (headers) => fetch('https://api.example.com/charges', { method: 'POST', headers, body: new URLSearchParams({ amount: 5 }) });
+
+const routes = {
+  charge: async (key) => (await charge(key ? { 'Idempotency-Key': key } : {})).status,
+  retry: async () => (await charge().catch(() => charge())).status,
+  echo: async (size) => (await (await fetch('https://api.example.com/echo', { method: 'POST', body: 'é'.repeat(size) })).text()).length,
+  unknown: () => fetch('https://api.example.org/'),
+  async mail(port) {
+    const transport = createTransport({ host: 'smtp.example.com', port, requireTLS: true, auth: { user: 'a', pass: 'b' } });
+    await transport.sendMail({ from: 'shop@example.com', to: 'ann@example.com', subject: `Café ${port}`, text: 'paid' });
+  },
+  async pay() {
+    if ((await pool.query('SELECT FROM payments')).rowCount > 0) return;
+    await routes.charge(FIXED && 'order-1');
+    await pool.query('INSERT INTO payments VALUES (1) ON CONFLICT DO NOTHING');
+  },
+};
+
+createServer(async ({ url }, response) => {
+  const [, route, argument] = url.split('/');
+  response.end(String(await routes[route](argument).catch(String)));
+}).listen(80);
