@@ -90,6 +90,7 @@ export type {
 } from './harness/systems/external-cluster.ts';
 export { type HttpAnswer, HttpClient, NoAnswer } from './harness/systems/http-client.ts';
 export type { StackDefinition, StackSettings } from './harness/systems/stack.ts';
+export type { Mail, StandIn, StandInCall } from './harness/systems/stand-ins.ts';
 export type { Credentials, TlsFiles } from './harness/systems/tls.ts';
 export type { ClusterDefinition } from './harness/systems/validate-cluster.ts';
 export type { TargetDefinition } from './harness/systems/validate-target.ts';
@@ -129,4 +130,3 @@ export type { Scorecard } from './reports/html/scorecard.ts';
 export { type ComposeOptions, fromCompose } from './runtime/real/docker/compose.ts';
 export { thirdPartyTargets } from './targets/real/index.ts';
 export { type AskedOp, defineWorkload, type Turn, type WorkloadDefinition } from './workloads/define-workload.ts';
-export type { Mail, StandIn, StandInCall } from './harness/systems/stand-ins.ts';

@@ -69,7 +69,10 @@ function checkSentences({ results, applicationTrace }, { table }) {
     read.text.includes(`FROM ${table}`) && read.id !== id && read.sentMs < commitOf(id).answeredMs;
   const areWrites = (letters) => new Set(at(letters).filter((each) => each === writeOf(each.id))).size === 2;
   const rules = [
-    [/^(Request \d+) is POST \/(\d)$/, (actor, id) => idOf(actor) === Number(id) && entries.some((each) => each.id === Number(id))],
+    [
+      /^(Request \d+) is POST \/(\d)$/,
+      (actor, id) => idOf(actor) === Number(id) && entries.some((each) => each.id === Number(id)),
+    ],
     [
       /^[\w ]+: (request \d+) and (request \d+) both read (\w+) \((.*)\) before either commits its write$/,
       (one, other, name, letters, [a, b] = at(letters)) =>

@@ -1,10 +1,10 @@
 /** The faults that a search aims at I/O sites. */
 
-import { refusalOperations } from '../../harness/systems/stand-ins.ts';
 import type { OptionField } from '../../harness/options/spec-options.ts';
 import type { SiteKind, SiteVisit } from '../../harness/recording/io-sites.ts';
 import type { Fault } from '../../harness/spec/fault.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { refusalOperations } from '../../harness/systems/stand-ins.ts';
 
 export interface Aim {
   readonly nemesis: string;

@@ -1,8 +1,7 @@
 /** The steps of a cause, while its sentences are being written. */
 
+import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { displayList, truncate } from '../../history/display.ts';
-import { groupBy } from '../../checkers/group-by.ts';
-import { getOrInsert } from '../../checkers/group-by.ts';
 import { shortRequest } from '../sql/short-sql.ts';
 import { type ApplicationStep, type Cause, type CauseStep, letterOf } from './application-trace.ts';
 import { notableFrames } from './calling-frames.ts';
@@ -84,7 +83,9 @@ export class CauseDraft {
     const titleOf = ({ text }: Step): string => truncate(text.split(' ', 2).join(' '), titleLength);
     const all = this.#run.steps.filter(({ kind }) => kind === 'request');
     if (new Set(all.map(titleOf)).size < 2) return [];
-    const shown = all.filter(({ request }) => request !== undefined && this.#steps.some((step) => step.request === request));
+    const shown = all.filter(
+      ({ request }) => request !== undefined && this.#steps.some((step) => step.request === request),
+    );
     return [...groupBy(shown, titleOf)].map(([title, requests]) => {
       const numbers = displayList(requests.map(({ request }) => String(request! + 1)));
       return requests.length === 1 ? `Request ${numbers} is ${title}.` : `Requests ${numbers} are ${title}.`;

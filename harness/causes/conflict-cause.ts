@@ -1,25 +1,13 @@
 /** Explains a confirmed conflict. Each sentence states only what the steps or the experiments show. */
 
-import { contextOfPattern, contextWithoutPattern } from './conflict-context.ts';
-import { capitalize } from '../../history/display.ts';
-import { displayList, plural } from '../../history/display.ts';
+import { capitalize, displayList, plural } from '../../history/display.ts';
 import { overlaps } from '../races/access.ts';
 import type { ApplicationStep, Cause } from './application-trace.ts';
 import { CauseDraft } from './cause-draft.ts';
 import type { Conflict } from './conflict.ts';
-import { missedReadOf, type PatternProof, proofOf } from './patterns.ts';
-import {
-  areRelated,
-  effectOf,
-  endOf,
-  hasFailed,
-  haveSameSender,
-  isRead,
-  isWrite,
-  mayConflict,
-  ranked,
-  tablesOf,
-} from './statements.ts';
+import { contextOfPattern, contextWithoutPattern } from './conflict-context.ts';
+import { type PatternProof, proofOf } from './patterns.ts';
+import { effectOf, endOf, haveSameSender, isRead, isWrite, tablesOf } from './statements.ts';
 
 type Step = ApplicationStep;
 
@@ -46,7 +34,12 @@ function orderOf({ failing, early, late, rival }: Conflict, draft: CauseDraft): 
   return `${one} ${verbOf(early)} ${subject} ${draft.refer(early)} before ${draft.senderOf(late)} ${action}`;
 }
 
-function describePattern(conflict: Conflict, proof: PatternProof, otherRead: Step | undefined, draft: CauseDraft): string {
+function describePattern(
+  conflict: Conflict,
+  proof: PatternProof,
+  otherRead: Step | undefined,
+  draft: CauseDraft,
+): string {
   const { early, late } = conflict;
   const [one, other] = [draft.senderOf(early), draft.senderOf(late)];
   const isJoined = early.reads?.[0] !== late.writes?.[0] && /\bjoin\b/i.test(early.text);
@@ -77,8 +70,11 @@ function evidenceOf({ failing, swapped, early, late, change }: Conflict, draft: 
 function describeWithoutPattern(conflict: Conflict, trigger: Step | undefined, draft: CauseDraft): string {
   const { late } = conflict;
   const order = `Cause: ${orderOf(conflict, draft)}.`;
-  const isBeforeCommit = trigger && haveSameSender(trigger, late) && [trigger, late].every(isWrite) && late.transaction !== undefined;
-  return isBeforeCommit ? `${order} ${capitalize(draft.senderOf(late))} sends ${draft.refer(trigger)} to ${trigger.to} before its commit.` : order;
+  const isBeforeCommit =
+    trigger && haveSameSender(trigger, late) && [trigger, late].every(isWrite) && late.transaction !== undefined;
+  return isBeforeCommit
+    ? `${order} ${capitalize(draft.senderOf(late))} sends ${draft.refer(trigger)} to ${trigger.to} before its commit.`
+    : order;
 }
 
 /** @param names The names of the requests. */
@@ -88,7 +84,12 @@ export function causeOfConflict(conflict: Conflict, names?: readonly string[]): 
   const { steps, otherRead, trigger } = proof ? contextOfPattern(conflict, proof) : contextWithoutPattern(conflict);
   const commit = isWrite(late) && failing.commitOf(late);
   const draft = new CauseDraft(failing, [early, late, commit, ...steps], { names, change, column: proof?.column });
-  const summary = proof ? describePattern(conflict, proof, otherRead, draft) : describeWithoutPattern(conflict, trigger, draft);
+  const summary = proof
+    ? describePattern(conflict, proof, otherRead, draft)
+    : describeWithoutPattern(conflict, trigger, draft);
   const overtaken = commit && endOf(late) <= endOf(early) ? commit : late;
-  return draft.finish({ isConfirmed: true, ...(proof && { pattern: proof.pattern }), summary, evidence: evidenceOf(conflict, draft) }, [[early, overtaken]]);
+  return draft.finish(
+    { isConfirmed: true, ...(proof && { pattern: proof.pattern }), summary, evidence: evidenceOf(conflict, draft) },
+    [[early, overtaken]],
+  );
 }

@@ -3,7 +3,18 @@
 import type { ApplicationStep } from './application-trace.ts';
 import type { Conflict } from './conflict.ts';
 import { missedReadOf, type PatternProof } from './patterns.ts';
-import { areRelated, effectOf, endOf, hasFailed, haveSameSender, isRead, isWrite, mayConflict, ranked, tablesOf } from './statements.ts';
+import {
+  areRelated,
+  effectOf,
+  endOf,
+  hasFailed,
+  haveSameSender,
+  isRead,
+  isWrite,
+  mayConflict,
+  ranked,
+  tablesOf,
+} from './statements.ts';
 
 type Step = ApplicationStep;
 
@@ -55,21 +66,39 @@ function earlierCommitOf({ failing, late }: Conflict, write: Step | undefined): 
 
 export function contextOfPattern(conflict: Conflict, { write }: PatternProof): ConflictContext {
   const otherRead = missedReadOf(conflict, write);
-  return { steps: [write, otherRead, earlierCommitOf(conflict, write), tracebackAfter(conflict)], otherRead, trigger: undefined };
+  return {
+    steps: [write, otherRead, earlierCommitOf(conflict, write), tracebackAfter(conflict)],
+    otherRead,
+    trigger: undefined,
+  };
 }
 
 export function contextWithoutPattern(conflict: Conflict): ConflictContext {
   const { failing, early, late, rival } = conflict;
   const [write, ...laterWrites] = consequencesOf(conflict);
   const otherRead = write && missedReadOf(conflict, write, areRelated);
-  const isCallOfOther = (step: Step): boolean => areRelated(step, late) && step.to !== late.to && tablesOf(step).length > 0;
+  const isCallOfOther = (step: Step): boolean =>
+    areRelated(step, late) && step.to !== late.to && tablesOf(step).length > 0;
   const trigger = otherRead ? undefined : failing.before(early).findLast(isCallOfOther);
-  const firstHalf = !isRead(early) && failing.before(early).findLast((each) => isWrite(each) && haveSameSender(each, early));
+  const firstHalf =
+    !isRead(early) && failing.before(early).findLast((each) => isWrite(each) && haveSameSender(each, early));
   const sameWrite = write && failing.all.find((each) => each.site === write.site && haveSameSender(each, late));
-  const invalidation = write && failing.after(late).find((each) => isCallOfOther(each) && isWrite(each) && mayConflict(each, write));
+  const invalidation =
+    write && failing.after(late).find((each) => isCallOfOther(each) && isWrite(each) && mayConflict(each, write));
   const sameRead = otherRead?.site === early.site && otherRead;
   return {
-    steps: [write, rival, sameRead, trigger, firstHalf, sameWrite, invalidation, earlierCommitOf(conflict, write), tracebackAfter(conflict), ...laterWrites],
+    steps: [
+      write,
+      rival,
+      sameRead,
+      trigger,
+      firstHalf,
+      sameWrite,
+      invalidation,
+      earlierCommitOf(conflict, write),
+      tracebackAfter(conflict),
+      ...laterWrites,
+    ],
     otherRead,
     trigger,
   };

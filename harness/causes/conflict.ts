@@ -1,9 +1,8 @@
 /** Turns two experiments into a confirmed conflict, after checking that they had the orders that were intended. */
 
-import { mayConflict } from './statements.ts';
 import type { ApplicationStep } from './application-trace.ts';
 import { changeBetween, isAliasOf, type ResultChange } from './result-change.ts';
-import { compareRows, effectOf, endOf, isRead, isWrite, ranked, type Statements } from './statements.ts';
+import { compareRows, effectOf, endOf, isRead, isWrite, mayConflict, ranked, type Statements } from './statements.ts';
 
 export interface OrderExperiment {
   /** The run that is explained. */
@@ -36,7 +35,9 @@ function changedColumnOf(write: ApplicationStep, change: ResultChange | undefine
 function fitOf(read: ApplicationStep, write: ApplicationStep, change: ResultChange | undefined): number {
   const isMainTable = write.writes?.[0] === read.reads?.[0];
   return (
-    4 * Number(changedColumnOf(write, change) !== undefined) + 2 * Number(effectOf(write)?.verb !== 'update') + Number(isMainTable)
+    4 * Number(changedColumnOf(write, change) !== undefined) +
+    2 * Number(effectOf(write)?.verb !== 'update') +
+    Number(isMainTable)
   );
 }
 
@@ -61,10 +62,11 @@ export function confirmedConflict(
     const wasLater = endOf(early) < endOf(finalStatementOf(late, failing) ?? late);
     return wasLater && final !== undefined && endOf(final) <= endOf(moved) && compareRows(early, late) !== 'different';
   };
-  const [late, ...others] = ranked(candidates.filter(hasChangedPlace), (each) => (isRead(early) ? fitOf(early, each, change) : 0));
+  const [late, ...others] = ranked(candidates.filter(hasChangedPlace), (each) =>
+    isRead(early) ? fitOf(early, each, change) : 0,
+  );
   // A read of the clock changes with any delay.
-  if (late === undefined || (isRead(early) && change?.hasOnlyTimes && !changedColumnOf(late, change)))
-    return undefined;
+  if (late === undefined || (isRead(early) && change?.hasOnlyTimes && !changedColumnOf(late, change))) return undefined;
   const column = changedColumnOf(late, change);
   const rival = others.find((each) => !mayConflict(each, late) && (changedColumnOf(each, change) ?? column) !== column);
   const preferred = [column, rival && changedColumnOf(rival, change)];

@@ -45,7 +45,8 @@ export function mainWriteOf(step: Step, run: Statements, tables: readonly string
 
 /** @param names The names of the requests. */
 export function causeOfInterruption(interruption: Interruption, names?: readonly string[]): Cause {
-  const { failing, crash, done, missing, isOneRequest, isRetried, passesIfEarlier, passesIfLater, tables } = interruption;
+  const { failing, crash, done, missing, isOneRequest, isRetried, passesIfEarlier, passesIfLater, tables } =
+    interruption;
   const first = mainWriteOf(done, failing, tables);
   const second = failing.steps.includes(missing) ? mainWriteOf(missing, failing, tables) : missing;
   const later = failing
@@ -67,7 +68,9 @@ export function causeOfInterruption(interruption: Interruption, names?: readonly
   const isRedone = [first, second].every((write) => later.some((step) => isRepeatOf(write, step)));
   const isProved = passesIfEarlier && passesIfLater && isOneRequest && !isRedone;
   const transaction = (first.transaction ?? second.transaction) === undefined ? 'transaction' : 'shared transaction';
-  const again = isRedone ? ` ${capitalize(draft.senderOf(repeated!))} then makes the first write again ${draft.refer(repeated)}.` : '';
+  const again = isRedone
+    ? ` ${capitalize(draft.senderOf(repeated!))} then makes the first write again ${draft.refer(repeated)}.`
+    : '';
   const end = isOneRequest ? "the request's last write" : after;
   return draft.finish({
     isConfirmed: passesIfEarlier,

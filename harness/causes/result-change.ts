@@ -1,10 +1,9 @@
 /** Compares the results of one statement in two runs, and describes results by the part that matters. */
 
-import { ranked } from './statements.ts';
 import { displayList, plural, truncate } from '../../history/display.ts';
 import { shortened } from '../recording/program-steps.ts';
 import type { ApplicationStep } from './application-trace.ts';
-import { hasFailed, isCommit } from './statements.ts';
+import { hasFailed, isCommit, ranked } from './statements.ts';
 
 const shown = { columnsMax: 2, valueLengthMax: 24, responseLengthMax: 48, errorLengthMax: 110 };
 
@@ -47,7 +46,11 @@ export function describeResult(step: ApplicationStep, change?: ResultChange): st
 const withoutGeneratedValue = (cell: string): string => cell.replace(/^(.*?)=(?=.*\d).{8,}$/s, 'another $1');
 
 /** Returns undefined if the results are the same, or if one is missing. The preferred columns come first. */
-export function changeBetween(first: ApplicationStep, other: ApplicationStep, preferred: readonly (string | undefined)[] = []): ResultChange | undefined {
+export function changeBetween(
+  first: ApplicationStep,
+  other: ApplicationStep,
+  preferred: readonly (string | undefined)[] = [],
+): ResultChange | undefined {
   const [before, after] = [first.rows, other.rows];
   if (first.response === undefined || other.response === undefined) return undefined;
   if (before === undefined || before.count !== after?.count) {

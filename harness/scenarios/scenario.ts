@@ -4,7 +4,6 @@
  * for any other error.
  */
 
-import { type Mail, type StandInCall } from '../systems/stand-ins.ts';
 import { specOptions } from '../options/spec-options.ts';
 import type { TrialReport } from '../races/trial.ts';
 import { readTimedFault } from '../schedule/fault-syntax.ts';
@@ -12,6 +11,7 @@ import { capabilitiesOf } from '../spec/capabilities.ts';
 import type { Fault } from '../spec/fault.ts';
 import { nodeIdsOf, type TestSpec } from '../spec/spec.ts';
 import type { Random } from '../support/random.ts';
+import type { Mail, StandInCall } from '../systems/stand-ins.ts';
 import type { Hold, HoldOptions } from './hold.ts';
 
 /** The argument of a scenario. */

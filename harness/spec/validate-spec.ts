@@ -128,7 +128,9 @@ function checkRuntimeAndSize(system: OfKind<'server' | 'existing-cluster'>, spec
   const runtimes = runtimesFor(system, options);
   const sizes = system.kind === 'existing-cluster' ? [system.nodes.length] : system.sizes;
   if (runtime !== 'sim' && system.kind === 'server' && Object.keys(system.standIns ?? {}).length > 0) {
-    throw SpecError.unsupported(`${name} has stand-ins, and would call the real services outside the simulator: use --runtime sim`);
+    throw SpecError.unsupported(
+      `${name} has stand-ins, and would call the real services outside the simulator: use --runtime sim`,
+    );
   }
   const hasImage = namedImage(spec) !== undefined;
   if (!runtimes.includes(runtime) && !(runtime === 'docker' && hasImage)) {

@@ -3,7 +3,6 @@
  * to it. The simulator can run such a target too, unless it needs a container image.
  */
 
-import { type StandIn, type StandInState } from './stand-ins.ts';
 import type { ReplicaDigest } from '../../checkers/properties/convergence.ts';
 import type { Outcome, ServiceName, ServiceOp } from '../../node-contract/service.ts';
 import type { Guarantee, NodeSystem, Target, TargetOption, TuningParameter } from '../../node-contract/system.ts';
@@ -13,6 +12,7 @@ import type { Database, PreparedData } from './databases.ts';
 import type { ExternalCluster } from './external-cluster.ts';
 import type { Reach } from './reach.ts';
 import type { StackSettings } from './stack.ts';
+import type { StandIn, StandInState } from './stand-ins.ts';
 import type { RegisteredSystem, TestedSystem } from './target-kind.ts';
 import type { Credentials, TlsFiles } from './tls.ts';
 

@@ -58,7 +58,10 @@ export const protocolOf = (standIn: StandIn): keyof typeof standInPorts => (stan
 
 /** Returns a name such as `api-stripe-com`. A role must start and end with a letter. */
 export const roleOfHost = (host: string): string =>
-  host.replaceAll('.', '-').replace(/^(?=\d)/, 'host-').replace(/(?<=\d)$/, '-host');
+  host
+    .replaceAll('.', '-')
+    .replace(/^(?=\d)/, 'host-')
+    .replace(/(?<=\d)$/, '-host');
 
 /** Returns the host for which a node stands in, if any. */
 export const hostOfNode = ({ standIns = {} }: HasStandIns, id: string): string | undefined =>
@@ -72,7 +75,9 @@ export function checkStandIns(target: string, standIns: unknown): void {
     throw invalid(`has invalid standIns: expected an object such as { ${entryFor('api.stripe.com')} }`);
   for (const [host, standIn] of Object.entries(standIns)) {
     if (!hostName.test(host))
-      throw invalid(`has a stand-in for ${asJson(host)}: expected a host name in lower case other than localhost, without a scheme or a port`);
+      throw invalid(
+        `has a stand-in for ${asJson(host)}: expected a host name in lower case other than localhost, without a scheme or a port`,
+      );
     if (standIn !== 'smtp' && typeof standIn !== 'function')
       throw invalid(`has an invalid stand-in for ${host}: expected a function or "smtp", got ${asJson(standIn)}`);
   }

@@ -1,9 +1,10 @@
 /** Finds the nodes of a system by name, including those that receive no ops. */
-import { type StandInState } from '../../harness/systems/stand-ins.ts';
+
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import type { Endpoint } from '../../harness/systems/container-system.ts';
 import { databasePorts } from '../../harness/systems/databases.ts';
+import type { StandInState } from '../../harness/systems/stand-ins.ts';
 
 /** A node's endpoint, with its connection URL if it is a known database. */
 export interface NamedNode extends Endpoint {
@@ -29,7 +30,13 @@ export function standInFor(nodes: readonly NamedNode[], host: string): StandInSt
   const all = nodes.flatMap(({ standIn }) => standIn ?? []);
   const found = all.find((each) => each.host === host);
   if (found !== undefined) return found;
-  throw SpecError.unknownName(unknownName('stand-in', String(host), all.map((each) => each.host)));
+  throw SpecError.unknownName(
+    unknownName(
+      'stand-in',
+      String(host),
+      all.map((each) => each.host),
+    ),
+  );
 }
 
 const isPostgres = ({ url }: NamedNode): boolean => url?.startsWith('postgres:') === true;

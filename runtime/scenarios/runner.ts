@@ -1,6 +1,5 @@
 /** Executes a scenario, and turns its requests to the nemesis and its end into the completions of its ops. */
 
-import { standInFor } from '../cluster/addresses.ts';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { locationOf } from '../../harness/diagnostics/error-location.ts';
 import type { ScenarioCounts } from '../../harness/results/activity.ts';
@@ -21,7 +20,7 @@ import { recoveryMsOf } from '../../harness/systems/container-system.ts';
 import { plural } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { nsPerMs } from '../../history/time-units.ts';
-import { type NamedNode, nodesNamed, postgresOf } from '../cluster/addresses.ts';
+import { type NamedNode, nodesNamed, postgresOf, standInFor } from '../cluster/addresses.ts';
 import { machineNs } from '../cluster/observer.ts';
 import type { Holds } from '../holds/holds.ts';
 import { describeError } from '../with-timeout.ts';

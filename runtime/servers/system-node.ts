@@ -1,6 +1,5 @@
 /** A node of a third-party system, which ftest observes only through the target's callbacks. */
 
-import { type StandInState } from '../../harness/systems/stand-ins.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Announce, TermPoll } from '../../harness/run/interfaces.ts';
@@ -14,6 +13,7 @@ import {
   mainPortOf,
 } from '../../harness/systems/container-system.ts';
 import type { PreparedData } from '../../harness/systems/databases.ts';
+import type { StandInState } from '../../harness/systems/stand-ins.ts';
 import { machineNs } from '../cluster/observer.ts';
 import type { DiskFault } from '../disk/faulty-disk.ts';
 import type { NodeDisk } from '../disk/node-disk.ts';

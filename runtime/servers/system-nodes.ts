@@ -1,6 +1,5 @@
 /** Hosts the nodes of a third-party system, using the target's plans, callbacks, and clients. */
 
-import { hostOfNode } from '../../harness/systems/stand-ins.ts';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { balanceOf, specOptions } from '../../harness/options/spec-options.ts';
 import type { TrialReport } from '../../harness/races/trial.ts';
@@ -31,6 +30,7 @@ import { type Reach, reachAmong } from '../../harness/systems/reach.ts';
 import { roleOf } from '../../harness/systems/roles.ts';
 import { hasTriggerOn } from '../../harness/systems/server-triggers.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
+import { hostOfNode } from '../../harness/systems/stand-ins.ts';
 import { tlsFilesBeside, usesTls } from '../../harness/systems/tls.ts';
 import { checkPlan } from '../../harness/systems/validate-target.ts';
 import type { Op } from '../../history/op.ts';
@@ -319,7 +319,8 @@ export class SystemNodes implements Hosting {
   faultBegins(fault: Fault): void {
     this.#clockJumps.record(fault);
     this.#command?.faultBegins();
-    for (const { standIn } of fault.f === 'end-operations' ? this.namedNodes : []) if (standIn) standIn.refusal = undefined;
+    for (const { standIn } of fault.f === 'end-operations' ? this.namedNodes : [])
+      if (standIn) standIn.refusal = undefined;
   }
 
   /** Records the crash and lets the run continue. A checker decides whether it is a violation. */

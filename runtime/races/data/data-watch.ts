@@ -1,10 +1,10 @@
 /** Watches all of a target's databases and stand-ins. */
 
-import { StandInStore } from './stand-in.ts';
 import type { KeyedChange, SequenceValues } from '../../../harness/races/trial.ts';
 import type { NamedNode } from '../../cluster/addresses.ts';
 import { PostgresStore } from './postgres.ts';
 import { RedisStore } from './redis.ts';
+import { StandInStore } from './stand-in.ts';
 import type { Store } from './store.ts';
 
 export class DataWatch {

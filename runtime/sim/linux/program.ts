@@ -1,11 +1,10 @@
 /** An incarnation that runs an unmodified Linux program, with its threads and child processes, under the supervisor. */
 
-import { linksOf } from '../machine/network/links.ts';
-import { redirectTrustStore, trustVariables } from './files/trust-stores.ts';
 import { constants } from 'node:os';
 import { FileError } from '../../disk/disk.ts';
 import { refuse } from '../machine/escapes.ts';
 import { Incarnation } from '../machine/incarnation.ts';
+import { linksOf } from '../machine/network/links.ts';
 import { recorderOf } from '../machine/network/traffic.ts';
 import { runAs } from '../machine/running.ts';
 import type { Streams } from '../machine/streams.ts';
@@ -14,6 +13,7 @@ import { readFileSync } from './checkpoint/taped-files.ts';
 import { recordNativeCall } from './files/call-steps.ts';
 import type { NativeDisk } from './files/disk.ts';
 import { fileCalls } from './files/file-calls.ts';
+import { redirectTrustStore, trustVariables } from './files/trust-stores.ts';
 import { nullTerminated } from './frames.ts';
 import type { Kernel, Supervised } from './kernel.ts';
 import { factCalls } from './machine-facts.ts';
@@ -54,7 +54,11 @@ export class NativeProgram extends Incarnation implements Supervised {
     const { kernel } = disk;
     const { cwd, file, args } = launch;
     const { hasStandIns } = kernel.machine.world.stateOf(linksOf);
-    const env = { ...(kernel.exposesHardwareRandom && withoutHardwareRandom), ...(hasStandIns && trustVariables), ...launch.env };
+    const env = {
+      ...(kernel.exposesHardwareRandom && withoutHardwareRandom),
+      ...(hasStandIns && trustVariables),
+      ...launch.env,
+    };
     super(kernel.machine);
     this.kernel = kernel;
     this.disk = disk;

@@ -1,7 +1,8 @@
 /** Ends a run whose program leaves the simulation. Whatever followed could not be replayed. */
-import { standInAdvice } from '../../../harness/systems/stand-ins.ts';
+
 import { supervisorAdvice } from '../../../harness/run/boot-plan.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
+import { standInAdvice } from '../../../harness/systems/stand-ins.ts';
 import type { Incarnation } from './incarnation.ts';
 import { callSiteOf } from './stack-traces.ts';
 

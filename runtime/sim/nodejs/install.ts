@@ -1,5 +1,5 @@
 /** Installs the simulated APIs in this thread. Code outside a simulation keeps getting the real ones. */
-import { installTrust } from './apis/trust.ts';
+
 import { syncBuiltinESMExports } from 'node:module';
 import process from 'node:process';
 import { SpecError } from '../../../harness/spec/spec.ts';
@@ -12,6 +12,7 @@ import { installRandomness } from './apis/randomness.ts';
 import { installRefusals } from './apis/refusals.ts';
 import { installSubscriptions } from './apis/subscriptions.ts';
 import { installThreadPool } from './apis/thread-pool.ts';
+import { installTrust } from './apis/trust.ts';
 import { installWeakReferences } from './apis/weak-references.ts';
 import { installWebStorage } from './apis/web-storage.ts';
 import { nodeSupportOf, supportedReleasesAdvice } from './node-support.ts';

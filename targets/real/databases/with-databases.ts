@@ -1,6 +1,5 @@
 /** Expands a target's `databases` and `standIns` into roles, ports, plans, and readiness checks. */
 
-import { checkStandIns, hostOfNode, refusalOperations, roleOfHost } from '../../../harness/systems/stand-ins.ts';
 import { asJson } from '../../../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
@@ -12,6 +11,7 @@ import type {
   Roles,
 } from '../../../harness/systems/container-system.ts';
 import { type Database, databaseOf, databaseOfNode, databasePorts } from '../../../harness/systems/databases.ts';
+import { checkStandIns, hostOfNode, refusalOperations, roleOfHost } from '../../../harness/systems/stand-ins.ts';
 import { postgresKind } from './postgres.ts';
 import { redisKind } from './redis.ts';
 
@@ -87,7 +87,9 @@ export function withDatabases<System extends ContainerSystem>(system: System): S
     const own = Object.fromEntries(Object.entries(given).filter(([role]) => system.watcherOf?.(role) === undefined));
     const taken = addedRoles.find((name, i) => Object.hasOwn(own, name) || addedRoles.indexOf(name) < i);
     if (taken !== undefined)
-      throw SpecError.invalidDefinition(`the target ${system.name} has both a role and a ${standInRoles.includes(taken) ? 'stand-in' : 'database'} named ${taken}`);
+      throw SpecError.invalidDefinition(
+        `the target ${system.name} has both a role and a ${standInRoles.includes(taken) ? 'stand-in' : 'database'} named ${taken}`,
+      );
     return {
       ...own,
       ...Object.fromEntries(addedRoles.map((name) => [name, { nodes: 1, clients: false }])),

@@ -1,11 +1,9 @@
 /** Provides simulated machines in place of pods, so that the cluster code of the real runtimes runs unchanged. */
 
-import { type ContainerSystem } from '../../../../harness/systems/container-system.ts';
-import { standInSandboxOf } from '../stand-ins/sandbox.ts';
-import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import { diskModelOf, specOptions } from '../../../../harness/options/spec-options.ts';
 import type { Test } from '../../../../harness/spec/resolved-test.ts';
-import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import type { ContainerPlan, ContainerSystem } from '../../../../harness/systems/container-system.ts';
+import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
 import { LineSplitter } from '../../../host/wire.ts';
 import type { StartClient } from '../../../os/start-client.ts';
@@ -27,6 +25,7 @@ import { offload } from '../../nodejs/apis/thread-pool.ts';
 import { diskOf } from '../../nodejs/fs/machine-disk.ts';
 import { changeClock } from '../clock-faults.ts';
 import { SimulatedProcess } from '../maelstrom/process.ts';
+import { standInSandboxOf } from '../stand-ins/sandbox.ts';
 import type { Boot } from './boot.ts';
 import { SimulatedSandbox } from './sandbox.ts';
 import { simulatedScope } from './scenario-scope.ts';
@@ -99,7 +98,8 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
   async sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
     const machine = this.#machines.get(id) as Machine;
     const host = hostOfNode(this.#system, id);
-    if (host !== undefined) return { ...standInSandboxOf(machine, host, this.#system.standIns![host]!), clock: clockOf(machine) };
+    if (host !== undefined)
+      return { ...standInSandboxOf(machine, host, this.#system.standIns![host]!), clock: clockOf(machine) };
     const isNative = needsSupervisor(plan) || specOptions(this.#test.spec).supervised;
     const disk = isNative ? new NativeDisk(machine, needsDiskModel(this.#test)) : diskOf(machine);
     const sandboxFor = (each: ContainerPlan) =>

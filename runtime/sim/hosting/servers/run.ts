@@ -1,6 +1,5 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
-import { unknownHostHints } from '../../machine/network/unknown-hosts.ts';
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
 import { describeUnmodelled } from '../../../../harness/results/unmodelled.ts';
 import type { Completion, Execution, Session, StartFailure } from '../../../../harness/run/interfaces.ts';
@@ -17,6 +16,7 @@ import { withAudit } from '../../../scenarios/audit.ts';
 import { SystemNodes } from '../../../servers/system-nodes.ts';
 import { ConnectionEnd } from '../../machine/network/connection.ts';
 import { trafficOf } from '../../machine/network/traffic.ts';
+import { unknownHostHints } from '../../machine/network/unknown-hosts.ts';
 import { StepRecorder } from '../../machine/recording/step-recorder.ts';
 import { runAs } from '../../machine/running.ts';
 import { unmodelledFeaturesOf } from '../../machine/unmodelled.ts';
@@ -139,7 +139,13 @@ async function start(
       .map((id) => listeningHints(world, id, mainPortOf(system, id)))
       .filter((hints) => hints.length > 0);
     const unmodelled = describeUnmodelled(world.stateOf(unmodelledFeaturesOf).all);
-    error.message = [error.message, ...listening, ...missingServerHints(world, system), ...unknownHostHints(world), ...unmodelled].join('\n');
+    error.message = [
+      error.message,
+      ...listening,
+      ...missingServerHints(world, system),
+      ...unknownHostHints(world),
+      ...unmodelled,
+    ].join('\n');
     return startFailureOf(error, session);
   }
 }

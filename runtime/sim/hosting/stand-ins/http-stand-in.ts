@@ -44,12 +44,16 @@ export class HttpStandIn {
 
   listen(port: number): void {
     const origin = `${implicitTlsPorts.includes(port) ? 'https' : 'http'}://${this.#state.host}`;
-    createServer({ keepAliveTimeout: keepAliveMs }, (incoming, outgoing) => this.#serve(origin, incoming, outgoing).catch(this.#onError)).listen(port);
+    createServer({ keepAliveTimeout: keepAliveMs }, (incoming, outgoing) =>
+      this.#serve(origin, incoming, outgoing).catch(this.#onError),
+    ).listen(port);
   }
 
   async #serve(origin: string, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
     // A fault may break the connection in the middle of the request.
-    const message = await readMessage(incoming).catch((error) => (error instanceof RangeError ? Promise.reject(error) : undefined));
+    const message = await readMessage(incoming).catch((error) =>
+      error instanceof RangeError ? Promise.reject(error) : undefined,
+    );
     if (message === undefined) return;
     const { method = 'GET', url = '/' } = incoming;
     const body = Buffer.from(message.body, 'latin1');
@@ -83,7 +87,8 @@ export class HttpStandIn {
     const { pathname, search } = new URL(url);
     const headers = Object.fromEntries(request.headers);
     const response = await this.#handler(request);
-    if (typeof response?.arrayBuffer !== 'function') throw new TypeError(`it returned no Response for ${method} ${pathname}`);
+    if (typeof response?.arrayBuffer !== 'function')
+      throw new TypeError(`it returned no Response for ${method} ${pathname}`);
     const body = parsed(text, headers['content-type']);
     this.#state.calls.push({ method, path: pathname + search, headers, body, status: response.status });
     return answerOf(response);

@@ -32,7 +32,9 @@ async function expectValid(scenario, options = {}) {
 
 test('HTTPS reaches the function, once for each idempotency key', () =>
   expectValid(async ({ post, calls }) => {
-    expect(await Promise.all(['/charge/a', '/charge/a', '/charge/b', '/charge'].map(post))).toEqual(Array(4).fill('200'));
+    expect(await Promise.all(['/charge/a', '/charge/a', '/charge/b', '/charge'].map(post))).toEqual(
+      Array(4).fill('200'),
+    );
     expect(calls(host)).toMatchObject(Array(3).fill({ method: 'POST', path: '/charges', body: { amount: '5' } }));
     expect(await post('/echo/1000000')).toBe('1000000');
   }));
@@ -40,7 +42,9 @@ test('HTTPS reaches the function, once for each idempotency key', () =>
 test('an inbox takes mail with either kind of TLS', () =>
   expectValid(async ({ post, mail }) => {
     expect([await post('/mail/465'), await post('/mail/587')]).toEqual(['undefined', 'undefined']);
-    expect(mail()).toMatchObject([465, 587].map((port) => ({ to: ['ann@example.com'], subject: `Café ${port}`, text: 'paid\n' })));
+    expect(mail()).toMatchObject(
+      [465, 587].map((port) => ({ to: ['ann@example.com'], subject: `Café ${port}`, text: 'paid\n' })),
+    );
   }));
 
 test('a native program trusts stand-ins, repeats from a checkpoint, and gets advice on another host', async () => {
@@ -64,14 +68,18 @@ test.each([
   ['/unknown', {}, "add standIns: { 'api.example.org'"],
   ['/charge', { target: shop({ standIns: { [host]: () => ({}) } }) }, 'returned no Response for POST /charges'],
   ['/charge', { runtime: 'process' }, 'sim'],
-])('%s with %# is refused', (path, options, message) => expect(expectValid(({ post }) => post(path), options)).rejects.toThrow(message));
+])('%s with %# is refused', (path, options, message) =>
+  expect(expectValid(({ post }) => post(path), options)).rejects.toThrow(message),
+);
 
 test('explore loses the reply of a stand-in', async () => {
   const workload = scenarioOf(async ({ post, attempt, calls }) => {
     await attempt(() => post('/retry'));
     expect(calls(host).length).toBeLessThan(2);
   });
-  expect((await explore({ target: shop(), workload, seed: 1, rounds: 3, shrinkForMs: 1, store, report: false })).valid).toBe(false);
+  expect(
+    (await explore({ target: shop(), workload, seed: 1, rounds: 3, shrinkForMs: 1, store, report: false })).valid,
+  ).toBe(false);
 });
 
 test.skipIf(!existsSync('/usr/lib/postgresql')).each([
@@ -82,7 +90,13 @@ test.skipIf(!existsSync('/usr/lib/postgresql')).each([
     databases: { db: { kind: 'postgres', schema: fixture('schema.sql') } },
     plan: ({ urls }) => ({ command: ['node', fixture('shop.mjs')], environment: { DB: urls.db, FIXED } }),
   });
-  const { findings, valid } = await races({ target, workload: scenarioOf(({ post }) => post('/pay')), seed: 1, store, report: false });
+  const { findings, valid } = await races({
+    target,
+    workload: scenarioOf(({ post }) => post('/pay')),
+    seed: 1,
+    store,
+    report: false,
+  });
   expect(findings).toMatchObject(kinds.map((kind) => ({ kind, places: ['api-example-com'] })));
   expect(valid).toBe(kinds.length === 0);
 });

@@ -4,7 +4,6 @@
  * the changes that the model has lost.
  */
 
-import { trustFiles } from './trust-stores.ts';
 import { File } from '../../../disk/disk.ts';
 import type { TreeEntry } from '../../../disk/file-tree.ts';
 import { user } from '../../machine/facts.ts';
@@ -21,6 +20,7 @@ import type { SystemCall } from '../system-call.ts';
 import { readRange, removeEntry } from './file-access.ts';
 import { FileMirror } from './file-mirror.ts';
 import { SyncOverlaps } from './sync-overlaps.ts';
+import { trustFiles } from './trust-stores.ts';
 
 /** The user as which the supervisor runs programs. */
 const nobody = `${user.name}:x:${user.id}:${user.id}::${user.home}:${user.shell}\n`;
@@ -67,7 +67,8 @@ export class NativeDisk extends SimulatedDisk {
     const hosts = [['localhost', { address: '127.0.0.1' }] as const, ...hostNames];
     root.write('/etc/hosts', hosts.map(([name, { address }]) => `${address} ${name}\n`).join(''));
     root.write('/etc/resolv.conf', `nameserver ${nameServer.address}\n`);
-    for (const [path, text] of Object.entries({ ...systemFiles, ...(hasStandIns && trustFiles()) })) root.write(path, text);
+    for (const [path, text] of Object.entries({ ...systemFiles, ...(hasStandIns && trustFiles()) }))
+      root.write(path, text);
   }
 
   /** Resolves a path as the calling process would. */

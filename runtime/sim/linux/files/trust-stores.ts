@@ -1,10 +1,9 @@
 /** Makes native programs trust the certificates of stand-ins, even if a library brings its own list of authorities. */
 
 import { createHash } from 'node:crypto';
+import { linksOf } from '../../machine/network/links.ts';
 import { authorityCertificate, authorityPem } from '../../machine/tls/authority.ts';
 import { uint, vector } from '../../machine/tls/encoding.ts';
-import { linksOf } from '../../machine/network/links.ts';
-import { nullTerminated } from '../frames.ts';
 import type { NativeProgram } from '../program.ts';
 import type { Outcome, SystemCall } from '../system-call.ts';
 
@@ -24,10 +23,16 @@ function javaKeyStore(): Buffer {
     vector(4, authorityCertificate()),
   ]);
   const password = Buffer.from('changeit', 'utf16le').swap16();
-  return Buffer.concat([content, createHash('sha1').update(password).update('Mighty Aphrodite').update(content).digest()]);
+  return Buffer.concat([
+    content,
+    createHash('sha1').update(password).update('Mighty Aphrodite').update(content).digest(),
+  ]);
 }
 
-export const trustFiles = (): Readonly<Record<string, string | Buffer>> => ({ [paths.pem]: authorityPem(), [paths.java]: javaKeyStore() });
+export const trustFiles = (): Readonly<Record<string, string | Buffer>> => ({
+  [paths.pem]: authorityPem(),
+  [paths.java]: javaKeyStore(),
+});
 
 /** The supervisor forwards the calls with these paths. See `is_trust_store`. */
 const trustStore = /\/(?:ca-certificates\.crt|ca-bundle\.crt|cacert\.pem|(security\/cacerts))$/;

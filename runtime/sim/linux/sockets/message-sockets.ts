@@ -1,8 +1,9 @@
 /** The sockets of native programs whose messages the simulator holds, so that every read and write is forwarded. */
-import { noteDnsQuery } from '../../machine/network/unknown-hosts.ts';
+
 import { constants } from 'node:os';
 import type { Address } from '../../machine/network/connection.ts';
 import { DatagramSocket, isBroadcast } from '../../machine/network/datagrams.ts';
+import { noteDnsQuery } from '../../machine/network/unknown-hosts.ts';
 import type { NativeProgram } from '../program.ts';
 import { type ErrorName, failure, type Outcome, type SystemCall } from '../system-call.ts';
 import { transcriptOf } from '../transcript.ts';

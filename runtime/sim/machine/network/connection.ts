@@ -5,12 +5,13 @@
  * A writer waits once a megabyte is unread. The kernel accepts and acknowledges for a paused process, and closes or
  * resets the connections of one that has ended. A machine without power does neither.
  */
+
+import type { HalfOpenConnection } from '../../../../harness/results/half-open.ts';
 import { SpecError } from '../../../../harness/spec/spec.ts';
 import { implicitTlsPorts } from '../../../../harness/systems/stand-ins.ts';
-import { isClientHello, TlsTerminator } from '../tls/terminator.ts';
-import type { HalfOpenConnection } from '../../../../harness/results/half-open.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
+import { isClientHello, TlsTerminator } from '../tls/terminator.ts';
 import type { World } from '../world.ts';
 import type { GatedInbox } from './gated-inbox.ts';
 import { KeepAlive, type KeepAliveSettings } from './keep-alive.ts';

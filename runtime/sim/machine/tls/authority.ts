@@ -10,7 +10,18 @@ export const sha256 = (data: Buffer | string): Buffer => createHash('sha256').up
 /** The order of the curve P-256. */
 const order = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
 
-const tags = { boolean: 1, integer: 2, bits: 3, octets: 4, oid: 6, text: 12, time: 23, longTime: 24, sequence: 48, set: 49 };
+const tags = {
+  boolean: 1,
+  integer: 2,
+  bits: 3,
+  octets: 4,
+  oid: 6,
+  text: 12,
+  time: 23,
+  longTime: 24,
+  sequence: 48,
+  set: 49,
+};
 const fieldTags = { keyId: 0x80, dnsName: 0x82, version: 0xa0, extensions: 0xa3 };
 
 const oids = {
@@ -77,14 +88,23 @@ function extensionsOf(owner: string): readonly Buffer[] {
   const keyId = sha256(authority).subarray(0, 20);
   const signsCertificates = bits(Buffer.of(0b100), 2);
   return owner === authority
-    ? [extension('basicConstraints', sequence(yes), true), extension('keyUsage', signsCertificates, true), extension('subjectKeyId', der(tags.octets, keyId))]
-    : [extension('subjectAltName', sequence(der(fieldTags.dnsName, Buffer.from(owner)))), extension('authorityKeyId', sequence(der(fieldTags.keyId, keyId)))];
+    ? [
+        extension('basicConstraints', sequence(yes), true),
+        extension('keyUsage', signsCertificates, true),
+        extension('subjectKeyId', der(tags.octets, keyId)),
+      ]
+    : [
+        extension('subjectAltName', sequence(der(fieldTags.dnsName, Buffer.from(owner)))),
+        extension('authorityKeyId', sequence(der(fieldTags.keyId, keyId))),
+      ];
 }
 
 /** Returns the certificate for a host (RFC 5280, section 4.1). It is valid from 2000 to 2099, to tolerate clock faults. */
 export function certificateOf(owner: string): Buffer {
   const nameOf = (text: string): Buffer =>
-    sequence(der(tags.set, sequence(oid('commonName'), der(tags.text, Buffer.from(text.slice(0, commonNameLengthMax))))));
+    sequence(
+      der(tags.set, sequence(oid('commonName'), der(tags.text, Buffer.from(text.slice(0, commonNameLengthMax))))),
+    );
   const algorithm = sequence(oid('ecdsaWithSha256'));
   const signed = sequence(
     der(fieldTags.version, integer(2n)),
@@ -102,4 +122,6 @@ export function certificateOf(owner: string): Buffer {
 export const authorityCertificate = (): Buffer => certificateOf(authority);
 
 export const authorityPem = (): string =>
-  `-----BEGIN CERTIFICATE-----\n${authorityCertificate().toString('base64').replace(/.{1,64}/g, '$&\n')}-----END CERTIFICATE-----\n`;
+  `-----BEGIN CERTIFICATE-----\n${authorityCertificate()
+    .toString('base64')
+    .replace(/.{1,64}/g, '$&\n')}-----END CERTIFICATE-----\n`;

@@ -13,7 +13,8 @@ export function vector(lengthBytes: number, ...parts: readonly Buffer[]): Buffer
 }
 
 /** Encodes an extension, a key share, or a signature. */
-export const entry = (type: number, ...parts: readonly Buffer[]): Buffer => Buffer.concat([uint(2, type), vector(2, ...parts)]);
+export const entry = (type: number, ...parts: readonly Buffer[]): Buffer =>
+  Buffer.concat([uint(2, type), vector(2, ...parts)]);
 
 /** Throws a RangeError at the end of the bytes. */
 export class Reader {

@@ -1,6 +1,14 @@
 /** The key exchange, the key schedule, and the protection of records for TLS_AES_128_GCM_SHA256 (RFC 8446, sections 5 and 7). */
 
-import { createCipheriv, createDecipheriv, createECDH, createHmac, createPrivateKey, createPublicKey, diffieHellman } from 'node:crypto';
+import {
+  createCipheriv,
+  createDecipheriv,
+  createECDH,
+  createHmac,
+  createPrivateKey,
+  createPublicKey,
+  diffieHellman,
+} from 'node:crypto';
 import { sha256 } from './authority.ts';
 import { uint, vector } from './encoding.ts';
 
@@ -9,7 +17,11 @@ export const recordHeaderBytes = 5;
 export const legacyVersion = 0x0303;
 
 const x25519Group = 29;
-const curvesOfGroups = [[23, 'prime256v1'], [24, 'secp384r1'], [25, 'secp521r1']] as const;
+const curvesOfGroups = [
+  [23, 'prime256v1'],
+  [24, 'secp384r1'],
+  [25, 'secp521r1'],
+] as const;
 const sizes = { secret: 32, key: 16, nonce: 12, tag: 16 };
 
 /** The DER that precedes a raw key of X25519. */
@@ -29,7 +41,11 @@ export function exchangeKeys(shares: ReadonlyMap<number, Buffer>): Exchange | un
       ({ format: 'der', type, key: Buffer.concat([Buffer.from(x25519Prefixes[type], 'hex'), raw]) }) as const;
     const privateKey = createPrivateKey(wrapped('pkcs8', ownKey));
     const publicKey = createPublicKey(privateKey).export({ format: 'der', type: 'spki' }).subarray(-ownKey.length);
-    return { group: x25519Group, publicKey, secret: diffieHellman({ privateKey, publicKey: createPublicKey(wrapped('spki', x25519)) }) };
+    return {
+      group: x25519Group,
+      publicKey,
+      secret: diffieHellman({ privateKey, publicKey: createPublicKey(wrapped('spki', x25519)) }),
+    };
   }
   const [group, name] = curvesOfGroups.find(([each]) => shares.has(each)) ?? [];
   if (group === undefined) return undefined;
@@ -41,7 +57,12 @@ export function exchangeKeys(shares: ReadonlyMap<number, Buffer>): Exchange | un
 export const hmac = (key: Buffer, data: Buffer): Buffer => createHmac('sha256', key).update(data).digest();
 
 /** HKDF-Expand-Label, for at most one block. */
-export function expand(secret: Buffer, label: string, context: Buffer = Buffer.alloc(0), length = sizes.secret): Buffer {
+export function expand(
+  secret: Buffer,
+  label: string,
+  context: Buffer = Buffer.alloc(0),
+  length = sizes.secret,
+): Buffer {
   const info = [uint(2, length), vector(1, Buffer.from(`tls13 ${label}`)), vector(1, context), Buffer.of(1)];
   return hmac(secret, Buffer.concat(info)).subarray(0, length);
 }
@@ -70,7 +91,13 @@ export class RecordKey {
   seal(type: number, content: Buffer): Buffer {
     const header = recordHeader(recordTypes.data, content.length + 1 + sizes.tag);
     const cipher = createCipheriv('aes-128-gcm', this.#key, this.#nextNonce()).setAAD(header);
-    return Buffer.concat([header, cipher.update(content), cipher.update(Buffer.of(type)), cipher.final(), cipher.getAuthTag()]);
+    return Buffer.concat([
+      header,
+      cipher.update(content),
+      cipher.update(Buffer.of(type)),
+      cipher.final(),
+      cipher.getAuthTag(),
+    ]);
   }
 
   open(record: Buffer): readonly [type: number, content: Buffer] {

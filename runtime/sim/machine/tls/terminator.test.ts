@@ -19,7 +19,10 @@ function echo(options) {
       },
     });
     const client = connect({ socket, servername: 'api.example.com', ca: authorityPem(), ...options });
-    client.on('error', reject).on('data', (data) => resolve(String(data))).write('hello');
+    client
+      .on('error', reject)
+      .on('data', (data) => resolve(String(data)))
+      .write('hello');
   });
 }
 

@@ -6,9 +6,26 @@
 
 import { certificateOf, sha256, sign } from './authority.ts';
 import { entry, Reader, uint, vector } from './encoding.ts';
-import { exchangeKeys, expand, hmac, legacyVersion, RecordKey, recordHeader, recordHeaderBytes, recordTypes, secretsOf } from './keys.ts';
+import {
+  exchangeKeys,
+  expand,
+  hmac,
+  legacyVersion,
+  RecordKey,
+  recordHeader,
+  recordHeaderBytes,
+  recordTypes,
+  secretsOf,
+} from './keys.ts';
 
-const messageTypes = { clientHello: 1, serverHello: 2, encryptedExtensions: 8, certificate: 11, certificateVerify: 15, finished: 20 };
+const messageTypes = {
+  clientHello: 1,
+  serverHello: 2,
+  encryptedExtensions: 8,
+  certificate: 11,
+  certificateVerify: 15,
+  finished: 20,
+};
 const extensionTypes = { applicationProtocol: 16, supportedVersions: 43, keyShare: 51 };
 const choices = { version: 0x0304, cipherSuite: 0x1301, signature: 0x0403, protocol: Buffer.from('http/1.1') };
 
@@ -72,13 +89,15 @@ export class TlsTerminator {
   }
 
   close(): void {
-    if (this.isEstablished && !this.#isClosed) this.#ownRecords.push(this.#keys!.server.seal(recordTypes.alert, closeNotify));
+    if (this.isEstablished && !this.#isClosed)
+      this.#ownRecords.push(this.#keys!.server.seal(recordTypes.alert, closeNotify));
     this.#isClosed = true;
   }
 
   #read(record: Buffer): readonly Buffer[] {
     const key = this.#keys?.[this.isEstablished ? 'client' : 'clientHandshake'];
-    const [type, content] = key && record[0] === recordTypes.data ? key.open(record) : [record[0], record.subarray(recordHeaderBytes)];
+    const [type, content] =
+      key && record[0] === recordTypes.data ? key.open(record) : [record[0], record.subarray(recordHeaderBytes)];
     if (key === undefined) this.#answer(content);
     else if (type === recordTypes.handshake) this.isEstablished = true;
     else if (type === recordTypes.alert && certificateAlerts.includes(content[1]!))
@@ -107,17 +126,29 @@ export class TlsTerminator {
       vector(1, sessionId),
       uint(2, choices.cipherSuite),
       vector(1),
-      vector(2, entry(extensionTypes.supportedVersions, uint(2, choices.version)), entry(extensionTypes.keyShare, entry(exchange.group, exchange.publicKey))),
+      vector(
+        2,
+        entry(extensionTypes.supportedVersions, uint(2, choices.version)),
+        entry(extensionTypes.keyShare, entry(exchange.group, exchange.publicKey)),
+      ),
     );
     const { handshake, master } = secretsOf(exchange.secret);
-    const [clientSecret, serverSecret] = [expand(handshake, 'c hs traffic', hash()), expand(handshake, 's hs traffic', hash())];
+    const [clientSecret, serverSecret] = [
+      expand(handshake, 'c hs traffic', hash()),
+      expand(handshake, 's hs traffic', hash()),
+    ];
     const offersHttp = extensions.get(extensionTypes.applicationProtocol)?.includes(choices.protocol);
-    const protocol = offersHttp ? [entry(extensionTypes.applicationProtocol, vector(2, vector(1, choices.protocol)))] : [];
+    const protocol = offersHttp
+      ? [entry(extensionTypes.applicationProtocol, vector(2, vector(1, choices.protocol)))]
+      : [];
     const signedPrefix = Buffer.from(`${' '.repeat(64)}TLS 1.3, server CertificateVerify\0`);
     const encrypted = [
       add(messageTypes.encryptedExtensions, vector(2, ...protocol)),
       add(messageTypes.certificate, vector(1), vector(3, vector(3, certificateOf(this.#host)), vector(2))),
-      add(messageTypes.certificateVerify, entry(choices.signature, sign(this.#host, Buffer.concat([signedPrefix, hash()])))),
+      add(
+        messageTypes.certificateVerify,
+        entry(choices.signature, sign(this.#host, Buffer.concat([signedPrefix, hash()]))),
+      ),
       add(messageTypes.finished, hmac(expand(serverSecret, 'finished'), hash())),
     ];
     this.#ownRecords.push(

@@ -7,6 +7,8 @@ import { authorityPem } from '../../machine/tls/authority.ts';
 
 export function installTrust(): void {
   const create = patch(tls, 'createSecureContext', ({ world }, options) =>
-    create(world.stateOf(linksOf).hasStandIns ? { ...options, ca: [options?.ca ?? [], authorityPem()].flat() } : options),
+    create(
+      world.stateOf(linksOf).hasStandIns ? { ...options, ca: [options?.ca ?? [], authorityPem()].flat() } : options,
+    ),
   );
 }

@@ -6,16 +6,28 @@ import pg from 'pg';
 const { DB, FIXED } = process.env;
 const pool = new pg.Pool({ connectionString: DB });
 
-const charge = (headers) => fetch('https://api.example.com/charges', { method: 'POST', headers, body: new URLSearchParams({ amount: 5 }) });
+const charge = (headers) =>
+  fetch('https://api.example.com/charges', { method: 'POST', headers, body: new URLSearchParams({ amount: 5 }) });
 
 const routes = {
   charge: async (key) => (await charge(key ? { 'Idempotency-Key': key } : {})).status,
   retry: async () => (await charge().catch(() => charge())).status,
-  echo: async (size) => (await (await fetch('https://api.example.com/echo', { method: 'POST', body: 'é'.repeat(size) })).text()).length,
+  echo: async (size) =>
+    (await (await fetch('https://api.example.com/echo', { method: 'POST', body: 'é'.repeat(size) })).text()).length,
   unknown: () => fetch('https://api.example.org/'),
   async mail(port) {
-    const transport = createTransport({ host: 'smtp.example.com', port, requireTLS: true, auth: { user: 'a', pass: 'b' } });
-    await transport.sendMail({ from: 'shop@example.com', to: 'ann@example.com', subject: `Café ${port}`, text: 'paid' });
+    const transport = createTransport({
+      host: 'smtp.example.com',
+      port,
+      requireTLS: true,
+      auth: { user: 'a', pass: 'b' },
+    });
+    await transport.sendMail({
+      from: 'shop@example.com',
+      to: 'ann@example.com',
+      subject: `Café ${port}`,
+      text: 'paid',
+    });
   },
   async pay() {
     if ((await pool.query('SELECT FROM payments')).rowCount > 0) return;
