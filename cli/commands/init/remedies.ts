@@ -51,7 +51,7 @@ const remedies: readonly Remedy[] = [
   ],
   [
     /a host outside the cluster/,
-    () => 'Turn off this call with a variable, or give the host a name that ends in .invalid.',
+    () => 'Turn off this call with a variable, or add the host to the standIns of the target.',
   ],
   [/DisallowedHost|Invalid HTTP_HOST/, () => "Add '*' to ALLOWED_HOSTS in the settings that the test uses."],
   [
