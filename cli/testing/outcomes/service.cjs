@@ -18,7 +18,7 @@ let claims = 0;
 
 async function start({ PORT, STORE, ON_CONFLICT }) {
   if (ON_CONFLICT === 'always') throw new Error('a variable is missing');
-  if (ON_CONFLICT && (await (await retried(`${STORE}/claim`)).json()) > 0) {
+  if (ON_CONFLICT && Number(await (await retried(`${STORE}/claim`)).toArray()) > 0) {
     if (ON_CONFLICT === 'hang') return setInterval(() => {}, 10_000);
     const details = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`field${i}`, [i]]));
     throw Object.assign(new Error('the table exists'), details);
@@ -28,6 +28,12 @@ async function start({ PORT, STORE, ON_CONFLICT }) {
     .listen(PORT);
 }
 
-const retried = (url) => fetch(url).catch(() => new Promise((wake) => setTimeout(wake, 50)).then(() => retried(url)));
+// The first `fetch` of Node 20 may never settle if a proxy closes its connection at once.
+const retried = (url) =>
+  new Promise((resolve) => {
+    require('node:http')
+      .get(url, resolve)
+      .on('error', () => setTimeout(() => resolve(retried(url)), 50));
+  });
 
 void start(process.env);
