@@ -140,6 +140,6 @@ test.runIf(isThorough && hasPython)('a finding in a large Node.js application ha
   writeFileSync(join(cwd, 'large.mjs'), rules);
   const options = '--config large.mjs --workload counts --runtime sim --nemesis kill --seed 1 --workers 1 --rounds 1';
   const [{ reproduce, shrunk }] = (await ftest('explore', 'large', ...options.split(' '), '--no-report')).findings;
-  expect(reproduce).toContain('--supervised');
+  expect(reproduce).toContain('--boot-supervised');
   expect(shrunk.trace.join(' ')).toContain('server.cjs:4');
 });

@@ -45,12 +45,18 @@ export async function describeFailure<State, Config, B extends Body, D extends D
   let failure: Summary | undefined;
   let spec: TestSpec | undefined;
   const boots = new Map<number, BootOptions>();
+  let moved: { readonly supervised: true } | undefined;
   const withSeed = (seed: number, boot = boots.get(seed)): string =>
-    `this test with ${Object.entries({ seed, ...boot })
+    `this test with ${Object.entries({ seed, ...boot, ...moved })
       .map(([name, value]) => `${name}: ${value}`)
       .join(', ')}`;
   const onProgress = (event: ProgressEvent): unknown => {
     if (event.type === 'start') spec = event.spec;
+    if (event.type === 'restart') {
+      moved = { supervised: true };
+      boots.clear();
+    }
+    if (event.type === 'notice') onWarning(event.message);
     if (event.type === 'run' && event.results.boot) boots.set(event.results.seed, event.results.boot);
     if (event.type === 'failure') failure = event.run;
     return test.onProgress?.(event);
@@ -68,7 +74,7 @@ export async function describeFailure<State, Config, B extends Body, D extends D
   const [unknown] = all.unknownRuns;
   // An unknown run is not stored. Only the simulator can repeat it.
   if (failure === undefined && unknown !== undefined && isSimulated)
-    failure = await run({ ...test, seed: unknown.seed, ...boots.get(unknown.seed), store });
+    failure = await run({ ...test, seed: unknown.seed, ...boots.get(unknown.seed), ...moved, store });
   const expected = `expected a valid run, but it is ${all.valid === false ? 'invalid' : 'unknown'}:`;
   // A scenario that keeps state has another verdict each time.
   if (

@@ -127,6 +127,7 @@ async function runSeeds(input: ProgramRunSpec, options: RunOptions): Promise<Exi
   const onEvent = (event: ProgressEvent): unknown => {
     report.onEvent(event);
     if (event.type === 'start') return announce(event, options);
+    if (event.type === 'restart') [completedRuns, activity] = [0, undefined];
     if (event.type !== 'run' || options.quiet) return undefined;
     completedRuns++;
     activity = addActivity(activity, event.results.activity);

@@ -3,7 +3,7 @@
 import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
-import { diskModelOf, specOptions } from '../../harness/options/spec-options.ts';
+import { diskModelOf, isSupervised, specOptions } from '../../harness/options/spec-options.ts';
 import { describeHalfOpen } from '../../harness/results/half-open.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { isScenarioFault } from '../../harness/scenarios/scenario.ts';
@@ -168,8 +168,8 @@ function causeOf({ spec: { nemesis, schedule }, isSmallest, isInterrupted }: Shr
 }
 
 const missingSourceLines = ({ spec }: ShrunkRun): readonly string[] =>
-  specOptions(spec).supervised
-    ? ['The trace has no source lines, because the violation was seen only with --supervised.']
+  isSupervised(spec)
+    ? ['The trace has no source lines, because the violation was seen only under the supervisor.']
     : [];
 
 /** Shrinking tries the default model, so a minimal run keeps another one only if it needs it. */

@@ -8,10 +8,11 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { WorkerEnded } from '../../harness/diagnostics/failures.ts';
 import { startUpChecker } from '../../harness/run/start-up.ts';
 import { withDeadline } from '../../harness/support/deadline.ts';
-import { packError } from '../../harness/support/worker-pool.ts';
+import { packError, unpackError } from '../../harness/support/worker-pool.ts';
 import type { SearchSnapshot } from '../../reports/terminal/search-progress.ts';
 import type { Options } from '../options/table.ts';
 import type { Session } from '../progress.ts';
+import { callsForSupervisor } from '../simulator/move-to-supervisor.ts';
 import { AbortedRuns } from './aborted-runs.ts';
 import { storedCommandOf } from './shrink-finding.ts';
 import { StallDetector } from './stall-detector.ts';
@@ -168,6 +169,9 @@ export class Search {
     const job = feedback?.adjust(planned) ?? planned;
     try {
       const report = (await this.#workers.run({ job }, this.#signal)) as JobReport;
+      const abortedBy = report.abort?.error && unpackError(report.abort.error);
+      // A search that already has its finding does not start again.
+      if (callsForSupervisor(abortedBy) && (this.foundAfterMs.size === 0 || this.#options.keepGoing)) throw abortedBy;
       feedback?.record(job, report);
       return report;
     } catch (error) {

@@ -352,20 +352,26 @@ const rows = {
     commands: ['test'],
     misuse: needsBootSeed,
   },
+  bootSupervised: {
+    flags: '--boot-supervised',
+    group: 'Target',
+    help: 'run Node.js programs under the supervisor, so that the checkpoint of --boot-seed includes them',
+    commands: ['test'],
+    misuse: needsBootSeed,
+  },
   supervised: {
     flags: '--supervised',
     group: 'Target',
-    help: "run Node.js programs as native ones, as with simulator: 'native', so that checkpoints include them",
-    commands: ['test'],
-    misuse: needsSimulatedServers,
+    help: 'run Node.js programs under the supervisor; ftest adds this if one needs an addon, a worker, or a child process',
+    commands: ['test', 'bin', 'explore', 'races'],
+    misuse: needsSimulatedPrograms,
   },
   warmUpMs: {
     flags: '--warm-up <s>',
     group: 'Target',
     help: 'the time to wait between the start of simulated programs and the load, as for their first election',
     commands: ['test', 'bin'],
-    misuse: ({ runtime }, system) =>
-      runtime === 'sim' && system?.kind !== 'state-machine' ? undefined : 'needs servers or a program in the simulator',
+    misuse: needsSimulatedPrograms,
   },
   coldStart: {
     flags: '--cold-start',
@@ -735,6 +741,12 @@ export const testOptions = Object.fromEntries(
 
 function needsSimulatedServers({ runtime }: TestSpec, system: TestedSystem | undefined): string | undefined {
   return runtime === 'sim' && system?.kind === 'server' ? undefined : 'needs servers in the simulator';
+}
+
+function needsSimulatedPrograms({ runtime }: TestSpec, system: TestedSystem | undefined): string | undefined {
+  return runtime === 'sim' && system?.kind !== 'state-machine'
+    ? undefined
+    : 'needs servers or a program in the simulator';
 }
 
 function needsBootSeed(spec: TestSpec): string | undefined {

@@ -19,6 +19,7 @@ const testFields = [
   'workload',
   'test',
   'runtime',
+  'supervised',
   'nodes',
   'targetOption',
   'audit',

@@ -1,5 +1,6 @@
 /** `races`: searches an application for races, and stores the findings. */
 
+import { specOptions } from '../../harness/options/spec-options.ts';
 import type { RaceSettings } from '../../harness/races/results.ts';
 import type { RaceResults } from '../../harness/races/verdict.ts';
 import { registerCommand } from '../../harness/secrets/secrets.ts';
@@ -54,7 +55,12 @@ export async function races(input: RacesOptions): Promise<RaceResults> {
   };
   try {
     const { spec, ...found } = await searchRaces({ ...given, target, workload }, settings, { ...session, emit });
-    return await concludeSearch(found, { spec, given, accepted, isByValue: byValue !== undefined, startedAt }, session);
+    const moved = { ...given, supervised: specOptions(spec).supervised };
+    return await concludeSearch(
+      found,
+      { spec, given: moved, accepted, isByValue: byValue !== undefined, startedAt },
+      session,
+    );
   } catch (error) {
     throw started === undefined ? error : reportedToJunit(error, started, given.junit);
   }

@@ -12,6 +12,7 @@ import type { Session } from '../progress.ts';
 import { type RunPool, startRunPool } from '../runs/run-pool.ts';
 import { runUnstored } from '../runs/unstored-run.ts';
 import { withCheckpoints } from '../simulator/checkpoints.ts';
+import { withSupervisorIfNeeded } from '../simulator/move-to-supervisor.ts';
 import { type PreparedRaces, prepareRaces } from './raced-tests.ts';
 
 const progressEveryMs = 250;
@@ -37,7 +38,10 @@ async function startPool(
 }
 
 /** Resolves with the results so far if the session's signal aborts. Throws a SpecError for invalid input. */
-export async function searchRaces(
+export const searchRaces = (input: object, settings: RaceSettings, session: Session): ReturnType<typeof searchOnce> =>
+  withSupervisorIfNeeded(session, input, (each, options) => searchOnce(options, settings, each));
+
+async function searchOnce(
   input: object,
   settings: RaceSettings,
   session: Session,

@@ -32,6 +32,7 @@ export async function replayRace(
     workload: options.workload && (parts.workload ?? options.workload),
     config: config ?? options.config,
     runtime: runtime ?? options.runtime,
+    supervised: (runtime ?? 'sim') === 'sim' ? options.supervised : undefined,
     test,
     forMs,
   };

@@ -2,6 +2,7 @@
  * Replays schedule files that once showed a violation. A code change can move a violation to another seed, so other
  * seeds are tried too. In real time, the same schedule is repeated instead.
  */
+
 import { availableParallelism } from 'node:os';
 import { type Validity, worst } from '../../checkers/checker.ts';
 import type { Violation } from '../../explore/search/violation.ts';
@@ -12,6 +13,7 @@ import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { describeMissingVariables } from '../../harness/systems/stack.ts';
 import type { Session } from '../progress.ts';
 import { type RunPool, startRunPool } from '../runs/run-pool.ts';
+import { withSupervisedSpecIfNeeded } from '../simulator/move-to-supervisor.ts';
 import type { Parts, Subject } from '../spec/parts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
 import { repeatFaults, reproduceViolation } from './reproduce-violation.ts';
@@ -88,9 +90,10 @@ async function replayFile(
   replayable: Replayable,
   realRuns: number | undefined,
   workers: RunPool,
-  { signal, emit }: Session,
+  session: Session,
 ): Promise<ReplayedSchedule | undefined> {
   const { file } = replayable;
+  const { signal } = session;
   try {
     signal.throwIfAborted();
     if ('replay' in replayable) return await replayable.replay();
@@ -99,15 +102,17 @@ async function replayFile(
     // A run without a variable that enabled the bug would look like a fix.
     const missing = describeMissingVariables(subject.registry.targets.get(subject.spec.target), subject.spec);
     if (missing !== undefined) return { file, valid: 'unknown', error: missing };
-    await emit({ type: 'start', spec: subject.spec });
     const pool = subject.isLocal ? startRunPool(1, subject.registry) : workers;
-    const reproduction = capabilitiesOf(subject.spec.runtime).deterministic
-      ? await reproduceViolation(subject, pool, signal)
-      : await repeatFaults(subject, original, { signal, emit }, realRuns);
-    const { runs, hits, unknown, violation = null, seed } = reproduction;
-    const valid = violation !== null ? false : unknown === runs ? 'unknown' : true;
-    const reproduce = reproduceCommand({ ...subject.spec, seed });
-    return { file, valid, runs, ...(hits !== undefined && { hits }), violation, reproduce };
+    return await withSupervisedSpecIfNeeded(session, subject.spec, async ({ emit }, spec) => {
+      await emit({ type: 'start', spec });
+      const reproduction = capabilitiesOf(spec.runtime).deterministic
+        ? await reproduceViolation({ ...subject, spec }, pool, signal)
+        : await repeatFaults(subject, original, { signal, emit }, realRuns);
+      const { runs, hits, unknown, violation = null, seed } = reproduction;
+      const valid = violation !== null ? false : unknown === runs ? 'unknown' : true;
+      const reproduce = reproduceCommand({ ...spec, seed });
+      return { file, valid, runs, ...(hits !== undefined && { hits }), violation, reproduce };
+    });
   } catch (error) {
     if (signal.aborted) return undefined;
     if (!(error instanceof BadInput)) throw error;

@@ -28,6 +28,7 @@ import { isFindingFile } from '../races/finding-file.ts';
 import { filesBelow } from '../runs/files-below.ts';
 import { perform } from '../runs/perform.ts';
 import { scheduledTestOf } from '../runs/run-schedule.ts';
+import { withSupervisedSpecIfNeeded } from '../simulator/move-to-supervisor.ts';
 import { openRun, requiredPath, type StoredRunInput, type Subject, withGivenClient } from '../spec/parts.ts';
 import { build, version } from '../version.ts';
 import { prepareSchedule, type ReplayedSchedules, replaySchedules } from './replay-schedules.ts';
@@ -131,20 +132,23 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const history = readStored(run);
   const stored = history.split('\n');
   if (stored.at(-1) === '') stored.pop();
-  const comparison = new Comparison(stored);
   const spec = withGivenClient(run.spec, client);
   const inputs = readInputs(run);
   const changedInputs = inputs && changedInputsOf(inputs);
   // The notices come first, because a program may no longer start.
   for (const message of describeChanges(changedInputs ?? [])) await session.emit({ type: 'notice', message });
-  const { results } = inspect
-    ? await (await import('./inspect.ts')).performInDebugger(
-        { spec, registry },
-        comparison,
-        { stopAtMs, port },
-        session,
-      )
-    : await perform(spec, registry, comparison, session.signal);
+  const { results, comparison } = await withSupervisedSpecIfNeeded(session, spec, async (_, each) => {
+    const journal = new Comparison(stored);
+    const repeated = inspect
+      ? await (await import('./inspect.ts')).performInDebugger(
+          { spec: each, registry },
+          journal,
+          { stopAtMs, port },
+          session,
+        )
+      : await perform(each, registry, journal, session.signal);
+    return { results: repeated.results, comparison: journal };
+  });
   const { code, servers } = results;
   session.signal.throwIfAborted();
   const cutShort = run.results === undefined;

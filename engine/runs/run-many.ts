@@ -14,6 +14,7 @@ import type { Description } from '../../node-contract/node.ts';
 import type { LibraryOptions, Options } from '../options/table.ts';
 import { type Session, splitControls } from '../progress.ts';
 import { withCheckpoints } from '../simulator/checkpoints.ts';
+import { withSupervisorIfNeeded } from '../simulator/move-to-supervisor.ts';
 import type { Subject } from '../spec/parts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
 import type { TestedRun } from './perform.ts';
@@ -55,7 +56,10 @@ interface RunsOptions extends Options<'test'> {
 export async function runMany<State, Config, B extends Body, D extends Description>(
   input: RunManyOptions<State, Config, B, D>,
 ): Promise<RunsResults | ShardResults> {
-  const [session, fields] = splitControls(input);
+  return withSupervisorIfNeeded(...splitControls(input), runSeeds);
+}
+
+async function runSeeds(session: Session, fields: object): Promise<RunsResults | ShardResults> {
   const { test, options, seeds, ...subject } = await prepareTest('test', fields);
   const { junit, shard, keepGoing = false } = options;
   if (junit !== undefined) checkWritable('--junit', junit);
@@ -101,7 +105,9 @@ export async function runMany<State, Config, B extends Body, D extends Descripti
   });
   if (junit !== undefined) writeRunsJunit(junit, subject.spec, each, results);
   if (shard === undefined) return results;
-  const wholeTest = { spec: { ...subject.spec, seed: options.seed! }, runs: options.runs!, keepGoing };
+  // Only some shards may have needed the supervisor.
+  const wholeSpec = withOptions({ ...subject.spec, seed: options.seed! }, { supervised: undefined });
+  const wholeTest = { spec: wholeSpec, runs: options.runs!, keepGoing };
   const shardResults = { ...results, shard: { ...readShard(shard), ...wholeTest, store: options.store, each } };
   storeShard(shardResults);
   return shardResults;

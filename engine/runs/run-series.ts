@@ -36,9 +36,9 @@ export class RunSeries {
   /** A Node.js program may not start under the supervisor, for example if its plan has the paths of a container. */
   async #tryPlan(plan: BootPlan | undefined, run: RunSpec): Promise<Results | undefined> {
     this.#plan = plan;
-    if (!plan?.supervised) return undefined;
+    if (!plan?.bootSupervised) return undefined;
     return run(this.specOf(this.#first.seed + 1)).catch((error: Error) => {
-      broadcast('notice', `every run boots by itself, because a run with --supervised failed: ${error.message}`);
+      broadcast('notice', `every run boots by itself, because a run with --boot-supervised failed: ${error.message}`);
       this.#plan = undefined;
       return undefined;
     });

@@ -17,6 +17,7 @@ import { ProgressTracker } from '../../reports/terminal/progress.ts';
 import { warn } from '../options/read-options.ts';
 import type { LibraryOptions } from '../options/table.ts';
 import { type Controls, type ProgressEvent, type Session, splitControls } from '../progress.ts';
+import { callsForSupervisor, withSupervisorIfNeeded } from '../simulator/move-to-supervisor.ts';
 import type { Parts } from '../spec/parts.ts';
 import { prepareTest, type SpecFields } from '../spec/prepare-test.ts';
 import { perform, type TestedRun } from './perform.ts';
@@ -75,7 +76,11 @@ export async function run<State, Config, B extends Body, D extends Description>(
   const ignored = manyRunsFields.filter((field) => field in fields);
   for (const field of ignored) warn(`the option ${field} has no effect on run: use runMany`);
   const withoutIgnored = { ...fields, ...Object.fromEntries(ignored.map((field) => [field, undefined])) };
-  const { spec, registry, test, given, options } = await prepareTest('test', withoutIgnored);
+  return withSupervisorIfNeeded(session, withoutIgnored, runOnce);
+}
+
+async function runOnce(session: Session, fields: object): Promise<TestedRun> {
+  const { spec, registry, test, given, options } = await prepareTest('test', fields);
   if (options.junit !== undefined) checkWritable('--junit', options.junit);
   await session.emit({ type: 'start', spec });
   if (given.store !== undefined) checkStore(given.store);
@@ -109,6 +114,10 @@ export async function run<State, Config, B extends Body, D extends Description>(
     if (options.junit !== undefined) writeFileSync(options.junit, renderJunit([outcome]));
     return outcome;
   } catch (error) {
+    if (callsForSupervisor(error)) {
+      folder?.discard();
+      throw error;
+    }
     throw reportedToJunit(error, spec, options.junit, folder && join(folder.path, 'junit.xml'));
   } finally {
     follower?.stop();

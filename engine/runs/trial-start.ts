@@ -6,12 +6,12 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { reasonOf } from '../../harness/diagnostics/error-location.ts';
 import { failureClasses } from '../../harness/diagnostics/failures.ts';
 import { LogTail } from '../../harness/diagnostics/log-tail.ts';
-import { supervisorAdvice } from '../../harness/run/boot-plan.ts';
 import { unrecorded } from '../../harness/run/memory-journal.ts';
 import type { ScenarioContext } from '../../harness/scenarios/scenario.ts';
 import { defineScenario } from '../../harness/scenarios/workload.ts';
 import type { ContainerPlan, ContainerSystem, Placement } from '../../harness/systems/container-system.ts';
 import { defineTarget } from '../config/define-server.ts';
+import { callsForSupervisor, describeMove } from '../simulator/move-to-supervisor.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
 import { performUnwatched } from './perform.ts';
 
@@ -41,12 +41,16 @@ export class TrialStart {
   readonly #variables = new Set<string>();
   /** The application's nodes, without its databases. */
   readonly #nodes = new Set<string>();
-  readonly #workarounds = new Map<string, 'supervised' | 'idle'>();
+  /** The nodes that did not start, and were replaced. */
+  readonly #idleNodes = new Set<string>();
+  readonly #onNotice: (message: string) => void;
+  #isSupervised = false;
   #skipsMigrations = false;
   #status: number | undefined;
 
-  constructor(target: ContainerSystem) {
+  constructor(target: ContainerSystem, onNotice: (message: string) => void) {
     this.#target = target;
+    this.#onNotice = onNotice;
   }
 
   /** Rejects only if ftest itself fails. */
@@ -69,6 +73,7 @@ export class TrialStart {
       }),
       nodes: this.#target.sizes?.[0] ?? 1,
       seed: 1,
+      supervised: this.#isSupervised,
       opTimeoutMs: 2 * requestTimeoutMs,
     });
     const node: string = test.roles!.find(({ hasClients }) => hasClients)!.nodes[0]!;
@@ -87,7 +92,7 @@ export class TrialStart {
   }
 
   async #probe({ url, sql }: ScenarioContext, node: string): Promise<Probe> {
-    if (this.#workarounds.get(node) === 'idle') return {};
+    if (this.#idleNodes.has(node)) return {};
     const reply = await requestRoot(node, url(node, '/'));
     const emptyDatabases: string[] = [];
     for (const [name, { kind }] of Object.entries(this.#target.databases ?? {})) {
@@ -99,16 +104,20 @@ export class TrialStart {
 
   /** Records the failure of a start. Returns whether another start can get further. */
   #workAround(error: unknown): boolean {
+    if (callsForSupervisor(error) && !this.#isSupervised) {
+      this.#onNotice(describeMove(error));
+      this.#isSupervised = true;
+      return true;
+    }
     const isExplained =
       error instanceof BadInput || (error instanceof Error && Object.hasOwn(failureClasses, error.name));
     if (!isExplained) throw error;
     const { message } = error;
     const [heading = ''] = message.split('\n');
     const node = heading.match(/[\w-]+/g)?.find((word) => this.#nodes.has(word));
-    if (node !== undefined && this.#workarounds.get(node) !== 'idle') {
+    if (node !== undefined && !this.#idleNodes.has(node)) {
       this.#add('node', message);
-      const needsSupervisor = message.includes(supervisorAdvice) && !this.#workarounds.has(node);
-      this.#workarounds.set(node, needsSupervisor ? 'supervised' : 'idle');
+      this.#idleNodes.add(node);
       return true;
     }
     const isMigration = !this.#skipsMigrations && this.#isAboutMigration(heading);
@@ -125,7 +134,7 @@ export class TrialStart {
   }
 
   #add(part: Obstacle['part'], message: string): void {
-    const hasIdleNode = [...this.#workarounds.values()].includes('idle');
+    const hasIdleNode = this.#idleNodes.size > 0;
     // These errors may come from a workaround, and the next trial reports them if they remain.
     if (this.#skipsMigrations && /(?:relation|table) \S+ does not exist/.test(message)) return;
     if (hasIdleNode && /(?:ECONNREFUSED|Connection refused)/i.test(message) && !message.includes('localhost')) return;
@@ -152,10 +161,10 @@ export class TrialStart {
     const plan = this.#target.plan(placement);
     this.#nodes.add(placement.id);
     for (const name of Object.keys(plan.environment ?? {})) this.#variables.add(name);
-    const workaround = this.#workarounds.get(placement.id);
     // The process runtime accepts only a plan that uses its ports.
-    if (workaround === 'idle') return { ...idlePlan, environment: { PORTS: JSON.stringify(placement.ports) } };
-    return workaround === 'supervised' ? { ...plan, simulator: 'native' } : plan;
+    if (this.#idleNodes.has(placement.id))
+      return { ...idlePlan, environment: { PORTS: JSON.stringify(placement.ports) } };
+    return plan;
   }
 }
 

@@ -4,10 +4,9 @@ import { withOptions } from '../../harness/options/spec-options.ts';
 import type { Experiment, Observation, Trial, TrialReport } from '../../harness/races/trial.ts';
 import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
 import type { Results } from '../../harness/results/results.ts';
-import { bootPlanOf, supervisorAdvice } from '../../harness/run/boot-plan.ts';
+import { bootPlanOf } from '../../harness/run/boot-plan.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import { broadcast } from '../../harness/support/broadcast.ts';
 
 /** A scenario or a test command. */
 export interface RacedTest {
@@ -60,8 +59,8 @@ function reportOf({ trial, checkers, warnings = [] }: Results): TrialReport & Vi
 export class Trials {
   readonly test: RacedTest;
   readonly #run: RunSpec;
-  /** The runs in which Node.js programs are under the supervisor. They have checkpoints there, but no source lines. */
-  #supervised: 'none' | 'shared' | 'all' = 'none';
+  /** Whether runs that share a boot have Node.js programs under the supervisor. They have checkpoints there, but no source lines. */
+  #bootSupervised = false;
   /** The time for which the application runs before the test, so that the jobs of its start do not fall into experiments. */
   #warmUpMs: number | undefined;
 
@@ -72,15 +71,8 @@ export class Trials {
 
   /** The cost of this run decides whether Node.js programs get checkpoints too. */
   async record(): Promise<TrialReport & Violations> {
-    const attempt = (): Promise<Results> => this.#run(this.#specOf('other', { watchesIdle: true }));
-    const results = await attempt().catch((error) => {
-      const [reason, advice] = String(error?.message).split(`: ${supervisorAdvice}`);
-      if (advice === undefined) throw error;
-      broadcast('notice', `the application runs under the supervisor, because ${reason}`);
-      this.#supervised = 'all';
-      return attempt();
-    });
-    if (bootPlanOf(results.cost)?.supervised) this.#supervised = 'shared';
+    const results = await this.#run(this.#specOf('other', { watchesIdle: true }));
+    this.#bootSupervised = bootPlanOf(results.cost)?.bootSupervised === true;
     const { idle } = results.trial?.recording ?? {};
     if (idle?.hasDelayedStart) this.#warmUpMs = idle.background.watchedMs;
     return reportOf(results);
@@ -89,10 +81,10 @@ export class Trials {
   /** Uses the boot of the experiments. A Node.js program that does not work under the supervisor goes without it. */
   async recordAgain(): Promise<TrialReport & Violations> {
     const attempt = (): Promise<TrialReport & Violations> => this.#run(this.#specOf('main', {})).then(reportOf);
-    if (this.#supervised !== 'shared') return attempt();
+    if (!this.#bootSupervised) return attempt();
     const report = await attempt().catch(() => undefined);
     if (report !== undefined && report.failure === undefined) return report;
-    this.#supervised = 'none';
+    this.#bootSupervised = false;
     return attempt();
   }
 
@@ -108,11 +100,9 @@ export class Trials {
     const seed = (base.seed + seedOffsets[boot]) >>> 0;
     const spec = { ...base, seed, trial: { ...base.trial, testSeed: base.seed, ...fields } };
     const isShared = capabilitiesOf(spec.runtime).deterministic && boot !== 'cold';
-    const supervised = this.#supervised === 'all' || (isShared && this.#supervised === 'shared');
     return withOptions(spec, {
       warmUpMs: this.#warmUpMs,
-      ...(isShared && { bootSeed: seed }),
-      ...(supervised && { supervised }),
+      ...(isShared && { bootSeed: seed, bootSupervised: this.#bootSupervised }),
     });
   }
 }

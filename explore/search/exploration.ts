@@ -259,7 +259,7 @@ export class Exploration {
 
   /** Empty unless the nodes are Node.js programs, and all runs have measured their coverage. */
   get unreachedCode(): readonly UnreachedCode[] {
-    return this.#programs?.boots.plan?.supervised ? [] : this.#lines.unreached;
+    return this.#programs?.boots.plan?.bootSupervised ? [] : this.#lines.unreached;
   }
 
   /** Empty unless the nodes are simulated programs. */

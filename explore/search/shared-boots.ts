@@ -48,7 +48,7 @@ export class SharedBoots {
 
   /** Whether runs start from checkpoints, and none of their programs is in the simulator for Node.js. */
   get areAllNative(): boolean {
-    return this.#plan !== undefined && (this.#plan.supervised === true || !this.#hasNodejs);
+    return this.#plan !== undefined && (this.#plan.bootSupervised === true || !this.#hasNodejs);
   }
 
   /** Undefined until a run from a checkpoint has worked. */
@@ -66,7 +66,7 @@ export class SharedBoots {
     if (this.#stage === 'first run') {
       const plan = this.#space.hasCheckpoints ? bootPlanOf(cost) : undefined;
       // Only the simulator for Node.js measures the coverage of code.
-      this.#plan = plan?.supervised && this.#space.coveredPackages !== undefined ? undefined : plan;
+      this.#plan = plan?.bootSupervised && this.#space.coveredPackages !== undefined ? undefined : plan;
       this.#stage = this.#plan === undefined ? 'decided' : 'trial';
     } else if (this.#stage === 'trial' && specOptions(spec).bootSeed !== undefined) {
       // A Node.js program may not start under the supervisor, for example if its plan has the paths of a container.

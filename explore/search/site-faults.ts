@@ -10,7 +10,7 @@
 
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { burstMs } from '../../harness/generators/time.ts';
-import { specOptions } from '../../harness/options/spec-options.ts';
+import { isSupervised } from '../../harness/options/spec-options.ts';
 import { type IoSite, isRead, type SiteVisit, visitsMax } from '../../harness/recording/io-sites.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { Random } from '../../harness/support/random.ts';
@@ -196,7 +196,7 @@ export class SiteFaults {
     if (entries.length > 0 && findings.length > 0) return;
     // Only a cold start that works without a fault shows that the fault broke it.
     if (isCold(spec) && entries.length === 0 && validWhole === 0) return;
-    const isNodeJs = (): boolean => specOptions(spec).supervised === true || Object.keys(lines).length > 0;
+    const isNodeJs = (): boolean => isSupervised(spec) || Object.keys(lines).length > 0;
     const mayStartCold = this.#coldStarts === 'always' || (this.#coldStarts && isNodeJs());
     if (mayStartCold && sites.length > 0 && canRecur(spec))
       this.#pending.addOnce(

@@ -114,7 +114,7 @@ async function fromCheckpoint({ spec, cost }: Finding, shrinker: Shrinker): Prom
  * Returns undefined if it does not recur there.
  */
 export async function withSourceLines(finding: Finding, shrinker: Shrinker): Promise<Finding | undefined> {
-  if (!bootOptionsOf(finding.spec)?.supervised) return finding;
+  if (!bootOptionsOf(finding.spec)?.bootSupervised) return finding;
   const spec = withoutSharedBoot(finding.spec);
   const seeds = Array.from({ length: seedsForSourceLines }, (_, i) => ({ ...spec, seed: (spec.seed + i) >>> 0 }));
   return firstOf(seeds, shrinker, 1);
@@ -384,7 +384,7 @@ const scenarioOptions = [flagOf('faultsUntil'), flagOf('failOnError')];
 const withoutOptions = (spec: TestSpec): readonly TestSpec[] =>
   Object.keys(spec.options)
     .filter((name) => !permissiveOptions.includes(name) && !releaseOptions.includes(name))
-    .filter((name) => !bootFields.map(flagOf).includes(name))
+    .filter((name) => !bootFields.map(flagOf).includes(name) && name !== flagOf('supervised'))
     .filter((name) => !(spec.isScenario && scenarioOptions.includes(name)))
     .map((name) => {
       const { [name]: _, ...options } = spec.options;

@@ -48,6 +48,7 @@ export const specOptionTypes = {
   bootSeed: types.integer('a seed', 0, 0xffffffff),
   bootPrepare: types.flag,
   bootRequests: types.integer('a number of requests', 1, 1e6),
+  bootSupervised: types.flag,
   supervised: types.flag,
   warmUpMs: types.duration(3600),
   coldStart: types.flag,
@@ -164,6 +165,10 @@ export function firstFlagSet(spec: HasOptions, ...fields: readonly OptionField[]
 }
 
 export const budgetOf = (spec: HasOptions): NemesisBudget => specOptions(spec).nemesisBudget ?? 'recoverable';
+
+/** Whether Node.js programs run under the supervisor, for either reason. */
+export const isSupervised = (spec: HasOptions): boolean =>
+  (specOptions(spec).supervised ?? specOptions(spec).bootSupervised) === true;
 
 export const diskModelOf = (spec: HasOptions): DiskModel => specOptions(spec).diskModel ?? 'ext4';
 

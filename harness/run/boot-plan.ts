@@ -30,17 +30,14 @@ const nativeStartMin = 4000;
 /** Node.js programs run more slowly under the supervisor, and have no source lines there. */
 const nodejsStartMin = 30_000;
 
-/** Starts the advice in the refusal of a Node.js program that would work under the supervisor. */
-export const supervisorAdvice = "add simulator: 'native' to the plan";
-
 /**
  * Each series of this many runs begins with one that boots by itself. The others share a new boot seed. For a large Node.js
  * application, those two boots cost as much as 30 runs.
  */
-const runsPerBootOf = ({ supervised }: BootPlan): number => (supervised ? 100 : 50);
+const runsPerBootOf = ({ bootSupervised }: BootPlan): number => (bootSupervised ? 100 : 50);
 
 /** The options of the runs that share a boot, apart from its seed. */
-export type BootPlan = Pick<OptionValues, 'bootPrepare' | 'supervised'>;
+export type BootPlan = Pick<OptionValues, 'bootPrepare' | 'bootSupervised'>;
 
 export const sumOf = (costs: Readonly<Record<string, number>>): number =>
   Object.values(costs).reduce((a, b) => a + b, 0);
@@ -48,9 +45,9 @@ export const sumOf = (costs: Readonly<Record<string, number>>): number =>
 /** Returns undefined if a checkpoint would not pay for runs like the one that had this cost. */
 export function bootPlanOf(cost: RunCost | undefined): BootPlan | undefined {
   if (cost === undefined) return undefined;
-  const supervised = sumOf(cost.nodejsStarts) >= nodejsStartMin;
-  if (!supervised && sumOf(cost.nativeStarts) < nativeStartMin) return undefined;
-  return { ...(supervised && { supervised }), bootPrepare: cost.hasFixedPrepare };
+  const bootSupervised = sumOf(cost.nodejsStarts) >= nodejsStartMin;
+  if (!bootSupervised && sumOf(cost.nativeStarts) < nativeStartMin) return undefined;
+  return { ...(bootSupervised && { bootSupervised }), bootPrepare: cost.hasFixedPrepare };
 }
 
 /** Whether the test leaves it to ftest to share boots. */
@@ -71,18 +68,18 @@ export type BootOptions = Pick<SpecOptions, (typeof bootFields)[number]>;
 
 /** Returns undefined if the run has no boot seed. */
 export function bootOptionsOf(spec: TestSpec): BootOptions | undefined {
-  const { bootSeed, bootPrepare, bootRequests, supervised } = specOptions(spec);
+  const { bootSeed, bootPrepare, bootRequests, bootSupervised } = specOptions(spec);
   if (bootSeed === undefined) return undefined;
   return {
     bootSeed,
     ...(bootPrepare && { bootPrepare }),
     ...(bootRequests && { bootRequests }),
-    ...(supervised && { supervised }),
+    ...(bootSupervised && { bootSupervised }),
   };
 }
 
 /** The options of `bootOptionsOf`. */
-export const bootFields = ['bootSeed', 'bootPrepare', 'bootRequests', 'supervised'] as const;
+export const bootFields = ['bootSeed', 'bootPrepare', 'bootRequests', 'bootSupervised'] as const;
 
 export const withoutSharedBoot = (spec: TestSpec): TestSpec =>
   bootOptionsOf(spec) === undefined

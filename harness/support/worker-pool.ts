@@ -5,6 +5,7 @@ import { setImmediate } from 'node:timers/promises';
 import { getEnvironmentData, parentPort, setEnvironmentData, Worker } from 'node:worker_threads';
 import { BadInput, type BadInputCode } from '../diagnostics/bad-input.ts';
 import { failureClasses, WorkerEnded } from '../diagnostics/failures.ts';
+import { SupervisorNeeded } from '../diagnostics/supervisor-needed.ts';
 import { maskSecrets } from '../secrets/secrets.ts';
 import { SpecError } from '../spec/spec.ts';
 
@@ -13,17 +14,25 @@ export interface PackedError {
   readonly name: string;
   readonly message: string;
   readonly code?: BadInputCode | undefined;
+  /** Present for a `SupervisorNeeded`. */
+  readonly need?: string;
 }
 
 export type WorkerReply<Answer> = { readonly answer: Answer } | { readonly error: PackedError };
 
 export function packError(error: unknown): PackedError {
   const { name, message, code } = (error instanceof Error ? error : new Error(String(error))) as BadInput;
-  return { name, message: maskSecrets(message), code };
+  return {
+    name,
+    message: maskSecrets(message),
+    code,
+    ...(error instanceof SupervisorNeeded && { need: maskSecrets(error.need) }),
+  };
 }
 
 /** Bad input and the failures of a run keep their class. Any other error keeps only its name. */
-export function unpackError({ name, message, code }: PackedError): Error {
+export function unpackError({ name, message, code, need }: PackedError): Error {
+  if (need !== undefined) return new SupervisorNeeded(message, need);
   if (name === 'SpecError' || name === 'BadInput') {
     return new (name === 'SpecError' ? SpecError : BadInput)(message, code && { code });
   }

@@ -227,6 +227,12 @@ export class StoredRun implements Journal {
     return this.#closed;
   }
 
+  /** Removes the run's folder. */
+  discard(): void {
+    this.close();
+    rmSync(this.path, { recursive: true, force: true });
+  }
+
   /** The path of history.jsonl, or of history.jsonl.gz if `close` compressed it. */
   get historyPath(): string {
     return findHistory(this.path) ?? this.#history.path;

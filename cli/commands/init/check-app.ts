@@ -27,7 +27,7 @@ export async function checkApp(project: Project): Promise<ExitCode> {
   let code: ExitCode = exitCodes.valid;
   for (const target of applications) {
     printProgress(`starting ${target.name}`);
-    const { obstacles, status } = await new TrialStart(target).run();
+    const { obstacles, status } = await new TrialStart(target, printProgress).run();
     const parts =
       obstacles.length === 0
         ? [

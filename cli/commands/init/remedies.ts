@@ -1,6 +1,5 @@
 /** Chooses the edits for an obstacle of a trial start. Each needs evidence in the error or in the log. */
 import type { Obstacle } from '../../../engine/runs/trial-start.ts';
-import { supervisorAdvice } from '../../../harness/run/boot-plan.ts';
 import { displayList } from '../../../history/display.ts';
 import type { Project } from './project/project.ts';
 
@@ -14,7 +13,6 @@ function installAndBuild({ language, build }: Project): string {
 }
 
 const remedies: readonly Remedy[] = [
-  [new RegExp(supervisorAdvice), () => "Add simulator: 'native' to the plan."],
   [/which is not installed: (.*)/, ([, instructions]) => `Install it: ${instructions}`],
   [
     /cannot find (bun|bundle|php|java|python3?),/,

@@ -1,6 +1,6 @@
 /** Ends a run whose program leaves the simulation. Whatever followed could not be replayed. */
 
-import { supervisorAdvice } from '../../../harness/run/boot-plan.ts';
+import { SupervisorNeeded } from '../../../harness/diagnostics/supervisor-needed.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import { standInAdvice } from '../../../harness/systems/stand-ins.ts';
 import type { Incarnation } from './incarnation.ts';
@@ -18,15 +18,18 @@ export function reportEscape(incarnation: Incarnation, action: string, remedy?: 
   const { own, library } = callSiteOf(incarnation);
   const site = own && library ? `${library} (from ${own})` : (own ?? library);
   const subject = incarnation === world.harness ? "the target's client code" : machine.id;
-  const couldBeSupervised = incarnation !== world.harness && incarnation.processes === undefined;
-  const advice = remedy ?? (couldBeSupervised ? supervisorAdvice : undefined);
-  const alternative = advice === undefined ? '' : `${advice}, or `;
-  const message = `${subject} ${action}${site === undefined ? '' : ` at ${site}`}, which the simulator does not support: ${alternative}use a real runtime, such as --runtime process or docker`;
+  const couldBeSupervised =
+    incarnation !== world.harness && incarnation.processes === undefined && remedy === undefined;
+  const need = `${subject} ${action}${site === undefined ? '' : ` at ${site}`}`;
+  const alternative = remedy === undefined ? '' : `${remedy}, or `;
+  const message = `${need}, which the simulator does not support: ${alternative}use a real runtime, such as --runtime process or docker`;
+  const errorOf = (): Error =>
+    couldBeSupervised ? new SupervisorNeeded(message, need) : SpecError.unsupported(message);
   const rule = incarnation.stateOf(escapeRule);
   rule.hasEscaped = true;
   // The program gets an error of its own, because loggers change those that they catch.
-  if (incarnation.isAlive && !rule.isTolerated) world.fail(SpecError.unsupported(message));
-  return SpecError.unsupported(message);
+  if (incarnation.isAlive && !rule.isTolerated) world.fail(errorOf());
+  return errorOf();
 }
 
 /** Ends the run, even if the program catches the error that this throws. */

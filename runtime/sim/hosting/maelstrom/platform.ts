@@ -6,7 +6,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type DiskModel, diskModelOf } from '../../../../harness/options/spec-options.ts';
+import { type DiskModel, diskModelOf, isSupervised } from '../../../../harness/options/spec-options.ts';
 import type { Test } from '../../../../harness/spec/resolved-test.ts';
 import { type ProgramSpec, SpecError } from '../../../../harness/spec/spec.ts';
 import { randomStream } from '../../../../harness/support/random.ts';
@@ -30,7 +30,7 @@ import { type Launch, Program } from '../../nodejs/programs/program.ts';
 import { clientLatency } from '../../timed/latency.ts';
 import { changeClock } from '../clock-faults.ts';
 import { driverTimeOf } from '../driver-time.ts';
-import { simulatedCommandOf } from './command.ts';
+import { type SimulatedCommand, simulatedCommandOf } from './command.ts';
 import { goMain } from './go.ts';
 import { SimulatedProcess } from './process.ts';
 
@@ -52,12 +52,21 @@ function startOf(command: Command): Start {
   return { ...settings, file, args, cwd: folder, ...(go && { main: goMain(file, go) }) };
 }
 
+/** Makes the program's path absolute, because it runs in another folder. */
+function nativeCommandOf([bin, ...args]: Command, script: SimulatedCommand | undefined): readonly string[] {
+  if (script === undefined) return [existsSync(bin) ? resolve(bin) : bin, ...args];
+  if (script.go !== undefined)
+    throw SpecError.unsupported(`${bin} cannot run under the supervisor: test a native build`);
+  return [script.runner, ...script.execArgv, script.file, ...script.args];
+}
+
 export function simulatedPlatform(world: World, test: Test): Platform {
   const random = randomStream(world.seed, 'links');
   const lastArrivals = new Map<string, number>();
   const starts = new Map<string, Start>();
-  const isNative =
-    runAs(undefined, () => simulatedCommandOf(programCommand(test.spec.program as ProgramSpec))) === undefined;
+  const simulated = (command: Command): SimulatedCommand | undefined =>
+    runAs(undefined, () => simulatedCommandOf(command));
+  const isNative = isSupervised(test.spec) || simulated(programCommand(test.spec.program as ProgramSpec)) === undefined;
   let count = 0;
   return {
     time: driverTimeOf(world),
@@ -69,7 +78,7 @@ export function simulatedPlatform(world: World, test: Test): Platform {
         const disk = new NativeDisk(machine, needsDiskModel(test));
         return nodeMachineOf(disk, diskModelOf(test.spec), (command, streams) => {
           const plan = {
-            command: command.with(0, existsSync(command[0]) ? resolve(command[0]) : command[0]),
+            command: nativeCommandOf(command, simulated(command)),
             environment: env,
             workingFolder: folder,
             volumes: [folder],

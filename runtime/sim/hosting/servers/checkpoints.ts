@@ -1,7 +1,7 @@
 /** Finds or makes the checkpoint from which a run with a boot seed continues. */
 
 import { createHash, randomUUID } from 'node:crypto';
-import { specOptions } from '../../../../harness/options/spec-options.ts';
+import { isSupervised, specOptions } from '../../../../harness/options/spec-options.ts';
 import { checkpointsOf } from '../../../../harness/races/trial.ts';
 import type { Execution, Session } from '../../../../harness/run/interfaces.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
@@ -17,8 +17,8 @@ const chainAttemptsMax = 4 + variantsMax;
 /** Returns a key for each of the run's checkpoints, from what usually changes a boot. That need not be complete, because playback notices any difference. */
 function keysOf({ test, journal }: Session): readonly string[] {
   const { spec } = test;
-  const { bootSeed, bootPrepare, bootRequests, supervised, targetOption, tls, audit, warmUpMs } = specOptions(spec);
-  const system = [spec.target, test.nodeIds, targetOption, tls, supervised, warmUpMs, needsDiskModel(test)];
+  const { bootSeed, bootPrepare, bootRequests, targetOption, tls, audit, warmUpMs } = specOptions(spec);
+  const system = [spec.target, test.nodeIds, targetOption, tls, isSupervised(spec), warmUpMs, needsDiskModel(test)];
   const scenario = bootPrepare || bootRequests !== undefined ? [spec.workload, bootRequests, audit] : [];
   const first = [bootSeed, system, scenario, journal.programSteps !== undefined, spec.trial?.testSeed];
   const positions = spec.trial === undefined ? [] : checkpointsOf(spec.trial);

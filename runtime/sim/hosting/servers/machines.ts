@@ -1,6 +1,6 @@
 /** Provides simulated machines in place of pods, so that the cluster code of the real runtimes runs unchanged. */
 
-import { diskModelOf, specOptions } from '../../../../harness/options/spec-options.ts';
+import { diskModelOf, isSupervised, specOptions } from '../../../../harness/options/spec-options.ts';
 import type { Test } from '../../../../harness/spec/resolved-test.ts';
 import type { ContainerPlan, ContainerSystem } from '../../../../harness/systems/container-system.ts';
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
@@ -100,7 +100,7 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     const host = hostOfNode(this.#system, id);
     if (host !== undefined)
       return { ...standInSandboxOf(machine, host, this.#system.standIns![host]!), clock: clockOf(machine) };
-    const isNative = needsSupervisor(plan) || specOptions(this.#test.spec).supervised;
+    const isNative = needsSupervisor(plan) || isSupervised(this.#test.spec);
     const disk = isNative ? new NativeDisk(machine, needsDiskModel(this.#test)) : diskOf(machine);
     const sandboxFor = (each: ContainerPlan) =>
       sandboxForPlan(each, (programPlan) => new SimulatedSandbox(disk, programPlan));

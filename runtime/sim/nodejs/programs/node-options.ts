@@ -2,8 +2,10 @@
  * Applies the options and the variables that Node and the TypeScript runners read when they start. Each one takes effect,
  * is listed here as having no effect in a simulation, or is refused.
  */
+
 import { resolve } from 'node:path';
 import { parseEnv } from 'node:util';
+import { SupervisorNeeded } from '../../../../harness/diagnostics/supervisor-needed.ts';
 import { SpecError } from '../../../../harness/spec/spec.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { type NodeCommand, type NodeOption, nodeOptionsOf } from '../../../../harness/systems/node-command.ts';
@@ -62,9 +64,9 @@ function isHarnessLocale(value: string): boolean {
   return (/^(?:C|POSIX)$/.test(locale) ? 'en-US' : locale) === new Intl.DateTimeFormat().resolvedOptions().locale;
 }
 
-function refuse(subject: string, advice = 'remove it'): never {
-  const message = `the simulator does not support ${subject}: ${advice}, or use a real runtime such as --runtime process`;
-  throw SpecError.unsupported(message);
+function refuse(subject: string, advice = 'remove it', reason = ''): never {
+  const message = `the simulator does not support ${subject}${reason}: ${advice}, or use a real runtime such as --runtime process`;
+  throw new SupervisorNeeded(message, `a node has ${subject}`);
 }
 
 function checkVariables(env: Environment): void {
@@ -77,7 +79,7 @@ function checkVariables(env: Environment): void {
   ] as const) {
     if (env[name] === undefined || matchesHarness(env[name])) continue;
     const setting = `${name}=${env[name]}`;
-    refuse(`${setting} for a node, because nodes share this setting with ftest`, `run ftest itself with ${setting}`);
+    refuse(setting, `run ftest itself with ${setting}`, ' for a node, because nodes share this setting with ftest');
   }
 }
 
