@@ -15,7 +15,7 @@ import {
   type TrialReport,
 } from '../../harness/races/trial.ts';
 import { valuesOf, withValues } from '../../harness/races/values.ts';
-import { Application, decompressed } from './application.ts';
+import { Application, decompressed } from '../user-tests/application.ts';
 import type { DataWatch } from './data/data-watch.ts';
 import { ScriptRunner } from './script-runner.ts';
 import type { TrialSetting } from './setting.ts';

@@ -5,11 +5,11 @@ import { groupBy } from '../../checkers/group-by.ts';
 import type { RecordedRequest, Recording, SequenceValues, Statement, TrialReport } from '../../harness/races/trial.ts';
 import { valuesOf } from '../../harness/races/values.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import { Application, decompressed } from './application.ts';
+import { Application, decompressed } from '../user-tests/application.ts';
+import type { RequestHandler } from '../user-tests/test-proxy.ts';
 import type { DataWatch } from './data/data-watch.ts';
 import type { TrialSetting } from './setting.ts';
 import { followUpMs, StatementWatch, untilQuiet } from './statement-watch.ts';
-import type { RequestHandler } from './test-proxy.ts';
 import { UserTest } from './user-test.ts';
 
 const requestsMax = 20_000;

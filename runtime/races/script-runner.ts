@@ -14,7 +14,7 @@ import type { HoldPoint } from '../../harness/races/results.ts';
 import type { Experiment, Observation, SerialScript, Statement } from '../../harness/races/trial.ts';
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
 import { truncate } from '../../history/display.ts';
-import type { Application } from './application.ts';
+import type { Application } from '../user-tests/application.ts';
 import type { TrialSetting } from './setting.ts';
 import { followUpMs, type SeenStatement, StatementWatch, untilQuiet } from './statement-watch.ts';
 import { Timeline } from './timeline.ts';

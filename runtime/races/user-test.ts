@@ -3,15 +3,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { locationOf } from '../../harness/diagnostics/error-location.ts';
 import type { ScenarioContext } from '../../harness/scenarios/scenario.ts';
-import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import { truncate } from '../../history/display.ts';
 import { defaultRole, type NamedNode, nodesNamed } from '../cluster/addresses.ts';
-import { Reaper } from '../os/reaper.ts';
 import { messageOf } from '../scenarios/outcome.ts';
+import { runTestCommand } from '../user-tests/test-process.ts';
+import { type RequestHandler, TestProxy } from '../user-tests/test-proxy.ts';
+import { listenForTest, type TestUrls, variablesOf } from '../user-tests/test-urls.ts';
 import type { TrialSetting } from './setting.ts';
-import { type RequestHandler, TestProxy } from './test-proxy.ts';
 
-const output = { linesMax: 25, lineLengthMax: 300 };
+const outputLinesMax = 25;
 
 const eventuallyMs = { limit: 60_000, firstPause: 100, pauseMax: 2000 };
 
@@ -36,8 +35,7 @@ const unavailable = (name: string) => (): never => {
 export class UserTest {
   readonly #setting: TrialSetting;
   readonly #proxy: TestProxy;
-  /** The URL of each role and database, as the test reaches it. Roles with clients come first. */
-  readonly #urls = new Map<string, string>();
+  #urls: TestUrls = new Map();
   readonly #stopped = new AbortController();
 
   constructor(setting: TrialSetting, handle: RequestHandler) {
@@ -48,7 +46,7 @@ export class UserTest {
 
   /** Resolves with the reason why the test failed, or with undefined if it passed. */
   async run(): Promise<string | undefined> {
-    await this.#listen();
+    this.#urls = await listenForTest(this.#proxy, this.#setting);
     const { command } = this.#setting.trial;
     const ended = command === undefined ? this.#runScenario() : this.#runCommand(command);
     const failure = await Promise.race([ended, this.#proxy.failure]);
@@ -59,26 +57,6 @@ export class UserTest {
   /** Keeps the test from cleaning up when its request times out. */
   stop(): void {
     this.#stopped.abort();
-  }
-
-  /** The usual ports are free only in the simulator, in which the test has a machine of its own. */
-  async #listen(): Promise<void> {
-    const { nodes, system, test } = this.#setting;
-    const hasOwnMachine = capabilitiesOf(test.spec.runtime).virtualTime;
-    const takenPorts = new Set<number>();
-    const hasClients = ({ role }: NamedNode): number =>
-      Number(test.roles?.find((each) => each.role === role)?.hasClients);
-    for (const node of nodes.toSorted((a, b) => hasClients(b) - hasClients(a))) {
-      const { role = defaultRole, url } = node;
-      if (this.#urls.has(role)) continue;
-      for (const port of system.clientPortsOf?.(node.node) ?? system.clientPorts) {
-        const isFree = hasOwnMachine && !takenPorts.has(port);
-        takenPorts.add(port);
-        if (url !== undefined && isFree) await this.#proxy.forward(node, port);
-        const reachedAt = url ?? (await this.#proxy.serve(role, node, port, isFree ? port : 0));
-        if (!this.#urls.has(role)) this.#urls.set(role, reachedAt);
-      }
-    }
   }
 
   async #runScenario(): Promise<string | undefined> {
@@ -102,36 +80,12 @@ export class UserTest {
     }
   }
 
-  #runCommand(command: string): Promise<string | undefined> {
-    const lines: string[] = [];
-    const log = (line: string): void => {
-      if (line.trim() !== '' && lines.push(truncate(line, output.lineLengthMax)) > output.linesMax) lines.shift();
-    };
-    return new Promise((resolve) => {
-      const child = this.#setting.startClient(
-        ['/bin/sh', '-c', command],
-        {
-          line: log,
-          log,
-          exited: ({ code, how }) => resolve(code === 0 ? undefined : [`it ${how}`, ...lines].join('\n  ')),
-        },
-        this.#variables(),
-      );
-      const reaper = child.group === undefined ? undefined : new Reaper();
-      reaper?.watch(child.group as number);
-      this.#stopped.signal.addEventListener('abort', () => {
-        child.signal('SIGKILL');
-        reaper?.dismiss();
-      });
+  async #runCommand(command: string): Promise<string | undefined> {
+    const { startClient } = this.#setting;
+    const { code, how, output } = await runTestCommand(command, variablesOf(this.#urls), {
+      startClient,
+      signal: this.#stopped.signal,
     });
-  }
-
-  #variables(): Record<string, string> {
-    const urls = [...this.#urls];
-    const usual = Object.entries({ FTEST_URL: 'http:', DATABASE_URL: 'postgres:', REDIS_URL: 'redis:' });
-    return Object.fromEntries([
-      ...usual.map(([variable, scheme]) => [variable, urls.find(([, url]) => url.startsWith(scheme))?.[1] ?? '']),
-      ...urls.map(([name, url]) => [`FTEST_URL_${name.toUpperCase().replace(/\W/g, '_')}`, url]),
-    ]);
+    return code === 0 ? undefined : [`it ${how}`, ...output.slice(-outputLinesMax)].join('\n  ');
   }
 }

@@ -3,7 +3,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { implicitTlsPorts, type StandIn, type StandInState } from '../../../../harness/systems/stand-ins.ts';
-import { readMessage } from '../../../races/application.ts';
+import { readMessage } from '../../../user-tests/application.ts';
 
 const idempotencyHeaders = ['idempotency-key', 'x-idempotency-key', 'paypal-request-id'];
 

@@ -1,0 +1,46 @@
+/** The addresses at which a user's test reaches the application and its databases. */
+
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import type { Test } from '../../harness/spec/resolved-test.ts';
+import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import { defaultRole, type NamedNode } from '../cluster/addresses.ts';
+import type { TestProxy } from './test-proxy.ts';
+
+/** The URL of each role and database. Roles with clients come first. */
+export type TestUrls = ReadonlyMap<string, string>;
+
+export interface RunningSystem {
+  readonly test: Test;
+  readonly system: ContainerSystem;
+  readonly nodes: readonly NamedNode[];
+}
+
+/** Makes the proxy listen for each role. The usual ports are free only in the simulator, in which the test has a machine of its own. */
+export async function listenForTest(proxy: TestProxy, { nodes, system, test }: RunningSystem): Promise<TestUrls> {
+  const hasOwnMachine = capabilitiesOf(test.spec.runtime).virtualTime;
+  const urls = new Map<string, string>();
+  const takenPorts = new Set<number>();
+  const hasClients = ({ role }: NamedNode): number =>
+    Number(test.roles?.find((each) => each.role === role)?.hasClients);
+  for (const node of nodes.toSorted((a, b) => hasClients(b) - hasClients(a))) {
+    const { role = defaultRole, url } = node;
+    if (urls.has(role)) continue;
+    for (const port of system.clientPortsOf?.(node.node) ?? system.clientPorts) {
+      const isFree = hasOwnMachine && !takenPorts.has(port);
+      takenPorts.add(port);
+      if (url !== undefined && isFree) await proxy.forward(node, port);
+      const reachedAt = url ?? (await proxy.serve(role, node, port, isFree ? port : 0));
+      if (!urls.has(role)) urls.set(role, reachedAt);
+    }
+  }
+  return urls;
+}
+
+export function variablesOf(byName: TestUrls): Record<string, string> {
+  const urls = [...byName];
+  const usual = Object.entries({ FTEST_URL: 'http:', DATABASE_URL: 'postgres:', REDIS_URL: 'redis:' });
+  return Object.fromEntries([
+    ...usual.map(([variable, scheme]) => [variable, urls.find(([, url]) => url.startsWith(scheme))?.[1] ?? '']),
+    ...urls.map(([name, url]) => [`FTEST_URL_${name.toUpperCase().replace(/\W/g, '_')}`, url]),
+  ]);
+}
