@@ -108,6 +108,7 @@ export async function describeFailure<State, Config, B extends Body, D extends D
           report,
           source,
           checkpoints,
+          test: test.test,
           forMs: shrinkForMs,
           signal,
         },

@@ -80,7 +80,7 @@ export function describeApplicationFinding(
   const command =
     hitRate === undefined
       ? `ftest ${shellWord(spec.target)} --schedule ${schedule}`
-      : `ftest replay ${schedule}${clientFlagOf(small)}`;
+      : `ftest replay ${schedule}${commandFlagOf(small)}`;
   const conclusions = [
     ...describeHalfOpen(outcome.results.halfOpenConnections),
     ...(hitRate === undefined
@@ -104,9 +104,12 @@ function neededFaultsOf(small: ShrunkRun, { history }: TestedRun): readonly stri
   );
 }
 
-function clientFlagOf({ spec }: ShrunkRun): string {
-  const command = specOptions(spec).client;
-  return command === undefined ? '' : ` --client ${shellWord(maskSecrets(command))}`;
+function commandFlagOf({ spec }: ShrunkRun): string {
+  const { client, test } = specOptions(spec);
+  const command = client ?? test;
+  return command === undefined
+    ? ''
+    : ` --${client === undefined ? 'test' : 'client'} ${shellWord(maskSecrets(command))}`;
 }
 
 const describeHitRate = ({ hits, runs }: HitRate): string =>
@@ -123,7 +126,7 @@ function describeRealFinding(
 ): string {
   const { spec, isSmallest, isInterrupted } = small;
   const faults = spec.schedule?.faults ?? [];
-  const client = clientFlagOf(small);
+  const client = commandFlagOf(small);
   const resume = `to continue, run ${asTyped(`ftest shrink ${outcome?.results.store} --for 20m${client}`)}`;
   const commands = [
     `  replay    ${asTyped(`ftest replay ${schedule}${client}`)}`,

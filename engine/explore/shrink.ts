@@ -17,7 +17,7 @@ import { type LibraryOptions, withDefaults } from '../options/table.ts';
 import { type Controls, splitControls } from '../progress.ts';
 import { checkStore } from '../runs/writable.ts';
 import { withCheckpoints } from '../simulator/checkpoints.ts';
-import { openRun, type StoredRunInput, withGivenClient } from '../spec/parts.ts';
+import { openRun, type StoredRunInput, withGivenCommand } from '../spec/parts.ts';
 import { realShrinkMs, shrinkRealRun } from './real-finding.ts';
 import { RealRuns } from './real-runs.ts';
 import { shrinkFinding, startWorkers, storeFinding } from './shrink-finding.ts';
@@ -56,7 +56,7 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
     registry,
     isLocal,
   } = await openRun(path, options.config, { target, workload, nemesis }, checkShrinkable);
-  const spec = withGivenClient(storedSpec, options.client);
+  const spec = withGivenCommand(storedSpec, options);
   // Reject unknown parts here, because an error from a worker loses its class.
   resolveTest(spec, registry);
   const violation = violationOf(run.results!, true)!;

@@ -61,24 +61,22 @@ export function blockOf<Task extends TaskName>(
 function withoutPath<WorkerRequest extends TestSpec | Job>(request: WorkerRequest): WorkerRequest {
   if ('spec' in request) return { ...request, spec: withoutPath(request.spec) };
   const { config, ...spec } = request as TestSpec;
-  return {
-    ...withOptions(spec, { programDir: undefined }),
-    ...trialWith(spec, hashOf(spec.trial?.command)),
-  } as WorkerRequest;
+  return withOptions(spec, { programDir: undefined, test: hashOf(commandOf(spec)) }) as WorkerRequest;
 }
 
 const hashOf = (command: string | undefined): string | undefined =>
   command === undefined ? undefined : createHash('sha256').update(command).digest('hex');
 
-/** Returns the field that replaces a spec's test command, if it has one. */
-const trialWith = ({ trial }: TestSpec, command: string | undefined): Pick<TestSpec, 'trial'> =>
-  trial?.command === undefined ? {} : { trial: { ...trial, command } };
+const commandOf = ({ options }: Pick<TestSpec, 'options'>): string | undefined =>
+  options && specOptions({ options }).test;
 
 /** Returns the spec of a block's question with the worker's paths in place of the coordinator's. */
 export const withPaths = (spec: TestSpec, block: Block, { config, programDir, test }: WorkerPaths): TestSpec => ({
-  ...(block.hasProgramDir && programDir !== undefined ? withOptions(spec, { programDir }) : spec),
+  ...withOptions(spec, {
+    ...(block.hasProgramDir && programDir !== undefined && { programDir }),
+    ...(commandOf(spec) !== undefined && { test }),
+  }),
   ...(block.usesConfig && config !== undefined && { config }),
-  ...trialWith(spec, test),
 });
 
 /** Whether a spec names an installation, either to start with or to upgrade to. */
@@ -131,7 +129,7 @@ export function refusalOf(
     }
     if (namesInstallation(spec)) return 'a worker accepts no path of an installation from the queue';
     if (spec.program !== undefined || spec.config !== undefined) return 'a worker accepts only targets that it knows';
-    if (spec.trial?.command !== undefined && spec.trial.command !== hashOf(paths.test))
+    if (commandOf(spec) !== undefined && commandOf(spec) !== hashOf(paths.test))
       return 'a worker runs only the test command that it was given: start it with the same --test as the search';
     if (capabilitiesOf(spec.runtime).deterministic) {
       if (spec.options && specOptions(spec).client !== undefined) return 'a worker accepts no --client from the queue';

@@ -23,7 +23,7 @@ test('the trials of a search share a pool that no other search uses, until it is
 });
 
 test('a test command is not queued, and a worker must have the same one', () => {
-  const spec = { ...defaultSpec('raft', 'register', 1), trial: { command: 'pytest api', testSeed: 1 } };
+  const spec = { ...defaultSpec('raft', 'register', 1), options: { test: 'pytest api' } };
   const block = blockOf('runs', [spec], 'a');
   const registry = createRegistry();
   expect(JSON.stringify(block)).not.toContain('pytest');

@@ -37,17 +37,6 @@ export const commandOptions = {
     help: 'run the test and the timed faults in this schedule file; command-line options override the file',
     commands: ['test', 'bin'],
   },
-  test: {
-    flags: '--test <command>',
-    type: types.text,
-    group: 'Workload',
-    help: "a shell command that runs your tests against the address in FTEST_URL (default: the target's scenarios)",
-    commands: ['races', 'replay', 'worker'],
-    variants: {
-      replay: { help: 'the test command, if a finding of races has one; the stored command is never run' },
-      worker: { help: 'also accept searches for races that have this test command' },
-    },
-  },
   accept: {
     flags: '--accept',
     type: types.flag,

@@ -150,6 +150,20 @@ const rows = {
     },
     isExplored: true,
   },
+  test: {
+    flags: '--test <command>',
+    group: 'Workload',
+    help: 'run this shell command as the scenario, against the address in FTEST_URL; its exit code is the verdict',
+    commands: ['test', 'explore', 'races', 'shrink', 'replay', 'worker'],
+    variants: {
+      races: {
+        help: "a shell command that runs your tests against the address in FTEST_URL (default: the target's scenarios)",
+      },
+      shrink: { help: 'the test command, if the run had one; the stored command is never run' },
+      replay: { help: 'the test command, if the run or finding has one; the stored command is never run' },
+      worker: { help: 'also accept runs that have this test command' },
+    },
+  },
   bug: {
     flags: '--bug <name>',
     type: types.text,

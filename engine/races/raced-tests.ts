@@ -1,7 +1,7 @@
 /** Turns the input of `races` into a spec for each of its tests. */
 
 import type { RacedTest } from '../../explore/races/trials.ts';
-import { commandWorkload } from '../../harness/races/trial.ts';
+import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { resolveTest } from '../../harness/spec/resolved-test.ts';
 import { SpecError, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
 import { displayList } from '../../history/display.ts';
@@ -18,8 +18,8 @@ export interface PreparedRaces extends Prepared {
 const testMsMax = 3_600_000;
 
 /** Most orders need only one copy of the application, which halves the cost of a boot and of a restore. */
-function racedTestOf({ spec: given, registry, options }: Prepared): RacedTest {
-  const spec = { ...given, opTimeoutMs: testMsMax, trial: { command: options.test, testSeed: given.seed } };
+function racedTestOf({ spec: given, registry }: Prepared): RacedTest {
+  const spec = { ...given, opTimeoutMs: testMsMax, trial: { testSeed: given.seed } };
   const { nodeNames: _, roles, ...unnamed } = spec;
   const withCopies = (nodes: number): TestSpec =>
     (!roles?.[0]?.hasQuorum && unlessRejected(() => resolveTest({ ...unnamed, nodes }, registry).spec)) || spec;

@@ -29,7 +29,7 @@ import { filesBelow } from '../runs/files-below.ts';
 import { perform } from '../runs/perform.ts';
 import { scheduledTestOf } from '../runs/run-schedule.ts';
 import { withSupervisedSpecIfNeeded } from '../simulator/move-to-supervisor.ts';
-import { openRun, requiredPath, type StoredRunInput, type Subject, withGivenClient } from '../spec/parts.ts';
+import { openRun, requiredPath, type StoredRunInput, type Subject, withGivenCommand } from '../spec/parts.ts';
 import { build, version } from '../version.ts';
 import { prepareSchedule, type ReplayedSchedules, replaySchedules } from './replay-schedules.ts';
 
@@ -71,7 +71,7 @@ export interface ReplayOptions<State, Config, B extends Body, D extends Descript
   readonly runs?: number | undefined;
   /** The client command, if the test has one. The stored command is never run. */
   readonly client?: string | undefined;
-  /** The test command, if a finding of `races` has one. The stored command is never run. */
+  /** The test command, if the run or finding has one. The stored command is never run. */
   readonly test?: string | undefined;
   /** The runtime for findings of `races`. `process` confirms them with real processes. */
   readonly runtime?: RuntimeName | undefined;
@@ -98,7 +98,7 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
     input as ReplayOptions<unknown, unknown, Body, Description>,
   );
   const options = readOptions('replay', fields, ['run', 'target']);
-  const { config, runs, client, programDir, inspect, stopAtMs, port } = options;
+  const { config, runs, programDir, inspect, stopAtMs, port } = options;
   const parts = { target, workload, nemesis };
   const schedules = existsSync(requiredPath(path)) ? filesBelow(path, /\.ya?ml$/) : [];
   if (schedules.length === 0 && isStoredSearch(path))
@@ -110,12 +110,12 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   if (inspect && programDir !== undefined)
     throw BadInput.conflict('--inspect repeats a run exactly: remove --program-dir');
   debugging.isOn = inspect === true;
-  const withClient = (subject: Subject): Subject => ({ ...subject, spec: withGivenClient(subject.spec, client) });
+  const withCommand = (subject: Subject): Subject => ({ ...subject, spec: withGivenCommand(subject.spec, options) });
   if (schedules.length > 0) {
     const files = schedules.map((file) =>
       raceFiles.includes(file)
         ? { file, replay: async () => (await import('./replay-race.ts')).replayRace(file, options, parts, session) }
-        : { file, prepare: () => prepareSchedule(file, config, parts, programDir).then(withClient) },
+        : { file, prepare: () => prepareSchedule(file, config, parts, programDir).then(withCommand) },
     );
     return replaySchedules(files, runs, session);
   }
@@ -124,7 +124,7 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   if (!isSimulated || programDir !== undefined) {
     if (inspect) throw notInspectable(path);
     const original = run.results && realViolationOf(run.results, true);
-    const prepared = withRelease(withClient(isSimulated ? subject : await withFaultsOf(run, subject)), programDir);
+    const prepared = withRelease(withCommand(isSimulated ? subject : await withFaultsOf(run, subject)), programDir);
     return replaySchedules([{ file: path, prepare: async () => prepared, original }], runs, session);
   }
   const { registry } = subject;
@@ -132,7 +132,7 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const history = readStored(run);
   const stored = history.split('\n');
   if (stored.at(-1) === '') stored.pop();
-  const spec = withGivenClient(run.spec, client);
+  const spec = withGivenCommand(run.spec, options);
   const inputs = readInputs(run);
   const changedInputs = inputs && changedInputsOf(inputs);
   // The notices come first, because a program may no longer start.

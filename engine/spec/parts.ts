@@ -1,7 +1,7 @@
 /** Targets, workloads, and nemeses, which a program may pass by name or by value. */
 
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
-import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
+import { type OptionValues, specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import type { CustomParts } from '../../harness/spec/custom-parts.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
@@ -115,14 +115,20 @@ export async function openRun(
   return { run, spec, registry, isLocal: byValue !== undefined };
 }
 
-/** A stored run or a schedule may come from someone else, so its client command runs only if the caller gives it again. */
-export function withGivenClient(spec: TestSpec, client: string | undefined): TestSpec {
-  const stored = specOptions(spec).client;
-  if (stored === undefined) return spec;
-  if (client !== undefined) return withOptions(spec, { client });
-  throw SpecError.missingValue(
-    `the test has a client command, which runs only if you give it: add --client ${shellWord(stored)}`,
-  );
+/** A stored run or a schedule may come from someone else, so its client or test command runs only if the caller gives it again. */
+export function withGivenCommand(spec: TestSpec, given: Pick<OptionValues, 'client' | 'test'>): TestSpec {
+  let checked = spec;
+  for (const field of ['client', 'test'] as const) {
+    const stored = specOptions(spec)[field];
+    if (stored === undefined) continue;
+    if (given[field] === undefined) {
+      throw SpecError.missingValue(
+        `the test has a ${field} command, which runs only if you give it: add --${field} ${shellWord(stored)}`,
+      );
+    }
+    checked = withOptions(checked, { [field]: given[field] });
+  }
+  return checked;
 }
 
 export function requiredPath(run: unknown): string {

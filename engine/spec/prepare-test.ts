@@ -3,7 +3,7 @@
 import { basename } from 'node:path';
 import { withDefaultOptions } from '../../harness/options/spec-options.ts';
 import { readAudit } from '../../harness/scenarios/audit-file.ts';
-import { scenarioTimeLimitMs } from '../../harness/scenarios/scenario.ts';
+import { commandWorkload, scenarioTimeLimitMs } from '../../harness/scenarios/scenario.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { CustomParts } from '../../harness/spec/custom-parts.ts';
 import { type Registry, resolveTest, type Test } from '../../harness/spec/resolved-test.ts';
@@ -117,7 +117,7 @@ export async function prepareTest<Command extends TestCommand>(
   const variant = variantFor(bin);
   const fields = readOptions(variant, { ...rest, ...parts, bin, schedule: path }, ['target', 'options', 'args']);
   const fromText = readTextOptions(texts ?? {}, bin === undefined && isCustomWorkload(parts.workload));
-  const given = { ...file?.options, ...fromText.known, ...fields } as GivenOptions<'test'>;
+  const given = withCommandWorkload({ ...file?.options, ...fromText.known, ...fields } as GivenOptions<'test'>);
   const loadDefaults = command === 'races' && withDefaults('test', {});
   const options = { ...loadDefaults, ...withDefaults(variant as 'test', given), ...overrides } as SpecOptions;
   // The `forMs` of a search limits that search, not a range of seeds.
@@ -199,6 +199,11 @@ export async function prepareTest<Command extends TestCommand>(
   } as PreparedTest<Command>;
 }
 
+function withCommandWorkload(given: GivenOptions<'test'>): GivenOptions<'test'> {
+  if (given.test === '') throw SpecError.missingValue('--test needs a command');
+  return given.test === undefined ? given : { ...given, workload: given.workload ?? commandWorkload };
+}
+
 /** Sets the duration of a scenario's faults, if the user has given no time limit. */
 function withScenarioDefaults(
   spec: TestSpec,
@@ -206,7 +211,8 @@ function withScenarioDefaults(
   { targets, workloads }: Registry,
   { workload, nemesisIntervalMs }: SpecOptions,
 ): TestSpec {
-  const isScenario = (name: string): boolean => workloads.get(name)?.scenario !== undefined;
+  const isScenario = (name: string): boolean =>
+    workloads.get(name)?.scenario !== undefined || (name === commandWorkload && command !== 'races');
   const extended = withDefaultOptions(spec, { faultsUntil: command === 'explore' ? 'eventually' : 'auto' });
   if (!isScenario(spec.workload)) {
     const isRotating = command === 'explore' && workload === undefined;
@@ -258,7 +264,10 @@ function isBuiltIn(target: string, options: SpecOptions, byValue: CustomParts = 
     (builtInTargets.has(fullTargetName(target)) ||
       (target === unnamedStack && options.compose !== undefined) ||
       has(byValue.targets, target)) &&
-    (options.workload === undefined || workloads.has(options.workload) || has(byValue.workloads, options.workload)) &&
+    (options.workload === undefined ||
+      options.test !== undefined ||
+      workloads.has(options.workload) ||
+      has(byValue.workloads, options.workload)) &&
     (options.nemesis ?? []).every(
       (name) => nemeses.has(name) || has(byValue.nemeses, name) || /^(?:all|none)$/.test(name),
     )

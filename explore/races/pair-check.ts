@@ -2,6 +2,7 @@
 
 import type { Cause } from '../../harness/causes/application-trace.ts';
 import type { HoldPoint, RaceFinding, RacePair } from '../../harness/races/results.ts';
+import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { registerSecret } from '../../harness/secrets/secrets.ts';
 import { Comparison, type Suspect } from './comparison.ts';
 import { type Findings, isAboutData, type PairLabel } from './findings.ts';
@@ -42,12 +43,12 @@ export class PairCheck {
   constructor(test: RecordedTest, pair: Pair, serial: SerialRuns, findings: Findings) {
     const { form, first, second } = pair;
     const requests = form === 'twice' || form === 'pair' ? [first, second] : [first];
-    const { trial, workload } = test.trials.test.spec;
+    const { workload } = test.trials.test.spec;
     this.pair = pair;
     this.label = {
       requests: requests.map(({ name }) => name),
       form,
-      ...(trial?.command === undefined && { scenario: workload }),
+      ...(workload !== commandWorkload && { scenario: workload }),
       requestNumbers: requests.map(({ index }) => index + 1),
     };
     this.#test = test;

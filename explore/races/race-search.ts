@@ -9,6 +9,7 @@ import type {
   RaceSettings,
 } from '../../harness/races/results.ts';
 import { areSameRequests } from '../../harness/races/verdict.ts';
+import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { displayList, plural } from '../../history/display.ts';
 import { Findings } from './findings.ts';
 import { type Stage, stages } from './orders.ts';
@@ -150,7 +151,7 @@ export class RaceSearch {
     const { requests, writingRequests } = this.counts;
     if (requests === 0 || writingRequests > 0) return;
     const scenarios = this.#tests.flatMap(({ trials: { test } }) =>
-      test.spec.trial?.command === undefined ? test.spec.workload : [],
+      test.spec.workload === commandWorkload ? [] : test.spec.workload,
     );
     const subject =
       scenarios.length === 0

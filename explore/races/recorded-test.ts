@@ -7,6 +7,7 @@ import { resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
 import type { HttpRequest } from '../../harness/races/http-messages.ts';
 import { requestNameOf } from '../../harness/races/names.ts';
 import type { Background, KeyedChange, RecordedRequest, Recording } from '../../harness/races/trial.ts';
+import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { plural } from '../../history/display.ts';
 import type { Trials } from './trials.ts';
 
@@ -117,8 +118,8 @@ function explainNoRequests(isCommand: boolean, { directStatements }: Recording):
 
 /** Resolves with a message for the user if the test cannot be used. */
 export async function recordTest(trials: Trials, ignored: readonly string[]): Promise<RecordedTest | string> {
-  const { trial, workload } = trials.test.spec;
-  const isCommand = trial?.command !== undefined;
+  const { workload } = trials.test.spec;
+  const isCommand = workload === commandWorkload;
   const subject = isCommand ? 'The test command' : `The scenario ${workload}`;
   const { recording: first, ...report } = await trials.record();
   const failure = report.exit ?? report.failure ?? report.brokenRules?.reason;

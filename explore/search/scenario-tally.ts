@@ -1,5 +1,7 @@
 /** Combines the verdicts of a search's scenarios, because some conclusions need more than one run. */
+
 import { getOrInsert } from '../../checkers/group-by.ts';
+import { nameScenario } from '../../harness/scenarios/scenario.ts';
 import { ScenarioErrors } from '../../harness/scenarios/scenario-errors.ts';
 import type { ScenarioGap, ScenarioVerdict } from '../../harness/scenarios/scenario-result.ts';
 import { hasFaults, type TestSpec } from '../../harness/spec/spec.ts';
@@ -64,10 +66,12 @@ export class ScenarioTally {
   /** The reasons why finding nothing is inconclusive, one clause each. */
   get doubts(): readonly string[] {
     return [...this.#byName].flatMap(([name, { hasTestError, hasUnexplainedRun, isUnanswered, errors }]) => [
-      ...(hasTestError ? [`the scenario ${name} has an error`] : []),
-      ...(isUnanswered ? [`every request of the scenario ${name} got a 404, a server error, or no reply`] : []),
-      ...(hasUnexplainedRun ? [`a run of the scenario ${name} failed in a way that its faults may not explain`] : []),
-      ...(errors.hasSuspects ? [`the scenario ${name} threw an error, and no comparable run passed`] : []),
+      ...(hasTestError ? [`the ${nameScenario(name)} has an error`] : []),
+      ...(isUnanswered ? [`every request of the ${nameScenario(name)} got a 404, a server error, or no reply`] : []),
+      ...(hasUnexplainedRun
+        ? [`a run of the ${nameScenario(name)} failed in a way that its faults may not explain`]
+        : []),
+      ...(errors.hasSuspects ? [`the ${nameScenario(name)} threw an error, and no comparable run passed`] : []),
     ]);
   }
 

@@ -379,7 +379,7 @@ const permissiveOptions = [
 const releaseOptions = [flagOf('programDir'), flagOf('image'), flagOf('dockerfile')];
 
 /** Without these options, a scenario would be checked by other rules. */
-const scenarioOptions = [flagOf('faultsUntil'), flagOf('failOnError')];
+const scenarioOptions = [flagOf('faultsUntil'), flagOf('failOnError'), flagOf('test')];
 
 const withoutOptions = (spec: TestSpec): readonly TestSpec[] =>
   Object.keys(spec.options)

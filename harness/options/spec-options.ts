@@ -54,6 +54,7 @@ export const specOptionTypes = {
   coldStart: types.flag,
   paranoid: types.flag,
   client: types.text,
+  test: types.text,
   burstAt: types.times,
   balance: types.oneOf(balancePolicies),
   latencyMs: { ...types.numberBetween('milliseconds', 0, 60_000), name: 'milliseconds' },

@@ -12,17 +12,12 @@ import type { HttpRequest } from './http-messages.ts';
 import type { HoldPoint } from './results.ts';
 
 export interface Trial {
-  /** The shell command that runs in place of a scenario. */
-  readonly command?: string | undefined;
   /** The seed of the test's own random numbers. It is the same in all trials, so that the test sends the same requests. */
   readonly testSeed: number;
   /** Whether a recording goes on after the test, to see what the application does by itself. */
   readonly watchesIdle?: boolean;
   readonly experiment?: Experiment;
 }
-
-/** The workload of trials that have a command. */
-export const commandWorkload = 'test-command';
 
 /**
  * The place of a request in a test: the number of requests up to it that may write, and the number of others since the last

@@ -402,7 +402,8 @@ export function reproduceCommand(unmasked: TestSpec): string {
 export function optionsOf(spec: TestSpec): readonly (readonly [name: string, value: string | number | true])[] {
   const defaults =
     spec.program === undefined ? defaultSpec(spec.target, spec.workload, spec.seed, spec.nodes) : programDefaults(spec);
-  const options: [string, string | number | true][] = [['workload', spec.workload]];
+  const options: [string, string | number | true][] =
+    specOptions(spec).test === undefined ? [['workload', spec.workload]] : [];
   const add = (option: string, value: string | number, differs: boolean): void => {
     if (differs || spec.schedule?.options.includes(option)) options.push([option, value]);
   };

@@ -6,6 +6,9 @@ import { countFaults } from '../../checkers/properties/faults.ts';
 import { connectivityOf } from '../../checkers/properties/majorities.ts';
 import type { History } from '../../history/history.ts';
 
+/** The header with which a test command declares that it handles the failure of a request, as `attempt` does in a scenario. */
+export const attemptHeader = 'Ftest-Attempt';
+
 /** A request of the scenario that failed. */
 export type FailedRequest = {
   /** A clause such as `POST /orders got 503`. */
@@ -23,10 +26,12 @@ export interface ScenarioError {
   /**
    * Absent for a failed expectation and for a network error. `prepare` is any error in `prepare`, and `test` is one that the
    * application cannot cause. An HTTP client throws a `reply` because of a status. A TypeError or the like is `unexpected`.
-   * `hold` replaces the outcome if a hold was not reached, or not released in time.
+   * `hold` replaces the outcome if a hold was not reached, or not released in time. `command` is the failure of a test command.
    */
-  readonly kind?: 'prepare' | 'test' | 'reply' | 'unexpected' | 'hold' | undefined;
-  /** A request that failed just before the error. */
+  readonly kind?: 'prepare' | 'test' | 'reply' | 'unexpected' | 'hold' | 'command' | undefined;
+  /** A connection of a test command that was open while faults could occur, and whose errors ftest cannot see. */
+  readonly unwatchedConnection?: string;
+  /** A request that failed just before the error. For a test command, the first that failed and was not an attempt. */
   readonly lastFailure?: FailedRequest;
   /** The last request before `eventually` that got a server error or no reply. */
   readonly earlierFailure?: FailedRequest;
@@ -116,6 +121,10 @@ function checkScenario(history: History, nodeIds: readonly string[]): ScenarioVe
     return unknown(`${location === undefined ? '' : `${location}: `}${error}${note}`);
   }
   if (kind === 'test') return { ...unknown(`the test has an error${place}: ${error}`), isTestError: true };
+  if (kind === 'command')
+    return (
+      checkCommand(details, String(error), faultsEndNs) ?? { ...violation, reason: `The test command failed: ${error}` }
+    );
   if (isNetworkError) {
     const reason = `the scenario did not catch a network error${place} (${error})`;
     return (lastFailure?.startNs ?? history.time(completion)) <= faultsEndNs + aftermathNs
@@ -149,6 +158,24 @@ function checkScenario(history: History, nodeIds: readonly string[]): ScenarioVe
     ),
     ifOthersPass: { ...violation, ...advice },
   };
+}
+
+/** An exit code does not say why a command failed. Returns the verdict if a fault or a network error may be the reason. */
+function checkCommand(
+  { isNetworkError, lastFailure, unwatchedConnection }: ScenarioError,
+  error: string,
+  faultsEndNs: number,
+): ScenarioVerdict | undefined {
+  const failed = `the test failed (${error})`;
+  const advice = `If the test handles that, send such requests with the header ${attemptHeader}: 1`;
+  if (lastFailure !== undefined && lastFailure.startNs <= faultsEndNs + aftermathNs)
+    return unknown(`${failed} after ${lastFailure.text}, which faults can cause. ${advice}`);
+  if (isNetworkError)
+    return unexplained(`${failed} after ${lastFailure?.text}, although no fault was active. ${advice}`);
+  if (unwatchedConnection === undefined || faultsEndNs === Number.NEGATIVE_INFINITY) return undefined;
+  return unknown(
+    `${failed}, and a fault may have broken its ${unwatchedConnection}. Use such connections only before /prepared or after /eventually, or query through /sql`,
+  );
 }
 
 /** A fault that has ended causes a refusal only by way of another request that it broke, such as a log-in. */

@@ -71,6 +71,13 @@ export type Scenario = (context: ScenarioContext) => unknown;
 /** The service of all scenarios, and the name of their ops and their checker. */
 export const scenarioService = 'scenario';
 
+/** The workload of a test with `--test`, and the name of the command's log. */
+export const commandWorkload = 'test-command';
+
+/** Returns a phrase such as `scenario checkout` or `test command`. */
+export const nameScenario = (workload: string): string =>
+  workload === commandWorkload ? 'test command' : `scenario ${workload}`;
+
 /** The value of an `ok` op: the fault to inject, a request to heal all faults, either end of `prepare`, or the end of the scenario. */
 export type ScenarioStep = { readonly inject: string } | 'heal' | 'prepare' | 'prepared' | 'passed';
 

@@ -1,9 +1,9 @@
 /** The secrets in a spec, which ftest neither stores nor prints. */
-import { flagOf } from '../options/spec-options.ts';
+import { flagOf, specOptions } from '../options/spec-options.ts';
 import { SpecError, type TestSpec } from '../spec/spec.ts';
 import { registerCommand, registerEnvironment, secretMask, withSecretsMasked } from './secrets.ts';
 
-const freeTextFlags = [flagOf('client'), flagOf('targetOption'), flagOf('upgradeTo')];
+const freeTextFlags = [flagOf('client'), flagOf('test'), flagOf('targetOption'), flagOf('upgradeTo')];
 
 /**
  * Returns the options that hold free text. Names and paths are never masked, so that a stored run can be repeated even
@@ -14,6 +14,7 @@ const freeTextOf = ({ options }: TestSpec): Readonly<Record<string, string>> =>
 
 export function registerSecretsOf(spec: TestSpec): void {
   registerEnvironment(freeTextOf(spec));
+  registerCommand(specOptions(spec).test ?? '');
   registerCommand(spec.program?.args ?? []);
 }
 
@@ -34,7 +35,7 @@ export function checkUnmasked(spec: TestSpec): void {
   const [name] = texts.find(([, text]) => text.includes(secretMask)) ?? [];
   if (name === undefined) return;
   const advice =
-    name === 'client'
+    name === 'client' || name === 'test'
       ? 'give it again with the real value'
       : "put the real value into the run's reproduce command or schedule file, and run that";
   throw SpecError.missingValue(`--${name} has ${secretMask} in place of a secret: ${advice}`);

@@ -8,7 +8,7 @@ import type { Guarantee, Moment, NodeSystem, Trigger } from '../../node-contract
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import type { Generator } from '../generators/generator.ts';
 import { observed } from '../generators/ops.ts';
-import { commandWorkload } from '../races/trial.ts';
+import { specOptions } from '../options/spec-options.ts';
 import {
   asWarning,
   availabilityOf,
@@ -21,6 +21,7 @@ import {
 } from '../results/run-checkers.ts';
 import type { Announce, Runtime } from '../run/interfaces.ts';
 import { healPhase, scheduledRun, wholeRun } from '../run/run-generator.ts';
+import { commandWorkload } from '../scenarios/scenario.ts';
 import { defineScenario } from '../scenarios/workload.ts';
 import { type ScheduledHold, scheduledHoldsOf } from '../schedule/hold-syntax.ts';
 import { scheduledOps } from '../schedule/op-syntax.ts';
@@ -189,10 +190,12 @@ function triggersOf(system: TestedSystem, spec: TestSpec, names: readonly string
   return [...declared, ...serverTriggersOf(system, spec, others).map(triggerWithBothNames)];
 }
 
-/** The test command of `races` takes the place of a scenario. */
-function workloadOf({ workload, trial }: TestSpec, { workloads }: Registry): Workload {
-  const isCommand = trial !== undefined && workload === commandWorkload;
-  return isCommand ? defineScenario(workload, () => {}) : lookUp('workload', workload, workloads);
+/** The runtime runs a test command in place of its scenario. Faults wait for the command as they wait for `prepare`. */
+function workloadOf(spec: TestSpec, { workloads }: Registry): Workload {
+  const isCommand = spec.workload === commandWorkload && (specOptions(spec).test ?? spec.trial) !== undefined;
+  return isCommand
+    ? defineScenario(commandWorkload, ({ prepare }) => prepare(() => {}))
+    : lookUp('workload', spec.workload, workloads);
 }
 
 function withSimulator(spec: TestSpec, { kind }: TestedSystem): TestSpec {

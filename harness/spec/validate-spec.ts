@@ -1,6 +1,7 @@
 import type { Target } from '../../node-contract/system.ts';
 import { orList } from '../diagnostics/did-you-mean.ts';
 import { balanceOf, budgetOf, firstFlagSet, specOptions } from '../options/spec-options.ts';
+import { commandWorkload } from '../scenarios/scenario.ts';
 import { namedImage } from '../systems/container-system.ts';
 import { checkHaproxy } from '../systems/haproxy.ts';
 import { checkStack, testCommands } from '../systems/stack.ts';
@@ -38,7 +39,8 @@ export function checkCombination(
   checkBudget(system, spec, nemeses);
   checkBalance(spec, workload, exclusive);
   if (balanceOf(spec) === 'haproxy') checkHaproxy(system, spec);
-  const { client } = specOptions(spec);
+  const { client, test } = specOptions(spec);
+  if (test !== undefined) checkTestCommand(spec, system, test);
   if (client !== undefined) checkClientCommand(system, workload, client);
   else if (workload.scenario !== undefined) {
     if (system.kind !== 'server')
@@ -160,6 +162,14 @@ function checkSimulatedProgram(spec: TestSpec): void {
     const what = spec.schedule?.steps === undefined ? '--paranoid' : 'a schedule with steps';
     throw SpecError.unsupported(`${what} applies only to state machines, and ${spec.target} is a program`);
   }
+}
+
+function checkTestCommand(spec: TestSpec, system: TestedSystem, command: string): void {
+  if (system.kind !== 'server')
+    throw SpecError.unsupported(`--test needs servers that ftest starts, but ${system.name} is not such a target`);
+  if (command.trim() === '') throw SpecError.missingValue('--test needs a command');
+  const other = spec.workload === commandWorkload ? firstFlagSet(spec, 'client', 'tls') : 'workload';
+  if (other !== undefined) throw SpecError.conflict(`--test and --${other} cannot be combined`);
 }
 
 /** A `--client` can implement any service, but it needs a server to connect to. */

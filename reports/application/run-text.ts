@@ -4,6 +4,7 @@ import type { ResultRows } from '../../harness/causes/application-trace.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
 import { describeActivity, testsApplication } from '../../harness/results/activity.ts';
 import type { Results } from '../../harness/results/results.ts';
+import { nameScenario } from '../../harness/scenarios/scenario.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { displayList, displayMs, plural } from '../../history/display.ts';
@@ -26,7 +27,7 @@ export function describeTest(spec: TestSpec): readonly string[] {
   const { audit } = specOptions(spec);
   return [
     target,
-    isScenario && workload !== 'scenario' ? `scenario ${workload}` : workload,
+    isScenario && workload !== 'scenario' ? nameScenario(workload) : workload,
     ...(audit === undefined ? [] : [`audit ${audit}`]),
     ...(nemesis.length === 0 ? [] : [`faults ${displayList(nemesis)}`]),
   ];
@@ -46,7 +47,8 @@ export const describeTime = ({ runtime, simulatedMs, wallMs }: Results): string 
 /** The headline of a valid run, without a final period. */
 export function describePass({ results, spec }: ApplicationRun): string {
   const faults = faultCounts(results.faults);
-  const subject = specOptions(spec).audit === undefined ? 'The scenario' : 'The scenario and the audit';
+  const { audit, test } = specOptions(spec);
+  const subject = `The ${test === undefined ? 'scenario' : 'test command'}${audit === undefined ? '' : ' and the audit'}`;
   return `${subject} passed ${faults.length === 0 ? 'without faults' : `with ${displayList(faults)}`}`;
 }
 

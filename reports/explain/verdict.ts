@@ -10,6 +10,7 @@ import type { SetFullVerdict } from '../../checkers/properties/set-full.ts';
 import type { TotalQueueVerdict } from '../../checkers/properties/total-queue.ts';
 import type { Evidence, TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
 import type { Results } from '../../harness/results/results.ts';
+import { nameScenario } from '../../harness/scenarios/scenario.ts';
 import { faultDescriptors } from '../../harness/spec/fault.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { displayCount, displayList, displayMs, displayText, displayValue, plural } from '../../history/display.ts';
@@ -259,7 +260,7 @@ export function describeRun(results: Results, spec: TestSpec): string {
   const location = runtimePhrases[results.runtime];
   const bug = results.bug === null ? '' : ` with the bug ${results.bug}`;
   if (spec.isScenario)
-    return `${results.target}${bug} ran the scenario ${results.workload} ${location}, with ${describeFaults(results.faults)}`;
+    return `${results.target}${bug} ran the ${nameScenario(results.workload)} ${location}, with ${describeFaults(results.faults)}`;
   const load =
     spec.schedule?.ops === undefined
       ? `for ${displayMs(spec.timeLimitMs)} at ${spec.rate} ops/s`

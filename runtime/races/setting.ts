@@ -12,7 +12,7 @@ export interface TrialSetting {
   readonly trial: Trial;
   readonly test: Test;
   readonly system: ContainerSystem;
-  /** The user's scenario. It is not used if the trial has a command. */
+  /** The user's scenario. It is not used if the test has a command. */
   readonly scenario: Scenario;
   /** The context of the scenario as which the whole trial runs. */
   readonly context: ScenarioContext;

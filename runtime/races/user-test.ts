@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { locationOf } from '../../harness/diagnostics/error-location.ts';
+import { specOptions } from '../../harness/options/spec-options.ts';
 import type { ScenarioContext } from '../../harness/scenarios/scenario.ts';
 import { defaultRole, type NamedNode, nodesNamed } from '../cluster/addresses.ts';
 import { messageOf } from '../scenarios/outcome.ts';
@@ -47,7 +48,7 @@ export class UserTest {
   /** Resolves with the reason why the test failed, or with undefined if it passed. */
   async run(): Promise<string | undefined> {
     this.#urls = await listenForTest(this.#proxy, this.#setting);
-    const { command } = this.#setting.trial;
+    const { test: command } = specOptions(this.#setting.test.spec);
     const ended = command === undefined ? this.#runScenario() : this.#runCommand(command);
     const failure = await Promise.race([ended, this.#proxy.failure]);
     await this.#proxy.idle;

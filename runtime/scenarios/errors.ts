@@ -1,4 +1,5 @@
 /** Classifies the errors that a scenario throws. */
+import type { ScenarioError } from '../../harness/scenarios/scenario-result.ts';
 import { sqlStateOf } from '../../harness/sql/postgres-client.ts';
 
 /** A wrong use of the scenario's context. It says nothing about the application. */
@@ -14,6 +15,20 @@ export class StillFailing extends Error {
   constructor(message: string, lastError: unknown) {
     super(message);
     this.lastError = lastError;
+  }
+}
+
+/** The end of a test command that has not passed. */
+export class CommandFailed extends Error {
+  override readonly name = 'CommandFailed';
+  readonly details: ScenarioError;
+  /** The last lines that it printed. */
+  readonly output: readonly string[];
+
+  constructor(message: string, details: ScenarioError, output: readonly string[]) {
+    super(message);
+    this.details = details;
+    this.output = output;
   }
 }
 

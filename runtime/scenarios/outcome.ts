@@ -8,7 +8,14 @@ import type { FailedRequest, ScenarioError } from '../../harness/scenarios/scena
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import { truncate } from '../../history/display.ts';
 import { describeError } from '../with-timeout.ts';
-import { errorStatusOf, isNetworkError, isTestError, isUnexpectedError, StillFailing } from './errors.ts';
+import {
+  CommandFailed,
+  errorStatusOf,
+  isNetworkError,
+  isTestError,
+  isUnexpectedError,
+  StillFailing,
+} from './errors.ts';
 import type { RequestWatch } from './request-watch.ts';
 
 export type Outcome = Pick<Completion, 'type' | 'value' | 'error'>;
@@ -24,6 +31,11 @@ export interface Circumstances {
 }
 
 export function outcomeOf(error: unknown, { watch, isPreparing, healedNs }: Circumstances): Outcome {
+  if (error instanceof CommandFailed) {
+    const { kind, lastFailure, unwatchedConnection } = error.details;
+    const isCertain = kind === 'command' && (lastFailure ?? unwatchedConnection) === undefined;
+    return { type: isCertain ? 'fail' : 'info', value: { ...error.details }, error: messageOf(error) };
+  }
   const hasExpired = error instanceof StillFailing;
   const kind = isPreparing ? 'prepare' : kindOf(error, watch.requests);
   const location = (hasExpired ? locationOf(error.lastError) : undefined) ?? locationOf(error);

@@ -99,7 +99,7 @@ export class ScenarioRunner {
     this.#skippedStatements = options.holds.statements;
     this.#holds = new ScenarioHolds(options.holds);
     this.#requests = new RequestWatch(
-      () => this.#nowNs,
+      () => this.nowNs,
       () => !this.#hasEnded && options.scope.isCurrent(),
       options.signal,
     );
@@ -142,7 +142,8 @@ export class ScenarioRunner {
     return Math.max(0, this.#options.holds.statements - this.#skippedStatements);
   }
 
-  get #nowNs(): number {
+  /** The nanoseconds since the run began. */
+  get nowNs(): number {
     return machineNs() - (this.#begunNs ?? 0);
   }
 
@@ -258,7 +259,7 @@ export class ScenarioRunner {
     this.#checked(() => checkFunction('prepare', work));
     this.#preparation ??= {
       calls: 0,
-      startNs: this.#nowNs,
+      startNs: this.nowNs,
       statements: this.#statements,
       begun: this.#request('prepare'),
     };
@@ -280,7 +281,7 @@ export class ScenarioRunner {
     this.#options.holds.isSchedulePaused = false;
     this.#requests.forgetSince(preparation.startNs);
     this.#skippedStatements += this.#statements - preparation.statements;
-    this.#preparedNs = this.#nowNs;
+    this.#preparedNs = this.nowNs;
     this.#eventuallyNs = undefined;
     this.#healedNs = undefined;
     await this.#request('prepared');
@@ -318,8 +319,8 @@ export class ScenarioRunner {
     const options = readEventuallyOptions(givenOptions);
     for (const [name] of options.unknown)
       this.#warnings.add(`eventually ignored the unknown option ${name}${at(callSite)}. Its only option is withinMs.`);
-    this.#eventuallyNs ??= this.#nowNs;
-    this.#healedNs ??= this.#nowNs;
+    this.#eventuallyNs ??= this.nowNs;
+    this.#healedNs ??= this.nowNs;
     // TCP backs off for about as long as a fault lasted.
     const faultsMs = Math.max(test.spec.timeLimitMs, Math.round((this.#eventuallyNs - this.#preparedNs) / nsPerMs));
     const withinMs = options.withinMs ?? 2 * recoveryMsOf(test.system) + faultsMs;

@@ -6,7 +6,7 @@ import { maskCode } from '../../harness/secrets/code-secrets.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import { truncate } from '../../history/display.ts';
 import { describeError } from '../with-timeout.ts';
-import { StillFailing } from './errors.ts';
+import { CommandFailed, StillFailing } from './errors.ts';
 
 const lengthMax = 8000;
 
@@ -16,7 +16,15 @@ export function wholeMessageOf(error: unknown): string {
   return truncate(text.replace(/\n.*/s, maskCode), lengthMax);
 }
 
+function withOutput({ message, output }: CommandFailed): string {
+  if (output.length === 0) return `${message}, without output`;
+  // A test runner prints its summary last.
+  const tail = output.join('\n').slice(message.length + 100 - lengthMax);
+  return `${message}. Its output ends with:\n${tail}`;
+}
+
 function withDiff(error: unknown): string {
+  if (error instanceof CommandFailed) return withOutput(error);
   if (!(error instanceof StillFailing)) return `${describeError(error).trim()}${diffOf(error)}`;
   const last = withDiff(error.lastError);
   const ending = error.message.slice(describeError(error.lastError).trim().length).trim();

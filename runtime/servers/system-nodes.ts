@@ -7,7 +7,7 @@ import { requestLog } from '../../harness/recording/program-steps.ts';
 import { assertionsToStderr } from '../../harness/results/assertions.ts';
 import { dependenciesOf } from '../../harness/results/node-exits.ts';
 import type { Completion, Execution, NodeExit, Server } from '../../harness/run/interfaces.ts';
-import type { Scenario } from '../../harness/scenarios/scenario.ts';
+import { commandWorkload, type Scenario } from '../../harness/scenarios/scenario.ts';
 import { registerCommand, registerEnvironment, withSecretsMasked } from '../../harness/secrets/secrets.ts';
 import { type Fault, isClockFault } from '../../harness/spec/fault.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
@@ -50,6 +50,7 @@ import { needsProxy } from '../refusals.ts';
 import { ClockJumps } from '../scenarios/clock-jumps.ts';
 import { ScenarioRunner } from '../scenarios/runner.ts';
 import { RealScope, type ScenarioScope } from '../scenarios/scope.ts';
+import { CommandScenario } from '../user-tests/command-scenario.ts';
 import { describeError } from '../with-timeout.ts';
 import { type Certificates, credentialFilesOf, makeCertificates } from './certificates.ts';
 import { ClientCommand, clientLog } from './client-command.ts';
@@ -306,14 +307,25 @@ export class SystemNodes implements Hosting {
     const { scenarioScope: scope = new RealScope(), startClient = startHere } = this.#maker;
     const parts = { test: this.#test, scenario, nodes: this.namedNodes, holds: this.holds, scope };
     const options = { ...parts, clockJumps: this.#clockJumps, signal: this.#closing.signal };
+    const running = { ...parts, system: this.#system, startClient };
     const { trial } = this.#test.spec;
-    if (trial === undefined) return new ScenarioRunner({ ...options, onCounts: this.#callbacks?.counted });
-    return new ScenarioRunner({
+    if (trial !== undefined) {
+      const performTrial: Scenario = async (context) => {
+        this.#trialReport = await runTrial({ ...running, trial, context });
+      };
+      return new ScenarioRunner({ ...options, scenario: performTrial });
+    }
+    const { test: command } = specOptions(this.#test.spec);
+    const log = (line: string): void => this.#callbacks?.log({ id: commandWorkload }, line);
+    const runner: ScenarioRunner = new ScenarioRunner({
       ...options,
-      scenario: async (context) => {
-        this.#trialReport = await runTrial({ ...parts, trial, context, system: this.#system, startClient });
-      },
+      ...(command !== undefined && {
+        scenario: (context) =>
+          new CommandScenario({ ...running, context, log, nowNs: () => runner.nowNs }).run(command),
+      }),
+      onCounts: this.#callbacks?.counted,
     });
+    return runner;
   }
 
   faultBegins(fault: Fault): void {

@@ -60,8 +60,12 @@ export class Application {
     return copies[copy % copies.length] as NamedNode;
   }
 
-  /** Uses a new connection. Resolves with undefined if there is no complete response. */
-  send(request: HttpRequest, { host, ports } = this.nodeFor(request)): Promise<HttpResponse | undefined> {
+  /** Uses a new connection. Resolves with undefined if there is no complete response before `signal` aborts. */
+  send(
+    request: HttpRequest,
+    { host, ports } = this.nodeFor(request),
+    signal?: AbortSignal,
+  ): Promise<HttpResponse | undefined> {
     const { method, path, body } = request;
     const hasLength = body !== '' || !['GET', 'HEAD'].includes(method);
     const headers = [
@@ -69,7 +73,7 @@ export class Application {
       ...(hasLength ? [['Content-Length', String(body.length)]] : []),
     ].flat();
     return new Promise((resolve) => {
-      const outgoing = startRequest({ host, port: ports[request.port], method, path, headers, agent: false });
+      const outgoing = startRequest({ host, port: ports[request.port], method, path, headers, agent: false, signal });
       const finish = (response?: HttpResponse): void => {
         clearTimeout(timer);
         outgoing.destroy();

@@ -15,6 +15,8 @@ export type RequestHandler = (
   request: HttpRequest,
   position: Position,
   respond: (response: HttpResponse | undefined) => void,
+  /** Aborts if the test closes the connection before it has the response. */
+  abandoned: AbortSignal,
 ) => Promise<void>;
 
 const isSafe = (request: HttpRequest): boolean =>
@@ -38,6 +40,8 @@ function tunnel(client: Duplex, { host, ports }: NamedNode, port: number, start 
 export class TestProxy {
   /** Rejects if a handler does. */
   readonly failure: Promise<never>;
+  /** Called for each connection whose bytes pass unseen, with a phrase such as `connection to db1`. */
+  onTunnel: ((client: Duplex, name: string) => void) | undefined;
   readonly #handle: RequestHandler;
   readonly #sockets = new Set<Socket>();
   readonly #servers: Server[] = [];
@@ -65,7 +69,7 @@ export class TestProxy {
     const options = { keepAliveTimeout: 0, requestTimeout: 0, maxHeaderSize: 2 ** 20 };
     const server = http.createServer(options, (incoming, outgoing) => {
       if (incoming.method === 'GET' && incoming.headers.accept === 'text/event-stream')
-        tunnel(incoming.socket, node, port, headOf(incoming));
+        this.#tunnel(incoming.socket, node, port, headOf(incoming));
       else
         this.#receive({ role, port }, incoming, outgoing).catch(
           (error) => error instanceof RangeError && this.#fail(error),
@@ -73,27 +77,33 @@ export class TestProxy {
     });
     server.on('upgrade', (incoming, socket, rest) => {
       const start = headOf(incoming) + rest.toString('latin1');
-      if (incoming.headers.upgrade !== 'h2c') return tunnel(socket, node, port, start);
+      if (incoming.headers.upgrade !== 'h2c') return this.#tunnel(socket, node, port, start);
       // Java's client offers HTTP/2 with every ordinary request.
       socket.unshift(Buffer.from(start.replace(/^upgrade:.*\r\n/im, ''), 'latin1'));
       server.emit('connection', socket);
     });
-    return `http://localhost:${await this.#listen(server, localPort)}`;
+    return `http://localhost:${await this.listen(server, localPort)}`;
   }
 
-  /** Makes a database reachable on its usual port. */
-  async forward(node: NamedNode, port: number): Promise<void> {
-    await this.#listen(
-      net.createServer({ noDelay: true }, (socket) => tunnel(socket, node, port)),
-      port,
+  /** Makes a database reachable on localhost, and resolves with the local port. */
+  forward(node: NamedNode, port: number, localPort: number): Promise<number> {
+    return this.listen(
+      net.createServer({ noDelay: true }, (socket) => this.#tunnel(socket, node, port)),
+      localPort,
     );
   }
 
-  async #listen(server: Server, port: number): Promise<number> {
+  /** Starts a server on localhost that ends with the proxy, and resolves with its port. */
+  async listen(server: Server, port: number): Promise<number> {
     this.#servers.push(server);
     server.on('connection', (socket) => this.#sockets.add(socket.on('close', () => this.#sockets.delete(socket))));
     await once(server.listen(port, '127.0.0.1'), 'listening');
     return (server.address() as AddressInfo).port;
+  }
+
+  #tunnel(client: Duplex, node: NamedNode, port: number, start?: string): void {
+    this.onTunnel?.(client, `${start === undefined ? 'connection to' : 'stream from'} ${node.node}`);
+    tunnel(client, node, port, start);
   }
 
   async #receive(
@@ -110,6 +120,8 @@ export class TestProxy {
       if (response === undefined) outgoing.destroy();
       else outgoing.writeHead(response.status, response.headers.flat()).end(Buffer.from(response.body, 'latin1'));
     };
-    this.#queue = this.#queue.then(() => this.#handle(request, position, respond)).catch(this.#fail);
+    const abandoned = new AbortController();
+    outgoing.on('close', () => outgoing.writableEnded || abandoned.abort());
+    this.#queue = this.#queue.then(() => this.#handle(request, position, respond, abandoned.signal)).catch(this.#fail);
   }
 }

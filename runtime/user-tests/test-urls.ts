@@ -28,12 +28,27 @@ export async function listenForTest(proxy: TestProxy, { nodes, system, test }: R
     for (const port of system.clientPortsOf?.(node.node) ?? system.clientPorts) {
       const isFree = hasOwnMachine && !takenPorts.has(port);
       takenPorts.add(port);
-      if (url !== undefined && isFree) await proxy.forward(node, port);
-      const reachedAt = url ?? (await proxy.serve(role, node, port, isFree ? port : 0));
+      const localPort = isFree ? port : 0;
+      const reachedAt =
+        url === undefined
+          ? await proxy.serve(role, node, port, localPort)
+          : await databaseUrl(proxy, { ...node, url }, port, localPort);
       if (!urls.has(role)) urls.set(role, reachedAt);
     }
   }
   return urls;
+}
+
+/** The URL names the proxy only if that watches connections. */
+async function databaseUrl(
+  proxy: TestProxy,
+  node: NamedNode & { readonly url: string },
+  port: number,
+  localPort: number,
+): Promise<string> {
+  const isWatched = proxy.onTunnel !== undefined;
+  const forwarded = isWatched || localPort !== 0 ? await proxy.forward(node, port, localPort) : undefined;
+  return isWatched ? Object.assign(new URL(node.url), { host: `127.0.0.1:${forwarded}` }).href : node.url;
 }
 
 export function variablesOf(byName: TestUrls): Record<string, string> {
