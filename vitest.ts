@@ -11,13 +11,12 @@ import type { Verdict } from './checkers/checker.ts';
 import type { Model } from './checkers/models/model.ts';
 import { casRegister } from './checkers/models/register.ts';
 import { type CheckHistoryOptions, type CheckTransactionsOptions, check } from './engine/check/check.ts';
-import { describeFailure, describeRaces } from './engine/fault-test.ts';
-import { withDefaults } from './engine/options/table.ts';
 import type { RacesOptions } from './engine/races/races.ts';
 import type { TestedRun } from './engine/runs/perform.ts';
-import type { RunOptions, RunSpec } from './engine/runs/run.ts';
-import type { Scenario, ScenarioContext } from './harness/scenarios/scenario.ts';
-import { defineScenario } from './harness/scenarios/workload.ts';
+import type { RunOptions } from './engine/runs/run.ts';
+import { withOwnExpectations } from './engine/test-runners/expectations.ts';
+import { type FaultTest, type ScenarioTest, testFunctionsFor } from './engine/test-runners/test-functions.ts';
+import type { Scenario } from './harness/scenarios/scenario.ts';
 import { History } from './history/history.ts';
 import type { Body } from './node-contract/message.ts';
 import type { Description } from './node-contract/node.ts';
@@ -25,12 +24,7 @@ import { evidenceOf } from './reports/explain/verdict.ts';
 import { renderSummary } from './reports/terminal/terminal.ts';
 
 export { casRegister, register } from './checkers/models/register.ts';
-
-/** The options of `faultTest`: those of `run`, and the number of runs. */
-export interface FaultTest<State, Config, B extends Body, D extends Description> extends RunSpec<State, Config, B, D> {
-  /** The number of runs, with consecutive seeds from `seed`. Default: 1. */
-  readonly runs?: number;
-}
+export type { FaultTest, ScenarioTest } from './engine/test-runners/test-functions.ts';
 
 /** The options of `toBeValid` for a history, which are the same as for `check`. */
 export type HistoryOptions = CheckHistoryOptions | CheckTransactionsOptions;
@@ -47,16 +41,16 @@ declare module 'vitest' {
   interface Matchers<T = any> extends FaultMatchers<T> {}
 }
 
-/** The time allowed for a run's start-up, recovery, and checking. */
-const graceMs = 120_000;
-
-/** The time allowed for recording the tests, which precedes the time limit of a search for races. */
-const recordingMs = 900_000;
-
-/** The longest time that shrinking a failure may take. */
-const shrinkForMs = 30_000;
-
-const onWarning = (warning: string): void => console.warn(`ftest: ${warning}`);
+const tests = testFunctionsFor({
+  register(name, timeoutMs, perform) {
+    test(name, { timeout: timeoutMs }, async ({ signal, task }) => {
+      const adapt = (scenario: Scenario): Scenario =>
+        withOwnExpectations(scenario, expect, (work) => throwingSoftFailures(task, work));
+      const failure = await perform({ signal, adapt });
+      if (failure !== undefined) expect.fail(failure);
+    });
+  },
+});
 
 /**
  * Registers a test that fails unless every run is valid. It stores the first failing run with its report and logs,
@@ -66,35 +60,12 @@ export function faultTest<State, Config, B extends Body, D extends Description>(
   name: string,
   options: FaultTest<State, Config, B, D> | (RunOptions<State, Config, B, D> & { readonly runs?: number }),
 ): void {
-  registerTest(name, options, () => options);
+  tests.faultTest(name, options);
 }
-
-function registerTest<State, Config, B extends Body, D extends Description>(
-  name: string,
-  { runs = 1, timeLimitMs = 60_000 }: { readonly runs?: number; readonly timeLimitMs?: number | undefined },
-  optionsFor: (context: TestContext) => RunOptions<State, Config, B, D>,
-): void {
-  const timeout = runs * (graceMs + timeLimitMs) + 2 * shrinkForMs;
-  test(name, { timeout: Math.min(timeout, 2 ** 31 - 1) }, async (context) => {
-    const failure = await describeFailure({ signal: context.signal, ...optionsFor(context) }, shrinkForMs, onWarning);
-    if (failure !== undefined) expect.fail(failure);
-  });
-}
-
-/** The options of `scenarioTest`: those of `faultTest`, without a workload. */
-export type ScenarioTest = Omit<FaultTest<unknown, unknown, Body, Description>, 'workload' | 'runs'> & {
-  /** The number of runs, with consecutive seeds from `seed`. Default: 20. */
-  readonly runs?: number;
-};
 
 /** Registers a test that runs a scenario once with each seed, and fails as `faultTest` does. */
 export function scenarioTest(name: string, options: ScenarioTest, scenario: Scenario): void {
-  const workload = defineScenario('scenario', scenario);
-  const withRuns = { ...options, runs: options.runs ?? 20 };
-  registerTest(name, withRuns, ({ task }) => ({
-    ...withRuns,
-    workload: { ...workload, scenario: withOwnExpectations(scenario, task) },
-  }));
+  tests.scenarioTest(name, options, scenario);
 }
 
 /**
@@ -102,38 +73,7 @@ export function scenarioTest(name: string, options: ScenarioTest, scenario: Scen
  * of the test command or the target's scenarios.
  */
 export function racesTest(name: string, options: RacesOptions, scenario?: Scenario): void {
-  const workload = scenario === undefined ? options.workload : defineScenario('scenario', scenario);
-  const { forMs } = withDefaults('races', { forMs: options.forMs });
-  test(name, { timeout: Number(forMs) + recordingMs }, async ({ signal }) => {
-    const failure = await describeRaces({ signal, ...options, workload }, onWarning);
-    if (failure !== undefined) expect.fail(failure);
-  });
-}
-
-/** Applies `expect.soft`, `expect.assertions`, and `expect.hasAssertions` to each run. Vitest applies them to the whole test. */
-function withOwnExpectations(scenario: Scenario, task: TestContext['task']): Scenario {
-  return async (context) => {
-    const callsBefore = expect.getState().assertionCalls;
-    const eventually: ScenarioContext['eventually'] = (check, options) => {
-      if (typeof check !== 'function') return context.eventually(check, options);
-      const { assertionCalls } = expect.getState();
-      return context.eventually(() => {
-        // The assertions of a check that is retried count once.
-        expect.setState({ assertionCalls });
-        return throwingSoftFailures(task, check);
-      }, options);
-    };
-    try {
-      await throwingSoftFailures(task, () => scenario({ ...context, eventually }));
-      const { assertionCalls, expectedAssertionsNumber, isExpectingAssertions } = expect.getState();
-      const calls = assertionCalls - callsBefore;
-      // A wrong count may be the test's error or the application's, so it is not an AssertionError.
-      if (calls !== (expectedAssertionsNumber ?? calls) || (isExpectingAssertions && calls === 0))
-        throw new RangeError(`expected ${expectedAssertionsNumber ?? 'some'} assertions in this run, but got ${calls}`);
-    } finally {
-      expect.setState({ expectedAssertionsNumber: null, isExpectingAssertions: false });
-    }
-  };
+  tests.racesTest(name, options, scenario);
 }
 
 /** Takes the failures of `expect.soft` during `work` from the test's result, and throws the first. */

@@ -1,4 +1,4 @@
-/** Implements `faultTest` and `racesTest` without depending on Vitest. */
+/** Implements `faultTest` and `racesTest` without depending on a test runner. */
 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

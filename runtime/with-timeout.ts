@@ -1,5 +1,7 @@
 /** Calls a target's callbacks with a timeout, because their promises may never settle. */
 
+import { isError } from '../harness/support/any-realm.ts';
+
 /** Calls `call`. If it has not settled after `limitMs`, aborts its signal and rejects. */
 export async function withTimeout<Answer>(
   limitMs: number,
@@ -23,7 +25,7 @@ export async function withTimeout<Answer>(
 
 /** Formats an error with its chain of causes, as in `fetch failed: read ECONNRESET`. */
 export function describeError(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
+  if (!isError(error)) return String(error);
   const text = error.message || (error as NodeJS.ErrnoException).code || error.name;
   return error.cause === undefined ? text : `${text}: ${describeError(error.cause)}`;
 }

@@ -3,7 +3,7 @@ import { anchorOf, code, wrapped } from './markdown.ts';
 
 /** The pages in docs/reference/api/, each with the source files that it covers. The first match applies. */
 const topics: Readonly<Record<string, RegExp>> = {
-  vitest: /^vitest/,
+  vitest: /^vitest|^engine\/test-runners/,
   assert: /^assert/,
   arbitraries: /^arbitraries/,
   checking: /^(checkers|harness\/scenarios\/scenario-result|history-check|engine\/check)/,

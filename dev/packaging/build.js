@@ -47,6 +47,8 @@ const bundles = [
     'index.ts',
     'arbitraries/index.ts',
     'vitest.ts',
+    'node-test.ts',
+    'engine/test-runners/outside-jest.ts',
   ],
   readdirSync(join(root, 'dev/bench'))
     .filter((name) => /^(?!.*\.test\.ts$).*\.ts$/.test(name))
@@ -226,6 +228,21 @@ async function buildAssertions() {
   await build({ ...common, format: 'cjs', outfile: 'dist/assert.cjs' });
 }
 
+/** Builds `ftest/jest` and `require('ftest')`. They run in Jest's sandbox, from which they load the other bundles. */
+async function buildCommonJsEntries() {
+  const common = {
+    ...forNode,
+    format: 'cjs',
+    external: ['@jest/globals'],
+    // `builtFile` expects to be in dist/engine/.
+    define: { 'import.meta.url': 'engineUrl' },
+    banner: { js: `'use strict';\nconst engineUrl = require('node:url').pathToFileURL(__dirname + '/engine/').href;` },
+  };
+  await build({ ...common, entryPoints: ['jest.ts'], outfile: 'dist/jest.cjs' });
+  const contents = "module.exports = require('./engine/test-runners/jest-sandbox.ts').loadLibrary();";
+  await build({ ...common, stdin: { contents, resolveDir: root }, outfile: 'dist/index.cjs' });
+}
+
 const isProgramsOnly = process.argv.includes('--programs');
 rmSync(dist, { recursive: true, force: true });
 if (!isProgramsOnly) declareTypes(root);
@@ -235,6 +252,7 @@ await buildScript('check', onlyCheck);
 await buildScript('run', onlyRun);
 inputs.push(...(await bundleDocker(root, 'dist/vendor/docker.cjs')));
 await buildAssertions();
+await buildCommonJsEntries();
 const buildHash = buildHashOf(root, [...inputs, 'assert.ts', ...supervisorSources(root)]);
 for (const [path, textOf] of outputs) {
   mkdirSync(dirname(path), { recursive: true });

@@ -1,12 +1,14 @@
 /** Extracts the message and the location from an error in the user's code, which jiti has compiled. */
+
 import { displayText } from '../../history/display.ts';
+import { isError } from '../support/any-realm.ts';
 
 /** The format of jiti's syntax errors: the message, then the location. */
 const parseError = /^ParseError: ([^\n]*?)\s*\n\s*(.+:\d+:\d+)\s*$/;
 
 /** Returns the first line of the error's message, without control characters. `Error` is named only on request. */
 export function reasonOf(error: unknown, includesClassName = false): string {
-  if (!(error instanceof Error)) return `${includesClassName ? '' : 'it threw '}${displayText(String(error))}`;
+  if (!isError(error)) return `${includesClassName ? '' : 'it threw '}${displayText(String(error))}`;
   const [, syntaxMessage] = parseError.exec(error.message) ?? [];
   if (syntaxMessage !== undefined) return displayText(syntaxMessage);
   const [line = ''] = error.message.split('\n');
@@ -22,7 +24,7 @@ const plainErrors = new Set(['Error', 'SpecError', 'BadInput', 'ModelMismatch'])
  * numbers but not columns.
  */
 export function locationOf(error: unknown): string | undefined {
-  if (!(error instanceof Error)) return undefined;
+  if (!isError(error)) return undefined;
   const parsed = parseError.exec(error.message)?.[2];
   const frames = (error.stack ?? '').matchAll(/^ +at (?:.*\()?((?:file:\/\/)?\/[^()]+:\d+):\d+\)?$/gm);
   const locations = [...frames].map(([, place]) => pathOf(place as string));

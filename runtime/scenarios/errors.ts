@@ -1,6 +1,8 @@
 /** Classifies the errors that a scenario throws. */
+
 import type { ScenarioError } from '../../harness/scenarios/scenario-result.ts';
 import { sqlStateOf } from '../../harness/sql/postgres-client.ts';
+import { isError } from '../../harness/support/any-realm.ts';
 
 /** A wrong use of the scenario's context. It says nothing about the application. */
 export class TestError extends Error {
@@ -55,11 +57,13 @@ const networkMessages = [
 
 /** Whether a connection was refused or broken, or a request timed out or was aborted. */
 export function isNetworkError(error: unknown): boolean {
-  if (!(error instanceof Error) || error instanceof StillFailing || error instanceof TestError) return false;
+  if (!isError(error) || error instanceof StillFailing || error instanceof TestError) return false;
   const { name, code = '', message, cause } = error as NodeJS.ErrnoException;
   // The message of a failed expectation may quote a network error.
   if (name === 'AssertionError') return false;
-  if (error instanceof AggregateError) return error.errors.length > 0 && error.errors.every(isNetworkError);
+  const { errors } = error as Partial<AggregateError>;
+  if (name === 'AggregateError' || error instanceof AggregateError)
+    return Boolean(errors?.length && errors.every(isNetworkError));
   return (
     /^(?:Timeout|Abort)Error$/.test(name) ||
     networkCodes.some((pattern) => pattern.test(code)) ||
@@ -80,11 +84,11 @@ const malformedQueryStates: readonly unknown[] = ['42601', '08P01'];
 
 /** Whether no behaviour of the application could have caused the error. */
 export const isTestError = (error: unknown): boolean =>
-  error instanceof Error &&
+  isError(error) &&
   (/^(?:Test|Reference|Spec)Error$/.test(error.name) || malformedQueryStates.includes(sqlStateOf(error)));
 
 /** Whether an error comes from the language, a parser, the operating system, or the database, and not from an expectation. */
 export const isUnexpectedError = (error: unknown): boolean =>
-  error instanceof Error &&
+  isError(error) &&
   !isNetworkError(error) &&
   (/^(?:Type|Syntax|Range|URI|Parse)Error$/.test(error.name) || 'syscall' in error || sqlStateOf(error) !== undefined);

@@ -4,6 +4,7 @@ import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { type HeldRequest, type Hold, type HoldOptions, holdTimeoutMsMax } from '../../harness/scenarios/hold.ts';
 import type { ScenarioError } from '../../harness/scenarios/scenario-result.ts';
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
+import { isRegExp } from '../../harness/support/any-realm.ts';
 import type { Holds } from '../holds/holds.ts';
 import type { RequestHold } from '../holds/request-hold.ts';
 import { TestError } from './errors.ts';
@@ -14,7 +15,7 @@ const notReached = 'the hold was not reached';
 const isText = (value: unknown): boolean => typeof value === 'string' && value.trim() !== '';
 
 const optionRules: Readonly<Record<keyof HoldOptions, readonly [string, (value: unknown) => boolean]>> = {
-  text: ['a non-empty string or a RegExp', (value) => isText(value) || value instanceof RegExp],
+  text: ['a non-empty string or a RegExp', (value) => isText(value) || isRegExp(value)],
   from: ['the name of a node or role', isText],
   to: ['the name of a node or role', isText],
   skip: ['a whole number from 0', (value) => Number.isInteger(value) && Number(value) >= 0],
@@ -27,7 +28,7 @@ const optionRules: Readonly<Record<keyof HoldOptions, readonly [string, (value: 
 function readOptions([match, ...others]: readonly unknown[]): HoldOptions {
   const example = "as in hold('COMMIT') or hold({ text: /^UPDATE/, from: 'app' })";
   if (others.length > 0) throw new TestError(`hold takes one argument, ${example}`);
-  const options: HoldOptions = typeof match === 'string' || match instanceof RegExp ? { text: match } : Object(match);
+  const options: HoldOptions = typeof match === 'string' || isRegExp(match) ? { text: match } : Object(match);
   for (const [name, value] of Object.entries(options)) {
     if (!Object.hasOwn(optionRules, name))
       throw new TestError(unknownName('hold option', name, Object.keys(optionRules)));

@@ -2,6 +2,7 @@
 
 import { syncBuiltinESMExports } from 'node:module';
 import process from 'node:process';
+import { runInThisContext } from 'node:vm';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import { installClocks } from './apis/clocks.ts';
 import { installDns } from './apis/dns.ts';
@@ -51,12 +52,20 @@ const installers = [
   installGlobalCopies,
 ];
 
+/** `runInThisContext` always means Node's main context. */
+const isSandboxed = runInThisContext('Object') !== Object;
+
 let installResult: { readonly error?: SpecError } | undefined;
 
 /** Throws a SpecError if this version of Node is not supported, or if a start-up check fails. */
 export function install(): void {
   const support = nodeSupportOf();
   if (support.status === 'unsupported') throw SpecError.unavailable(support.message);
+  if (isSandboxed) {
+    throw SpecError.unavailable(
+      "the simulator cannot run in a test runner's sandbox. In Jest, use scenarioTest or faultTest from 'ftest/jest', or name the target of a config file",
+    );
+  }
   try {
     if (installResult === undefined) for (const installer of [...installers, syncBuiltinESMExports]) installer();
     installResult ??= {};
