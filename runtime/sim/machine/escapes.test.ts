@@ -1,5 +1,5 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
+import { mkdirSync, stat, writeFileSync } from 'node:fs';
+import { access, mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { errorWith } from '../../../dev/testing/error-with.ts';
@@ -77,8 +77,19 @@ test('a custom lookup cannot lead outside, even with its second address', async 
   await expect(inCluster(({ n1 }) => n1.run(connect))).rejects.toEqual(errorWith('unsupported', '192.0.2.1'));
 });
 
-test('client code cannot wait for the real disk, after which it would run outside the simulation', async () => {
-  await expect(inCluster(() => readdir(folder))).rejects.toEqual(errorWith('unsupported', 'fs.promises.readdir'));
+test('client code reads the real disk in no time, but cannot wait for a write', async () => {
+  const read = async () => {
+    const startMs = performance.now();
+    const errors = [await access(join(folder, 'absent')).catch(({ code }) => code)];
+    errors.push(await new Promise((resolve) => stat(folder, resolve)));
+    return { names: await readdir(folder), errors, tookMs: performance.now() - startMs };
+  };
+  const result = {};
+  await inCluster(async () => Object.assign(result, await read()));
+  expect(result).toEqual({ names: expect.arrayContaining(['addon.node']), errors: ['ENOENT', null], tookMs: 0 });
+  await expect(inCluster(() => mkdir(join(folder, 'new')))).rejects.toEqual(
+    errorWith('unsupported', 'fs.promises.mkdir'),
+  );
 });
 
 test('a package falls back to JavaScript if the addon is an optional dependency', async () => {

@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import process from 'node:process';
 import { runInThisContext } from 'node:vm';
 import { SpecError } from '../../../harness/spec/spec.ts';
+import { installClientFiles } from './apis/client-files.ts';
 import { installClocks } from './apis/clocks.ts';
 import { installDns } from './apis/dns.ts';
 import { installMachineFacts } from './apis/machine-facts.ts';
@@ -48,6 +49,7 @@ const installers = [
   installMessageChannel,
   installSubscriptions,
   installRefusals,
+  installClientFiles,
   installProcess,
   installGlobalCopies,
 ];
