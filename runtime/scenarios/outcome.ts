@@ -34,7 +34,7 @@ export function outcomeOf(error: unknown, { watch, isPreparing, healedNs }: Circ
   if (error instanceof CommandFailed) {
     const { kind, lastFailure, unwatchedConnection } = error.details;
     const isCertain = kind === 'command' && (lastFailure ?? unwatchedConnection) === undefined;
-    return { type: isCertain ? 'fail' : 'info', value: { ...error.details }, error: messageOf(error) };
+    return { type: isCertain ? 'fail' : 'info', value: error.details as Outcome['value'], error: messageOf(error) };
   }
   const hasExpired = error instanceof StillFailing;
   const kind = isPreparing ? 'prepare' : kindOf(error, watch.requests);
