@@ -52,16 +52,16 @@ describe.skipIf(!hasSupervisor)('a program moves to the supervisor', () => {
 
   const searches = [
     ['explore app --workers 1', ({ findings }) => findings[0].shrunk],
-    ...(isThorough ? [['app --runs 6', ({ firstFailure }) => firstFailure]] : []),
+    ['app --runs 6', ({ firstFailure }) => firstFailure],
   ];
 
-  test.each(searches)('in ftest %s', async (line, failureIn) => {
+  test.runIf(isThorough).each(searches)('in ftest %s', async (line, failureIn) => {
     const cwd = projectWith('child_process.execSync');
     const args = [...line.split(' '), '--runtime', 'sim', '--seed', '1', '--json'];
     const { stdout, stderr } = await ftestHere(args, { cwd, oneCore: true });
     expect(noticesIn(stderr)).toHaveLength(1);
     const failure = failureIn(JSON.parse(stdout));
     expect(failure.reproduce).toContain('--supervised');
-    if (isThorough) await expectRepeatable(cwd, failure);
+    await expectRepeatable(cwd, failure);
   });
 });

@@ -123,7 +123,7 @@ export function withGivenCommand(spec: TestSpec, given: Pick<OptionValues, 'clie
     if (stored === undefined) continue;
     if (given[field] === undefined) {
       throw SpecError.missingValue(
-        `the test has a ${field} command, which runs only if you give it: add --${field} ${shellWord(stored)}`,
+        `the stored ${field} command runs only if you give it: add --${field} ${shellWord(stored)}`,
       );
     }
     checked = withOptions(checked, { [field]: given[field] });

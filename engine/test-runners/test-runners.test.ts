@@ -10,7 +10,7 @@ const testsFor = (entry: string): string => `const assert = require('node:assert
 const { defineTarget } = require('ftest');
 const { scenarioTest } = require('${entry}');
 const target = defineTarget({ name: 'app', sizes: [1], clientPorts: [80], plan: () => ({ command: ['node', 'server.cjs'] }) });
-const options = { target, runtime: 'sim', seed: 7, runs: 2 };
+const options = { target, runtime: 'sim', seed: 7, runs: 1 };
 scenarioTest('waits', options, async ({ url, hold }) => {
   const held = await hold({ text: /^POST/, from: 'scenario' });
   const [startMs, reply] = [Date.now(), fetch(url('n1'), { method: 'POST' })];

@@ -2,12 +2,13 @@
 
 import type { ResultRows } from '../../harness/causes/application-trace.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { specOptions } from '../../harness/options/spec-options.ts';
 import { displayText, truncate, wrap } from '../../history/display.ts';
 import { alignColumns } from '../explain/field-text.ts';
 import { describeSchemas } from '../explain/schemas.ts';
 import { untestedBy } from '../explain/valid-run.ts';
 import { describeExpected, describeServers, verdictSign, verdictWord } from '../explain/verdict.ts';
-import { limited, SummaryWriter, styleOf, type Terminal } from '../terminal/summary-writer.ts';
+import { limited, limitedToEnd, SummaryWriter, styleOf, type Terminal } from '../terminal/summary-writer.ts';
 import { causeLines, screenLines } from './cause-text.ts';
 import { diffSideOf, type Failure, failuresOf } from './failures.ts';
 import {
@@ -70,8 +71,10 @@ export function renderApplicationSummary(
 function explanationLines(run: ApplicationRun, terminal: Terminal): readonly string[] {
   const { cause, trace = [], headline } = run.results;
   const failures = failuresOf(run).map((failure) => failureLines(failure, terminal));
+  // A test command prints its result last.
+  const limit = specOptions(run.spec).test === undefined ? limited : limitedToEnd;
   const within = (linesMax: number): readonly string[] =>
-    failures.flatMap((lines) => limited(lines, Math.max(4, Math.floor(linesMax / failures.length))));
+    failures.flatMap((lines) => limit(lines, Math.max(4, Math.floor(linesMax / failures.length))));
   if (cause === undefined) {
     const context = headline?.context === undefined ? [] : wrap(headline.context, terminal.columns, '  ');
     const events = trace.length === 0 ? context : ['', '  Trace:', ...trace.map((line) => `  ${line}`)];

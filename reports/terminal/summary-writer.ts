@@ -26,6 +26,12 @@ export const styleOf = (valid: Validity): Style => (valid === true ? 'green' : v
 export const limited = (lines: readonly string[], countMax: number): readonly string[] =>
   lines.length <= countMax ? lines : [...lines.slice(0, countMax - 1), `  … ${lines.length - countMax + 1} more lines`];
 
+/** Like `limited`, but keeps the first two lines and the end. */
+export const limitedToEnd = (lines: readonly string[], countMax: number): readonly string[] =>
+  lines.length <= countMax
+    ? lines
+    : [...lines.slice(0, 2), `  … ${lines.length - countMax + 1} lines`, ...lines.slice(3 - countMax)];
+
 export class SummaryWriter {
   readonly #lines: string[] = [];
   readonly #terminal: Terminal;

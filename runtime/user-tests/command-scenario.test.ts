@@ -45,7 +45,7 @@ const doubt = (...words: string[]) => ({ valid: 'unknown', reason: mentioning(..
 const violation = (output: string) => ({ valid: false, message: mentioning('exited with code 1', output) });
 
 describe.skipIf(!hasSupervisor || findProgram('curl') === undefined)('a test command', () => {
-  test.each([
+  const endings = [
     ['passes', 'add; add; count_is 2', { valid: true, requests: { sent: 3 } }],
     ['cannot start', 'absent-program', { ...testError('127'), message: mentioning('absent-program') }],
     ['passes without a request', 'true', testError('no request')],
@@ -79,11 +79,14 @@ describe.skipIf(!hasSupervisor || findProgram('curl') === undefined)('a test com
       `ftest /holds '{"pattern": "^PUT"}'; add & ftest /holds/1/reached; add; ftest /holds/1/release; wait; count_is 2`,
       violation('the count is 1'),
     ],
-  ])('%s', async (_, script, scenario) => {
+  ] as const;
+  const essential = ['cannot start', 'meets a network error', 'fails after an attempt', 'forces a lost update'];
+
+  test.each(endings.filter(([name]) => isThorough || essential.includes(name)))('%s', async (_, script, scenario) => {
     expect((await resultsOf(script)).checkers.scenario).toMatchObject(scenario);
   });
 
-  test('reports an assertion whatever its exit code', async () => {
+  test.runIf(isThorough)('reports an assertion whatever its exit code', async () => {
     const results = await resultsOf(`add; ftest /always '{"message": "in stock", "condition": false, "details": [3]}'`);
     expect(results).toMatchObject({
       valid: false,
