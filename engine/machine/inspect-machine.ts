@@ -10,6 +10,7 @@ import type { FaultName } from '../../harness/spec/fault.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { RuntimeName } from '../../harness/spec/spec.ts';
 import { type ContainerSystem, installInstructions } from '../../harness/systems/container-system.ts';
+import { type Leak, leaks } from '../../harness/systems/native-leaks.ts';
 import type { OfKind, RegisteredSystem } from '../../harness/systems/target-kind.ts';
 import { firstPlan, runtimesFor } from '../../harness/systems/validate-target.ts';
 import { nemeses } from '../../nemesis/index.ts';
@@ -176,18 +177,18 @@ const findOptionPrograms = (): readonly Prerequisite[] =>
     otherwise: `needed for ${option}: apt-get install ${name}`,
   }));
 
-const cpuidTrap: Prerequisite = {
-  name: 'cpuid_fault',
+const describeLeak = (leak: Leak): Prerequisite => ({
+  name: leaks[leak].missingFeature,
   found: null,
-  otherwise: 'this processor cannot hide RDRAND, so a simulated native program that uses it may not repeat',
-};
+  otherwise: `${leaks[leak].description}, so a simulated native program that uses it may not repeat`,
+});
 
 function findSupervisor(): readonly Prerequisite[] {
   const name = 'supervisor';
   try {
-    const { exposesHardwareRandom } = probeSupervisor();
+    const { leak } = probeSupervisor();
     const supervisor = { name, found: isRoot() ? 'there' : 'there, even without root', otherwise: '' };
-    return exposesHardwareRandom ? [supervisor, cpuidTrap] : [supervisor];
+    return leak === undefined ? [supervisor] : [supervisor, describeLeak(leak)];
   } catch (error) {
     return [{ name, found: null, otherwise: (error as Error).message }];
   }

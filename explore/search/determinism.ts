@@ -1,6 +1,7 @@
 /** Detects nondeterministic nodes. A run can be replayed only if the seed determines everything that the nodes do. */
 import type { NativeTranscript } from '../../harness/run/interfaces.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { leaks } from '../../harness/systems/native-leaks.ts';
 import { displayTime, displayValue } from '../../history/display.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
@@ -14,7 +15,6 @@ const programRule =
   'the simulator does not control randomness inside OpenSSL, such as RSA keys, or changes to built-in prototypes';
 const scenarioRule = 'a scenario must not keep state between runs';
 const nativeRule = 'the simulator does not control real files that change';
-const hardwareRandomRule = 'this processor cannot hide RDRAND, so a program that uses it does not repeat';
 
 /** @param evidence the evidence, as a clause */
 export const notDeterministic = (
@@ -52,7 +52,8 @@ export function transcriptDifference(first?: NativeTranscript, second?: NativeTr
   if (first === undefined || second === undefined) return undefined;
   if (first.schedule === second.schedule && first.output === second.output) return undefined;
   const how = first.schedule === second.schedule ? 'the bytes that they sent' : firstCallDifference(first, second);
-  const rules = first.exposesHardwareRandom ? `${hardwareRandomRule}, and ${nativeRule}` : nativeRule;
+  const leakRule = first.leak && `${leaks[first.leak].description}, so a program that uses it does not repeat`;
+  const rules = leakRule === undefined ? nativeRule : `${leakRule}, and ${nativeRule}`;
   const reason = `the nodes are not deterministic: two runs with the same seed differ in ${how}; ${rules}`;
   return { ...notDeterministic(how), reason };
 }

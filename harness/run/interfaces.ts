@@ -20,6 +20,7 @@ import type { FaultName } from '../spec/fault.ts';
 import type { Test } from '../spec/resolved-test.ts';
 import type { RuntimeName } from '../spec/spec.ts';
 import type { DatabaseOrigin } from '../systems/databases.ts';
+import type { Leak } from '../systems/native-leaks.ts';
 import type { TestedSystem } from '../systems/target-kind.ts';
 import type { RunCost } from './boot-plan.ts';
 
@@ -232,8 +233,8 @@ export interface NativeTranscript {
   /** The first steps. Each call is four Latin-1 characters: its number and its thread, in little-endian order. */
   readonly steps: readonly (readonly [node: string, timeNs: number, calls: string])[];
   readonly callNames: readonly string[];
-  /** Whether programs could find RDRAND, because the processor cannot trap CPUID. */
-  readonly exposesHardwareRandom?: boolean;
+  /** A source of real values that programs could read on this machine. */
+  readonly leak?: Leak | undefined;
 }
 
 /** Everything that a runtime observed besides the history. */

@@ -60,7 +60,7 @@ export const commands = [
 ] as const;
 
 export const events = [
-  /** The supervisor's process id, and whether programs can find RDRAND. The payload lists the system calls. */
+  /** The supervisor's process id, the index in `leakCodes`, and the page size. The payload lists the system calls. */
   'ready',
   /**
    * The time, the next time at which a thread can run or -1, and twice the time for which threads ran, plus 1 if a log was
@@ -88,6 +88,9 @@ export const events = [
   /** Zero, and an error number or 0. The payload has a line with a feature, and one with the name of a process. */
   'unmodelled',
 ] as const;
+
+/** See `enum leak` in supervisor/processor.h. */
+export const leakCodes = [undefined, 'hardware-random', 'timer-register'] as const;
 
 export const pathUses = ['tested', 'opened', 'listed'] as const;
 

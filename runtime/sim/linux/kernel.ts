@@ -9,6 +9,7 @@ import { getSystemErrorName } from 'node:util';
 import { ProgramHung } from '../../../harness/diagnostics/failures.ts';
 import type { PathUse } from '../../../harness/run/interfaces.ts';
 import { stepLimitS } from '../../../harness/run/step-limit.ts';
+import type { Leak } from '../../../harness/systems/native-leaks.ts';
 import { initialUptimeNs, uptimeNsOf } from '../machine/facts.ts';
 import { pathObserverOf } from '../machine/files/used-paths.ts';
 import { Incarnation, type Machine } from '../machine/incarnation.ts';
@@ -113,7 +114,7 @@ export class Kernel implements Channel {
       for (const stream of this.streams.values()) stream.clockChanged?.();
       this.wake();
     };
-    machine.world.stateOf(transcriptOf).exposesHardwareRandom = this.exposesHardwareRandom;
+    machine.world.stateOf(transcriptOf).leak = this.leak;
     this.#kernels.all.push(this);
     this.#kernels.sharedBoot?.add(machine.world, machine.id, this.#supervisor);
     this.#configure();
@@ -154,8 +155,12 @@ export class Kernel implements Channel {
     return this.#lastId - count + 1;
   }
 
-  get exposesHardwareRandom(): boolean {
-    return this.#supervisor.exposesHardwareRandom;
+  get leak(): Leak | undefined {
+    return this.#supervisor.leak;
+  }
+
+  get pageBytes(): number {
+    return this.#supervisor.pageBytes;
   }
 
   /** The simulated time, including the time that the current step has taken. */

@@ -4,7 +4,8 @@ import { diskBytes, kernelVersion, memory, processors } from '../machine/facts.t
 import type { CallHandlers, NativeProgram } from './program.ts';
 import type { Outcome, SystemCall } from './system-call.ts';
 
-const diskBlocks = diskBytes / memory.pageBytes;
+const blockBytes = 4096;
+const diskBlocks = diskBytes / blockBytes;
 const ext4Magic = 0xef53;
 
 /** The file systems that store nothing, so that their statistics are constant. */
@@ -43,15 +44,14 @@ function statfs(call: SystemCall): Outcome {
     [total, total / 2],
   ];
   const [type, id, nameBytesMax] = [isVirtual ? magic : ext4Magic, 0, 255];
-  const { pageBytes } = memory;
   return call.writeWords(call.args[1], [
     type,
-    pageBytes,
+    blockBytes,
     ...blocks,
     ...inodes,
     id,
     nameBytesMax,
-    pageBytes,
+    blockBytes,
     flags & keptMountFlags,
   ]);
 }
@@ -75,6 +75,6 @@ export const factCalls: CallHandlers = {
   fstatfs: statfs,
   sysinfo,
   // All pages count as resident.
-  mincore: (call) =>
-    call.execute() || call.write(call.args[2], Buffer.alloc(Math.ceil(call.args[1] / memory.pageBytes), 1)),
+  mincore: (call, { kernel }) =>
+    call.execute() || call.write(call.args[2], Buffer.alloc(Math.ceil(call.args[1] / kernel.pageBytes), 1)),
 };

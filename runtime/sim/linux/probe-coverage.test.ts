@@ -8,6 +8,8 @@ describeContract('rare-calls.py');
 
 const read = (path) => readFileSync(new URL(path, import.meta.url), 'utf8');
 
+const missingOnArm64 = read('supervisor/arm64/definitions.h').match(/(?<=SYS_)\w+/g);
+
 /** The files of probes that some test compares with Linux. */
 function comparedFiles() {
   const tests = readdirSync(new URL('.', import.meta.url), { recursive: true }).filter((path) =>
@@ -18,9 +20,10 @@ function comparedFiles() {
 }
 
 test.runIf(hasPython)('each system call that has a handler is made by a probe', async () => {
-  const inSupervisor = [...read('supervisor/x86-64.c').matchAll(/\[SYS_(\w+)\] =/g)].map(([, name]) => name);
+  const inSupervisor = [...read('supervisor/calls.c').matchAll(/\[SYS_(\w+)\] =/g)].map(([, name]) => name);
   expect(inSupervisor).toContain('futex');
   const unprobed = new Set([...inSupervisor, ...handlerTables.flatMap(Object.keys)]);
+  for (const name of unprobed) if (process.arch === 'arm64' && missingOnArm64.includes(name)) unprobed.delete(name);
   for (const file of comparedFiles()) {
     for (const name of await callsOfProbes(file)) unprobed.delete(name);
   }

@@ -4,7 +4,7 @@ import { setUpAdvice } from './launcher.ts';
 import { Supervisor } from './supervisor.ts';
 
 /** Runs a trivial program under the supervisor. Throws an error that says what to change if that does not work. */
-export function probeSupervisor(): Pick<Supervisor, 'exposesHardwareRandom'> {
+export function probeSupervisor(): Pick<Supervisor, 'leak'> {
   const supervisor = Supervisor.acquire();
   const request = (...command: Parameters<Supervisor['send']>) => {
     supervisor.send(...command);
@@ -24,5 +24,5 @@ export function probeSupervisor(): Pick<Supervisor, 'exposesHardwareRandom'> {
     throw error;
   }
   supervisor.release();
-  return { exposesHardwareRandom: supervisor.exposesHardwareRandom };
+  return { leak: supervisor.leak };
 }

@@ -55,7 +55,7 @@ export class NativeProgram extends Incarnation implements Supervised {
     const { cwd, file, args } = launch;
     const { hasStandIns } = kernel.machine.world.stateOf(linksOf);
     const env = {
-      ...(kernel.exposesHardwareRandom && withoutHardwareRandom),
+      ...(kernel.leak === 'hardware-random' && withoutHardwareRandom),
       ...(hasStandIns && trustVariables),
       ...launch.env,
     };

@@ -7,6 +7,7 @@ import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
 import { getSystemErrorName } from 'node:util';
 import { SpecError } from '../../../harness/spec/spec.ts';
+import type { Leak } from '../../../harness/systems/native-leaks.ts';
 import type { Link, Tape } from './checkpoint/tape.ts';
 import { tapes } from './checkpoint/taped-files.ts';
 import {
@@ -15,6 +16,7 @@ import {
   FrameBuffer,
   frameBytes,
   headerBytes,
+  leakCodes,
   nullTerminated,
   payloadBytesAt,
   readFrame,
@@ -31,8 +33,9 @@ export const callNames: string[] = [];
 export class Supervisor {
   /** The machine's root folder, as this process reaches it. */
   root = '';
-  /** Whether programs can find RDRAND, because the processor cannot trap CPUID. */
-  exposesHardwareRandom = false;
+  leak: Leak | undefined;
+  /** The size of a page under the real kernel. */
+  pageBytes = 0;
   readonly pipes: Launcher;
   readonly #imageFolder: string | undefined;
   #link: Link;
@@ -139,7 +142,8 @@ export class Supervisor {
     this.flush();
     const { values, payload } = this.receive();
     this.root = `/proc/${values[0]}/root`;
-    this.exposesHardwareRandom = values[1] === 1;
+    this.leak = leakCodes[values[1]];
+    this.pageBytes = values[2];
     this.#isReady = true;
     if (callNames.length > 0) return;
     for (const [, name = '', number] of payload.toString().matchAll(/(\w+) (\d+)/g)) callNames[Number(number)] = name;

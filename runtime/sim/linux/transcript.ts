@@ -8,7 +8,7 @@ import { callNames } from './supervisor.ts';
 const stepsMax = 200_000;
 
 export class Transcript {
-  exposesHardwareRandom = false;
+  leak: NativeTranscript['leak'];
   readonly #schedule = createHash('sha1');
   readonly #output = createHash('sha1');
   readonly #steps: NativeTranscript['steps'][number][] = [];
@@ -33,7 +33,7 @@ export class Transcript {
       output: this.#output.digest('hex'),
       steps: this.#steps,
       callNames,
-      exposesHardwareRandom: this.exposesHardwareRandom,
+      leak: this.leak,
     };
   }
 }

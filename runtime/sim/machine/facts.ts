@@ -11,7 +11,6 @@ export const memory = {
   freeBytes: 2048 * mebibyte,
   /** The size of every process. */
   residentBytes: 64 * mebibyte,
-  pageBytes: 4096,
 } as const;
 
 /** The size that the disk reports. Half of it is free. */

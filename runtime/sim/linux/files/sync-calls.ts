@@ -2,7 +2,7 @@
 
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { File, type Node } from '../../../disk/disk.ts';
-import { type ByteRange, pageBytes } from '../../../disk/file-content.ts';
+import type { ByteRange } from '../../../disk/file-content.ts';
 import { readFileSync, statOf } from '../checkpoint/taped-files.ts';
 import type { CallHandlers, NativeProgram } from '../program.ts';
 import { failure, type Outcome, type SystemCall } from '../system-call.ts';
@@ -74,7 +74,7 @@ const sharedMemoryName = /^\/(?:memfd:|SYSV|dev\/zero )/;
 function mappedRangesOf(call: SystemCall, { kernel, mirror }: NativeDisk): readonly MappedRange[] {
   if (mirror === undefined || mirror.mappedFiles.size === 0) return [];
   const start = call.args[0];
-  const end = start + Math.ceil(call.args[1] / pageBytes) * pageBytes;
+  const end = start + Math.ceil(call.args[1] / kernel.pageBytes) * kernel.pageBytes;
   const maps = readFileSync(`${kernel.root.path}/proc/${call.process}/maps`, 'utf8');
   return [...maps.matchAll(/^(\w+)-(\w+) ...s (\w+) \S+ (\d+) +(\/.*)$/gm)].flatMap(([, ...fields]) => {
     const [from = 0, to = 0, offset = 0] = fields.slice(0, 3).map((hex) => Number.parseInt(hex, 16));

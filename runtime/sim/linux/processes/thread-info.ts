@@ -63,6 +63,7 @@ export function processFactsOf(kernel: Kernel, id: number, scope: 'process' | 't
     nice: info.nice,
     policy: info.policy,
     processorIds: processorIdsOf(info),
+    pageBytes: kernel.pageBytes,
     statusLines: id === 1 ? [] : (status.match(stableStatusLines) ?? []),
   };
 }

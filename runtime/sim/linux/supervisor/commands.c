@@ -219,7 +219,7 @@ static void reply_with_thread(pid_t id) {
 static uint64_t replacement_argument(int64_t value, const char *payload, size_t length) {
   if (length == 0 || length > sizeof shared->replaced_argument) return value;
   memcpy(shared->replaced_argument, payload, length);
-  return shared_page_address + (shared->replaced_argument - (char *)shared);
+  return shared_page_address() + (shared->replaced_argument - (char *)shared);
 }
 
 /* Discards one message or byte with which the simulator has made a socket readable. */

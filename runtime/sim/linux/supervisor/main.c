@@ -11,6 +11,11 @@
 
 enum { DESCRIPTORS_MAX = 16384 };
 
+size_t page_bytes;
+
+#define TEXT_OF(number) #number
+#define NAME_AND_NUMBER(name, number) name " " TEXT_OF(number) "\n"
+
 /* The name of each system call, followed by its number. build.sh takes them from the system's headers. */
 static const char call_names[] =
 #include "call-names.h"
@@ -23,8 +28,8 @@ static _Noreturn void supervise(void) {
   build_root();
   create_shared_page();
   open_streams();
-  match_processor_settings();
-  send_event(READY, atoi(outer_pid), exposes_hardware_random(), 0, call_names, sizeof call_names - 1);
+  prepare_processor();
+  send_event(READY, atoi(outer_pid), leak_of_processor(), page_bytes, call_names, sizeof call_names - 1);
   flush_events();
   serve_commands();
 }
@@ -50,6 +55,7 @@ int main(int count, char **arguments) {
   // Ctrl-C must reach only ftest, which still heals and checks the run.
   setpgid(0, 0);
   signal(SIGPIPE, SIG_IGN);
+  page_bytes = sysconf(_SC_PAGESIZE);
   if (count == 3 && strcmp(arguments[1], "--image-folder") == 0) hold_image_folder(arguments[2]);
   int channel = open_channel();
   limit_descriptors();

@@ -25,7 +25,7 @@ static void locate_absolute(const struct thread *thread, const char *name, char 
 
 /* Reads a string from the thread. Each page must be pinned, so the second is read only if the string reaches it. */
 static void read_name(const struct thread *thread, uint64_t address, char name[PATH_MAX]) {
-  size_t in_first_page = PAGE_SIZE - address % PAGE_SIZE;
+  size_t in_first_page = page_bytes - address % page_bytes;
   long length = read_memory(thread, address, name, in_first_page < PATH_MAX ? in_first_page : PATH_MAX - 1);
   if (length > 0 && memchr(name, 0, length) == NULL) read_memory(thread, address, name, PATH_MAX - 1);
 }

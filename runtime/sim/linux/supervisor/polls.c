@@ -23,7 +23,7 @@ static int64_t timeout_of(struct thread *thread, struct poll_form form) {
 
 static long execute_without_waiting(struct thread *thread, struct poll_form form) {
   struct call call = thread->call;
-  uint64_t zero_timeout = shared_page_address + offsetof(struct shared_page, zero_timeout);
+  uint64_t zero_timeout = shared_page_address() + offsetof(struct shared_page, zero_timeout);
   call.arguments[form.timeout_index] = form.fraction_unit == 0 ? 0 : zero_timeout;
   return execute_call(thread, &call);
 }

@@ -215,12 +215,15 @@ void prepare_new_image(struct thread *thread) {
   // The auxiliary vector follows the argument count and two lists, each of which ends with a null pointer.
   uint64_t entry = stack_pointer(leader) + 8, vdso = 0;
   for (int lists = 0; lists < 2; entry += 8) lists += word_at(leader, entry) == 0;
-  for (uint64_t type; (type = word_at(leader, entry)) != AT_NULL; entry += 16) {
-    if (type == AT_RANDOM) write_random(leader, word_at(leader, entry + 8), 16);
-    if (type == AT_ENTRY && exposes_hardware_random()) {
-      replace_random_device_of_executable(leader, word_at(leader, entry + 8));
-    }
-    if (type == AT_SYSINFO_EHDR) vdso = word_at(leader, entry + 8);
+  for (;; entry += 16) {
+    uint64_t words[2] = {AT_NULL};
+    read_memory(leader, entry, words, sizeof words);
+    uint64_t type = words[0], value = words[1];
+    if (type == AT_NULL) break;
+    if (type == AT_RANDOM) write_random(leader, value, 16);
+    if (type == AT_SYSINFO_EHDR) vdso = value;
+    uint64_t visible = visible_auxiliary_value(leader, type, value);
+    if (visible != value) write_memory(leader, entry + 8, &visible, sizeof visible);
   }
   virtualize_processor(leader, vdso);
 }

@@ -54,13 +54,13 @@ void start_spin_timer(void) {
 /* Hashes the pages of a mapping that are in memory or in swap. Reading any other would allocate it. */
 static uint64_t hash_mapping(const struct thread *thread, int page_map, uint64_t start, uint64_t end, uint64_t hash) {
   static uint64_t entries[4096];
-  static char page[PAGE_SIZE];
+  static char page[PAGE_BYTES_MAX];
   while (start < end) {
-    size_t count = (end - start) / PAGE_SIZE < COUNT(entries) ? (end - start) / PAGE_SIZE : COUNT(entries);
-    check(pread(page_map, entries, count * sizeof *entries, start / PAGE_SIZE * sizeof *entries), "read a page map");
-    for (size_t i = 0; i < count; i++, start += PAGE_SIZE) {
+    size_t count = (end - start) / page_bytes < COUNT(entries) ? (end - start) / page_bytes : COUNT(entries);
+    check(pread(page_map, entries, count * sizeof *entries, start / page_bytes * sizeof *entries), "read a page map");
+    for (size_t i = 0; i < count; i++, start += page_bytes) {
       bool is_used = entries[i] >> 62 != 0;
-      if (is_used && read_memory(thread, start, page, sizeof page) > 0) hash = hash_bytes(hash, page, sizeof page);
+      if (is_used && read_memory(thread, start, page, page_bytes) > 0) hash = hash_bytes(hash, page, page_bytes);
     }
   }
   return hash;
@@ -86,6 +86,7 @@ static uint64_t hash_writable_memory(const struct thread *thread) {
 
 /* Executes one instruction. Returns false if that is not possible, or if it caused a stop, which is put in `status`. */
 static bool step(struct thread *thread, int *status) {
+  if (emulate_step(thread)) return true;
   if (!is_safe_to_step(thread)) return false;
   resume(thread, PTRACE_SINGLESTEP);
   int stop = await_stop(thread->id);

@@ -143,12 +143,14 @@ long open_socket_stream(struct thread *thread, int id, int flags, enum stream_st
 /* An entry of the payload of REPLACE_STREAM. */
 struct registration {
   int epoll_fd;
-  struct epoll_event event;
+  uint32_t events;
+  uint64_t data;
 };
 
 static void add_to_epoll(struct thread *thread, int number, const struct registration *registration) {
-  uint64_t event_address = shared_page_address + offsetof(struct shared_page, replaced_argument);
-  memcpy(shared->replaced_argument, &registration->event, sizeof registration->event);
+  uint64_t event_address = shared_page_address() + offsetof(struct shared_page, replaced_argument);
+  struct epoll_event event = {registration->events, {.u64 = registration->data}};
+  memcpy(shared->replaced_argument, &event, sizeof event);
   execute_call(thread, &(struct call){SYS_epoll_ctl, {registration->epoll_fd, EPOLL_CTL_ADD, number, event_address}});
 }
 

@@ -5,10 +5,11 @@
  * that must wait stays in that stop, and its handler runs again whenever the outcome may have changed. Calls without a
  * handler are forwarded to the simulator, which owns the network, the disk model, and all faults.
  *
- * Each function is documented where it is defined.
+ * Each function is documented where it is defined, except those in processor.h.
  */
 #pragma once
 #define _GNU_SOURCE
+#include "processor.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -22,7 +23,6 @@
 #include <sys/ptrace.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/user.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -77,7 +77,7 @@ struct thread {
   /* The priority and similar values, which only the simulator interprets. */
   int settings[THREAD_SETTINGS];
 
-  struct user_regs_struct registers;
+  register_values registers;
   bool has_changed_registers;
   int signal_to_deliver;
   /* Set while the thread is known to have no pending signal, which saves asking the kernel before each wait. */
@@ -142,16 +142,28 @@ struct frame {
 
 typedef void handler(struct thread *thread);
 
+/* affinity.c */
+void share_processor(pid_t simulator);
+void start_pinning_process(void);
+
+/* calls.c */
 /* A call that stops. It is forwarded if it has no handler. */
 struct traced_call {
   handler *handle;
   /* Whether the scheduler may switch threads before the call. */
   bool is_switch_point;
 };
-
-/* affinity.c */
-void share_processor(pid_t simulator);
-void start_pinning_process(void);
+/* A call that stops, and has a special handler, if some bits of an argument have a value. */
+struct special_case {
+  int number, index;
+  uint32_t mask, value;
+  handler *handle;
+};
+struct traced_call traced_call_of(long number);
+const struct path_call *path_call_of(long number);
+handler *handler_of(const struct call *call);
+const struct file_call *file_call_of(long number);
+void install_filter(bool has_image_pages);
 
 /* channel.c */
 int open_channel(void);
@@ -267,6 +279,12 @@ void write_buffers_to_file(struct thread *thread, int copy, const struct stat *s
 bool is_private_file(const struct stat *status);
 void write_to_file(struct thread *thread, const struct stat *status, bool may_sync);
 
+/* filter.c */
+void filter_special_case(const struct special_case *special);
+void filter_by_arguments(void);
+void filter_calls(const int *numbers, size_t count, uint32_t action);
+void activate_filter(void);
+
 /* paths.c */
 struct path_call {
   int number;
@@ -289,9 +307,13 @@ bool is_go_poller(const struct thread *thread);
 bool is_go_monitor_sleep(int64_t duration);
 int64_t go_monitor_delay(const struct thread *monitor);
 
-/* hardware-random.c */
-void replace_random_device_of_executable(struct thread *thread, uint64_t entry);
-handler handle_library_mapping;
+/* injection.c */
+void copy_injected_code(char *page);
+uint64_t address_of_code(const char *code);
+const char *replacement_of(const char *name);
+uint64_t patch_code(const struct thread *thread, uint64_t address, uint64_t code, int length);
+long inject_call(struct thread *thread, struct call call);
+void virtualize_processor(struct thread *thread, uint64_t vdso);
 
 /* isolation.c */
 void enter_namespaces(void);
@@ -310,6 +332,10 @@ extern bool has_logged;
 void follow_pipe(int fd);
 void follow_file(const char *path);
 void notice_write(const struct stat *status);
+
+/* main.c */
+/* The size of a page under this kernel. */
+extern size_t page_bytes;
 
 /* named-pipes.c */
 extern bool has_named_pipes;
@@ -452,7 +478,6 @@ long trace_request(int request, pid_t id, uintptr_t address, uintptr_t data, con
   trace_request(request, id, (uintptr_t)(address), (uintptr_t)(data), "trace a process with " #request)
 long read_memory(const struct thread *thread, uint64_t address, void *bytes, size_t length);
 long write_memory(const struct thread *thread, uint64_t address, const void *bytes, size_t length);
-void load_registers(struct thread *thread);
 void resume(struct thread *thread, int request);
 int await_stop_or_tick(pid_t id);
 int await_stop(pid_t id);
@@ -464,32 +489,3 @@ void interrupt_call(struct thread *thread, bool may_restart);
 
 /* transfers.c */
 handler handle_preadv2, handle_pwritev2, handle_copy_file_range, handle_splice, handle_mmap, handle_mprotect;
-
-/* x86-64.c */
-extern const uint64_t shared_page_address, address_space_end;
-extern const int vector_register_set;
-struct traced_call traced_call_of(long number);
-const struct path_call *path_call_of(long number);
-handler *handler_of(const struct call *call);
-const struct file_call *file_call_of(long number);
-void install_filter(bool has_image_pages);
-struct call call_in_registers(const struct thread *thread);
-void put_call(struct thread *thread, const struct call *call);
-void put_result(struct thread *thread, long result);
-long result_in_registers(const struct thread *thread);
-void skip_call(struct thread *thread);
-void rewind_call(struct thread *thread);
-uint64_t stack_pointer(const struct thread *thread);
-uint64_t instruction_pointer(const struct thread *thread);
-bool is_safe_to_step(const struct thread *thread);
-bool is_in_kernel(const struct thread *thread);
-uint64_t hash_registers(const struct thread *thread);
-uint64_t hash_vector_registers(const struct thread *thread);
-void begin_script(struct thread *thread, uint64_t calls, size_t count);
-bool has_script_ended(const struct thread *thread, size_t *remaining, long *result);
-void copy_clock_code(char *page);
-void virtualize_processor(struct thread *thread, uint64_t vdso);
-bool exposes_hardware_random(void);
-void match_processor_settings(void);
-void replace_with_getrandom(const struct thread *thread, uint64_t address, size_t length);
-bool emulate_instruction(struct thread *thread);

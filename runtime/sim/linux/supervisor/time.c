@@ -19,10 +19,10 @@ int shared_memory_id;
 
 /* The data is followed by a page of code. */
 void create_shared_page(void) {
-  check(shared_memory_id = shmget(IPC_PRIVATE, 2 * PAGE_SIZE, 0700), "create shared memory");
+  check(shared_memory_id = shmget(IPC_PRIVATE, 2 * PAGE_BYTES_MAX, 0700), "create shared memory");
   shared = shmat(shared_memory_id, NULL, 0);
   check((long)shared, "attach shared memory");
-  copy_clock_code((char *)shared + PAGE_SIZE);
+  copy_injected_code((char *)shared + PAGE_BYTES_MAX);
 }
 
 /* The monotonic clock never goes back. If the wall clock jumps, waits for a wall time end earlier or later. */
@@ -154,7 +154,7 @@ static bool waits_on_futex(const struct thread *waiter, const struct thread *wak
   const uint64_t *waiting = waiter->call.arguments, *waking = waker->call.arguments;
   if (waiter->wait != AWAITS_FUTEX) return false;
   if (waiter->leader == waker->leader) return waiting[0] == waking[0];
-  return ((waiting[1] | waking[1]) & FUTEX_PRIVATE_FLAG) == 0 && (waiting[0] - waking[0]) % PAGE_SIZE == 0;
+  return ((waiting[1] | waking[1]) & FUTEX_PRIVATE_FLAG) == 0 && (waiting[0] - waking[0]) % page_bytes == 0;
 }
 
 static struct thread *choose_waiter(const struct thread *waker) {

@@ -1,6 +1,5 @@
-/* The primitives of ptrace(2): memory, registers, stops, and the execution of one system call. */
+/* The primitives of ptrace(2): memory, stops, and the execution of one system call. */
 #include "supervisor.h"
-#include <elf.h>
 #include <sys/uio.h>
 
 /* A new thread can stop before its parent reports it. Only one thread runs, so there is at most one such stop. */
@@ -29,14 +28,8 @@ long write_memory(const struct thread *thread, uint64_t address, const void *byt
   return count < 0 ? -errno : count;
 }
 
-void load_registers(struct thread *thread) {
-  struct iovec registers = {&thread->registers, sizeof thread->registers};
-  TRACE(PTRACE_GETREGSET, thread->id, NT_PRSTATUS, &registers);
-}
-
 void resume(struct thread *thread, int request) {
-  struct iovec registers = {&thread->registers, sizeof thread->registers};
-  if (thread->has_changed_registers) TRACE(PTRACE_SETREGSET, thread->id, NT_PRSTATUS, &registers);
+  store_registers(thread, request);
   trace_request(request, thread->id, 0, thread->signal_to_deliver, "resume a thread");
   thread->has_changed_registers = false;
   thread->signal_to_deliver = 0;

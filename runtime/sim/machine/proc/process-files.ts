@@ -19,13 +19,14 @@ export interface ProcessFacts {
   readonly nice: number;
   readonly policy: number;
   readonly processorIds: readonly number[];
+  readonly pageBytes: number;
   /** Further lines for `status`, such as the signal masks. */
   readonly statusLines: readonly string[];
 }
 
 const stateNames = { R: 'running', S: 'sleeping', T: 'stopped', Z: 'zombie' };
 
-const residentPages = memory.residentBytes / memory.pageBytes;
+const residentPagesOf = ({ pageBytes }: ProcessFacts): number => memory.residentBytes / pageBytes;
 const residentSize = `${memory.residentBytes / 1024} kB`;
 
 const mounts = [
@@ -54,7 +55,7 @@ function stat(facts: ProcessFacts): string {
     20: facts.threadCount,
     22: ticksOf(facts.startedNs),
     23: memory.residentBytes,
-    24: residentPages,
+    24: residentPagesOf(facts),
     38: constants.signals.SIGCHLD,
     39: facts.processorIds[0] ?? 0,
     41: facts.policy,
@@ -96,6 +97,6 @@ export const processFiles: Readonly<Record<string, (facts: ProcessFacts) => read
   mounts: () => mounts.map(({ source, path, type, access }) => `${source} ${path} ${type} ${access} 0 0`),
   oom_score_adj: () => ['0'],
   stat: (facts) => [stat(facts)],
-  statm: () => [`${residentPages} ${residentPages} 0 0 0 0 0`],
+  statm: (facts) => [`${residentPagesOf(facts)} ${residentPagesOf(facts)} 0 0 0 0 0`],
   status,
 };

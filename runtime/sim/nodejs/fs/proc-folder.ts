@@ -24,6 +24,7 @@ const factsOf = (reader: Incarnation, pid: number): ProcessFacts => ({
   nice: reader.stateOf(schedulingOf).nice,
   policy: 0,
   processorIds: processors.ids,
+  pageBytes: 4096,
   statusLines: [],
 });
 

@@ -62,6 +62,7 @@ void close_image(void);
 struct blob store_bytes(const void *bytes, size_t length);
 struct blob store_text(const char *text);
 const char *bytes_of(struct blob blob);
+uint64_t round_up_to_page(uint64_t bytes);
 bool is_zero_page(const char *page);
 void store_pages(struct content *content, int fd, uint64_t start, uint64_t end, uint64_t position, bool keeps_zeros);
 struct content store_file(int fd);

@@ -70,16 +70,24 @@ static void replace_with_zeros(struct thread *thread, uint64_t start, uint64_t e
 
 /* The range may be huge and mostly unused, so only the pages with data are kept. */
 static void replace_with_copy(struct thread *thread, uint64_t start, uint64_t end, int protection) {
-  LIST(struct page { uint64_t address; char bytes[PAGE_SIZE]; }) pages = {0};
+  static char page[PAGE_BYTES_MAX];
+  LIST(uint64_t) addresses = {0};
+  char *pages = NULL;
   int memory = open_process_file(thread, "mem");
-  for (struct page page = {.address = start}; page.address < end; page.address += PAGE_SIZE) {
-    CHECKED(pread(memory, page.bytes, PAGE_SIZE, page.address));
-    if (!is_zero_page(page.bytes)) *APPEND(pages) = page;
+  for (uint64_t address = start; address < end; address += page_bytes) {
+    CHECKED(pread(memory, page, page_bytes, address));
+    if (is_zero_page(page)) continue;
+    pages = grow_list(pages, addresses.count, page_bytes);
+    memcpy(pages + addresses.count * page_bytes, page, page_bytes);
+    *APPEND(addresses) = address;
   }
   replace_with_zeros(thread, start, end, PROT_READ | PROT_WRITE);
-  FOR_EACH(page, pages) CHECKED(write_memory(thread, page->address, page->bytes, PAGE_SIZE));
+  for (size_t i = 0; i < addresses.count; i++) {
+    CHECKED(write_memory(thread, addresses.items[i], pages + i * page_bytes, page_bytes));
+  }
   execute_first(thread, (struct call){SYS_mprotect, {start, end - start, protection}});
-  free(pages.items);
+  free(addresses.items);
+  free(pages);
   close(memory);
 }
 
@@ -107,8 +115,8 @@ static void prepare_remapping(struct thread *thread, int maps, uint64_t start, u
 /* Called at the entry of madvise or mremap, which the kernel can then execute. */
 void detach_from_image(struct thread *thread) {
   thread->has_executed_call = false;
-  uint64_t start = thread->call.arguments[0], end = (start + thread->call.arguments[1] + PAGE_SIZE - 1) & PAGE_MASK;
-  if (start % PAGE_SIZE != 0 || end <= start) return;
+  uint64_t start = thread->call.arguments[0], end = round_up_to_page(start + thread->call.arguments[1]);
+  if (start % page_bytes != 0 || end <= start) return;
   int maps = open_process_file(thread, "maps");
   (thread->call.number == SYS_mremap ? prepare_remapping : prepare_advice)(thread, maps, start, end);
   close(maps);

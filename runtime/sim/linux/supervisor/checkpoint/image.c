@@ -1,7 +1,7 @@
 /* The file of an image: a header, then blobs in any order, then the extents and the records that `transfer` has written. */
 #include "checkpoint.h"
 
-enum { IMAGE_BYTES_MAX = 1 << 30, CHUNK_PAGES = 256 };
+enum { IMAGE_BYTES_MAX = 1 << 30, CHUNK_BYTES = 1 << 20 };
 
 /* The launcher's standard input is the folder of the images. */
 enum { IMAGE_FOLDER = STDIN_FILENO };
@@ -108,13 +108,17 @@ const char *bytes_of(struct blob blob) {
   return mapped_image + blob.offset;
 }
 
+uint64_t round_up_to_page(uint64_t bytes) {
+  return (bytes + page_bytes - 1) / page_bytes * page_bytes;
+}
+
 bool is_zero_page(const char *page) {
-  static const char zeros[PAGE_SIZE];
-  return memcmp(page, zeros, PAGE_SIZE) == 0;
+  static const char zeros[PAGE_BYTES_MAX];
+  return memcmp(page, zeros, page_bytes) == 0;
 }
 
 static void add_extent(struct content *content, uint64_t position, const char *bytes, size_t length) {
-  struct blob pages = store_aligned(bytes, length, PAGE_SIZE);
+  struct blob pages = store_aligned(bytes, length, page_bytes);
   if (content->count == 0) {
     content->first = extent_count;
   } else {
@@ -134,16 +138,16 @@ static void add_extent(struct content *content, uint64_t position, const char *b
  * additions to one content.
  */
 void store_pages(struct content *content, int fd, uint64_t start, uint64_t end, uint64_t position, bool keeps_zeros) {
-  static char chunk[CHUNK_PAGES * PAGE_SIZE];
+  static char chunk[CHUNK_BYTES];
   while (start < end) {
     long count = pread(fd, chunk, end - start < sizeof chunk ? end - start : sizeof chunk, start);
     // The pages of a mapping beyond the end of its file cannot be read.
     if (count == 0 || (count < 0 && errno == EIO)) return;
-    size_t length = (checked(count, "read memory or a file") + PAGE_SIZE - 1) & PAGE_MASK;
+    size_t length = round_up_to_page(checked(count, "read memory or a file"));
     memset(chunk + count, 0, length - count);
-    for (size_t first = 0, next; first < length; first = next + PAGE_SIZE) {
+    for (size_t first = 0, next; first < length; first = next + page_bytes) {
       next = first;
-      while (next < length && (keeps_zeros || !is_zero_page(chunk + next))) next += PAGE_SIZE;
+      while (next < length && (keeps_zeros || !is_zero_page(chunk + next))) next += page_bytes;
       if (next > first) add_extent(content, position + first, chunk + first, next - first);
     }
     start += length;

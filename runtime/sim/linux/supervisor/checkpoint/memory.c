@@ -74,15 +74,15 @@ static bool is_own_page(uint64_t entry) {
 /* Stores the pages of a private mapping that the process has written. */
 static void save_own_pages(struct mapping *mapping, int memory, int page_map) {
   static uint64_t entries[4096];
-  for (uint64_t base = mapping->start; base < mapping->end; base += COUNT(entries) * PAGE_SIZE) {
-    size_t count = (mapping->end - base) / PAGE_SIZE;
+  for (uint64_t base = mapping->start; base < mapping->end; base += COUNT(entries) * page_bytes) {
+    size_t count = (mapping->end - base) / page_bytes;
     if (count > COUNT(entries)) count = COUNT(entries);
-    CHECKED(pread(page_map, entries, count * sizeof *entries, base / PAGE_SIZE * sizeof *entries));
+    CHECKED(pread(page_map, entries, count * sizeof *entries, base / page_bytes * sizeof *entries));
     for (size_t first = 0, next; first < count; first = next + 1) {
       next = first;
       while (next < count && is_own_page(entries[next])) next++;
-      uint64_t start = base + first * PAGE_SIZE;
-      store_pages(&mapping->content, memory, start, base + next * PAGE_SIZE, start, mapping->kind != ANONYMOUS);
+      uint64_t start = base + first * page_bytes;
+      store_pages(&mapping->content, memory, start, base + next * page_bytes, start, mapping->kind != ANONYMOUS);
     }
   }
 }
@@ -129,7 +129,7 @@ struct kernel_mappings save_memory(pid_t process) {
   int page_map = CHECKED(open(format_text("/proc/%d/pagemap", process), O_RDONLY));
   for (char *rest = read_whole_file(format_text("/proc/%d/smaps", process)); *rest != 0;) {
     struct listed_mapping listed = parse_mapping(&rest);
-    if (listed.start == shared_page_address || listed.start >= address_space_end) continue;
+    if (listed.start == shared_page_address() || listed.start >= address_space_end()) continue;
     bool is_vdso = strcmp(listed.path, "[vdso]") == 0;
     if (!is_vdso && strncmp(listed.path, "[vvar", strlen("[vvar")) != 0) {
       save_mapping(process, &listed, memory, page_map);
@@ -170,12 +170,12 @@ static bool may_map_image(const struct mapping *mapping) {
 
 static void script_content(const struct mapping *mapping, int protection) {
   FOR_EACH_EXTENT(extent, mapping->content) {
-    if (may_map_image(mapping) && extent->pages.length >= MAPPED_PAGES_MIN * PAGE_SIZE) {
+    if (may_map_image(mapping) && extent->pages.length >= MAPPED_PAGES_MIN * page_bytes) {
       SCRIPT(SYS_mmap, extent->position, extent->pages.length, protection, mapping->flags, image, extent->pages.offset);
       continue;
     }
     // One call is cheaper than a fault for each page.
-    if (extent->pages.length > 2 * PAGE_SIZE) SCRIPT(SYS_madvise, extent->position, extent->pages.length, MADV_POPULATE_WRITE);
+    if (extent->pages.length > 2 * page_bytes) SCRIPT(SYS_madvise, extent->position, extent->pages.length, MADV_POPULATE_WRITE);
     SCRIPT(SYS_pread64, image, extent->position, extent->pages.length, extent->pages.offset);
   }
 }
@@ -207,8 +207,8 @@ static void script_mapping(const struct mapping *mapping) {
 /* Adds the calls that replace all memory of a process that has just executed its file. */
 void script_memory(pid_t process, struct kernel_mappings kernel) {
   SCRIPT(SYS_munmap, 0, kernel.start);
-  SCRIPT(SYS_munmap, kernel.end, shared_page_address - kernel.end);
-  SCRIPT(SYS_munmap, script_area_end(), address_space_end - script_area_end());
+  SCRIPT(SYS_munmap, kernel.end, shared_page_address() - kernel.end);
+  SCRIPT(SYS_munmap, script_area_end(), address_space_end() - script_area_end());
   FOR_EACH(mapping, mappings) {
     if (mapping->process == process) script_mapping(mapping);
   }

@@ -62,7 +62,7 @@ static void save_named_file(struct open_file *file, const char *path, const stru
   else if (strstr(path, " (deleted)") != NULL) path = save_deleted_file(file->fd);
   file->path = store_text(path);
   // A position among the entries of a folder would mean another entry after a restore.
-  char entries[PAGE_SIZE];
+  char entries[4096];
   if (S_ISDIR(status->st_mode) && file->position != 0 && syscall(SYS_getdents64, file->fd, entries, sizeof entries) > 0) {
     refuse_state(format_text("the folder %s while it is being read", path));
   }
@@ -148,7 +148,7 @@ static void adopt(struct open_file *file, int fd) {
 static int open_again(const struct open_file *file, const char *path) {
   int flags = S_ISDIR(file->mode) ? file->flags : file->flags & ~O_TMPFILE;
   int fd = checked(open(path, flags), format_text("open %s", path));
-  char entries[PAGE_SIZE];
+  char entries[4096];
   if (file->position == 0) return fd;
   if (!S_ISDIR(file->mode)) CHECKED(lseek(fd, file->position, SEEK_SET));
   else while (CHECKED(syscall(SYS_getdents64, fd, entries, sizeof entries)) > 0) continue;

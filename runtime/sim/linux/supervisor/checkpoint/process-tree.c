@@ -80,7 +80,7 @@ static struct blob save_link(pid_t id, const char *name) {
 }
 
 static struct blob save_auxiliary_vector(pid_t id) {
-  char bytes[PAGE_SIZE];
+  char bytes[4096];
   int fd = CHECKED(open(format_text("/proc/%d/auxv", id), O_RDONLY));
   return store_bytes(bytes, CHECKED(read(fd, bytes, sizeof bytes)));
 }

@@ -10,7 +10,7 @@ TRANSIENT static size_t data_length;
 TRANSIENT static LIST(struct call) calls;
 
 static uint64_t area_start(void) {
-  return shared_page_address + AREA_DISTANCE;
+  return shared_page_address() + AREA_DISTANCE;
 }
 
 uint64_t script_area_end(void) {
@@ -62,7 +62,7 @@ long run_script(struct thread *thread) {
 static void run_without_area(struct thread *thread, struct call call) {
   struct shared_page before = *shared;
   memcpy(shared->replaced_argument, &call, sizeof call);
-  run_calls(thread, &call, 1, shared_page_address + offsetof(struct shared_page, replaced_argument));
+  run_calls(thread, &call, 1, shared_page_address() + offsetof(struct shared_page, replaced_argument));
   *shared = before;
 }
 

@@ -13,7 +13,7 @@ char *format_text(const char *pattern, ...) {
 
 char *read_whole_file(const char *path) {
   int fd = checked(open(path, O_RDONLY), format_text("read %s", path));
-  size_t length = 0, capacity = PAGE_SIZE;
+  size_t length = 0, capacity = 4096;
   char *text = resize(NULL, capacity);
   for (long count; (count = CHECKED(read(fd, text + length, capacity - length))) > 0;) {
     length += count;

@@ -17,8 +17,8 @@ struct thread_settings {
 
 struct thread_state {
   pid_t id, process;
-  struct user_regs_struct registers;
-  struct blob vector_registers;
+  register_values registers;
+  struct blob extra_registers[EXTRA_REGISTER_SETS];
   /* Whether the kernel has executed the thread's call, and may still restart it for a signal. */
   bool is_at_exit;
   uint64_t signal_mask, robust_list, robust_list_length;
@@ -46,22 +46,26 @@ static void save_pending_signals(const struct thread *thread, bool is_for_proces
   }
 }
 
+static struct blob save_register_set(const struct thread *thread, int set) {
+  static char registers[16384];
+  struct iovec area = {registers, sizeof registers};
+  CHECKED(TRACE(PTRACE_GETREGSET, thread->id, set, &area));
+  return store_bytes(registers, area.iov_len);
+}
+
 /* Also blocks the thread's signals, so that it can run scripts. */
 void save_thread(struct thread *thread) {
-  static char vector_registers[16384];
-  struct iovec area = {vector_registers, sizeof vector_registers};
   siginfo_t stop;
   CHECKED(TRACE(PTRACE_GETSIGINFO, thread->id, 0, &stop));
   int event = stop.si_code >> 8;
   if (thread->signal_to_deliver != 0) refuse_state("a thread that is receiving a signal");
   if (event > 0 && event < PTRACE_EVENT_SECCOMP) refuse_state("a thread that is starting a process");
   if (!thread->has_changed_registers) load_registers(thread);
-  CHECKED(TRACE(PTRACE_GETREGSET, thread->id, vector_register_set, &area));
   struct thread_state *state = APPEND(states);
   state->id = thread->id;
   state->process = thread->leader->id;
   state->registers = thread->registers;
-  state->vector_registers = store_bytes(vector_registers, area.iov_len);
+  for (int i = 0; i < EXTRA_REGISTER_SETS; i++) state->extra_registers[i] = save_register_set(thread, extra_register_sets[i]);
   state->is_at_exit = event != PTRACE_EVENT_SECCOMP && is_in_kernel(thread);
   state->signal_mask = swap_signal_mask(thread, UINT64_MAX);
   CHECKED(syscall(SYS_get_robust_list, thread->id, &state->robust_list, &state->robust_list_length));
@@ -140,11 +144,16 @@ static void restore_settings(struct thread *thread, const struct thread_state *s
 /* The last script has left the thread at the entry of a call, which its old registers replace or skip. */
 static void restore_registers(struct thread *thread, const struct thread_state *state) {
   if (state->is_at_exit) {
+    // The exit of a call does not accept every register on arm64.
+    thread->registers = state->registers;
+    skip_call(thread);
     resume(thread, PTRACE_SYSCALL);
     CHECKED(waitpid(thread->id, NULL, __WALL));
   }
-  struct iovec area = {(void *)bytes_of(state->vector_registers), state->vector_registers.length};
-  CHECKED(TRACE(PTRACE_SETREGSET, thread->id, vector_register_set, &area));
+  for (int i = 0; i < EXTRA_REGISTER_SETS; i++) {
+    struct iovec area = {(void *)bytes_of(state->extra_registers[i]), state->extra_registers[i].length};
+    CHECKED(TRACE(PTRACE_SETREGSET, thread->id, extra_register_sets[i], &area));
+  }
   thread->registers = state->registers;
   thread->has_changed_registers = true;
   swap_signal_mask(thread, state->signal_mask);

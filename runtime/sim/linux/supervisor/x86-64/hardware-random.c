@@ -4,7 +4,7 @@
  * Searching the code for the instruction would be unsound, because its bytes also occur inside other instructions and in
  * data. A symbol is known to be the start of a function, so the supervisor replaces that whole function instead.
  */
-#include "supervisor.h"
+#include "../supervisor.h"
 #include <elf.h>
 #include <sys/mman.h>
 
@@ -65,16 +65,36 @@ static struct function find_in_file(int fd) {
   return function;
 }
 
-/* `entry` is the address of the executable's entry point. */
-void replace_random_device_of_executable(struct thread *thread, uint64_t entry) {
+/* A function that returns 32 bits from getrandom(2). */
+extern const unsigned char random_code[], random_code_end[];
+__asm__(
+  ".pushsection .rodata\n"
+  "random_code:\n"
+  "  push $0; mov %rsp, %rdi\n"
+  "  mov $4, %esi; xor %edx, %edx\n"
+  "  mov $318, %eax; syscall\n"
+  "  pop %rax; ret\n"
+  "random_code_end:\n"
+  ".popsection\n");
+
+/* Replaces a function that returns 32 random bits, unless it is too short. */
+static void replace_with_getrandom(const struct thread *thread, uint64_t address, size_t length) {
+  size_t needed = (uintptr_t)random_code_end - (uintptr_t)random_code;
+  for (size_t i = 0; needed <= length && i < needed; i++) patch_code(thread, address + i, random_code[i], 1);
+}
+
+/* No value needs a change, but the entry point shows where the executable is. */
+uint64_t visible_auxiliary_value(struct thread *thread, uint64_t type, uint64_t value) {
+  if (type != AT_ENTRY || leak_of_processor() == NO_LEAK) return value;
   char path[32];
   snprintf(path, sizeof path, "/proc/%d/exe", thread->id);
   struct function function = find_in_file(open(path, O_RDONLY));
-  replace_with_getrandom(thread, entry + function.distance_from_entry, function.length);
+  replace_with_getrandom(thread, value + function.distance_from_entry, function.length);
+  return value;
 }
 
 /* Handles an mmap(2) with which the dynamic linker maps a part of a library. */
-void handle_library_mapping(struct thread *thread) {
+static void handle_library_mapping(struct thread *thread) {
   const uint64_t *arguments = thread->call.arguments;
   if ((arguments[2] & PROT_EXEC) == 0) return proceed(thread);
   uint64_t length = arguments[1], offset = arguments[5];
@@ -84,4 +104,12 @@ void handle_library_mapping(struct thread *thread) {
   long address = execute_call(thread, &thread->call);
   if (address > 0) replace_with_getrandom(thread, address + function.file_offset - offset, function.length);
   finish_call(thread, address);
+}
+
+const struct special_case *special_case_of_processor(void) {
+  // Only dynamic linkers still pass MAP_DENYWRITE.
+  static const struct special_case library_mapping = {
+    SYS_mmap, 3, MAP_DENYWRITE | MAP_TYPE, MAP_DENYWRITE | MAP_PRIVATE, handle_library_mapping,
+  };
+  return leak_of_processor() == HARDWARE_RANDOM ? &library_mapping : NULL;
 }
