@@ -128,23 +128,21 @@ async function shrinkSchedule(finding: Finding, shrinker: Shrinker): Promise<Fin
   const { whole, faultsOnly } = recorded;
   const options = withoutUnusedOptions({ ...spec, nemesis: [] });
   const workload = shrinker.workloadForExplicitOps(spec.workload);
-  const schedules = [
-    ...(workload === undefined ? [] : [{ ...options, workload, schedule: whole }]),
-    { ...options, schedule: faultsOnly },
-  ];
-  // A schedule may heal its faults in another order than the nemeses did, so it may need another seed.
+  const withOps = workload === undefined ? [] : [{ ...options, workload, schedule: whole }];
+  const schedules = [...withOps, { ...options, schedule: faultsOnly }];
+  const hasPrograms = spec.simulator !== undefined;
   const repeated =
+    // A burst is far shorter than the whole schedule, which then does not have to run at all.
+    (hasPrograms ? await firstOf(withOps.flatMap(bursts), shrinker, 1) : undefined) ??
     (await firstOf(schedules, { ...shrinker, isOver: () => false }, 1)) ??
+    // A schedule may heal its faults in another order than the nemeses did, so it may need another seed.
     (await firstOf(schedules, shrinker, seedsToSchedule));
   if (isAnyOrder && repeated === undefined) {
     return shrinkToFixpoint(finding, smallerShortRuns, shrinker, seedsTriedAnyOrder);
   }
   let smallest = repeated ?? finding;
-  if (spec.simulator !== undefined) {
-    smallest = (await firstOf(bursts(smallest.spec), shrinker, 1)) ?? smallest;
-    // While much can be removed, another candidate is a better use of a run than another seed.
-    smallest = await minimize(smallest, { ...shrinker, attempt: (specs) => shrinker.attempt(specs, 1) });
-  }
+  // While much can be removed, another candidate is a better use of a run than another seed.
+  if (hasPrograms) smallest = await minimize(smallest, { ...shrinker, attempt: (specs) => shrinker.attempt(specs, 1) });
   // The heal delivers everything that is in flight, so it could replace most steps, and would bury the cause in noise.
   const beforeHeal: Shrinker = {
     ...shrinker,
