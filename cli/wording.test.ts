@@ -1,6 +1,7 @@
 /** Snapshots of the text that users see most often. Other tests assert on codes and fields instead of wording. */
 import { describe, expect, test } from 'vitest';
 import { commandNames } from '../engine/command-names.ts';
+import { optionsOf } from '../engine/options/table.ts';
 import { createRegistry } from '../engine/registry.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
@@ -13,6 +14,7 @@ const stable = (text) => text.replace(/ in [\d.,]+ m?s\b/g, ' in TIME').replace(
 
 test.each([
   '--help',
+  'races --help',
   'list targets raft',
   'raft --nemesis partition --time-limit 10 --seed 1',
   'raft --bug stale-read --nemesis partition --seed 2',
@@ -51,6 +53,18 @@ describe('help and listings', () => {
     expect(stdout.split('\n').length).toBeLessThanOrEqual(50);
     for (const name of commandNames.filter((each) => each !== 'help')) expect(stdout).toContain(`\n  ${name} `);
   });
+
+  test.each([...commandNames.filter((each) => each !== 'help'), 'test --bin x'])(
+    '%s --help fits on a screen, and --help-all has every option',
+    async (line) => {
+      const [short, all] = [await run(`${line} --help`), await run(`${line} --help-all`)];
+      expect([short.code, all.code]).toEqual([0, 0]);
+      expect(short.stdout.split('\n').length).toBeLessThanOrEqual(40);
+      for (const { flags, help } of optionsOf(line.includes('--bin') ? 'bin' : line)) {
+        if (help !== undefined) expect(all.stdout).toContain(flags);
+      }
+    },
+  );
 
   test('list has one line for each target, workload, nemesis, and bug', async () => {
     const { targets, workloads, nemeses } = createRegistry();

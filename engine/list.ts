@@ -18,7 +18,8 @@ import { transactionModelsByName, transactionWorkloads } from '../history-check/
 import { checkableWorkloads } from '../history-check/workloads.ts';
 import type { Guarantee, Trigger } from '../node-contract/system.ts';
 import { impossibleFaults } from '../runtime/real/kernel-pods/impossible-faults.ts';
-import { needsProxy, operationRefusals } from '../runtime/refusals.ts';
+import { stateMachineRefusals } from '../runtime/refusals.ts';
+import { serverRefusals } from '../runtime/sim/hosting/refusals.ts';
 import { type ListKind, listKinds } from './command-names.ts';
 import { findConfig } from './config/config.ts';
 import { builtInTargets, createRegistry, fullTargetName } from './registry.ts';
@@ -29,13 +30,13 @@ export type Row = Readonly<Record<string, string | boolean | readonly string[]>>
 /** The entries of each requested kind. */
 export type Catalog = ReadonlyMap<ListKind, readonly Row[]>;
 
-/** Returns the runtimes that can inject a fault in principle. `ftest doctor` checks this machine. */
+/** Returns the runtimes that can inject a fault into some kind of target. `ftest doctor` checks this machine. */
 async function runtimesByFault({ runtimes }: Registry): Promise<(fault: FaultName) => readonly RuntimeName[]> {
   const sim = await runtimes.get('sim')?.();
   const processes = await runtimes.get('process')?.();
   const isPossible: Readonly<Record<RuntimeName, (fault: FaultName) => boolean>> = {
-    sim: (fault) => sim?.refuses(fault) === undefined,
-    process: (fault) => needsProxy(fault) || fault in operationRefusals || processes?.refuses(fault) === undefined,
+    sim: (fault) => !(fault in serverRefusals) || sim?.refuses(fault) === undefined,
+    process: (fault) => fault in stateMachineRefusals || processes?.refuses(fault) === undefined,
     docker: (fault) => impossibleFaults[fault] === undefined,
     namespace: (fault) => impossibleFaults[fault] === undefined,
     external: (fault) => canBeInjected(fault),

@@ -104,8 +104,8 @@ describe('ftest explore', () => {
     expect(stdout).toMatch(/^ {2}unavailable: A read /m);
   });
 
-  test('--help shows no fixed default for the options that the search varies', async () => {
-    const help = (await ftestHere(['explore', '--help'])).stdout.replace(/\s+/g, ' ');
+  test('--help-all shows no fixed default for the options that the search varies', async () => {
+    const help = (await ftestHere(['explore', '--help-all'])).stdout.replace(/\s+/g, ' ');
     for (const name of ['nodes', 'rate', 'nemesis', 'time-limit']) {
       expect(new RegExp(`--${name} <.*?\\(default: (.*?)\\)`).exec(help)?.[1]).toBe('varied');
     }

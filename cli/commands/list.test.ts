@@ -4,9 +4,10 @@ import { createRegistry } from '../../engine/registry.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec/spec.ts';
 import { defaultNodeCountOf, untestedWarnings } from '../../harness/systems/container-system.ts';
 import { guaranteesOf } from '../../harness/systems/guarantees.ts';
+import { faultsOf, hosts } from '../../runtime/testing/fault-support.ts';
 import { ftestHere } from '../testing/here.ts';
 
-const { targets, workloads } = createRegistry();
+const { targets, workloads, nemeses } = createRegistry();
 
 test('a target name filters the bugs and workloads', async () => {
   const of2pc = async (kind: string) => JSON.parse((await ftestHere(['list', kind, '2pc', '--json'])).stdout)[kind];
@@ -64,3 +65,15 @@ test('untested targets are listed separately and carry a warning', async () => {
   expect(rows.filter((row) => row.untested).map((row) => row.name)).toEqual(names);
   expect([...targets.values()].flatMap(untestedWarnings)).toEqual(names.map((name) => expect.stringContaining(name)));
 });
+
+test.each(['sim', 'process'])(
+  'a nemesis lists %s if it can inject the faults into any kind of target',
+  async (runtime) => {
+    const possible = hosts.filter((host) => host.startsWith(runtime)).flatMap(faultsOf);
+    const known = hosts.flatMap(faultsOf);
+    for (const { name, runtimes } of JSON.parse((await ftestHere(['list', 'nemeses', '--json'])).stdout).nemeses) {
+      const faults = nemeses.get(name).faults.filter((fault) => known.includes(fault));
+      expect(runtimes.includes(runtime), name).toBe(faults.every((fault) => possible.includes(fault)));
+    }
+  },
+);

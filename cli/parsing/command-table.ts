@@ -21,17 +21,32 @@ const target = ['<target>', `the system to test; see ${asTyped('ftest list targe
 const storedRun = ['<run>', "a run's folder, such as store/latest"] as const;
 
 export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
-  test: {
-    summary: 'run a test; the word test is optional',
+  init: {
+    summary: 'create a target and a CI job for your project',
     description:
-      'Starts a target, runs a workload against it while injecting faults, heals the faults, and checks the history. Durations are in seconds unless they have a unit, as in 500ms or 5m.',
+      'For an application in Node.js, Python, Go, Ruby, Java, or PHP, finds its commands, databases, migrations, variables, and tests, creates a target with a scenario, and offers a trial start. For a Compose stack, creates a client and a GitHub workflow in the current folder, and adds the store to .gitignore. For other systems, creates ftest.config.ts, a Vitest test, and a GitHub workflow. Never overwrites a file. On a terminal, it prompts for settings that are not given as options.',
+  },
+  races: {
+    summary: "find an application's races from its ordinary tests",
+    description:
+      'Records the HTTP requests of a sequential test. Then sends the requests that touch the same data concurrently, and crashes the application between their writes. Reports data and replies that no serial order of the requests gives.',
+    arguments: [['<target>', 'an application from the config file']],
+    examples: [
+      ['ftest races shop', "race the requests of the target's scenarios"],
+      ["ftest races shop --test 'pytest tests/api'", 'race the requests of existing tests, in any language'],
+      ['ftest races shop --accept', 'accept the current findings, so that only new ones fail'],
+    ],
+  },
+  test: {
+    summary: 'run a scenario or a workload; the word test is optional',
+    description:
+      'Starts a target, runs a scenario or a workload against it while injecting faults, heals the faults, and checks the result. Durations are in seconds unless they have a unit, as in 500ms or 5m.',
     arguments: [['[target]', target[1]]],
     takesExtraArguments: true,
     examples: [
       ['ftest raft --nemesis partition', 'test a Raft cluster under network partitions'],
-      ['ftest raft --nemesis partition,kill --seed 7', 'reproduce a run from its seed'],
+      ['ftest my-app --nemesis kill,reset --runs 20', "run your application's scenario under faults"],
       ['ftest raft --bug stale-read --nemesis partition --runs 200', 'try many seeds, up to the first violation'],
-      ['ftest etcd --nemesis partition --direction from', 'test etcd under asymmetric partitions'],
       ['ftest --compose compose.yml --service app --client ./client.py --workload register', 'test a Compose stack'],
     ],
   },
@@ -54,21 +69,9 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
     arguments: [['[target]', target[1]]],
     takesExtraArguments: true,
     examples: [
-      ['ftest explore raft', 'search for one minute on all cores'],
+      ['ftest explore my-app --for 10m', "search for faults that break your application's scenario"],
       ['ftest explore raft --bug stale-read', 'watch the search find a known bug'],
-      ['ftest explore my-store --workload register --for 10m', 'search your own target for ten minutes'],
       ['ftest explore --bin node.js --workload broadcast', 'search a Maelstrom program'],
-    ],
-  },
-  races: {
-    summary: "find an application's races from its ordinary tests",
-    description:
-      'Records the HTTP requests of a sequential test. Then sends the requests that touch the same data concurrently, and crashes the application between their writes. Reports data and replies that no serial order of the requests gives.',
-    arguments: [['<target>', 'an application from the config file']],
-    examples: [
-      ['ftest races shop', "race the requests of the target's scenarios"],
-      ["ftest races shop --test 'pytest tests/api'", 'race the requests of existing tests, in any language'],
-      ['ftest races shop --accept', 'accept the current findings, so that only new ones fail'],
     ],
   },
   shrink: {
@@ -150,11 +153,6 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
       ['[kind]', 'targets, workloads, nemeses, guarantees, bugs, coverage, or models'],
       ['[name]', 'a target, or the workload, nemesis, or model to describe'],
     ],
-  },
-  init: {
-    summary: 'create a first test and a CI job for your system',
-    description:
-      'For an application in Node.js, Python, Go, Ruby, Java, or PHP, finds its commands, databases, migrations, variables, and tests, creates a target with a scenario, and offers a trial start. For a Compose stack, creates a client and a GitHub workflow in the current folder, and adds the store to .gitignore. For other systems, creates ftest.config.ts, a Vitest test, and a GitHub workflow. Never overwrites a file. On a terminal, it prompts for settings that are not given as options.',
   },
   doctor: {
     summary: 'check which runtimes and faults work here',

@@ -57,7 +57,7 @@ function unknownOption(flag: string, command: Command, program: Command): string
   const remedy =
     suggestions.length > 0
       ? `did you mean ${orList(suggestions)}?`
-      : `see ${asTyped(`ftest ${command.name()} --help`)}`;
+      : `see ${asTyped(`ftest ${command.name()} --help-all`)}`;
   return `unknown option ${flag}: ${remedy}`;
 }
 

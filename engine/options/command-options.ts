@@ -63,7 +63,6 @@ export const commandOptions = {
     type: types.integer('a seed', 0, seedMax),
     group: 'Seeds and repetition',
     help: `the random seed, from 0 to ${seedMax} (default: a new one, which is printed)`,
-    commonHelp: 'the random seed, to reproduce a run',
     commands: ['test', 'bin', 'explore', 'scorecard', 'races'],
     variants: {
       races: { group: 'Search' },
@@ -79,7 +78,6 @@ export const commandOptions = {
     type: types.integer('runs', 1, runsMax),
     group: 'Seeds and repetition',
     help: 'run this many consecutive seeds, starting at --seed, on all cores',
-    commonHelp: 'run this many seeds, up to the first violation',
     commands: ['test', 'bin', 'scorecard', 'replay'],
     variants: {
       replay: {
@@ -337,7 +335,6 @@ export const commandOptions = {
     type: types.flag,
     group: 'Output',
     help: 'print the result as one JSON object on stdout',
-    commonHelp: 'print the result as JSON',
     commands: [
       'test',
       'bin',

@@ -45,8 +45,6 @@ export interface OptionDefinition extends OptionVariant {
    * - `terminal`: only to the command line. The library does not take it.
    */
   readonly goesTo?: 'spec' | 'spec.options' | 'terminal';
-  /** One-line help for `ftest --help`, which lists only the most used options. */
-  readonly commonHelp?: string;
   /** Whether `explore` varies the value unless it is given. */
   readonly isExplored?: true;
   /** Returns the rest of an error message if the option has no effect on this test. A program has no `system`. */

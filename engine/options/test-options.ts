@@ -78,7 +78,6 @@ const rows = {
     type: types.text,
     group: 'Target',
     help: 'the config file with custom targets, workloads, and nemeses (default: ftest.config.ts, .mts, .js, or .mjs)',
-    commonHelp: 'the file with your targets (default: ftest.config.ts)',
     commands: [
       'test',
       'explore',
@@ -103,7 +102,6 @@ const rows = {
     ...stackOption,
     flags: '--compose <files>',
     help: 'test this Docker Compose stack instead of a target: files separated by commas, or a folder',
-    commonHelp: 'test a Docker Compose stack instead of a target',
     commands: ['test', 'explore', 'init'],
     variants: { init: { help: 'the Compose files of the stack, separated by commas (default: those in this folder)' } },
   },
@@ -129,7 +127,6 @@ const rows = {
     type: types.text,
     group: 'Workload',
     help: "the ops that clients perform, and their checkers (default: the target's default)",
-    commonHelp: 'the ops that clients perform, and their checkers',
     commands: [...allTestCommands, 'check', 'init', 'races'],
     variants: {
       races: { help: "the scenario whose requests are raced (default: all of the target's scenarios)" },
@@ -234,14 +231,13 @@ const rows = {
     flags: '--runtime <name>',
     type: types.oneOf(runtimeNames),
     group: 'Target',
-    help: `where the nodes run: ${orList(runtimeNames)} (default: sim for state machines; docker for servers with an image, otherwise process)`,
-    commonHelp: 'sim, process, namespace, docker, or external',
+    help: `where the nodes run: ${orList(runtimeNames)} (default: sim for state machines and for targets with databases or stand-ins; docker for other servers with an image; otherwise process)`,
     commands: ['test', 'bin', 'explore', 'scorecard', 'worker', 'races', 'replay'],
     variants: {
       replay: { help: 'the runtime for findings of races; process confirms them with real processes' },
       races: { help: 'where the application runs: sim, or process for real processes (default: sim)' },
       bin: {
-        help: 'process, or sim for JavaScript, TypeScript, and Go built for GOOS=js (default: sim for a .wasm file, otherwise process)',
+        help: 'process or sim (default: sim for a .wasm file, otherwise process)',
       },
       explore: {
         help: "where the nodes run (default: sim if the target can run there, otherwise the target's default)",
@@ -254,7 +250,6 @@ const rows = {
     type: types.integer('nodes', 1, 99),
     group: 'Target',
     help: "the number of nodes (default: 5, or the target's first size)",
-    commonHelp: 'the number of nodes',
     commands: [...allTestCommands, 'races'],
     variants: {
       races: { help: 'the number of copies of the application; with two, requests also race across copies' },
@@ -411,7 +406,6 @@ const rows = {
     flags: '--client <command>',
     group: 'Clients',
     help: "run this shell command as each client instead of the target's own; it reads ops from stdin and writes outcomes to stdout",
-    commonHelp: 'a client in any language, as a shell command',
     commands: ['test', 'explore', 'shrink', 'replay'],
     variants: {
       shrink: { help: 'the client command, if the run had one; the stored command is never run' },
@@ -423,7 +417,6 @@ const rows = {
     type: types.concurrency,
     group: 'Clients',
     help: 'the number of concurrent clients; 2n means two per node, and stacks and single servers default to 10',
-    commonHelp: 'the number of clients; 2n means two per node',
     default: '2n',
     commands: allTestCommands,
     variants: { bin: { default: '1n' } },
@@ -463,7 +456,6 @@ const rows = {
     type: types.duration(86_400),
     group: 'Clients',
     help: 'the duration of the load, such as 30 or 5m; simulated time in sim. For a scenario, the duration of the faults: by default 2 in sim, otherwise 10',
-    commonHelp: 'the duration of the load (default: 60 s)',
     default: defaults.timeLimitMs,
     commands: allTestCommands,
     variants: {
@@ -506,7 +498,6 @@ const rows = {
     type: types.names,
     group: 'Faults',
     help: 'the faults to inject, separated by commas; all means partition, packet, kill, pause, and clock; list nemeses shows the others (default: none)',
-    commonHelp: 'faults: partition, packet, kill, pause, clock, all, …',
     commands: allTestCommands,
     variants: {
       scorecard: {
@@ -585,7 +576,7 @@ const rows = {
   kill: {
     ...faultOption,
     flags: '--kill <nodes>',
-    help: `which nodes to kill: ${selectors.join(', ')}; a service or role, such as db or service=db; or a trigger, such as election, or for servers log:REGEX, status:ROLE, or fsync:N (default: any selector)`,
+    help: `which nodes to kill: ${selectors.join(', ')}; a service or role, such as db or service=db; or a trigger, such as election, or for servers log:REGEX, status:ROLE, fsync:N, or in the simulator io:TEXT (default: any selector)`,
     isExplored: true,
     misuse: needsNemesis('kills', 'kill'),
   },

@@ -19,7 +19,12 @@ test('never drops the beginning of a schedule with steps', () => {
 });
 
 test('shortens the idle periods of programs, unless the schedule has faults', () => {
-  const burst = ['at 0.1 s client 0 add 1', 'at 0.1 s client 1 add 2', 'at 0.2 s client 2 add 3', 'at 10 s client 0 read'];
+  const burst = [
+    'at 0.1 s client 0 add 1',
+    'at 0.1 s client 1 add 2',
+    'at 0.2 s client 2 add 3',
+    'at 10 s client 0 read',
+  ];
   const firstOps = (schedule) =>
     shorterSchedules({ ...defaultSpec('shop', 'counter', 1), simulator: 'node', schedule })[0].schedule.ops;
   const shortened = firstOps({ faults: [], ops: burst });

@@ -34,9 +34,7 @@ export function shorterSchedules(spec: TestSpec): readonly TestSpec[] {
   const until = (ns: number): TestSpec => part((texts) => texts.filter((text) => timeOf(text) < ns));
   const from = (ns: number): TestSpec =>
     part((texts) =>
-      texts
-        .filter((text) => timeOf(text) >= ns)
-        .map((text) => withTime(text, timeOf(text) - ns + warmUpNs)),
+      texts.filter((text) => timeOf(text) >= ns).map((text) => withTime(text, timeOf(text) - ns + warmUpNs)),
     );
   // Steps refer to messages that earlier steps produced, so their beginning cannot be dropped.
   const beginnings = steps === undefined ? timesAt([3 / 4, 1 / 2, 1 / 4, 0]).filter((ns) => ns >= 2 * warmUpNs) : [];

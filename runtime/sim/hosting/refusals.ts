@@ -10,7 +10,7 @@ const orderRefusals = refusing(['any-order', 'in-order'], contractReason);
 
 const maelstromRefusals: Refusals = { ...orderRefusals, ...connectionRefusals };
 
-const serverRefusals: Refusals = {
+export const serverRefusals: Refusals = {
   ...refusing(['duplicate', 'reorder', 'corrupt', 'hold', 'release'], contractReason),
   ...orderRefusals,
 };
