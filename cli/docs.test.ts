@@ -135,7 +135,7 @@ test('the schedules in the reference are valid', () => {
 
 describe('CI jobs', () => {
   test('a failing job uploads its report', async () => {
-    const [{ text }] = blocksIn('docs/guides/ci.md', 'yaml');
+    const { text } = blocksIn('docs/guides/ci.md', 'yaml').find((block) => block.text.startsWith('jobs:'));
     const cwd = newFolder();
     const failing = ['--bug', 'stale-read', '--seed', '1', '--time-limit', '5', '--nemesis-interval', '1'];
     const { code, stderr } = await ftestHere([...commandsIn(text)[0], ...failing], { cwd });

@@ -14,6 +14,7 @@ export interface LibraryBug {
   readonly affected: string;
   readonly fixed?: string;
   readonly symptom?: string;
+  readonly hint?: string;
 }
 
 export const librariesFolder = join(root, 'dev/bench/testdata/libraries');

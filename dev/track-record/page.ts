@@ -31,10 +31,16 @@ const overview = (found: readonly Entry[]): string =>
 
 const libraryTable = (): string =>
   markdownTable([
-    ['bug', 'affected', 'fixed', 'symptom and attribution'],
+    ['bug', 'affected', 'fixed', 'hint', 'symptom and attribution'],
     ...libraryBugs
       .filter(({ report }) => report)
-      .map((bug) => [`[${bug.name}](${bug.report})`, releaseOf(bug).version, bug.fixed ?? 'none known', bug.symptom!]),
+      .map((bug) => [
+        `[${bug.name}](${bug.report})`,
+        releaseOf(bug).version,
+        bug.fixed ?? 'none known',
+        bug.hint ?? '',
+        bug.symptom!,
+      ]),
   ]);
 
 function discoveryMethodOf(command: string): string {

@@ -1,4 +1,4 @@
-// Adapt the parts marked "Edit" to your application. See docs/guides/rules.md in the ftest package.
+// Adapt the parts marked "Edit" to your application. See docs/guides/init.md in the ftest package.
 import assert from 'node:assert/strict';
 import { defineConfig, defineScenario, defineTarget, type Scenario } from 'ftest';
 
@@ -31,12 +31,13 @@ export const myApp = defineTarget({
 });
 
 /**
- * Edit: send requests that could conflict, and assert what must then be true. sql('db', QUERY) returns rows.
- * To log in or create data without faults, begin with await prepare(async () => ...).
+ * Edit: send a few requests that write, one after the other. ftest races finds their races without a rule.
+ * To log in or create data first, begin with await prepare(async () => ...). For ftest explore, also assert what
+ * must be true afterwards. sql('db', QUERY) returns rows.
  */
 export const myRule: Scenario = async ({ url, attempt, eventually }) => {
   const send = () => fetch(url('app', '/'), { signal: AbortSignal.timeout(5000) });
-  await Promise.all([attempt(send), attempt(send)]);
+  await attempt(send);
   await eventually(async () => assert.ok((await send()).status < 500, 'the application responds with an error'));
 };
 

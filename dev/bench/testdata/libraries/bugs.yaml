@@ -6,6 +6,7 @@
 # report    The published report, if one is known.
 # affected  The release of the library, followed by any other packages that the server needs.
 # fixed     A version that has the fix, "VERSION with a patch", or "patch" for the affected release. See fixes/NAME.patch.
+# hint      The part of the search that was designed for this bug, if there is one.
 # symptom   The failure that ftest shows, and the evidence that it is the reported bug.
 #
 # schedules/NAME.yaml reproduces a bug without a search.
@@ -14,6 +15,7 @@
   affected: aedes@1.2.0 aedes-persistence@11.0.0 mqtt@5.17.0
 
 - name: bullmq-2464
+  hint: second faults in background work
   scenario: bullmq-flows
   keepGoing: true
   report: https://github.com/taskforcesh/bullmq/issues/2464
@@ -32,18 +34,21 @@
     replaces the code that reconnects.
 
 - name: bullmq-4585
+  hint: long outages
   report: https://github.com/taskforcesh/bullmq/issues/4585
   affected: bullmq@6.1.2 ioredis@5.11.1
   fixed: 6.9.0
   symptom: Workers take no more jobs after a long outage of Redis. The source of the fixed release cites the report.
 
 - name: drizzle-orm-6114
+  hint: recurring resets
   report: https://github.com/drizzle-team/drizzle-orm/issues/6114
   affected: drizzle-orm@0.45.2 pg@8.23.1
   fixed: patch
   symptom: Each failed `BEGIN` leaks a connection, until the pool is empty.
 
 - name: knex-3538
+  hint: failures at start-up
   scenario: knex
   report: https://github.com/knex/knex/issues/3538
   affected: knex@0.95.11 pg@8.16.3
@@ -101,6 +106,7 @@
   symptom: After a kill, two waiters take over the stale lock, and an update is lost.
 
 - name: sequelize-14902
+  hint: single resets
   scenario: sequelize
   report: https://github.com/sequelize/sequelize/issues/14902
   affected: sequelize@6.37.7 pg@8.16.3
@@ -108,6 +114,7 @@
   symptom: The `afterCommit` hooks run although `COMMIT` failed.
 
 - name: steno-11
+  hint: recurring kills
   report: https://github.com/typicode/steno/issues/11
   affected: steno@0.4.3
   fixed: 0.4.4
