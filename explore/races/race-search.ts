@@ -18,6 +18,7 @@ import { PairChooser, ranks } from './pairs.ts';
 import { type RecordedTest, recordTest, type TestRequest } from './recorded-test.ts';
 import { SerialRuns } from './serial-runs.ts';
 import { type RacedTest, type RunSpec, Trials } from './trials.ts';
+import { describeUncompared } from './uncompared-text.ts';
 
 export interface RaceSearchOptions extends RaceSettings {
   readonly tests: readonly RacedTest[];
@@ -185,6 +186,7 @@ export class RaceSearch {
     const unstable = this.#tests.flatMap(({ unstablePlaces }) => [...unstablePlaces]);
     const missed = sumOf(this.#pairs.map(({ ordersMissed = 0 }) => ordersMissed));
     return [
+      ...describeUncompared(this.#tests.flatMap(({ uncompared }) => uncompared)),
       ...(missed === 0
         ? []
         : [

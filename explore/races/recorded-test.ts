@@ -42,6 +42,7 @@ export interface RecordedTest {
   /** The places that some pairs do not compare, because their numbers vary in serial runs or a restart changes them. */
   readonly unstablePlaces: Set<string>;
   readonly unreadableLinks: readonly string[];
+  readonly uncompared: Recording['uncompared'];
 }
 
 const credentialHeader = /^(?:authorization|cookie)$|(?:auth|access|session)-token|api-?key|user(?:-id)?$/i;
@@ -136,7 +137,7 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
   if (laterFailure !== undefined || second === undefined)
     return `${subject} passed once, but failed with another seed: ${laterFailure}`;
 
-  const { nowMs, idColumns, idle, unreadableLinks } = first;
+  const { nowMs, idColumns, idle, unreadableLinks, uncompared } = first;
   const given: DataRules = { nowMs, idColumns, ignored, generated: new Map() };
   const backgroundPlaces = changedPlacesOf(idle.changes, given);
   const changesOf = ({ requests }: Recording): readonly KeyedChange[] => requests.flatMap(({ changes }) => changes);
@@ -154,5 +155,6 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
     backgroundPlaces: new Set(backgroundPlaces),
     unstablePlaces: new Set(),
     unreadableLinks,
+    uncompared,
   };
 }

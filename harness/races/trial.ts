@@ -126,12 +126,20 @@ export interface RecordedRequest {
   readonly followsReset: boolean;
 }
 
+/** A file that a role has written during the test. Without a file, the role is a server that the application talks to. */
+export interface UncomparedData {
+  readonly role: string;
+  readonly file?: string;
+}
+
 export interface Recording extends Pick<DataRules, 'nowMs' | 'idColumns'> {
   readonly requests: readonly RecordedRequest[];
   /** The number of statements that the test sent to a database itself. */
   readonly directStatements: number;
   /** The links whose traffic ftest cannot read. */
   readonly unreadableLinks: readonly string[];
+  /** Empty unless the trial watches the idle application. */
+  readonly uncompared: readonly UncomparedData[];
   readonly idle?: {
     readonly background: Background;
     readonly changes: readonly Change[];

@@ -10,6 +10,7 @@ import type { RequestHandler } from '../user-tests/test-proxy.ts';
 import type { DataWatch } from './data/data-watch.ts';
 import type { TrialSetting } from './setting.ts';
 import { followUpMs, StatementWatch, untilQuiet } from './statement-watch.ts';
+import { UncomparedDataWatch } from './uncompared-data.ts';
 import { UserTest } from './user-test.ts';
 
 const requestsMax = 20_000;
@@ -60,6 +61,7 @@ export class Recorder {
   async run(): Promise<TrialReport> {
     const nowMs = Date.now();
     await this.#watch.start();
+    const outside = this.#setting.trial.watchesIdle ? new UncomparedDataWatch(this.#setting) : undefined;
     const failure = await new UserTest(this.#setting, this.#record).run();
     const watchesIdle = this.#setting.trial.watchesIdle && failure === undefined && this.#requests.length > 0;
     const recording = {
@@ -68,6 +70,7 @@ export class Recorder {
       idColumns: this.#data.idColumns,
       directStatements: this.#directStatements,
       unreadableLinks: this.#setting.holds.unreadableLinks,
+      uncompared: outside?.conclude(this.#requests.flatMap(({ statements }) => statements)) ?? [],
       ...(watchesIdle && { idle: await this.#watchIdle() }),
     };
     return { failure, recording };

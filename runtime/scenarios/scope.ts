@@ -17,6 +17,8 @@ export interface ScenarioScope {
   checkpoint?(): void;
   /** Records the steps of programs until the returned function is called. */
   beginTrace?(): () => readonly ProgramStep[];
+  /** Returns a text for each file that programs have written on a node, which changes with the file. Absent in real time. */
+  fileVersionsOf?(node: string): ReadonlyMap<string, string> | undefined;
   /** Gives the steps that follow from `send` this number as their `op`. */
   numbered?<Result>(index: number, send: () => Result): Result;
 }

@@ -4,6 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { BadInput } from '../../../../harness/diagnostics/bad-input.ts';
 import type { TestedSystem } from '../../../../harness/systems/target-kind.ts';
 import type { ScenarioScope } from '../../../scenarios/scope.ts';
+import { disksByNode } from '../../machine/files/simulated-disk.ts';
 import { trafficOf } from '../../machine/network/traffic.ts';
 import type { World } from '../../machine/world.ts';
 import type { Boot } from './boot.ts';
@@ -18,6 +19,7 @@ export function simulatedScope(world: World, system: TestedSystem, boot: Boot): 
     random: world.randomStream('scenario'),
     requested: () => boot.requested(),
     checkpoint: () => boot.passCheckpoint(),
+    fileVersionsOf: (node) => world.stateOf(disksByNode).get(node)?.fileVersions(),
     beginTrace() {
       const { recorder } = world.stateOf(trafficOf);
       recorder?.begin(world.now);

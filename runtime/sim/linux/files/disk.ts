@@ -11,7 +11,7 @@ import { memoryFolder, SimulatedDisk } from '../../machine/files/simulated-disk.
 import type { Machine } from '../../machine/incarnation.ts';
 import { linksOf } from '../../machine/network/links.ts';
 import { runAs } from '../../machine/running.ts';
-import { readdirSync, readTree, statSync, writeTree } from '../checkpoint/taped-files.ts';
+import { existsSync, readdirSync, readTree, rmSync, statSync, writeTree } from '../checkpoint/taped-files.ts';
 import { nullTerminated } from '../frames.ts';
 import { Kernel } from '../kernel.ts';
 import { systemFiles } from '../machine-facts.ts';
@@ -46,6 +46,10 @@ export class NativeDisk extends SimulatedDisk {
 
   addVolume(path: string): void {
     this.volumes.add(runAs(undefined, () => this.kernel.root.addVolume(path)));
+  }
+
+  removeMemoryFolder(): void {
+    runAs(undefined, () => rmSync(this.#placeOf(memoryFolder), { recursive: true, force: true }));
   }
 
   writeDurably(path: string, bytes: Buffer, mode?: number): void {
@@ -97,6 +101,10 @@ export class NativeDisk extends SimulatedDisk {
     return runAs(undefined, () => readTree(this.#placeOf(volume)));
   }
 
+  fileVersions(): ReadonlyMap<string, string> {
+    return runAs(undefined, () => this.kernel.root.privateFileVersions());
+  }
+
   /** Fills an empty volume before the first start. */
   unpack(volume: string, entries: readonly TreeEntry[]): void {
     runAs(undefined, () => writeTree(this.#placeOf(volume), entries));
@@ -124,7 +132,7 @@ export class NativeDisk extends SimulatedDisk {
       }
       this.mirror &&= new FileMirror(this.disk, this.kernel.root);
       const memory = this.#placeOf(memoryFolder);
-      for (const name of readdirSync(memory)) removeEntry(memory, name);
+      for (const name of existsSync(memory) ? readdirSync(memory) : []) removeEntry(memory, name);
       for (const path of this.followers.keys()) this.#followedBytes.set(path, sizeOf(this.#placeOf(path)));
     });
   }

@@ -50,6 +50,8 @@ export class RootFolder {
   #devices: readonly number[] = [];
   /** The mount point of each overlay that no other mount covers. */
   readonly #overlays: string[] = [];
+  /** The folder that holds the changed files of each project. */
+  readonly #upperLayers = new Map<string, string>();
   readonly #request: Request;
   readonly #mounts: Mount[] = [];
   /** Whether each project's folder has an overlay. */
@@ -111,6 +113,7 @@ export class RootFolder {
     const hasOverlay = this.#request('mountProject', [folder, layers]) === 0;
     this.#projects.set(folder, hasOverlay);
     if (!hasOverlay) return;
+    this.#upperLayers.set(folder, `${layers}/upper`);
     this.#overlays.push(`${layers}/merged`);
     this.#readDevices();
     this.#mount([[`${layers}/merged`, folder], ...this.#mountsBelow(folder)]);
@@ -183,6 +186,21 @@ export class RootFolder {
     const realPath = path.replace(/^\/\.host(?=\/)/, '');
     const normalized = resolve('/', realPath);
     return this.#isBlank(normalized) || this.#written.has(normalized) ? undefined : realPath;
+  }
+
+  /** Returns the size and the time of each file that does not come from the real machine, except those in the kernel's folders. */
+  privateFileVersions(): ReadonlyMap<string, string> {
+    const versions = new Map<string, string>();
+    const visit = (place: string, path: string): void => {
+      const stats = /^\/(?:proc|dev|sys|\.ftest|\.host)$/.test(path) ? undefined : lstatOf(place);
+      if (stats === undefined || Number(stats.dev) !== this.#devices[0]) return;
+      if (stats.isFile()) versions.set(path, `${stats.size} ${stats.mtimeMs}`);
+      for (const name of (stats.isDirectory() && orUndefined(() => readdirSync(place))) || [])
+        visit(`${place}/${name}`, `${path}/${name}`);
+    };
+    visit(`${this.path}/`, '');
+    for (const [project, upper] of this.#upperLayers) visit(this.path + upper, project);
+    return versions;
   }
 
   #readDevices(): void {

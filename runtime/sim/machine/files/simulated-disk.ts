@@ -51,6 +51,8 @@ export function addDurableEntry(folder: Folder, name: string, node: Node): void 
   folder.onDisk.set(name, node);
 }
 
+export const disksByNode = (): Map<string, SimulatedDisk> => new Map();
+
 export abstract class SimulatedDisk implements NodeDisk {
   readonly machine: Machine;
   readonly ended = new Promise<void>(() => {});
@@ -68,6 +70,7 @@ export abstract class SimulatedDisk implements NodeDisk {
 
   constructor(machine: Machine) {
     this.machine = machine;
+    machine.world.stateOf(disksByNode).set(machine.id, this);
     const random = machine.world.randomStream(`disk ${machine.id}`);
     this.disk = new FaultyDisk(attributesOf(constants.S_IFDIR | 0o755, importedMs), random);
   }
@@ -80,6 +83,8 @@ export abstract class SimulatedDisk implements NodeDisk {
   abstract addVolume(path: string): void;
   /** Writes a file of the plan. */
   abstract writeDurably(path: string, bytes: Buffer, mode?: number): void;
+  /** Returns a text for each file that does not come from the real machine. It changes whenever the file is written. */
+  abstract fileVersions(): ReadonlyMap<string, string>;
   protected abstract filesIn(volume: string): readonly { readonly path: string; readonly bytes: Buffer }[];
   /** Calls `failPower` as soon as the machine's programs can be killed. */
   protected abstract onTornWrite(): void;

@@ -121,6 +121,17 @@ export class MachineDisk extends SimulatedDisk {
     this.notify({ kind: 'modified', node });
   }
 
+  fileVersions(): ReadonlyMap<string, string> {
+    const versions = new Map<string, string>();
+    const visit = (path: string, node: Node): void => {
+      const { changedMs } = node.attributes;
+      if (node instanceof Folder) for (const [name, entry] of node.entries) visit(`${path}/${name}`, entry.node);
+      else if (node instanceof File && changedMs !== importedMs) versions.set(path, String(changedMs));
+    };
+    visit('', this.#rootFolder);
+    return versions;
+  }
+
   /** Resolves an absolute path. */
   find(path: string, followsLast = true, links = 0): ResolvedPath {
     const inProc = findInProc(path);

@@ -1,0 +1,47 @@
+/** Notices the data that an application keeps outside its `databases`, because a race there cannot be found. */
+
+import type { Statement, UncomparedData } from '../../harness/races/trial.ts';
+import { defaultRole, type NamedNode } from '../cluster/addresses.ts';
+import type { TrialSetting } from './setting.ts';
+
+/** Logs, compiled code, and the files with which processes find each other. */
+const incidentalFile =
+  /\.(?:log(?:\.\d+)?|out|pid|lock|pyc)$|\/(?:logs?|\.?cache|__pycache__|hsperfdata_\w+|[\w.-]*compile-cache[\w.-]*)\/|-shm$/;
+
+const httpRequest = /^[A-Z]{3,10} (?:\/|https?:)/;
+
+export class UncomparedDataWatch {
+  readonly #setting: TrialSetting;
+  /** The nodes that are neither databases nor stand-ins. */
+  readonly #nodes: readonly Pick<NamedNode, 'node' | 'role'>[];
+  readonly #filesBefore: ReadonlyMap<string, ReadonlyMap<string, string>>;
+
+  /** Must be called before the test. */
+  constructor(setting: TrialSetting) {
+    this.#setting = setting;
+    this.#nodes = setting.nodes.filter(({ url, standIn }) => url === undefined && standIn === undefined);
+    this.#filesBefore = new Map(this.#nodes.map(({ node }) => [node, this.#filesOf(node)]));
+  }
+
+  /** @param statements All that the nodes have sent since. */
+  conclude(statements: readonly Statement[]): readonly UncomparedData[] {
+    const receivers = new Set([
+      // A server that is only a role gets statements, or speaks a protocol that ftest cannot read.
+      ...statements.flatMap(({ protocol, site, reads, writes }) =>
+        protocol === 'http' && !httpRequest.test(site) ? [...reads, ...writes] : [],
+      ),
+      ...this.#setting.holds.unreadableLinks.map((link) => link.split(' ').at(-1)),
+    ]);
+    return this.#nodes.flatMap(({ node, role = defaultRole }): readonly UncomparedData[] => {
+      if (receivers.has(node) || receivers.has(role)) return [{ role }];
+      const before = this.#filesBefore.get(node)!;
+      return [...this.#filesOf(node)]
+        .filter(([path, version]) => before.get(path) !== version && !incidentalFile.test(path))
+        .map(([file]) => ({ role, file }));
+    });
+  }
+
+  #filesOf(node: string): ReadonlyMap<string, string> {
+    return this.#setting.scope.fileVersionsOf?.(node) ?? new Map();
+  }
+}
