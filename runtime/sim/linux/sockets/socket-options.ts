@@ -128,7 +128,8 @@ const harmless = {
   // A socket receives only the groups that it has joined itself, which is what programs set these for.
   IP_MULTICAST_ALL: ip(49, on),
   IPV6_MULTICAST_ALL: ipv6(29, on),
-  // They matter only together with a feature that is reported: urgent data, and IPv6 multicast.
+  // They matter only together with a feature that is reported: urgent data, a foreign address, and IPv6 multicast.
+  IP_FREEBIND: ip(15, off),
   SO_OOBINLINE: socket(10, off),
   IPV6_MULTICAST_LOOP: ipv6(19, on),
   // They only add diagnostics.
@@ -154,7 +155,6 @@ const reported = {
   IP_PKTINFO: ip(8, off),
   IP_RECVTTL: ip(12, off),
   IP_RECVTOS: ip(13, off),
-  IP_FREEBIND: ip(15, off),
   IP_TRANSPARENT: ip(19, off),
   IP_RECVORIGDSTADDR: ip(20, off),
   IP_MULTICAST_LOOP: ip(34, on),

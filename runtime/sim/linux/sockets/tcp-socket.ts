@@ -83,7 +83,10 @@ export class TcpSocket extends Socket implements Receiver {
   bind(requested: SocketAddress, call: SystemCall): number {
     const { world, machine } = this.owner;
     const { address } = requested;
-    if (world.stateOf(linksOf).resolve(machine, address) !== machine) return failure('EADDRNOTAVAIL');
+    if (world.stateOf(linksOf).resolve(machine, address) !== machine) {
+      if (this.option('IP_FREEBIND') !== 0) this.owner.reportUnmodelled(call, 'a foreign address with IP_FREEBIND');
+      return failure('EADDRNOTAVAIL');
+    }
     if (this.#state !== 'closed' || this.#table.holdsPort(this)) return failure('EINVAL');
     const port = requested.port || this.#table.findFreePort(call);
     if (port === undefined || this.#table.isInUse(this, { address, port }, call)) return failure('EADDRINUSE');
