@@ -79,7 +79,13 @@ export type {
   SystemClient,
   SystemOperation,
 } from './harness/systems/container-system.ts';
-export type { Database, DatabaseOrigin, PostgresDatabase, RedisDatabase } from './harness/systems/databases.ts';
+export type {
+  Database,
+  DatabaseOrigin,
+  MysqlDatabase,
+  PostgresDatabase,
+  RedisDatabase,
+} from './harness/systems/databases.ts';
 export type {
   ClusterFaults,
   ClusterLink,

@@ -663,7 +663,7 @@ const rows = {
   audit: {
     flags: '--audit <file>',
     group: 'Verdict',
-    help: 'a file of PostgreSQL queries that must return no rows, each after a comment "-- always: RULE" or "-- eventually: RULE"',
+    help: 'a file of SQL queries that must return no rows, each after a comment "-- always: RULE" or "-- eventually: RULE"',
     commands: ['test', 'explore', 'init', 'races'],
     variants: { init: { help: 'the audit of the stack, which is created unless it exists' } },
     misuse: (_, system) =>

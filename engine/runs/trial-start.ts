@@ -2,6 +2,7 @@
  * Starts an application without faults, and sends it one request. A run ends at its first failure, so the trial works around
  * each failure and starts again, to find the obstacles behind it.
  */
+
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { reasonOf } from '../../harness/diagnostics/error-location.ts';
 import { failureClasses } from '../../harness/diagnostics/failures.ts';
@@ -10,6 +11,7 @@ import { unrecorded } from '../../harness/run/memory-journal.ts';
 import type { ScenarioContext } from '../../harness/scenarios/scenario.ts';
 import { defineScenario } from '../../harness/scenarios/workload.ts';
 import type { ContainerPlan, ContainerSystem, Placement } from '../../harness/systems/container-system.ts';
+import { isSqlDatabase } from '../../harness/systems/databases.ts';
 import { defineTarget } from '../config/define-server.ts';
 import { callsForSupervisor, describeMove } from '../simulator/move-to-supervisor.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
@@ -33,7 +35,8 @@ export interface TrialResult {
 const idlePlan: ContainerPlan = { command: ['sh', '-c', 'echo idle; exec sleep 86400'], readyInLog: /idle/ };
 
 const requestTimeoutMs = 30_000;
-const anyTable = "SELECT 1 FROM pg_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema') LIMIT 1";
+const anyTable = `SELECT 1 FROM information_schema.tables WHERE table_type = 'BASE TABLE'
+  AND table_schema NOT IN ('information_schema', 'pg_catalog', 'mysql', 'sys', 'performance_schema') LIMIT 1`;
 
 export class TrialStart {
   readonly #target: ContainerSystem;
@@ -95,8 +98,8 @@ export class TrialStart {
     if (this.#idleNodes.has(node)) return {};
     const reply = await requestRoot(node, url(node, '/'));
     const emptyDatabases: string[] = [];
-    for (const [name, { kind }] of Object.entries(this.#target.databases ?? {})) {
-      if (kind === 'postgres' && !this.#skipsMigrations && (await sql(name, anyTable)).length === 0)
+    for (const [name, database] of Object.entries(this.#target.databases ?? {})) {
+      if (isSqlDatabase(database) && !this.#skipsMigrations && (await sql(name, anyTable)).length === 0)
         emptyDatabases.push(name);
     }
     return { ...reply, emptyDatabases };
@@ -128,7 +131,7 @@ export class TrialStart {
 
   #isAboutMigration(heading: string): boolean {
     const names = Object.values(this.#target.databases ?? {}).flatMap((database) =>
-      database.kind === 'postgres' ? [database.schema ?? [], database.migrate?.join(' ') ?? []].flat() : [],
+      isSqlDatabase(database) ? [database.schema ?? [], database.migrate?.join(' ') ?? []].flat() : [],
     );
     return /\bmigrate\b|\.sql\b/.test(heading) || names.some((name) => heading.includes(name));
   }
@@ -136,7 +139,7 @@ export class TrialStart {
   #add(part: Obstacle['part'], message: string): void {
     const hasIdleNode = this.#idleNodes.size > 0;
     // These errors may come from a workaround, and the next trial reports them if they remain.
-    if (this.#skipsMigrations && /(?:relation|table) \S+ does not exist/.test(message)) return;
+    if (this.#skipsMigrations && /(?:relation|table) \S+ does(?: not|n't) exist/i.test(message)) return;
     if (hasIdleNode && /(?:ECONNREFUSED|Connection refused)/i.test(message) && !message.includes('localhost')) return;
     this.#obstacles.push({ part, message, variables: [...this.#variables] });
   }
@@ -144,9 +147,10 @@ export class TrialStart {
   #targetWithWorkarounds(): ContainerSystem {
     const { setUp, ...target } = this.#target;
     const databases = Object.entries(target.databases ?? {}).map(([name, database]) => {
-      if (database.kind !== 'postgres' || !this.#skipsMigrations) return [name, database];
-      const { schema: _schema, migrate: _migrate, createRole: _createRole, ...server } = database;
-      return [name, server];
+      if (!isSqlDatabase(database) || !this.#skipsMigrations) return [name, database];
+      const isKept = ([field]: readonly [string, unknown]): boolean =>
+        !['schema', 'migrate', 'createRole'].includes(field);
+      return [name, Object.fromEntries(Object.entries(database).filter(isKept))];
     });
     return defineTarget({
       ...target,

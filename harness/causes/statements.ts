@@ -2,6 +2,7 @@
 
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { conflicts, overlaps } from '../races/access.ts';
+import { isDeadlock } from '../sql/mysql-syntax.ts';
 import { isSql } from '../sql/short-sql.ts';
 import { type SqlEffect, sqlEffectOf } from '../sql/sql-effect.ts';
 import type { ApplicationStep } from './application-trace.ts';
@@ -9,7 +10,7 @@ import type { ApplicationStep } from './application-trace.ts';
 type Step = ApplicationStep;
 
 const failure = /(?:^|; )error: |^skipped after an error$/;
-const noChange = /^(?:(?:UPDATE|DELETE|INSERT 0) 0|ROLLBACK|nil)$/;
+const noChange = /^(?:(?:UPDATE|DELETE|INSERT(?: 0)?) 0|ROLLBACK|nil)$/;
 
 export const isCommit = ({ text }: Step): boolean => /^\s*(?:\/\*.*?\*\/\s*)?(?:commit|end|exec)\b/i.test(text);
 export const hasFailed = ({ response = '' }: Step): boolean => failure.test(response);
@@ -69,8 +70,12 @@ export function compareRows(a: Step, b: Step): 'same' | 'different' | 'unknown' 
   if (!one || !other || new Set([...tablesOf(a), ...tablesOf(b)]).size !== 1) return 'unknown';
   const shared = [...one.key.keys()].filter((column) => other.key.has(column));
   const differing = shared.filter((column) => one.key.get(column) !== other.key.get(column));
-  // One row has different versions at different times.
-  if (differing.some((column) => !one.assigned.has(column) && !other.assigned.has(column))) return 'different';
+  // One row has different versions at different times, and MySQL's usual collations ignore case.
+  const excludes = (column: string): boolean =>
+    !one.assigned.has(column) &&
+    !other.assigned.has(column) &&
+    one.key.get(column)!.toLowerCase() !== other.key.get(column)!.toLowerCase();
+  if (differing.some(excludes)) return 'different';
   const isWhole = ({ key, isKeyComplete, verb }: SqlEffect): boolean =>
     isKeyComplete && key.size === shared.length && verb !== 'insert' && verb !== 'upsert';
   return differing.length === 0 && isWhole(one) && isWhole(other) ? 'same' : 'unknown';
@@ -98,7 +103,9 @@ export class Statements {
     this.steps = steps;
     this.all = steps.filter(({ kind }) => kind === 'statement');
     this.#transactions = groupBy(this.all, ({ transaction }) => transaction);
-    const rollbacks = this.all.filter(({ site = '' }) => /^rollback\b/i.test(site));
+    const rollbacks = this.all.filter(
+      ({ site = '', response = '' }) => /^rollback\b/i.test(site) || isDeadlock(response),
+    );
     this.#lastRollbacksMs = new Map(rollbacks.map(({ transaction, atMs }) => [transaction, atMs]));
     this.#sentAt = groupBy(this.all, ({ sentMs }) => sentMs);
     this.#series = groupBy(

@@ -14,7 +14,7 @@ export interface ProgramStep {
   readonly from: string;
   /** The receiver of a request or a message. */
   readonly to?: string;
-  /** Identifies the connection, which for PostgreSQL is the session. */
+  /** Identifies the connection, which for a SQL server is the session. */
   readonly connection?: number;
   /** Numbers the explicit transactions of the connection. */
   readonly transaction?: number | undefined;
@@ -42,7 +42,7 @@ export interface ProgramStep {
   /** The rows of that response. */
   readonly rows?: ResultRows | undefined;
   /** The protocol of a request. */
-  readonly protocol?: 'postgres' | 'redis' | 'http' | 'mqtt';
+  readonly protocol?: 'postgres' | 'mysql' | 'redis' | 'http' | 'mqtt';
   /** Set if the receiver read the message or the response in pieces that divide a character of UTF-8. */
   readonly isSplitInCharacter?: boolean;
   /** Set if an experiment has made the request or its response wait. */

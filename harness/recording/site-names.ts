@@ -22,7 +22,7 @@ const trailingData = /(?:(?<!array) \[| \{|: ).*/;
 const quoted = /(?:'[^']*(?:'|$))+/;
 const token = new RegExp(`(${comment.source}|${trailingData.source})|${quoted.source}|[\\w-]+`, 'gis');
 
-const query = /^(?:select|insert|update|delete|merge|with)$/i;
+const query = /^(?:select|insert|update|delete|replace|merge|with)$/i;
 /** A table or a column such as `s3_objects`. Longer numbers, and the names of savepoints and keys, are usually generated. */
 const numberedIdentifier = /^[a-z_]+\d{1,3}[a-z_]*$/i;
 

@@ -9,7 +9,7 @@ export interface Activity {
   /** The HTTP requests and calls of `sql` that ftest saw a scenario make, or otherwise the clients' ops. */
   readonly requests: number;
   /**
-   * The PostgreSQL statements and Redis commands that ftest saw the application send. It sees them only with a scenario, in
+   * The SQL statements and Redis commands that ftest saw the application send. It sees them only with a scenario, in
    * the runtimes `sim` and `process`, and without TLS.
    */
   readonly statements: number;

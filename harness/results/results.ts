@@ -104,7 +104,7 @@ export interface Results {
   readonly runtime: RuntimeName;
   /** The versions of a third-party system, and their sources. Absent if neither is known. */
   readonly servers?: readonly Server[];
-  /** The files from which each PostgreSQL database was prepared, even if its data came from the cache. */
+  /** The files from which each SQL database was prepared, even if its data came from the cache. */
   readonly databases?: readonly DatabaseOrigin[];
   /** The Node.js version and the files that the simulator ran. Present only for Node.js programs. */
   readonly code?: LoadedCode;

@@ -276,7 +276,7 @@ export interface Execution {
   readonly unmodelled?: readonly UnmodelledFeature[];
   /** For third-party systems. A node that was upgraded appears in several entries. */
   readonly servers?: readonly Server[];
-  /** The files from which each PostgreSQL database was prepared, even if its data came from the cache. */
+  /** The files from which each SQL database was prepared, even if its data came from the cache. */
   readonly databases?: readonly DatabaseOrigin[];
   /** Unlike remarks, these do not affect `--strict`, because the application may switch to another role. */
   readonly databaseWarnings?: readonly string[];

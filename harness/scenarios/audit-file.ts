@@ -5,6 +5,7 @@ import { specOptions } from '../options/spec-options.ts';
 import { SpecError, type TestSpec } from '../spec/spec.ts';
 import { readSqlFile, statementsOf } from '../sql/sql-statements.ts';
 import { isComment, tokensOf } from '../sql/sql-tokens.ts';
+import { isSqlProtocol, protocolOfUrl } from '../systems/databases.ts';
 
 export interface AuditRule {
   /** Whether the query must be empty at all times, or only some time after the run. */
@@ -70,13 +71,13 @@ function checkEachRuleHasQuery(sql: string, path: string): void {
  * Returns the name or URL in the comment `-- database:`. Prose such as `-- Database: PostgreSQL 15` is ignored, but a single
  * unknown name in the documented spelling is returned, so that a typo is reported.
  *
- * @param known The names of the target's PostgreSQL servers.
+ * @param known The names of the target's SQL servers.
  */
 export function auditedDatabaseOf({ path, comments }: AuditFile, known: readonly string[]): string | undefined {
   const names = comments.flatMap((comment) => {
     const [, name = ''] = /^database:\s*(\S+)/i.exec(comment) ?? [];
-    const isExact = /^database:\s*\S+$/.test(comment) && !/^postgres(?:ql)?$/i.test(name);
-    return isExact || known.includes(name) || /^postgres(?:ql)?:\/\//.test(name) ? [name] : [];
+    const isExact = /^database:\s*\S+$/.test(comment) && !/^(?:postgres(?:ql)?|mysql|mariadb)$/i.test(name);
+    return isExact || known.includes(name) || isSqlProtocol(protocolOfUrl(name)) ? [name] : [];
   });
   if (new Set(names).size > 1) throw SpecError.invalidValue(`${path} names several databases: keep one`);
   return names[0];

@@ -1,6 +1,6 @@
 /** The types of a scenario's `hold`, which stops one statement or request on its way to the server. */
 
-/** Selects a PostgreSQL statement, a Redis command, or an HTTP request. All given fields must match. */
+/** Selects a SQL statement, a Redis command, or an HTTP request. All given fields must match. */
 export interface RequestMatch {
   /**
    * Whole words that the request contains, such as `INSERT INTO tickets` or `POST /charges`. Case, spacing, double quotes,

@@ -22,8 +22,8 @@ export interface ScenarioContext {
    */
   url(name: string, path?: string): string;
   /**
-   * Runs SQL on a new connection, and resolves with the rows. `database` is the name of a PostgreSQL database or service,
-   * or a URL whose host is the name of a node.
+   * Runs SQL on a new connection, and resolves with the rows. `database` is the name of a SQL database or service,
+   * or a URL whose host is the name of a node. The placeholders of `values` are `$1` in PostgreSQL, and `?` in MySQL.
    */
   // biome-ignore lint/suspicious/noExplicitAny: the columns depend on the query, as in pg's own types.
   sql<Row = Record<string, any>>(database: string, query: string, values?: readonly unknown[]): Promise<Row[]>;
@@ -43,7 +43,7 @@ export interface ScenarioContext {
   /** Injects or undoes a fault, written as in a schedule but without a time, such as `kill db` or `start db`. */
   inject(fault: string): Promise<void>;
   /**
-   * Stops the next matching PostgreSQL statement, Redis command, or HTTP request before its server receives it, until
+   * Stops the next matching SQL statement, Redis command, or HTTP request before its server receives it, until
    * `release`, `eventually`, or the end of the scenario. Awaiting the result waits only until the hold is set.
    *
    * @example

@@ -152,7 +152,10 @@ export const maskForms = (text: string): string =>
 
 /** A name and its value in JSON, a query, a form, a header, or SQL. */
 const field =
-  /(?<![\w-])([\w-]+)(\\?"?\s*[:=]\s*(?:Bearer |Basic )?|\s+(?='))('(?:[^']|'')*'?|"(?:\\.|[^"\\])*"?|\\"(?:\\{3}"|(?!\\").)*(?:\\")?|[^\s&;,'"{}[\]$]+)/g;
+  /(?<![\w-])([\w-]+)(\\?["`]?\s*[:=]\s*(?:Bearer |Basic )?|\s+(?='))('(?:[^']|'')*'?|"(?:\\.|[^"\\])*"?|\\"(?:\\{3}"|(?!\\").)*(?:\\")?|[^\s&;,'"{}[\]$]+)/g;
+
+/** The password in MySQL's CREATE USER. */
+const mysqlLogin = /(\bidentified\s+(?:with\s+\w+\s+)?by\s+)'(?:[^']|'')*'?/gi;
 
 /** A value may contain further fields. One that is nested more deeply than this is masked entirely. */
 const nestingMax = 50;
@@ -165,7 +168,7 @@ const maskFields = (text: string, depth: number): string =>
 
 /** Like `maskSecrets`, but also masks each value that follows the name of a credential. It is meant for payloads. */
 export const maskCredentials = (text: string): string =>
-  maskFields(maskForms(maskSecrets(text).replace(jsonWebToken, secretMask)), 0);
+  maskFields(maskForms(maskSecrets(text).replace(jsonWebToken, secretMask).replace(mysqlLogin, `$1${secretMask}`)), 0);
 
 /** Like `maskCredentials`, for parsed JSON such as a row. Nulls and booleans stay, because they are often the evidence. */
 export function withCredentialsMasked(data: unknown, name = ''): unknown {

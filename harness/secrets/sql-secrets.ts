@@ -5,7 +5,7 @@
  * TABLE. Otherwise every value that could be a secret is masked.
  */
 
-import { isComment, isString, type SqlToken, tokensOf } from '../sql/sql-tokens.ts';
+import { isComment, isQuotedName, isString, type SqlToken, tokensOf } from '../sql/sql-tokens.ts';
 import { couldBeSecret, isCredentialName, maskCredentials, secretMask } from './secrets.ts';
 
 /** Whether each column holds credentials. Undefined if that is unknown. */
@@ -25,7 +25,7 @@ export function registerTable(name: string, columns: readonly string[]): void {
 }
 
 const nameOf = (token: SqlToken | undefined): string =>
-  token?.text.startsWith('"') ? token.text.slice(1, -1) : (token?.text ?? '');
+  token !== undefined && isQuotedName(token.text) ? token.text.slice(1, -1) : (token?.text ?? '');
 
 /** A position in the tokens of some statements. */
 class Cursor {
@@ -56,7 +56,7 @@ class Cursor {
   table(): string {
     let token = this.next();
     while (this.skip('.')) token = this.next();
-    return token?.text.startsWith('"') ? nameOf(token) : nameOf(token).toLowerCase();
+    return isQuotedName(token?.text ?? '') ? nameOf(token) : nameOf(token).toLowerCase();
   }
 
   /** Reads expressions that commas separate, up to the end of the statement or past a closing parenthesis. */
@@ -87,8 +87,19 @@ function readCreateTable(cursor: Cursor): void {
   cursor.skip('if', 'not', 'exists');
   const table = cursor.table();
   const columns = (cursor.group() ?? [])
+    // In MySQL, an index is defined among the columns.
+    .filter(
+      ([first, ...rest]) =>
+        !(
+          /^(?:key|index)$/i.test(first?.text ?? '') &&
+          rest.at(-1)?.text === ')' &&
+          !/^\d/.test(rest.at(-2)?.text ?? '')
+        ),
+    )
     .map(([first]) => first)
-    .filter((first) => !/^(?:constraint|primary|unique|check|foreign|exclude)$/i.test(first?.text ?? ''))
+    .filter(
+      (first) => !/^(?:constraint|primary|unique|check|foreign|exclude|fulltext|spatial)$/i.test(first?.text ?? ''),
+    )
     .map(nameOf);
   const hasOtherColumns = cursor.word === 'inherits' || columns.some((name) => /^like$/i.test(name));
   registerTable(table, hasOtherColumns ? [] : columns);
@@ -98,7 +109,15 @@ function readAlterTable(cursor: Cursor): void {
   if (!cursor.skip('table')) return;
   cursor.skip('if', 'exists', 'only');
   const table = cursor.table();
-  if (cursor.list().some(([action]) => /^(?:drop|rename)$/i.test(nameOf(action)))) registerTable(table, []);
+  if (
+    cursor
+      .list()
+      .some(
+        ([action, ...rest]) =>
+          /^(?:drop|rename|change)$/i.test(nameOf(action)) || rest.some(({ text }) => /^(?:after|first)$/i.test(text)),
+      )
+  )
+    registerTable(table, []);
 }
 
 /** A token of a value that a statement inserts. */
@@ -108,8 +127,10 @@ interface InsertedToken extends SqlToken {
 }
 
 function* readInsert(cursor: Cursor): Generator<InsertedToken> {
-  // The INSERT of a MERGE names no table.
-  const table = cursor.skip('into') ? cursor.table() : '';
+  cursor.skip('low_priority', 'high_priority', 'delayed', 'ignore');
+  // The INSERT of a MERGE names no table, and MySQL needs no INTO.
+  const table =
+    cursor.skip('into') || !/^(?:\(|values|default|overriding)$/.test(cursor.word ?? '(') ? cursor.table() : '';
   if (cursor.skip('as')) cursor.next();
   const columns = cursor.group();
   // The parentheses may also enclose the query.
@@ -118,8 +139,8 @@ function* readInsert(cursor: Cursor): Generator<InsertedToken> {
     return;
   }
   const secrecy = columns?.map(([name]) => isCredentialName(nameOf(name))) ?? tables.get(table) ?? [];
-  cursor.skip('overriding', 'system', 'user', 'value');
-  if (cursor.skip('values')) {
+  if (cursor.skip('overriding', 'system', 'user')) cursor.skip('value');
+  if (cursor.skip('values', 'value')) {
     do {
       for (const [i, value] of (cursor.group() ?? []).entries()) {
         for (const token of value) yield { ...token, isSecret: secrecy[i], hasColumnList: columns !== undefined };
@@ -132,7 +153,7 @@ function* readInsert(cursor: Cursor): Generator<InsertedToken> {
 }
 
 /** The start of a table's definition, or of an INSERT with its column list if that is simple. */
-const statementStart = /\btable\b|\binsert\b(?:\s+into\s+[\w".]+\s*\(([\w\s",]+)\))?/gi;
+const statementStart = /\btable\b|\b(?:insert|replace)\b(?:\s+into\s+[\w"`.]+\s*\(([\w\s"`,]+)\))?/gi;
 
 /** Most statements name only harmless columns, and splitting a large one into tokens is slow. */
 const needsParsing = (sql: string): boolean =>
@@ -143,14 +164,15 @@ function* insertedTokensOf(sql: string): Generator<InsertedToken> {
   if (!needsParsing(sql)) return;
   const cursor = new Cursor(sql);
   while (cursor.word !== undefined) {
-    if (cursor.skip('insert')) yield* readInsert(cursor);
+    // REPLACE is also a function.
+    if (cursor.skip('insert') || (cursor.skip('replace') && cursor.word !== '(')) yield* readInsert(cursor);
     else if (cursor.skip('create')) readCreateTable(cursor);
     else if (cursor.skip('alter')) readAlterTable(cursor);
     else cursor.next();
   }
 }
 
-const comparison = /\b(\w+)"?\s*=\s*(?:\w+\()?\$(\d+)/g;
+const comparison = /\b(\w+)["`]?\s*=\s*(?:\w+\()?\$(\d+)/g;
 
 /** Returns the statement and its parameters, without the values for columns such as `password`. */
 export function statementText(sql: string, parameters: readonly string[] = []): string {
@@ -175,6 +197,20 @@ export function statementText(sql: string, parameters: readonly string[] = []): 
 }
 
 const maskUnnamed = (value: string): string => (couldBeSecret(value) ? secretMask : value);
+
+/** Masks the values that an error of MySQL quotes. A syntax error quotes the rest of the statement, without its column names. */
+export const maskMysqlError = (message: string): string =>
+  message
+    .replace(
+      /(?<=^Duplicate entry ').*(?=' for key '(.*)'$)|(?<= value: ').*(?=' for column (.*) at row)/s,
+      (value, key, column) =>
+        (key ?? column)
+          .split(/[^\w]+/)
+          .some((name: string) => isCredentialName(name.replace(/_(?:key|uniq\w*|idx|index)$/, '')))
+          ? secretMask
+          : value,
+    )
+    .replace(/(?<= to use near ').*(?=' at line \d+$)/s, (rest) => rest.replace(/['"].*/s, '…'));
 
 /** Masks the statements and rows that PostgreSQL quotes in its log after an error. Other lines are unchanged. */
 export class PostgresLogMask {

@@ -7,7 +7,7 @@ import { SqlOmissions } from './sql-omissions.ts';
 import { ellipsis, SqlOutline } from './sql-outline.ts';
 import { boundStatementOf } from './sql-parameters.ts';
 import { syntaxTreeOf } from './sql-parser.ts';
-import { isComment, tokenAt } from './sql-tokens.ts';
+import { startOfStatement } from './sql-tokens.ts';
 
 const parsedLengthMax = 100_000;
 /** A UUID in quotes fits. */
@@ -15,19 +15,15 @@ const valueLengthMax = 38;
 /** The table, the condition, and locks may take this many times the desired length. */
 const overflow = 2;
 
-const statementStart = /^(?:select|insert|update|delete\s+from|merge|with|call|begin)\b/i;
-const lock = /^FOR (?:(?:NO KEY )?UPDATE|(?:KEY )?SHARE)(?: OF \w+(?:, \w+)*)?(?: NOWAIT| SKIP LOCKED)?/i;
+const statementStart = /^(?:select|insert|update|delete\s+from|replace\s+into|merge|with|call|begin)\b/i;
+const lock =
+  /^FOR (?:(?:NO KEY )?UPDATE|(?:KEY )?SHARE)(?: OF \w+(?:, \w+)*)?(?: NOWAIT| SKIP LOCKED)?|^LOCK IN SHARE MODE/i;
 
-export function isSql(text: string): boolean {
-  let at = 0;
-  for (let token = tokenAt(text, 0); token && (isComment(token) || /^[\s(]/.test(token)); token = tokenAt(text, at))
-    at += token.length;
-  return statementStart.test(text.slice(at));
-}
+export const isSql = (text: string): boolean => statementStart.test(text.slice(startOfStatement(text)));
 
 function shortToken(token: string): string {
   if (token.startsWith("'") && token.length > valueLengthMax) return `${truncate(token, valueLengthMax / 2)}'`;
-  return token.replace(/^"(\w+)"$/, '$1');
+  return token.replace(/^["`](\w+)["`]$/, '$1');
 }
 
 /** Cuts at a space. The start of the outermost condition and the locks survive. */
@@ -41,7 +37,9 @@ function cut(outline: SqlOutline, lengthMax: number): string {
   if (whereAt >= words.length && words.includes('where')) whereAt = words.lastIndexOf('where');
   const condition = startOf(textFrom(whereAt), lengthMax / overflow);
   const text = `${startOf(outline.textOf([0, whereAt]), lengthMax - condition.length)} ${condition}`.trim();
-  const locks = words.flatMap((word, at) => (word === 'for' && lock.exec(textFrom(at))?.[0]) || []);
+  const locks = words.flatMap(
+    (word, at) => ((word === 'for' || word === 'lock') && lock.exec(textFrom(at))?.[0]) || [],
+  );
   return [text, ...new Set(locks.filter((each) => !text.includes(each)))].join(' ');
 }
 

@@ -19,6 +19,8 @@ const parsedLengthMax = 100_000;
 /** Recording shortens long values and masks secrets, so such a value may stand for several. */
 export const incompleteValue = /…|\*\*\*|\(\d+ bytes\)/;
 
+const mysqlUpsert = /^(?:\s|\/\*.*?\*\/)*(?:replace|insert\s+ignore)\b/is;
+
 function constantOf(node: Node | undefined, literals: readonly string[]): string | undefined {
   if (node === undefined) return undefined;
   if ('TypeCast' in node) return constantOf(node.TypeCast.arg, literals);
@@ -79,7 +81,8 @@ export function sqlEffectOf(recorded: string): SqlEffect | undefined {
     ),
   });
   if ('SelectStmt' in stmt) return effect('select', stmt.SelectStmt.whereClause);
-  if ('InsertStmt' in stmt) return effect(stmt.InsertStmt.onConflictClause ? 'upsert' : 'insert');
+  if ('InsertStmt' in stmt)
+    return effect(stmt.InsertStmt.onConflictClause || mysqlUpsert.test(sql) ? 'upsert' : 'insert');
   if ('UpdateStmt' in stmt) return effect('update', stmt.UpdateStmt.whereClause, stmt.UpdateStmt.targetList);
   return 'DeleteStmt' in stmt ? effect('delete', stmt.DeleteStmt.whereClause) : undefined;
 }

@@ -151,7 +151,7 @@ export class SqlOmissions {
       const end = rest.find((each) => joinWord.test(words[each]!)) ?? outline.itemAt(at + 1)[1];
       const kindAt = at - (words[at - 1] === 'outer' ? 2 : 1);
       const start = words[kindAt] === 'left' ? kindAt : (rest.find((each) => words[each] === 'on') ?? end);
-      if (!words.slice(start, end).includes('for')) outline.omit([start, end]);
+      if (!words.slice(start, end).some((word) => word === 'for' || word === 'lock')) outline.omit([start, end]);
     }
   }
 

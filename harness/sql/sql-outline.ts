@@ -50,7 +50,8 @@ export class SqlOutline {
 
   endsItem(position: number): boolean {
     const word = this.words[position];
-    if (word === undefined || (word === 'on' && this.words[position + 1] === 'conflict')) return true;
+    if (word === undefined || /^(?:on conflict|on duplicate|lock in)$/.test(`${word} ${this.words[position + 1]}`))
+      return true;
     return clauseStart.test(word) && !/^(?:\.|as|distinct|within)$/.test(this.words[position - 1] ?? '');
   }
 

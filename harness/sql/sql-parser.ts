@@ -3,6 +3,7 @@
 import type { ParseResult } from 'libpg-query';
 import { secretMask } from '../secrets/secrets.ts';
 import { orUndefined } from '../support/or-undefined.ts';
+import { asPostgresSyntax } from './mysql-translation.ts';
 
 let parse: ((sql: string) => ParseResult) | undefined;
 
@@ -20,5 +21,8 @@ export async function loadSqlParser(): Promise<void> {
 export function syntaxTreeOf(sql: string): ParseResult | undefined {
   // The parser counts bytes, so both replacements keep the length.
   const ascii = sql.replace(/[\u0080-\uffff]/g, 'x').replaceAll(secretMask, '"*"');
-  return orUndefined(() => parse?.(ascii));
+  return (
+    orUndefined(() => (ascii.includes('`') ? undefined : parse?.(ascii))) ??
+    orUndefined(() => parse?.(asPostgresSyntax(ascii)))
+  );
 }

@@ -1,8 +1,8 @@
-/** The lexical rules of PostgreSQL and psql. */
+/** The lexical rules of PostgreSQL and psql, and MySQL's names in backticks. */
 
 /** A line comment, a command of psql, the start of a quoted section, a parameter, a word, or any other character. */
 const tokenStart =
-  /--[^\r\n]*|\\[^\r\n]*|\/\*|[eE]?'|"|\$(?:[\p{L}_][\p{L}\d_]*)?\$|\$?\d+|[\p{L}_][\p{L}\d_$]*|\s+|./suy;
+  /--[^\r\n]*|\\[^\r\n]*|\/\*|[eE]?'|"|`|\$(?:[\p{L}_][\p{L}\d_]*)?\$|\$?\d+|[\p{L}_][\p{L}\d_$]*|\s+|./suy;
 
 /** Returns the index after a comment, string, or name that `opening` has begun. It is the end if nothing closes it. */
 function endOfQuoted(sql: string, from: number, opening: string): number {
@@ -10,7 +10,7 @@ function endOfQuoted(sql: string, from: number, opening: string): number {
     const index = sql.indexOf(opening, from);
     return index === -1 ? sql.length : index + opening.length;
   }
-  const delimiters = { '/*': /\/\*|\*\//g, "'": /''|'/g, '"': /""|"/g }[opening] ?? /\\.|''|'/gs;
+  const delimiters = { '/*': /\/\*|\*\//g, "'": /''|'/g, '"': /""|"/g, '`': /``|`/g }[opening] ?? /\\.|''|'/gs;
   delimiters.lastIndex = from;
   for (let depth = 1; depth > 0; ) {
     const [delimiter] = delimiters.exec(sql) ?? [];
@@ -25,7 +25,7 @@ function endOfQuoted(sql: string, from: number, opening: string): number {
 export function tokenAt(sql: string, index: number): string | undefined {
   tokenStart.lastIndex = index;
   const [start] = tokenStart.exec(sql) ?? [];
-  if (start === undefined || !/^(?:\/\*|e?'|"|\$.*\$)$/i.test(start)) return start;
+  if (start === undefined || !/^(?:\/\*|e?'|"|`|\$.*\$)$/i.test(start)) return start;
   return sql.slice(index, endOfQuoted(sql, index + start.length, start));
 }
 
@@ -46,5 +46,19 @@ export function tokensOf(sql: string): SqlToken[] {
 }
 
 export const isComment = (token: string): boolean => token.startsWith('--') || token.startsWith('/*');
+
+export const isQuotedName = (token: string): boolean => token.startsWith('"') || token.startsWith('`');
+
+/** Returns the first token that is not a comment, white space, or a parenthesis. */
+export function firstWordOf(sql: string): string {
+  return tokenAt(sql, startOfStatement(sql)) ?? '';
+}
+
+export function startOfStatement(sql: string): number {
+  let at = 0;
+  for (let token = tokenAt(sql, 0); token && (isComment(token) || /^[\s(]/.test(token)); token = tokenAt(sql, at))
+    at += token.length;
+  return at;
+}
 
 export const isString = (token: string): boolean => /^(?:[eE]?'|\$\D)/.test(token);

@@ -8,17 +8,20 @@ interface DatabaseSettings {
   readonly programDir?: string;
 }
 
-/** A PostgreSQL server. Its URL names the database `postgres`, and a role that needs no password. */
-export interface PostgresDatabase extends DatabaseSettings {
-  readonly kind: 'postgres';
+interface SqlDatabaseSettings extends DatabaseSettings {
   /** A SQL file, a folder of migrations, or an array of these. A folder is applied in the order that its tool would use. */
   readonly schema?: string | readonly string[];
-  /** A command that runs once, after `schema`, with `DATABASE_URL` and the `PG` variables set. */
+  /** A command that runs once, after `schema`, with `DATABASE_URL` and the variables of the server's own clients set. */
   readonly migrate?: readonly string[];
   /** Returns more variables for `migrate`, given the database's URL. */
   readonly migrateEnvironment?: (url: string) => Readonly<Record<string, string>>;
   /** Files and folders on which the result of `migrate` depends. The simulator also sees which files it reads. */
   readonly inputs?: readonly string[];
+}
+
+/** A PostgreSQL server. Its URL names the database `postgres`, and a role that needs no password. */
+export interface PostgresDatabase extends SqlDatabaseSettings {
+  readonly kind: 'postgres';
   /** The role as which the application and `sql` connect. Default: the superuser `postgres`. */
   readonly role?: string;
   /** Whether ftest creates `role`. Set it to false if `migrate` does. Default: true, unless `schema` creates it. */
@@ -27,23 +30,57 @@ export interface PostgresDatabase extends DatabaseSettings {
   readonly locale?: string;
 }
 
+/** A MySQL or MariaDB server. Its URL names the user `root`, whose password is `root`. */
+export interface MysqlDatabase extends SqlDatabaseSettings {
+  /** With `mysql`, ftest uses MariaDB if MySQL is not installed, and warns. */
+  readonly kind: 'mysql' | 'mariadb';
+  /** The database that the URL names. ftest creates it, unless `schema` does. Default: `app`. */
+  readonly database?: string;
+}
+
 /** A Redis server. By default it syncs every write to its append-only file. */
 export interface RedisDatabase extends DatabaseSettings {
   readonly kind: 'redis';
 }
 
 /** An entry of a target's `databases`. */
-export type Database = PostgresDatabase | RedisDatabase;
+export type Database = PostgresDatabase | MysqlDatabase | RedisDatabase;
 
-export const databasePorts = { postgres: 5432, redis: 6379 } as const;
+export type SqlDatabase = PostgresDatabase | MysqlDatabase;
+
+export const isSqlDatabase = (database: Database): database is SqlDatabase => database.kind !== 'redis';
+
+/** The protocols of databases, which are also the schemes of their URLs. */
+const databaseProtocols = ['postgres', 'mysql', 'redis'] as const;
+
+export type DatabaseProtocol = (typeof databaseProtocols)[number];
+export type SqlProtocol = Exclude<DatabaseProtocol, 'redis'>;
+
+export const isDatabaseProtocol = (name: string | undefined): name is DatabaseProtocol =>
+  databaseProtocols.includes(name as DatabaseProtocol);
+
+export const isSqlProtocol = (name: string | undefined): name is SqlProtocol =>
+  isDatabaseProtocol(name) && name !== 'redis';
+
+/** Returns undefined unless the text starts like the URL of a database. */
+export function protocolOfUrl(url = ''): DatabaseProtocol | undefined {
+  const scheme = /^(\w+):\/\//.exec(url)?.[1]?.replace('postgresql', 'postgres').replace('mariadb', 'mysql');
+  return isDatabaseProtocol(scheme) ? scheme : undefined;
+}
+
+export const databasePorts = { postgres: 5432, mysql: 3306, mariadb: 3306, redis: 6379 } as const;
 
 export const superuser = 'postgres';
 
 export function urlOf(database: Database, host: string, ports: Ports): string {
   const address = `${host}:${ports[databasePorts[database.kind]]}`;
   if (database.kind === 'redis') return `redis://${address}`;
+  if (database.kind !== 'postgres') return `mysql://root:root@${address}/${database.database ?? 'app'}`;
   return `postgres://${encodeURIComponent(database.role ?? superuser)}:postgres@${address}/postgres`;
 }
+
+export const superuserUrlOf = (database: Database, host: string, ports: Ports): string =>
+  urlOf(database.kind === 'postgres' ? { kind: 'postgres' } : database, host, ports);
 
 /** The files and the command from which a database got its initial data. */
 export interface DatabaseOrigin {
@@ -90,5 +127,5 @@ export const urlsOf = (
     }),
   );
 
-/** The user `nobody`, as whom PostgreSQL runs, because it refuses root. */
+/** The user `nobody`, as whom SQL servers run, because they refuse root. */
 export const unprivilegedUser = '65534:65534';

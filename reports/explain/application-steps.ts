@@ -8,6 +8,7 @@ import { type ProgramStep, shortened } from '../../harness/recording/program-ste
 import { scenarioService } from '../../harness/scenarios/scenario.ts';
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
 import { isFaultOp } from '../../harness/spec/fault.ts';
+import { isDatabaseProtocol } from '../../harness/systems/databases.ts';
 import { displayValue } from '../../history/display.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { beginsFault } from '../../node-contract/fault.ts';
@@ -133,9 +134,7 @@ export function applicationTraceOf(
 ): TraceWithFaults {
   const readable = recorded.map(readableStep);
   const noise = noiseIn(readable);
-  const databases = new Set(
-    recorded.flatMap(({ protocol, to }) => (protocol === 'postgres' || protocol === 'redis' ? to : [])),
-  );
+  const databases = new Set(recorded.flatMap(({ protocol, to }) => (isDatabaseProtocol(protocol) ? to : [])));
   const [reader, requests] = [new AccessReader(), new Requests(history)];
   const steps = readable.flatMap((step, i) => {
     const { kind, from, text } = step;

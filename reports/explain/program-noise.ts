@@ -8,7 +8,7 @@ const colourCode = /\x1b\[[\d;:]*[mK]/g;
 
 /** A statement up to its first value, which a log may spell differently. */
 const statementStart =
-  /\b(?:BEGIN|START TRANSACTION|COMMIT|ROLLBACK)\b|\b(?:SELECT|INSERT INTO|UPDATE|DELETE FROM|WITH|SAVEPOINT) [\w\s".,*]{1,60}/;
+  /\b(?:BEGIN|START TRANSACTION|COMMIT|ROLLBACK)\b|\b(?:SELECT|INSERT INTO|UPDATE|DELETE FROM|WITH|SAVEPOINT) [\w\s"`.,*]{1,60}/;
 const complaint = /error|fail|exception|warn|slow|timeout|deadlock|retry/i;
 
 /** Redis clients send these commands on each new connection, and ignore their errors. */
@@ -35,7 +35,7 @@ function echoesIn(steps: readonly ProgramStep[]): readonly ProgramStep[] {
   const sent = new Set(statements.map(statementKeyOf));
   sent.delete(undefined);
   // The quoted name of a column, such as "errorMessage", is not a complaint.
-  const isComplaint = ({ text }: ProgramStep): boolean => complaint.test(text.replace(/(?:\.|AS )"\w+"/g, ''));
+  const isComplaint = ({ text }: ProgramStep): boolean => complaint.test(text.replace(/(?:\.|AS )["`]\w+["`]/g, ''));
   return steps.filter((step) => step.kind === 'log' && sent.has(statementKeyOf(step)) && !isComplaint(step));
 }
 

@@ -314,7 +314,7 @@ export function describeServers({ target, servers = [] }: Results): string {
     return `${version ?? 'of unknown version'}${source === null ? '' : ` from ${source}`}${location}`;
   });
   // The version of one of the target's databases starts with the database's name.
-  const namesItself = /^(?:PostgreSQL|Redis) /.test(servers[0]?.version ?? '');
+  const namesItself = /^(?:PostgreSQL|MySQL|MariaDB|Redis) /.test(servers[0]?.version ?? '');
   return parts.length === 0 ? '' : displayText(`${namesItself ? '' : `${target} `}${parts.join('; ')}`);
 }
 

@@ -3,7 +3,7 @@
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import type { Endpoint } from '../../harness/systems/container-system.ts';
-import { databasePorts } from '../../harness/systems/databases.ts';
+import { databasePorts, isSqlProtocol, protocolOfUrl, type SqlProtocol } from '../../harness/systems/databases.ts';
 import type { StandInState } from '../../harness/systems/stand-ins.ts';
 
 /** A node's endpoint, with its connection URL if it is a known database. */
@@ -39,31 +39,43 @@ export function standInFor(nodes: readonly NamedNode[], host: string): StandInSt
   );
 }
 
-const isPostgres = ({ url }: NamedNode): boolean => url?.startsWith('postgres:') === true;
+export interface SqlAddress {
+  readonly node: string;
+  readonly url: string;
+  readonly protocol: SqlProtocol;
+}
 
-export const postgresNamesOf = (nodes: readonly NamedNode[]): readonly string[] =>
-  nodes.filter(isPostgres).flatMap(namesOf);
+function sqlAddressesOf(nodes: readonly NamedNode[]): readonly SqlAddress[] {
+  return nodes.flatMap(({ node, url = '' }) => {
+    const protocol = protocolOfUrl(url);
+    return isSqlProtocol(protocol) ? { node, url, protocol } : [];
+  });
+}
+
+export const sqlServerNamesOf = (nodes: readonly NamedNode[]): readonly string[] =>
+  nodes.filter(({ url }) => isSqlProtocol(protocolOfUrl(url))).flatMap(namesOf);
 
 /**
- * Finds a PostgreSQL server by its name, or by a URL whose host is the name of a node. Without either, the system must have
+ * Finds a SQL server by its name, or by a URL whose host is the name of a node. Without either, the system must have
  * exactly one. Throws a SpecError otherwise.
  */
-export function postgresOf(nodes: readonly NamedNode[], database?: string): { node: string; url: string } {
-  if (database !== undefined && /^postgres(?:ql)?:\/\//.test(database) && URL.canParse(database)) {
+export function sqlServerOf(nodes: readonly NamedNode[], database?: string): SqlAddress {
+  const protocol = protocolOfUrl(database);
+  if (database !== undefined && isSqlProtocol(protocol) && URL.canParse(database)) {
     const url = new URL(database);
     const { node, host, ports } = nodesNamed(nodes, url.hostname)[0] as NamedNode;
-    const port = Number(url.port || databasePorts.postgres);
+    const port = Number(url.port || databasePorts[protocol]);
     if (ports[port] === undefined) throw SpecError.invalidValue(`${node} does not declare the port ${port}`);
     url.host = `${host}:${ports[port]}`;
     // These parameters would replace the node's address.
     for (const name of ['host', 'port']) url.searchParams.delete(name);
-    return { node, url: url.href };
+    return { node, url: url.href, protocol };
   }
-  const [found, ...others] = (database === undefined ? nodes : nodesNamed(nodes, database)).filter(isPostgres);
-  if (found !== undefined && others.length === 0) return { node: found.node, url: found.url as string };
-  const problem = `${database ?? 'the target'} has ${found ? 'several PostgreSQL servers' : 'no known PostgreSQL server'}`;
+  const [found, ...others] = sqlAddressesOf(database === undefined ? nodes : nodesNamed(nodes, database));
+  if (found !== undefined && others.length === 0) return found;
+  const problem = `${database ?? 'the target'} has ${found ? 'several SQL servers' : 'no known PostgreSQL or MySQL server'}`;
   throw SpecError.missingValue(
-    `${problem}: name the database by ${found ? 'its node or by ' : ''}a URL, such as postgres://user:password@${(found ?? nodes[0])?.node}/name`,
+    `${problem}: name the database by ${found ? 'its node or by ' : ''}a URL, such as ${found?.protocol ?? 'postgres'}://user:password@${(found ?? nodes[0])?.node}/name`,
   );
 }
 

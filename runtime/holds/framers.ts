@@ -5,8 +5,12 @@
  */
 
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { Decoder, Exchanges } from '../protocols/decoder.ts';
 import { httpDecoder } from '../protocols/http.ts';
+import { isMysqlGreeting, payloadEndIn } from '../protocols/mysql/packets.ts';
+import { statusFlags } from '../protocols/mysql/response.ts';
+import { MysqlSession, type Statement } from '../protocols/mysql/session.ts';
 import { postgresDecoder } from '../protocols/postgres.ts';
 import { redisDecoder } from '../protocols/redis.ts';
 
@@ -15,6 +19,8 @@ export interface RequestText {
   readonly text: string;
   /** An HTTP request with more of its body. It is not masked, so it must never be shown. */
   readonly longText?: string;
+  /** Set if the statement is part of a transaction even without a BEGIN, because its session has turned off autocommit. */
+  readonly isInTransaction?: true;
 }
 
 export interface Frame {
@@ -29,6 +35,8 @@ export interface Framer {
   readonly hasStatements?: boolean;
   /** Returns the frame at the start of the bytes. After undefined, the next call must have the same bytes and more. */
   next(bytes: Buffer): Frame | undefined;
+  /** Present if the framer must see all that the server sends. */
+  fromServer?(bytes: Buffer): void;
 }
 
 /** The rest of a connection that is encrypted or has an unknown protocol. */
@@ -43,12 +51,16 @@ const httpBytesMax = 64 * 1024;
 /** A match sees this much of a statement or command. */
 const textLengthMax = 64 * 1024;
 
+const requestOf = (text: string): RequestText => ({
+  text: text.length > textLengthMax ? `${maskSecrets(text).slice(0, textLengthMax)}…` : text,
+});
+
 function decode(decoderOf: (exchanges: Exchanges) => Decoder, ...messages: readonly Buffer[]): RequestText | undefined {
   let request: RequestText | undefined;
   const ignore = (): void => {};
   const { fromClient } = decoderOf({
     request(text) {
-      request = { text: text.length > textLengthMax ? `${maskSecrets(text).slice(0, textLengthMax)}…` : text };
+      request = requestOf(text);
     },
     expectNoResponse: ignore,
     amend: () => true,
@@ -108,6 +120,42 @@ class PostgresFramer implements Framer {
     return decode(postgresDecoder, ...(parse === undefined ? [] : [parse]), bind, executionOf(bind));
   }
 }
+
+/** A frame is the payload of one command. Preparing a statement neither reads nor locks rows, so only its execution is held. */
+class MysqlFramer implements Framer {
+  readonly hasStatements = true;
+  readonly #session = new MysqlSession({ requested: (statement) => this.#requested.push(statement) });
+  readonly #requested: Statement[] = [];
+  #isMalformed = false;
+
+  next(bytes: Buffer): Frame | undefined {
+    const { phase, status, fromClient } = this.#session;
+    if (this.#isMalformed || phase === 'encrypted' || phase === 'compressed') return unreadable;
+    const length = payloadEndIn(bytes);
+    if (length === undefined) return undefined;
+    this.#read(() => fromClient.push(bytes.subarray(0, length)));
+    const statement = this.#requested.pop();
+    if (statement === undefined) return { length };
+    const mode = status & statusFlags.autocommit ? {} : { isInTransaction: true as const };
+    return { length, describe: () => orUndefined(() => ({ ...requestOf(statement.text()), ...mode })) };
+  }
+
+  fromServer(bytes: Buffer): void {
+    this.#read(() => this.#session.fromServer.push(bytes));
+  }
+
+  #read(read: () => void): void {
+    try {
+      if (!this.#isMalformed) read();
+    } catch {
+      this.#isMalformed = true;
+    }
+  }
+}
+
+/** Returns a framer if the protocol is one in which the server speaks first. */
+export const framerForGreeting = (first: Buffer): Framer | undefined =>
+  isMysqlGreeting(first) ? new MysqlFramer() : undefined;
 
 /** A command is an array of strings. The position is kept, so that a long command is read only once. */
 class RedisFramer implements Framer {

@@ -124,7 +124,7 @@ test('pairs the answers of a pipeline with its requests', () => {
   send(command('GET', 'a') + command('GET', 'b'));
   decide();
   decide();
-  gate.fromServer(Buffer.from(':1\r\n'));
+  gate.readAnswers(Buffer.from(':1\r\n'));
   expect(seen.events.slice(2)).toEqual([{ type: 'answered', from: 'app', number: 1 }]);
 });
 

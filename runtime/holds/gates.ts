@@ -11,7 +11,7 @@ import { scenarioSender } from '../../harness/scenarios/hold.ts';
 import type { Link } from '../../harness/spec/fault.ts';
 import { Answers } from './answers.ts';
 import { ByteQueue } from './byte-queue.ts';
-import { type Framer, framerFor, type RequestText, startsTls, unreadable } from './framers.ts';
+import { type Framer, framerFor, framerForGreeting, type RequestText, startsTls, unreadable } from './framers.ts';
 
 /** Identifies a request. Its number is unique among those of its sender. */
 export interface RequestId {
@@ -137,7 +137,7 @@ export class Gate {
     if (reportsAnswers) this.#answers = new Answers((number) => report({ type: 'answered', from: link.from, number }));
   }
 
-  /** Whether `fromServer` has any effect. */
+  /** Whether `readAnswers` has any effect. */
   get readsAnswers(): boolean {
     return this.#answers !== undefined;
   }
@@ -152,7 +152,14 @@ export class Gate {
     this.#advance();
   }
 
+  /** Must see the server's bytes before the client does. It reports nothing. */
   fromServer(piece: Buffer): void {
+    if (this.#pieces === 0) this.#framer ??= framerForGreeting(piece);
+    this.#framer?.fromServer?.(piece);
+  }
+
+  /** Reports the requests that the server's bytes answer. */
+  readAnswers(piece: Buffer): void {
     this.#answers?.fromServer(piece);
   }
 

@@ -149,7 +149,10 @@ export class Holds implements HoldOwner {
     const { runtime } = this.spec;
     return [
       ...about(this.#encryptedLinks, 'ftest cannot see requests inside TLS'),
-      ...about(this.#unknownLinks, 'ftest cannot read protocols other than PostgreSQL, Redis, and HTTP/1'),
+      ...about(
+        this.#unknownLinks,
+        'ftest cannot read protocols other than PostgreSQL, MySQL without compression, Redis, and HTTP/1',
+      ),
       ...(capabilitiesOf(runtime).deterministic
         ? []
         : [`The ${runtime} runtime can hold only requests between nodes, on declared ports`]),

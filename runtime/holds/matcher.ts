@@ -16,7 +16,13 @@ const oneLine = (text: string): string => text.replace(/\s+/g, ' ').trim();
 /** Returns the words and symbols of a text with a space around each, without the differences that a match ignores. */
 function tokensOf(text: string): string {
   const plain = text.toLowerCase().replace(/"?\bpublic"?\./g, '');
-  return ` ${(plain.match(/[\p{L}\p{N}_]+|[^\s"]/gu) ?? []).join(' ')} `;
+  return ` ${(plain.match(/[\p{L}\p{N}_]+|[^\s"`]/gu) ?? []).join(' ')} `;
+}
+
+/** MySQL's parameters are recorded as `$1`, but a match may have them as the application does. */
+function indexOf(pattern: string, subject: string): number {
+  const at = subject.indexOf(pattern);
+  return at < 0 && pattern.includes(' ? ') ? subject.replace(/\$ \d+/g, '?').indexOf(pattern) : at;
 }
 
 export const describeRequest = ({ from, to, text }: GatedRequest): string =>
@@ -73,7 +79,7 @@ export class Matcher {
     const isAnchored = from === scenarioSender && this.#senders === undefined && this.#receivers === undefined;
     return [text, ...(longText === undefined ? [] : [longText])].some((each) => {
       const subject = typeof pattern === 'string' ? tokensOf(each) : oneLine(each);
-      const at = typeof pattern === 'string' ? subject.indexOf(pattern) : subject.search(pattern);
+      const at = typeof pattern === 'string' ? indexOf(pattern, subject) : subject.search(pattern);
       return at >= 0 && (!isAnchored || at <= subject.indexOf('/'));
     });
   }

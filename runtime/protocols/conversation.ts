@@ -1,10 +1,12 @@
-/** Turns the bytes of one connection into steps. It guesses the protocol from the client's first bytes. */
+/** Turns the bytes of one connection into steps. It guesses the protocol from the first bytes. */
 
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import type { Decoder } from './decoder.ts';
 import { httpDecoder } from './http.ts';
 import { isMqtt, mqttDecoder } from './mqtt.ts';
+import { mysqlDecoder } from './mysql/decoder.ts';
+import { isMysqlGreeting } from './mysql/packets.ts';
 import { isPostgres, postgresDecoder } from './postgres.ts';
 import { redisDecoder } from './redis.ts';
 
@@ -33,10 +35,17 @@ class Direction {
   readonly unread: { readonly step: OpenStep; readonly end: number }[] = [];
 }
 
-const decoders = { postgres: postgresDecoder, mqtt: mqttDecoder, redis: redisDecoder, http: httpDecoder };
+const decoders = {
+  postgres: postgresDecoder,
+  mysql: mysqlDecoder,
+  mqtt: mqttDecoder,
+  redis: redisDecoder,
+  http: httpDecoder,
+};
 
 function protocolOf(first: Buffer): keyof typeof decoders {
   if (isPostgres(first)) return 'postgres';
+  if (isMysqlGreeting(first)) return 'mysql';
   if (isMqtt(first)) return 'mqtt';
   return /^\*\d+\r\n\$/.test(first.toString('latin1', 0, 16)) ? 'redis' : 'http';
 }
@@ -45,6 +54,7 @@ export class Conversation {
   readonly protocol: keyof typeof decoders;
   /** The requests without a response, the oldest first. */
   readonly unanswered: OpenStep[] = [];
+  lastAnswered: OpenStep | undefined;
   /** The id of the server's process, if the protocol reveals it. */
   serverProcess: number | undefined;
   readonly #directions = { fromClient: new Direction(), fromServer: new Direction() };
@@ -54,7 +64,6 @@ export class Conversation {
 
   constructor(first: Buffer, add: AddStep, keepsRows = false) {
     const { unanswered } = this;
-    let lastAnswered: OpenStep | undefined;
     let transaction: number | undefined;
     let transactions = 0;
     this.protocol = protocolOf(first);
@@ -69,7 +78,8 @@ export class Conversation {
       },
       amend: (text) => this.#amend(text),
       respond: (text, readRows) => {
-        lastAnswered = unanswered.shift();
+        const lastAnswered = unanswered.shift();
+        this.lastAnswered = lastAnswered;
         if (lastAnswered && keepsRows) lastAnswered.rows = readRows?.();
         this.#directions.fromServer.latest = lastAnswered && { step: lastAnswered, atNs: this.#nowNs };
         if (lastAnswered) this.#dispatch(Object.assign(lastAnswered, { response: { text, sentNs: this.#nowNs } }));
@@ -77,9 +87,9 @@ export class Conversation {
       servedBy: (process) => {
         this.serverProcess = process;
       },
-      ready(isInTransaction) {
+      ready: (isInTransaction) => {
         transaction = isInTransaction ? (transaction ?? ++transactions) : undefined;
-        if (lastAnswered) lastAnswered.transaction ??= transaction;
+        if (this.lastAnswered) this.lastAnswered.transaction ??= transaction;
         for (const step of unanswered) step.transaction = transaction;
       },
       send: (text) => this.#dispatch(add(this.#side, 'message', text)),

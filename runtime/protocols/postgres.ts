@@ -5,12 +5,10 @@ import { isCredentialName, secretMask } from '../../harness/secrets/secrets.ts';
 import { statementText } from '../../harness/secrets/sql-secrets.ts';
 import { type Consume, type Decoder, type Exchanges, valueText } from './decoder.ts';
 import { binaryText, integerOf, integerTypes } from './postgres-values.ts';
+import { rowsKeptMax, rowsShownMax, rowsText, unnamed } from './result-text.ts';
 
 /** The codes of the requests for TLS and for GSSAPI. */
 const encryptionCodes = [80_877_103, 80_877_104];
-const rowsShownMax = 3;
-const rowsKeptMax = 20;
-const unnamed = '?column?';
 
 /** The type bytes of the messages that matter here. The two directions use the same letters for different messages. */
 const frontend = { query: 'Q', parse: 'P', bind: 'B', describe: 'D', execute: 'E', sync: 'S' } as const;
@@ -123,15 +121,6 @@ function decodeRows({ columns, formats, bodies, count }: RawRows, rowsMax = rows
   return { columns: values[0]?.map((_, i) => columns[i]?.name ?? unnamed) ?? [], values, count };
 }
 
-/** Only the first row names its columns. */
-function rowsText(rows: RawRows): string {
-  const { columns, values, count } = decodeRows(rows, rowsShownMax);
-  const named = (text: string, i: number): string =>
-    columns[i] === unnamed || isCredentialName(columns[i]!) ? text : `${columns[i]}=${text}`;
-  const texts = values.map((row, i) => `(${(i === 0 ? row.map(named) : row).join(', ')})`);
-  return [...texts, ...(count > rowsShownMax ? ['…'] : [])].join(' ');
-}
-
 /** Frames the messages that start with a type and a length. */
 const typed =
   (handle: (type: string, body: Buffer) => void): Consume =>
@@ -226,7 +215,9 @@ class PostgresSession {
       case backend.emptyQueryResponse:
       case backend.portalSuspended:
         this.#complete(
-          (this.#rows && rowsText(this.#rows)) || stringsOf(body)[0]?.replace(/^SELECT 0$/, 'no rows') || 'ok',
+          (this.#rows && rowsText(decodeRows(this.#rows, rowsShownMax))) ||
+            stringsOf(body)[0]?.replace(/^SELECT 0$/, 'no rows') ||
+            'ok',
           false,
         );
         break;

@@ -1,9 +1,10 @@
 /** Sees every statement that a node sends, and decides when it is delivered. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AccessReader, type Protocol } from '../../harness/races/access.ts';
+import { AccessReader } from '../../harness/races/access.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 import { scenarioSender } from '../../harness/scenarios/hold.ts';
+import { isSqlProtocol, protocolOfUrl } from '../../harness/systems/databases.ts';
 import type { Decision, GatedRequest } from '../holds/gates.ts';
 import { ownStatementTag } from './data/store.ts';
 import type { TrialSetting } from './setting.ts';
@@ -82,12 +83,12 @@ export class StatementWatch {
   }
 
   #receive(gated: GatedRequest): void {
-    const { from, to, text, connection } = gated;
+    const { from, to, text, connection, isInTransaction } = gated;
     const { role = to, url } = this.#setting.nodes.find(({ node }) => node === to) ?? {};
-    const protocol = (url?.split(':')[0] ?? 'http') as Protocol;
+    const protocol = protocolOfUrl(url) ?? 'http';
     if (protocol === 'http') this.#workers.delete(to);
     const describe = (): Statement => ({
-      ...this.#reader.read(protocol, role, `${from} ${connection}`, text),
+      ...this.#reader.read(protocol, role, `${from} ${connection}`, text, isInTransaction),
       from,
       protocol,
       isFromWorker: this.#workers.has(from),
@@ -105,7 +106,7 @@ export class StatementWatch {
     if (!this.#sites.has(statement.site)) this.progressMs = performance.now();
     this.#sites.add(statement.site);
     if (this.listener.arrived?.(seen)) return;
-    if (statement.isFromWorker && protocol === 'postgres' && this.#delayed !== undefined) this.#delayed.push(seen);
+    if (statement.isFromWorker && isSqlProtocol(protocol) && this.#delayed !== undefined) this.#delayed.push(seen);
     else this.finish(seen, 'pass');
   }
 }

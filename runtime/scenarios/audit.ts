@@ -8,16 +8,14 @@ import { detailsLengthMax } from '../../harness/results/assertions.ts';
 import type { Execution, Session } from '../../harness/run/interfaces.ts';
 import { backlogLimitsOf } from '../../harness/run/recovery-phases.ts';
 import { type AuditFile, type AuditRule, auditedDatabaseOf } from '../../harness/scenarios/audit-file.ts';
-import { maskCredentials, maskSecrets, withCredentialsMasked } from '../../harness/secrets/secrets.ts';
+import { maskCredentials, maskSecrets } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
-import { type PostgresClient, sqlStateOf, usingPostgres } from '../../harness/sql/postgres-client.ts';
-import { parseExact } from '../../harness/support/parse-exact.ts';
-import { displayList, truncate } from '../../history/display.ts';
-import { type NamedNode, postgresNamesOf, postgresOf } from '../cluster/addresses.ts';
+import { type NamedNode, type SqlAddress, sqlServerNamesOf, sqlServerOf } from '../cluster/addresses.ts';
 import type { Observer } from '../cluster/observer.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';
-import { alwaysReturnsRow } from './query-plan.ts';
+import { type AuditSession, type Evaluation, queryTimeoutMs, type SqlDriver } from './sql/driver.ts';
+import { sqlDrivers } from './sql/drivers.ts';
 
 /**
  * Calls `drive`, which resolves with the duration of the run, and evaluates the audit during and after it. `drive` must call
@@ -47,13 +45,6 @@ export async function withAudit(
   }
 }
 
-const missingTable = '42P01';
-
-/** Whether the error means a wrong query or login. A missing table may still be created. */
-const isPermanent = (error: unknown): boolean =>
-  error instanceof SpecError ||
-  (sqlStateOf(error) !== missingTable && /^(?:42|0A|2[1258]|3D)/.test(sqlStateOf(error) ?? ''));
-
 const [realPollMs, pollMsMax] = [100, 250];
 /** After this many simulated polls they gradually slow down, because each costs real time. */
 const fastPolls = 200;
@@ -62,7 +53,8 @@ class Audit {
   /** When the run ended. */
   endedMs = Number.POSITIVE_INFINITY;
   readonly #file: AuditFile;
-  readonly #database: { readonly node: string; readonly url: string };
+  readonly #database: SqlAddress;
+  readonly #driver: SqlDriver;
   readonly #observer: Observer;
   readonly #isSimulated: boolean;
   readonly #stallMs: number;
@@ -84,7 +76,8 @@ class Audit {
     this.#place = file.path;
     // Row-level security could hide a violation from the application's role.
     const asSuperuser = nodes.map((node) => ({ ...node, url: node.superuserUrl ?? node.url }));
-    this.#database = postgresOf(asSuperuser, auditedDatabaseOf(file, postgresNamesOf(nodes)));
+    this.#database = sqlServerOf(asSuperuser, auditedDatabaseOf(file, sqlServerNamesOf(nodes)));
+    this.#driver = sqlDrivers[this.#database.protocol];
     this.#observer = observer;
     this.#isSimulated = isSimulated;
     this.#stallMs = stallMs;
@@ -92,14 +85,14 @@ class Audit {
 
   /** Fails early for a wrong query. Other errors are ignored, because the database may still be starting. */
   async validate(): Promise<void> {
-    const evaluateAll = async (client: PostgresClient): Promise<void> => {
-      for (const rule of this.#file.rules) await this.#evaluate(client, rule);
+    const evaluateAll = async (session: AuditSession): Promise<void> => {
+      for (const rule of this.#file.rules) await this.#evaluate(session, rule);
     };
-    await withTimeout(queryTimeoutMs, (signal) => usingPostgres(this.#database.url, evaluateAll, signal)).catch(
-      (error) => {
-        if (isPermanent(error)) throw SpecError.invalidValue(`${this.#place}: ${describeError(error)}`);
-      },
-    );
+    await withTimeout(queryTimeoutMs, (signal) =>
+      this.#driver.usingAudit(this.#database.url, evaluateAll, signal),
+    ).catch((error) => {
+      if (this.#isPermanent(error)) throw SpecError.invalidValue(`${this.#place}: ${describeError(error)}`);
+    });
   }
 
   /** Notes that the data is about to change. */
@@ -112,11 +105,11 @@ class Audit {
   async run(signal: AbortSignal): Promise<string | undefined> {
     while (!signal.aborted) {
       try {
-        await usingPostgres(this.#database.url, (client) => this.#poll(client, signal), signal);
+        await this.#driver.usingAudit(this.#database.url, (session) => this.#poll(session, signal), signal);
         return undefined;
       } catch (error) {
         const hasStalled = performance.now() - Math.max(this.endedMs, this.#answeredMs) >= this.#stallMs;
-        const isFinal = isPermanent(error) || sqlStateOf(error) === missingTable || hasStalled;
+        const isFinal = this.#isPermanent(error) || this.#driver.causeOf(error) === 'missing-table' || hasStalled;
         if (isFinal) return `${this.#place} failed: ${describeError(error)}`;
       }
       await sleep(pollMsMax);
@@ -124,8 +117,13 @@ class Audit {
     return 'interrupted';
   }
 
+  /** Whether the error means a wrong query or login. A missing table may still be created. */
+  #isPermanent(error: unknown): boolean {
+    return error instanceof SpecError || ['malformed', 'rejected'].includes(this.#driver.causeOf(error) ?? '');
+  }
+
   /** Resolves at the first violation, or once all rules hold after the run. */
-  async #poll(client: PostgresClient, signal: AbortSignal): Promise<void> {
+  async #poll(session: AuditSession, signal: AbortSignal): Promise<void> {
     const rulesOf = (kind: AuditRule['kind']) => this.#file.rules.filter((rule) => rule.kind === kind);
     for (;;) {
       signal.throwIfAborted();
@@ -133,11 +131,11 @@ class Audit {
       let isDone = hasEnded;
       // The `always` rules come last, so that they see the state in which the others hold.
       for (const rule of [...(hasEnded ? rulesOf('eventually') : []), ...rulesOf('always')]) {
-        const result = await this.#evaluate(client, rule, hasEnded);
+        const result = await this.#evaluate(session, rule, hasEnded);
         if (result === undefined) continue;
-        if (result.count === 0) await this.#report(client, rule, result);
+        if (result.count === 0) await this.#report(session, rule, result);
         else if (this.#mayShrink(rule, result.count)) isDone = false;
-        else return this.#report(client, rule, result);
+        else return this.#report(session, rule, result);
       }
       if (isDone) return;
       this.#answeredMs = performance.now();
@@ -146,13 +144,15 @@ class Audit {
   }
 
   /** Resolves with undefined if a table is missing and may still be created. */
-  async #evaluate(client: PostgresClient, rule: AuditRule, hasEnded = false): Promise<Evaluation | undefined> {
+  async #evaluate(session: AuditSession, rule: AuditRule, hasEnded = false): Promise<Evaluation | undefined> {
     this.#place = `${this.#file.path}:${rule.line}`;
-    const result = await evaluate(client, rule).catch((error) =>
-      sqlStateOf(error) === missingTable && !hasEnded ? undefined : Promise.reject(error),
-    );
+    const result = await session
+      .evaluate(rule.query)
+      .catch((error) =>
+        this.#driver.causeOf(error) === 'missing-table' && !hasEnded ? undefined : Promise.reject(error),
+      );
     if (result === undefined || this.#satisfiable.has(rule)) return result;
-    if (result.count > 0 && (await withTimeout(queryTimeoutMs, () => alwaysReturnsRow(client, rule.query)))) {
+    if (result.count > 0 && (await withTimeout(queryTimeoutMs, () => session.alwaysReturnsRow(rule.query)))) {
       throw SpecError.invalidValue(
         'this query always returns a row, as count(*) and EXISTS do, but a rule holds only if its query returns none: select the rows that violate it, or add a condition such as HAVING count(*) > 0',
       );
@@ -178,13 +178,13 @@ class Audit {
     return rule.kind === 'eventually' && nowMs - lowest.sinceMs < this.#stallMs;
   }
 
-  async #report(client: PostgresClient, rule: AuditRule, { snapshot, count, rows }: Evaluation): Promise<void> {
+  async #report(session: AuditSession, rule: AuditRule, { snapshot, count, rows }: Evaluation): Promise<void> {
     const [before, timeNs] = [this.#heldIn.get(rule), this.#observer.now()];
     if (before !== snapshot) this.#changedMs = performance.now();
     this.#heldIn.set(rule, snapshot);
     this.#lowest.delete(rule);
     const namesCommit = count > 0 && this.#isSimulated && rule.kind === 'always' && before !== undefined;
-    const explanation = namesCommit && (await describeCommits(client, before, snapshot).catch(() => undefined));
+    const explanation = namesCommit && (await session.describeCommits?.(before, snapshot).catch(() => undefined));
     const record = {
       id: this.#place,
       message: rule.name,
@@ -199,68 +199,10 @@ class Audit {
   }
 }
 
-const queryTimeoutMs = 30_000;
-
-const rowsMax = 5;
-const commitsMax = 3;
-const writesLengthMax = 300;
-
-interface Evaluation {
-  /** The transactions that the query could see, in the format of `txid_snapshot`. */
-  readonly snapshot: string;
-  readonly count: number;
-  /** The first few rows, without credentials. A number that JavaScript would round is text. */
-  readonly rows: readonly unknown[];
-}
-
 /** Leaves out whole rows if they are too long, because a report cannot show cut-off JSON as a table. */
 function detailsOf(count: number, rows: readonly unknown[]): object {
   const details = count > rows.length ? { count, firstRows: rows } : { rows };
   return rows.length > 1 && JSON.stringify(details).length > detailsLengthMax
     ? detailsOf(count, rows.slice(0, -1))
     : details;
-}
-
-/** Runs a rule's query in a read-only transaction. */
-async function evaluate(client: PostgresClient, { query }: AuditRule): Promise<Evaluation> {
-  const text = `SET TRANSACTION READ ONLY;
-    SELECT txid_current_snapshot()::text AS snapshot, count(*)::int AS count,
-      to_json((array_agg(to_json(ftest_row)))[1:${rowsMax}])::text AS rows
-    FROM (${query}\n) AS ftest_row`;
-  const results = await client.query({ text, ...{ query_timeout: queryTimeoutMs } });
-  const { snapshot, count, rows } = [results].flat().at(-1)!.rows[0];
-  return { snapshot, count, rows: parseMasked(rows ?? '[]') as unknown[] };
-}
-
-const parseMasked = (json: string): unknown =>
-  withCredentialsMasked(parseExact(json, (rounded, text) => (String(rounded) === text ? rounded : text)));
-
-/** Describes the transactions that committed between two snapshots, and their rows. Returns undefined if there are none. */
-async function describeCommits(client: PostgresClient, before: string, after: string): Promise<string | undefined> {
-  const { rows: commits } = await client.query(
-    `SELECT id::text FROM generate_series(txid_snapshot_xmin($1), txid_snapshot_xmax($2) - 1) AS id
-    WHERE txid_visible_in_snapshot(id, $2) AND NOT txid_visible_in_snapshot(id, $1) AND txid_status(id) = 'committed'`,
-    [before, after],
-  );
-  const ids: readonly string[] = commits.map(({ id }) => id);
-  if (ids.length === 0) return undefined;
-  if (ids.length > commitsMax)
-    return `The query first returned a row after one of the commits of transactions ${ids[0]} to ${ids.at(-1)}.`;
-  const { rows: tables } = await client.query(
-    'SELECT relid::regclass::text AS name FROM pg_stat_user_tables ORDER BY 1',
-  );
-  const selects = tables.map(
-    ({ name }) =>
-      `SELECT ${client.escapeLiteral(name)} AS name, to_json(ftest_row)::text AS json FROM ONLY ${name} AS ftest_row WHERE xmin::text = ANY($1)`,
-  );
-  const { rows } =
-    selects.length === 0
-      ? { rows: [] }
-      : await client.query(`${selects.join(' UNION ALL ')} LIMIT ${rowsMax + 1}`, [ids]);
-  const subject = ids.length === 1 ? 'the commit of transaction' : 'the commits of transactions';
-  const written = rows.map(({ name, json }, index) =>
-    index < rowsMax ? `${name} ${JSON.stringify(parseMasked(json))}` : 'more rows',
-  );
-  const writes = rows.length === 0 ? '' : `, which wrote ${truncate(displayList(written), writesLengthMax)}`;
-  return `The query first returned a row after ${subject} ${displayList(ids)}${writes}.`;
 }

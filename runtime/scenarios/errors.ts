@@ -1,8 +1,8 @@
 /** Classifies the errors that a scenario throws. */
 
 import type { ScenarioError } from '../../harness/scenarios/scenario-result.ts';
-import { sqlStateOf } from '../../harness/sql/postgres-client.ts';
 import { isError } from '../../harness/support/any-realm.ts';
+import { sqlErrorCauseOf } from './sql/drivers.ts';
 
 /** A wrong use of the scenario's context. It says nothing about the application. */
 export class TestError extends Error {
@@ -41,14 +41,16 @@ const networkCodes = [
   /^UND_ERR_(?:SOCKET|ABORTED|\w*TIMEOUT|RES_CONTENT_LENGTH_MISMATCH)$/,
   // axios and got
   /^ERR_(?:NETWORK|CANCELED|ABORTED)$/,
-  // A PostgreSQL server that is starting or stopping. 08P01 means a malformed query.
-  /^(?:0800\d|57P0[123])$/,
+  // mysql2
+  /^PROTOCOL_(?:CONNECTION_LOST|SEQUENCE_TIMEOUT)$/,
 ];
 
 /** The messages of libraries whose network errors have no such code. */
 const networkMessages = [
   // pg, ioredis, and node-redis
   /^(?:Connection terminated|Connection is closed|Socket closed unexpectedly|Reached the max retries)/,
+  // mysql2
+  /^Can't (?:add new command when connection is|write) in closed state/,
   // supertest
   /^(?:ECONNREFUSED|ECONNRESET|EPIPE|ETIMEDOUT): /,
   // axios, if the connection breaks within a body
@@ -66,6 +68,7 @@ export function isNetworkError(error: unknown): boolean {
     return Boolean(errors?.length && errors.every(isNetworkError));
   return (
     /^(?:Timeout|Abort)Error$/.test(name) ||
+    sqlErrorCauseOf(error) === 'unavailable' ||
     networkCodes.some((pattern) => pattern.test(code)) ||
     networkMessages.some((pattern) => pattern.test(message)) ||
     isNetworkError(cause)
@@ -79,16 +82,15 @@ export function errorStatusOf(error: unknown): number | undefined {
   return typeof status === 'number' && status >= 400 ? status : undefined;
 }
 
-/** The SQLSTATEs of a syntax error, and of a wrong number of parameters. */
-const malformedQueryStates: readonly unknown[] = ['42601', '08P01'];
-
 /** Whether no behaviour of the application could have caused the error. */
 export const isTestError = (error: unknown): boolean =>
   isError(error) &&
-  (/^(?:Test|Reference|Spec)Error$/.test(error.name) || malformedQueryStates.includes(sqlStateOf(error)));
+  (/^(?:Test|Reference|Spec)Error$/.test(error.name) || sqlErrorCauseOf(error) === 'malformed');
 
 /** Whether an error comes from the language, a parser, the operating system, or the database, and not from an expectation. */
 export const isUnexpectedError = (error: unknown): boolean =>
   isError(error) &&
   !isNetworkError(error) &&
-  (/^(?:Type|Syntax|Range|URI|Parse)Error$/.test(error.name) || 'syscall' in error || sqlStateOf(error) !== undefined);
+  (/^(?:Type|Syntax|Range|URI|Parse)Error$/.test(error.name) ||
+    'syscall' in error ||
+    sqlErrorCauseOf(error) !== undefined);

@@ -14,13 +14,12 @@ import {
 import type { FaultName } from '../../harness/spec/fault.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
-import { usingPostgres } from '../../harness/sql/postgres-client.ts';
 import { observedStream, randomStream } from '../../harness/support/random.ts';
 import { recoveryMsOf } from '../../harness/systems/container-system.ts';
 import { plural } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { nsPerMs } from '../../history/time-units.ts';
-import { type NamedNode, nodesNamed, postgresOf, standInFor } from '../cluster/addresses.ts';
+import { type NamedNode, nodesNamed, sqlServerOf, standInFor } from '../cluster/addresses.ts';
 import { machineNs } from '../cluster/observer.ts';
 import type { Holds } from '../holds/holds.ts';
 import { describeError } from '../with-timeout.ts';
@@ -31,6 +30,7 @@ import { messageOf, type Outcome, outcomeOf } from './outcome.ts';
 import { RequestWatch } from './request-watch.ts';
 import { ScenarioHolds } from './scenario-holds.ts';
 import type { ScenarioScope } from './scope.ts';
+import { sqlDrivers } from './sql/drivers.ts';
 import { wholeMessageOf } from './whole-message.ts';
 
 export interface RunnerOptions {
@@ -212,12 +212,8 @@ export class ScenarioRunner {
         return url ?? `${tls ? 'https' : 'http'}://${address}${path.replace(/^(?=[^/])/, '/')}`;
       },
       sql: async (database, query, values = []) => {
-        const { url } = this.#checked(() => postgresOf(nodes, database));
-        const results = await this.#requests.query(query, () =>
-          usingPostgres(url, (client) => client.query(query, [...values]), signal),
-        );
-        // Several statements have a result each.
-        return [results].flat().at(-1)?.rows ?? [];
+        const { url, protocol } = this.#checked(() => sqlServerOf(nodes, database));
+        return this.#requests.query(query, () => sqlDrivers[protocol].query(url, query, values, signal));
       },
       calls: (host) => [...this.#checked(() => standInFor(nodes, host)).calls],
       mail: () => nodes.flatMap(({ standIn }) => standIn?.mail ?? []),

@@ -66,7 +66,10 @@ export class DelayLine {
       after: (delayMs, work) => setTimeout(work, delayMs).unref(),
     });
     this.#gate = gate;
-    this.#to.on('data', (chunk: Buffer) => gate.fromServer(chunk));
+    this.#to.on('data', (chunk: Buffer) => {
+      gate.fromServer(chunk);
+      gate.readAnswers(chunk);
+    });
   }
 
   /** Stops or resumes forwarding. Nothing is lost. */

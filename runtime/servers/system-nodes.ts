@@ -23,7 +23,7 @@ import {
   namedImage,
   type Placement,
 } from '../../harness/systems/container-system.ts';
-import { databaseOf, urlOf, urlsOf } from '../../harness/systems/databases.ts';
+import { databaseOf, superuserUrlOf, urlOf, urlsOf } from '../../harness/systems/databases.ts';
 import { haproxyId } from '../../harness/systems/haproxy.ts';
 import { absoluteProgramDirOf, withProgramDir } from '../../harness/systems/program-dir.ts';
 import { type Reach, reachAmong } from '../../harness/systems/reach.ts';
@@ -156,7 +156,7 @@ export class SystemNodes implements Hosting {
       return {
         ...endpoint,
         url: urlOf(database, host, ports),
-        superuserUrl: urlOf({ kind: database.kind }, host, ports),
+        superuserUrl: superuserUrlOf(database, host, ports),
       };
     });
   }

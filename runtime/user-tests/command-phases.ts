@@ -3,7 +3,8 @@
 import { once } from 'node:events';
 import net from 'node:net';
 import type { ScenarioContext } from '../../harness/scenarios/scenario.ts';
-import { usingPostgres } from '../../harness/sql/postgres-client.ts';
+import { isSqlProtocol, protocolOfUrl } from '../../harness/systems/databases.ts';
+import { sqlDrivers } from '../scenarios/sql/drivers.ts';
 import type { NamedNode } from '../cluster/addresses.ts';
 import { TestError } from '../scenarios/errors.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';
@@ -133,7 +134,8 @@ export class CommandPhases {
 /** PostgreSQL accepts connections while it still refuses queries. */
 async function probe({ node, address, url }: NamedNode): Promise<void> {
   const connect = async (signal: AbortSignal): Promise<unknown> => {
-    if (url?.startsWith('postgres:')) return usingPostgres(url, (client) => client.query('SELECT 1'), signal);
+    const protocol = protocolOfUrl(url);
+    if (isSqlProtocol(protocol)) return sqlDrivers[protocol].query(url!, 'SELECT 1', [], signal);
     const [, host, port] = /^(.*):(\d+)$/.exec(address) ?? [];
     const socket = net.connect({ host: host as string, port: Number(port), signal });
     return once(socket, 'connect').finally(() => socket.destroy());

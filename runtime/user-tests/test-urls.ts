@@ -53,9 +53,9 @@ async function databaseUrl(
 
 export function variablesOf(byName: TestUrls): Record<string, string> {
   const urls = [...byName];
-  const usual = Object.entries({ FTEST_URL: 'http:', DATABASE_URL: 'postgres:', REDIS_URL: 'redis:' });
+  const usual = Object.entries({ FTEST_URL: /^http:/, DATABASE_URL: /^(?:postgres|mysql):/, REDIS_URL: /^redis:/ });
   return Object.fromEntries([
-    ...usual.map(([variable, scheme]) => [variable, urls.find(([, url]) => url.startsWith(scheme))?.[1] ?? '']),
+    ...usual.map(([variable, scheme]) => [variable, urls.find(([, url]) => scheme.test(url))?.[1] ?? '']),
     ...urls.map(([name, url]) => [`FTEST_URL_${name.toUpperCase().replace(/\W/g, '_')}`, url]),
   ]);
 }

@@ -1,11 +1,20 @@
 /** Watches all of a target's databases and stand-ins. */
 
 import type { KeyedChange, SequenceValues } from '../../../harness/races/trial.ts';
+import { type DatabaseProtocol, protocolOfUrl } from '../../../harness/systems/databases.ts';
 import type { NamedNode } from '../../cluster/addresses.ts';
+import { MysqlStore } from './mysql.ts';
 import { PostgresStore } from './postgres.ts';
 import { RedisStore } from './redis.ts';
 import { StandInStore } from './stand-in.ts';
 import type { Store } from './store.ts';
+
+const openers: Readonly<Record<DatabaseProtocol, (url: string, signal: AbortSignal, name: string) => Promise<Store>>> =
+  {
+    postgres: PostgresStore.open,
+    mysql: MysqlStore.open,
+    redis: async (url, _, name) => new RedisStore(name, url),
+  };
 
 export class DataWatch {
   readonly #stores = new Map<string, Store>();
@@ -14,11 +23,9 @@ export class DataWatch {
     const watch = new DataWatch();
     for (const { node, role = node, superuserUrl: url, standIn } of nodes) {
       if (standIn !== undefined) watch.#stores.set(node, new StandInStore(role, standIn));
-      if (url === undefined) continue;
-      watch.#stores.set(
-        node,
-        url.startsWith('redis:') ? new RedisStore(role, url) : await PostgresStore.open(url, signal),
-      );
+      const protocol = protocolOfUrl(url);
+      if (url !== undefined && protocol !== undefined)
+        watch.#stores.set(node, await openers[protocol](url, signal, role));
     }
     return watch;
   }

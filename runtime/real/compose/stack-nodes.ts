@@ -32,7 +32,7 @@ import { ExistingContainer } from '../docker/sandbox.ts';
 import { CommandRunner } from './command-runner.ts';
 import { EarlyKills } from './early-kills.ts';
 import { FinalChecks } from './final-checks.ts';
-import { postgresUrlOf, restartsAfter } from './project.ts';
+import { mysqlUrlOf, postgresUrlOf, restartsAfter } from './project.ts';
 import { hasPod, podSettingsOf } from './run-project.ts';
 import { RunningStack } from './running-stack.ts';
 import {
@@ -107,6 +107,11 @@ export async function prepareStack(
   return { containers, hosting: new StackNodes({ ...system, peerPorts }, test, stack, containers, exposed, signal) };
 }
 
+const databaseUrls = [
+  [databasePorts.postgres, postgresUrlOf],
+  [databasePorts.mysql, mysqlUrlOf],
+] as const;
+
 class StackNodes extends SystemNodes {
   readonly #stack: RunningStack;
   readonly #containers: Containers;
@@ -170,10 +175,8 @@ class StackNodes extends SystemNodes {
     return this.#nodes.flatMap(({ id, endpoint }) => {
       const ports = this.furtherPortsOf(id);
       const addressOf = (port: number): string => `${endpoint.host}:${endpoint.ports[port]}`;
-      const { postgres } = databasePorts;
-      const url = ports.includes(postgres)
-        ? postgresUrlOf(containerIn(this.#stack.stack, id).service, addressOf(postgres))
-        : undefined;
+      const [port, urlOf] = databaseUrls.find(([each]) => ports.includes(each)) ?? [];
+      const url = port === undefined ? undefined : urlOf?.(containerIn(this.#stack.stack, id).service, addressOf(port));
       return ports[0] === undefined ? [] : { ...endpoint, address: addressOf(ports[0]), url };
     });
   }

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
-import type { PostgresDatabase } from '../../../harness/systems/databases.ts';
+import type { SqlDatabase } from '../../../harness/systems/databases.ts';
 import { filesAt } from './files.ts';
 import { schemaFilesOf } from './migrations/layouts.ts';
 
@@ -64,7 +64,7 @@ function likelyInputsOf(command: readonly string[], values: readonly string[], h
 
 /** @param seesReads Whether the runtime itself tracks the files that `migrate` reads. */
 export function inputsHashOf(
-  { schema, migrate, inputs }: PostgresDatabase,
+  { schema, migrate, inputs }: SqlDatabase,
   variables: Readonly<Record<string, string>> | undefined,
   seesReads: boolean,
 ): string {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { usingPostgres } from '../../../harness/sql/postgres-client.ts';
-import { alwaysReturnsRow } from '../../../runtime/scenarios/query-plan.ts';
+import { alwaysReturnsRow } from '../../../runtime/scenarios/sql/query-plan.ts';
 import { both, hasServers, probed, useService } from './testing/target.ts';
 
 useService();

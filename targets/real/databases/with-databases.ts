@@ -12,6 +12,7 @@ import type {
 } from '../../../harness/systems/container-system.ts';
 import { type Database, databaseOf, databaseOfNode, databasePorts } from '../../../harness/systems/databases.ts';
 import { checkStandIns, hostOfNode, refusalOperations, roleOfHost } from '../../../harness/systems/stand-ins.ts';
+import { mysqlKind } from './mysql/kind.ts';
 import { postgresKind } from './postgres.ts';
 import { redisKind } from './redis.ts';
 
@@ -26,7 +27,9 @@ export interface DatabaseKind<Definition> {
   version(endpoint: Endpoint, signal: AbortSignal): Promise<string | undefined>;
 }
 
-const kinds = { postgres: postgresKind, redis: redisKind } as Readonly<Record<string, DatabaseKind<Database>>>;
+const kinds = { postgres: postgresKind, mysql: mysqlKind, mariadb: mysqlKind, redis: redisKind } as Readonly<
+  Record<string, DatabaseKind<Database>>
+>;
 
 const kindOf = ({ kind }: Database): DatabaseKind<Database> => kinds[kind] as DatabaseKind<Database>;
 
@@ -47,7 +50,7 @@ function checkDatabase(name: string, database: Database): void {
   const subject = `the database ${name}`;
   if (!Object.hasOwn(kinds, database?.kind)) {
     throw SpecError.invalidDefinition(
-      `${subject} must have the kind "postgres" or "redis", got ${asJson(database?.kind)}`,
+      `${subject} must have the kind "postgres", "mysql", "mariadb", or "redis", got ${asJson(database?.kind)}`,
     );
   }
   const fields = { ...commonFields, ...kindOf(database).fields };

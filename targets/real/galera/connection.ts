@@ -1,7 +1,7 @@
 /** A connection to one MariaDB server. mysql2 neither reconnects nor retries statements. */
 import type { ConnectionOptions, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
+import { loadMysql } from '../../../harness/sql/mysql-client.ts';
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
-import { importPeer } from '../../../harness/systems/peer-packages.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 
 export const mariadbPort = 3306;
@@ -12,7 +12,7 @@ export const database = 'ftest';
 const connectTimeoutMs = 2000;
 
 export async function connect({ host, ports, tls }: Endpoint, options: ConnectionOptions = {}): Promise<SqlConnection> {
-  const { createConnection } = await importPeer('mysql2', 'the clients of MariaDB', () => import('mysql2/promise'));
+  const { createConnection } = await loadMysql();
   const connection = await createConnection({
     host,
     port: ports[mariadbPort] as number,

@@ -12,7 +12,7 @@ export function missingServerHints(world: World, { databases = {} }: ContainerSy
   const name = Object.keys(databases).find((each) => databasePorts[databases[each]!.kind] === port);
   const advice =
     name === undefined
-      ? "Declare PostgreSQL or Redis in the target's databases, and any other server as a role."
+      ? "Declare PostgreSQL, MySQL, or Redis in the target's databases, and any other server as a role."
       : `The database ${name} is another node: pass urls.${name} to the program in its plan.`;
   const address = typeof port === 'number' ? `localhost:${port}` : port;
   return [`${machine.id} tried to connect to ${address}, where nothing listens. ${advice}`];

@@ -73,7 +73,8 @@ export class GatedInbox {
 
   /** A busy server's time is ahead of the network's, and its answer must not release a request before it is sent. */
   fromServer(bytes: Buffer, sentAt: number): void {
-    if (this.#gate.readsAnswers) this.#world.at(sentAt, undefined, () => this.#gate.fromServer(bytes));
+    this.#gate.fromServer(bytes);
+    if (this.#gate.readsAnswers) this.#world.at(sentAt, undefined, () => this.#gate.readAnswers(bytes));
   }
 
   /** Called when a segment from the server arrives at the client's machine. */

@@ -1,25 +1,92 @@
-import type { Conversation } from '../../../protocols/conversation.ts';
-import type { Incarnation } from '../incarnation.ts';
+/** Notes which statements wait for a lock. It only looks, because asking the server would change the run. */
+
+import { getOrInsert } from '../../../../checkers/group-by.ts';
+import { isDeadlock } from '../../../../harness/sql/mysql-syntax.ts';
+import { nsPerMs } from '../../../../history/time-units.ts';
+import type { Conversation, OpenStep } from '../../../protocols/conversation.ts';
+import type { Incarnation, ProcessTable } from '../incarnation.ts';
 
 /** Checks the session after each step of its server, so a wait that begins and ends within one step goes unnoticed. */
 export function watchLockWaits(server: Incarnation, conversation: Conversation, nowNs: () => number): void {
   const { processes } = server;
   if (processes === undefined) return;
-  const stop = (): unknown => processes.afterStep.delete(check);
-  const check = (): void => {
-    const { serverProcess, unanswered } = conversation;
-    // The server holds back its responses to a pipeline, so it is unknown which of several statements is running.
-    const step = unanswered.length === 1 ? unanswered[0] : undefined;
-    if (!server.isAlive) stop();
-    else if (serverProcess !== undefined && step !== undefined && step.lockWaitNs === undefined) {
-      try {
-        const title = processes.titleOf(serverProcess);
-        if (/^postgres: .* waiting[ \0]*$/.test(title)) step.lockWaitNs = nowNs();
-      } catch {
-        // The session has ended.
-        stop();
-      }
-    }
+  const check =
+    conversation.protocol === 'mysql'
+      ? getOrInsert(mysqlServers, server, () => new MysqlLockWaits()).checkerOf(conversation, nowNs)
+      : () => checkProcessTitle(processes, conversation, nowNs);
+  const afterStep = (): void => {
+    if (!server.isAlive || !check()) processes.afterStep.delete(afterStep);
   };
-  processes.afterStep.add(check);
+  processes.afterStep.add(afterStep);
+}
+
+/** A server may hold back its responses to a pipeline, so it is unknown which of several statements is running. */
+const runningIn = ({ unanswered }: Conversation): OpenStep | undefined =>
+  unanswered.length === 1 ? unanswered[0] : undefined;
+
+/** PostgreSQL shows a wait in the title of the session's process. Returns false once the session has ended. */
+function checkProcessTitle(processes: ProcessTable, conversation: Conversation, nowNs: () => number): boolean {
+  const [step, { serverProcess }] = [runningIn(conversation), conversation];
+  if (serverProcess === undefined || step === undefined || step.lockWaitNs !== undefined) return true;
+  try {
+    if (/^postgres: .* waiting[ \0]*$/.test(processes.titleOf(serverProcess))) step.lockWaitNs = nowNs();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Computing takes almost no time, and the supervisor stalls a thread for at most 8 ms. */
+const promptNs = 25 * nsPerMs;
+
+const releasesLocks = /^(?:commit|rollback|unlock\s+tables?)\b|\brelease_(?:all_)?locks?\s*\(/i;
+
+/** A statement with the times at which the server had read it and had answered it. */
+interface Execution {
+  readonly step: OpenStep;
+  readonly fromNs: number;
+  readonly toNs: number;
+}
+
+const mysqlServers = new WeakMap<Incarnation, MysqlLockWaits>();
+
+/**
+ * MySQL shows a wait nowhere. A statement has waited if its error says so, or if it was slow and ended together with a prompt
+ * release of locks in another session. A slow disk or a pause would have delayed that release too.
+ */
+class MysqlLockWaits {
+  #slow: readonly Execution[] = [];
+  #release: Execution | undefined;
+
+  checkerOf(conversation: Conversation, nowNs: () => number): () => boolean {
+    let running: Omit<Execution, 'toNs'> | undefined;
+    let seen: OpenStep | undefined;
+    return () => {
+      const { lastAnswered } = conversation;
+      if (lastAnswered?.response !== undefined && lastAnswered !== seen) {
+        const toNs = lastAnswered.response.sentNs;
+        this.#add({ step: lastAnswered, fromNs: running?.step === lastAnswered ? running.fromNs : toNs, toNs });
+        seen = lastAnswered;
+      }
+      const step = runningIn(conversation);
+      if (step !== undefined && step !== running?.step && conversation.isCaughtUp) running = { step, fromNs: nowNs() };
+      return true;
+    };
+  }
+
+  #add(execution: Execution): void {
+    const { step, fromNs, toNs } = execution;
+    // Statements before the load have no text.
+    const { text = '', response } = step;
+    const [isSlow, hasDeadlock] = [toNs - fromNs > promptNs, isDeadlock(response!.text)];
+    if (isSlow && (hasDeadlock || response!.text.startsWith('error: Lock wait timeout'))) step.lockWaitNs = fromNs;
+    else if (isSlow && !releasesLocks.test(text) && !/\bsleep\s*\(/i.test(text))
+      this.#slow = [...this.#slow, execution];
+    if (hasDeadlock || (!isSlow && releasesLocks.test(text))) this.#release = execution;
+    this.#slow = this.#slow.filter((each) => toNs - each.toNs <= promptNs);
+    const release = this.#release;
+    if (release === undefined || toNs - release.toNs > promptNs) return;
+    for (const each of this.#slow)
+      if (each.fromNs + promptNs < release.toNs && release.step.sentNs <= each.toNs) each.step.lockWaitNs = each.fromNs;
+  }
 }

@@ -10,6 +10,7 @@ import type { Op } from '../../../../history/op.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { type AddStep, Conversation, type OpenStep, type Side } from '../../../protocols/conversation.ts';
 import { payloadText } from '../../../protocols/decoder.ts';
+import { isMysqlGreeting } from '../../../protocols/mysql/packets.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import { runAs } from '../running.ts';
 import { handsOver } from '../stack-traces.ts';
@@ -32,7 +33,7 @@ export interface Speaker {
 }
 
 interface Connection {
-  /** The end that spoke first. */
+  /** The end that spoke first, unless that was a server with its greeting. */
   readonly client: Speaker;
   readonly conversation: Conversation;
   /** Absent until the connection has a step. The connections of clients have the number 0. */
@@ -144,7 +145,9 @@ export class StepRecorder {
       if (this.#isShown(owner.machine, to, origin)) this.add(owner, { kind: 'message', to: to.id, text }, origin);
       return;
     }
-    const connection = getOrInsert(this.#connections, from, () => this.#open(from, peer, bytes));
+    const connection = getOrInsert(this.#connections, from, () =>
+      isMysqlGreeting(bytes) ? this.#open(peer, from, bytes) : this.#open(from, peer, bytes),
+    );
     const side = sideOf(from, connection);
     if (side === 'fromClient') connection.origin = origin;
     connection.conversation.sent(side, bytes, this.timeOf(owner));
@@ -279,7 +282,7 @@ export class StepRecorder {
       waiters: [],
     };
     if (this.#options.isTraced) watchLockWaits(server.owner, connection.conversation, () => this.timeOf(server.owner));
-    this.#connections.set(server, connection);
+    this.#connections.set(client, connection).set(server, connection);
     return connection;
   }
 

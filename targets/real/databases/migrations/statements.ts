@@ -30,20 +30,26 @@ function* withoutDownSections(statements: Iterable<SqlStatement>, path: string):
   }
 }
 
+/** Returns the statements outside the file's down sections. */
+export function upStatementsOf({ path, layout }: SchemaFile, split: typeof statementsOf): readonly SqlStatement[] {
+  const all = split(readSqlFile(path), path, endsStatement);
+  const statements = [...(layout === undefined || layout.hasSections ? withoutDownSections(all, path) : all)];
+  for (const { text } of statements) layout?.checkStatement?.(path, text);
+  return statements;
+}
+
 const needsTransaction =
   /^(?:lock|savepoint|declare|set\s+(?:local|constraints))\b|^create\s+temp.*\bon\s+commit\b|^select\s+set_config\s*\(.*\btrue\s*\)/is;
 const forbidsTransaction = /^(?:begin|start|commit|vacuum|(?:create|drop|reindex)\s+(?:\w+\s+){1,2}concurrently)\b/i;
 
 /**
  * Tools run a migration in a transaction, unless their settings exempt it. ftest does not know those settings, so it adds
- * the transaction if a statement depends on one.
+ * the transaction if a statement for PostgreSQL depends on one.
  */
-export function statementsToApply({ path, isMigration, layout }: SchemaFile): readonly SqlStatement[] {
-  const all = statementsOf(readSqlFile(path), path, endsStatement);
-  const statements = [...(layout === undefined || layout.hasSections ? withoutDownSections(all, path) : all)];
-  for (const { text } of statements) layout?.checkStatement?.(path, text);
+export function statementsToApply(file: SchemaFile): readonly SqlStatement[] {
+  const statements = upStatementsOf(file, statementsOf);
   const has = (pattern: RegExp): boolean => statements.some(({ text }) => pattern.test(text));
-  if (!isMigration || !has(needsTransaction) || has(forbidsTransaction)) return statements;
+  if (!file.isMigration || !has(needsTransaction) || has(forbidsTransaction)) return statements;
   const lastLine = statements.at(-1)?.line ?? 1;
   return [{ text: 'BEGIN', line: 1, comments: [] }, ...statements, { text: 'COMMIT', line: lastLine, comments: [] }];
 }

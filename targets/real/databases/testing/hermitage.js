@@ -10,7 +10,7 @@ const readAll = readWhere('true');
 const [commit, abort] = ['COMMIT', 'ROLLBACK'];
 
 // biome-ignore format: one schedule is easier to read on one or two lines
-const schedules = {
+export const schedules = {
   G0: [[1, write(1, 11)], [2, write(1, 12)], [1, write(2, 21)], [1, commit], [2, write(2, 22)], [2, commit]],
   G1a: [[1, write(1, 99)], [2, read(1)], [1, abort], [2, read(1)], [2, commit]],
   G1b: [[1, write(1, 99)], [2, read(1)], [1, write(1, 11)], [1, commit], [2, read(1)], [2, commit]],

@@ -1,0 +1,69 @@
+/** Describes the statements of MySQL and MariaDB, and their results, in the same terms as those of PostgreSQL. */
+
+import type { ResultRows } from '../../../harness/causes/application-trace.ts';
+import { isCredentialName, secretMask } from '../../../harness/secrets/secrets.ts';
+import { maskMysqlError } from '../../../harness/secrets/sql-secrets.ts';
+import { isDeadlock } from '../../../harness/sql/mysql-syntax.ts';
+import { firstWordOf } from '../../../harness/sql/sql-tokens.ts';
+import type { Consume, Decoder, Exchanges } from '../decoder.ts';
+import { rowsKeptMax, rowsShownMax, rowsText, unnamed } from '../result-text.ts';
+import type { PayloadReader } from './packets.ts';
+import { type Response, type Result, type RowsResult, statusFlags } from './response.ts';
+import { MysqlSession, type Statement } from './session.ts';
+import { columnOf, rowOf } from './values.ts';
+
+/** A column without an alias is named by its expression, which may contain a secret. */
+const nameOf = (name: string): string => (/['"]/.test(name) ? unnamed : name);
+
+function decodeRows({ definitions, rows, count }: RowsResult, isBinary: boolean, rowsMax: number): ResultRows {
+  const columns = definitions.map(columnOf);
+  const masked = (text: string, i: number): string =>
+    text !== 'NULL' && isCredentialName(columns[i]!.name) ? secretMask : text;
+  const values = rows.slice(0, rowsMax).map((row) => rowOf(row, columns, isBinary).map(masked));
+  return { columns: columns.map(({ name }) => nameOf(name)), values, count };
+}
+
+/** @param verb The first word of the statement. Empty if the query has several. */
+function resultText(result: Result, verb: string, isBinary: boolean): string {
+  if (result.type === 'error') return `error: ${maskMysqlError(result.message)}`;
+  if (result.type === 'rows')
+    return result.hasCursor ? 'a cursor' : rowsText(decodeRows(result, isBinary, rowsShownMax)) || 'no rows';
+  const { affectedRows, info } = result;
+  if (/^(?:BEGIN|COMMIT|ROLLBACK)$/.test(verb)) return verb;
+  if (!/^(?:INSERT|REPLACE|UPDATE|DELETE)$/.test(verb)) return 'ok';
+  // Depending on its flags, the client does not count a row that already had the new values.
+  const matched = Number(/Rows matched: (\d+)/.exec(info)?.[1] ?? affectedRows);
+  return `${verb} ${matched}${affectedRows === matched ? '' : `, ${affectedRows} changed`}`;
+}
+
+export function mysqlDecoder(exchanges: Exchanges): Decoder {
+  const answered = ({ sql, isPrepared }: Statement, { results }: Response): void => {
+    const verb = results.length === 1 ? firstWordOf(sql()).toUpperCase() : '';
+    const text = results.map((result) => resultText(result, verb, isPrepared)).join('; ');
+    const hasFailed = results.at(-1)?.type === 'error';
+    const rows = hasFailed ? undefined : results.findLast((result) => result.type === 'rows');
+    exchanges.respond(text, rows?.count ? () => decodeRows(rows, isPrepared, rowsKeptMax) : undefined);
+    if (hasFailed && isDeadlock(text)) session.status &= ~statusFlags.inTransaction;
+    reportTransaction();
+  };
+  let wasInTransaction = false;
+  // Without autocommit, the next transaction begins as soon as one has ended.
+  const reportTransaction = (): void => {
+    const isInTransaction = (session.status & statusFlags.inTransaction) !== 0;
+    if (wasInTransaction && !isInTransaction) exchanges.ready(false);
+    exchanges.ready(isInTransaction || (session.status & statusFlags.autocommit) === 0);
+    wasInTransaction = isInTransaction;
+  };
+  const session = new MysqlSession({
+    requested: (statement) => exchanges.request(statement.text()),
+    answered,
+    failed: (message) => exchanges.send(`error: ${maskMysqlError(message)}`),
+  });
+  const consumer =
+    (reader: PayloadReader): Consume =>
+    (bytes) => {
+      reader.push(bytes);
+      return bytes.length;
+    };
+  return { fromClient: consumer(session.fromClient), fromServer: consumer(session.fromServer) };
+}
