@@ -19,17 +19,20 @@ function wordOf(word: string): string {
 const listOf = (words: Command): string => `[${words.map(wordOf).join(', ')}]`;
 
 export function appConfigOf(template: string, project: Project): string {
-  const { language, usesPostgres, usesRedis, start } = project;
+  const { language, sqlServer, usesRedis, start } = project;
   const nativePackage = language instanceof Nodejs && start?.command[0] === 'node' && language.nativePackage;
   const replacements: Replacements = {
     ...commandLinesOf(project),
-    'const db =': usesPostgres ? undefined : [],
+    'const db =': sqlServer ? undefined : [],
     'const redis =': usesRedis ? undefined : [],
     'PORT:': [...environmentOf(project)].map(([name, value]) => `${keyOf(name)}: ${value},`),
     'DATABASE_URL:': [],
     'REDIS_URL:': [],
     'simulator:': nativePackage ? [`simulator: 'native', // ${nativePackage} needs an addon or a thread.`] : [],
-    'db: {': [...(usesPostgres ? postgresLinesOf(project) : []), ...(usesRedis ? ["redis: { kind: 'redis' },"] : [])],
+    'db: {': [
+      ...(sqlServer ? sqlLinesOf(sqlServer.kind, project) : []),
+      ...(usesRedis ? ["redis: { kind: 'redis' },"] : []),
+    ],
   };
   const lines = template.split('\n').flatMap((line) => {
     const replacement = Object.entries(replacements).find(([prefix]) => line.trimStart().startsWith(prefix))?.[1];
@@ -65,7 +68,7 @@ function commandLinesOf({ start, workers }: Project): Replacements {
   };
 }
 
-function postgresLinesOf({ migration, seed, language }: Project): readonly string[] {
+function sqlLinesOf(kind: string, { migration, seed, language }: Project): readonly string[] {
   const schemas: string[] = [];
   const commands: Command[] = [];
   if (typeof migration === 'object') {
@@ -75,7 +78,7 @@ function postgresLinesOf({ migration, seed, language }: Project): readonly strin
   if (typeof seed === 'string') schemas.push(seed);
   else if (seed !== undefined) commands.push(seed);
 
-  const fields = ["kind: 'postgres'"];
+  const fields = [`kind: '${kind}'`];
   if (schemas.length > 0) fields.push(`schema: ${schemas.length === 1 ? quoted(schemas[0]!) : listOf(schemas)}`);
   if (commands.length === 0) return [`db: { ${fields.join(', ')} },`];
   // Unlike ftest, a shell does not look for programs in node_modules.

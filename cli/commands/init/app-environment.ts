@@ -1,6 +1,7 @@
 /** Chooses the variables of a generated target. Values are TypeScript expressions over `db`, `redis`, and `ownPort`. */
 import { quoted } from './init-files.ts';
 import type { Project } from './project/project.ts';
+import type { SqlServer } from './project/sql-servers.ts';
 
 const urlName = /(?:UR[LI]|DSN|SOURCE|CONNECTION(?:_?STRING)?)$/;
 
@@ -11,7 +12,7 @@ const addressParts: readonly (readonly [RegExp, string])[] = [
   [/PORT$/, 'URL.port'],
   [/USER(?:_?NAME)?$/, 'URL.username'],
   [/(?:PASS(?:WORD)?|PWD)$/, 'URL.password'],
-  [/^(?!.*(?:REDIS|VALKEY)).*(?:DATABASE|DB|(?:DB|DATABASE|POSTGRES)_?NAME)$/, 'URL.pathname.slice(1)'],
+  [/^(?!.*(?:REDIS|VALKEY)).*(?:DATABASE|DB|(?:DB|DATABASE|POSTGRES|MYSQL)_?NAME)$/, 'URL.pathname.slice(1)'],
 ];
 
 /** Variables that describe the application's own address, or a server that a test must not reach. */
@@ -35,14 +36,14 @@ const lookUp = (rows: readonly (readonly [RegExp, string])[], name: string): str
 
 /** Returns the variables to set, with their expressions. */
 export function environmentOf(project: Project): ReadonlyMap<string, string> {
-  const { variables, usesPostgres, usesRedis } = project;
+  const { variables, sqlServer, usesRedis } = project;
   const names = [...variables.keys()];
   const has = (part: RegExp): boolean => names.some((name) => part.test(expressionOf(name, project) ?? ''));
   // PostgreSQL's clients read the PG variables themselves.
   const needsDefaults = !has(/\bdb\.h(?:ost|ref)/) || variables.has('PGDATABASE');
   const implied = [
     'PORT',
-    ...(usesPostgres && needsDefaults ? ['DATABASE_URL', 'PGHOST', 'PGPORT', 'PGUSER', 'PGDATABASE'] : []),
+    ...(sqlServer && needsDefaults ? ['DATABASE_URL', ...sqlServer.clientVariables] : []),
     ...(usesRedis && !has(/^redis\.h/) ? ['REDIS_URL'] : []),
   ];
   const entries = [...implied, ...names].map((name) => [name, expressionOf(name, project)] as const);
@@ -54,7 +55,7 @@ function expressionOf(name: string, project: Project): string | undefined {
   const address =
     lookUp(fixedValues, name) ??
     (project.usesRedis ? redisExpressionOf(name, example) : undefined) ??
-    (project.usesPostgres ? postgresExpressionOf(name, example, project) : undefined);
+    (project.sqlServer ? sqlExpressionOf(name, example, project.sqlServer, project) : undefined);
   if (address !== undefined || example.endsWith('://')) return address;
   const logLevel = project.language.name === 'Node.js' && name.endsWith('LOG_LEVEL') ? 'info' : undefined;
   const value = example || (logLevel ?? lookUp(placeholders, name));
@@ -67,30 +68,40 @@ function redisExpressionOf(name: string, example: string): string | undefined {
   return urlName.test(name) ? 'redis.href' : lookUp(addressParts, name)?.replace('URL', 'redis');
 }
 
-function postgresExpressionOf(name: string, example: string, project: Project): string | undefined {
-  const scheme = /^((?:jdbc:)?postgres[\w+]*:)\/\//.exec(example)?.[1];
-  if (scheme !== undefined) return postgresUrlOf(scheme, project);
-  const isPostgres = /^PG|^DSN$|POSTGRES|(?:^|_)(?:DB|DATABASE|DATASOURCE|SQL)(?:_|$)/.test(name);
-  if (!isPostgres || /MONGO|MYSQL|REDIS|VALKEY|CLICKHOUSE|GEO|SKIP|REPLICA/.test(name)) return undefined;
-  const driver = driverOf(name, example, project);
+function sqlExpressionOf(name: string, example: string, server: SqlServer, project: Project): string | undefined {
+  const scheme = new RegExp(`^((?:jdbc:)?(?:${server.names})[\\w+]*:)//`).exec(example)?.[1];
+  if (scheme !== undefined) return sqlUrlOf(scheme, server, project);
+  const isSql = server.variables.test(name) || /^DSN$|(?:^|_)(?:DB|DATABASE|DATASOURCE|SQL)(?:_|$)/.test(name);
+  if (!isSql || new RegExp(`${server.rivals}|MONGO|REDIS|VALKEY|CLICKHOUSE|GEO|SKIP|REPLICA`, 'i').test(name))
+    return undefined;
+  const driver = driverOf(name, example, server, project);
   if (driver !== undefined) return quoted(driver);
-  if (/SSL_?MODE$/.test(name)) return "'disable'";
-  return urlName.test(name) ? postgresUrlOf(undefined, project) : lookUp(addressParts, name)?.replace('URL', 'db');
+  if (/SSL_?MODE$/.test(name)) return quoted(server.withoutTls);
+  return urlName.test(name) ? sqlUrlOf(undefined, server, project) : lookUp(addressParts, name)?.replace('URL', 'db');
 }
 
-/** Returns the value of a variable that selects the driver. An example may select SQLite, which would leave PostgreSQL untested. */
-function driverOf(name: string, example: string, { language, frameworkNames }: Project): string | undefined {
-  if (name === 'DB_CONNECTION' && language.name === 'PHP') return 'pgsql';
+/** Returns the value of a variable that selects the driver. An example may select SQLite, which would leave the server untested. */
+function driverOf(
+  name: string,
+  example: string,
+  server: SqlServer,
+  { language, frameworkNames }: Project,
+): string | undefined {
+  if (name === 'DB_CONNECTION' && language.name === 'PHP') return server.drivers.php;
   if (!/^DB$|_(?:CLIENT|DIALECT|TYPE|DRIVER|ENGINE)$/.test(name)) return undefined;
-  if (/postg|^pg/i.test(example)) return example;
-  if (name.endsWith('ENGINE') && frameworkNames.includes('Django')) return 'django.db.backends.postgresql';
-  return name.endsWith('CLIENT') ? 'pg' : 'postgres';
+  if (new RegExp(server.names, 'i').test(example) || example.startsWith(server.drivers.node)) return example;
+  if (name.endsWith('ENGINE') && frameworkNames.includes('Django'))
+    return `django.db.backends.${server.drivers.django}`;
+  return name.endsWith('CLIENT') ? server.drivers.node : server.scheme;
 }
 
-function postgresUrlOf(exampleScheme: string | undefined, { language }: Project): string {
-  // SQLAlchemy rejects the scheme `postgres`.
-  const defaults: Readonly<Record<string, string>> = { Java: 'jdbc:postgresql:', Python: 'postgresql:' };
-  const scheme = exampleScheme ?? defaults[language.name] ?? 'postgres:';
-  if (scheme.startsWith('jdbc:')) return `\`jdbc:postgresql://\${db.host}\${db.pathname}\``;
-  return language.name === 'Python' && scheme !== 'postgres:' ? `db.href.replace('postgres:', '${scheme}')` : 'db.href';
+function sqlUrlOf(exampleScheme: string | undefined, server: SqlServer, { language }: Project): string {
+  const own = `${server.scheme}:`;
+  const scheme = exampleScheme ?? server.schemeFor(language) ?? own;
+  if (scheme.startsWith('jdbc:')) return `\`${scheme}//\${db.host}\${db.pathname}\``;
+  // Go's driver for MySQL takes no URL.
+  if (language.name === 'Go' && server.client === 'MySQL' && exampleScheme === undefined)
+    return `\`\${db.username}:\${db.password}@tcp(\${db.host})\${db.pathname}?parseTime=true\``;
+  const needsScheme = language.name === 'Python' || (language.name === 'Ruby' && server.client === 'MySQL');
+  return needsScheme && scheme !== own ? `db.href.replace('${own}', '${scheme}')` : 'db.href';
 }

@@ -13,16 +13,16 @@ const abbreviated = (names: readonly string[]): string =>
 
 /** Lists what was found, so that the user can correct it. */
 export function describeApp(project: Project): string {
-  const { language, frameworkNames, start, workers, usesPostgres, usesRedis, variables } = project;
+  const { language, frameworkNames, start, workers, sqlServer, usesRedis, variables } = project;
   const environment = environmentOf(project);
   const command = start && `${start.command.join(' ')}${start.source ? ` (from ${start.source})` : ''}`;
   const rows = [
     ['project', [language.name, ...frameworkNames].join(', ')],
     ['command', command ?? 'not found: set it in ftest.config.ts'],
     ...[...workers].map(([role, words]) => [role, words.join(' ')]),
-    ['databases', [usesPostgres && 'PostgreSQL', usesRedis && 'Redis'].filter(Boolean).join(', ')],
-    ['migrations', usesPostgres ? describeMigration(project) : ''],
-    ['seeds', usesPostgres ? [project.seed ?? []].flat().join(' ') : ''],
+    ['databases', [sqlServer?.title, usesRedis && 'Redis'].filter(Boolean).join(', ')],
+    ['migrations', sqlServer ? describeMigration(project) : ''],
+    ['seeds', sqlServer ? [project.seed ?? []].flat().join(' ') : ''],
     ['variables', abbreviated([...environment.keys()])],
     ['left unset', abbreviated([...variables.keys()].filter((name) => !environment.has(name)))],
     ['tests', project.tests ?? 'found none that call a running server'],
@@ -38,17 +38,19 @@ function describeMigration({ migration }: Project): string {
 }
 
 /** Returns a paragraph if the project may keep data in a database that ftest does not run. */
-export function databaseWarnings({ databases, usesPostgres, hasSupportedDatabase }: Project): readonly string[] {
-  const others = displayList(databases.filter((name) => name !== 'PostgreSQL' && name !== 'Redis'));
+export function databaseWarnings({ databases, sqlServer, hasSupportedDatabase }: Project): readonly string[] {
+  const unused = databases.filter((name) => name !== sqlServer?.client && name !== 'Redis');
+  const others = displayList(unused);
   if (databases.length === 0)
-    return ['The dependencies include no client for PostgreSQL or Redis, and races needs one of them.'];
-  if (databases.every((name) => name === 'PostgreSQL' || name === 'Redis')) return [];
-  if (usesPostgres) return [`The project also has a client for ${others}. The target provides PostgreSQL instead.`];
+    return ['The dependencies include no client for PostgreSQL, MySQL, or Redis, and races needs one of them.'];
+  if (unused.length === 0) return [];
+  if (sqlServer)
+    return [`The project also has a client for ${others}. The target provides ${sqlServer.title} instead.`];
   const consequence = hasSupportedDatabase
     ? 'races compares only the data in Redis'
     : 'races cannot test this application';
   return [
-    `The project uses ${others}, which is not yet a kind in databases, so ${consequence}.\nUse PostgreSQL if the application supports it, or test its Compose file with --kind stack.`,
+    `The project uses ${others}, which is not yet a kind in databases, so ${consequence}.\nUse PostgreSQL or MySQL if the application supports one, or test its Compose file with --kind stack.`,
   ];
 }
 

@@ -8,9 +8,9 @@ import type { Project } from './project/project.ts';
 const yamlOf = (step: Step): string => stringify([step], { lineWidth: 0, singleQuote: true }).trimEnd();
 
 export function appWorkflowOf(project: Project): string {
-  const { language, usesPostgres, usesRedis, build } = project;
+  const { language, sqlServer, usesRedis, build } = project;
   const { setUp, install } = language.toolchain;
-  const servers = [usesPostgres && 'postgresql', usesRedis && 'redis-server'].filter(Boolean).join(' ');
+  const servers = [sqlServer?.ubuntuPackage, usesRedis && 'redis-server'].filter(Boolean).join(' ');
   const steps = [
     '- uses: actions/checkout@v7',
     ...(servers ? [`- run: sudo apt-get update && sudo apt-get install -y ${servers}`] : []),

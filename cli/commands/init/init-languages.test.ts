@@ -10,6 +10,7 @@ import { folderWith } from '../../../targets/real/databases/testing/target.ts';
 import { ftestHere, rejection } from '../../testing/here.ts';
 
 const urls = { db: 'postgres://user:secret@db:5432/shop', redis: 'redis://cache:6379' };
+const mysqlUrls = { db: 'mysql://user:secret@db:3306/shop' };
 
 /** Runs init, and returns its output and the plans for the port 99. */
 async function initialized(files, ...flags) {
@@ -21,13 +22,15 @@ async function initialized(files, ...flags) {
   const compiled = transformSync(read('ftest.config.ts'), { loader: 'ts', format: 'cjs' }).code;
   new Function('module', 'require', compiled)(module, () => ({ defineTarget, defineConfig() {}, defineScenario() {} }));
   const { plan, clientPorts, databases, roles } = module.exports.myApp;
-  const planOf = (role) => plan({ role, urls, ports: { [clientPorts[0]]: 99 } });
+  const planOf = (role) =>
+    plan({ role, urls: databases.db?.kind.startsWith('m') ? mysqlUrls : urls, ports: { [clientPorts[0]]: 99 } });
   const ownRoles = Object.keys(roles).filter((role) => !(role in databases));
   const { steps } = parse(read('.github/workflows/ftest.yml')).jobs.ftest;
   return {
     ...Object.fromEntries(ownRoles.map((role) => [role, planOf(role).command.join(' ')])),
     environment: planOf('app').environment,
     migrate: databases.db?.migrate?.join(' '),
+    kind: databases.db?.kind,
     schema: databases.db?.schema,
     workflow: steps.map((step) => step.run ?? Object.entries(step.with ?? {}).join(' ')).join('\n'),
     names: readdirSync(cwd),
@@ -239,9 +242,43 @@ test('tolerates invalid declarations, and scripts that call each other', async (
   expect((await initialized(files)).app).toBe('node app.js');
 });
 
-test('says that MySQL is not supported, and does not suggest races', async () => {
-  const { stdout } = await initialized({ ...packageJson({}, 'mysql2'), 'app.js': '' });
-  expect(stdout).toContain('MySQL, which is not yet a kind in databases');
+test.each([
+  [
+    'Node.js',
+    {
+      ...packageJson({}, 'mysql2'),
+      'app.js': 'process.env.MYSQL_HOST; process.env.MYSQL_DATABASE; process.env.DB_CLIENT',
+      'migrations/mysql/1.sql': '',
+      'migrations/postgres/1.sql': '',
+    },
+    { schema: 'migrations/mysql', environment: { MYSQL_HOST: 'db', MYSQL_DATABASE: 'shop', DB_CLIENT: 'mysql2' } },
+  ],
+  [
+    'Laravel',
+    {
+      'composer.json': '{ "require": { "laravel/framework": "*" } }',
+      artisan: '',
+      'public/index.php': '',
+      '.env.example': 'DB_CONNECTION=mariadb\nDB_HOST=127.0.0.1\nDB_PASSWORD=',
+    },
+    {
+      kind: 'mariadb',
+      environment: { DB_CONNECTION: 'mysql', DB_HOST: 'db', DB_PASSWORD: 'secret' },
+      workflow: mentioning('mariadb-server', 'pdo_mysql'),
+    },
+  ],
+  [
+    'Go',
+    { 'go.mod': 'module a\nrequire github.com/go-sql-driver/mysql v1.9.0', 'main.go': 'package main\nfunc main() {}' },
+    { environment: { DATABASE_URL: 'user:secret@tcp(db:3306)/shop?parseTime=true' } },
+  ],
+])('declares MySQL or MariaDB for %s', async (_, files, expected) => {
+  expect(await initialized(files)).toMatchObject({ kind: 'mysql', ...expected });
+});
+
+test('says that MongoDB is not supported, and does not suggest races', async () => {
+  const { stdout } = await initialized({ ...packageJson({}, 'mongodb'), 'app.js': '' });
+  expect(stdout).toContain('MongoDB, which is not yet a kind in databases');
   expect(stdout).not.toContain('races my-app');
 });
 

@@ -44,9 +44,18 @@ const remedies: readonly Remedy[] = [
     () => "Add db: { kind: 'postgres' } to databases, and pass urls.db in the environment.",
   ],
   [
-    /:3306\b/,
-    () => 'MySQL is not yet a kind in databases. Configure the application for PostgreSQL if it supports that.',
+    /localhost:3306, where nothing listens\. Declare/,
+    () => "Add db: { kind: 'mysql' } to databases, and pass urls.db in the environment.",
   ],
+  [
+    /\[2002\] No such file|through socket '|mysqld?\.sock/,
+    () => "Set the database's host to the hostname of its URL, because the client tries a local socket otherwise.",
+  ],
+  [
+    /Unknown database '([^']+)'/,
+    ([, name]) => `Add database: '${name}' to the database, or make the application use the name in its URL.`,
+  ],
+  [/Access denied for user/, () => "Make the application use the user and the password in the database's URL."],
   [
     /a host outside the cluster/,
     () => 'Turn off this call with a variable, or add the host to the standIns of the target.',
@@ -57,12 +66,12 @@ const remedies: readonly Remedy[] = [
     () => 'Turn off TLS for the database, for example with ?sslmode=disable after its URL.',
   ],
   [
-    /relation "[^"]+" already exists/,
+    /(?:relation "[^"]+"|Table '[^']+') already exists/,
     () => 'If the application creates its tables when it starts, remove schema from the database.',
   ],
   [
-    /has no tables|schema is not up to date|(?:pending|unapplied) migration|relation "[^"]+" does not exist/,
-    () => "Set the database's schema or migrate. If one is set, check that the environment selects PostgreSQL.",
+    /has no tables|schema is not up to date|(?:pending|unapplied) migration|relation "[^"]+" does not exist|Table '[^']+' doesn't exist/,
+    () => "Set the database's schema or migrate. If one is set, check that the environment selects this database.",
   ],
 ];
 

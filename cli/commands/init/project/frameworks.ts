@@ -10,13 +10,15 @@ import type { Command } from './shell-commands.ts';
 
 const { basename, dirname } = posix;
 
+import { type SqlServer, sqlServers } from './sql-servers.ts';
+
 export type DatabaseName = 'PostgreSQL' | 'Redis' | 'MySQL' | 'MongoDB' | 'SQLite';
 
 /** The source of a database's tables. */
 export type Migration = { readonly schema: string } | { readonly command: Command } | 'at start';
 
 /** Returns undefined if the project does not use that part of the framework. */
-type Finder<Answer> = (files: ProjectFiles) => Answer | undefined;
+type Finder<Answer> = (files: ProjectFiles, server?: SqlServer) => Answer | undefined;
 
 /** Commands are written as a user would type them. Except in Node.js, the language then adapts them to the checkout. */
 export interface Framework {
@@ -52,9 +54,11 @@ const migrationIf =
   (files) =>
     ifFound(files.find(path), () => ({ command }));
 
-/** Returns the folder of SQL migrations, or its subfolder for PostgreSQL. */
-export function sqlMigrationsOf(files: ProjectFiles): string | undefined {
-  const pattern = /^(?!.*(?:mysql|sqlite|clickhouse))((?:.*\/)?(?:migrations?|drizzle)(?:\/postgres\w*)?)\/.*\.sql$/;
+/** Returns the folder of SQL migrations, or its subfolder for the server. */
+export function sqlMigrationsOf(files: ProjectFiles, { names, rivals } = sqlServers.postgres): string | undefined {
+  const pattern = new RegExp(
+    `^(?!.*(?:${rivals}|sqlite|clickhouse))((?:.*/)?(?:migrations?|drizzle)(?:/(?:${names}))?)/.*\\.sql$`,
+  );
   return files.find(pattern)?.replace(pattern, '$1');
 }
 
@@ -82,12 +86,15 @@ export const frameworks: Readonly<Record<LanguageName, readonly Framework[]>> = 
       name: 'Strapi',
       start: () => ['node_modules/.bin/strapi', 'start'],
       migration: () => 'at start',
-      variables: () => ({ STRAPI_TELEMETRY_DISABLED: 'true', DATABASE_CLIENT: 'postgres' }),
+      variables: (_, server = sqlServers.postgres) => ({
+        STRAPI_TELEMETRY_DISABLED: 'true',
+        DATABASE_CLIENT: server.scheme,
+      }),
     },
     {
       dependency: /^(?:prisma|@prisma\/client|drizzle-orm)$/,
       // Their migrations are plain SQL, and Prisma's own command would download an engine.
-      migration: (files) => ifFound(sqlMigrationsOf(files), (schema) => ({ schema })),
+      migration: (files, server) => ifFound(sqlMigrationsOf(files, server), (schema) => ({ schema })),
       prefersDeclared: false,
     },
     {
@@ -119,7 +126,7 @@ export const frameworks: Readonly<Record<LanguageName, readonly Framework[]>> = 
       database: 'PostgreSQL',
     },
     { dependency: /^(?:(?:io|@fastify\/)?redis|iovalkey|bull(?:mq)?|bee-queue)$/, database: 'Redis' },
-    { dependency: /^(?:mysql2?|mariadb)$/, database: 'MySQL' },
+    { dependency: /^(?:(?:@fastify\/|@mikro-orm\/)?(?:mysql2?|mariadb)|@prisma\/adapter-mariadb)$/, database: 'MySQL' },
     { dependency: /^mongo(?:db|ose)$/, database: 'MongoDB' },
     { dependency: /^(?:better-)?sqlite3?$/, database: 'SQLite' },
   ],
@@ -224,12 +231,12 @@ export const frameworks: Readonly<Record<LanguageName, readonly Framework[]>> = 
           files.find(/\/application[\w-]*\.\w+$/, /mode *[=:] *always|ddl-auto *[=:] *(?:update|create)/),
           () => 'at start' as const,
         ),
-      variables: (files) => ({
+      variables: (files, { names } = sqlServers.postgres) => ({
         SERVER_PORT: '',
         SPRING_DATASOURCE_URL: '',
         SPRING_DATASOURCE_USERNAME: '',
         SPRING_DATASOURCE_PASSWORD: '',
-        ...ifFound(files.find(/\/application-postgres\w*\./), (path) => ({
+        ...ifFound(files.find(new RegExp(`/application-(?:${names})\\.`)), (path) => ({
           SPRING_PROFILES_ACTIVE: posix.parse(path).name.replace('application-', ''),
         })),
       }),
@@ -239,7 +246,12 @@ export const frameworks: Readonly<Record<LanguageName, readonly Framework[]>> = 
       dependency: /^quarkus-/,
       name: 'Quarkus',
       start: (files) => ['java', '-jar', `${files.has('pom.xml') ? 'target' : 'build'}/quarkus-app/quarkus-run.jar`],
-      variables: () => ({ QUARKUS_HTTP_PORT: '', QUARKUS_DATASOURCE_JDBC_URL: '', QUARKUS_DATASOURCE_USERNAME: '' }),
+      variables: () => ({
+        QUARKUS_HTTP_PORT: '',
+        QUARKUS_DATASOURCE_JDBC_URL: '',
+        QUARKUS_DATASOURCE_USERNAME: '',
+        QUARKUS_DATASOURCE_PASSWORD: '',
+      }),
     },
     { dependency: /flyway|liquibase/, migration: () => 'at start' },
     { dependency: /postgresql$/, database: 'PostgreSQL' },

@@ -15,6 +15,7 @@ import { readPhp } from './languages/php.ts';
 import { readPython } from './languages/python.ts';
 import { readRuby } from './languages/ruby.ts';
 import { type Command, withoutOptions } from './shell-commands.ts';
+import { type SqlServer, sqlServers } from './sql-servers.ts';
 import { type Variables, variablesOf } from './variables.ts';
 
 export interface Start {
@@ -82,8 +83,17 @@ export class Project {
     return this.#frameworks.flatMap(({ name }) => name ?? []);
   }
 
-  get usesPostgres(): boolean {
-    return this.databases.includes('PostgreSQL');
+  /** The SQL server that the target gets. If the project has clients for both, that is PostgreSQL. */
+  get sqlServer(): SqlServer | undefined {
+    if (this.databases.includes('PostgreSQL')) return sqlServers.postgres;
+    if (!this.databases.includes('MySQL')) return undefined;
+    const namesMariadb =
+      this.language.dependencies.some((name) => name.includes('mariadb')) ||
+      this.#files.find(
+        /(?:^|\/)(?:(?:docker-)?compose[\w.-]*\.ya?ml|\.env\.example)$/,
+        /(?:image: *\S*|DB_CONNECTION=)mariadb/,
+      );
+    return namesMariadb ? sqlServers.mariadb : sqlServers.mysql;
   }
 
   get usesRedis(): boolean {
@@ -91,7 +101,7 @@ export class Project {
   }
 
   get hasSupportedDatabase(): boolean {
-    return this.usesPostgres || this.usesRedis;
+    return this.sqlServer !== undefined || this.usesRedis;
   }
 
   /** The shell command that must run before the application can start, if any. */
@@ -113,8 +123,8 @@ export class Project {
   }
 
   get migration(): Migration | undefined {
-    const framework = this.#frameworks.find(({ migration }) => migration?.(this.#files));
-    const known = framework?.migration?.(this.#files);
+    const framework = this.#frameworks.find(({ migration }) => migration?.(this.#files, this.sqlServer));
+    const known = framework?.migration?.(this.#files, this.sqlServer);
     const declared = this.language.migrate ?? this.#declaredTask(migrationWords);
     if (declared !== undefined && framework?.prefersDeclared !== false) return { command: declared };
     if (known === undefined) return this.#sqlSchema();
@@ -135,7 +145,7 @@ export class Project {
     this.#variables ??= new Map([
       ...variablesOf(this.#files, this.language, this.#declarations),
       ...Object.entries(this.language.variables ?? {}),
-      ...this.#frameworks.flatMap(({ variables }) => Object.entries(variables?.(this.#files) ?? {})),
+      ...this.#frameworks.flatMap(({ variables }) => Object.entries(variables?.(this.#files, this.sqlServer) ?? {})),
     ]);
     return this.#variables;
   }
@@ -149,7 +159,7 @@ export class Project {
       this.#declarations.port,
     ];
     const isUsable = (port: number): boolean =>
-      Number.isInteger(port) && port > 0 && port < 65_536 && ![5432, 6379].includes(port);
+      Number.isInteger(port) && port > 0 && port < 65_536 && ![3306, 5432, 6379].includes(port);
     return candidates.map(Number).find(isUsable) ?? this.language.defaultPort;
   }
 
@@ -215,10 +225,13 @@ export class Project {
   }
 
   #sqlSchema(): Migration | undefined {
-    const paths = this.#files.matching(/^(?!.*\b(?:mysql|sqlite|h2|clickhouse|query|queries)\b).*\.sql$/);
+    const { rivals } = this.sqlServer ?? sqlServers.postgres;
+    const paths = this.#files.matching(
+      new RegExp(`^(?!.*\\b(?:${rivals}|sqlite|h2|clickhouse|query|queries)\\b).*\\.sql$`),
+    );
     const numbered = paths.find((path) => /\/V?\d[^/]*$/.test(path));
     const schema =
-      sqlMigrationsOf(this.#files) ??
+      sqlMigrationsOf(this.#files, this.sqlServer) ??
       (numbered && posix.dirname(numbered)) ??
       paths.find((path) => /\b(?:schema|structure|init|tables|database|db)\.sql$/.test(path)) ??
       paths[0];

@@ -23,7 +23,7 @@ const readPatterns = [
 
 /** A default such as `getenv('BROKER', 'redis://…')` shows what a variable means. Only its scheme is kept. */
 const defaultUrl =
-  /\b([A-Z][A-Z\d_]+)['")\]]*\s*(?:[,:]|\|\||\?\?|or)\s*(?:default=)?['"]?((?:jdbc:)?(?:postgres|redis)[\w+]*:\/\/)/g;
+  /\b([A-Z][A-Z\d_]+)['")\]]*\s*(?:[,:]|\|\||\?\?|or)\s*(?:default=)?['"]?((?:jdbc:)?(?:postgres|mysql|mariadb|redis)[\w+]*:\/\/)/g;
 
 /** A real `.env` file is never read, because its secrets must not reach the config. */
 const examplePath = /^(?=.*\benv\b).*\b(?:example|sample|template|dist)\b[\w.-]*(?<![jt]s)$/;
@@ -65,7 +65,7 @@ function settingsFieldsIn(source: string): readonly string[] {
 
 /** A Compose file is not an example, so its credentials may be real. Its absolute paths exist only in the image. */
 function withoutSecret([name, value]: Entry): Entry {
-  const databaseScheme = /^(?:jdbc:)?(?:postgres|redis)[\w+]*:\/\//.exec(value)?.[0];
+  const databaseScheme = /^(?:jdbc:)?(?:postgres|mysql|mariadb|redis)[\w+]*:\/\//.exec(value)?.[0];
   const isPlainSetting = /^[\w.:-]{1,16}$/.test(value) && !/SECRET|PASS|PWD|TOKEN|KEY|SALT|AUTH|CREDENTIAL/i.test(name);
   return [name, databaseScheme ?? (isPlainSetting ? value : '')];
 }

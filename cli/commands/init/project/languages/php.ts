@@ -23,7 +23,10 @@ export const readPhp: LanguageReader = (files) => {
       setUp: [
         {
           uses: 'shivammathur/setup-php@v2',
-          with: { 'php-version': version ?? 'latest', extensions: 'pgsql, pdo_pgsql' },
+          with: {
+            'php-version': version ?? 'latest',
+            extensions: extensions[0] === 'ext-mysqli' ? 'mysqli, pdo_mysql' : 'pgsql, pdo_pgsql',
+          },
         },
       ],
       install: files.has('composer.json') ? 'composer install' : undefined,
