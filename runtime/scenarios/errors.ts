@@ -84,8 +84,7 @@ export function errorStatusOf(error: unknown): number | undefined {
 
 /** Whether no behaviour of the application could have caused the error. */
 export const isTestError = (error: unknown): boolean =>
-  isError(error) &&
-  (/^(?:Test|Reference|Spec)Error$/.test(error.name) || sqlErrorCauseOf(error) === 'malformed');
+  isError(error) && (/^(?:Test|Reference|Spec)Error$/.test(error.name) || sqlErrorCauseOf(error) === 'malformed');
 
 /** Whether an error comes from the language, a parser, the operating system, or the database, and not from an expectation. */
 export const isUnexpectedError = (error: unknown): boolean =>

@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import net from 'node:net';
 import type { ScenarioContext } from '../../harness/scenarios/scenario.ts';
 import { isSqlProtocol, protocolOfUrl } from '../../harness/systems/databases.ts';
-import { sqlDrivers } from '../scenarios/sql/drivers.ts';
 import type { NamedNode } from '../cluster/addresses.ts';
 import { TestError } from '../scenarios/errors.ts';
+import { sqlDrivers } from '../scenarios/sql/drivers.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';
 
 /** `starting` is a preparation that the command has not asked for. It keeps the faults from beginning before the command does. */
