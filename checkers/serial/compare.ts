@@ -87,3 +87,19 @@ export function checkRetried(actual: Outcome, serial: readonly Outcome[], rules:
   }));
   return compared.some(({ differences }) => differences.length === 0) ? undefined : mostSimilar('crash', compared);
 }
+
+/**
+ * Checks a request that has repeated a call after losing its response. It may fail, or record the failure, so only further rows
+ * in the `tables` of that call count.
+ */
+export function checkRepeated(
+  actual: Outcome,
+  serial: Outcome,
+  rules: DataRules,
+  tables: readonly string[],
+): Anomaly | undefined {
+  const differences = differencesOf(actual.changes, serial.changes, rules).filter(
+    ({ table, inserted }) => tables.includes(table) && inserted.actual > inserted.serial,
+  );
+  return differences.length === 0 ? undefined : { kind: 'state', nearest: serial, differences };
+}

@@ -87,7 +87,7 @@ export function readFindingFile(path: string): KeptFinding {
     options: Object.fromEntries(given.map((option) => [option.field, readOption(option, fields[option.name]!)])),
     race: {
       ...readIdentity(race),
-      form: race.form.oneOf(['twice', 'pair', 'job', 'crash']),
+      form: race.form.oneOf(['twice', 'pair', 'job', 'crash', 'lost-response']),
       order: readOrder(race.order),
     },
   };

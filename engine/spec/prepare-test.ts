@@ -156,7 +156,8 @@ export async function prepareTest<Command extends TestCommand>(
     { target: targetName, program: programSpec, registry, seed: seeds.first },
     { ...options, ...clients, ...simulated },
   );
-  if (command === 'races' && !(system?.kind === 'server' && Object.keys(system.databases ?? {}).length > 0)) {
+  const hasData = system?.kind === 'server' && Object.keys({ ...system.databases, ...system.standIns }).length > 0;
+  if (command === 'races' && !hasData) {
     throw SpecError.unsupported(
       `races compares the data of an application, but the target ${created.target} has no field databases: add one, or use explore`,
     );

@@ -1,7 +1,7 @@
 /** Compares the runs of one pair with its serial runs. A run that equals any of them passes, so the cheapest come first. */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
-import { type Anomaly, checkConcurrent, checkRetried } from '../../checkers/serial/compare.ts';
+import { type Anomaly, checkConcurrent, checkRepeated, checkRetried } from '../../checkers/serial/compare.ts';
 import { sharesDifference } from '../../checkers/serial/differences.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import { changedPlacesOf } from '../../checkers/serial/learning.ts';
@@ -9,7 +9,7 @@ import { placesOf } from '../../checkers/serial/outcome.ts';
 import type { Cause } from '../../harness/causes/application-trace.ts';
 import { type ChangedRun, inconclusive } from '../../harness/causes/intervention.ts';
 import type { HoldPoint, RaceForm, RaceOrder } from '../../harness/races/results.ts';
-import type { Script } from '../../harness/races/trial.ts';
+import type { Script, Statement } from '../../harness/races/trial.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { isAboutData } from './findings.ts';
 import type { RecordedTest } from './recorded-test.ts';
@@ -30,6 +30,13 @@ export interface Suspect extends Anomaly {
 
 /** The run of each test that shows what the application writes whenever it starts. */
 const restarts = new WeakMap<RecordedTest, Promise<Run>>();
+
+/** Further calls of other kinds, such as a refund, may be the right reaction to a lost response. */
+function repetitionIn(run: Run, serial: Run, site: string | undefined, rules: DataRules): Anomaly | undefined {
+  const callsOf = ({ statements }: Run): readonly Statement[] => statements.filter((each) => each.site === site);
+  const repeated = callsOf(run)[callsOf(serial).length];
+  return repeated && checkRepeated(run, serial, rules, repeated.writes);
+}
 
 export class Comparison {
   readonly #test: RecordedTest;
@@ -120,7 +127,7 @@ export class Comparison {
 
   /** Returns the serial orders that may explain a run, in groups that are run only as far as needed. */
   #ordersFor({ replies }: Run): readonly (readonly number[])[][] {
-    if (this.#form === 'job') return [[[0]]];
+    if (this.#form === 'job' || this.#form === 'lost-response') return [[[0]]];
     if (this.#form === 'crash') return [[[0], [0, 1]]];
     const alone = [0, 1].filter((index) => replies[1 - index]?.kind !== 'ok');
     return [
@@ -145,7 +152,7 @@ export class Comparison {
     for (const variation of variations) {
       for (const group of this.#ordersFor(run)) {
         for (const each of group) serial.add(await this.#serial.inOrder(each, variation));
-        anomaly = this.#anomalyOf(run, [...serial], rules);
+        anomaly = this.#anomalyOf(run, order, [...serial], rules);
         if (anomaly === undefined) return undefined;
       }
     }
@@ -154,7 +161,8 @@ export class Comparison {
     return anomaly && { ...anomaly, run, order, rules, places, acceptedPlaces };
   }
 
-  #anomalyOf(run: Run, serial: readonly Run[], rules: DataRules): Anomaly | undefined {
+  #anomalyOf(run: Run, { holds }: RaceOrder, serial: readonly Run[], rules: DataRules): Anomaly | undefined {
+    if (this.#form === 'lost-response') return repetitionIn(run, serial[0] as Run, holds[0]?.site, rules);
     const isCrash = this.#form === 'crash';
     const anomaly = (isCrash ? checkRetried : checkConcurrent)(run, serial, rules);
     if (anomaly?.kind === 'state' || anomaly?.kind === 'crash') return anomaly;

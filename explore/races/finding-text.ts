@@ -21,6 +21,7 @@ const contrasts = {
   pair: 'one after the other',
   job: 'without the delay',
   crash: 'without the crash',
+  'lost-response': 'without the loss',
 } as const;
 
 function headlineOf({ requests: [first, second], form }: Label, { kind, order, differences, run }: Suspect): string {
@@ -33,12 +34,11 @@ function headlineOf({ requests: [first, second], form }: Label, { kind, order, d
     pair: `${first === second ? `Two different calls of ${first}` : `${first} and ${second}`}, sent ${timing},`,
     job: `${first}, delayed so that background work can overtake it,`,
     crash: `${first}, interrupted by a crash and retried,`,
+    'lost-response': `${first}, after it loses the response of an outside service,`,
   }[form];
   const s = form === 'pair' ? '' : 's';
   if (run.brokenRules !== undefined && differences.length === 0) return `${subject} break${s} a rule.`;
-  const serial =
-    { job: 'no run without the delay', crash: 'no run without the crash' }[form as string] ??
-    'no order of the two requests';
+  const serial = form === 'twice' || form === 'pair' ? 'no order of the two requests' : `no run ${contrasts[form]}`;
   if (kind === 'reply' && differences.some(({ table }) => table !== replyTable))
     return `${subject} get${s} the replies of one serial run, but leave${s} the data of another.`;
   if (kind === 'reply' && differences.length > 0)
@@ -119,7 +119,7 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
     ...errorsOf(run).map((text) => ({ subject: 'error', text })),
     ...(run.exit ? [{ subject: 'exit', text: run.exit }] : []),
     {
-      subject: { crash: 'retry', job: 'reply' }[label.form as string] ?? 'replies',
+      subject: label.form === 'crash' ? 'retry' : label.requests.length === 1 ? 'reply' : 'replies',
       text: replies === serialReplies || !isComplete ? replies : `${replies}; ${contrast}, ${serialReplies}`,
     },
   ];

@@ -1,5 +1,6 @@
 /** Chooses the statements at which requests are held, from the statements of their serial runs. */
 
+import type { Change } from '../../checkers/serial/outcome.ts';
 import { conflicts, resourcesOf } from '../../harness/races/access.ts';
 import type { HoldPoint, RaceOrder } from '../../harness/races/results.ts';
 import type { Statement } from '../../harness/races/trial.ts';
@@ -55,6 +56,16 @@ export function interruptionsOf(statements: readonly Statement[]): readonly Hold
     .filter((point) => point.skip < repeatsMax && (!point.isAfterReply || point === followUp))
     .map(holdAt);
 }
+
+/** Returns the responses to the calls that are among a request's changes, which only those of stand-ins are. */
+export const standInResponsesOf = (
+  statements: readonly Statement[],
+  changes: readonly Change[],
+): readonly HoldPoint[] =>
+  pointsOf(statements)
+    .filter(({ protocol, commits, skip }) => protocol === 'http' && commits && skip < repeatsMax)
+    .filter(({ writes }) => changes.some(({ table }) => writes.includes(table)))
+    .map((point) => holdAt({ ...point, isResponse: true }));
 
 /** Returns the points at which a job can overtake its request. */
 export const jobHoldsOf = (statements: readonly Statement[]): readonly HoldPoint[] =>

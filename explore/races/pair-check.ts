@@ -7,7 +7,16 @@ import { registerSecret } from '../../harness/secrets/secrets.ts';
 import { Comparison, type Suspect } from './comparison.ts';
 import { type Findings, isAboutData, type PairLabel } from './findings.ts';
 import { credentialsIn } from './issued-credentials.ts';
-import { commitsOf, interruptionsOf, jobHoldsOf, ordersOf, type Stage, type StagedOrder, stages } from './orders.ts';
+import {
+  commitsOf,
+  interruptionsOf,
+  jobHoldsOf,
+  ordersOf,
+  type Stage,
+  type StagedOrder,
+  stages,
+  standInResponsesOf,
+} from './orders.ts';
 import type { Pair } from './pairs.ts';
 import { RaceCause } from './race-cause.ts';
 import type { RecordedTest } from './recorded-test.ts';
@@ -137,13 +146,17 @@ export class PairCheck {
     const statements = (await this.#serial.statementsOf(0)).filter(
       ({ site }) => !this.#test.background.sites.includes(site),
     );
-    const points = this.pair.form === 'job' ? jobHoldsOf(statements) : interruptionsOf(statements);
-    return (points.length > 0 ? points : commitsOf(statements).slice(0, 1)).map((hold) => ({
-      stage: 'first-writes',
-      first: 0,
-      copies: 1,
-      holds: [hold],
-    }));
+    const { form, first } = this.pair;
+    const orderOf = (...holds: HoldPoint[]): StagedOrder => ({ stage: 'first-writes', first: 0, copies: 1, holds });
+    if (form === 'lost-response') {
+      // Stripe's client for Node.js hides one reset by a safe retry, so the application's own retry needs two.
+      return standInResponsesOf(statements, first.changes).flatMap((hold) => [
+        orderOf(hold),
+        orderOf(hold, { ...hold, skip: 0 }),
+      ]);
+    }
+    const points = form === 'job' ? jobHoldsOf(statements) : interruptionsOf(statements);
+    return (points.length > 0 ? points : commitsOf(statements).slice(0, 1)).map((hold) => orderOf(hold));
   }
 
   async #interleavings(): Promise<readonly StagedOrder[]> {

@@ -3,7 +3,7 @@
 import { conflicts } from '../../harness/races/access.ts';
 import type { RaceForm } from '../../harness/races/results.ts';
 import type { Replay } from '../../harness/races/trial.ts';
-import { interruptionsOf, jobHoldsOf } from './orders.ts';
+import { interruptionsOf, jobHoldsOf, standInResponsesOf } from './orders.ts';
 import type { RecordedTest, TestRequest } from './recorded-test.ts';
 import { changeSameRow, createsRowOf, Replays } from './replays.ts';
 
@@ -13,6 +13,7 @@ export const ranks = {
   rivals: 1,
   neighboursOnRow: 2,
   job: 3,
+  'lost-response': 3,
   crash: 4,
   neighbours: 5,
   sameRow: 6,
@@ -93,9 +94,10 @@ export class PairChooser {
     const hasJobs =
       background.sites.length > 0 || requests.some(({ statements }) => statements.some((each) => each.isAfterReply));
     const mayHaveJob = this.#keepsAll || (hasJobs && jobHoldsOf(request.statements).length > 0);
-    const forms: readonly Exclude<RaceForm, 'pair'>[] = canBeInterrupted
-      ? ['twice', 'crash', ...(mayHaveJob ? (['job'] as const) : [])]
-      : ['twice'];
+    const forms: Exclude<RaceForm, 'pair'>[] = ['twice'];
+    if (canBeInterrupted) forms.push('crash');
+    if (canBeInterrupted && mayHaveJob) forms.push('job');
+    if (standInResponsesOf(request.statements, request.changes).length > 0) forms.push('lost-response');
     return forms.map((form) => ({ form, first: request, second: request, setUps: [[]], rank: form }));
   }
 

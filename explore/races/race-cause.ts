@@ -53,6 +53,7 @@ export class RaceCause {
     const [hold] = this.#suspect.order.holds;
     if (held === undefined || hold === undefined) return undefined;
     if (this.#label.form === 'crash') return this.#ofCrash(held, hold);
+    if (this.#label.form === 'lost-response') return this.#ofLostResponse(held, hold);
     const earlier = this.#label.form === 'job' ? undefined : await this.#moveHoldBack(held);
     const conflict =
       earlier && isRead(earlier.early) ? earlier : ((await this.#moveHoldForward(held, hold)) ?? earlier);
@@ -153,6 +154,22 @@ export class RaceCause {
       },
       this.#names,
     );
+  }
+
+  /** The serial run is the experiment: it differs only in that the response arrives. */
+  #ofLostResponse(held: Step, { site, skip }: HoldPoint): Cause {
+    const failing = this.#failing;
+    const resets = failing.steps.filter(({ kind }) => kind === 'fault');
+    const calls = failing.all.filter((each) => each.site === site).slice(skip, skip + resets.length + 1);
+    if (calls.length < 2) return this.#unconfirmed(held);
+    const draft = new CauseDraft(failing, [...calls, ...resets], { names: this.#names });
+    const lost = draft.refer(...calls.slice(0, resets.length));
+    const loss = resets.length === 1 ? `the response to ${lost} is lost` : `the responses to ${lost} are lost`;
+    return draft.finish({
+      isConfirmed: true,
+      summary: `Cause: ${loss}, and the application repeats the call ${draft.refer(...calls.slice(1))}. A repeated call takes effect again unless its idempotency key stays the same.`,
+      evidence: 'Confirmed: in a run without the loss, there are fewer such calls, and the failure disappears.',
+    });
   }
 
   /** Shows the hold, and the statements around it that use the tables that differ. */

@@ -7,7 +7,7 @@ import type { ApplicationStep, Cause } from '../causes/application-trace.ts';
 export interface RaceIdentity {
   /** The kind of difference from the serial orders. */
   readonly kind: RaceKind;
-  /** The names of the requests, such as `POST /orders/:id/pay` or `mutation refundOrder`. A crash or a job has one. */
+  /** The names of the requests, such as `POST /orders/:id/pay` or `mutation refundOrder`. A crash, a job, or a lost response has one. */
   readonly requests: readonly string[];
   /** The tables with an extra or a missing row, and the columns that differ, such as `payment` and `order.total`. */
   readonly places: readonly string[];
@@ -15,9 +15,9 @@ export interface RaceIdentity {
 
 /**
  * How the requests ran: one request sent `twice` at once, a `pair` of two requests of the test, a request beside its own
- * background `job`, or a request with a `crash` and a retry.
+ * background `job`, a request with a `crash` and a retry, or a request whose call of a stand-in has a `lost-response`.
  */
-export type RaceForm = 'twice' | 'pair' | 'job' | 'crash';
+export type RaceForm = 'twice' | 'pair' | 'job' | 'crash' | 'lost-response';
 
 /** A statement before which a request waits. */
 export interface HoldPoint {
@@ -69,7 +69,7 @@ export interface RaceFinding extends RaceIdentity {
   readonly steps: readonly ApplicationStep[];
 }
 
-/** The result of testing two requests against each other, or one against its job or a crash. */
+/** The result of testing two requests against each other, or one against its job or a fault. */
 export interface RacePair extends Pick<RaceFinding, 'requests' | 'form' | 'scenario' | 'requestNumbers'> {
   /** `left-out` means that the time was over before its first order, and `not-tested` has a `reason`. */
   readonly status: 'passed' | 'finding' | 'accepted' | 'not-tested' | 'left-out';
@@ -83,7 +83,7 @@ export interface RacePair extends Pick<RaceFinding, 'requests' | 'form' | 'scena
   readonly ordersMissed?: number;
 }
 
-/** The progress of a search for races. Pairs include requests that are tested against a job or a crash. */
+/** The progress of a search for races. Pairs include requests that are tested against a job or a fault. */
 export interface RaceCounts {
   /** The requests that the tests sent. */
   readonly requests: number;

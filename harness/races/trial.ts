@@ -62,7 +62,11 @@ export interface SerialScript {
 
 export type Script =
   | SerialScript
-  | { readonly type: 'race' | 'job' | 'crash'; readonly first: number; readonly holds: readonly HoldPoint[] }
+  | {
+      readonly type: 'race' | 'job' | 'crash' | 'lost-response';
+      readonly first: number;
+      readonly holds: readonly HoldPoint[];
+    }
   | { readonly type: 'restart' };
 
 /** The activity of the application without requests. */

@@ -10,6 +10,10 @@ export const withCodeSpans = (sentence: string): Part =>
     .split(/`([^`]*)`/)
     .map((part, index) => (index % 2 === 0 ? part : markup`<code>${part}</code>`));
 
+/** The heading already says "Cause". */
+const withoutLabel = (summary: string): string =>
+  summary.replace(/^Cause: (request|the)\b/, (_, word: string) => word[0]!.toUpperCase() + word.slice(1));
+
 /** @param viewerId the lane viewer to which the steps link, if the page has one */
 export function causeView(
   { isConfirmed, summary, steps, evidence, fixes }: Cause,
@@ -17,7 +21,7 @@ export function causeView(
 ): Markup {
   const items = steps.map((step, position) => stepView(step, letterOf(position), viewerId));
   return markup`<div class="cause">${[
-    markup`<h3>${isConfirmed ? 'Cause' : 'What happened'}</h3><p>${withCodeSpans(summary)}</p>`,
+    markup`<h3>${isConfirmed ? 'Cause' : 'What happened'}</h3><p>${withCodeSpans(withoutLabel(summary))}</p>`,
     markup`<ol>${items}</ol>`,
     markup`<p>${withCodeSpans(evidence)} ${fixes === undefined ? null : fixesView(fixes)}</p>`,
   ]}</div>`;

@@ -26,7 +26,7 @@ export const detailsView = ({ details }: ReportedRace): Markup =>
 
 export function findingView(finding: ReportedRace, viewer: LaneView, isSimulated: boolean): Markup {
   const { headline, explanation, differences, form, cause } = finding;
-  const runName = form === 'crash' ? 'With the crash' : 'Concurrent';
+  const runName = { crash: 'With the crash', 'lost-response': 'With the loss' }[form as string] ?? 'Concurrent';
   return markup`<article class="race">${[
     markup`<h2>${displayText(headline)}</h2>`,
     detailsView(finding),

@@ -83,7 +83,7 @@ function summaryView(results: RaceResults): Part {
       [
         `${displayCount(counts.pairsTested)} of ${displayCount(counts.pairs)}`,
         'Pairs tested',
-        'Two requests, or one with a crash or its job',
+        'Two requests, or one with a fault or its job',
       ],
       [displayCount(counts.orders), 'Orders compared', `${plural(counts.runs, 'run')} in ${displayMs(wallMs)}`],
     ]),
@@ -128,7 +128,7 @@ function resultView(pair: RacePair, findings: readonly RaceFinding[]): Markup {
   const [label, tone] = isPartial ? (['partly tested', 'unknown'] as const) : statuses[pair.status];
   const hasPair = ({ form, requests, alsoWith }: RaceFinding): boolean =>
     pair.status === 'finding' &&
-    (form === 'crash') === (pair.form === 'crash') &&
+    (form === pair.form || requests.length === 2) &&
     [requests, ...alsoWith].some((names) => areSameRequests(names, pair.requests));
   const links = findings.map((finding, index) =>
     hasPair(finding) ? markup` <a href="#finding-${index + 1}">finding ${index + 1}</a>` : null,

@@ -6,7 +6,13 @@ import type { RaceResults, StaleRace } from '../../harness/races/verdict.ts';
 import { displayCount, displayList, plural } from '../../history/display.ts';
 
 export function describePair({ requests, form }: Pick<RacePair, 'requests' | 'form'>): string {
-  const endings = { twice: 'twice', pair: `and ${requests[1]}`, job: 'and its background job', crash: 'with a crash' };
+  const endings = {
+    twice: 'twice',
+    pair: `and ${requests[1]}`,
+    job: 'and its background job',
+    crash: 'with a crash',
+    'lost-response': 'with a lost response',
+  };
   return `${requests[0]} ${endings[form]}`;
 }
 

@@ -29,7 +29,7 @@ export type GateEvent =
   | ({ readonly type: 'answered' } & RequestId)
   | ({ readonly type: 'unreadable'; readonly isEncrypted: boolean } & Link);
 
-/** `drop` discards the request and resets its connection. `hold-response` passes it, and needs a second decision for the response. */
+/** `hold-response` passes the request, and needs a second decision for the response. `drop` discards either, and resets the connection. */
 export type Decision = 'pass' | 'drop' | 'hold-response';
 
 export interface GateOptions {
@@ -195,8 +195,11 @@ export class Gate {
     this.isWaiting = true;
     let hasPassed = false;
     const onDecision = (decision: Decision): void => {
-      if (hasPassed || decision === 'hold-response') this.#outlet.holdResponses(!hasPassed);
-      if (!hasPassed) this.#decided(decision);
+      if (!hasPassed) {
+        if (decision === 'hold-response') this.#outlet.holdResponses(true);
+        this.#decided(decision);
+      } else if (decision === 'drop') this.#outlet.reset();
+      else this.#outlet.holdResponses(false);
       hasPassed = true;
     };
     const number = this.#gates.submit({ ...this.#link, ...request, connection: this.#connection }, onDecision);

@@ -1,8 +1,8 @@
 /**
  * Sends the requests of an experiment in the order of its script.
  *
- * Fault model: a statement or its response waits for at most a few seconds, or the node that sent it is killed and the
- * statement is lost. Both can happen in production, so a verdict holds even if a hold stops another statement than intended.
+ * Fault model: a statement or its response waits for at most a few seconds, the node that sent it is killed and the statement is
+ * lost, or its connection is reset and the response is lost. All can happen in production, so a verdict holds even if a hold stops another statement than intended.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -25,6 +25,8 @@ const holdMsMax = 2500;
 const slow = { startMs: 1100, statementMs: 10, statementsMax: 100 };
 /** Background work has ended if it sends nothing for this long after the polls have had their turn. */
 const settling = { quietMs: 300, limitMs: 30_000 };
+/** The time that a stand-in gets to execute a call whose response is then lost. */
+const serviceMs = 100;
 const restart = { attemptsMax: 60, pauseMs: 1000 };
 const bodyLengthMax = 2000;
 const errorLine = /error|exception|panic|\[E\]/i;
@@ -112,6 +114,8 @@ export class ScriptRunner {
         return this.#besideJob(script.holds[0]);
       case 'crash':
         return this.#crashAndRetry(script.holds[0]);
+      case 'lost-response':
+        return this.#loseResponses(script.holds);
       case 'restart':
         return this.#restart(this.#application.nodeFor(this.#requests[0] as HttpRequest).node);
     }
@@ -154,6 +158,21 @@ export class ScriptRunner {
     const call = this.#send(0);
     if (await this.#holdAt(call, hold, call.replied)) await this.#settle(holdMsMax);
     this.#release(call);
+    await call.replied;
+  }
+
+  /** The caller does not retry, so any repetition of the call is the application's own. */
+  async #loseResponses(holds: readonly HoldPoint[]): Promise<void> {
+    const call = this.#send(0);
+    for (const hold of holds) {
+      await this.#holdAt(call, hold, this.#finished(call));
+      const { held } = call;
+      if (held === undefined) return;
+      call.held = undefined;
+      await sleep(serviceMs);
+      this.#timeline?.add({ kind: 'fault', node: '', text: `the connection to ${held.gated.to} is reset` });
+      this.#watch.finish(held, 'drop');
+    }
     await call.replied;
   }
 

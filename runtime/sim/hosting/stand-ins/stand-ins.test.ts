@@ -100,3 +100,15 @@ test.skipIf(!existsSync('/usr/lib/postgresql')).each([
   expect(findings).toMatchObject(kinds.map((kind) => ({ kind, places: ['api-example-com'] })));
   expect(valid).toBe(kinds.length === 0);
 });
+
+test.each([
+  ['/retry', [{ kind: 'state', form: 'lost-response', places: ['api-example-com'], cause: { isConfirmed: true } }]],
+  ['/retryTwice', [{ form: 'lost-response', order: { holds: [{}, {}] } }]],
+  ['/retry/order-1', []],
+  ['/refund', []],
+])('races loses the response to the call of %s', async (path, expected) => {
+  const workload = scenarioOf(({ post }) => post(path));
+  const { findings, pairs } = await races({ target: shop(), workload, seed: 1, store, report: false });
+  expect(findings).toMatchObject(expected);
+  expect(pairs).toContainEqual(expect.objectContaining({ form: 'lost-response', orders: 2 }));
+});
