@@ -24,12 +24,15 @@ install(
 );
 install('binary', { main: 'addon.node' }, '');
 install('hash', { optionalDependencies: { binary: '1' } }, `require('binary')`);
+install('image-x64', { cpu: ['x64'] }, `require('./addon.node')`);
+install('image', { optionalDependencies: { 'image-x64': '1' } }, `try { require('image-x64') } catch {}`);
 
 /** The outside hosts are reserved for documentation (RFC 2606 and RFC 5737). */
 const escapes = [
   ['addon.node', `require('./addon.node')`],
   ['addon.node', `require('fast')`],
   ['addon.node', `require('hash')`],
+  ['addon.node', `require('image')`],
   ['process.dlopen', `process.dlopen(module, __dirname + '/addon.node')`],
   ['child_process.execSync', `require('child_process').execSync('true')`],
   ['child_process.spawn', `(await import('node:child_process')).spawn('true')`],

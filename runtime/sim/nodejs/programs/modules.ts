@@ -1,7 +1,7 @@
 /** The module cache of one incarnation. Each has its own, so nodes share no state and a restart forgets everything. */
 import { createHash } from 'node:crypto';
 import { createRequire, isBuiltin } from 'node:module';
-import { dirname, extname } from 'node:path';
+import { dirname, extname, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { SpecError } from '../../../../harness/spec/spec.ts';
@@ -204,7 +204,7 @@ export class Modules {
   #refuseAddon(file: string): never {
     const isForOptional = ({ filename, parent }: Module): boolean =>
       parent !== null && runAs(undefined, () => isOptional(filename, parent.filename));
-    if (!this.#loading.some(isForOptional)) refuse(this.#owner, `loaded the native addon ${file}`);
+    if (!this.#loading.some(isForOptional)) refuse(this.#owner, `loaded the native addon ${runAs(undefined, () => relative('', file))}`);
     throw Object.assign(new Error(`The simulator cannot load the native addon ${file}`), { code: 'ERR_DLOPEN_FAILED' });
   }
 

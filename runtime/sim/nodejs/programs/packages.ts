@@ -17,12 +17,16 @@ export const packageOf = (file: string): string | undefined =>
 export const isInPackage = (file: string, name: string): boolean =>
   packageOf(file)?.replaceAll('\\', '/').endsWith(`/node_modules/${name}`) === true;
 
-/** Whether the package of `file` belongs to the optional dependencies of the package of `requirer`. */
+/**
+ * Whether the package of `requirer` can do without the package of `file`. A package for one processor is listed as optional
+ * only so that the others are not installed.
+ */
 export function isOptional(file: string, requirer: string): boolean {
   const [config, requirers] = [file, requirer].map((each) => {
     const manifest = nearest('package.json', packageOf(each) ?? dirname(each));
     return manifest === undefined ? {} : JSON.parse(readFileSync(manifest, 'utf8'));
   });
+  if (config.cpu !== undefined) return false;
   return (
     config.name in Object(requirers.optionalDependencies) || requirers.peerDependenciesMeta?.[config.name]?.optional
   );
