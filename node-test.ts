@@ -12,8 +12,7 @@ export const { faultTest, scenarioTest, racesTest }: TestFunctions = testFunctio
   register(name, timeoutMs, perform) {
     void test(name, { timeout: timeoutMs }, async ({ signal }) => {
       const failure = await perform({ signal });
-      // The frames of this file would only add noise.
-      if (failure !== undefined) throw Object.assign(new Error(failure), { stack: failure });
+      if (failure !== undefined) throw new Error(failure);
     });
   },
 });

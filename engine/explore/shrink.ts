@@ -8,19 +8,21 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import { readHistory } from '../../history/read.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { RecordedRun } from '../../reports/store/recorded-run.ts';
 import { readOptions } from '../options/read-options.ts';
 import { type LibraryOptions, withDefaults } from '../options/table.ts';
-import { type Controls, splitControls } from '../progress.ts';
+import { type Controls, type Session, splitControls } from '../progress.ts';
 import { checkStore } from '../runs/writable.ts';
 import { withCheckpoints } from '../simulator/checkpoints.ts';
+import { withSupervisedSpecIfNeeded } from '../simulator/move-to-supervisor.ts';
 import { openRun, type StoredRunInput, withGivenCommand } from '../spec/parts.ts';
 import { realShrinkMs, shrinkRealRun } from './real-finding.ts';
 import { RealRuns } from './real-runs.ts';
-import { shrinkFinding, startWorkers, storeFinding } from './shrink-finding.ts';
+import { type ShrunkFinding, shrinkFinding, startWorkers, storeFinding } from './shrink-finding.ts';
 
 /** The options of `ftest shrink`. */
 export interface ShrinkOptions<State, Config, B extends Body, D extends Description>
@@ -80,15 +82,18 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
     session.emit({ type: 'shrunk', shrunk });
     return { shrunk: shrunk.stored.outcome!.results, schedule: shrunk.stored.schedule, hitRate: shrunk.small.hitRate! };
   }
-  const { small, stored } = await withCheckpoints(spec, registry, async () => {
-    const finding = { spec, violation, cost: options.checkpoints ? run.results?.cost : undefined };
+  const shrinkSimulated = async (_: Session, each: TestSpec): Promise<ShrunkFinding> => {
+    const finding = { spec: each, violation, cost: options.checkpoints ? run.results?.cost : undefined };
     const workers = startWorkers(availableParallelism(), isLocal ? registry : undefined);
     const small = await shrinkFinding(finding, workers, registry, options.forMs, session.signal).finally(() =>
       workers.close(),
     );
     const stored = await storeFinding({ ...small, signal: session.signal }, registry, options, session);
     return { small, stored };
-  });
+  };
+  const { small, stored } = await withCheckpoints(spec, registry, () =>
+    withSupervisedSpecIfNeeded(session, spec, shrinkSimulated),
+  );
   if (stored.violation?.checker !== violation.checker) {
     const reason = stored.violation?.reason ?? 'check whether the target or ftest has changed since the run';
     throw BadInput.conflict(`the violation in ${path} does not recur: ${reason}`);

@@ -204,7 +204,8 @@ export class Modules {
   #refuseAddon(file: string): never {
     const isForOptional = ({ filename, parent }: Module): boolean =>
       parent !== null && runAs(undefined, () => isOptional(filename, parent.filename));
-    if (!this.#loading.some(isForOptional)) refuse(this.#owner, `loaded the native addon ${runAs(undefined, () => relative('', file))}`);
+    if (!this.#loading.some(isForOptional))
+      refuse(this.#owner, `loaded the native addon ${runAs(undefined, () => relative('', file))}`);
     throw Object.assign(new Error(`The simulator cannot load the native addon ${file}`), { code: 'ERR_DLOPEN_FAILED' });
   }
 
