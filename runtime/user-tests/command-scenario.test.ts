@@ -80,7 +80,7 @@ describe.skipIf(!hasSupervisor || findProgram('curl') === undefined)('a test com
       violation('the count is 1'),
     ],
   ] as const;
-  const essential = ['cannot start', 'meets a network error', 'fails after an attempt', 'forces a lost update'];
+  const essential = ['meets a network error', 'forces a lost update'];
 
   test.each(endings.filter(([name]) => isThorough || essential.includes(name)))('%s', async (_, script, scenario) => {
     expect((await resultsOf(script)).checkers.scenario).toMatchObject(scenario);
@@ -99,10 +99,10 @@ describe.skipIf(!hasSupervisor || findProgram('curl') === undefined)('a test com
     expect(ended).toMatchObject(rejection('conflict', '--test', '--workload'));
   });
 
-  test('has findings that shrink, and that replay only with the command', async () => {
+  test.runIf(isThorough)('has findings that shrink, and that replay only with the command', async () => {
     const cwd = projectWith('ftest /prepare; add; ftest /prepared; ftest /eventually; count_is 1');
     const line = ['counter', ...command, '--runtime', 'sim', '--seed', '1', '--nemesis', 'kill', '--json'];
-    const search = isThorough ? ['explore', ...line, '--workers', '1'] : [...line, '--kill', 'store'];
+    const search = ['explore', ...line, '--workers', '1'];
     const conditions = { cwd, oneCore: true };
     expect(await ftestHere(search, conditions)).toMatchObject({ code: 1 });
     expect(await ftestHere(['shrink', 'store/latest'], conditions)).toMatchObject(
