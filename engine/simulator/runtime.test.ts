@@ -23,7 +23,7 @@ async function add(key: string, amount: number) {
   counts[key] = (BUG === 'race' ? before : counts[key]) + amount;
 }
 const others = {
-  escape: () => process.getBuiltinModule('net').connect(80, 'outside.example'),
+  escape: () => process.getBuiltinModule('net').connect(80, '192.0.2.1'),
   leak: (key) => (counts[key] = Math.random.calls = (Math.random.calls ?? 0) + 1),
   loop() {
     while (true);
@@ -140,7 +140,7 @@ test.each([short, 'explore tally --workers 1'])('an escape ends ftest %s', async
   expect(ended).toMatchObject({
     code: 254,
     errorCode: 'unsupported',
-    stderr: mentioning('outside.example', 'server.mts:15', '--runtime process'),
+    stderr: mentioning('192.0.2.1', 'server.mts:15', '--runtime process'),
   });
 });
 
