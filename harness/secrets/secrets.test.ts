@@ -106,6 +106,8 @@ test.each([
     'UPDATE users SET password = $1 WHERE idempotency_key = 5',
     'UPDATE users SET password = $1 WHERE idempotency_key = 5',
   ],
+  ["log_in(name => 'ann', password => 'pw', token := 'abc')", "log_in(name => 'ann', password => ***, token := ***)"],
+  [`{"password"=>"pw"} ['token' => 'abc']`, `{"password"=>***} ['token' => ***]`],
 ])('credentials in the payload %s are masked by their names', (text, masked) => {
   expect(maskCredentials(text)).toBe(masked);
 });

@@ -150,9 +150,9 @@ export const maskForms = (text: string): string =>
     .replace(formPart, (part, headers, name) => (isCredentialField(name) ? `${headers}${secretMask}` : part))
     .replace(formField, (pair, name) => (isCredentialField(name) ? `${name}=${secretMask}` : pair));
 
-/** A name and its value in JSON, a query, a form, a header, or SQL. */
+/** A name and its value in JSON, a query, a form, a header, SQL, or a hash of Ruby or PHP. */
 const field =
-  /(?<![\w-])([\w-]+)(\\?["`]?\s*[:=]\s*(?:Bearer |Basic )?|\s+(?='))('(?:[^']|'')*'?|"(?:\\.|[^"\\])*"?|\\"(?:\\{3}"|(?!\\").)*(?:\\")?|[^\s&;,'"{}[\]$]+)/g;
+  /(?<![\w-])([\w-]+)('\s*=>\s*|\\?["`]?\s*(?:=>|:=|[:=])\s*(?:Bearer |Basic )?|\s+(?='))('(?:[^']|'')*'?|"(?:\\.|[^"\\])*"?|\\"(?:\\{3}"|(?!\\").)*(?:\\")?|[^\s&;,'"{}[\]$]+)/g;
 
 /** The password in MySQL's CREATE USER. */
 const mysqlLogin = /(\bidentified\s+(?:with\s+\w+\s+)?by\s+)'(?:[^']|'')*'?/gi;
