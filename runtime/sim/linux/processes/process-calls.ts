@@ -27,10 +27,13 @@ function getrusage(call: SystemCall, { kernel }: NativeProgram): Outcome {
   return call.writeWords(call.args[1], [...userTime, ...systemTime, memory.residentBytes / 1024, ...usageCounters]);
 }
 
+/** MySQL measures the length of a tick by calling `times` until ten have passed, so each call takes a hundredth of one. */
+const timesCallNs = 100_000;
+
 function times(call: SystemCall, { kernel }: NativeProgram): Outcome {
   const { processCpuNs, childrenCpuNs } = threadInfoOf(kernel, 0);
   call.writeWords(call.args[0], [ticksOf(processCpuNs), 0, ticksOf(childrenCpuNs), 0]);
-  return ticksOf(kernel.monotonicNs);
+  return { result: ticksOf(kernel.monotonicNs), delayNs: timesCallNs };
 }
 
 /** The kernel finds any other id invalid, because the user namespace maps only one. On a real machine it is forbidden. */

@@ -31,6 +31,8 @@ const defaults = {
     'innodb-log-file-size': '8M',
     'loose-innodb-log-file-buffering': 'ON',
     'aria-pagecache-buffer-size': '2M',
+    // Otherwise each client that exits without closing its connection causes a warning.
+    'log-warnings': 1,
     ssl: 'OFF',
   },
   mysql: {
