@@ -5,16 +5,18 @@ import { schedules } from '../../testing/hermitage.js';
 
 const amountsOf = (rows) => `[${rows.map(({ amount }) => amount).join(' ')}]`;
 
-async function lockWaitsOf(observer) {
-  const [{ Status }] = await observer.rowsOf('SHOW ENGINE INNODB STATUS');
-  return Status.split('LIST OF TRANSACTIONS')[1].match(/^LOCK WAIT /gm)?.length ?? 0;
-}
+/** The server refreshes INNODB_TRX only if nobody has read it for 100 ms. */
+const refreshMs = 120;
 
 /** Resolves once each running statement waits for a lock. MySQL finds a deadlock in another thread, so several must persist. */
 async function settle(observer, transactions) {
-  const running = () => transactions.filter(({ isRunning }) => isRunning).length;
-  for (let rounds = 0; running() > 0 && rounds < (running() > 1 ? 10 : 1); await sleep(2))
-    rounds = (await lockWaitsOf(observer)) === running() ? rounds + 1 : 0;
+  const running = () => transactions.flatMap(({ running }) => running ?? []);
+  for (let rounds = 0; running().length > 0 && rounds < (running().length > 1 ? 3 : 1); ) {
+    const hasEnded = await Promise.race([Promise.all(running()), sleep(refreshMs, false)]);
+    if (hasEnded) return;
+    const waiting = await observer.rowsOf("SELECT 1 FROM information_schema.INNODB_TRX WHERE trx_state = 'LOCK WAIT'");
+    rounds = waiting.length === running().length ? rounds + 1 : 0;
+  }
 }
 
 /** Returns each transaction's reads, waits, and errors, and then the final amounts. A transaction ends at its first error. */
@@ -24,16 +26,15 @@ async function outcomeOf(steps, level, [observer, ...clients]) {
   const transactions = clients.map((client) => ({ client, events: [], queue: [] }));
   const runNext = async (transaction) => {
     const sql = transaction.queue.shift();
-    transaction.isRunning = true;
-    void transaction.client
+    transaction.running = transaction.client
       .rowsOf(sql)
       .then((rows) => sql.startsWith('SELECT') && transaction.events.push(amountsOf(rows)))
       .catch(({ errno }) => (transaction.hasFailed = transaction.events.push(errno)))
-      .then(() => (transaction.isRunning = false));
+      .then(() => (transaction.running = undefined));
     await settle(observer, transactions);
-    if (transaction.isRunning) transaction.events.push('waits');
+    if (transaction.running) transaction.events.push('waits');
   };
-  const ready = () => transactions.find(({ isRunning, hasFailed, queue }) => !isRunning && !hasFailed && queue[0]);
+  const ready = () => transactions.find(({ running, hasFailed, queue }) => !running && !hasFailed && queue[0]);
   for (const [number, sql] of steps) {
     transactions[number - 1].queue.push(sql);
     while (ready()) await runNext(ready());
