@@ -1,6 +1,6 @@
 /**
  * Finds the calling frames of a Node.js program under the supervisor, whose stack the simulator cannot see. A preloaded script
- * appends them as a comment to each statement of the driver `pg`. That changes the run, so only trials of `races` use it.
+ * appends them as a comment to each statement of the drivers `pg` and `mysql2`. That changes the run, so only trials of `races` use it.
  */
 
 import { relative } from 'node:path';
@@ -30,6 +30,8 @@ function stackOf(callee) {
     .map((frame) => [frame.getFileName(), frame.getLineNumber(), frame.getColumnNumber(), frame.getFunctionName()]);
 }
 
+const tagOf = (callee) => ' /*ftest-stack ' + Buffer.from(JSON.stringify(stackOf(callee))).toString('hex') + '*/';
+
 function addTags({ prototype }) {
   const original = prototype.query;
   prototype.query = function query(config, ...rest) {
@@ -37,15 +39,31 @@ function addTags({ prototype }) {
     // The text of a named statement must not change.
     if (typeof text !== 'string' || config.name || config.submit || text.includes('/*ftest-stack '))
       return original.call(this, config, ...rest);
-    const tagged = text + ' /*ftest-stack ' + Buffer.from(JSON.stringify(stackOf(query))).toString('hex') + '*/';
+    const tagged = text + tagOf(query);
     return original.call(this, typeof config === 'string' ? tagged : Object.create(config, { text: { value: tagged } }), ...rest);
   };
+}
+
+function addMysqlTags({ prototype }) {
+  for (const method of ['query', 'execute']) {
+    const original = prototype[method];
+    prototype[method] = function send(options, ...rest) {
+      const text = typeof options === 'string' ? options : options?.sql;
+      // A pool passes on a command that it has built.
+      if (typeof text !== 'string' || options.on || text.includes('/*ftest-stack '))
+        return original.call(this, options, ...rest);
+      // MySQL takes a comment after the last semicolon for another statement.
+      const sql = text.replace(/[;\s]+$/, '') + tagOf(send);
+      return original.call(this, typeof options === 'string' ? sql : { ...options, sql }, ...rest);
+    };
+  }
 }
 
 const { load } = Module.prototype;
 Module.prototype.load = function (file) {
   load.call(this, file);
   if (file.endsWith('/pg/lib/client.js') || file.endsWith('/pg-pool/index.js')) addTags(this.exports);
+  if (/\/mysql2\/lib\/(?:connection|pool)\.js$/.test(file)) addMysqlTags(this.exports);
 };
 `;
 
