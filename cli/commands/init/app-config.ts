@@ -19,8 +19,7 @@ function wordOf(word: string): string {
 const listOf = (words: Command): string => `[${words.map(wordOf).join(', ')}]`;
 
 export function appConfigOf(template: string, project: Project): string {
-  const { language, sqlServer, usesRedis, start } = project;
-  const nativePackage = language instanceof Nodejs && start?.command[0] === 'node' && language.nativePackage;
+  const { sqlServer, usesRedis } = project;
   const replacements: Replacements = {
     ...commandLinesOf(project),
     'const db =': sqlServer ? undefined : [],
@@ -28,7 +27,6 @@ export function appConfigOf(template: string, project: Project): string {
     'PORT:': [...environmentOf(project)].map(([name, value]) => `${keyOf(name)}: ${value},`),
     'DATABASE_URL:': [],
     'REDIS_URL:': [],
-    'simulator:': nativePackage ? [`simulator: 'native', // ${nativePackage} needs an addon or a thread.`] : [],
     'db: {': [
       ...(sqlServer ? sqlLinesOf(sqlServer.kind, project) : []),
       ...(usesRedis ? ["redis: { kind: 'redis' },"] : []),

@@ -62,11 +62,11 @@ test('sets the variables that the program reads, and copies nothing from .env', 
     '.env': 'TOKEN=private\n',
     'compose.yml': 'services: { db: { image: postgres } }',
   };
-  const config = await configOf(files, { packages: ['ioredis', 'bcrypt'] });
+  const config = await configOf(files, { packages: ['ioredis'] });
   expect(config).toEqual(
     mentioning('DB_HOST: db.hostname', 'DB_NAME: db.pathname', 'QUEUE_REDIS_URL: redis.href', "REGION: 'eu west',"),
   );
-  expect(config).toEqual(mentioning('port = 81;', "redis: { kind: 'redis' }", "simulator: 'native'"));
+  expect(config).toEqual(mentioning('port = 81;', "redis: { kind: 'redis' }"));
   expect(config).toContain("SMTP_HOST: 'mail.invalid'");
   expect(config).not.toContain('private');
 });

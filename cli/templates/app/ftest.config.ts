@@ -26,7 +26,6 @@ export const myApp = defineTarget({
   plan: ({ ports, urls }) => ({
     command,
     environment: environmentOf(urls, ports[port]),
-    simulator: 'native',
   }),
 });
 

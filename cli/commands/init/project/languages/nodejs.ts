@@ -77,12 +77,6 @@ export class Nodejs implements Language {
     return { npm: 'npx --no --', pnpm: 'pnpm exec', yarn: 'yarn run', bun: 'bun run' }[this.manager];
   }
 
-  /** A dependency that the simulator for Node.js refuses, because it loads an addon or starts a thread. */
-  get nativePackage(): string | undefined {
-    const pattern = /^(?:bcrypt|argon2|sharp|canvas|(?:better-)?sqlite3|pino-pretty|piscina|next|@node-rs\/.*)$/;
-    return Object.keys(this.#manifest.dependencies ?? {}).find((name) => pattern.test(name));
-  }
-
   get startScripts(): readonly Command[] {
     return ['start', 'dev', 'start:dev', 'start:prod']
       .map((name) => this.#commandOfScript(name, 0))
