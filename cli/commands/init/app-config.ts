@@ -1,12 +1,15 @@
 /** Fills in the template of an application's ftest.config.ts. */
 import { environmentOf } from './app-environment.ts';
 import { quoted, withConstant } from './init-files.ts';
+import type { Language } from './project/language.ts';
 import { Nodejs } from './project/languages/nodejs.ts';
 import type { Project } from './project/project.ts';
 import { type Command, shellLineOf } from './project/shell-commands.ts';
 
 /** The lines that replace each line of the template, by the start of that line. They get its indentation. */
 type Replacements = Readonly<Record<string, readonly string[] | undefined>>;
+
+const packagePrograms = 'node_modules/.bin/';
 
 const keyOf = (name: string): string => (/^[a-z_]\w*$/i.test(name) ? name : quoted(name));
 
@@ -39,8 +42,14 @@ export function appConfigOf(template: string, project: Project): string {
   return withConstant(lines.join('\n'), 'port', String(project.port));
 }
 
-function commandLinesOf({ start, workers }: Project): Replacements {
-  const command = start?.command ?? ['node', 'server.js'];
+/** Makes the paths into node_modules point to the installed packages. */
+const located = (command: Command, language: Language): Command =>
+  command.map((word) =>
+    language instanceof Nodejs && word.startsWith('node_modules/') ? language.locate(word) : word,
+  );
+
+function commandLinesOf({ start, workers, language }: Project): Replacements {
+  const command = located(start?.command ?? ['node', 'server.js'], language);
   const takesPort = command.some((word) => word.includes('$PORT'));
   const definition = `const ${takesPort ? 'commandOf = (ownPort = port) =>' : 'command ='} ${listOf(command)};`;
   const use = takesPort ? 'commandOf(ports[port])' : 'command';
@@ -50,7 +59,7 @@ function commandLinesOf({ start, workers }: Project): Replacements {
     'const command =': [
       definition,
       'const workers: Record<string, string[]> = {',
-      ...[...workers].map(([role, words]) => `  ${keyOf(role)}: ${listOf(words)},`),
+      ...[...workers].map(([role, words]) => `  ${keyOf(role)}: ${listOf(located(words, language))},`),
       '};',
     ],
     'clientPorts:': [
@@ -79,15 +88,19 @@ function sqlLinesOf(kind: string, { migration, seed, language }: Project): reado
   const fields = [`kind: '${kind}'`];
   if (schemas.length > 0) fields.push(`schema: ${schemas.length === 1 ? quoted(schemas[0]!) : listOf(schemas)}`);
   if (commands.length === 0) return [`db: { ${fields.join(', ')} },`];
-  // Unlike ftest, a shell does not look for programs in node_modules.
-  const isPackage = ([program]: Command): boolean =>
-    language instanceof Nodejs && !/^(?:npm|node|bun)$|\//.test(program!);
-  const script = commands
-    .map((each) => `${isPackage(each) ? 'node_modules/.bin/' : ''}${shellLineOf(each)}`)
-    .join(' && ');
   fields.push(
-    `migrate: ${listOf(commands.length === 1 ? commands[0]! : ['sh', '-c', script])}`,
+    `migrate: ${listOf(asOneCommand(commands, language))}`,
     'migrateEnvironment: (db) => environmentOf({ db })',
   );
   return ['db: {', ...fields.map((field) => `  ${field},`), '},'];
+}
+
+function asOneCommand(commands: readonly Command[], language: Language): Command {
+  const withPaths = commands.map(([program = '', ...args]) => {
+    const isPackage = language instanceof Nodejs && !/^(?:npm|node|bun)$|\//.test(program);
+    return located([isPackage ? `${packagePrograms}${program}` : program, ...args], language);
+  });
+  if (commands.length > 1) return ['sh', '-c', withPaths.map(shellLineOf).join(' && ')];
+  // Unlike a shell, ftest looks for programs in the project's own node_modules.
+  return withPaths[0]![0]!.startsWith(packagePrograms) ? commands[0]! : withPaths[0]!;
 }

@@ -20,7 +20,6 @@ const fixedValues: readonly (readonly [RegExp, string])[] = [
   [/^(?:(?:APP|API|(?:QUARKUS_)?HTTP|SERVER|LISTEN)_)?PORT$/, 'String(ownPort)'],
   [/^(?:(?:APP|API|HTTP|SERVER|LISTEN)_)?HOST$/, "'0.0.0.0'"],
   [/^(?:(?:APP|API|HTTP|SERVER|LISTEN|BIND)_)*ADDR(?:ESS)?$/, `\`0.0.0.0:\${ownPort}\``],
-  [/^(?:DJANGO_)?ALLOWED_HOSTS$/, "'*'"],
   // Mail clients often connect at start-up.
   [/(?:SMTP|MAIL)_(?:HOST|SERVER)$/, "'mail.invalid'"],
 ];
@@ -52,6 +51,8 @@ export function environmentOf(project: Project): ReadonlyMap<string, string> {
 
 function expressionOf(name: string, project: Project): string | undefined {
   const example = project.variables.get(name) ?? '';
+  // An example that already allows every host has the syntax that the application expects.
+  if (/^(?:DJANGO_)?ALLOWED_HOSTS$/.test(name)) return quoted(/['"]\*['"]/.test(example) ? example : '*');
   const address =
     lookUp(fixedValues, name) ??
     (project.usesRedis ? redisExpressionOf(name, example) : undefined) ??
@@ -71,8 +72,8 @@ function redisExpressionOf(name: string, example: string): string | undefined {
 function sqlExpressionOf(name: string, example: string, server: SqlServer, project: Project): string | undefined {
   const scheme = new RegExp(`^((?:jdbc:)?(?:${server.names})[\\w+]*:)//`).exec(example)?.[1];
   if (scheme !== undefined) return sqlUrlOf(scheme, server, project);
-  const isSql = server.variables.test(name) || /^DSN$|(?:^|_)(?:DB|DATABASE|DATASOURCE|SQL)(?:_|$)/.test(name);
-  if (!isSql || new RegExp(`${server.rivals}|MONGO|REDIS|VALKEY|CLICKHOUSE|GEO|SKIP|REPLICA`, 'i').test(name))
+  const isSql = server.variables.test(name) || /^DSN$|(?:^|_)(?:DB|DATABASE|DATASOURCE|SQL|ORM)(?:_|$)/.test(name);
+  if (!isSql || new RegExp(`${server.rivals}|MONGO|REDIS|VALKEY|CLICKHOUSE|ODBC|GEO|SKIP|REPLICA`, 'i').test(name))
     return undefined;
   const driver = driverOf(name, example, server, project);
   if (driver !== undefined) return quoted(driver);

@@ -4,7 +4,7 @@ import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import { displayList, displayText } from '../../../history/display.ts';
 import { indented, lineWidth, table } from '../../terminal/layout.ts';
 import { environmentOf } from './app-environment.ts';
-import type { Project } from './project/project.ts';
+import { applicationsBelow, type Project } from './project/project.ts';
 
 const namesMax = 12;
 
@@ -54,13 +54,27 @@ export function databaseWarnings({ databases, sqlServer, hasSupportedDatabase }:
   ];
 }
 
+/** Returns a paragraph if the project may require TLS. The trial start misses that unless `/` uses the database. */
+export function tlsWarnings({ sqlServer, tlsRequirements }: Project): readonly string[] {
+  if (sqlServer === undefined || tlsRequirements.length === 0) return [];
+  const locations = displayText(displayList(tlsRequirements));
+  return [
+    `The project asks for TLS at ${locations}, but ftest's databases have none. Turn it off there for the tests.`,
+  ];
+}
+
 /** Explains why a project gets no target. */
 export function whyUnrecognized(project: Project | undefined): string {
   const reason =
     project === undefined
       ? 'it has no manifest of Node.js, Python, Go, Ruby, Java, or PHP'
       : `found no ${project.start ? 'database client' : 'start command'} in this ${project.language.name} project`;
-  return `init did not recognize an application in this folder: ${reason}.\nTo test one, run init in the application's own folder, or pass --kind app and complete the target.`;
+  const folders = applicationsBelow('.').map(displayText);
+  const advice =
+    folders.length === 0
+      ? "To test one, run init in the application's own folder, or pass --kind app and complete the target."
+      : `Run init in the folder of an application: ${abbreviated(folders)}`;
+  return `init did not recognize an application in this folder: ${reason}.\n${advice}`;
 }
 
 export const checkStep = ({ build }: Project): string =>

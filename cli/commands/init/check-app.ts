@@ -52,7 +52,7 @@ function describeObstacle(obstacle: Obstacle, project: Project): string {
     .map((line) => displayText(line.slice(0, quoted.lineLengthMax)));
   const lines = [
     ...details.slice(-quoted.linesMax).map((line) => `| ${line}`),
-    ...remediesFor(obstacle, project).map((remedy) => `→ ${remedy}`),
+    ...remediesFor(obstacle, project).map((remedy) => `→ ${displayText(remedy)}`),
   ];
   return `${heading}\n${indented(lines.join('\n'))}`;
 }

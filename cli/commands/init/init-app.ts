@@ -1,7 +1,7 @@
 /** `ftest init` for an application: writes its target and its workflow, and offers a trial start. */
 import { type ExitCode, exitCodes } from '../../exit.ts';
 import { appConfigOf } from './app-config.ts';
-import { checkStep, databaseWarnings, describeApp, searchStep } from './app-summary.ts';
+import { checkStep, databaseWarnings, describeApp, searchStep, tlsWarnings } from './app-summary.ts';
 import { appWorkflowOf } from './app-workflow.ts';
 import { contentOf, describeFiles, type FileName, fileNames, missingPackages } from './init-files.ts';
 import { confirm, type Streams } from './init-questions.ts';
@@ -21,6 +21,7 @@ export async function initApp(project: Project, check: boolean, streams: Streams
   const parts = [
     describeApp(project),
     ...databaseWarnings(project),
+    ...tlsWarnings(project),
     describeFiles(names),
     ...ignored.map((pattern) => `Added to .gitignore: ${pattern}`),
     ...(isNodejs ? missingPackages(language.manager) : ['Edit the workflow to name your copy of ftest.']),

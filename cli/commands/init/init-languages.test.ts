@@ -223,6 +223,46 @@ test.each([
       environment: { DB_CONNECTION: 'pgsql', DB_DATABASE: 'shop', PHP_CLI_SERVER_WORKERS: '4' },
     },
   ],
+  [
+    'Next.js with Auth.js, which requires TLS for its database',
+    {
+      ...packageJson({}, 'next', 'next-auth', 'postgres'),
+      'app/db.ts': "// Not sslmode=verify-full\npostgres(process.env.POSTGRES_URL + '?sslmode=require');",
+    },
+    { environment: { AUTH_TRUST_HOST: 'true' }, stdout: mentioning('asks for TLS at app/db.ts:2, but') },
+  ],
+  [
+    'MikroORM, which migrates at the start',
+    {
+      ...packageJson({}, '@mikro-orm/core', '@mikro-orm/migrations', '@mikro-orm/postgresql'),
+      'src/main.ts': 'await orm.migrator.up();',
+    },
+    {
+      environment: { MIKRO_ORM_HOST: 'db', MIKRO_ORM_PORT: '5432', MIKRO_ORM_DB_NAME: 'shop' },
+      stdout: mentioning('left to the application'),
+    },
+  ],
+  [
+    "a list in Pydantic's settings",
+    {
+      'requirements.txt': 'fastapi\nasyncpg',
+      'main.py': 'class Settings(BaseSettings):\n    allowed_hosts: List[str] = []\napp = FastAPI()',
+    },
+    { environment: { ALLOWED_HOSTS: '["*"]' } },
+  ],
+  [
+    "a database that only Heroku's app.json declares",
+    { 'requirements.txt': 'flask', 'app.json': '{ "addons": [{ "plan": "heroku-postgresql:mini" }] }' },
+    { kind: 'postgres', environment: { DATABASE_URL: 'postgresql://user:secret@db:5432/shop' } },
+  ],
+  [
+    "a Go program's flag for migrations",
+    {
+      'go.mod': 'module shop\nrequire github.com/lib/pq v1.10.0',
+      'main.go': 'func main() { flag.BoolVar(&migrates, "migrate", false, "") }',
+    },
+    { migrate: 'ftest-bin/shop -migrate' },
+  ],
 ])('recognizes %s', async (_, files, expected) => {
   expect(await initialized(files)).toMatchObject(expected);
 });
@@ -272,8 +312,40 @@ test.each([
     { 'go.mod': 'module a\nrequire github.com/go-sql-driver/mysql v1.9.0', 'main.go': 'package main\nfunc main() {}' },
     { environment: { DATABASE_URL: 'user:secret@tcp(db:3306)/shop?parseTime=true' } },
   ],
+  [
+    'PHP without index.php',
+    {
+      'composer.json': '{ "require": { "ext-pdo_mysql": "*" } }',
+      'api.php': "$_GET['id']; // A DSN may also start with pgsql:",
+      'config-sample.php': "define('MY_DB_HOST', 'localhost'); define('MY_DB_TABLE_URL', 'url');",
+    },
+    {
+      app: 'php -S 0.0.0.0:99 -t .',
+      environment: expect.toSatisfy((each) => each.MY_DB_HOST === 'db' && !('MY_DB_TABLE_URL' in each)),
+      workflow: mentioning('pdo_mysql'),
+    },
+  ],
 ])('declares MySQL or MariaDB for %s', async (_, files, expected) => {
   expect(await initialized(files)).toMatchObject({ kind: 'mysql', ...expected });
+});
+
+test("names a workspace's application, and finds its programs in the folder above", async () => {
+  const root = folderWith({
+    ...packageJson({ workspaces: ['api', 'site'] }),
+    'node_modules/.bin/sequelize-cli': '',
+    'api/package.json': packageJson({}, 'pg', 'sequelize-cli')['package.json'],
+    'api/index.js': '',
+    'api/migrations/1.js': '',
+    'site/package.json': '{}',
+    'site/index.js': '',
+  });
+  const { stderr } = await ftestHere(['init', '--check'], { cwd: root });
+  expect(stderr).toContain('folder of an application: api\n');
+  const cwd = join(root, 'api');
+  await ftestHere(['init'], { cwd });
+  expect(readFileSync(join(cwd, 'ftest.config.ts'), 'utf8')).toContain(
+    "migrate: ['../node_modules/.bin/sequelize-cli',",
+  );
 });
 
 test('says that MongoDB is not supported, and does not suggest races', async () => {

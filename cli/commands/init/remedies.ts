@@ -1,9 +1,20 @@
 /** Chooses the edits for an obstacle of a trial start. Each needs evidence in the error or in the log. */
 import type { Obstacle } from '../../../engine/runs/trial-start.ts';
 import { displayList } from '../../../history/display.ts';
+import { environmentOf } from './app-environment.ts';
 import type { Project } from './project/project.ts';
 
-type Remedy = readonly [evidence: RegExp, edit: (match: RegExpExecArray, project: Project) => string];
+/** An empty list means that the remedy does not apply to the project. */
+type Edits = string | readonly string[];
+
+type Remedy = readonly [evidence: RegExp, edit: (match: RegExpExecArray, project: Project) => Edits];
+
+/** The packages of Python's database drivers, if they differ from the names of the modules. */
+const pythonDrivers: Readonly<Record<string, string>> = {
+  psycopg: 'psycopg[binary]',
+  psycopg2: 'psycopg2-binary',
+  MySQLdb: 'mysqlclient',
+};
 
 function installAndBuild({ language, build }: Project): string {
   const commands = [language.toolchain.install, build].filter(Boolean).join(' && ');
@@ -12,14 +23,43 @@ function installAndBuild({ language, build }: Project): string {
     : `Correct the name, or install and build the project: ${commands}`;
 }
 
+/** Names the variables that hold the database's address in a generated target. */
+function makeItReadTheAddress(subject: string, project: Project): string {
+  const names = [...environmentOf(project)].filter(([, value]) => /\bdb\./.test(value)).map(([name]) => name);
+  const source = names.length === 0 ? 'the environment' : displayList(names);
+  return [`Make ${subject} read the database's address from ${source}.`, ...project.addressHints].join(' ');
+}
+
+const copyTheSamples = (project: Project): readonly string[] =>
+  project.uncopiedSamples.map(({ path, copy, hasDatabase }) =>
+    [`Copy ${path} to ${copy}.`, ...(hasDatabase ? [makeItReadTheAddress('the copy', project)] : [])].join(' '),
+  );
+
+function replaceLocalhost(project: Project): Edits {
+  const { localAddresses } = project;
+  if (localAddresses.length === 0) return [];
+  return `The project names localhost at ${displayList(localAddresses)}. ${makeItReadTheAddress('the application', project)}`;
+}
+
 const remedies: readonly Remedy[] = [
+  [/has no tables|\bconfig\b|pass urls\./i, (_, project) => copyTheSamples(project)],
   [/which is not installed: (.*)/, ([, instructions]) => `Install it: ${instructions}`],
   [
     /cannot find (bun|bundle|php|java|python3?),/,
     ([, program]) => `Install ${program}, or write its full path in the command.`,
   ],
   [
-    /cannot find (?!(?:bun|bundle|php|java|python3?),)\S+, the program|Cannot find (?:module|package)|No module named|Unable to access jarfile|GemNotFound|vendor\/autoload|production build|: not found$/m,
+    /No module named '(psycopg2?|asyncpg|MySQLdb|pymysql)'/,
+    ([, module]) => `Add ${pythonDrivers[module!] ?? module} to the project's dependencies, and install it.`,
+  ],
+  [/could not find driver/, () => "Install PHP's PDO extension for the database, such as php-pgsql or php-mysql."],
+  [
+    /error parsing (?:JSON for|value for field) "(\w+)"/,
+    ([, field]) => `Give ${field!.toUpperCase()} a value in JSON, such as '["a"]', or remove it from the environment.`,
+  ],
+  [/Cannot find module '\./, (_, project) => (project.uncopiedSamples.length === 0 ? installAndBuild(project) : [])],
+  [
+    /cannot find (?!(?:bun|bundle|php|java|python3?),)\S+, the program|Cannot find (?:module|package) (?!'\.)|No module named (?!'(?:psycopg2?|asyncpg|MySQLdb|pymysql)')|Unable to access jarfile|GemNotFound|vendor\/autoload|production build|: not found$/m,
     (_, project) => installAndBuild(project),
   ],
   [
@@ -34,6 +74,10 @@ const remedies: readonly Remedy[] = [
   [
     /pass urls\.(\w+) to the program/,
     ([, name]) => `Set the variable from which the application reads this address to urls.${name}.`,
+  ],
+  [
+    /pass urls\.db |tried to connect to localhost:(?:543|330)\d,|\[2002\] No such file|through socket '/,
+    (_, project) => replaceLocalhost(project),
   ],
   [
     /localhost:6379, where nothing listens\. Declare/,
@@ -62,7 +106,7 @@ const remedies: readonly Remedy[] = [
   ],
   [/DisallowedHost|Invalid HTTP_HOST/, () => "Add '*' to ALLOWED_HOSTS in the settings that the test uses."],
   [
-    /SSL is not enabled|does not support SSL/,
+    /SSL is not enabled|does not support SSL|disconnected before secure TLS connection/,
     () => 'Turn off TLS for the database, for example with ?sslmode=disable after its URL.',
   ],
   [
@@ -72,6 +116,13 @@ const remedies: readonly Remedy[] = [
   [
     /has no tables|schema is not up to date|(?:pending|unapplied) migration|relation "[^"]+" does not exist|Table '[^']+' doesn't exist/,
     () => "Set the database's schema or migrate. If one is set, check that the environment selects this database.",
+  ],
+  [
+    /has no tables/,
+    (_, { migration }) =>
+      migration === undefined
+        ? "If a request creates the tables, as an installer does, add this to the target: setUp: async ([app]) => void (await fetch('http://' + app!.address + '/PATH'))"
+        : [],
   ],
 ];
 
@@ -84,7 +135,7 @@ const fallbacks: Readonly<Record<Obstacle['part'], string>> = {
 export function remediesFor(obstacle: Obstacle, project: Project): readonly string[] {
   const known = remedies.flatMap(([evidence, edit]) => {
     const match = evidence.exec(obstacle.message);
-    return match === null ? [] : [edit(match, project)];
+    return match === null ? [] : edit(match, project);
   });
   const unset = unsetVariablesIn(obstacle, project).map((name) => `${name}: '…'`);
   const edits = [...known, ...(unset.length > 0 ? [`Add ${displayList(unset)} to the environment.`] : [])];

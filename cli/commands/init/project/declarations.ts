@@ -1,4 +1,4 @@
-/** Reads the processes that a project declares in its Procfile, Compose file, and Dockerfile. */
+/** Reads the processes that a project declares in its Procfile, Compose file, and Dockerfile, and its add-ons. */
 import { parse } from 'yaml';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { ProjectFiles } from './files.ts';
@@ -19,6 +19,8 @@ export interface Declarations {
   readonly variables: ReadonlyMap<string, string>;
   /** The first port that the Dockerfile exposes. */
   readonly port: string | undefined;
+  /** Whether Heroku's app.json asks for PostgreSQL. */
+  readonly hasPostgresAddOn: boolean;
 }
 
 interface ComposeService {
@@ -58,6 +60,7 @@ export function readDeclarations(files: ProjectFiles): Declarations {
     })),
     variables: new Map(services.toReversed().flatMap(([, { environment }]) => variablesOf(environment ?? {}))),
     port: files.capture(dockerfile, /^EXPOSE +(\d+)/m),
+    hasPostgresAddOn: files.text('app.json').includes('"heroku-postgresql'),
   };
 }
 

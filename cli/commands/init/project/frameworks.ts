@@ -35,6 +35,8 @@ export interface Framework {
   readonly seed?: Finder<Command>;
   /** Variables with values like those of an example file, which they override. An empty value only names the variable. */
   readonly variables?: Finder<Readonly<Record<string, string>>>;
+  /** A sentence about how to make the framework read the database's address from those variables. */
+  readonly addressHint?: string;
   /** The arguments that make a matching command listen on all addresses, and on ftest's port. */
   readonly listen?: readonly [command: RegExp, ...args: string[]];
 }
@@ -78,6 +80,8 @@ export const frameworks: Readonly<Record<LanguageName, readonly Framework[]>> = 
       listen: [/\/next start/, '--hostname', '0.0.0.0', '--port', '$PORT'],
       variables: () => ({ NODE_ENV: 'production', NEXT_TELEMETRY_DISABLED: '1' }),
     },
+    // In production, Auth.js rejects a request for a host that it does not know.
+    { dependency: /^(?:next-auth|@auth\/.*)$/, variables: () => ({ AUTH_TRUST_HOST: 'true', AUTH_SECRET: '' }) },
     { dependency: /^nuxt$/, name: 'Nuxt', start: () => ['node', '.output/server/index.mjs'] },
     { dependency: /^@sveltejs\/adapter-node$/, name: 'SvelteKit', start: () => ['node', 'build/index.js'] },
     { dependency: /^@nestjs\/core$/, name: 'NestJS' },
@@ -117,6 +121,22 @@ export const frameworks: Readonly<Record<LanguageName, readonly Framework[]>> = 
           ],
         })),
       prefersDeclared: false,
+    },
+    {
+      dependency: /^@mikro-orm\/core$/,
+      variables: () => ({
+        MIKRO_ORM_HOST: '',
+        MIKRO_ORM_PORT: '',
+        MIKRO_ORM_USER: '',
+        MIKRO_ORM_PASSWORD: '',
+        MIKRO_ORM_DB_NAME: '',
+      }),
+      addressHint: 'MikroORM does so itself, but from version 7 on only with preferEnvVars: true in its config.',
+    },
+    {
+      dependency: /^@mikro-orm\/migrations$/,
+      migration: (files) =>
+        ifFound(files.find(/^src\/.*\.[jt]s$/, /(?:migrator|getMigrator\(\))\.up\(/), () => 'at start' as const),
     },
     { dependency: /^node-pg-migrate$/, migration: () => ({ command: ['node-pg-migrate', 'up'] }) },
     { dependency: /^sequelize-cli$/, migration: migrationIf(/\bmigrations\/.*js$/, 'sequelize-cli', 'db:migrate') },
@@ -158,6 +178,12 @@ export const frameworks: Readonly<Record<LanguageName, readonly Framework[]>> = 
       name: 'Flask',
       start: () => ['flask', 'run'],
       variables: (files) => ifFound(pythonObjectOf(files, 'Flask'), ({ module }) => ({ FLASK_APP: module })),
+    },
+    {
+      // Pydantic reads a list as JSON.
+      dependency: /^(?:fastapi|pydantic.*)$/,
+      variables: (files) =>
+        ifFound(files.find(/\.py$/, /^ {4}allowed_hosts: *list\b/im), () => ({ ALLOWED_HOSTS: '["*"]' })),
     },
     { dependency: always, listen: [/\b(?:gunicorn|hypercorn)\b/, '--bind', anyAddress] },
     { dependency: always, listen: [/\b(?:uvicorn|granian|(?:flask|fastapi) .*\b(?:run|dev))\b/, ...hostAndPort] },

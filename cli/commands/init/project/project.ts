@@ -3,6 +3,7 @@
  * the table of frameworks, and then the conventions of its language.
  */
 import { posix } from 'node:path';
+import { locationsOf, type SampleConfig, uncopiedSamplesOf } from './config-files.ts';
 import { type Declarations, type DeclaredProcess, readDeclarations } from './declarations.ts';
 import { ProjectFiles } from './files.ts';
 import { type DatabaseName, type Framework, frameworks, type Migration, sqlMigrationsOf } from './frameworks.ts';
@@ -26,6 +27,10 @@ export interface Start {
 
 const readers = [readNodejs, readPython, readGo, readRuby, readJava, readPhp];
 
+const nestedManifest =
+  /^(?:[^/]+\/){1,2}(?:package\.json|pyproject\.toml|requirements\.txt|go\.mod|Gemfile|pom\.xml|build\.gradle(?:\.kts)?|composer\.json)$/;
+const subfoldersMax = 50;
+
 const migrationWords = /migrat(?!ions\b)|migrations:|\bupgrade\b|db:prepare/;
 const seedWords = /\bseed|loaddata/;
 const otherTaskWords = /makemigrations|collectstatic|compile|createsuperuser|\bwait|\b(?:py)?test\b/;
@@ -46,6 +51,15 @@ export function recognizeProject(folder: string): Project | undefined {
   );
 }
 
+/** Lists the subfolders that have an application with a supported database, the shallowest first. */
+export function applicationsBelow(folder: string): readonly string[] {
+  const folders = new Set(new ProjectFiles(folder).matching(nestedManifest).map((path) => posix.dirname(path)));
+  return [...folders].slice(0, subfoldersMax).filter((each) => {
+    const project = recognizeProject(posix.join(folder, each));
+    return project?.start !== undefined && project.hasSupportedDatabase;
+  });
+}
+
 /** Treats a folder without a manifest as a Node.js project, so that the user gets a template to fill in. */
 export function blankProject(folder: string): Project {
   const files = new ProjectFiles(folder);
@@ -54,7 +68,7 @@ export function blankProject(folder: string): Project {
 
 export class Project {
   readonly language: Language;
-  /** The databases for which the project has a client, including those that ftest cannot run. */
+  /** The databases that the project uses, including those that ftest cannot run. */
   readonly databases: readonly DatabaseName[];
   readonly start: Start | undefined;
   readonly #files: ProjectFiles;
@@ -75,12 +89,17 @@ export class Project {
     this.#frameworks = frameworks[language.name].filter(({ dependency }) =>
       dependencies.some((name) => dependency.test(name)),
     );
-    this.databases = [...new Set(this.#frameworks.flatMap(({ database }) => database ?? []))];
+    const clients = [...new Set(this.#frameworks.flatMap(({ database }) => database ?? []))];
+    this.databases = clients.length === 0 && this.#declarations.hasPostgresAddOn ? ['PostgreSQL'] : clients;
     this.start = this.#findStart();
   }
 
   get frameworkNames(): readonly string[] {
     return this.#frameworks.flatMap(({ name }) => name ?? []);
+  }
+
+  get addressHints(): readonly string[] {
+    return this.#frameworks.flatMap(({ addressHint }) => addressHint ?? []);
   }
 
   /** The SQL server that the target gets. If the project has clients for both, that is PostgreSQL. */
@@ -148,6 +167,20 @@ export class Project {
       ...this.#frameworks.flatMap(({ variables }) => Object.entries(variables?.(this.#files, this.sqlServer) ?? {})),
     ]);
     return this.#variables;
+  }
+
+  get uncopiedSamples(): readonly SampleConfig[] {
+    return uncopiedSamplesOf(this.#files);
+  }
+
+  /** The lines that give localhost as the address of a database. */
+  get localAddresses(): readonly string[] {
+    return locationsOf('localhost', this.#files, this.language.sourcePath);
+  }
+
+  /** The lines that require TLS for a database. */
+  get tlsRequirements(): readonly string[] {
+    return locationsOf('tls', this.#files, this.language.sourcePath);
   }
 
   get port(): number {

@@ -19,6 +19,8 @@ const readPatterns = [
   /\{[^{}]*\}\s*=\s*process\.env\b/g,
   // Go's struct tags, and Symfony's %env(NAME)%
   /\b(?:env|envconfig|mapstructure):"\w+|%env\([\w:]+/g,
+  // PHP's constants for a database, which the user can then define with getenv
+  /\bdefine\(\s*['"](?:\w+_)?DB_(?:HOST|PORT|USER|PASS|NAME|DRIVER)\w*['"]/g,
 ];
 
 /** A default such as `getenv('BROKER', 'redis://…')` shows what a variable means. Only its scheme is kept. */
@@ -51,7 +53,7 @@ function namesIn(path: string, source: string): readonly string[] {
     return capturesOf(source, /\$\{([A-Z][A-Z\d_]+)[:}]/g);
   const reads = readPatterns.flatMap((pattern) => source.match(pattern) ?? []);
   return [
-    ...reads.flatMap((read) => read.match(/\b[A-Z][A-Z\d_]+\b(?![.[(])/g) ?? []),
+    ...reads.flatMap((read) => read.match(/\b[A-Z][A-Z\d_]*[A-Z\d]\b(?![.[(])/g) ?? []),
     ...(path.endsWith('.py') ? settingsFieldsIn(source) : []),
   ];
 }

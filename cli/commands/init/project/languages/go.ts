@@ -31,6 +31,7 @@ export const readGo: LanguageReader = (files) => {
   const built = [server, worker, other(/migrat/), other(/seed/)].filter((folder) => folder !== undefined);
   const commandOf = (folder: string | undefined, args: Command = []): Command | undefined =>
     folder === undefined ? undefined : [`${goOutput}/${nameOf(folder)}`, ...args];
+  const hasMigrateFlag = files.find(/\.go$/, /\bflag\.Bool(?:Var)?\((?:&[\w.]+, *)?"migrate"/) !== undefined;
   const serverNames = [moduleName, ...capturesOf(files.text('Dockerfile'), /go build.* -o +(?:\S*\/)?(\S+)/g)];
 
   return {
@@ -47,6 +48,7 @@ export const readGo: LanguageReader = (files) => {
     variables: { PGSSLMODE: 'disable' },
     conventionalStart: commandOf(server),
     worker: commandOf(worker),
+    migrate: hasMigrateFlag ? commandOf(server, ['-migrate']) : undefined,
     localize(command) {
       const program = programOf(command);
       const folder =

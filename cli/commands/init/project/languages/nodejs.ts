@@ -77,6 +77,11 @@ export class Nodejs implements Language {
     return { npm: 'npx --no --', pnpm: 'pnpm exec', yarn: 'yarn run', bun: 'bun run' }[this.manager];
   }
 
+  /** Returns the path of a file in node_modules. A workspace installs most packages in a folder above the project. */
+  locate(path: string): string {
+    return this.#files.firstOf(path, `../${path}`, `../../${path}`) ?? path;
+  }
+
   get startScripts(): readonly Command[] {
     return ['start', 'dev', 'start:dev', 'start:prod']
       .map((name) => this.#commandOfScript(name, 0))

@@ -6,26 +6,33 @@ import { programOf } from '../shell-commands.ts';
 export const readPhp: LanguageReader = (files) => {
   const index = files.firstOf('public/index.php', 'web/index.php', 'index.php');
   if (index === undefined && !files.has('composer.json')) return undefined;
+  // Without a front controller, each script in the top folder is a page.
+  const page = index ?? files.find(/^[^/.]+\.php$/, /\$_(?:GET|POST|REQUEST|SERVER)\b/);
   const packages = files.json<{ require: Record<string, string> }>('composer.json').require ?? {};
   const version = pinnedVersionOf(files, 'php', '.php-version') ?? /\d+\.\d+/.exec(packages.php ?? '')?.[0];
   // PDO's drivers are extensions, which manifests rarely list. Laravel's config mentions every driver.
   const selectedDriver = files.capture('.env.example', /^DB_CONNECTION=(mysql|mariadb)/m);
-  const usesDriver = (pattern: RegExp): boolean => files.find(/\.php$|^config\/.*\.yaml$/, pattern) !== undefined;
+  const declaresDriver = Object.keys(packages).some((name) => /^ext-.*(?:pgsql|mysql)/.test(name));
+  const usesDriver = (pattern: RegExp): boolean =>
+    !declaresDriver && files.find(/\.php$|^config\/.*\.yaml$/, pattern) !== undefined;
   const extensions = [
     ...(!selectedDriver && usesDriver(/pgsql|pg_p?connect|PostgreSQLPlatform/) ? ['ext-pgsql'] : []),
     ...(selectedDriver || usesDriver(/['"]mysql:|mysqli|pdo_mysql/) ? ['ext-mysqli'] : []),
   ];
+  const dependencies = [...Object.keys(packages), ...extensions];
+  const usesPostgres = dependencies.some((name) => /^ext-.*pgsql/.test(name));
+  const usesMysql = dependencies.some((name) => /^ext-.*mysql/.test(name));
   return {
     name: 'PHP',
     sourcePath: /\.php$|^config\/.*\.yaml$/,
-    dependencies: [...Object.keys(packages), ...extensions],
+    dependencies,
     toolchain: {
       setUp: [
         {
           uses: 'shivammathur/setup-php@v2',
           with: {
             'php-version': version ?? 'latest',
-            extensions: extensions[0] === 'ext-mysqli' ? 'mysqli, pdo_mysql' : 'pgsql, pdo_pgsql',
+            extensions: usesMysql && !usesPostgres ? 'mysqli, pdo_mysql' : 'pgsql, pdo_pgsql',
           },
         },
       ],
@@ -34,7 +41,7 @@ export const readPhp: LanguageReader = (files) => {
     defaultPort: 8000,
     // Otherwise the server handles one request at a time, which would hide races.
     variables: { PHP_CLI_SERVER_WORKERS: '4' },
-    conventionalStart: index === undefined ? undefined : ['php', '-S', '0.0.0.0:$PORT', '-t', posix.dirname(index)],
+    conventionalStart: page === undefined ? undefined : ['php', '-S', '0.0.0.0:$PORT', '-t', posix.dirname(page)],
     localize(command) {
       const [, script = '', action] = command;
       // `artisan serve` does not pass its environment to the server.
