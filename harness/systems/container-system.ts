@@ -180,8 +180,6 @@ export interface ContainerPlan {
   readonly initialize?: readonly string[];
   /** Work that ftest does while `initialize` runs. No runtime skips the initialization then. @internal */
   readonly preparation?: Preparation;
-  /** Removes /dev/shm from a supervised machine, on which it has the same device as the disk. @internal */
-  readonly lacksMemoryFolder?: true;
   /**
    * With `native`, the simulator runs a Node.js program under its supervisor, as it runs any other program. That is
    * slower, but allows worker threads, child processes, and native addons.

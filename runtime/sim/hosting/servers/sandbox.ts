@@ -59,7 +59,6 @@ export class SimulatedSandbox implements Sandbox {
     // The caller expects a new sandbox to run at full speed, even if an upgrade replaces a slowed one.
     this.#machine.speedPercent = 100;
     for (const volume of this.#plan.volumes ?? []) disk.addVolume(volume);
-    if (this.#plan.lacksMemoryFolder && disk instanceof NativeDisk) disk.removeMemoryFolder();
     disk.onPowerFailure.add(() => void this.kill());
   }
 

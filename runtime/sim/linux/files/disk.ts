@@ -11,7 +11,7 @@ import { memoryFolder, SimulatedDisk } from '../../machine/files/simulated-disk.
 import type { Machine } from '../../machine/incarnation.ts';
 import { linksOf } from '../../machine/network/links.ts';
 import { runAs } from '../../machine/running.ts';
-import { existsSync, readdirSync, readTree, rmSync, statSync, writeTree } from '../checkpoint/taped-files.ts';
+import { existsSync, readdirSync, readTree, statSync, writeTree } from '../checkpoint/taped-files.ts';
 import { nullTerminated } from '../frames.ts';
 import { Kernel } from '../kernel.ts';
 import { systemFiles } from '../machine-facts.ts';
@@ -46,10 +46,6 @@ export class NativeDisk extends SimulatedDisk {
 
   addVolume(path: string): void {
     this.volumes.add(runAs(undefined, () => this.kernel.root.addVolume(path)));
-  }
-
-  removeMemoryFolder(): void {
-    runAs(undefined, () => rmSync(this.#placeOf(memoryFolder), { recursive: true, force: true }));
   }
 
   writeDurably(path: string, bytes: Buffer, mode?: number): void {

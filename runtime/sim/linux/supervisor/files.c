@@ -7,7 +7,7 @@
 SAVED bool forwards_file_changes;
 
 /* The device number of the private files. The real one depends on what else is mounted. */
-enum { VISIBLE_DEVICE = 0xf000, TERMINAL_DEVICE };
+enum { VISIBLE_DEVICE = 0xf000, TERMINAL_DEVICE, MEMORY_DEVICE };
 
 enum { FOLDER_BYTES = 4096, BLOCK_BYTES = 512 };
 
@@ -77,13 +77,20 @@ static bool is_in_proc(const struct stat *status) {
   return status->st_dev == proc.st_dev;
 }
 
+/* On Linux, /dev/shm is a mount point. MariaDB never syncs a log that has the same device, because that would be in memory. */
+static bool is_memory_folder(const struct stat *status) {
+  struct stat folder;
+  if (!S_ISDIR(status->st_mode) || status->st_dev != private_device()) return false;
+  return stat("/dev/shm", &folder) == 0 && folder.st_ino == status->st_ino;
+}
+
 static void make_repeatable(struct stat *status) {
   uint64_t inode = private_inode(status);
   if (is_in_proc(status)) status->st_size = 0;
   show_times(status);
   if (S_ISDIR(status->st_mode) && is_in_project(status)) hide_entry_count(status);
   if (inode != 0) {
-    status->st_dev = VISIBLE_DEVICE;
+    status->st_dev = is_memory_folder(status) ? MEMORY_DEVICE : VISIBLE_DEVICE;
     status->st_ino = inode;
   } else if (is_in_proc(status)) {
     // The link count of /proc itself includes the processes of the real machine.

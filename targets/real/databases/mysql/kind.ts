@@ -101,8 +101,6 @@ function plan(database: MysqlDatabase, { ports, folder }: Placement): ContainerP
     image,
     user: unprivilegedUser,
     workingFolder: '/',
-    // MariaDB never syncs a log that is on the same device as /dev/shm.
-    lacksMemoryFolder: true,
     initialize: ['sh', '-c', `${createData(flags, shellWord(folder))} && ${serve} --innodb-flush-log-at-trx-commit=0`],
     preparation: preparationOf(database, JSON.stringify([server, settings]), (started) =>
       prepareMysql(database, product, started),

@@ -36,6 +36,11 @@ def modelled_files_exist():
 
 
 @probe
+def shared_memory_is_not_on_the_disk():
+    return os.stat('/dev/shm').st_dev != os.stat('/').st_dev
+
+
+@probe
 def unmodelled_file():
     os.chdir('/proc')
     return existence_of('/proc/interrupts') + existence_of('interrupts') + existence_of('/usr/..//proc/interrupts')
