@@ -51,6 +51,7 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
       'memory',
       'image_pages',
       'threads',
+      'restarted_call',
       'timers',
     );
     const uninterrupted = await branch(command);

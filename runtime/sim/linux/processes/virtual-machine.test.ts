@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { changeClock } from '../../hosting/clock-faults.ts';
+import { withFunction } from '../testing/machine-code.ts';
 import { hasPython, onMachines } from '../testing/machines.ts';
 
 const outputOf = async (script, seed = 1) =>
@@ -39,6 +40,16 @@ for name, wait in dict(
         os._exit(0)
 time.sleep(200)`;
 
+/** Machine code that returns the processor's time counter. */
+const counterReaders = {
+  // The instruction is followed by `shl $32, %rdx; or %rdx, %rax; ret`.
+  x64: [
+    ['RDTSC', '0f31 48c1e220 4809d0 c3'],
+    ['RDTSCP', '0f01f9 48c1e220 4809d0 c3'],
+  ],
+  arm64: [['CNTVCT_EL0', '40e03bd5 c0035fd6']],
+};
+
 describe.runIf(hasPython)('a supervised machine', () => {
   test.each([60, -60])('moves only the deadlines on the wall clock when that jumps by %i s', async (seconds) => {
     const { result } = await onMachines(1, async (add) => {
@@ -67,17 +78,9 @@ print(1000 * longest)`);
     expect(Number(output)).toBeLessThan(8.1);
   });
 
-  test.each([
-    ['RDTSC', '0f31'],
-    ['RDTSCP', '0f01f9'],
-  ])('answers %s with the virtual clock', async (_, instruction) => {
-    const output = await outputOf(`import ctypes, mmap, time
-code = mmap.mmap(-1, 16, prot=7)
-# shl $32, %rdx; or %rdx, %rax; ret
-code.write(bytes.fromhex('${instruction} 48c1e220 4809d0 c3'))
-counter = ctypes.CFUNCTYPE(ctypes.c_uint64)(ctypes.addressof(ctypes.c_char.from_buffer(code)))
-print(time.monotonic_ns() < counter() < time.monotonic_ns())`);
-    expect(output).toBe('True');
+  test.each(counterReaders[process.arch] ?? [])('answers %s with the virtual clock', async (_, code) => {
+    const script = `${withFunction(code)}; print(time.monotonic_ns() < function() < time.monotonic_ns())`;
+    expect(await outputOf(script)).toBe('True');
   });
 
   test('takes the bytes of AT_RANDOM from the seed', async () => {

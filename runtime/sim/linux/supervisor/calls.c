@@ -267,6 +267,6 @@ void install_filter(bool has_image_pages) {
   filter_calls(allowed_calls, COUNT(allowed_calls), SECCOMP_RET_ALLOW);
   filter_calls(missing_calls, COUNT(missing_calls), SECCOMP_RET_ERRNO | ENOSYS);
   filter_calls(privileged_calls, COUNT(privileged_calls), SECCOMP_RET_ERRNO | EPERM);
-  trap_time_counter();
+  restrict_before_exec();
   activate_filter();
 }

@@ -50,7 +50,7 @@ static void redirect_vdso(const struct thread *thread, uint64_t vdso) {
   }
 }
 
-/* Makes a thread that is about to run its own code execute a call that the filter allows. */
+/* Makes a thread that is about to run its own code execute a call, which the scheduler does not see. */
 long inject_call(struct thread *thread, struct call call) {
   register_values saved = thread->registers;
   uint64_t address = instruction_pointer(thread);
@@ -74,6 +74,6 @@ void virtualize_processor(struct thread *thread, uint64_t vdso) {
   long address = inject_call(thread, (struct call){SYS_shmat, {shared_memory_id, shared_page_address(), SHM_EXEC}});
   errno = -address;
   check(address, "map the clock");
-  restrict_instructions(thread);
+  restrict_after_exec(thread);
   if (vdso != 0) redirect_vdso(thread, vdso);
 }

@@ -42,7 +42,7 @@ void await_pipe_partner(struct thread *thread) {
   if (opening->has_partner) {
     finish_call(thread, opening->descriptor);
   } else if (check_signals(thread, 0) == INTERRUPTING_SIGNAL) {
-    execute_call(thread, &(struct call){SYS_close, {opening->descriptor}});
+    execute_before_call(thread, (struct call){SYS_close, {opening->descriptor}});
     interrupt_call(thread, true);
   } else {
     return suspend(thread, AWAITS_EVENT, NEVER);

@@ -64,10 +64,10 @@ enum leak { NO_LEAK, HARDWARE_RANDOM, TIMER_REGISTER };
 enum leak leak_of_processor(void);
 /* Called in the supervisor before any program starts. */
 void prepare_processor(void);
-/* Makes reading the processor's time counter fault in this process and its descendants. */
-void trap_time_counter(void);
-/* Called in each new process image, before its first instruction. */
-void restrict_instructions(struct thread *thread);
+/* Called in a process that the supervisor has forked. Makes the settings that all of its later images inherit. */
+void restrict_before_exec(void);
+/* Called for each new process image, before its first instruction. Makes the settings that execve(2) resets. */
+void restrict_after_exec(struct thread *thread);
 /* Called for each entry of the auxiliary vector of a new image. Returns the value that the program should see. */
 uint64_t visible_auxiliary_value(struct thread *thread, uint64_t type, uint64_t value);
 /* Returns a further call that must stop on this machine, or NULL. */

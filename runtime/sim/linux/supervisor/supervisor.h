@@ -484,6 +484,7 @@ int await_stop(pid_t id);
 void await_first_stop(pid_t id);
 long execute_call(struct thread *thread, const struct call *call);
 void reenter_call(struct thread *thread);
+long execute_before_call(struct thread *thread, struct call call);
 void finish_call(struct thread *thread, long result);
 void interrupt_call(struct thread *thread, bool may_restart);
 

@@ -93,6 +93,15 @@ void reenter_call(struct thread *thread) {
   thread->has_executed_call = false;
 }
 
+/* Like `execute_call`, but leaves the thread at the entry of its own call again, with its signals still pending. */
+long execute_before_call(struct thread *thread, struct call call) {
+  uint64_t blocked = swap_signal_mask(thread, UINT64_MAX);
+  long result = execute_call(thread, &call);
+  reenter_call(thread);
+  swap_signal_mask(thread, blocked);
+  return result;
+}
+
 /* Ends the call with a result, which is a negated error number if it failed. */
 void finish_call(struct thread *thread, long result) {
   if (!thread->has_executed_call) skip_call(thread);
@@ -103,7 +112,7 @@ void finish_call(struct thread *thread, long result) {
 /* Ends a call for a pending signal. If it may restart, the kernel repeats it after a handler that has SA_RESTART. */
 void interrupt_call(struct thread *thread, bool may_restart) {
   enum { ERESTARTSYS = 512 };
-  // The kernel does not restart a call that was skipped.
-  if (may_restart && !thread->has_executed_call) execute_call(thread, &(struct call){.number = SYS_getpid});
+  // The kernel does not restart a call that was skipped. On arm64, a restart may get the first argument of the executed call.
+  if (may_restart && !thread->has_executed_call) execute_call(thread, &(struct call){SYS_getpid, {thread->call.arguments[0]}});
   finish_call(thread, may_restart ? -ERESTARTSYS : -EINTR);
 }

@@ -147,7 +147,7 @@ def image_pages():
     yield
     grown[0:1] = b'y'
     shrunk.resize(part // 2)
-    discarded.madvise(mmap.MADV_DONTNEED, 4096, 2 * part + 1)
+    discarded.madvise(mmap.MADV_DONTNEED, mmap.PAGESIZE, 2 * part + 1)
     for each in grown, shrunk, discarded:
         each.resize(4 * part)
     freed.madvise(mmap.MADV_FREE, 0, part)
@@ -203,6 +203,21 @@ def threads():
     sleeper.join()
     signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGUSR1])
     yield events, os.urandom(4)
+
+
+def restarted_call():
+    reader, writer = os.pipe()
+    counts = []
+    signal.signal(signal.SIGUSR2, lambda *_: None)
+    signal.siginterrupt(signal.SIGUSR2, False)
+    thread = threading.Thread(target=lambda: counts.append(libc.read(reader, ctypes.create_string_buffer(9), 9)))
+    thread.start()
+    yield
+    signal.pthread_kill(thread.ident, signal.SIGUSR2)
+    time.sleep(1)
+    os.write(writer, b'abc')
+    thread.join()
+    yield counts
 
 
 def timers():

@@ -68,7 +68,7 @@ enum { NEXT_CALL = 19, REMAINING_CALLS, LAST_RESULT, FINAL_ARGUMENT };
 
 /*
  * A restore puts the thread's own call in place of the script's final one. The kernel would restart it with the first argument
- * that it has saved at the entry, which ptrace(2) cannot change, so the final call has the same one.
+ * that it has saved at the entry. Older kernels do not let ptrace(2) change that, so the final call has the same one.
  */
 void begin_script(struct thread *thread, uint64_t calls, size_t count) {
   struct user_regs_struct *r = &thread->registers.user;

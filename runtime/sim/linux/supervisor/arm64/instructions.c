@@ -67,10 +67,6 @@ enum leak leak_of_processor(void) {
   return prctl(PR_GET_TSC, &mode) == 0 ? NO_LEAK : TIMER_REGISTER;
 }
 
-void trap_time_counter(void) {
-  if (leak_of_processor() == NO_LEAK) check(prctl(PR_SET_TSC, PR_TSC_SIGSEGV), "restrict a process");
-}
-
 /* The virtual timer counts nanoseconds. */
 bool emulate_instruction(struct thread *thread) {
   // MRS from CNTFRQ_EL0, CNTVCT_EL0, and CNTVCTSS_EL0, without the destination.
@@ -92,6 +88,15 @@ bool emulate_instruction(struct thread *thread) {
 /* The supervisor needs no setting of its own. */
 void prepare_processor(void) {}
 
+/* execve(2) would reset the trap of the timer. */
+void restrict_before_exec(void) {}
+
+static void trap_timer(struct thread *thread) {
+  long result = inject_call(thread, (struct call){SYS_prctl, {PR_SET_TSC, PR_TSC_SIGSEGV}});
+  errno = -result;
+  check(result, "trap the timer");
+}
+
 /* Errors are ignored, because the processor or the kernel may lack the set. */
 static void clear_register_set(const struct thread *thread, int set, size_t length) {
   static char zeros[64];
@@ -102,12 +107,17 @@ static void clear_register_set(const struct thread *thread, int set, size_t leng
  * The kernel gives each image random keys for pointer authentication. Signed return addresses would differ between runs, and
  * would be invalid after a restore. The keys therefore become zero, and signing is turned off if the kernel can do that.
  */
-void restrict_instructions(struct thread *thread) {
+static void fix_pointer_keys(const struct thread *thread) {
   // Older C libraries do not declare these sets.
   enum { ADDRESS_KEYS = 0x407, GENERIC_KEY = 0x408, ENABLED_KEYS = 0x40a, KEY_BYTES = 16 };
   clear_register_set(thread, ADDRESS_KEYS, 4 * KEY_BYTES);
   clear_register_set(thread, GENERIC_KEY, KEY_BYTES);
   clear_register_set(thread, ENABLED_KEYS, sizeof(long));
+}
+
+void restrict_after_exec(struct thread *thread) {
+  if (leak_of_processor() == NO_LEAK) trap_timer(thread);
+  fix_pointer_keys(thread);
 }
 
 /*

@@ -53,14 +53,10 @@ static int open_process_file(const struct thread *thread, const char *name) {
   return CHECKED(open(path, O_RDONLY));
 }
 
-/* Leaves the thread at the entry of its own call again. */
 static void execute_first(struct thread *thread, struct call call) {
-  uint64_t blocked = swap_signal_mask(thread, UINT64_MAX);
-  long result = execute_call(thread, &call);
+  long result = execute_before_call(thread, call);
   errno = -result;
   check(result, "replace the memory of a restored process");
-  reenter_call(thread);
-  swap_signal_mask(thread, blocked);
 }
 
 static void replace_with_zeros(struct thread *thread, uint64_t start, uint64_t end, int protection) {

@@ -207,7 +207,8 @@ static void script_mapping(const struct mapping *mapping) {
 /* Adds the calls that replace all memory of a process that has just executed its file. */
 void script_memory(pid_t process, struct kernel_mappings kernel) {
   SCRIPT(SYS_munmap, 0, kernel.start);
-  SCRIPT(SYS_munmap, kernel.end, shared_page_address() - kernel.end);
+  // On arm64, the vDSO of a statically linked program ends at the shared page.
+  if (kernel.end < shared_page_address()) SCRIPT(SYS_munmap, kernel.end, shared_page_address() - kernel.end);
   SCRIPT(SYS_munmap, script_area_end(), address_space_end() - script_area_end());
   FOR_EACH(mapping, mappings) {
     if (mapping->process == process) script_mapping(mapping);

@@ -144,9 +144,9 @@ static void restore_settings(struct thread *thread, const struct thread_state *s
 /* The last script has left the thread at the entry of a call, which its old registers replace or skip. */
 static void restore_registers(struct thread *thread, const struct thread_state *state) {
   if (state->is_at_exit) {
-    // The exit of a call does not accept every register on arm64.
+    // On arm64, the kernel takes x7 and the first argument of a restart only at the entry of a call.
     thread->registers = state->registers;
-    skip_call(thread);
+    rewind_call(thread);
     resume(thread, PTRACE_SYSCALL);
     CHECKED(waitpid(thread->id, NULL, __WALL));
   }

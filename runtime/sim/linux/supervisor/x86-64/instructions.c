@@ -63,12 +63,13 @@ void prepare_processor(void) {
   if (leak_of_processor() == NO_LEAK) allow_cpuid(false);
 }
 
-void trap_time_counter(void) {
+/* Makes RDTSC and RDTSCP fault. */
+void restrict_before_exec(void) {
   check(prctl(PR_SET_TSC, PR_TSC_SIGSEGV), "restrict a process");
 }
 
 /* Makes CPUID fault, if the processor supports that. */
-void restrict_instructions(struct thread *thread) {
+void restrict_after_exec(struct thread *thread) {
   inject_call(thread, (struct call){SYS_arch_prctl, {ARCH_SET_CPUID, 0}});
 }
 

@@ -8,20 +8,24 @@ import time
 
 from runner import answer, checked, libc
 
-# The calls that the C library does not make, or not in every version. The numbers are those of x86-64.
+# The calls that the C library does not make, or not in every version, with their numbers on x86-64 and on arm64.
 NUMBERS = dict(
-    open=2, stat=4, fstat=5, lstat=6, select=23, nanosleep=35, clone=56, creat=85, gettimeofday=96, setrlimit=160,
-    tkill=200, time=201, futex=202, timer_create=222, timer_settime=223, timer_gettime=224, timer_getoverrun=225,
-    timer_delete=226, clock_gettime=228, ioprio_set=251, ioprio_get=252, faccessat=269, getcpu=309, getrandom=318,
-    faccessat2=439, accept=43,
-    mknod=133, utime=132, utimes=235, futimesat=261,
+    fstat=(5, 80), nanosleep=(35, 101), accept=(43, 202), clone=(56, 220), gettimeofday=(96, 169), setrlimit=(160, 164),
+    tkill=(200, 130), futex=(202, 98), timer_create=(222, 107), timer_settime=(223, 110), timer_gettime=(224, 108),
+    timer_getoverrun=(225, 109), timer_delete=(226, 111), clock_gettime=(228, 113), ioprio_set=(251, 30),
+    ioprio_get=(252, 31), faccessat=(269, 48), getcpu=(309, 168), getrandom=(318, 278), faccessat2=(439, 439),
 )
+# arm64 lacks these. The C library has functions of the same names, which make newer calls.
+OLD_NUMBERS = dict(open=2, stat=4, lstat=6, select=23, creat=85, utime=132, mknod=133, time=201, utimes=235, futimesat=261)
+IS_ARM64 = os.uname().machine == 'aarch64'
 
 
 def raw(name, *arguments):
     """Returns the result of a system call, or the name of its error."""
     words = [ctypes.c_long(each) if isinstance(each, int) else each for each in arguments]
-    return answer(checked, libc.syscall(NUMBERS[name], *words))
+    if name not in OLD_NUMBERS:
+        return c('syscall', NUMBERS[name][IS_ARM64], *words)
+    return c(name, *words) if IS_ARM64 else c('syscall', OLD_NUMBERS[name], *words)
 
 
 def c(name, *arguments):

@@ -7,7 +7,7 @@ import time
 
 from runner import answer, checked, libc, main, probe
 
-PAGE = 4096
+PAGE = mmap.PAGESIZE
 AT_FDCWD = -100
 KEEP_SIZE, PUNCH_HOLE, ZERO_RANGE = 1, 2, 0x10
 NOREPLACE, EXCHANGE = 1, 2

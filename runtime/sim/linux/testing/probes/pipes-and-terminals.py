@@ -6,7 +6,7 @@ import termios
 import time
 import tty
 
-from runner import answer, main, probe
+from runner import answer, libc, main, probe
 
 
 def in_child(function):
@@ -63,6 +63,16 @@ def signal_interrupts_an_open():
         os.open('pipe', os.O_RDONLY)
 
     return [answer(wait), answer(os.open, 'pipe', os.O_WRONLY | os.O_NONBLOCK)]
+
+
+@probe
+def signal_restarts_an_open():
+    os.mkfifo('pipe')
+    signal.signal(signal.SIGALRM, lambda *_: None)
+    signal.siginterrupt(signal.SIGALRM, False)
+    signal.setitimer(signal.ITIMER_REAL, 0.02)
+    in_child(lambda: (time.sleep(0.05), os.write(os.open('pipe', os.O_WRONLY), b'x')))
+    return os.read(libc.open(b'pipe', os.O_RDONLY), 1)
 
 
 def read_exactly(descriptor, length):
