@@ -20,10 +20,12 @@ test('a run is stored and can be opened without store/latest', async () => {
   expect((await ftest(['open'], { cwd, environment })).stdout).toContain(report);
 });
 
-test('doctor does not ask for Linux tools', async () => {
+test('doctor does not ask for Linux tools, and says how to get the supervisor', async () => {
   const { stdout, stderr } = await ftest(['doctor', '--json'], { cwd, environment });
   expect(stderr).toBe('');
-  const names = JSON.parse(stdout).findings.map(({ name }) => name);
+  const { findings } = JSON.parse(stdout);
+  const names = findings.map(({ name }) => name);
   expect(names).toEqual(expect.arrayContaining(['docker', 'compose']));
   expect(names).not.toContain('nft');
+  expect(findings.find(({ name }) => name === 'supervisor').otherwise).toMatch(/macOS.* init --devcontainer/);
 });

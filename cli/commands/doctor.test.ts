@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { inspectMachine } from '../../engine/machine/inspect-machine.ts';
+import { isSupervisorPlatform } from '../../harness/systems/native-platform.ts';
 import { nodeSupportOf } from '../../runtime/sim/nodejs/node-support.ts';
 import { describeMachine } from './doctor.ts';
 
@@ -54,7 +55,7 @@ test('doctor rejects an unknown target', async () => {
 const inUserNamespace = (script) =>
   spawnSync('unshare', ['--map-root-user', 'sh', '-c', script, process.execPath], { encoding: 'utf8' });
 
-test.skipIf(process.arch !== 'x64' || inUserNamespace('true').status !== 0)(
+test.skipIf(!isSupervisorPlatform() || inUserNamespace('true').status !== 0)(
   'doctor says whether the supervisor works, and what to change if not',
   () => {
     const doctor = '"$0" dist/cli/main.js doctor';

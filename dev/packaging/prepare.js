@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { crossCompileSupervisor } from './supervisor.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -48,11 +49,16 @@ const isInstalled = existsSync(new URL('../../node_modules/typescript/package.js
 
 // For a git URL, npm runs this script twice: when it installs the clone's dependencies, and when it packs the clone.
 const built = statSync(join(root, 'dist/THIRD-PARTY-LICENCES.txt'), { throwIfNoEntry: false });
-if (isInstalled && built !== undefined && !hasChanged(root, built.mtimeMs)) process.exit(0);
+const isCurrent = isInstalled && built !== undefined && !hasChanged(root, built.mtimeMs);
 
 // `npm ci` runs this script again, which then finds the dependencies and builds.
-if (!npm(isInstalled ? ['run', 'build'] : installHere)) {
+if (!isCurrent && !npm(isInstalled ? ['run', 'build'] : installHere)) {
   const remedy = isInstalled ? 'run npm run build there to see why' : 'run npm ci there, then install again';
   process.stderr.write(`ftest could not be built in ${root}: ${remedy}\n`);
   process.exitCode = 1;
+} else if (['pack', 'publish'].includes(process.env.npm_command)) {
+  for (const compiler of crossCompileSupervisor(join(root, 'dist')))
+    process.stderr.write(
+      `The tarball lacks the supervisor that ${compiler} builds. It is compiled on first use instead.\n`,
+    );
 }

@@ -6,13 +6,13 @@
 import { SupervisorNeeded } from '../../harness/diagnostics/supervisor-needed.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import { unsupportedPlatformReason } from '../../harness/systems/native-platform.ts';
+import { isSupervisorPlatform } from '../../harness/systems/native-platform.ts';
 import { displayText } from '../../history/display.ts';
 import type { ProgressEvent, Session } from '../progress.ts';
 
 /** Whether the work that threw this error can be repeated under the supervisor. */
 export const callsForSupervisor = (error: unknown): error is SupervisorNeeded =>
-  error instanceof SupervisorNeeded && unsupportedPlatformReason() === undefined;
+  error instanceof SupervisorNeeded && isSupervisorPlatform();
 
 export const describeMove = ({ need }: SupervisorNeeded): string =>
   displayText(`starting again with Node.js under the supervisor, because ${need}`);

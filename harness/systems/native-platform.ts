@@ -1,5 +1,11 @@
-/** Returns the reason why the supervisor cannot exist on this kind of machine, or undefined if it can. */
-export const unsupportedPlatformReason = (): string | undefined =>
-  process.platform === 'linux' && process.arch === 'x64'
-    ? undefined
-    : `the simulator runs databases and other native programs only on Linux for x86-64, not on ${process.platform} for ${process.arch}: use --runtime process or docker`;
+/** The platforms on which the supervisor of native programs exists. */
+
+/** The supervisor's processors, by their values of `process.arch`. */
+const processorNames = new Map([
+  ['x64', 'x86-64'],
+  ['arm64', 'arm64'],
+]);
+
+export const processorNameOf = (arch: string): string => processorNames.get(arch) ?? arch;
+
+export const isSupervisorPlatform = (): boolean => process.platform === 'linux' && processorNames.has(process.arch);

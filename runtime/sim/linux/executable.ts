@@ -1,30 +1,42 @@
-/** Finds the supervisor's executable. A package that was built on Linux has it; otherwise it is compiled on first use. */
+/** Finds the supervisor's executable. If the package has none for this processor, it is compiled on first use. */
 import { spawnSync } from 'node:child_process';
 import { createHash, randomUUID } from 'node:crypto';
 import { chmodSync, copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import { cacheFolder } from '../../../harness/support/cache-folder.ts';
-import { unsupportedPlatformReason } from '../../../harness/systems/native-platform.ts';
+import { isSupervisorPlatform } from '../../../harness/systems/native-platform.ts';
 
 const sources = fileURLToPath(new URL('supervisor', import.meta.url));
-const prebuilt = `${sources}-linux-x64`;
+const prebuilt = `${sources}-linux-${process.arch}`;
 
 let executable: string | undefined;
 
 /** Throws a SpecError if the platform is unsupported or the compilation fails. */
 export function supervisorExecutable(): string {
   if (executable !== undefined) return executable;
-  const reason = unsupportedPlatformReason();
-  if (reason !== undefined) throw SpecError.unavailable(reason);
-  const hash = createHash('sha256');
+  if (!isSupervisorPlatform()) throw SpecError.unavailable(describeUnsupportedPlatform());
+  // Containers for both processors may share one home folder.
+  const hash = createHash('sha256').update(process.arch);
   const names = readdirSync(sources, { recursive: true, encoding: 'utf8' }).filter((name) => name.includes('.'));
   for (const name of names.sort()) hash.update(readFileSync(join(sources, name)));
   const cached = join(cacheFolder('supervisor'), hash.digest('hex').slice(0, 32));
   if (!existsSync(cached)) install(cached);
   executable = cached;
   return cached;
+}
+
+function describeUnsupportedPlatform(): string {
+  const { platform, arch } = process;
+  const subject = 'the simulator runs databases and other native programs only on';
+  if (platform === 'linux') return `${subject} x86-64 and arm64, not on ${arch}: use --runtime process or docker`;
+  const [system, alternative] =
+    platform === 'win32'
+      ? ['Windows', 'WSL 2, or use --runtime docker']
+      : [platform.replace('darwin', 'macOS'), '--runtime process or docker'];
+  return `${subject} Linux, not on ${system}: run ${asTyped('ftest init --devcontainer')} and reopen the project in that container, or use ${alternative}, which cannot repeat a run exactly`;
 }
 
 /** Even the prebuilt file is copied, because package managers do not keep its permission to execute. */
