@@ -1,5 +1,5 @@
-import { existsSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../cli/testing/ftest.ts';
@@ -49,6 +49,16 @@ describe.runIf(hasSupervisor && findProgram('redis-server') && machineImage('13'
       expect(failed(planted)).toEqual([checker]);
       expect(await replays(planted)).toBe(true);
       expect(failed(await simulate(`${line} ${config}`, seed))).toEqual([]);
+    });
+
+    test('explains why a run from another processor differs', async () => {
+      const results = await simulate(`shop ${config} --time-limit 0.1`);
+      const file = resolve(cwd, results.store, 'test.json');
+      const origin = JSON.parse(readFileSync(file, 'utf8'));
+      expect(origin.processor).toBe(process.arch);
+      writeFileSync(file, JSON.stringify({ ...origin, processor: 'riscv64', spec: { ...origin.spec, seed: 2 } }));
+      const { stdout } = await ftestHere(['replay', results.store], { cwd });
+      expect(stdout).toMatch(/^differs .*recorded on riscv64, replayed on .*replay it on riscv64/s);
     });
 
     test.runIf(hasPython)('takes its ops from a client in Python, which is simulated too', async () => {

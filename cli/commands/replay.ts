@@ -3,6 +3,7 @@ import type { GivenOptions } from '../../engine/options/table.ts';
 import { type ReplayResults, replay } from '../../engine/replay/replay.ts';
 import type { ReplayedSchedule, ReplayedSchedules } from '../../engine/replay/replay-schedules.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { processorNameOf } from '../../harness/systems/native-platform.ts';
 import { displayText, plural } from '../../history/display.ts';
 import { linesOf } from '../../reports/application/failures.ts';
 import { renderRace } from '../../reports/races/races-terminal.ts';
@@ -39,7 +40,8 @@ export async function replayCommand(run: string, { json, ...options }: GivenOpti
   return code;
 }
 
-function describe({ lines, sha256, difference, cutShort, versions, builds, code, servers }: ReplayResults): string {
+function describe(results: ReplayResults): string {
+  const { lines, sha256, difference, cutShort, versions, builds, code, servers } = results;
   const [recorded, replaying] = (['recorded', 'replaying'] as const).map((side) =>
     displayText(`ftest ${versions[side]} (build ${builds[side] ?? 'unknown'})`),
   );
@@ -47,6 +49,7 @@ function describe({ lines, sha256, difference, cutShort, versions, builds, code,
   if (difference !== null && recorded !== replaying) {
     notes.push('a seed determines the history only within one build: replay with the build that recorded the run');
   }
+  notes.push(...describeProcessors(results));
   if (code?.recorded.node !== code?.replaying.node) {
     notes.push(`recorded on Node ${code?.recorded.node}, replayed on Node ${code?.replaying.node}`);
   }
@@ -74,6 +77,18 @@ function describe({ lines, sha256, difference, cutShort, versions, builds, code,
     `  replayed  ${difference.replayed ?? '(the replay has ended)'}`,
     ...notes,
   ].join('\n');
+}
+
+function describeProcessors({ processors, difference }: ReplayResults): readonly string[] {
+  if (processors === undefined || processors.recorded === processors.replaying) return [];
+  const [recorded, replaying] = [processors.recorded, processors.replaying].map((arch) =>
+    displayText(processorNameOf(String(arch))),
+  );
+  const consequence = [
+    'native programs make other system calls on another kind of processor, so the same seed gives another run',
+    `replay it on ${recorded}, or search again here; findings of races and tests with hold do not depend on a seed`,
+  ];
+  return [`recorded on ${recorded}, replayed on ${replaying}`, ...(difference === null ? [] : consequence)];
 }
 
 const describeFiles = ({ files = 0, sha256 = '' } = {}): string =>

@@ -57,6 +57,8 @@ export interface ReplayResults {
   readonly builds: { readonly recorded: string | null; readonly replaying: string | null };
   /** The Node.js version and the files of both runs. Present only for Node.js programs. */
   readonly code?: { readonly recorded: LoadedCode; readonly replaying: LoadedCode };
+  /** The processors of both runs, as values of `process.arch`. Present only if the run has native programs. */
+  readonly processors?: { readonly recorded: string; readonly replaying: string };
   /** The files and listings that the programs used and that have changed. Absent if the run did not record them. */
   readonly changedInputs?: readonly ChangedInput[];
   /** The versions of the servers in both runs. Present only if a server reported one. */
@@ -137,7 +139,7 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const changedInputs = inputs && changedInputsOf(inputs);
   // The notices come first, because a program may no longer start.
   for (const message of describeChanges(changedInputs ?? [])) await session.emit({ type: 'notice', message });
-  const { results, comparison } = await withSupervisedSpecIfNeeded(session, spec, async (_, each) => {
+  const { results, transcript, comparison } = await withSupervisedSpecIfNeeded(session, spec, async (_, each) => {
     const journal = new Comparison(stored);
     const repeated = inspect
       ? await (await import('./inspect.ts')).performInDebugger(
@@ -147,7 +149,7 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
           session,
         )
       : await perform(each, registry, journal, session.signal);
-    return { results: repeated.results, comparison: journal };
+    return { ...repeated, comparison: journal };
   });
   const { code, servers } = results;
   session.signal.throwIfAborted();
@@ -162,6 +164,8 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
     versions: { recorded: run.versions.ftest, replaying: version },
     builds: { recorded: run.versions.build ?? null, replaying: build ?? null },
     ...(code && run.results?.code && { code: { recorded: run.results.code, replaying: code } }),
+    // The builds that did not store the processor ran native programs only on x86-64.
+    ...(transcript && { processors: { recorded: run.processor ?? 'x64', replaying: process.arch } }),
     ...(changedInputs && { changedInputs }),
     ...(servers &&
       run.results?.servers && {

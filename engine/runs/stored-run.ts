@@ -103,6 +103,7 @@ export function createStoredRun(spec: TestSpec, options: StoreOptions, { command
   const run = createRun(options.store, {
     spec: maskedSpec(spec),
     versions: { ftest: version, ...(build && { build }), node: process.versions.node },
+    processor: process.arch,
     commandLine: maskSecrets(commandLine ?? reproduceCommand(spec)),
     startedAt: new Date().toISOString(),
   });

@@ -14,6 +14,8 @@ export interface RunOrigin {
   readonly spec: TestSpec;
   /** `build` is a hash of ftest's code. It is absent in runs stored before 0.3.0. */
   readonly versions: { readonly ftest: string; readonly build?: string; readonly node: string };
+  /** The value of `process.arch`, such as `x64` or `arm64`. It is absent in runs that older builds stored. */
+  readonly processor?: string;
   /** The command line, as a user would type it. */
   readonly commandLine: string;
   /** An ISO 8601 timestamp in UTC, with milliseconds. */
