@@ -315,6 +315,14 @@ export const commandOptions = {
     commands: ['init'],
     goesTo: 'terminal',
   },
+  devcontainer: {
+    flags: '--devcontainer',
+    type: types.flag,
+    group: 'Target',
+    help: 'write only a development container, in which the simulator can run databases on macOS and Windows',
+    commands: ['init'],
+    goesTo: 'terminal',
+  },
   yes: {
     flags: '--yes',
     type: types.flag,

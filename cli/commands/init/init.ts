@@ -9,6 +9,7 @@ import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import { type ExitCode, exitCodes } from '../../exit.ts';
 import { whyUnrecognized } from './app-summary.ts';
 import { initApp } from './init-app.ts';
+import { initDevcontainer } from './init-devcontainer.ts';
 import { contentOf, describeFiles, fileNames, missingPackages, targetNames, type UserSystem } from './init-files.ts';
 import { askFor, type Flags } from './init-questions.ts';
 import { findComposeFiles, initStack } from './init-stack.ts';
@@ -21,6 +22,10 @@ const defaults = { kind: 'state-machine', command: './my-service --port=$PORT --
 /** Writes all files, or none if any of them exists. */
 export async function initCommand(options: Options<'init'>): Promise<ExitCode> {
   const project = recognizeProject('.');
+  if (options.devcontainer) {
+    process.stdout.write(initDevcontainer(project ?? blankProject('.'), options));
+    return exitCodes.valid;
+  }
   const kind = kindOf(options, project);
   const prompts = !options.yes && process.stdin.isTTY && process.stderr.isTTY;
   const streams = { input: process.stdin, output: process.stderr };
