@@ -1,6 +1,7 @@
 /**
  * `npm run bench -- checkpoints RUNS [CASE|OPTIONS…]`: makes each run from two separately made checkpoints, and compares the
- * histories, logs, system calls, and bytes sent. OPTIONS are those of `run`, as JSON. Exits with 1 after a difference.
+ * histories, logs, system calls, and bytes sent. OPTIONS are those of `run`, as JSON. With `"bootSeed": null`, each run
+ * boots instead. Exits with 1 after a difference.
  */
 import { createHash } from 'node:crypto';
 import { statfsSync } from 'node:fs';
@@ -32,7 +33,8 @@ const inMib = (bytes: number): number => Math.round(bytes / 2 ** 20);
 /** Returns a digest of each run. */
 async function runSeries(options: object, runs: number, folder: string | undefined): Promise<readonly string[]> {
   if (folder === undefined) throw new Error('this machine cannot make checkpoints');
-  const { spec, registry } = await prepareTest('test', { ...common, ...options });
+  const given = Object.entries({ ...common, ...options }).filter(([, value]) => value !== null);
+  const { spec, registry } = await prepareTest('test', Object.fromEntries(given));
   const digests: string[] = [];
   const sizes: string[] = [];
   let faults = 0;

@@ -44,11 +44,16 @@ const referenceTargets = () =>
 
 const outcomeOf = (exitCode) => ['valid', 'invalid', 'unknown'][exitCode] ?? 'failed';
 
-/** Runs a program of dev/bench/. */
-function bench(name, ...args) {
-  const { status } = run(process.execPath, [`dist/dev/bench/${name}.js`, ...args]);
+function node(...args) {
+  const { status } = run(process.execPath, args);
   return { isRight: status === 0, result: status === 0 ? 'passed' : 'failed' };
 }
+
+/** Runs a program of dev/bench/. */
+const bench = (name, ...args) => node(`dist/dev/bench/${name}.js`, ...args);
+
+/** Runs a script that imports TypeScript. */
+const script = (path) => node('--import', './dev/testing/typescript.js', path);
 
 const parts = {
   cases: {
@@ -134,6 +139,14 @@ const parts = {
       const { status } = run('npm', ['run', '--silent', 'foreign-suites']);
       return { isRight: status === 0, result: status === 0 ? 'passed' : 'failed' };
     },
+  },
+  arm64: {
+    what: "the supervisor's tests, the tutorial, and two services on an emulated arm64 machine",
+    run: () => script('dev/arm64/main.js'),
+  },
+  devcontainer: {
+    what: 'the tutorial in the container of `init --devcontainer`, on a stand-in for its image',
+    run: () => script('dev/devcontainer/main.js'),
   },
   races: {
     what: '`races` on 200 generated services that have none',
