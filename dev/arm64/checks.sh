@@ -32,11 +32,11 @@ check_probes() { vitest runtime/sim/linux/{*/*-contract,probe-coverage,call-sequ
 check_programs() { vitest runtime/sim/linux/{program,processes/virtual-machine,files/durability}.test.ts; }
 check_processor() { vitest runtime/sim/linux/arm64.test.ts; }
 check_checkpoints() { vitest runtime/sim/linux/checkpoint/checkpoint.test.ts; }
-check_holds() { vitest cli/holds.test.ts; }
 check_old_kernel() { expect 1 'cannot hide the timer register' ftest doctor; }
 check_raft() { node dist/dev/bench/hashes.js 1 3 raft | tee /tmp/output && [ "$(< /tmp/output)" = "$(< /shared/raft-hashes)" ]; }
 check_races() { enter_tutorial && expect 1 'POST /seats/' ftest races my-app --seed 1; }
 check_finding() { enter_tutorial && expect 1 '1 reproduced' ftest replay findings-of-host; }
+check_holds() { enter_tutorial && expect 1 'sold twice' ftest my-app --config hold.config.ts --seed 2 --no-report; }
 check_stored_run() { enter_tutorial && expect 1 'recorded on x86-64, replayed on arm64' ftest replay run-of-host; }
 check_go() { repeat go; }
 check_python() { repeat python; }

@@ -7,6 +7,24 @@ import { tutorialCommands } from '../testing/tutorial-commands.js';
 
 const checkout = join(import.meta.dirname, '../..');
 
+const configWithHold = `import assert from 'node:assert/strict';
+import { defineConfig, defineScenario } from 'ftest';
+import { myApp } from './ftest.config.ts';
+
+const soldOnce = defineScenario('my-rule', async ({ url, sql, hold }) => {
+  const buy = () => fetch(url('app', '/seats/1'), { method: 'POST' });
+  const insert = await hold('INSERT INTO tickets');
+  const first = buy();
+  await insert.reached;
+  await buy();
+  insert.release();
+  await first;
+  assert.equal((await sql('db', 'SELECT * FROM tickets')).length, 1, 'the seat was sold twice');
+});
+
+export default defineConfig({ targets: [myApp], workloads: [soldOnce] });
+`;
+
 function prepareTutorial(folder) {
   const ftest = (line, exitCode) => {
     const args = [join(checkout, 'dist/cli/main.js'), ...line.split(' ')];
@@ -23,6 +41,8 @@ function prepareTutorial(folder) {
     if (exitCode === 1) break;
   }
   keep('store/latest/findings', 'findings-of-host');
+  writeFileSync(join(folder, 'hold.config.ts'), configWithHold);
+  ftest('my-app --config hold.config.ts --seed 1 --no-report', 1);
   ftest('my-app --seed 1 --no-report', 0);
   keep('store/latest', 'run-of-host');
   for (const name of ['store', 'node_modules']) rmSync(join(folder, name), { recursive: true });
