@@ -5,6 +5,7 @@ import { displayList, displayText } from '../../../history/display.ts';
 import { indented, lineWidth, table } from '../../terminal/layout.ts';
 import { environmentOf } from './app-environment.ts';
 import { applicationsBelow, type Project } from './project/project.ts';
+import { storeOption } from './project-folder.ts';
 
 const namesMax = 12;
 
@@ -81,9 +82,10 @@ export const checkStep = ({ build }: Project): string =>
   `${build ? 'Build the application, and check that it' : 'Check that the application'} starts:\n${build ? `  ${build}\n` : ''}  ${asTyped('ftest init --check')}`;
 
 export function searchStep(target: string, tests: string | undefined, hasDatabase: boolean): string {
+  const words = [target, ...storeOption()].join(' ');
   if (!hasDatabase)
-    return `Next, write your rule in the scenario, and search for a violation:\n  ${asTyped(`ftest explore ${target}`)}`;
-  const races = asTyped(`ftest races ${target}`);
+    return `Next, write your rule in the scenario, and search for a violation:\n  ${asTyped(`ftest explore ${words}`)}`;
+  const races = asTyped(`ftest races ${words}`);
   return tests === undefined
     ? `Next, make the scenario send a few requests that write, and search for races:\n  ${races}`
     : `Next, search for races in the requests of your tests:\n  ${races} --test ${shellWord(tests)}`;

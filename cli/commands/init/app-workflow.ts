@@ -4,6 +4,7 @@ import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import type { Step } from './project/language.ts';
 import { Nodejs } from './project/languages/nodejs.ts';
 import type { Project } from './project/project.ts';
+import { storeFolder, storeOption } from './project-folder.ts';
 
 const yamlOf = (step: Step): string => stringify([step], { lineWidth: 0, singleQuote: true }).trimEnd();
 
@@ -18,10 +19,13 @@ export function appWorkflowOf(project: Project): string {
     '- run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0',
     ...setUp.map(yamlOf),
     ...[install, build].flatMap((run) => (run === undefined ? [] : yamlOf({ run }))),
+    ...(project.hasSupportedDatabase && project.tests === undefined
+      ? ['# Edit: once the scenario sends requests that write, run races as well as explore.']
+      : []),
     ...testStepsOf(project),
     '- uses: actions/upload-artifact@v7',
     '  if: always()',
-    '  with: { name: ftest, path: store/ }',
+    `  with: { name: ftest, path: ${storeFolder()}/ }`,
   ];
   return `name: ftest
 on: [push, pull_request]
@@ -36,7 +40,7 @@ ${steps.join('\n').replace(/^/gm, '      ')}
 /** Without tests, the job explores the scenario, because `races` has no verdict until the scenario writes something. */
 function testStepsOf({ language, tests, hasSupportedDatabase }: Project): readonly string[] {
   const test = hasSupportedDatabase ? tests : undefined;
-  const run = `${test === undefined ? 'explore' : 'races'} my-app --for 300`;
+  const run = [test === undefined ? 'explore' : 'races', 'my-app', '--for', '300', ...storeOption()].join(' ');
   if (language instanceof Nodejs) {
     const commands = [
       'vitest run faults.test.ts',

@@ -83,3 +83,20 @@ test.each([
   const workflow = await configOf({}, { packages, file: '.github/workflows/ftest.yml' });
   expect(workflow).toEqual(mentioning(`install -y ${servers}\n`, 'vitest run'));
 });
+
+test.each([
+  ['{ "exclude": ["dist"] }', '{ "exclude": ["faults.test.ts", "ftest.config.ts", "dist"] }'],
+  ['{ "include": ["**/*.ts"], "exclude": ["dist"] }', '"exclude": ["faults.test.ts", "ftest.config.ts", "dist"]'],
+  ['{ "include": ["src/**/*"], "exclude": ["dist"] }', '"exclude": ["dist"]'],
+  ['{ "compilerOptions": {} }', '{ "compilerOptions": {} }'],
+])('keeps its files out of the build of %s', async (tsconfig, expected) => {
+  const file = 'tsconfig.build.json';
+  expect(await configOf({ [file]: tsconfig }, { file })).toContain(expected);
+});
+
+test("leaves the project's own folder store alone", async () => {
+  const files = { 'store/models.js': '' };
+  expect(await configOf(files, { file: '.gitignore' })).toBe('/ftest-store/\n');
+  const workflow = await configOf(files, { file: '.github/workflows/ftest.yml' });
+  expect(workflow).toMatch(/--store ftest-store\n.*path: ftest-store\//s);
+});

@@ -8,7 +8,7 @@ import { confirm, type Streams } from './init-questions.ts';
 import { goOutput } from './project/languages/go.ts';
 import { Nodejs } from './project/languages/nodejs.ts';
 import type { Project } from './project/project.ts';
-import { ignoreInGit, write } from './project-folder.ts';
+import { excludeFromBuild, ignoreInGit, storeFolder, write } from './project-folder.ts';
 
 /** @param streams undefined if the user cannot be asked */
 export async function initApp(project: Project, check: boolean, streams: Streams | undefined): Promise<ExitCode> {
@@ -17,13 +17,15 @@ export async function initApp(project: Project, check: boolean, streams: Streams
   const names = fileNames.filter((name) => isNodejs || name !== 'faults.test.ts');
   const files = names.map((name) => [name, appFileOf(name, project)] as const);
   for (const [name, content] of files) write(name, content);
-  const ignored = language.name === 'Go' ? ignoreInGit([`/${goOutput}/`]) : [];
+  const ignored = ignoreInGit([`/${storeFolder()}/`, ...(language.name === 'Go' ? [`/${goOutput}/`] : [])]);
+  const exclusion = isNodejs ? excludeFromBuild(names.filter((name) => name.endsWith('.ts'))) : undefined;
   const parts = [
     describeApp(project),
     ...databaseWarnings(project),
     ...tlsWarnings(project),
     describeFiles(names),
-    ...ignored.map((pattern) => `Added to .gitignore: ${pattern}`),
+    ...(ignored.length > 0 ? [`Added to .gitignore: ${ignored.join(' ')}`] : []),
+    ...(exclusion === undefined ? [] : [exclusion]),
     ...(isNodejs ? missingPackages(language.manager) : ['Edit the workflow to name your copy of ftest.']),
   ];
   process.stdout.write(`${parts.join('\n\n')}\n\n`);

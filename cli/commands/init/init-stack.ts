@@ -8,7 +8,15 @@ import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import { indented, lineWidth, table } from '../../terminal/layout.ts';
 import { type Ask, interview, type Streams } from './init-questions.ts';
-import { hasLockFile, ignoreInGit, projectDependencies, refuseToReplace, write } from './project-folder.ts';
+import {
+  hasLockFile,
+  ignoreInGit,
+  projectDependencies,
+  refuseToReplace,
+  storeFolder,
+  storeOption,
+  write,
+} from './project-folder.ts';
 
 type Language = NonNullable<Options<'init'>['language']>;
 
@@ -96,16 +104,16 @@ export async function initStack(options: Options<'init'>, streams: Streams | und
       })
     : interview(streams, (ask) => questions(() => ask)));
 
-  // The project may have a client or a store of its own.
+  // The project may have a client of its own.
   const template = `client.${extensions[language]}`;
   const client = existsSync(template) ? `ftest_${template}` : template;
-  const store = existsSync('store') && !existsSync('store/latest') ? 'ftest-store' : 'store';
+  const store = storeFolder();
   refuseToReplace([client]);
   const build = language === 'go' ? `go build -o ${compiledClient} ${client}` : undefined;
   const args = [
     ...['--compose', compose, '--service', service, '--client', `./${build ? compiledClient : client}`],
     ...['--workload', workload, ...(audit === undefined ? [] : ['--audit', audit])],
-    ...['--nemesis', 'partition,kill', ...(store === 'store' ? [] : ['--store', store])],
+    ...['--nemesis', 'partition,kill', ...storeOption()],
   ]
     .map(shellWord)
     .join(' ');

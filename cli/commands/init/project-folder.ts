@@ -1,5 +1,5 @@
 /** Reads and writes the current folder for `ftest init`. */
-import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { makeFolder } from '../../../engine/runs/writable.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
@@ -21,6 +21,34 @@ export function write(name: string, content: string): void {
     // The flag guards against a file that was created since the check, and against symlinks.
     writeFileSync(name, content, { flag: 'wx', mode: content.startsWith('#!') ? 0o777 : 0o666 });
   });
+}
+
+/** Returns the folder for runs. The project may have a `store` of its own, such as a Django application. */
+export function storeFolder(): string {
+  const entries = orUndefined(() => readdirSync('store')) ?? [];
+  return entries.length === 0 || entries.includes('latest') ? 'store' : 'ftest-store';
+}
+
+/** Returns the option that selects that folder, unless it is the default. */
+export const storeOption = (): readonly string[] => (storeFolder() === 'store' ? [] : ['--store', storeFolder()]);
+
+/**
+ * Keeps files out of the project's TypeScript build, if that compiles the whole folder. They would otherwise move its output into
+ * a subfolder, or fail to compile. Returns a sentence about the change.
+ */
+export function excludeFromBuild(names: readonly string[]): string | undefined {
+  const file = ['tsconfig.build.json', 'tsconfig.json'].find((name) => existsSync(name));
+  if (file === undefined) return undefined;
+  const text = readFileSync(file, 'utf8');
+  const base = orUndefined(() => readFileSync('tsconfig.json', 'utf8')) ?? '';
+  const included = /"(?:include|files)"\s*:\s*\[([^\]]*)/.exec(text + base)?.[1];
+  if (included !== undefined && !/"(?:\.\/)?(?:\*|\.?")/.test(included)) return undefined;
+  const entries = names.map((name) => JSON.stringify(name)).join(', ');
+  const lists = [...text.matchAll(/(?<=[{,]\s*)"exclude"\s*:\s*\[(?=\s*")/g)];
+  if (lists.length !== 1) return `Add ${entries} to "exclude" in ${file}, so that your build does not compile them.`;
+  const end = lists[0]!.index + lists[0]![0].length;
+  withWriteErrors(file, () => writeFileSync(file, `${text.slice(0, end)}${entries}, ${text.slice(end)}`));
+  return `Added to "exclude" in ${file}: ${entries}`;
 }
 
 /** Appends the patterns that .gitignore lacks, and returns them. */

@@ -48,17 +48,32 @@ function inSourceOrder(mappings: readonly Mapping[]): Mapping[] {
   return kept.reverse();
 }
 
+/**
+ * Returns the lines of the output that apply decorators. They repeat the source lines of a whole class, and may have more mappings
+ * than its methods, which would then count as the moved code.
+ */
+function decoratorLinesOf(types: Untyped, ast: Untyped): ReadonlySet<number> {
+  const lines = new Set<number>();
+  types.traverseFast(ast, ({ type, callee, loc }: Untyped) => {
+    if (type !== 'CallExpression' || !/^__(?:esD|d)ecorate$/.test((callee.property ?? callee).name)) return;
+    for (let line = loc.start.line; line <= loc.end.line; line++) lines.add(line);
+  });
+  return lines;
+}
+
 /** A Babel plugin that gives each node the line of its source, at which `retainLines` then prints it. */
 export function sourceLines({ types }: Untyped, { mappings }: { mappings: string }): object {
-  const kept = inSourceOrder(decode(mappings));
-  const toSourcePosition = ({ line, column }: Mapping): object => {
-    const count = countWhile(kept, (each) => each.line < line || (each.line === line && each.column <= column));
-    return { line: kept[count - 1]?.sourceLine ?? 1, column };
-  };
   return {
-    pre: ({ ast }: Untyped) =>
+    pre({ ast }: Untyped): void {
+      const decoratorLines = decoratorLinesOf(types, ast);
+      const kept = inSourceOrder(decode(mappings).filter(({ line }) => !decoratorLines.has(line)));
+      const toSourcePosition = ({ line, column }: Mapping): object => {
+        const count = countWhile(kept, (each) => each.line < line || (each.line === line && each.column <= column));
+        return { line: kept[count - 1]?.sourceLine ?? 1, column };
+      };
       types.traverseFast(ast, (node: Untyped) => {
         node.loc &&= { ...node.loc, start: toSourcePosition(node.loc.start), end: toSourcePosition(node.loc.end) };
-      }),
+      });
+    },
   };
 }

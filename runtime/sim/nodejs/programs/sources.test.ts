@@ -61,6 +61,17 @@ describe.each([...compilers, 'no compiler'])('TypeScript with %s', (compiler) =>
     else expect(await output).toEqual(['String', 'Number', 'Object', 'Object', 'Promise', 'Function', '1 Role']);
   });
 
+  test.runIf(hasCompiler)('methods with many decorators keep their lines', async () => {
+    const method = (name) => `@mark('${name}') ${name}(@mark('a') a: number, @mark('b') b: string) { return line() }`;
+    const main = `const mark = (text) => (...args) => {}; const line = () => /main.ts:(\\d+)/.exec(new Error().stack.split('\\n')[2])[1];
+      class Routes {
+        ${['x', 'y', 'z'].map(method).join('\n')}
+      }
+      console.log(['x', 'y', 'z'].map((name) => new Routes()[name]()).join());`;
+    const files = { 'main.ts': main, ...tsconfig({ experimentalDecorators: true, emitDecoratorMetadata: true }) };
+    expect(await outputOf('ts-node main.ts', files)).toEqual(['3,4,5']);
+  });
+
   test('standard decorators', async () => {
     const main = `const log = (_, { kind, name }) => console.log(kind, name); class A { @log run() {} }`;
     const output = outputOf('tsx main.ts', { 'main.ts': main });
