@@ -10,6 +10,7 @@ import type { Cause } from '../../harness/causes/application-trace.ts';
 import { type ChangedRun, inconclusive } from '../../harness/causes/intervention.ts';
 import type { HoldPoint, RaceForm, RaceOrder } from '../../harness/races/results.ts';
 import type { Script, Statement } from '../../harness/races/trial.ts';
+import { siteNamesOf } from '../../harness/recording/site-names.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { isAboutData } from './findings.ts';
 import type { RecordedTest } from './recorded-test.ts';
@@ -35,7 +36,16 @@ const restarts = new WeakMap<RecordedTest, Promise<Run>>();
 function repetitionIn(run: Run, serial: Run, site: string | undefined, rules: DataRules): Anomaly | undefined {
   const callsOf = ({ statements }: Run): readonly Statement[] => statements.filter((each) => each.site === site);
   const repeated = callsOf(run)[callsOf(serial).length];
-  return repeated && checkRepeated(run, serial, rules, repeated.writes);
+  if (repeated === undefined) return undefined;
+  // A repetition with the same idempotency key has no row, so the further rows may all belong to other calls.
+  const effectsIn = ({ changes }: Run): number =>
+    changes.filter(
+      ({ table, after }) =>
+        repeated.writes.includes(table) && siteNamesOf({ text: `${after?.method} ${after?.path}` })[0] === site,
+    ).length;
+  // If the site does not match the rows, as after masking, they cannot be told apart.
+  const isHarmless = effectsIn(serial) > 0 && effectsIn(run) <= effectsIn(serial);
+  return isHarmless ? undefined : checkRepeated(run, serial, rules, repeated.writes);
 }
 
 export class Comparison {

@@ -106,6 +106,7 @@ test.each([
   ['/retryTwice', [{ form: 'lost-response', order: { holds: [{}, {}] } }]],
   ['/retry/order-1', []],
   ['/refund', []],
+  ['/refund/order-1', []],
 ])('races loses the response to the call of %s', async (path, expected) => {
   const workload = scenarioOf(({ post }) => post(path));
   const { findings, pairs } = await races({ target: shop(), workload, seed: 1, store, report: false });

@@ -13,7 +13,10 @@ const routes = {
   charge: async (key) => (await charge(key ? { 'Idempotency-Key': key } : {})).status,
   retry: (key) => routes.charge(key).catch(() => routes.charge(key)),
   retryTwice: () => routes.retry(crypto.randomUUID()).catch(() => routes.retry(crypto.randomUUID())),
-  refund: () => routes.charge().catch(() => fetch('https://api.example.com/refunds', { method: 'POST' })),
+  refund: (key) =>
+    (key ? routes.retry(key) : routes.charge()).catch(() =>
+      fetch('https://api.example.com/refunds', { method: 'POST' }),
+    ),
   echo: async (size) =>
     (await (await fetch('https://api.example.com/echo', { method: 'POST', body: 'é'.repeat(size) })).text()).length,
   unknown: () => fetch('https://api.example.org/'),
