@@ -172,7 +172,13 @@ function* insertedTokensOf(sql: string): Generator<InsertedToken> {
   }
 }
 
-const comparison = /\b(\w+)["`]?\s*=\s*(?:\w+\()?\$(\d+)/g;
+const comparison = /\b(\w+)["`]?\s*=\s*(?:\w+\(|binary\s+)?\$(\d+)/gi;
+
+/** A column and a string that follows a function or a prefix, as in `MD5('…')` and `_binary'…'`. `maskCredentials` misses it. */
+const wrappedString = /(\b(\w+)["`]?\s*=\s*(?:\w+\(\s*|(?:_\w+|binary)\s*|[enx]))'(?:[^']|'')*'/gi;
+
+const maskWrappedStrings = (sql: string): string =>
+  sql.replace(wrappedString, (whole, start, column) => (isCredentialName(column) ? `${start}'${secretMask}'` : whole));
 
 /** Returns the statement and its parameters, without the values for columns such as `password`. */
 export function statementText(sql: string, parameters: readonly string[] = []): string {
@@ -193,7 +199,7 @@ export function statementText(sql: string, parameters: readonly string[] = []): 
     }
   }
   const shown = parameters.map((value, i) => (secretParameters.has(i + 1) ? secretMask : value));
-  return `${masked}${sql.slice(copiedTo)}${shown.length === 0 ? '' : ` [${shown.join(', ')}]`}`;
+  return `${maskWrappedStrings(masked + sql.slice(copiedTo))}${shown.length === 0 ? '' : ` [${shown.join(', ')}]`}`;
 }
 
 const maskUnnamed = (value: string): string => (couldBeSecret(value) ? secretMask : value);

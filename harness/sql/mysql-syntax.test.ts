@@ -26,6 +26,9 @@ test.each([
   ['INSERT INTO u SET `name` = ?, `password` = ?', ['ann', 'hunter22']],
   [String.raw`UPDATE u SET name = 'ann', ${'`password`'} = 'a\' hunter22'`],
   ["INSERT INTO u (name) VALUES ('ann') ON DUPLICATE KEY UPDATE `token` = ?", ['hunter22']],
+  ["UPDATE u SET `password` = _binary'hunter22' WHERE name = 'ann'"],
+  ["SELECT 1 FROM u WHERE name = LOWER('ann') AND password = SHA2('hunter22', 256)"],
+  ["SELECT 1 FROM u WHERE name = 'ann' AND token = BINARY ?", ['hunter22']],
   ["CREATE USER ann IDENTIFIED BY 'hunter22'"],
 ])('masks the secret in %s', (sql, parameters = []) => {
   const shown = maskCredentials(statementText(inStandardNotation(sql), parameters));
