@@ -1,5 +1,6 @@
 /** Connections to PostgreSQL, for ftest's own queries. */
 import type { Client } from 'pg';
+import { isError } from '../support/any-realm.ts';
 import { packageLoader } from '../systems/peer-packages.ts';
 
 export type PostgresClient = Client;
@@ -43,4 +44,4 @@ export async function usingPostgres<Result>(
 
 /** Returns the SQLSTATE of an error that the server sent, or undefined for any other error. */
 export const sqlStateOf = (error: unknown): string | undefined =>
-  error instanceof Error && 'severity' in error && 'code' in error ? String(error.code) : undefined;
+  isError(error) && 'severity' in error && 'code' in error ? String(error.code) : undefined;

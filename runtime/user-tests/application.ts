@@ -47,10 +47,10 @@ export function decompressed(response: HttpResponse): HttpResponse {
 }
 
 export class Application {
-  readonly #system: ContainerSystem;
+  readonly #system: Pick<ContainerSystem, 'isRefusal'>;
   readonly #nodes: readonly NamedNode[];
 
-  constructor(system: ContainerSystem, nodes: readonly NamedNode[]) {
+  constructor(system: Pick<ContainerSystem, 'isRefusal'>, nodes: readonly NamedNode[]) {
     this.#system = system;
     this.#nodes = nodes;
   }

@@ -20,6 +20,7 @@ const files = {
       name: 'counter',
       roles: { app: { nodes: 1 }, store: { nodes: 1, clients: false } },
       clientPorts: [80],
+      isRefusal: ({ status }) => status === 503,
       plan: ({ role }) => ({ command: ['node', role + '.cjs'] }),
     })] });`,
 };
@@ -80,7 +81,7 @@ describe.skipIf(!hasSupervisor || findProgram('curl') === undefined)('a test com
       violation('the count is 1'),
     ],
   ] as const;
-  const essential = ['meets a network error', 'forces a lost update'];
+  const essential = ['meets a server error', 'meets a network error', 'forces a lost update'];
 
   test.each(endings.filter(([name]) => isThorough || essential.includes(name)))('%s', async (_, script, scenario) => {
     expect((await resultsOf(script)).checkers.scenario).toMatchObject(scenario);

@@ -45,9 +45,10 @@ export class CommandScenario {
   #fail: (error: unknown) => void = () => {};
 
   constructor(setting: CommandSetting) {
-    const { context, system, nodes, nowNs } = setting;
+    const { context, nodes, nowNs } = setting;
     this.#setting = setting;
-    this.#application = new Application(system, nodes);
+    // A fault can cause a server error even if the target's `isRefusal` counts that as a refusal in `races`.
+    this.#application = new Application({}, nodes);
     this.#traffic = new CommandTraffic(() => this.#phases, nowNs);
     this.#phases = new CommandPhases(context, serversOf(setting), () => this.#traffic.faultsBegan());
     this.#failure = new Promise((_, reject) => (this.#fail = reject));

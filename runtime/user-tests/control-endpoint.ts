@@ -5,10 +5,10 @@ import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { type HttpMessage, textOf } from '../../harness/races/http-messages.ts';
 import type { Hold } from '../../harness/scenarios/hold.ts';
 import type { ScenarioContext } from '../../harness/scenarios/scenario.ts';
-import { sqlStateOf } from '../../harness/sql/postgres-client.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { truncate } from '../../history/display.ts';
 import { isNetworkError, StillFailing, TestError } from '../scenarios/errors.ts';
+import { sqlErrorCauseOf } from '../scenarios/sql/drivers.ts';
 import { describeError } from '../with-timeout.ts';
 import { readMessage } from './application.ts';
 import type { CommandPhases } from './command-phases.ts';
@@ -111,7 +111,7 @@ export class ControlEndpoint {
     } catch (error) {
       end(noReply);
       if (isNetworkError(error)) throw new Refusal(503, error);
-      throw isAttempt(request) && sqlStateOf(error) !== undefined ? new Refusal(422, error) : error;
+      throw isAttempt(request) && sqlErrorCauseOf(error) !== undefined ? new Refusal(422, error) : error;
     }
   }
 

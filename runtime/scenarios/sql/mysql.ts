@@ -15,21 +15,26 @@ import {
 /** The errors whose SQLSTATE does not give their cause. */
 const causes: Readonly<Record<number, SqlErrorCause>> = {
   1052: 'rejected', // ER_NON_UNIQ_ERROR
-  1053: 'unavailable', // ER_SERVER_SHUTDOWN
   1064: 'malformed', // ER_PARSE_ERROR
   1111: 'rejected', // ER_INVALID_GROUP_FUNC_USE
   1146: 'missing-table', // ER_NO_SUCH_TABLE
   1927: 'unavailable', // ER_CONNECTION_KILLED
 };
 
+/** An object becomes JSON, as it does for PostgreSQL. mysql2 would send `[object Object]`, or turn it into assignments. */
+const parameterOf = (value: unknown): unknown =>
+  Object.prototype.toString.call(value) === '[object Object]' ? JSON.stringify(value) : value;
+
 export const mysqlDriver: SqlDriver = {
-  query: (url, sql, values, signal) => usingMysql(url, (client) => client.rowsOf(sql, values), signal),
+  query: (url, sql, values, signal) => usingMysql(url, (client) => client.rowsOf(sql, values.map(parameterOf)), signal),
   usingAudit: (url, work, signal) =>
     usingMysql(url, async (client) => work(await auditSessionOf(client)), signal, exactValues),
   causeOf(error) {
     const number = mysqlErrorNumberOf(error);
     if (number === undefined) return undefined;
     const { sqlState = '' } = error as { readonly sqlState?: string };
+    // This class covers a server's shutdown, and the lost connections of MariaDB's connector.
+    if (sqlState.startsWith('08')) return 'unavailable';
     return causes[number] ?? (/^(?:42|0A|2[1258]|3D)/.test(sqlState) ? 'rejected' : 'other');
   },
 };
@@ -55,12 +60,13 @@ async function evaluate(client: MysqlClient, query: string): Promise<Evaluation>
 
 const aggregate = /^(?:count|sum|avg|min|max|group_concat|json_arrayagg|json_objectagg)$/;
 
-/** EXPLAIN does not show aggregation, so this reads the outermost SELECT. */
+/** EXPLAIN does not show aggregation, so this reads the outermost SELECT, including the arguments of its functions. */
 export function alwaysReturnsRow(query: string): boolean {
   const outline = new SqlOutline(inStandardNotation(query));
   const { words } = outline;
   const outermost: number[] = [];
-  for (let at = 0; at < words.length; at = outline.after(at)) outermost.push(at);
+  const isSubquery = (at: number): boolean => words[at] === '(' && /^(?:select|with)$/.test(words[at + 1] ?? '');
+  for (let at = 0; at < words.length; at = isSubquery(at) ? outline.after(at) : at + 1) outermost.push(at);
   const has = (pattern: RegExp): boolean => outermost.some((at) => pattern.test(words[at]!));
   if (!has(/^select$/) || has(/^(?:group|having|union|except|intersect|over)$/)) return false;
   const isAggregated = outermost.some((at) => aggregate.test(words[at]!) && words[at + 1] === '(');

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { isThorough } from '../../../../dev/testing/cases.ts';
 import { errorWith, mentioning } from '../../../../dev/testing/error-with.ts';
 import { expectValid } from '../../../../dev/testing/verdicts.ts';
-import { races } from '../../../../index.ts';
+import { races, run } from '../../../../index.ts';
 import { folderWith } from '../testing/target.ts';
 import { hermitage } from './testing/hermitage.js';
 import { bank, canSimulate, runScenario, workloadOf } from './testing/target.ts';
@@ -20,6 +20,7 @@ describe.skipIf(!canSimulate)('MySQL', () => {
       expect(await sql('db', 'SELECT password FROM Accounts WHERE id = ?', [1])).toEqual([
         { password: "it's; a secret" },
       ]);
+      expect(await sql('db', 'SELECT ? AS text', [{ a: "'" }])).toEqual([{ text: `{"a":"'"}` }]);
       const update = hold('UPDATE Accounts SET Accounts.balance = ?');
       const first = post('/withdraw/execute');
       await update.reached;
@@ -82,6 +83,13 @@ describe.skipIf(!canSimulate)('MySQL', () => {
     ])('an audit refuses %s', async (query, reason) => {
       const audit = `${folderWith({ 'audit.sql': `-- always: a rule\n${query};` })}/audit.sql`;
       await expect(runScenario(() => {}, { audit })).rejects.toEqual(errorWith('invalid-value', 'audit.sql:2', reason));
+    });
+
+    test("a test command's attempt gets a status for a SQL error", async () => {
+      const body = '{"database": "db", "query": "INSERT INTO Accounts (id, balance) VALUES (1, 0)"}';
+      const call = `curl -s -w '%{http_code}' -H 'Ftest-Attempt: 1' -d '${body}' $FTEST_CONTROL_URL/sql`;
+      const command = `curl -s -X POST $FTEST_URL/withdraw && ${call} | grep 422`;
+      expectValid((await run({ target: bank(), test: command, runtime: 'sim', seed: 1 })).results);
     });
 
     test('an error in the schema names its line', async () => {
