@@ -13,6 +13,8 @@ test.each([
   ['INSERT INTO members VALUES ($1, NULL, $2)', ['visible', 'hidden in a new column']],
   ["INSERT INTO members SELECT 'a', $1; SELECT 'visible'", ['hidden']],
   ["INSERT INTO shifted VALUES ('b', 'hidden') RETURNING 'visible'", []],
+  ["INSERT INTO members VALUES ROW('visible', 'hid'), ROW('b', 'hid')", []],
+  [`SELECT 1 FROM t WHERE "token" IN ('hid''hid', $1, 'hid') AND name IN ($2)`, ['hid', 'visible']],
 ])('masks %s', (sql, parameters) => {
   expect(statementText(sql, parameters)).toContain('visible');
   expect(statementText(sql, parameters)).not.toContain('hid');

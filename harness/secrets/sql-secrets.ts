@@ -142,6 +142,7 @@ function* readInsert(cursor: Cursor): Generator<InsertedToken> {
   if (cursor.skip('overriding', 'system', 'user')) cursor.skip('value');
   if (cursor.skip('values', 'value')) {
     do {
+      cursor.skip('row');
       for (const [i, value] of (cursor.group() ?? []).entries()) {
         for (const token of value) yield { ...token, isSecret: secrecy[i], hasColumnList: columns !== undefined };
       }
@@ -177,14 +178,25 @@ const comparison = /\b(\w+)["`]?\s*=\s*(?:\w+\(|binary\s+)?\$(\d+)/gi;
 /** A column and a string that follows a function or a prefix, as in `MD5('…')` and `_binary'…'`. `maskCredentials` misses it. */
 const wrappedString = /(\b(\w+)["`]?\s*=\s*(?:\w+\(\s*|(?:_\w+|binary)\s*|[enx]))'(?:[^']|'')*'/gi;
 
+/** A column and the strings or parameters of its IN list. */
+const valueList = /\b(\w+)["`]?\s+(?:not\s+)?in\s*\(((?:'[^']*'|[\s,$\d])+)/gi;
+
 const maskWrappedStrings = (sql: string): string =>
-  sql.replace(wrappedString, (whole, start, column) => (isCredentialName(column) ? `${start}'${secretMask}'` : whole));
+  sql
+    .replace(wrappedString, (whole, start, column) => (isCredentialName(column) ? `${start}'${secretMask}'` : whole))
+    .replace(valueList, (whole, column) =>
+      isCredentialName(column) ? whole.replace(/(?:'[^']*')+/g, `'${secretMask}'`) : whole,
+    );
 
 /** Returns the statement and its parameters, without the values for columns such as `password`. */
 export function statementText(sql: string, parameters: readonly string[] = []): string {
   const secretParameters = new Set<number>();
   for (const [, column = '', number] of sql.matchAll(comparison)) {
     if (isCredentialName(column)) secretParameters.add(Number(number));
+  }
+  for (const [, column = '', list = ''] of sql.matchAll(valueList)) {
+    if (!isCredentialName(column)) continue;
+    for (const [, number] of list.matchAll(/\$(\d+)/g)) secretParameters.add(Number(number));
   }
   let masked = '';
   let copiedTo = 0;
