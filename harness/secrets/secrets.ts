@@ -28,7 +28,8 @@ const credentialName =
 /** Names such as `TOKEN_FILE` and `AUTH_URL` hold a setting about a credential. */
 const settingName = /_(?:file|path|dir|sock|url|uri|host|port|user|username|name|method|mode|type|ttl|timeout|header)$/;
 /** Names such as `SORT_KEY` hold a key of data. */
-const dataKeyName = /(?:sort|partition|routing|primary|foreign|cache|shard|idempotency|range|public|lock|queue|meta)_key$/;
+const dataKeyName =
+  /(?:sort|partition|routing|primary|foreign|cache|shard|idempotency|range|public|lock|queue|meta)_key$/;
 /** The values of names such as `POSTGRES_USER` are in every log, even if a password repeats them. */
 const identityName = /(?:^|_|pg)(?:user|username|db|database|host|hostname)$/;
 
