@@ -84,7 +84,7 @@ test.each([
   ['raft --junit --time-limit 2', rejection('missing-value', '--junit', 'file', '--time-limit')],
   ['raft --junit', rejection('missing-value', '--junit', 'file')],
   ['check bad.jsonl --html --quiet', rejection('missing-value', '--html', 'file', '--quiet')],
-  ['check bad.jsonl --seed 7', rejection('unknown-name', '--seed', 'explore, races or scorecard')],
+  ['check bad.jsonl --seed 7', rejection('unknown-name', '--seed', 'races, a run, explore or scorecard')],
   ['check bad.jsonl --timelimit 7', rejection('unknown-name', '--timelimit', '--timeout?')],
   ['replay a b', rejection('invalid-value', 'replay', 'one run', 2)],
   ['test', rejection('missing-value', 'target')],

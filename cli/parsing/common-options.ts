@@ -8,6 +8,7 @@ type CommonOptions<Command extends CommandName> = { readonly [Field in keyof Giv
 
 const config = 'the file with your targets (default: ftest.config.ts)';
 const workload = 'the scenario, or the ops that clients perform';
+const test = 'run this command as the scenario, in any language';
 const nemesis = 'faults: partition, packet, kill, pause, clock, all, …';
 const runtime = 'sim, process, namespace, docker, or external';
 const seed = 'the random seed, to reproduce a result';
@@ -20,6 +21,7 @@ export const commonOptions: { readonly [Command in CommandName]?: CommonOptions<
     config,
     compose: 'test a Docker Compose stack instead of a target',
     workload,
+    test,
     nemesis,
     runtime,
     nodes: 'the number of nodes',
@@ -43,6 +45,7 @@ export const commonOptions: { readonly [Command in CommandName]?: CommonOptions<
   explore: {
     config,
     workload,
+    test,
     audit: 'a file of SQL queries that must return no rows',
     forMs: 'how long to search, such as 90 or 5m',
     nemesis: 'inject only these faults (default: varied)',

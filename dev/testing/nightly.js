@@ -1,5 +1,5 @@
 /**
- * `npm run nightly -- [PART …]`: runs the checks that are too slow for CI, in about ten hours on two cores. Prints each
+ * `npm run nightly -- [PART …]`: runs the checks that are too slow for CI, in about eleven hours on two cores. Prints each
  * part's result and appends it to store/nightly.log. Exits with 1 if a part fails.
  */
 import { spawnSync } from 'node:child_process';
