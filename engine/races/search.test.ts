@@ -109,17 +109,20 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     });
   });
 
-  test('tests equal requests once, pairs none across a reset, and reaches the end of a long test', async () => {
-    const count = sized(4, 1000);
-    const { counts, findings } = await search(async (post, sql) => {
-      for (let i = 0; i < count - 2; i++) await post('/notes');
-      await post('/take-with-mutex');
-      await sql('db', 'TRUNCATE notes');
-      await post('/take');
-    });
-    expect(counts).toMatchObject({ requests: count, distinctRequests: 3, pairs: 3 });
-    expect(findings).toMatchObject([{ requestNumbers: [count, count] }]);
-  });
+  test.runIf(isThorough)(
+    'tests equal requests once, pairs none across a reset, and reaches the end of a long test',
+    async () => {
+      const count = sized(4, 1000);
+      const { counts, findings } = await search(async (post, sql) => {
+        for (let i = 0; i < count - 2; i++) await post('/notes');
+        await post('/take-with-mutex');
+        await sql('db', 'TRUNCATE notes');
+        await post('/take');
+      });
+      expect(counts).toMatchObject({ requests: count, distinctRequests: 3, pairs: 3 });
+      expect(findings).toMatchObject([{ requestNumbers: [count, count] }]);
+    },
+  );
 
   test.runIf(isThorough)('applies an audit to the serial runs too', async () => {
     const audit = join(

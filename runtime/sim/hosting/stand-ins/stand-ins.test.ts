@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../../../cli/testing/ftest.ts';
+import { isThorough } from '../../../../dev/testing/cases.ts';
 import { defineScenario, defineTarget, explore, races, run } from '../../../../index.ts';
 
 const fixture = (name) => join(import.meta.dirname, 'testing', name);
@@ -82,7 +83,7 @@ test('explore loses the reply of a stand-in', async () => {
   ).toBe(false);
 });
 
-test.skipIf(!existsSync('/usr/lib/postgresql')).each([
+test.runIf(isThorough && existsSync('/usr/lib/postgresql')).each([
   ['', ['state', 'crash']],
   ['yes', []],
 ])('races counts calls as effects, with FIXED=%s', async (FIXED, kinds) => {
