@@ -12,7 +12,10 @@
 #define IF_SET(bits, if_true, if_false) BPF_JUMP(BPF_JMP | BPF_JSET, bits, if_true, if_false)
 #define DECIDE(action) BPF_STMT(BPF_RET, action)
 
-static struct sock_filter rules[512], *end = rules;
+static struct sock_filter rules[1024], *end = rules;
+
+/* The action of each call that no rule on arguments matches. It is 0 until a list names the call. */
+static uint32_t actions[LAST_CALL + 1];
 
 /* The targets of the jumps in `argument_rules`. BPF jumps only forward. */
 enum label { NEXT, CHECK_NUMBER, CHECK_EPOLL, CHECK_MMAP, CHECK_FCNTL, TRACE_CALL, ALLOW_CALL, CHECK_LISTS };
@@ -74,7 +77,7 @@ static uint8_t distance_to(enum label label, size_t jump) {
   return distance;
 }
 
-/* Adds `argument_rules` with distances in place of its labels. It leaves the call's number loaded for `filter_calls`. */
+/* Adds `argument_rules` with distances in place of its labels. It leaves the call's number loaded for `search_ranges`. */
 void filter_by_arguments(void) {
   for (size_t i = 0; i < COUNT(argument_rules); i++) {
     struct sock_filter line = argument_rules[i];
@@ -85,10 +88,11 @@ void filter_by_arguments(void) {
   }
 }
 
-/* Decides on a list of calls. A match skips to the decision, and the last mismatch skips over it. */
+/* Decides on those calls of a list that no earlier list has named. */
 void filter_calls(const int *numbers, size_t count, uint32_t action) {
-  for (size_t i = 0; i < count; i++) *end++ = (struct sock_filter)IF_EQUAL(numbers[i], count - 1 - i, i == count - 1);
-  *end++ = (struct sock_filter)DECIDE(action);
+  for (size_t i = 0; i < count; i++) {
+    if (numbers[i] <= LAST_CALL && actions[numbers[i]] == 0) actions[numbers[i]] = action;
+  }
 }
 
 void filter_special_case(const struct special_case *special) {
@@ -103,9 +107,31 @@ void filter_special_case(const struct special_case *special) {
   end = mempcpy(end, check_argument, sizeof check_argument);
 }
 
+/*
+ * Adds a binary search among ranges of calls with one action each, given by their first numbers. The kernel evaluates a new
+ * filter for every number, so a linear search would take much of the time of restoring a process.
+ */
+static void search_ranges(const int *starts, size_t count) {
+  if (count == 1) {
+    *end++ = (struct sock_filter)DECIDE(actions[starts[0]]);
+    return;
+  }
+  size_t lower_count = count / 2, lower_length = 2 * lower_count - 1;
+  if (lower_length > UINT8_MAX) fail("assemble a filter with so many ranges");
+  *end++ = (struct sock_filter)IF_GREATER(starts[lower_count] - 1, lower_length, 0);
+  search_ranges(starts, lower_count);
+  search_ranges(starts + lower_count, count - lower_count);
+}
+
 /* A call that no rule has matched stops. */
 void activate_filter(void) {
-  *end++ = (struct sock_filter)DECIDE(SECCOMP_RET_TRACE);
+  int starts[COUNT(actions)] = {0};
+  size_t count = 0;
+  for (int number = 0; number <= LAST_CALL; number++) {
+    if (actions[number] == 0) actions[number] = SECCOMP_RET_TRACE;
+    if (number == 0 || actions[number] != actions[number - 1]) starts[count++] = number;
+  }
+  search_ranges(starts, count);
   struct sock_fprog program = {end - rules, rules};
   check(prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), "restrict a process");
   check(syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, &program), "install a filter");
