@@ -66,6 +66,12 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
     });
   });
 
+  test('keeps the numbers and the order of files in random trees', async () => {
+    const command = withStates('trees');
+    const restored = await withImageFolder((imageFolder) => branch(command, { imageFolder }));
+    expect(restored).toEqual(await branch(command));
+  });
+
   test('at the end of a long chain takes three attempts and three images', async () => {
     const [command, names] = [withStates('files'), [...'abcdefgh']];
     await withImageFolder(async (imageFolder) => {

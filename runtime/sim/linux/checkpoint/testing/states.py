@@ -7,6 +7,7 @@ import fcntl
 import json
 import mmap
 import os
+import random
 import resource
 import select
 import signal
@@ -14,6 +15,7 @@ import socket
 import sys
 import threading
 import time
+import zlib
 
 libc = ctypes.CDLL(None, use_errno=True)
 
@@ -57,6 +59,41 @@ def files():
     listing = [(name, tuple(os.lstat(f'tree/{name}'))) for name in os.listdir('tree')]
     reads = os.read(deleted, 2), os.read(shares_offset, 2), os.fstat(deleted).st_nlink
     yield listing, reads, os.lseek(sparse, 0, os.SEEK_DATA), os.fstat(create('new')).st_ino, os.listdir('/dev')
+
+
+def trees():
+    """Random trees, of which a restore can create some parts in place, and must stage the others."""
+    choices, kept = random.Random(1), []
+    for tree in range(40):
+        os.mkdir(f'tree{tree}')
+        folders, names = [f'tree{tree}'], []
+        for step in range(12):
+            path = f'{choices.choice(folders)}/{choices.randrange(100)}-{step}'
+            action = choices.choice(['folder', 'file', 'file', 'pipe'] + ['rename', 'link', 'open'] * bool(names and tree % 2))
+            if action == 'folder':
+                os.mkdir(path, choices.choice([0o700, 0o2777]))
+                folders.append(path)
+            elif action == 'file':
+                os.close(create(path, choices.randbytes(choices.choice([0, 5, 8192]))))
+                os.chmod(path, choices.choice([0o600, 0o666]))
+                names.append(path)
+            elif action == 'pipe':
+                os.mkfifo(path)
+            elif action == 'rename':
+                os.rename(names.pop(0), path)
+                names.append(path)
+            else:
+                os.link(choices.choice(names), path)
+            if action == 'open':
+                kept.append(os.open(path, os.O_RDONLY))
+                os.unlink(path)
+    yield
+
+    def listing(folder):
+        for entry in os.scandir(folder):
+            content = zlib.crc32(open(entry, 'rb').read()) if entry.is_file() else None
+            yield entry.name, tuple(entry.stat()), list(listing(entry)) if entry.is_dir() else content
+    yield [list(listing(f'tree{tree}')) for tree in range(40)], [tuple(os.fstat(fd)) for fd in kept]
 
 
 def locks():

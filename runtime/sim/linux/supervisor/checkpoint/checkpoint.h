@@ -66,7 +66,7 @@ uint64_t round_up_to_page(uint64_t bytes);
 bool is_zero_page(const char *page);
 void store_pages(struct content *content, int fd, uint64_t start, uint64_t end, uint64_t position, bool keeps_zeros);
 struct content store_file(int fd);
-void write_content(int fd, struct content content);
+off_t write_content(int fd, struct content content);
 
 /* image-pages.c */
 extern bool maps_image;

@@ -1,5 +1,6 @@
 /* The file of an image: a header, then blobs in any order, then the extents and the records that `transfer` has written. */
 #include "checkpoint.h"
+#include <sys/sendfile.h>
 
 enum { IMAGE_BYTES_MAX = 1 << 30, CHUNK_BYTES = 1 << 20 };
 
@@ -165,10 +166,17 @@ struct content store_file(int fd) {
   return content;
 }
 
-/* The file may end up longer than it was, because it gets whole pages. */
-void write_content(int fd, struct content content) {
+/*
+ * Fills a new file, and returns its size. It may end up longer than it was, because it gets whole pages. sendfile is faster than
+ * writing from `mapped_image`, whose pages would first have to be mapped.
+ */
+off_t write_content(int fd, struct content content) {
+  off_t size = 0;
   FOR_EACH_EXTENT(extent, content) {
-    size_t count = CHECKED(pwrite(fd, bytes_of(extent->pages), extent->pages.length, extent->position));
+    if ((off_t)extent->position != size) CHECKED(lseek(fd, extent->position, SEEK_SET));
+    size_t count = CHECKED(sendfile(fd, image, &(off_t){extent->pages.offset}, extent->pages.length));
     if (count != extent->pages.length) refuse_state("a file, because the memory is full");
+    size = extent->position + count;
   }
+  return size;
 }

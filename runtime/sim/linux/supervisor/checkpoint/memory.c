@@ -180,7 +180,14 @@ static void script_content(const struct mapping *mapping, int protection) {
   }
 }
 
-static void script_mapping(const struct mapping *mapping) {
+/* Returns the extent that has all pages of a mapping, if they may be mapped. Most libraries have two such mappings. */
+static const struct extent *only_extent_of(const struct mapping *mapping) {
+  if (mapping->content.count != 1 || !may_map_image(mapping)) return NULL;
+  const struct extent *extent = &extents[mapping->content.first];
+  return extent->pages.length == mapping->end - mapping->start ? extent : NULL;
+}
+
+static void script_source_and_content(const struct mapping *mapping) {
   uint64_t start = mapping->start, length = mapping->end - start;
   int protection = mapping->protection | (mapping->content.count > 0 ? PROT_READ | PROT_WRITE : 0);
   switch (mapping->kind) {
@@ -200,6 +207,13 @@ static void script_mapping(const struct mapping *mapping) {
   }
   script_content(mapping, protection);
   if (protection != mapping->protection) SCRIPT(SYS_mprotect, start, length, mapping->protection);
+}
+
+static void script_mapping(const struct mapping *mapping) {
+  uint64_t start = mapping->start, length = mapping->end - start;
+  const struct extent *whole = only_extent_of(mapping);
+  if (whole != NULL) SCRIPT(SYS_mmap, start, length, mapping->protection, mapping->flags, image, whole->pages.offset);
+  else script_source_and_content(mapping);
   if (mapping->is_not_forked) SCRIPT(SYS_madvise, start, length, MADV_DONTFORK);
   if (mapping->is_wiped_on_fork) SCRIPT(SYS_madvise, start, length, MADV_WIPEONFORK);
 }

@@ -1,13 +1,16 @@
 /*
  * The machine's own files. Programs see inode numbers and the order of a folder's entries, and tmpfs assigns both in
- * sequence. A restore therefore creates the files in a staging folder in the order of their numbers, and then moves them in
- * the order of their entries.
+ * sequence. A restore therefore creates the files in the order of their numbers. If that would give a folder's entries another
+ * order, it creates them in a staging folder, and then moves them in the order of their entries.
  */
 #include "checkpoint.h"
 #include <sys/mount.h>
 #include <sys/xattr.h>
 
 #define STAGING_FOLDER "/dev"
+
+/* Higher than every inode number. */
+#define STAGED ((ino_t)-1)
 
 struct inode {
   ino_t number;
@@ -16,6 +19,8 @@ struct inode {
   struct timespec times[2];
   struct blob link_target;
   struct content content;
+  /* The path of its only entry, if it can be created there. Otherwise the length is 0. */
+  struct blob place;
   /* The number of its entries that are still to be made. */
   int links;
   /* Whether it is open under a name that has been deleted. It then keeps its staging name until it has been opened. */
@@ -24,6 +29,7 @@ struct inode {
 /* Indexed by number. The mode of an unused number is 0. */
 TRANSIENT static LIST(struct inode) inodes;
 
+/* The entries of the files that are staged. */
 struct entry {
   ino_t inode;
   struct blob path;
@@ -119,45 +125,81 @@ static bool lists_newest_first(void) {
   return names[0]->d_ino > names[count - 1]->d_ino;
 }
 
-static void save_folder(const char *folder, bool is_newest_first) {
+/* Whether a file's inode and its only entry can be made by one call. A socket's path could be too long for that. */
+static bool is_made_with_entry(const struct stat *status) {
+  return S_ISDIR(status->st_mode) || (status->st_nlink == 1 && !S_ISSOCK(status->st_mode));
+}
+
+/*
+ * An entry is created in place if its folder and all earlier entries are, and if they have lower numbers. `previous` is the
+ * number of the folder, or STAGED.
+ */
+static void save_folder(const char *folder, ino_t previous, bool is_newest_first) {
   struct dirent **names;
   int count = CHECKED(scandirat(bare_root, folder, &names, is_real_entry, NULL));
   for (int i = 0; i < count; i++) {
     const char *path = format_text("%s/%s", folder, names[is_newest_first ? count - 1 - i : i]->d_name);
     struct stat status;
     CHECKED(fstatat(bare_root, path, &status, AT_SYMLINK_NOFOLLOW));
-    save_inode(path, &status)->links++;
-    *APPEND(entries) = (struct entry){status.st_ino, store_text(path)};
-    if (S_ISDIR(status.st_mode)) save_folder(path, is_newest_first);
+    struct inode *inode = save_inode(path, &status);
+    // Every new supervisor has this entry.
+    if (strcmp(path, "." WHITEOUT) == 0) continue;
+    previous = status.st_ino > previous && is_made_with_entry(&status) ? status.st_ino : STAGED;
+    if (previous == STAGED) {
+      inode->links++;
+      *APPEND(entries) = (struct entry){status.st_ino, store_text(path)};
+    } else {
+      inode->place = store_text(path);
+    }
+    if (S_ISDIR(status.st_mode)) save_folder(path, previous, is_newest_first);
   }
 }
 
 void save_tree(void) {
   // The overlay would give it another inode number when it is mounted again.
   if (has_copied_real_file) refuse_state("a changed file of the project");
-  save_folder(".", lists_newest_first());
+  save_folder(".", 0, lists_newest_first());
   for (ino_t next = skip_inode(); inodes.count < next;) (void)APPEND(inodes);
 }
 
-static void create_file(const struct inode *inode, int staging, const char *name) {
-  int fd = CHECKED(openat(staging, name, O_CREAT | O_WRONLY, inode->mode));
-  write_content(fd, inode->content);
-  CHECKED(ftruncate(fd, inode->size));
+/* Returns the path at which a restore creates an inode, relative to the root folder. */
+static const char *first_path_of(const struct inode *inode) {
+  return inode->place.length > 0 ? bytes_of(inode->place) : staging_path_of(inode->number) + strlen("/");
+}
+
+/* Returns whether the new inode's mode is already right. The umask and the folder may have changed it. */
+static bool check_new_inode(const struct inode *inode, int folder, const char *path) {
+  struct stat status;
+  CHECKED(fstatat(folder, path, &status, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH));
+  if (status.st_ino != inode->number) refuse_state("the inode numbers of files");
+  return status.st_mode == inode->mode;
+}
+
+/* A database has thousands of files, so this resolves the path only once. */
+static void create_file(const struct inode *inode, const char *path) {
+  int fd = CHECKED(openat(bare_root, path, O_CREAT | O_WRONLY, inode->mode));
+  if (write_content(fd, inode->content) != inode->size) CHECKED(ftruncate(fd, inode->size));
+  if (!check_new_inode(inode, fd, "")) CHECKED(fchmod(fd, inode->mode));
+  CHECKED(futimens(fd, inode->times));
   close(fd);
 }
 
+static void create_other_inode(const struct inode *inode, const char *path, int staging) {
+  if (S_ISDIR(inode->mode)) CHECKED(mkdirat(bare_root, path, inode->mode));
+  else if (S_ISLNK(inode->mode)) CHECKED(symlinkat(bytes_of(inode->link_target), bare_root, path));
+  else if (S_ISSOCK(inode->mode)) CHECKED(create_socket_file(inode->number, staging, staging_name_of(inode->number)));
+  else CHECKED(mknodat(bare_root, path, inode->mode, 0));
+  if (!check_new_inode(inode, bare_root, path)) CHECKED(fchmodat(bare_root, path, inode->mode, 0));
+  CHECKED(utimensat(bare_root, path, inode->times, AT_SYMLINK_NOFOLLOW));
+}
+
 static void create_inode(const struct inode *inode, int staging) {
-  const char *name = staging_name_of(inode->number);
-  struct stat status;
-  if (S_ISREG(inode->mode)) create_file(inode, staging, name);
-  else if (S_ISDIR(inode->mode)) CHECKED(mkdirat(staging, name, inode->mode));
-  else if (S_ISLNK(inode->mode)) CHECKED(symlinkat(bytes_of(inode->link_target), staging, name));
-  else if (S_ISSOCK(inode->mode)) CHECKED(create_socket_file(inode->number, staging, name));
-  else CHECKED(mknodat(staging, name, inode->mode, 0));
-  CHECKED(fstatat(staging, name, &status, AT_SYMLINK_NOFOLLOW));
-  if (status.st_ino != inode->number) refuse_state("the inode numbers of files");
-  if (status.st_mode != inode->mode) CHECKED(fchmodat(staging, name, inode->mode, 0));
-  CHECKED(utimensat(staging, name, inode->times, AT_SYMLINK_NOFOLLOW));
+  const char *path = first_path_of(inode);
+  if (S_ISREG(inode->mode)) create_file(inode, path);
+  else create_other_inode(inode, path, staging);
+  if (inode->stays_staged && inode->place.length > 0) {
+    CHECKED(linkat(bare_root, path, bare_root, staging_path_of(inode->number) + strlen("/"), 0));
+  }
 }
 
 static void create_entry(const struct entry *entry) {
@@ -179,10 +221,6 @@ static ino_t last_inode_below(const char *folder) {
   return last;
 }
 
-static void link_whiteout(const char *path) {
-  if (strcmp(path, "." WHITEOUT) != 0) CHECKED(linkat(bare_root, "." WHITEOUT, bare_root, path, 0));
-}
-
 static void create_tree(void) {
   ino_t first = last_inode_below(".") + 1;
   int staging = CHECKED(open(STAGING_FOLDER, O_PATH));
@@ -191,11 +229,12 @@ static void create_tree(void) {
     else create_inode(&inodes.items[number], staging);
   }
   FOR_EACH(each, attributes) {
-    CHECKED(setxattr(staging_path_of(each->inode), bytes_of(each->name), bytes_of(each->value), each->value.length, 0));
+    const char *path = format_text("/%s", first_path_of(&inodes.items[each->inode]));
+    CHECKED(setxattr(path, bytes_of(each->name), bytes_of(each->value), each->value.length, 0));
   }
   FOR_EACH(entry, entries) {
     if (entry->inode >= first) create_entry(entry);
-    else if (S_ISCHR(inodes.items[entry->inode].mode)) link_whiteout(bytes_of(entry->path));
+    else if (S_ISCHR(inodes.items[entry->inode].mode)) CHECKED(linkat(bare_root, "." WHITEOUT, bare_root, bytes_of(entry->path), 0));
   }
   close(staging);
 }
