@@ -21,7 +21,10 @@ export async function withOptimizer<Result>(flags: Flags, work: () => Promise<Re
   return work().finally(() => setFlags(names, defaults));
 }
 
-/** Postpones optimization until `optimizeAsUsual`, for code that is evaluated again in each run. */
+/**
+ * Postpones optimization until `optimizeAsUsual`, for a simulation of programs. Their code is evaluated again in each run, and
+ * most of the simulator's functions run too rarely to repay it.
+ */
 export function optimizeLater(): void {
   setFlags(['interrupt-budget'], { 'interrupt-budget': 2_000_000 });
 }

@@ -3,7 +3,7 @@
 import { Writable } from 'node:stream';
 import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Execution, Journal, Session } from '../../../harness/run/interfaces.ts';
-import { optimizeAsUsual } from '../../../harness/support/optimizer.ts';
+import { optimizeAsUsual, optimizeLater } from '../../../harness/support/optimizer.ts';
 import { LineSplitter } from '../../host/wire.ts';
 import { BootAgain } from '../linux/checkpoint/shared-boot.ts';
 import { type Kernels, kernelsOf } from '../linux/kernel.ts';
@@ -37,6 +37,7 @@ export function simulate<Result>(
 ): Promise<Result> {
   const result = previousSimulation.then(async () => {
     install();
+    optimizeLater();
     const world = new World(seed, { progressed, afterEvent: unlistTimeouts, afterBatch, issuing });
     const undos = [isolateGlobals(), observeResources(), saveSharedObjects(), optimizeAsUsual];
     try {

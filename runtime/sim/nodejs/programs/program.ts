@@ -2,10 +2,8 @@
 
 import { constants } from 'node:os';
 import { inspect } from 'node:util';
-import { optimizeLater } from '../../../../harness/support/optimizer.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { Incarnation, type Machine } from '../../machine/incarnation.ts';
-import { runAs } from '../../machine/running.ts';
 import { withoutSimulatorFrames } from '../../machine/stack-traces.ts';
 import type { Streams } from '../../machine/streams.ts';
 import { hasActiveTimer } from '../private/timers.ts';
@@ -55,7 +53,6 @@ export class Program extends Incarnation {
 
   constructor(machine: Machine, launch: Launch) {
     super(machine);
-    runAs(undefined, optimizeLater);
     this.launch = launch;
     this.cwd = launch.cwd;
     this.onError = (error, promise) => this.#handleError(error, promise);
