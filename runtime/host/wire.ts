@@ -7,6 +7,10 @@ import type { Strobe } from '../strobe.ts';
 import type { NodeClock } from './clock.ts';
 import type { DiskFault } from './disk-faults.ts';
 
+/** The maximum length of a message, in characters. Longer messages are invalid, whereas long log lines are split. */
+export const messageLengthMax = 64 * 1024 * 1024;
+export const logLineLengthMax = 1024 * 1024;
+
 /** The harness's address, which only ftest's hosted nodes use. It never collides with a node id. */
 export const harnessId = 'ftest';
 

@@ -1,14 +1,10 @@
 /** One incarnation of a node as an OS process, with its own process group and piped standard streams. */
 
 import { execa, type Result } from 'execa';
-import { LineWriter, readLines } from '../host/wire.ts';
+import { LineWriter, logLineLengthMax, messageLengthMax, readLines } from '../host/wire.ts';
 
 /** A program and its arguments. */
 export type Command = readonly [program: string, ...args: string[]];
-
-/** The maximum length of a message, in characters. Longer messages are invalid, whereas long log lines are split. */
-export const messageLengthMax = 64 * 1024 * 1024;
-export const logLineLengthMax = 1024 * 1024;
 
 /** A process's working folder and environment. Both are inherited by default. */
 export interface SpawnOptions {

@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
 import { gunzip, gzip } from 'node:zlib';
-import { execa } from 'execa';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Announce } from '../../harness/run/interfaces.ts';
 import { maskSecrets, registerCommand } from '../../harness/secrets/secrets.ts';
@@ -111,6 +110,8 @@ const executeHere: Execute = async ([program = '', ...args], env) => {
     stdin: 'ignore',
     timeout: initializeTimeoutMs,
   } as const;
+  // Simulator threads import this module too, and execa takes a tenth of a second to load.
+  const { execa } = await import('execa');
   const { failed, exitCode, all, shortMessage } = await execa(program, args, options);
   if (!failed) return;
   throw commandFailed(

@@ -8,8 +8,8 @@ import { errorCode } from '../../node-contract/services/errors.ts';
 import { RealNode } from '../cluster/real-nodes.ts';
 import type { DiskFault } from '../disk/faulty-disk.ts';
 import type { ClockChange } from '../host/clock.ts';
-import { harnessId, type InitBody, initClientId, parseMessage } from '../host/wire.ts';
-import { type Command, type Ended, messageLengthMax } from '../os/node-process.ts';
+import { harnessId, type InitBody, initClientId, messageLengthMax, parseMessage } from '../host/wire.ts';
+import type { Command, Ended } from '../os/node-process.ts';
 import type { MachineNode, NodeMachine, RunningProcess } from './platform.ts';
 import { parseProgramMessage, withId } from './program-messages.ts';
 

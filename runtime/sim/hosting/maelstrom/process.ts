@@ -1,7 +1,7 @@
 /** One incarnation of a Maelstrom node or of a client command as a simulated program, with pipes to the harness. */
 import { constants } from 'node:os';
-import { LineSplitter } from '../../../host/wire.ts';
-import { type Ended, logLineLengthMax, messageLengthMax, type NodeProcessEvents } from '../../../os/node-process.ts';
+import { LineSplitter, logLineLengthMax, messageLengthMax } from '../../../host/wire.ts';
+import type { Ended, NodeProcessEvents } from '../../../os/node-process.ts';
 import type { RunningProcess } from '../../../stdio-cluster/platform.ts';
 import type { NativeProgram } from '../../linux/program.ts';
 import type { Incarnation, Machine } from '../../machine/incarnation.ts';
