@@ -8,7 +8,7 @@ import { delaysPastHeal } from '../../explore/search/site-schedules.ts';
 import type { Violation } from '../../explore/search/violation.ts';
 import { violationOf } from '../../explore/search/violation.ts';
 import type { RecordedSchedule } from '../../explore/shrink/recorded-schedule.ts';
-import { type Shrinker, shrink, withSourceLines } from '../../explore/shrink/shrink.ts';
+import { type FindingToShrink, type Shrinker, shrink, withSourceLines } from '../../explore/shrink/shrink.ts';
 import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
 import { isNodeFailure } from '../../harness/diagnostics/failures.ts';
 import { reproduceCommand } from '../../harness/results/results.ts';
@@ -42,6 +42,15 @@ export const startWorkers = (width: number, localRegistry?: Registry): Workers =
       }
     : { ...startLocalPool((request: WorkerRequest) => answer(request, localRegistry)), width: 1 };
 
+/**
+ * Starts workers for simulated programs, whose runs each get a thread from the simulator. The jobs only wait and check, so they
+ * stay in this thread. A short command then loads ftest only half as often.
+ */
+export const startProgramWorkers = (width: number, registry: Registry): Workers => ({
+  ...startLocalPool((request: WorkerRequest, signal) => answer(request, registry, signal), width),
+  width,
+});
+
 /** A finding after shrinking, and the run in which it is stored. */
 export interface ShrunkFinding {
   readonly small: ShrunkRun;
@@ -62,7 +71,7 @@ export interface ShrunkRun extends Finding {
 
 /** Shrinks a finding for at most `forMs`. Finding its source lines may take as long again. */
 export async function shrinkFinding(
-  finding: Finding,
+  finding: FindingToShrink,
   workers: Workers,
   registry: Registry,
   forMs: number,

@@ -3,6 +3,7 @@
 import { availableParallelism } from 'node:os';
 import { realViolationOf } from '../../explore/search/real-job.ts';
 import { violationOf } from '../../explore/search/violation.ts';
+import { type RecordedSchedule, ScheduleRecorder } from '../../explore/shrink/recorded-schedule.ts';
 import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { Results } from '../../harness/results/results.ts';
@@ -22,7 +23,13 @@ import { withSupervisedSpecIfNeeded } from '../simulator/move-to-supervisor.ts';
 import { openRun, type StoredRunInput, withGivenCommand } from '../spec/parts.ts';
 import { realShrinkMs, shrinkRealRun } from './real-finding.ts';
 import { RealRuns } from './real-runs.ts';
-import { type ShrunkFinding, shrinkFinding, startWorkers, storeFinding } from './shrink-finding.ts';
+import {
+  type ShrunkFinding,
+  shrinkFinding,
+  startProgramWorkers,
+  startWorkers,
+  storeFinding,
+} from './shrink-finding.ts';
 
 /** The options of `ftest shrink`. */
 export interface ShrinkOptions<State, Config, B extends Body, D extends Description>
@@ -83,8 +90,12 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
     return { shrunk: shrunk.stored.outcome!.results, schedule: shrunk.stored.schedule, hitRate: shrunk.small.hitRate! };
   }
   const shrinkSimulated = async (_: Session, each: TestSpec): Promise<ShrunkFinding> => {
-    const finding = { spec: each, violation, cost: options.checkpoints ? run.results?.cost : undefined };
-    const workers = startWorkers(availableParallelism(), isLocal ? registry : undefined);
+    const cost = options.checkpoints ? run.results?.cost : undefined;
+    const finding = { spec: each, violation, cost, recorded: await storedScheduleOf(run, each) };
+    const workers =
+      each.simulator === undefined || isLocal
+        ? startWorkers(availableParallelism(), isLocal ? registry : undefined)
+        : startProgramWorkers(availableParallelism(), registry);
     const small = await shrinkFinding(finding, workers, registry, options.forMs, session.signal).finally(() =>
       workers.close(),
     );
@@ -100,6 +111,14 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
   }
   session.emit({ type: 'shrunk', shrunk: { small, stored } });
   return { shrunk: stored.outcome?.results ?? null, schedule: stored.schedule };
+}
+
+/** Returns undefined for state machines, whose runs are cheap to repeat, and whose steps are not in the history. */
+async function storedScheduleOf({ historyPath }: RecordedRun, spec: TestSpec): Promise<RecordedSchedule | undefined> {
+  if (spec.simulator === undefined) return undefined;
+  const recorder = new ScheduleRecorder(spec);
+  for (const op of (await readHistory(historyPath)).ops()) recorder.record(op);
+  return recorder.schedule();
 }
 
 function checkShrinkable(path: string, { spec, results }: RecordedRun): void {

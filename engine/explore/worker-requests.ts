@@ -29,15 +29,29 @@ async function runRecordedJob(job: Job, perform: Perform, registry: Registry): P
   return report.findings.length === 0 ? report : { ...report, recorded: recorder?.schedule() };
 }
 
-export async function answer(request: WorkerRequest, registry: Registry): Promise<JobReport | RecordedSchedule> {
-  if ('job' in request) {
-    const { job } = request;
-    const perform: Perform = async (spec, journal) => (await performUnwatched(spec, registry, journal)).results;
-    const isShrinkingPrograms = job.wanted !== undefined && job.spec.simulator !== undefined;
-    return (isShrinkingPrograms ? runRecordedJob : runJob)(job, perform, registry);
-  }
-  const recorder = new ScheduleRecorder(request.record);
+/** Aborting `signal` interrupts the current run. The answer would then describe another run, so it rejects. */
+export async function answer(
+  request: WorkerRequest,
+  registry: Registry,
+  signal?: AbortSignal,
+): Promise<JobReport | RecordedSchedule> {
+  const perform: Perform = async (spec, journal) => {
+    signal?.throwIfAborted();
+    return (await performUnwatched(spec, registry, journal, signal)).results;
+  };
+  const reply = await ('job' in request ? reportOn(request.job, perform, registry) : record(request.record, perform));
+  signal?.throwIfAborted();
+  return reply;
+}
+
+function reportOn(job: Job, perform: Perform, registry: Registry): Promise<JobReport> {
+  const isShrinkingPrograms = job.wanted !== undefined && job.spec.simulator !== undefined;
+  return (isShrinkingPrograms ? runRecordedJob : runJob)(job, perform, registry);
+}
+
+async function record(spec: TestSpec, perform: Perform): Promise<RecordedSchedule> {
+  const recorder = new ScheduleRecorder(spec);
   // If a node throws, the schedule up to that point is still useful.
-  await performUnwatched(request.record, registry, recorder).catch(() => {});
+  await perform(spec, recorder).catch(() => {});
   return recorder.schedule();
 }

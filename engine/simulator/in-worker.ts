@@ -29,6 +29,9 @@ const idleMsMax = isMainThread ? 10_000 : 60_000;
 /** The idle workers, each with the conditions under which it can be used again. */
 const idle = new Map<Simulator, { readonly key: string; readonly expiry: NodeJS.Timeout }>();
 
+/** The workers that have a run, with the same conditions. */
+const busy = new Map<Simulator, string>();
+
 /**
  * A worker loads its config file once, which may read the worker's copy of the environment. It must enable coverage
  * before it compiles any of the program.
@@ -49,7 +52,11 @@ function acquireSimulator(key: string): Simulator {
 }
 
 function releaseSimulator(simulator: Simulator, key: string): void {
-  const expiry = setTimeout(() => idle.delete(simulator) && void simulator.worker.terminate(), idleMsMax).unref();
+  const expiry = setTimeout(() => {
+    // The next jobs of a command may wait for a slow run on another worker.
+    if ([...busy.values()].includes(key)) expiry.refresh();
+    else if (idle.delete(simulator)) void simulator.worker.terminate();
+  }, idleMsMax).unref();
   simulator.worker.unref();
   idle.set(simulator, { key, expiry });
 }
@@ -64,10 +71,13 @@ function startSimulator(): Simulator {
 export async function executeInWorker(session: Session): Promise<Execution> {
   const key = reuseKeyOf(session);
   const simulator = acquireSimulator(key);
-  const finalReply = await lastReplyOf(simulator, session).catch(async (error: unknown) => {
-    await simulator.worker.terminate();
-    throw error;
-  });
+  busy.set(simulator, key);
+  const finalReply = await lastReplyOf(simulator, session)
+    .catch(async (error: unknown) => {
+      await simulator.worker.terminate();
+      throw error;
+    })
+    .finally(() => busy.delete(simulator));
   releaseSimulator(simulator, key);
   if (finalReply.error !== undefined) throw unpackError(finalReply.error);
   return finalReply.execution as Execution;

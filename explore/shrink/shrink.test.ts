@@ -103,6 +103,28 @@ test('keeps the release under test, even if the violation does not need it', asy
   expect(small.spec.options).toEqual({ 'program-dir': '/release' });
 });
 
+test('does not repeat a run of programs if a burst of its stored ops has the violation', async () => {
+  const ops = Array.from({ length: 500 }, (_, i) => `at ${i / 100} s client ${i % 3} write ${i} of 1`);
+  const whole = { file: 'schedule.yaml', options: [], faults: [], ops: [...ops, 'at 6 s client 0 read 1'] };
+  const lengths = [];
+  const small = await shrink(
+    { spec: { ...spec, simulator: 'node' }, violation, recorded: { whole, faultsOnly: { ...whole, ops: undefined } } },
+    {
+      width: 1,
+      isOver: () => false,
+      workloadForExplicitOps: (workload) => workload,
+      record: async ({ schedule }) => ({ whole: schedule, faultsOnly: schedule }),
+      attempt: async (specs) =>
+        specs.map((each) => {
+          lengths.push(each.schedule?.ops?.length ?? Number.POSITIVE_INFINITY);
+          return each.schedule?.ops?.length >= 2 ? { spec: each, violation } : undefined;
+        }),
+    },
+  );
+  expect(small.spec.schedule.ops).toHaveLength(2);
+  expect(Math.max(...lengths)).toBe(13);
+});
+
 test('finds the failing key by bisection', async () => {
   const ops = Array.from({ length: 256 }, (_, i) => `at ${i / 1000} s client 0 write ${i} of ${i >> 1}`);
   const needed = ops.filter((text) => text.endsWith(' of 77'));

@@ -94,19 +94,28 @@ function cachingFailures(attempt: Attempt): Attempt {
   };
 }
 
-export async function shrink(finding: Finding, uncached: Shrinker): Promise<Finding> {
+export interface FindingToShrink extends Finding {
+  /** The schedule of the finding's run, if it is known without repeating that. */
+  readonly recorded?: RecordedSchedule | undefined;
+}
+
+export async function shrink({ recorded, ...finding }: FindingToShrink, uncached: Shrinker): Promise<Finding> {
   const shrinker = { ...uncached, attempt: cachingFailures(uncached.attempt) };
   // No seed reproduces a nondeterministic run.
   if (finding.violation.checker === 'determinism') return finding;
-  return shrinkSchedule((await fromCheckpoint(finding, shrinker)) ?? finding, shrinker);
+  const shared = withBootSeed(finding);
+  const burst = recorded && (await asBurst(shared ?? finding.spec, recorded, shrinker));
+  if (burst !== undefined) return shrinkSchedule(burst, shrinker);
+  const fromCheckpoint = shared && (await firstOf([shared], shrinker, seedsTried));
+  return shrinkRun(fromCheckpoint ?? finding, shrinker);
 }
 
-/** Finds the violation of a run that booted by itself again from a checkpoint, if that makes all attempts cheaper. */
-async function fromCheckpoint({ spec, cost }: Finding, shrinker: Shrinker): Promise<Finding | undefined> {
+/** Gives a boot seed to a run that booted by itself. Returns undefined unless that makes the attempts cheaper. */
+function withBootSeed({ spec, cost }: Finding): TestSpec | undefined {
   // A scenario without faults has so little to remove that the boot would not pay.
   if (spec.isScenario && spec.nemesis.length === 0 && spec.schedule === undefined) return undefined;
   const plan = mayShareBoot(spec) ? bootPlanOf(cost) : undefined;
-  return plan && firstOf([withOptions(spec, { ...plan, bootSeed: spec.seed })], shrinker, seedsTried);
+  return plan && withOptions(spec, { ...plan, bootSeed: spec.seed });
 }
 
 /**
@@ -120,27 +129,43 @@ export async function withSourceLines(finding: Finding, shrinker: Shrinker): Pro
   return firstOf(seeds, shrinker, 1);
 }
 
-async function shrinkSchedule(finding: Finding, shrinker: Shrinker): Promise<Finding> {
+const withoutNemeses = (spec: TestSpec): TestSpec => withoutUnusedOptions({ ...spec, nemesis: [] });
+
+/** Returns the run as a schedule with its ops, or nothing if no workload can check those. */
+function withExplicitOps(spec: TestSpec, { whole }: RecordedSchedule, shrinker: Shrinker): readonly TestSpec[] {
+  const workload = shrinker.workloadForExplicitOps(spec.workload);
+  return workload === undefined ? [] : [{ ...withoutNemeses(spec), workload, schedule: whole }];
+}
+
+/** A burst is far shorter than the whole schedule of a run of programs, which then does not have to run at all. */
+async function asBurst(spec: TestSpec, recorded: RecordedSchedule, shrinker: Shrinker): Promise<Finding | undefined> {
+  if (spec.simulator === undefined) return undefined;
+  return firstOf(withExplicitOps(spec, recorded, shrinker).flatMap(bursts), shrinker, 1);
+}
+
+/** Replaces a run by a schedule that has the same violation, and shrinks that. */
+async function shrinkRun(finding: Finding, shrinker: Shrinker): Promise<Finding> {
   const { spec } = finding;
-  const isAnyOrder = spec.nemesis.includes('any-order');
   const recorded = await shrinker.record(spec);
   if (recorded === undefined) return finding;
-  const { whole, faultsOnly } = recorded;
-  const options = withoutUnusedOptions({ ...spec, nemesis: [] });
-  const workload = shrinker.workloadForExplicitOps(spec.workload);
-  const withOps = workload === undefined ? [] : [{ ...options, workload, schedule: whole }];
-  const schedules = [...withOps, { ...options, schedule: faultsOnly }];
-  const hasPrograms = spec.simulator !== undefined;
+  const schedules = [
+    ...withExplicitOps(spec, recorded, shrinker),
+    { ...withoutNemeses(spec), schedule: recorded.faultsOnly },
+  ];
   const repeated =
-    // A burst is far shorter than the whole schedule, which then does not have to run at all.
-    (hasPrograms ? await firstOf(withOps.flatMap(bursts), shrinker, 1) : undefined) ??
+    (await asBurst(spec, recorded, shrinker)) ??
     (await firstOf(schedules, { ...shrinker, isOver: () => false }, 1)) ??
     // A schedule may heal its faults in another order than the nemeses did, so it may need another seed.
     (await firstOf(schedules, shrinker, seedsToSchedule));
-  if (isAnyOrder && repeated === undefined) {
+  if (spec.nemesis.includes('any-order') && repeated === undefined) {
     return shrinkToFixpoint(finding, smallerShortRuns, shrinker, seedsTriedAnyOrder);
   }
-  let smallest = repeated ?? finding;
+  return shrinkSchedule(repeated ?? finding, shrinker);
+}
+
+async function shrinkSchedule(finding: Finding, shrinker: Shrinker): Promise<Finding> {
+  const hasPrograms = finding.spec.simulator !== undefined;
+  let smallest = finding;
   // While much can be removed, another candidate is a better use of a run than another seed.
   if (hasPrograms) smallest = await minimize(smallest, { ...shrinker, attempt: (specs) => shrinker.attempt(specs, 1) });
   // The heal delivers everything that is in flight, so it could replace most steps, and would bury the cause in noise.

@@ -65,17 +65,43 @@ export interface Pool<Job, Answer> {
 /** Most allocations of a run are short-lived, so a large young generation saves a tenth of the time. */
 export const workerLimits = { maxYoungGenerationSizeMb: 192 };
 
-/** Starts a pool that runs its jobs on this thread, one at a time. A signal cancels a job only before it starts. */
-export function startLocalPool<Job, Answer>(work: (job: Job) => Promise<Answer>): Pool<Job, Answer> {
-  let last: Promise<unknown> = Promise.resolve();
+/** The workers that have no job. Callers that wait for one are served in FIFO order. */
+class IdleWorkers<Each> {
+  readonly #idle: Each[] = [];
+  readonly #waiting: ((worker: Each) => void)[] = [];
+
+  offer(worker: Each): void {
+    const next = this.#waiting.shift();
+    if (next === undefined) this.#idle.push(worker);
+    else next(worker);
+  }
+
+  async take(): Promise<Each> {
+    return this.#idle.pop() ?? new Promise<Each>((resolve) => this.#waiting.push(resolve));
+  }
+}
+
+/**
+ * Starts a pool that runs its jobs on this thread, `size` at a time. A signal cancels a job that has not started. After that, only
+ * `work` can react to it.
+ */
+export function startLocalPool<Job, Answer>(
+  work: (job: Job, signal?: AbortSignal) => Promise<Answer>,
+  size = 1,
+): Pool<Job, Answer> {
+  const slots = new IdleWorkers<number>();
+  for (let slot = 0; slot < size; slot++) slots.offer(slot);
   return {
-    run(job, signal) {
-      // Waiting for the event loop between jobs lets timers and signal handlers run.
-      const answer = last
-        .then(() => setImmediate())
-        .then(() => (signal?.aborted ? Promise.reject(signal.reason) : work(job)));
-      last = answer.catch(() => {});
-      return answer;
+    async run(job, signal) {
+      const slot = await slots.take();
+      try {
+        // Waiting for the event loop between jobs lets timers and signal handlers run.
+        await setImmediate();
+        signal?.throwIfAborted();
+        return await work(job, signal);
+      } finally {
+        slots.offer(slot);
+      }
     },
     async close() {},
   };
@@ -89,22 +115,16 @@ export function startLocalPool<Job, Answer>(work: (job: Job) => Promise<Answer>)
  */
 export function startPool<Job, Answer>(script: URL, size: number, threadData: ThreadData = {}): Pool<Job, Answer> {
   const workers = new Set<Worker>();
-  const idle: Worker[] = [];
-  const waiting: ((worker: Worker) => void)[] = [];
-  const offer = (worker: Worker): void => {
-    const next = waiting.shift();
-    if (next === undefined) idle.push(worker);
-    else next(worker);
-  };
+  const idle = new IdleWorkers<Worker>();
   const add = (): void => {
     const worker = startThread(script, threadData);
     workers.add(worker);
-    offer(worker);
+    idle.offer(worker);
   };
   for (let i = 0; i < size; i++) add();
   return {
     async run(job, signal) {
-      const worker = idle.pop() ?? (await new Promise<Worker>((resolve) => waiting.push(resolve)));
+      const worker = await idle.take();
       let reply: WorkerReply<Answer>;
       try {
         reply = await replyOf<Job, Answer>(worker, job, signal);
@@ -115,7 +135,7 @@ export function startPool<Job, Answer>(script: URL, size: number, threadData: Th
         add();
         throw error;
       }
-      offer(worker);
+      idle.offer(worker);
       if ('answer' in reply) return reply.answer;
       throw unpackError(reply.error);
     },
