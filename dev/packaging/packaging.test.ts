@@ -55,7 +55,7 @@ test('the build lists every bundled package with its version', () => {
   const read = (path) => JSON.parse(readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8'));
   const listed = read('dist/bundled-packages.cdx.json').components.map(({ name, version }) => `${name}@${version}`);
   const { devDependencies } = read('package.json');
-  const bundled = ['ink', 'react', 'dockerode', '@grpc/grpc-js', 'uplot'].map(
+  const bundled = ['ink', 'react', 'dockerode', '@grpc/grpc-js', 'uplot', 'yaml'].map(
     (name) => `${name}@${devDependencies[name]}`,
   );
   expect(listed).toEqual(expect.arrayContaining(bundled));

@@ -21,7 +21,6 @@ import type { TracedRun } from '../../reports/explain/trace-events.ts';
 import type { StoredRun } from '../../reports/store/store.ts';
 import type { TestedRun } from '../runs/perform.ts';
 import type { Explainer } from '../runs/stored-run.ts';
-import { withCause } from './application-cause.ts';
 
 const eventsInTerminal = 70;
 /** For a long trace of a symptom of a broken invariant, which is a finding with a trace of its own. */
@@ -94,6 +93,7 @@ export class FindingExplainer implements Explainer {
     };
     const steps = this.#programSteps;
     if (steps === undefined || !isApplicationRun(outcome)) return traced;
+    const { withCause } = await import('./application-cause.ts');
     return withCause(traced, steps, registry, signal).catch((error) => {
       broadcast('warning', `ftest could not look for the cause of the failure: ${error}`);
       return traced;

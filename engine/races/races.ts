@@ -14,8 +14,6 @@ import { reportedToJunit } from '../runs/runs-results.ts';
 import { checkStore, checkWritable } from '../runs/writable.ts';
 import { splitParts } from '../spec/parts.ts';
 import { accepts, defaultAcceptedFile, readAccepted } from './accepted-file.ts';
-import { concludeSearch } from './conclude-search.ts';
-import { searchRaces } from './search.ts';
 
 /** The options of `ftest races`. */
 export interface RacesOptions extends Omit<LibraryOptions<'races'>, 'workload'>, Controls {
@@ -53,6 +51,11 @@ export async function races(input: RacesOptions): Promise<RaceResults> {
     }
     return session.emit(event);
   };
+  // Every thread that reads a config file loads this module, but few of them search.
+  const [{ searchRaces }, { concludeSearch }] = await Promise.all([
+    import('./search.ts'),
+    import('./conclude-search.ts'),
+  ]);
   try {
     const { spec, ...found } = await searchRaces({ ...given, target, workload }, settings, { ...session, emit });
     const moved = { ...given, supervised: specOptions(spec).supervised };
