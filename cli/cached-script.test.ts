@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { cacheModules, loadScript } from './cached-script.ts';
+import { cacheModules, loadScript } from '../harness/support/cached-script.ts';
 import { ftest, temporaryFolder } from './testing/ftest.ts';
 
 const root = temporaryFolder();
@@ -116,4 +116,15 @@ test('a simulation gives the same results from its script as from the library', 
     return { valid, history, checkers, headline };
   };
   expect(await resultsWith({})).toEqual(await resultsWith({ FTEST_DEBUG: '1' }));
+});
+
+test("a search gives the same finding from its workers' script as from the library", async () => {
+  const args = 'explore raft --bug reads-from-followers --nemesis none --time-limit 1 --rate 20 --seed 1 --workers 1';
+  const findingWith = async (environment) => {
+    const { stdout } = await ftest([...args.split(' '), '--no-report', '--json', '--store', root], { environment });
+    const [{ violation, shrunk }] = JSON.parse(stdout).findings;
+    return { violation, history: shrunk.history };
+  };
+  expect(await findingWith({})).toEqual(await findingWith({ FTEST_DEBUG: '1' }));
+  expect(readdirSync(new URL('../dist/compiled', import.meta.url)).join()).toContain('worker-');
 });

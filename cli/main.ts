@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** Entry point of the `ftest` program. */
 import { commandNames } from '../engine/command-names.ts';
-import { cacheModules, loadScript } from './cached-script.ts';
+import { cacheModules, loadScript } from '../harness/support/cached-script.ts';
 import type { ExitCode } from './exit.ts';
 import { flushOutput, tolerateClosedPipes } from './terminal/output.ts';
 

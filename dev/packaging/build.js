@@ -193,11 +193,11 @@ async function buildLauncher() {
   });
 }
 
-/** Builds one command as a script in the form that cli/cached-script.ts loads. */
-async function buildScript(name, selection) {
+/** Builds a script in the form that harness/support/cached-script.ts loads. `output` must be one folder deep in dist/. */
+async function buildScript(entry, output, selection) {
   const { outputFiles, metafile } = await build({
     ...forNode,
-    entryPoints: ['cli/execute.ts'],
+    entryPoints: [entry],
     format: 'cjs',
     minify: true,
     lineLimit: 200,
@@ -214,7 +214,7 @@ async function buildScript(name, selection) {
     .replace(/(?<![\w.$'"`])import\((?=\s*")/g, 'importExternal(')
     // The script is read as Latin-1. esbuild escapes other characters, except in regular expressions.
     .replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
-  outputs.set(join(dist, `cli/${name}.cjs`), (buildHash) => {
+  outputs.set(join(dist, output), (buildHash) => {
     const body = withHash(code, buildHash);
     const hash = createHash('sha256').update(body).digest('hex');
     return `//${hash}\n(function(module,require,importExternal,scriptUrl){${body}})`;
@@ -248,8 +248,9 @@ rmSync(dist, { recursive: true, force: true });
 if (!isProgramsOnly) declareTypes(root);
 for (const entryPoints of bundles) await bundle(entryPoints);
 await buildLauncher();
-await buildScript('check', onlyCheck);
-await buildScript('run', onlyRun);
+await buildScript('cli/execute.ts', 'cli/check.cjs', onlyCheck);
+await buildScript('cli/execute.ts', 'cli/run.cjs', onlyRun);
+await buildScript('engine/worker-jobs.ts', 'engine/worker-jobs.cjs', onlyRun);
 inputs.push(...(await bundleDocker(root, 'dist/vendor/docker.cjs')));
 await buildAssertions();
 await buildCommonJsEntries();

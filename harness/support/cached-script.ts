@@ -6,13 +6,13 @@
  * Built-in modules come from `getBuiltinModule`, because importing one evaluates all of its lazy exports.
  */
 import type { Stats } from 'node:fs';
-import { orUndefined } from '../harness/support/or-undefined.ts';
+import { orUndefined } from './or-undefined.ts';
 
 export interface CachedScript<Exports> {
   readonly exports: Exports;
   /** Whether V8 accepted a cache. */
   readonly isCached: boolean;
-  /** Stores the code that has been compiled so far, if that is likely to help later runs. Never throws. */
+  /** Stores the code that has been compiled so far, if that is likely to help later runs. May be called often, and never throws. */
   save(): void;
 }
 
@@ -85,10 +85,13 @@ export function loadScript<Exports>(
   const script = new Script(source, { filename: file, ...(cache && { cachedData: cache.cachedData }) });
   const isCached = cache !== undefined && script.cachedDataRejected !== true;
 
+  let savedCpuS = isCached ? cache.cpuS : 0;
   const save = (): void => {
     const cpuS = process.cpuUsage().user / 1e6;
     // V8 compiles a function when it is first called, so a much longer run has probably compiled more.
-    if ((isCached && cpuS < 2 * cache.cpuS) || !prepareFolder(folder, owner)) return;
+    if (cpuS < 2 * savedCpuS) return;
+    savedCpuS = cpuS;
+    if (!prepareFolder(folder, owner)) return;
     const code = script.createCachedData();
     const header = Buffer.alloc(headerLength, hash, 'latin1');
     header.writeDoubleLE(cpuS, hashLength);
