@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
@@ -59,4 +59,12 @@ test('the build lists every bundled package with its version', () => {
     (name) => `${name}@${devDependencies[name]}`,
   );
   expect(listed).toEqual(expect.arrayContaining(bundled));
+});
+
+test('no bundled CommonJS package is imported dynamically, because its chunk would have only a default export', () => {
+  const chunks = new URL('../../dist/cli/', import.meta.url);
+  const texts = readdirSync(chunks)
+    .filter((name) => name.endsWith('.js'))
+    .map((name) => readFileSync(new URL(name, chunks), 'utf8'));
+  expect(texts.filter((text) => /^export default require_\w+\(\);$/m.test(text))).toEqual([]);
 });

@@ -1,6 +1,7 @@
 /** Finds and runs Docker Compose. */
 
 import { execa } from 'execa';
+import { parse } from 'yaml';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { SpecError } from '../../../harness/spec/spec.ts';
 import { Reaper } from '../../os/reaper.ts';
@@ -63,7 +64,7 @@ export async function readProject(config: Config): Promise<Project> {
   // Compose cannot write a key path in `build.ssh` as JSON. In YAML it writes `id: path`, but it reads only `id=path`.
   const yaml = json.stderr.includes('MarshalJSON') ? await config() : json;
   if (yaml.failed) throw SpecError.invalidDefinition(`Compose cannot read the stack: ${tailOf(yaml.stderr)}`);
-  const project = (await import('yaml')).parse(yaml.stdout);
+  const project = parse(yaml.stdout);
   for (const { build } of Object.values<{ build?: { ssh?: string[] } }>(project.services)) {
     if (build?.ssh) build.ssh = build.ssh.map((key) => key.replace(': ', '='));
   }
