@@ -174,9 +174,11 @@ off_t write_content(int fd, struct content content) {
   off_t size = 0;
   FOR_EACH_EXTENT(extent, content) {
     if ((off_t)extent->position != size) CHECKED(lseek(fd, extent->position, SEEK_SET));
-    size_t count = CHECKED(sendfile(fd, image, &(off_t){extent->pages.offset}, extent->pages.length));
-    if (count != extent->pages.length) refuse_state("a file, because the memory is full");
-    size = extent->position + count;
+    // A signal may end a call early.
+    for (off_t offset = extent->pages.offset, end = offset + extent->pages.length; offset < end;) {
+      if (checked(sendfile(fd, image, &offset, end - offset), "write a file") == 0) refuse_state("an incomplete image");
+    }
+    size = extent->position + extent->pages.length;
   }
   return size;
 }
