@@ -95,6 +95,10 @@ export function loadScript<Exports>(
     const code = script.createCachedData();
     const header = Buffer.alloc(headerLength, hash, 'latin1');
     header.writeDoubleLE(cpuS, hashLength);
+    // A thread that is terminated while it writes leaves its file behind.
+    for (const path of fs.readdirSync(folder).map((each) => `${folder}/${each}`)) {
+      if (path.startsWith(`${cacheFile}.`)) fs.rmSync(path, { force: true });
+    }
     const temporaryFile = `${cacheFile}.${process.pid}`;
     const descriptor = fs.openSync(temporaryFile, 'wx', 0o644);
     try {
