@@ -8,12 +8,13 @@ import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { Results } from '../../harness/results/results.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import { resolveTest } from '../../harness/spec/resolved-test.ts';
+import { type Registry, resolveTest } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { readHistory } from '../../history/read.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { RecordedRun } from '../../reports/store/recorded-run.ts';
+import { workloads } from '../../workloads/index.ts';
 import { readOptions } from '../options/read-options.ts';
 import { type LibraryOptions, withDefaults } from '../options/table.ts';
 import { type Controls, type Session, splitControls } from '../progress.ts';
@@ -29,6 +30,7 @@ import {
   startProgramWorkers,
   startWorkers,
   storeFinding,
+  type Workers,
 } from './shrink-finding.ts';
 
 /** The options of `ftest shrink`. */
@@ -92,10 +94,7 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
   const shrinkSimulated = async (_: Session, each: TestSpec): Promise<ShrunkFinding> => {
     const cost = options.checkpoints ? run.results?.cost : undefined;
     const finding = { spec: each, violation, cost, recorded: await storedScheduleOf(run, each) };
-    const workers =
-      each.simulator === undefined || isLocal
-        ? startWorkers(availableParallelism(), isLocal ? registry : undefined)
-        : startProgramWorkers(availableParallelism(), registry);
+    const workers = startWorkersFor(each, registry, isLocal);
     const small = await shrinkFinding(finding, workers, registry, options.forMs, session.signal).finally(() =>
       workers.close(),
     );
@@ -111,6 +110,15 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
   }
   session.emit({ type: 'shrunk', shrunk: { small, stored } });
   return { shrunk: stored.outcome?.results ?? null, schedule: stored.schedule };
+}
+
+function startWorkersFor(spec: TestSpec, registry: Registry, isLocal: boolean): Workers {
+  const width = availableParallelism();
+  if (isLocal) return startWorkers(width, registry);
+  // A custom checker may block its thread, which only the end of that thread stops.
+  const isBuiltIn = registry.workloads.get(spec.workload) === workloads.get(spec.workload);
+  const checksHere = spec.simulator !== undefined && (isBuiltIn || spec.isScenario || spec.program !== undefined);
+  return checksHere ? startProgramWorkers(width, registry) : startWorkers(width);
 }
 
 /** Returns undefined for state machines, whose runs are cheap to repeat, and whose steps are not in the history. */

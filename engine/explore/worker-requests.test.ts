@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { hasPython } from '../../runtime/sim/linux/testing/machines.ts';
+import { hasPython, python } from '../../runtime/sim/linux/testing/machines.ts';
+import { folderWith } from '../../targets/real/databases/testing/target.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
 import { answer } from './worker-requests.ts';
 
@@ -13,4 +14,18 @@ test.skipIf(!hasPython)('an attempt to shrink programs includes the schedule of 
   const { recorded } = await answer({ job: { ...job, wanted: finding.violation } }, registry);
   expect(recorded.faultsOnly.faults).not.toEqual([]);
   expect(recorded).toEqual(await answer({ record: finding.spec }, registry));
+});
+
+test.skipIf(!hasPython)('an aborted request ends the boot of its programs', async () => {
+  const folder = folderWith({
+    'ftest.config.mjs': `import { defineConfig, defineTarget } from 'ftest';
+      const plan = () => ({ command: ['${python}', '-c', 'import os\\nwhile True: os.getcwd()'] });
+      const clients = { bank: () => ({ invoke: async () => ({ type: 'fail' }) }) };
+      const stuck = defineTarget({ name: 'stuck', defaultWorkload: 'bank', clientPorts: [80], plan, clients });
+      export default defineConfig({ targets: [stuck] });`,
+  });
+  const options = { target: 'stuck', config: `${folder}/ftest.config.mjs`, runtime: 'sim' };
+  const { spec, registry } = await prepareTest('test', options);
+  const request = answer({ record: spec }, registry, AbortSignal.timeout(500));
+  await expect(request).rejects.toMatchObject({ name: 'TimeoutError' });
 });

@@ -1,6 +1,7 @@
 /** The requests that `explore` and `shrink` send to a worker: run a job, or record a run as a schedule. */
 import { type Job, type JobReport, type Perform, runJob } from '../../explore/search/job.ts';
 import { type RecordedSchedule, ScheduleRecorder } from '../../explore/shrink/recorded-schedule.ts';
+import type { Runtime } from '../../harness/run/interfaces.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { performUnwatched } from '../runs/perform.ts';
@@ -29,15 +30,21 @@ async function runRecordedJob(job: Job, perform: Perform, registry: Registry): P
   return report.findings.length === 0 ? report : { ...report, recorded: recorder?.schedule() };
 }
 
-/** Aborting `signal` interrupts the current run. The answer would then describe another run, so it rejects. */
+/** Rejects if `signal` aborts, which ends a run of programs at once. */
 export async function answer(
   request: WorkerRequest,
   registry: Registry,
   signal?: AbortSignal,
 ): Promise<JobReport | RecordedSchedule> {
+  // Each job has its own signal, because Node warns if one has more than ten listeners.
+  const discardSignal = signal && AbortSignal.any([signal]);
+  const discardable = (runtime: Runtime): Runtime => ({
+    ...runtime,
+    execute: (session) => runtime.execute({ ...session, discardSignal }),
+  });
   const perform: Perform = async (spec, journal) => {
     signal?.throwIfAborted();
-    return (await performUnwatched(spec, registry, journal, signal)).results;
+    return (await performUnwatched(spec, registry, journal, undefined, discardable)).results;
   };
   const reply = await ('job' in request ? reportOn(request.job, perform, registry) : record(request.record, perform));
   signal?.throwIfAborted();

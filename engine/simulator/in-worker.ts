@@ -84,7 +84,7 @@ export async function executeInWorker(session: Session): Promise<Execution> {
 }
 
 function lastReplyOf({ worker, progress }: Simulator, session: Session): Promise<Reply> {
-  const { test, journal, signal, startsWithout, tracesStart } = session;
+  const { test, journal, signal, discardSignal, startsWithout, tracesStart } = session;
   const post = (request: Request): void => worker.postMessage(request);
   const interrupt = (): void => post('interrupt');
   let cleanUp = (): void => {};
@@ -111,6 +111,7 @@ function lastReplyOf({ worker, progress }: Simulator, session: Session): Promise
     const onExit = (): void =>
       reject(new Error("the simulation exited: the target's clients must not call process.exit()"));
     const onError = (error: Error): void => reject(new Error(`the simulation failed: ${error.message}`));
+    const onDiscard = (): void => reject(discardSignal?.reason);
     const watchdog = watchForStall(progress, () => {
       const node = test.nodeIds[progress[progressSlots.node] as number];
       const message = `${node ?? "the target's client code"} ran for ${stepLimitS} s without returning to the event loop; if it is not an endless loop, set FTEST_STEP_LIMIT to more seconds`;
@@ -118,10 +119,12 @@ function lastReplyOf({ worker, progress }: Simulator, session: Session): Promise
     });
     worker.on('message', onMessage).on('exit', onExit).on('error', onError).ref();
     signal?.addEventListener('abort', interrupt);
+    discardSignal?.addEventListener('abort', onDiscard);
     cleanUp = () => {
       clearInterval(watchdog);
       worker.off('message', onMessage).off('exit', onExit).off('error', onError);
       signal?.removeEventListener('abort', interrupt);
+      discardSignal?.removeEventListener('abort', onDiscard);
     };
     post({
       spec: test.spec,
@@ -134,6 +137,7 @@ function lastReplyOf({ worker, progress }: Simulator, session: Session): Promise
       recordsSites: journal.visited !== undefined,
     });
     if (signal?.aborted) interrupt();
+    if (discardSignal?.aborted) onDiscard();
   }).finally(() => cleanUp());
 }
 

@@ -316,6 +316,8 @@ export interface Session {
   readonly journal: Journal;
   /** Aborts when the user interrupts the run. A runtime that is waiting in real time must then call the decider. */
   readonly signal?: AbortSignal | undefined;
+  /** Aborts if the result is no longer needed. A runtime may then reject at once, instead of finishing the run. */
+  readonly discardSignal?: AbortSignal | undefined;
   /** If set, the runtime only starts the nodes other than these, and returns once they are ready. */
   readonly startsWithout?: readonly string[] | undefined;
   /** Whether the steps of programs are recorded from their start, because it is known to fail. */
