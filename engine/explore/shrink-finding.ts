@@ -21,6 +21,7 @@ import { type Pool, startLocalPool, startPool } from '../../harness/support/work
 import { displayText } from '../../history/display.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
+import { tuningParametersOf } from '../../node-contract/system.ts';
 import { builtFile } from '../built-file.ts';
 import type { Session } from '../progress.ts';
 import { perform, type TestedRun } from '../runs/perform.ts';
@@ -102,9 +103,11 @@ function shrinkerOf(
     }
   };
   const isOver = (): boolean => signal.aborted || performance.now() >= endMs;
+  const system = registry.targets.get(finding.spec.target);
   const recordings = new WeakMap<TestSpec, RecordedSchedule | undefined>();
   return {
     width: workers.width,
+    tuningParameters: system && tuningParametersOf(system).map(({ name }) => name),
     isOver,
     workloadForExplicitOps: (name) => workloadForExplicitOps(name, finding.spec, registry),
     record: async (spec) =>

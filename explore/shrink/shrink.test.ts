@@ -103,6 +103,25 @@ test('keeps the release under test, even if the violation does not need it', asy
   expect(small.spec.options).toEqual({ 'program-dir': '/release' });
 });
 
+test.for([
+  ['version=fixed,snapshot-every=1', { 'target-option': 'version=fixed' }],
+  ['snapshot-every=1', {}],
+])('removes only the tuning parameters from %s, although the default version fails too', async ([given, options]) => {
+  const schedule = { file: 'schedule.yaml', options: [], faults: [] };
+  const small = await shrink(
+    { spec: { ...spec, nemesis: ['kill'], options: { 'target-option': given } }, violation },
+    {
+      width: 1,
+      tuningParameters: ['snapshot-every'],
+      isOver: () => false,
+      workloadForExplicitOps: () => undefined,
+      record: async () => ({ whole: schedule, faultsOnly: schedule }),
+      attempt: async (specs) => specs.map((each) => ({ spec: each, violation })),
+    },
+  );
+  expect(small.spec.options).toEqual(options);
+});
+
 test('does not repeat a run of programs if a burst of its stored ops has the violation', async () => {
   const ops = Array.from({ length: 500 }, (_, i) => `at ${i / 100} s client ${i % 3} write ${i} of 1`);
   const whole = { file: 'schedule.yaml', options: [], faults: [], ops: [...ops, 'at 6 s client 0 read 1'] };

@@ -22,7 +22,7 @@ import {
   type TestSpec,
 } from '../../harness/spec/spec.ts';
 import type { Finding } from '../search/job.ts';
-import { withoutUnusedOptions } from '../search/settings.ts';
+import { targetOptionsOf, withoutUnusedOptions } from '../search/settings.ts';
 import { bursts } from './bursts.ts';
 import type { RecordedSchedule } from './recorded-schedule.ts';
 import { shorterSchedules } from './shorter-schedule.ts';
@@ -44,6 +44,8 @@ export interface Shrinker {
   readonly attempt: Attempt;
   /** The number of specs to try in parallel. */
   readonly width: number;
+  /** The names of the target's tuning parameters. */
+  readonly tuningParameters?: readonly string[] | undefined;
   /** Records a run as a schedule. Returns undefined if it did not finish in time. */
   record(spec: TestSpec): Promise<RecordedSchedule | undefined>;
   /**
@@ -158,7 +160,7 @@ async function shrinkRun(finding: Finding, shrinker: Shrinker): Promise<Finding>
     // A schedule may heal its faults in another order than the nemeses did, so it may need another seed.
     (await firstOf(schedules, shrinker, seedsToSchedule));
   if (spec.nemesis.includes('any-order') && repeated === undefined) {
-    return shrinkToFixpoint(finding, smallerShortRuns, shrinker, seedsTriedAnyOrder);
+    return shrinkToFixpoint(finding, (each) => smallerShortRuns(each, shrinker), shrinker, seedsTriedAnyOrder);
   }
   return shrinkSchedule(repeated ?? finding, shrinker);
 }
@@ -200,7 +202,7 @@ async function minimize(finding: Finding, shrinker: Shrinker): Promise<Finding> 
     for (let before: Finding | undefined; before !== smallest && !shrinker.isOver(); ) {
       before = smallest;
       smallest = await shrinkToFixpoint(smallest, shorterSchedules, shrinker);
-      smallest = await shrinkToFixpoint(smallest, smallerRuns, shrinker);
+      smallest = await shrinkToFixpoint(smallest, (spec) => smallerRuns(spec, shrinker), shrinker);
       if (isFine) smallest = await removeKindsOfSteps(smallest, shrinker);
       for (const list of lists) smallest = await removeChunks(list, partsMax, smallest, shrinker);
       smallest = await withPerformedEntries(smallest, shrinker);
@@ -319,9 +321,9 @@ function withList(spec: TestSpec, list: List, items: readonly string[]): TestSpe
 }
 
 /** Returns candidates with less time, less load, or fewer options. */
-function smallerRuns(spec: TestSpec): readonly TestSpec[] {
+function smallerRuns(spec: TestSpec, shrinker: Shrinker): readonly TestSpec[] {
   const { timeLimitMs, opTimeoutMs, rate, concurrency, nodes, schedule } = spec;
-  if (schedule?.ops !== undefined) return [...smallerSchedules(spec, schedule.ops), ...withoutOptions(spec)];
+  if (schedule?.ops !== undefined) return [...smallerSchedules(spec, schedule.ops), ...withoutOptions(spec, shrinker)];
   const shorter = (ms: number): TestSpec => ({
     ...spec,
     timeLimitMs: ms,
@@ -351,7 +353,7 @@ function smallerRuns(spec: TestSpec): readonly TestSpec[] {
         ]
       : []),
     ...(opTimeoutMs < defaultOpTimeoutMs ? [{ ...spec, opTimeoutMs: defaultOpTimeoutMs }] : []),
-    ...withoutOptions(spec),
+    ...withoutOptions(spec, shrinker),
   ];
 }
 
@@ -404,18 +406,26 @@ const releaseOptions = [flagOf('programDir'), flagOf('image'), flagOf('dockerfil
 /** Without these options, a scenario would be checked by other rules. */
 const scenarioOptions = [flagOf('faultsUntil'), flagOf('failOnError'), flagOf('test')];
 
-const withoutOptions = (spec: TestSpec): readonly TestSpec[] =>
+const withoutOptions = (spec: TestSpec, { tuningParameters = [] }: Shrinker): readonly TestSpec[] =>
   Object.keys(spec.options)
     .filter((name) => !permissiveOptions.includes(name) && !releaseOptions.includes(name))
     .filter((name) => !bootFields.map(flagOf).includes(name) && name !== flagOf('supervised'))
     .filter((name) => !(spec.isScenario && scenarioOptions.includes(name)))
-    .map((name) => {
+    .flatMap((name) => {
+      if (name === flagOf('targetOption')) return withoutTuning(spec, tuningParameters);
       const { [name]: _, ...options } = spec.options;
       return { ...spec, options };
     });
 
+/** Keeps the other target options. They select the system, and another system may have another bug with the same symptom. */
+function withoutTuning(spec: TestSpec, tuningParameters: readonly string[]): readonly TestSpec[] {
+  const all = targetOptionsOf(spec);
+  const kept = all.filter((pair) => !tuningParameters.some((name) => pair.startsWith(`${name}=`)));
+  return kept.length === all.length ? [] : [withOptions(spec, { targetOption: kept.join(',') || undefined })];
+}
+
 /** Returns any-order candidates with fewer nodes, clients, ops, or steps. */
-function smallerShortRuns(spec: TestSpec): readonly TestSpec[] {
+function smallerShortRuns(spec: TestSpec, shrinker: Shrinker): readonly TestSpec[] {
   const { nodes, concurrency, rate, timeLimitMs } = spec;
   const ops = Math.round((rate * timeLimitMs) / 1000);
   const withOps = (count: number, ms: number): TestSpec => ({
@@ -432,6 +442,6 @@ function smallerShortRuns(spec: TestSpec): readonly TestSpec[] {
       : []),
     ...(ops > 2 ? [withOps(ops - 1, timeLimitMs)] : []),
     ...(concurrency > 2 ? [{ ...spec, concurrency: concurrency - 1 }] : []),
-    ...withoutOptions(spec),
+    ...withoutOptions(spec, shrinker),
   ];
 }
