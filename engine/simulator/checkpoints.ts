@@ -1,5 +1,6 @@
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { translateForSimulators } from './translations.ts';
 
 const isSimulatedServer = (spec: TestSpec, registry: Registry): boolean =>
   spec.runtime === 'sim' && registry.targets.get(spec.target)?.kind === 'server';
@@ -14,6 +15,7 @@ export async function withCheckpoints<Result>(
   work: (isAvailable: boolean) => Promise<Result>,
 ): Promise<Result> {
   if (!isSimulatedServer(spec, registry)) return work(false);
+  await translateForSimulators();
   const { withImageFolder } = await import('../../runtime/sim/linux/checkpoint/image-folder.ts');
   return withImageFolder((folder) => work(folder !== undefined));
 }

@@ -13,6 +13,8 @@ import type { Jiti } from 'jiti';
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { debugging } from '../../../../harness/run/step-limit.ts';
 import { SpecError } from '../../../../harness/spec/spec.ts';
+import { InheritedTranslations } from '../../../../harness/support/inherited-translations.ts';
+import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { classFields } from './class-fields.ts';
 import { nearest, tsconfigOf } from './packages.ts';
 import { replaceInCode, simulatedImportMeta, withSimulatedImport } from './rewriting.ts';
@@ -90,15 +92,30 @@ export function forgetStaleSources(): void {
 export const keyOfSource = (file: string, runner: Runner): string =>
   isTypeScript(file) ? `${file} ${JSON.stringify(runner)}` : file;
 
+const textOf = (file: string): string => readFileSync(file, 'utf8').replace(/^\uFEFF/, '');
+
 /** Returns the compiled file. It is compiled again if it has changed. */
 export function sourceOf(file: string, runner: Runner): Source {
   const [key, version] = [keyOfSource(file, runner), versionOf(file)];
   if (sources.get(key)?.version !== version) {
-    const text = readFileSync(file, 'utf8').replace(/^\uFEFF/, '');
+    const text = textOf(file);
     const sha256 = createHash('sha256').update(text).digest('hex');
     sources.set(key, { version, sha256, ...compile(file, text, runner) });
   }
   return sources.get(key) as Source;
+}
+
+const inherited = new InheritedTranslations('ftest.simulatorTranslations');
+
+/** The files whose translations later threads inherit. */
+const configFiles = new Set<string>();
+
+/** Translates the files of a config for the threads that start later. They report any error when they load the file. */
+export function translateConfigAhead(files: readonly string[]): void {
+  for (const file of files) {
+    configFiles.add(file);
+    orUndefined(() => compile(file, textOf(file), { name: 'jiti' }));
+  }
 }
 
 /** The text that V8 compiled for each file. The offsets in its coverage refer to it. */
@@ -188,7 +205,11 @@ function translateOnce(file: string, source: string): string {
 
 function translate(file: string, source: string, plugins: unknown[] = [], { ts = false, babel = {} } = {}): string {
   const options = { source, filename: file, async: true, retainLines: true, ts };
-  const code = jitiFor(file).transform({ ...options, babel: { ...babel, plugins: [...plugins, simulatedImportMeta] } });
+  const input = [options, babel, plugins];
+  const code =
+    inherited.get(file, input) ??
+    jitiFor(file).transform({ ...options, babel: { ...babel, plugins: [...plugins, simulatedImportMeta] } });
+  if (configFiles.has(file)) inherited.add(file, input, code);
   const [, failure] = /^exports\.__JITI_ERROR__ = (.*)/s.exec(code) ?? [];
   if (failure !== undefined) {
     const { message, line, column } = JSON.parse(failure);
