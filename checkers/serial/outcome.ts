@@ -12,6 +12,8 @@ export interface Change {
   readonly after?: Row;
   /** Set if the row expires. Like an entry of a cache, it may then be missing at any time. */
   readonly expires?: true;
+  /** The time from the start of the requests until the row first expires. */
+  readonly lifetimeMs?: number;
 }
 
 /** `error` is a server error, or the lack of a reply. */
@@ -23,6 +25,10 @@ export interface Reply {
   readonly status?: number;
   /** Absent unless the body is JSON. */
   readonly body?: Json;
+  /** The header `Location`, without the application's own origin. */
+  readonly location?: string;
+  /** The number of words and fields, such as `error`, with which a page or a body may report a refusal. @internal */
+  readonly complaints?: number;
 }
 
 export interface Outcome {

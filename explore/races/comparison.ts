@@ -8,7 +8,7 @@ import { changedPlacesOf } from '../../checkers/serial/learning.ts';
 import { placesOf } from '../../checkers/serial/outcome.ts';
 import type { Cause } from '../../harness/causes/application-trace.ts';
 import { type ChangedRun, inconclusive } from '../../harness/causes/intervention.ts';
-import type { HoldPoint, RaceForm, RaceOrder } from '../../harness/races/results.ts';
+import type { HoldPoint, RaceFinding, RaceForm, RaceOrder } from '../../harness/races/results.ts';
 import type { Script, Statement } from '../../harness/races/trial.ts';
 import { siteNamesOf } from '../../harness/recording/site-names.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
@@ -25,6 +25,8 @@ export interface Suspect extends Anomaly {
   readonly rules: DataRules;
   /** The places of an accepted difference in the same run, which are not compared. */
   readonly acceptedPlaces: readonly string[];
+  /** Further details for the finding. */
+  readonly notes: RaceFinding['details'];
   /** Absent until the difference is confirmed. */
   readonly cause?: Cause | undefined;
 }
@@ -168,7 +170,7 @@ export class Comparison {
     }
     const ruleNames = run.brokenRules?.names.map((name) => `rule ${name}`) ?? [];
     const places = [...placesOf(anomaly?.differences ?? []), ...ruleNames];
-    return anomaly && { ...anomaly, run, order, rules, places, acceptedPlaces };
+    return anomaly && { ...anomaly, run, order, rules, places, acceptedPlaces, notes: [] };
   }
 
   #anomalyOf(run: Run, { holds }: RaceOrder, serial: readonly Run[], rules: DataRules): Anomaly | undefined {

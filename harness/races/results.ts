@@ -27,6 +27,8 @@ export interface HoldPoint {
   readonly skip: number;
   /** Set if the statement runs, and its response waits instead. */
   readonly isResponse?: true;
+  /** Set if the statement starts, and waits inside the database before its writes take effect. */
+  readonly isInside?: true;
 }
 
 /** One way of interleaving the requests. */

@@ -156,6 +156,11 @@ export interface Observation extends Outcome {
   readonly statements: readonly Statement[];
   /** The number of the script's holds that stopped a statement. */
   readonly holdsReached: number;
+  /** Whether two requests were in progress at once, or one waited for the other. */
+  readonly hasOverlapped: boolean;
+  /** The time from the start of the script until its last reply, and until the last work that it caused. */
+  readonly repliedMs: number;
+  readonly workedMs: number;
   /** Whether there was work after the time at which a run that is not patient ends. */
   readonly hasLateWork: boolean;
   /** Empty unless the experiment is traced. */
@@ -167,6 +172,8 @@ export interface Observation extends Outcome {
 export interface TrialReport {
   /** The reason why the test failed or did not reach the experiment. */
   readonly failure?: string | undefined;
+  /** The values that the test has sent or received as credentials in this run. */
+  readonly credentials?: readonly string[];
   readonly recording?: Recording;
   readonly observation?: Observation;
 }

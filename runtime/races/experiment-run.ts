@@ -51,7 +51,7 @@ export class ExperimentRun {
       await this.#data.advanceSequences(replay.sequences);
       await this.#send(this.#requestOf(replay), replay.position);
     }
-    const runner = new ScriptRunner(this.#setting, this.#experiment, this.#application);
+    const runner = new ScriptRunner(this.#setting, this.#experiment, this.#application, this.#data);
     await runner.prepare();
     // Another seed gives other ids, so that values that are derived from them show up as generated.
     await this.#data.moveSequences((this.#setting.test.spec.seed * 1237) % (sequenceRange.perSequence / 2));

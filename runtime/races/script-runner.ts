@@ -15,6 +15,7 @@ import type { Experiment, Observation, SerialScript, Statement } from '../../har
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
 import { truncate } from '../../history/display.ts';
 import type { Application } from '../user-tests/application.ts';
+import type { DataWatch } from './data/data-watch.ts';
 import type { TrialSetting } from './setting.ts';
 import { followUpMs, type SeenStatement, StatementWatch, untilQuiet } from './statement-watch.ts';
 import { Timeline } from './timeline.ts';
@@ -53,6 +54,7 @@ export class ScriptRunner {
   readonly #setting: TrialSetting;
   readonly #experiment: Experiment;
   readonly #application: Application;
+  readonly #data: DataWatch;
   readonly #watch: StatementWatch;
   readonly #backgroundSites: ReadonlySet<string>;
   readonly #calls: Call[] = [];
@@ -65,7 +67,8 @@ export class ScriptRunner {
   /** The time of the last statement that the idle application does not send. */
   #workedMs = 0;
 
-  constructor(setting: TrialSetting, experiment: Experiment, application: Application) {
+  constructor(setting: TrialSetting, experiment: Experiment, application: Application, data: DataWatch) {
+    this.#data = data;
     this.#setting = setting;
     this.#experiment = experiment;
     this.#application = application;
@@ -83,12 +86,15 @@ export class ScriptRunner {
     await this.#settle();
   }
 
-  async run(requests: readonly HttpRequest[]): Promise<Omit<Observation, 'changes'>> {
+  async run(requests: readonly HttpRequest[]): Promise<Omit<Observation, 'changes' | 'context'>> {
     const { isTraced, isPatient, background } = this.#experiment;
     this.#requests = requests;
     this.#timeline = isTraced ? new Timeline() : undefined;
     const endTrace = isTraced ? this.#setting.scope.beginTrace?.() : undefined;
+    const startMs = performance.now();
     await this.#perform();
+    const repliedMs = performance.now() - startMs;
+    await this.#data.sample();
     await this.#settle();
     const trace = endTrace?.() ?? [];
     const steps = this.#timeline?.stepsWith(trace) ?? [];
@@ -98,9 +104,22 @@ export class ScriptRunner {
       `${log.from} logged: ${maskCredentials(stripVTControlCharacters(log.text))}${log.site ? ` (${log.site})` : ''}`;
     const statements = this.#watch.statements.splice(0);
     const settledMs = performance.now();
-    if (isPatient) await untilQuiet(() => this.#workedMs, background.watchedMs, 2 * background.watchedMs);
+    if (isPatient) {
+      await this.#data.sample();
+      await untilQuiet(() => this.#workedMs, background.watchedMs, 2 * background.watchedMs);
+    }
     const hasLateWork = this.#workedMs > settledMs;
-    return { replies: this.#replies, statements, holdsReached: this.#holdsReached, hasLateWork, steps, loggedError };
+    return {
+      replies: this.#replies,
+      statements,
+      holdsReached: this.#holdsReached,
+      hasOverlapped: this.#holdsReached > 0,
+      repliedMs,
+      workedMs: Math.max(repliedMs, this.#workedMs - startMs),
+      hasLateWork,
+      steps,
+      loggedError,
+    };
   }
 
   #perform(): Promise<void> {

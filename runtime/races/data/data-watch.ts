@@ -38,6 +38,10 @@ export class DataWatch {
     await Promise.all([...this.#stores.values()].map((store) => store.mark()));
   }
 
+  async sample(): Promise<void> {
+    await Promise.all([...this.#stores.values()].map((store) => store.sample?.()));
+  }
+
   async changes(): Promise<readonly KeyedChange[]> {
     return (await Promise.all([...this.#stores.values()].map((store) => store.changes()))).flat();
   }

@@ -1,58 +1,34 @@
 /** Finds the changes in Redis by comparing two dumps. Each field of a hash and each item of a collection is a row. */
 
-import { connect } from 'node:net';
+import { groupBy } from '../../../checkers/group-by.ts';
 import type { IdColumn } from '../../../checkers/serial/generated-values.ts';
 import type { Row } from '../../../checkers/serial/outcome.ts';
 import { keyPatternOf } from '../../../harness/races/names.ts';
 import type { KeyedChange } from '../../../harness/races/trial.ts';
-import { ownStatementTag, type Store } from './store.ts';
-
-const rowsMax = 200_000;
-
-/** A key that expires sooner, such as a lock, is not lasting data. */
-const lifetimeMsMin = 65_000;
-
-/** A key that had longer to live and is gone has been deleted. */
-const experimentMsMax = 500_000;
-
-const dumpScript = `-- ${ownStatementTag}
-local rows = {}
-for number in redis.call('INFO', 'keyspace'):gmatch('db(%d+):') do
-  redis.call('SELECT', number)
-  for _, key in ipairs(redis.call('KEYS', '*')) do
-    local kind, lifetime = redis.call('TYPE', key).ok, redis.call('PTTL', key)
-    local function add(field, value) rows[#rows + 1] = cjson.encode({ number, key, lifetime, field, value }) end
-    local function addPairs(list) for i = 1, #list, 2 do add(list[i], list[i + 1]) end end
-    local function addItems(list) for _, item in ipairs(list) do add(true, item) end end
-    if lifetime >= 0 and lifetime < ${lifetimeMsMin} then
-    elseif kind == 'string' then add(false, redis.call('GET', key))
-    elseif kind == 'hash' then addPairs(redis.call('HGETALL', key))
-    elseif kind == 'zset' then addPairs(redis.call('ZRANGE', key, 0, -1, 'WITHSCORES'))
-    elseif kind == 'list' then addItems(redis.call('LRANGE', key, 0, -1))
-    elseif kind == 'set' then addItems(redis.call('SMEMBERS', key))
-    elseif kind == 'stream' then
-      for _, entry in ipairs(redis.call('XRANGE', key, '-', '+')) do add(true, cjson.encode(entry[2])) end
-    end
-    if #rows > ${rowsMax} then return redis.error_reply('it has more than ${rowsMax} values, which is the limit') end
-  end
-end
-return '[' .. table.concat(rows, ',') .. ']'`;
-
-/** The field is false for a string, and true for an item that has no name. */
-type DumpedRow = readonly [database: string, key: string, lifetimeMs: number, field: string | boolean, value: string];
+import { dumpRedis } from './redis-dump.ts';
+import type { Store } from './store.ts';
 
 interface Entry {
+  readonly id: string;
   readonly key: string;
-  /** Negative if the key does not expire. */
-  readonly lifetimeMs: number;
+  /** The key together with the number of its database. */
+  readonly fullKey: string;
+  readonly isInList: boolean;
+  /** On the clock of `performance`. Infinite if the key does not expire. */
+  readonly expiresAtMs: number;
   readonly row: Row;
 }
+
+type Entries = ReadonlyMap<string, Entry>;
 
 export class RedisStore implements Store {
   readonly idColumns: Record<string, IdColumn> = {};
   readonly #name: string;
   readonly #url: URL;
-  #marked: ReadonlyMap<string, Entry> = new Map();
+  #markedAtMs = 0;
+  #marked: Entries = new Map();
+  /** The entries of the latest sample, and those that have expired since the mark. */
+  #sampled: Entries = new Map();
 
   constructor(name: string, url: string) {
     this.#name = name;
@@ -60,45 +36,81 @@ export class RedisStore implements Store {
   }
 
   async mark(): Promise<void> {
+    this.#markedAtMs = performance.now();
     this.#marked = await this.#entries();
+    this.#sampled = this.#marked;
+  }
+
+  async sample(): Promise<void> {
+    const current = await this.#entries();
+    const keys = new Set([...current.values()].map(({ fullKey }) => fullKey));
+    const nowMs = performance.now();
+    const expired = [...this.#sampled].filter(
+      ([, { fullKey, expiresAtMs }]) => expiresAtMs <= nowMs && !keys.has(fullKey),
+    );
+    this.#sampled = new Map([...expired, ...current]);
   }
 
   async changes(): Promise<readonly KeyedChange[]> {
-    const current = await this.#entries();
-    return [...new Map([...this.#marked, ...current])].flatMap(([id, { key, lifetimeMs }]): KeyedChange[] => {
-      const [before, after] = [this.#marked.get(id), current.get(id)];
-      if (JSON.stringify(before?.row) === JSON.stringify(after?.row)) return [];
-      const place = { table: `${this.#name} ${keyPatternOf(key)}`, key: id };
-      // Queues number their jobs with a counter.
-      if (/:\d{1,8}$/.test(key)) this.idColumns[`${place.table}.key`] = { table: place.table, isPrimaryKey: true };
-      if (lifetimeMs >= 0 && after !== undefined) return [{ ...place, after: after.row, expires: true }];
-      if (lifetimeMs >= 0)
-        return before && lifetimeMs > experimentMsMax ? [{ ...place, before: before.row, expires: true }] : [];
-      return [{ ...place, ...(before && { before: before.row }), ...(after && { after: after.row }) }];
+    await this.sample();
+    const entries = [...new Map([...this.#marked, ...this.#sampled]).values()];
+    return [...entries.flatMap((entry) => this.#changeOf(entry) ?? []), ...this.#reorderings()];
+  }
+
+  #tableOf(key: string): string {
+    return `${this.#name} ${keyPatternOf(key)}`;
+  }
+
+  #changeOf({ id, key, expiresAtMs }: Entry): KeyedChange | undefined {
+    const [before, after] = [this.#marked.get(id), this.#sampled.get(id)];
+    if (JSON.stringify(before?.row) === JSON.stringify(after?.row)) return undefined;
+    const table = this.#tableOf(key);
+    // Queues number their jobs with a counter.
+    if (/:\d{1,8}$/.test(key)) this.idColumns[`${table}.key`] = { table, isPrimaryKey: true };
+    const change = { table, key: id, ...(before && { before: before.row }), ...(after && { after: after.row }) };
+    if (expiresAtMs === Infinity) return change;
+    const lifetimeMs = Math.min(expiresAtMs, before?.expiresAtMs ?? Infinity) - this.#markedAtMs;
+    return { ...change, expires: true, lifetimeMs };
+  }
+
+  /** Returns a change for each list whose remaining items have moved. New items have no order, like the new rows of a table. */
+  #reorderings(): readonly KeyedChange[] {
+    const listsIn = (entries: Entries, others: Entries) =>
+      groupBy(
+        [...entries.values()].filter(({ id, isInList }) => isInList && others.has(id)),
+        ({ fullKey }) => fullKey,
+      );
+    const formerLists = listsIn(this.#marked, this.#sampled);
+    return [...listsIn(this.#sampled, this.#marked)].flatMap(([fullKey, items]) => {
+      const former = formerLists.get(fullKey) ?? items;
+      if (items.every(({ id }, index) => id === former[index]?.id)) return [];
+      const { key } = items[0]!;
+      const rowOf = (list: readonly Entry[]): Row => ({ key, order: list.map(({ row }) => row.value!) });
+      return { table: this.#tableOf(key), key: fullKey, before: rowOf(former), after: rowOf(items) };
     });
   }
 
-  async #entries(): Promise<ReadonlyMap<string, Entry>> {
+  async #entries(): Promise<Entries> {
     const entries = new Map<string, Entry>();
     const repeats = new Map<string, number>();
-    for (const [database, key, lifetimeMs, field, value] of await this.#dump()) {
-      const id = JSON.stringify([database, key, field === true ? value : field]);
-      repeats.set(id, (repeats.get(id) ?? 0) + 1);
+    const nowMs = performance.now();
+    for (const [database, key, kind, lifetimeMs, field, value] of await dumpRedis(this.#name, this.#url)) {
+      const item = JSON.stringify([database, key, field === true ? value : field]);
+      repeats.set(item, (repeats.get(item) ?? 0) + 1);
+      const id = `${item} ${repeats.get(item)}`;
       // A field's name becomes a part of the value's path, so that a generated value in one field does not hide the others.
       const isNamed = typeof field === 'string' && /^[a-z_]{1,24}$/i.test(field) && keyPatternOf(field) === field;
       const content = isNamed ? { value: { [field]: value } } : { ...(typeof field === 'string' && { field }), value };
-      entries.set(`${id} ${repeats.get(id)}`, { key, lifetimeMs, row: { key, ...content, expires: lifetimeMs >= 0 } });
+      const expires = lifetimeMs >= 0;
+      entries.set(id, {
+        id,
+        key,
+        fullKey: `${database} ${key}`,
+        isInList: kind === 'list',
+        expiresAtMs: expires ? nowMs + lifetimeMs : Infinity,
+        row: { key, ...content, expires },
+      });
     }
     return entries;
-  }
-
-  async #dump(): Promise<readonly DumpedRow[]> {
-    const socket = connect({ host: this.#url.hostname, port: Number(this.#url.port) });
-    socket.write(`*3\r\n$4\r\nEVAL\r\n$${dumpScript.length}\r\n${dumpScript}\r\n$1\r\n0\r\n*1\r\n$4\r\nQUIT\r\n`);
-    const [status = '', json = ''] = Buffer.concat(await socket.toArray())
-      .toString()
-      .split('\r\n');
-    if (!status.startsWith('$')) throw new Error(`cannot read the data of ${this.#name}: ${status.slice(1)}`);
-    return JSON.parse(json);
   }
 }

@@ -6,6 +6,8 @@ export interface Store {
   readonly idColumns: DataRules['idColumns'];
   /** Remembers the committed data. It must not block the application or the test. */
   mark(): Promise<void>;
+  /** Remembers the rows that expire, so that `changes` has them even if they are gone by then. */
+  sample?(): Promise<void>;
   /** Returns the committed changes since `mark`, which it needs again afterwards. */
   changes(): Promise<readonly KeyedChange[]>;
   /** Absent if the database has no sequences. */
