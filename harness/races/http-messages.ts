@@ -1,8 +1,8 @@
 /** HTTP messages as plain data. A body has one character for each byte. */
 
+import { parseJson } from '../../checkers/serial/exact-json.ts';
 import type { Json } from '../../checkers/serial/outcome.ts';
 import { orUndefined } from '../support/or-undefined.ts';
-import { parseExact } from '../support/parse-exact.ts';
 
 export interface HttpMessage {
   readonly headers: readonly (readonly [name: string, value: string])[];
@@ -25,9 +25,5 @@ export const headerOf = ({ headers }: HttpMessage, lowerCaseName: string): strin
   headers.find(([name]) => name.toLowerCase() === lowerCaseName)?.[1];
 
 export const textOf = (body: string): string => Buffer.from(body, 'latin1').toString();
-
-/** Parses JSON. An integer that JavaScript might round becomes a string. */
-export const parseJson = (text: string): Json =>
-  parseExact(text, (rounded, digits) => (/^-?\d{16,}$/.test(digits) ? digits : rounded)) as Json;
 
 export const jsonOf = (body: string): Json | undefined => orUndefined(() => parseJson(textOf(body)));

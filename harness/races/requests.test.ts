@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { graphqlReplyKindOf } from './graphql.ts';
-import { parseJson } from './http-messages.ts';
 import { requestNameOf } from './names.ts';
 import { valuesOf, withValues } from './values.ts';
 
@@ -53,12 +52,4 @@ test('a replacement is encoded as its place requires', () => {
   expect(withValues(request, new Map([['oldtoken', 'n+w$&']]))).toEqual(
     post('/a?t=n%2Bw%24%26', '{"t":"n+w$&"}', [['Authorization', 'Bearer n+w$&']]),
   );
-});
-
-test('large integers stay exact', () => {
-  expect(parseJson('[9007199254740993, "9007199254740993", 0.12345678901234567]')).toEqual([
-    '9007199254740993',
-    '9007199254740993',
-    Number('0.12345678901234567'),
-  ]);
 });

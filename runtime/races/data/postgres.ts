@@ -3,9 +3,9 @@
  * that some transaction has deleted, replaced, or locked. Another lists the current ones.
  */
 
+import { parseJson } from '../../../checkers/serial/exact-json.ts';
 import { type IdColumn, sequenceRange } from '../../../checkers/serial/generated-values.ts';
 import type { Row } from '../../../checkers/serial/outcome.ts';
-import { parseJson } from '../../../harness/races/http-messages.ts';
 import type { KeyedChange } from '../../../harness/races/trial.ts';
 import { connectPostgres, type PostgresClient } from '../../../harness/sql/postgres-client.ts';
 import { ownStatementTag, type Sequences, type Store } from './store.ts';
