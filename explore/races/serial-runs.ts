@@ -7,6 +7,7 @@ import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import { withLearnedValues } from '../../checkers/serial/learning.ts';
 import { placesOf, replyTable } from '../../checkers/serial/outcome.ts';
 import { overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
+import { writtenTablesOf } from '../../harness/races/statement-interior.ts';
 import type { Experiment, Replay, Script, SerialScript, Statement } from '../../harness/races/trial.ts';
 import { displayList } from '../../history/display.ts';
 import { mayUseNewId } from './new-ids.ts';
@@ -96,6 +97,7 @@ export class SerialRuns {
       second: replay,
       script,
       copies: 1,
+      writtenTables: writtenTablesOf([...first.changes, ...second.changes]),
       background: this.#test.background,
       stallMs: Math.round(stallMsMin + 2 * Math.max(first.durationMs, second.durationMs)),
       hasFollowUps: [...first.statements, ...second.statements].some((each) => each.isAfterReply && !each.isFromWorker),

@@ -10,6 +10,7 @@ import type { ApplicationStep } from '../causes/application-trace.ts';
 import type { Access, Protocol } from './access.ts';
 import type { HttpRequest } from './http-messages.ts';
 import type { HoldPoint } from './results.ts';
+import type { StatementInterior, WrittenTable } from './statement-interior.ts';
 
 export interface Trial {
   /** The seed of the test's own random numbers. It is the same in all trials, so that the test sends the same requests. */
@@ -88,6 +89,8 @@ export interface Experiment {
   readonly second?: Replay | undefined;
   readonly script: Script;
   readonly copies: 1 | 2;
+  /** The tables that the two requests changed in the recording. */
+  readonly writtenTables: readonly WrittenTable[];
   readonly background: Background;
   /** A request that makes no progress for this long is taken to be waiting for the other. */
   readonly stallMs: number;
@@ -108,6 +111,8 @@ export interface Statement extends Access {
   /** The index of the request that was sent last, and whether its reply had already arrived. */
   readonly during: number | undefined;
   readonly isAfterReply: boolean;
+  /** Present for the SQL statements of a serial run that may write. */
+  readonly interior?: StatementInterior;
 }
 
 export interface KeyedChange extends Change {
