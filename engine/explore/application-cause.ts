@@ -9,6 +9,7 @@ import { unrecorded } from '../../harness/run/memory-journal.ts';
 import { readAudit } from '../../harness/scenarios/audit-file.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { nodeIdsOf } from '../../harness/spec/spec.ts';
+import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
 import { applicationTraceOf } from '../../reports/explain/application-steps.ts';
 import { performUnwatched, type TestedRun } from '../runs/perform.ts';
 
@@ -38,6 +39,7 @@ export async function withCause(
 ): Promise<TestedRun> {
   const { spec, results, history } = outcome;
   const nodeIds = nodeIdsOf(spec);
+  if (recorded.some(({ decoded }) => decoded && 'sql' in decoded)) await loadSqlParser();
   const { faults, ...applicationTrace } = applicationTraceOf(recorded, history, nodeIds);
   const violation = violationOf(results);
   if (violation === undefined || results.checkers.determinism !== undefined) return { ...outcome, applicationTrace };

@@ -47,7 +47,7 @@ function checkedTablesOf(run: Statements, check: string): readonly string[] {
   ];
 }
 
-const isUnanswered = ({ response, note }: Step): boolean => response === undefined || /never arrived/.test(note ?? '');
+const isUnanswered = ({ response, isLost }: Step): boolean => response === undefined || isLost === true;
 
 export class CauseSearch {
   readonly #run: FailedRun;

@@ -70,9 +70,7 @@ function contrastOf({ form, requests }: Label, { nearest }: Suspect): string {
 /** Returns the last error of a database or a log, or else the body of the reply, if a request has failed with a server error. */
 function errorsOf({ replies, steps, loggedError }: Run): readonly string[] {
   const reply = replies.find((each) => each?.kind === 'error');
-  const failed = steps
-    .filter(({ response = '' }) => /^error: (?!current transaction is aborted)/.test(response))
-    .at(-1);
+  const failed = steps.findLast(({ result }) => result?.error !== undefined && result.error.kind !== 'skipped');
   if (!reply) return [];
   const body = reply.body === undefined ? [] : [JSON.stringify(withCredentialsMasked(reply.body))];
   const texts =

@@ -1,5 +1,7 @@
 /** The steps of an application's failing run, and their cause. Credentials are masked in all text, but nothing is escaped. */
 
+import type { StatementResult } from '../statements/decoded-request.ts';
+import type { Verb } from '../statements/footprint.ts';
 /** A line of a program that was running or waiting when a step was issued. */
 export interface CallingFrame {
   /** A line such as `src/orders.ts:41`, relative to the project. A sqlcommenter tag may give only a name. */
@@ -47,12 +49,20 @@ export interface ApplicationStep {
   readonly text: string;
   /** A statement's text without its values. */
   readonly site?: string;
+  /** The kind of a statement. Runs that were stored by version 0.4 or earlier lack it. */
+  readonly verb?: Verb;
+  /** Present if the statement ends its transaction. */
+  readonly ends?: 'commit' | 'rollback';
   /** The tables and keys that a statement reads. */
   readonly reads?: readonly string[];
   /** The tables and keys that it writes. A commit has those of its transaction. */
   readonly writes?: readonly string[];
   /** The response to a statement. Only the simulator records it. */
   readonly response?: string;
+  /** The outcome that a database has reported in that response. */
+  readonly result?: StatementResult;
+  /** Set if the message or the response never arrived, or if the write was not durable. */
+  readonly isLost?: true;
   /** The time at which the server sent that response. */
   readonly respondedMs?: number;
   /** The first rows that a SQL statement returned. */

@@ -34,8 +34,7 @@ export function missedReadOf(
 const isAvoided = ({ swapped, control }: Conflict, { site }: Step): boolean =>
   swapped.countOf(site) < control.countOf(site);
 
-const changesOneRow = ({ response, rows }: Step): boolean =>
-  /^(?:UPDATE 1(?:, 0 changed)?|OK)$/.test(response ?? '') || rows?.count === 1;
+const changesOneRow = ({ result, rows }: Step): boolean => (result?.affectedRows ?? rows?.count) === 1;
 
 function lostUpdateBy(write: Step, conflict: Conflict): PatternProof | undefined {
   const { failing, swapped, control, early, late, change, places } = conflict;
@@ -69,8 +68,7 @@ function checkedColumnOf(read: Step, insert: Step): string | undefined {
 function checkedInsertBy(write: Step, conflict: Conflict): PatternProof | undefined {
   const { failing, late } = conflict;
   const areInserts = [write, late].every((each) => effectOf(each)?.verb === 'insert') && mayConflict(write, late);
-  const isDuplicate =
-    failing.commitOf(write) !== undefined || /duplicate key|Duplicate entry/.test(write.response ?? '');
+  const isDuplicate = failing.commitOf(write) !== undefined || write.result?.error?.kind === 'duplicate';
   return areInserts && isDuplicate && isAvoided(conflict, write)
     ? { pattern: 'check-before-insert', write, column: checkedColumnOf(conflict.early, write) }
     : undefined;

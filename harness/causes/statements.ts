@@ -2,24 +2,20 @@
 
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { conflicts, overlaps } from '../races/access.ts';
-import { isDeadlock } from '../sql/mysql-syntax.ts';
 import { isSql } from '../sql/short-sql.ts';
 import { type SqlEffect, sqlEffectOf } from '../sql/sql-effect.ts';
 import type { ApplicationStep } from './application-trace.ts';
 
 type Step = ApplicationStep;
 
-const failure = /(?:^|; )error: |^skipped after an error$/;
-const noChange = /^(?:(?:UPDATE|DELETE|INSERT(?: 0)?) 0|ROLLBACK|nil)$/;
-
-export const isCommit = ({ text }: Step): boolean => /^\s*(?:\/\*.*?\*\/\s*)?(?:commit|end|exec)\b/i.test(text);
-export const hasFailed = ({ response = '' }: Step): boolean => failure.test(response);
+export const isCommit = ({ verb }: Step): boolean => verb === 'commit';
+export const hasFailed = ({ result }: Step): boolean => result?.error !== undefined;
 
 /** Whether the statement tries to change data itself. A commit only repeats the writes of its transaction. */
 export const isWrite = (step: Step): boolean => (step.writes?.length ?? 0) > 0 && !isCommit(step);
 export const isRead = ({ reads = [], writes = [] }: Step): boolean => reads.length > 0 && writes.length === 0;
 export const hasEffect = (step: Step): boolean =>
-  step.response !== undefined && !hasFailed(step) && !noChange.test(step.response);
+  step.response !== undefined && !hasFailed(step) && step.result?.affectedRows !== 0 && !step.result?.isRolledBack;
 
 export const tablesOf = ({ reads = [], writes = [] }: Step): readonly string[] => [...new Set([...writes, ...reads])];
 export const touches = (step: Step, tables: readonly string[]): boolean => overlaps(tablesOf(step), tables);
@@ -103,9 +99,7 @@ export class Statements {
     this.steps = steps;
     this.all = steps.filter(({ kind }) => kind === 'statement');
     this.#transactions = groupBy(this.all, ({ transaction }) => transaction);
-    const rollbacks = this.all.filter(
-      ({ site = '', response = '' }) => /^rollback\b/i.test(site) || isDeadlock(response),
-    );
+    const rollbacks = this.all.filter(({ ends, result }) => ends === 'rollback' || result?.isRolledBack);
     this.#lastRollbacksMs = new Map(rollbacks.map(({ transaction, atMs }) => [transaction, atMs]));
     this.#sentAt = groupBy(this.all, ({ sentMs }) => sentMs);
     this.#series = groupBy(
@@ -124,7 +118,7 @@ export class Statements {
     const last = this.transactionOf(write).at(-1)!;
     const isUndone =
       write.transaction !== undefined && (this.#lastRollbacksMs.get(write.transaction) ?? -1) > write.atMs;
-    const isEnd = write.transaction === undefined || /^(?:commit|end|exec) after /i.test(last.site ?? '');
+    const isEnd = write.transaction === undefined || last.ends === 'commit';
     return isEnd && !isUndone && hasEffect(write) && hasEffect(last) ? last : undefined;
   }
 

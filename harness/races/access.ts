@@ -1,168 +1,116 @@
-/**
- * Estimates from its text what a statement reads and writes. The estimate chooses where to hold a request. A verdict depends
- * only on the data.
- */
+/** Follows what statements read and write, and their transactions. This chooses where to hold a request. */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
 import type { ProgramStep } from '../recording/program-steps.ts';
 import { siteNamesOf } from '../recording/site-names.ts';
-import { maskSecrets } from '../secrets/secrets.ts';
-import { isQuotedName, tokensOf } from '../sql/sql-tokens.ts';
-import { type DatabaseProtocol, isSqlProtocol, type SqlProtocol } from '../systems/databases.ts';
-import { keyPatternOf } from './names.ts';
+import type { DecodedRequest, TransactionState } from '../statements/decoded-request.ts';
+import type { Footprint, Resources } from '../statements/footprint.ts';
+import { redisFootprintOf, redisSiteOf } from '../statements/redis-footprint.ts';
+import { scanResources } from '../statements/scanned-footprint.ts';
+import { SqlFootprints } from '../statements/sql-footprint.ts';
+import { controlsOf, type TransactionEnd } from '../statements/transaction-control.ts';
+import type { DatabaseProtocol } from '../systems/databases.ts';
+
+export { resourcesOf } from '../statements/footprint.ts';
 
 export type Protocol = DatabaseProtocol | 'http';
 
-export interface Access {
+/** A commit writes what its transaction has written. */
+export interface Access extends Footprint {
   /** The text without its values. That of a commit includes the transaction's last write. */
   readonly site: string;
-  /** Tables, patterns of keys, functions, and other services. A commit writes what its transaction has written. */
-  readonly reads: readonly string[];
-  readonly writes: readonly string[];
   /** Identifies the explicit transaction within the run. */
   readonly transaction?: number | undefined;
+  /** Present if it ends that transaction. The commit of a transaction that has failed is a rollback. */
+  readonly ends?: TransactionEnd;
   /** Whether it makes writes visible and permanent. */
   readonly commits: boolean;
 }
 
-type Resources = Pick<Access, 'reads' | 'writes'>;
-
-const harmlessFunction =
-  /^(?:pg_(?!.*advisory|notify).*|jsonb?_.*|current_.*|now|version|set_config|nextval|currval|lastval|unnest|generate_series|exists|count|cast|coalesce)$/;
-const harmlessFunctionOfMysql =
-  /^(?:last_insert_id|found_rows|row_count|database|schema|user|connection_id|uuid|sleep|\w+_timestamp|convert_tz)$/;
-const endsTableList =
-  /^(?:where|group|order|limit|having|union|except|intersect|returning|set|select|for|lock|duplicate|window|[();])$/;
-
-/** Reads a name that may have a schema, and returns it with the token after it. */
-function nameAt(
-  spellings: readonly string[],
-  start: number,
-  protocol: SqlProtocol,
-): readonly [name: string, next: string | undefined] {
-  let at = start;
-  while (/^(?:only|table|lateral|ignore|low_priority)$/i.test(spellings[at] ?? '')) at++;
-  // MySQL keeps the case of a table's name, and its schema is usually the connection's database.
-  if (protocol === 'mysql' && spellings[at + 1] === '.') at += 2;
-  const tokens = spellings
-    .slice(at, at + 4)
-    .map((text) => (isQuotedName(text) || protocol === 'mysql' ? text : text.toLowerCase()));
-  const length = tokens[1] === '.' ? 3 : 1;
-  const name = tokens.slice(0, length).join('').replace(/["`]/g, '');
-  return [/^[\p{L}_]/u.test(name) ? name.replace(/^public\./, '') : '', tokens[length]];
-}
-
-function sqlResourcesOf(sql: string, protocol: SqlProtocol): Resources {
-  const spellings = tokensOf(sql).map(({ text }) => text);
-  const tokens = spellings.map((text) => text.toLowerCase());
-  if (tokens[0] === 'show') return { reads: [], writes: [] };
-  const [reads, writes] = [new Set<string>(), new Set<string>()];
-  const hasFrom = tokens.includes('from');
-  let isInTableList = false;
-  for (const [index, token] of tokens.entries()) {
-    const previous = tokens[index - 1] ?? '';
-    isInTableList =
-      (token === 'from' && previous !== 'distinct' && tokens[index - 3] !== 'extract') ||
-      (isInTableList && !endsTableList.test(token));
-    const isWrite =
-      ['into', 'truncate', 'copy'].includes(token) ||
-      // MySQL's INSERT needs no INTO, and its DELETE may name tables before FROM.
-      (index === 0 && ['insert', 'replace'].includes(token) && !tokens.includes('into')) ||
-      (token === 'from' && (previous === 'delete' || (tokens[0] === 'delete' && tokens.indexOf('from') === index))) ||
-      (token === 'update' && !['for', 'do', 'key', 'then', 'on'].includes(previous));
-    const isRead =
-      token === 'join' || token === 'straight_join' || (isInTableList && ['from', ',', 'using'].includes(token));
-    const isCall = index === 0 && (token === 'call' || (token === 'select' && !hasFrom));
-    const [name, next] = isWrite || isRead || isCall ? nameAt(spellings, index + 1, protocol) : [''];
-    if (name === '') continue;
-    const isHarmless = [harmlessFunction, harmlessFunctionOfMysql].some((names) => names.test(name.toLowerCase()));
-    if (isWrite) writes.add(name);
-    else if (next === '(' && !isHarmless) writes.add(`${name}()`);
-    else if (next !== '(' && isRead) reads.add(name);
-  }
-  return { reads: [...reads], writes: [...writes] };
-}
-
-const redisWithoutKey =
-  /^(?:ping|info|select|client|hello|auth|config|command|script|quit|time|multi|exec|discard|unwatch|scan)$/;
-const redisRead =
-  /^(?:[hm]{0,2}get(?:all|range|bit)?|h?exists|p?ttl|type|watch|h?keys|hvals|.*len|.card|.*range(?:by\w+)?|lindex|lpos|s\w*members?|zm?score|z\w*rank|.*count|.scan|xread|xpending|xinfo|.*_ro)$/;
-
-function redisAccessOf(text: string, database: string): Resources & Pick<Access, 'site'> {
-  const [name = '', ...values] = maskSecrets(text).split(' ');
-  const command = name.toLowerCase();
-  if (redisWithoutKey.test(command)) return { site: name, reads: [], writes: [] };
-  const isScript = command.startsWith('eval');
-  const site = isScript ? siteNamesOf({ text })[0] : `${name} ${keyPatternOf(values[0] ?? '')}`;
-  const hasOnlyKeys = /^(?:del|unlink|mget|exists|watch)$/.test(command);
-  // Scripts, and commands that mix several keys with values, count as using any key.
-  const keys =
-    isScript || /move|poplpush|store|^xread|^rename|^mset/.test(command)
-      ? ['*']
-      : values.slice(0, hasOnlyKeys ? undefined : 1).map(keyPatternOf);
-  const resources = [...new Set(keys)].map((key) => `${database} ${key}`);
-  const isRead = redisRead.test(command) && !/^(?:zrem|set)/.test(command);
-  return isRead ? { site, reads: resources, writes: [] } : { site, reads: [], writes: resources };
-}
+/** Without `decoded`, the request counts as a call of another service. */
+type Request = Pick<ProgramStep, 'text' | 'decoded'>;
 
 interface OpenTransaction {
   readonly number: number;
   readonly writes: Set<string>;
+  /** The site after which its commit is named. */
   lastWrite?: string;
+  /** Whether the server has reported it as open. */
+  isReported?: boolean;
 }
 
-const beginning = /^(?:begin|start transaction|multi)\b/i;
-const ending = /(?:^|; ?)(?:(commit|end|exec)|rollback|abort|discard)(?: transaction| work)?[; ]*$/i;
+/** Without autocommit, MySQL reports a transaction only once that has used a table of InnoDB. */
+const hasEnded = ({ isReported }: OpenTransaction, state: TransactionState | undefined): boolean =>
+  state === 'idle' || (state === 'implicit' && isReported === true);
 
-/** In MySQL, this commits an open transaction. */
-const enablesAutocommit = /^set\s+(?:session\s+|@@)?autocommit\s*=\s*(?:1|on|true)\b/i;
-
-/** Whether a site is that of a commit or a rollback. */
-export const endsTransaction = (site: string): boolean => ending.test(site.replace(/^(\w+) after .*/s, '$1'));
-
-/** Follows the transactions on all connections of a run. */
+/** Follows the transactions on all connections of a run. The state that a server reports overrides the predicted one. */
 export class AccessReader {
   readonly #open = new Map<string, OpenTransaction>();
-  readonly #resourcesOfSql = new Map<string, Resources>();
+  readonly #databases = new Map<string, SqlFootprints>();
+  readonly #namingSites = new Map<string, boolean>();
   #transactions = 0;
 
-  /**
-   * @param receiver The name of the database or service.
-   * @param isInTransaction Whether the statement is known to be in a transaction, which in MySQL needs no BEGIN.
-   */
-  read(protocol: Protocol, receiver: string, connection: string, text: string, isInTransaction = false): Access {
-    const { site, reads, writes } = this.#describe(protocol, receiver, text);
-    const beginsImplicitly = isInTransaction && !this.#open.has(connection) && reads.length + writes.length > 0;
-    if (beginsImplicitly || beginning.test(site))
-      this.#open.set(connection, { number: ++this.#transactions, writes: new Set() });
-    const open = this.#open.get(connection);
-    if (open === undefined) return { site, reads, writes, commits: writes.length > 0 };
+  /** @param receiver The name of the database or service. */
+  read(receiver: string, connection: string, request: Request): Access {
+    const { text, decoded } = request;
+    const site = decoded?.protocol === 'redis' ? redisSiteOf(text) : siteNamesOf({ text })[0];
+    const footprint = this.#footprintOf(receiver, decoded);
+    const { verb, reads, writes } = footprint;
+    const state = decoded && 'sql' in decoded ? decoded.state : undefined;
+    const controls = controlsOf(decoded);
+
+    const earlier = this.#open.get(connection);
+    const isOver = earlier !== undefined && hasEnded(earlier, state);
+    // A client still ends a transaction that the server has rolled back.
+    let open = isOver && verb !== 'commit' && verb !== 'rollback' ? undefined : earlier;
+    const isReported = state === 'open' || state === 'failed';
+    const beginsImplicitly = state === 'implicit' && reads.length + writes.length > 0;
+    if (isReported || beginsImplicitly || controls[0]?.action === 'begin') open ??= this.#begin();
+    const end =
+      controls.find(({ action }) => action === 'commit') ?? controls.find(({ action }) => action === 'rollback');
+    const next = end === undefined ? open : controls.at(-1)!.action === 'begin' ? this.#begin() : undefined;
+    if (next === undefined) this.#open.delete(connection);
+    else this.#open.set(connection, next);
+    if (open === undefined) return { ...footprint, site, commits: writes.length > 0 };
+
+    open.isReported ||= isReported;
     for (const resource of writes) open.writes.add(resource);
-    if (writes.length > 0) open.lastWrite = site;
-    const access = { site, reads, writes, transaction: open.number, commits: false };
-    const [end, commit] = ending.exec(enablesAutocommit.test(text) ? 'COMMIT' : site) ?? [];
-    if (end !== undefined) this.#open.delete(connection);
-    if (commit === undefined || open.lastWrite === undefined) return access;
-    return { ...access, site: `${commit} after ${open.lastWrite}`, writes: [...open.writes], commits: true };
+    if (this.#namesCommit(request, site, footprint)) open.lastWrite = site;
+    const access = { ...footprint, site, transaction: open.number, commits: false };
+    if (end?.action !== 'commit') return end === undefined ? access : { ...access, ends: 'rollback' };
+    const { word } = controls.at(-1)!;
+    if (word !== undefined && open.lastWrite !== undefined) access.site = `${word} after ${open.lastWrite}`;
+    const isUndone = verb === 'commit' && (isOver || state === 'failed');
+    return isUndone
+      ? { ...access, ends: 'rollback' }
+      : { ...access, ends: 'commit', writes: [...open.writes], commits: open.writes.size > 0 };
   }
 
   /** Returns undefined unless the step is a statement. */
-  readStep({ kind, protocol, from, to = '', connection, text, transaction }: ProgramStep): Access | undefined {
-    if (kind !== 'request' || protocol === undefined || protocol === 'mqtt') return undefined;
-    return this.read(protocol, to, `${from} ${connection}`, text, protocol === 'mysql' && transaction !== undefined);
+  readStep(step: ProgramStep): Access | undefined {
+    const { kind, decoded, from, to = '', connection } = step;
+    return kind === 'request' && decoded !== undefined ? this.read(to, `${from} ${connection}`, step) : undefined;
   }
 
-  #describe(protocol: Protocol, receiver: string, text: string): Resources & Pick<Access, 'site'> {
-    if (protocol === 'redis') return redisAccessOf(text, receiver);
-    const [site, whole = site] = siteNamesOf({ text });
-    if (isSqlProtocol(protocol))
-      return {
-        site,
-        ...getOrInsert(this.#resourcesOfSql, `${protocol} ${site}`, () => sqlResourcesOf(whole, protocol)),
-      };
-    return /^(?:GET|HEAD) /.test(text)
-      ? { site, reads: [receiver], writes: [] }
-      : { site, reads: [], writes: [receiver] };
+  #begin(): OpenTransaction {
+    return { number: ++this.#transactions, writes: new Set() };
+  }
+
+  #footprintOf(receiver: string, request: DecodedRequest | undefined): Footprint {
+    if (request === undefined) return { verb: 'call', reads: [], writes: [receiver], isOpaque: true };
+    if (request.protocol === 'redis') return redisFootprintOf(request, receiver);
+    if ('sql' in request)
+      return getOrInsert(this.#databases, receiver, () => new SqlFootprints(request.protocol)).of(request.sql);
+    return request.method === 'GET' || request.method === 'HEAD'
+      ? { verb: 'select', reads: [receiver], writes: [] }
+      : { verb: 'call', reads: [], writes: [receiver] };
+  }
+
+  /** Finding files store the sites of commits, so these must not depend on the parser. */
+  #namesCommit({ text, decoded }: Request, site: string, { writes }: Footprint): boolean {
+    if (decoded === undefined || !('sql' in decoded)) return writes.length > 0;
+    const scan = (): Resources => scanResources(siteNamesOf({ text })[1]!, decoded.protocol);
+    return getOrInsert(this.#namingSites, site, () => scan().writes.length > 0);
   }
 }
 
@@ -175,11 +123,6 @@ export const overlaps = (some: readonly string[], others: readonly string[]): bo
 /** Whether the order of the two may matter. */
 export const conflicts = (a: Resources, b: Resources): boolean =>
   overlaps(a.writes, b.writes) || overlaps(a.writes, b.reads) || overlaps(a.reads, b.writes);
-
-export const resourcesOf = (all: readonly Resources[]): Resources => ({
-  reads: [...new Set(all.flatMap(({ reads }) => reads))],
-  writes: [...new Set(all.flatMap(({ writes }) => writes))],
-});
 
 /** Returns the access as if it only read these tables. */
 export function withoutWritesTo<Each extends Access>(access: Each, tables: readonly string[]): Each {

@@ -1,5 +1,6 @@
 import type { CallingFrame, ResultRows } from '../causes/application-trace.ts';
 import { maskCredentials } from '../secrets/secrets.ts';
+import type { DecodedRequest, StatementResult } from '../statements/decoded-request.ts';
 
 /**
  * Something that a program did: a request such as a SQL statement, a one-way message, a file operation, or a log line.
@@ -25,6 +26,10 @@ export interface ProgramStep {
   readonly text: string;
   /** A request's text with its binary, compressed, or chunked data decoded. Stored schedules depend on `text`. */
   readonly decodedText?: string | undefined;
+  /** The exact content of a request. It must not be shown or stored. */
+  readonly decoded?: DecodedRequest | undefined;
+  /** The outcome that a database has reported. */
+  readonly result?: StatementResult | undefined;
   /** The lines of code that issued the step, if they are known. */
   readonly site?: string | undefined;
   /** Empty unless they are certain. */

@@ -3,6 +3,7 @@ import { errorWith } from '../../dev/testing/error-with.ts';
 import { AccessReader } from '../races/access.ts';
 import { maskCredentials } from '../secrets/secrets.ts';
 import { maskMysqlError, statementText } from '../secrets/sql-secrets.ts';
+import { SqlFootprints } from '../statements/sql-footprint.ts';
 import { mysqlStatementsOf } from './mysql-statements.ts';
 import { inStandardNotation } from './mysql-syntax.ts';
 import { shortRequest } from './short-sql.ts';
@@ -52,17 +53,26 @@ test.each([
   ['REPLACE INTO `t` VALUES (1)', [], ['t']],
   ['UPDATE LOW_PRIORITY IGNORE t SET a = 1', [], ['t']],
   ['DELETE a FROM t a JOIN u b ON a.id = b.id', ['u'], ['t']],
+  ['DELETE b FROM t a JOIN u AS b ON a.id = b.id', ['t'], ['u']],
+  ['UPDATE t a JOIN `u` b ON a.id = b.id SET b.n = IF(a.n, a.m, 1)', ['t'], ['u']],
+  ['UPDATE t, u SET t.n = 1, u.n = 2 WHERE t.id = u.id', [], ['t', 'u']],
+  ['UPDATE t JOIN u USING (id) SET n = 1', [], ['t', 'u']],
+  ['SELECT n INTO @n FROM t; UPDATE user SET n = @n', ['t'], ['user']],
+  ["PREPARE s FROM 'UPDATE t SET n = ?'; EXECUTE s USING @n", [], ['t']],
+  ['CALL refill', [], ['refill()']],
   ["SELECT GET_LOCK('a', 1)", [], ['GET_LOCK()']],
   ['SELECT LAST_INSERT_ID()', [], []],
   ['SHOW FULL COLUMNS FROM `t`', [], []],
 ])('finds the tables of %s', (sql, reads, writes) => {
-  expect(new AccessReader().read('mysql', 'db', '1', sql)).toMatchObject({ reads, writes });
+  expect(new SqlFootprints('mysql').of(sql)).toMatchObject({ reads, writes });
 });
 
 test('follows the transactions of a session without autocommit', () => {
   const reader = new AccessReader();
   const statements = ['UPDATE t SET a = 1', 'COMMIT', 'SELECT a FROM t', 'UPDATE t SET a = 2', 'SET autocommit=1'];
-  const accesses = statements.map((sql) => reader.read('mysql', 'db', '1', sql, true));
+  const accesses = statements.map((sql) =>
+    reader.read('db', '1', { text: sql, decoded: { protocol: 'mysql', sql, state: 'implicit' } }),
+  );
   expect(accesses.map(({ transaction, commits }) => `${transaction} ${commits}`)).toEqual([
     '1 false',
     '1 true',

@@ -69,10 +69,6 @@ function mysqlTokensOf(sql: string): readonly string[] {
 
 export const parameterCountOf = (sql: string): number => mysqlTokensOf(sql).filter((token) => token === '?').length;
 
-/** Whether a response has one of the errors after which InnoDB has rolled back the whole transaction. */
-export const isDeadlock = (response: string): boolean =>
-  /(?:^|; )error: (?:Deadlock found when trying|Record has changed since last read)/.test(response);
-
 /** Rewrites strings, comments, and each `?`. Everything else stays as it is, including backticks. */
 export function inStandardNotation(sql: string): string {
   if (!/[\\"#?]|--|\/\*|[\0\ufffd]/.test(sql)) return sql;

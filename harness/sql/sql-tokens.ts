@@ -62,3 +62,37 @@ export function startOfStatement(sql: string): number {
 }
 
 export const isString = (token: string): boolean => /^(?:[eE]?'|\$\D)/.test(token);
+
+/** Returns the first tokens of a statement, without comments and white space. */
+export function leadingWordsOf(sql: string, count: number): readonly string[] {
+  const words: string[] = [];
+  for (let at = startOfStatement(sql); at < sql.length && words.length < count; ) {
+    const token = tokenAt(sql, at)!;
+    if (!isComment(token) && !/^\s/.test(token)) words.push(token);
+    at += token.length;
+  }
+  return words;
+}
+
+/** Returns the text in a string's quotes. Escapes with a backslash stay as they are. */
+export function contentOf(string: string): string {
+  if (!string.startsWith('$')) return string.slice(string.indexOf("'") + 1, -1).replaceAll("''", "'");
+  const tagLength = string.indexOf('$', 1) + 1;
+  return string.slice(tagLength, -tagLength);
+}
+
+/** Splits the string that a client has sent into statements. A body of code without quotes extends to the end of the string. */
+export function splitQuery(sql: string): readonly string[] {
+  if (!sql.includes(';')) return [sql];
+  const statements: string[] = [];
+  let first: SqlToken | undefined;
+  for (const token of tokensOf(sql)) {
+    if (isComment(token.text)) continue;
+    if (token.text === ';') {
+      if (first !== undefined) statements.push(sql.slice(first.index, token.index));
+      first = undefined;
+    } else if (first === undefined) first = token;
+    else if (/^(?:begin|atomic)$/i.test(token.text) && /^(?:create|begin)$/i.test(first.text)) break;
+  }
+  return first === undefined ? statements : [...statements, sql.slice(first.index)];
+}

@@ -1,11 +1,20 @@
 /** Finds the transactions among an application's steps. */
 
 import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
+import { firstWordOf } from '../../harness/sql/sql-tokens.ts';
+import { controlsOf } from '../../harness/statements/transaction-control.ts';
 import type { StepRange } from '../html/lane-trace.ts';
 
-const transactionStart = /^\s*(?:BEGIN|START\s+TRANSACTION|MULTI)\b/i;
-const transactionEnd =
-  /(?:^|;)\s*(?:COMMIT|END|ROLLBACK|ABORT|EXEC|DISCARD)(?:\s+(?:WORK|TRANSACTION))?[\s;]*(?:\/\*.*\*\/[\s;]*)?$/i;
+/** The steps that version 0.4 has stored have only their text. */
+function factsOf(step: ApplicationStep): Pick<ApplicationStep, 'verb' | 'ends'> {
+  if (step.verb !== undefined) return step;
+  const actions = [
+    ...controlsOf({ protocol: 'postgres', sql: step.text, parameters: [] }),
+    ...controlsOf({ protocol: 'redis', command: step.text, parameters: [] }),
+  ].map(({ action }) => action);
+  const ends = actions.find((action) => action !== 'begin');
+  return { verb: actions[0] ?? 'other', ...(ends && { ends }) };
+}
 
 export const connectionOf = ({ node, to, connection }: ApplicationStep): string => `${node} ${to} ${connection}`;
 
@@ -24,18 +33,23 @@ export function transactionsIn(steps: readonly ApplicationStep[]): readonly Step
     if (step.kind === 'fault' || step.kind === 'crash') lastFault = index;
     if (step.kind !== 'statement' || step.connection === undefined) continue;
     const key = connectionOf(step);
-    if (transactionStart.test(step.text) || (step.transaction !== undefined && !open.has(key))) {
+    const { verb, ends } = factsOf(step);
+    if (verb === 'begin' || (step.transaction !== undefined && !open.has(key))) {
       ranges.push({ from: index, to: index });
       open.set(key, ranges.at(-1)!);
     }
     const range = open.get(key);
     if (range === undefined) continue;
     range.to = index;
-    if (transactionEnd.test(step.text)) open.delete(key);
+    if (ends !== undefined) open.delete(key);
   }
   return ranges;
 }
 
 /** The tables that a statement changes itself. A commit only repeats those of its transaction, and a SELECT may only lock. */
-export const tablesWritten = ({ kind, text, writes = [] }: ApplicationStep): readonly string[] =>
-  kind === 'statement' && transactionEnd.exec(text)?.index !== 0 && !/^\s*SELECT\b/i.test(text) ? writes : [];
+export function tablesWritten(step: ApplicationStep): readonly string[] {
+  const { kind, text, writes = [] } = step;
+  return kind === 'statement' && factsOf(step).verb !== 'commit' && firstWordOf(text).toLowerCase() !== 'select'
+    ? writes
+    : [];
+}

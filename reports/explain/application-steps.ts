@@ -2,7 +2,7 @@
 
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import type { ApplicationStep, ApplicationTrace } from '../../harness/causes/application-trace.ts';
-import { callerOf, outcomeOf } from '../../harness/causes/step-details.ts';
+import { accessOf, callerOf, outcomeOf } from '../../harness/causes/step-details.ts';
 import { type Access, AccessReader } from '../../harness/races/access.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import { scenarioService } from '../../harness/scenarios/scenario.ts';
@@ -75,7 +75,6 @@ function stepsOf(step: ProgramStep, request: number | undefined, access: Access 
   if (kind === 'hold')
     return action === 'discards' ? [] : [{ ...detailed, kind: action === 'holds' ? kind : 'release' }];
   if (kind !== 'request' || access === undefined) return [{ ...detailed, kind: kind === 'request' ? 'message' : kind }];
-  const { site, reads, writes, transaction } = access;
   // A call of another service precedes the statements of that service.
   const atMs = protocol === 'http' ? sentMs : (lockWaitNs ?? response?.sentNs ?? sentNs) / nsPerMs;
   return [
@@ -84,10 +83,7 @@ function stepsOf(step: ProgramStep, request: number | undefined, access: Access 
       kind: 'statement',
       atMs,
       sentMs,
-      site,
-      reads,
-      writes,
-      ...(transaction && { transaction }),
+      ...accessOf(access),
       ...(isDelayed && { isDelayed }),
     },
   ];

@@ -5,13 +5,14 @@
  */
 
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
+import type { DecodedRequest } from '../../harness/statements/decoded-request.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { Decoder, Exchanges } from '../protocols/decoder.ts';
-import { httpDecoder } from '../protocols/http.ts';
+import { httpCallOf, httpDecoder } from '../protocols/http.ts';
 import { isMysqlGreeting, payloadEndIn } from '../protocols/mysql/packets.ts';
-import { statusFlags } from '../protocols/mysql/response.ts';
 import { MysqlSession, type Statement } from '../protocols/mysql/session.ts';
 import { postgresDecoder } from '../protocols/postgres.ts';
+import { PostgresState } from '../protocols/postgres-state.ts';
 import { redisDecoder } from '../protocols/redis.ts';
 
 export interface RequestText {
@@ -19,8 +20,8 @@ export interface RequestText {
   readonly text: string;
   /** An HTTP request with more of its body. It is not masked, so it must never be shown. */
   readonly longText?: string;
-  /** Set if the statement is part of a transaction even without a BEGIN, because its session has turned off autocommit. */
-  readonly isInTransaction?: true;
+  /** Its exact content, which must not be shown either. */
+  readonly decoded?: DecodedRequest | undefined;
 }
 
 export interface Frame {
@@ -51,7 +52,8 @@ const httpBytesMax = 64 * 1024;
 /** A match sees this much of a statement or command. */
 const textLengthMax = 64 * 1024;
 
-const requestOf = (text: string): RequestText => ({
+const requestOf = ({ text, decoded }: RequestText): RequestText => ({
+  decoded,
   text: text.length > textLengthMax ? `${maskSecrets(text).slice(0, textLengthMax)}…` : text,
 });
 
@@ -59,8 +61,8 @@ function decode(decoderOf: (exchanges: Exchanges) => Decoder, ...messages: reado
   let request: RequestText | undefined;
   const ignore = (): void => {};
   const { fromClient } = decoderOf({
-    request(text) {
-      request = requestOf(text);
+    request(text, decoded) {
+      request = requestOf({ text, decoded });
     },
     expectNoResponse: ignore,
     amend: () => true,
@@ -85,6 +87,8 @@ function executionOf(bind: Buffer): Buffer {
   return message;
 }
 
+const encryptionRequestBytes = 8;
+
 const stringAt = (bytes: Buffer, at: number): string => bytes.toString('latin1', at, bytes.indexOf(0, at));
 
 /**
@@ -95,6 +99,7 @@ class PostgresFramer implements Framer {
   readonly hasStatements = true;
   /** The Parse message of each prepared statement. */
   readonly #prepared = new Map<string, Buffer>();
+  readonly #state = new PostgresState();
 
   next(bytes: Buffer): Frame | undefined {
     if (startsTls(bytes)) return unreadable;
@@ -103,16 +108,35 @@ class PostgresFramer implements Framer {
       // The messages of the start-up have no type.
       const end = at + (type === '\0' ? bytes.readInt32BE(at) : 1 + bytes.readInt32BE(at + 1));
       if (end < at + 5) return unreadable;
-      if (!'PDCBQ'.includes(type)) return { length: end };
+      if (type === '\0' && end - at === encryptionRequestBytes) this.#state.expectByte();
+      if (!'PDCBQ'.includes(type)) return this.#frame(type, end);
       if (end > bytes.length) return undefined;
       const message = bytes.subarray(at, end);
-      if (type === 'Q') return { length: end, describe: () => decode(postgresDecoder, message) };
-      if (type === 'B') return { length: end, describe: () => this.#describe(message) };
+      if (type === 'Q') return this.#frame(type, end, () => decode(postgresDecoder, message));
+      if (type === 'B') return this.#frame(type, end, () => this.#describe(message));
       if (type === 'P') this.#prepared.set(stringAt(message, 5), message);
       if (type === 'C' && stringAt(message, 5).startsWith('S')) this.#prepared.delete(stringAt(message, 6));
       at = end;
     }
     return undefined;
+  }
+
+  fromServer(bytes: Buffer): void {
+    this.#state.fromServer(bytes);
+  }
+
+  /** @param type The type of the frame's last message. */
+  #frame(type: string, length: number, read?: Frame['describe']): Frame {
+    const state = this.#state.current;
+    this.#state.fromClient(type);
+    if (read === undefined) return { length };
+    const describe = (): RequestText | undefined => {
+      const request = read();
+      return request?.decoded?.protocol === 'postgres'
+        ? { ...request, decoded: { ...request.decoded, state } }
+        : request;
+    };
+    return { length, describe };
   }
 
   #describe(bind: Buffer): RequestText | undefined {
@@ -129,15 +153,14 @@ class MysqlFramer implements Framer {
   #isMalformed = false;
 
   next(bytes: Buffer): Frame | undefined {
-    const { phase, status, fromClient } = this.#session;
+    const { phase, fromClient } = this.#session;
     if (this.#isMalformed || phase === 'encrypted' || phase === 'compressed') return unreadable;
     const length = payloadEndIn(bytes);
     if (length === undefined) return undefined;
     this.#read(() => fromClient.push(bytes.subarray(0, length)));
     const statement = this.#requested.pop();
     if (statement === undefined) return { length };
-    const mode = status & statusFlags.autocommit ? {} : { isInTransaction: true as const };
-    return { length, describe: () => orUndefined(() => ({ ...requestOf(statement.text()), ...mode })) };
+    return { length, describe: () => orUndefined(() => requestOf(statement.describe())) };
   }
 
   fromServer(bytes: Buffer): void {
@@ -234,6 +257,7 @@ class HttpFramer implements Framer {
     this.#isInChunks = isChunked && (awaitsContinue || body.size > 0);
     const describe = (): RequestText => ({
       text: decode(httpDecoder, bytes.subarray(0, seenEnd))?.text ?? line,
+      decoded: httpCallOf(line, head, bytes.subarray(body.start, seenEnd)),
       longText: `${line} ${bytes.toString('utf8', body.start, seenEnd)}`,
     });
     return { length: body.end, describe };

@@ -1,6 +1,7 @@
 /** Turns the bytes of one connection into steps. It guesses the protocol from the first bytes. */
 
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
+import type { DecodedRequest } from '../../harness/statements/decoded-request.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import type { Decoder } from './decoder.ts';
 import { httpDecoder } from './http.ts';
@@ -21,7 +22,7 @@ export type OpenStep = { -readonly [Field in keyof ProgramStep]: ProgramStep[Fie
 export type Side = 'fromClient' | 'fromServer';
 
 /** Records a step that the side has just sent, and returns it. */
-export type AddStep = (side: Side, kind: 'request' | 'message', text: string) => OpenStep;
+export type AddStep = (side: Side, kind: 'request' | 'message', text: string, decoded?: DecodedRequest) => OpenStep;
 
 /** The bytes that one side has sent. */
 class Direction {
@@ -68,8 +69,8 @@ export class Conversation {
     let transactions = 0;
     this.protocol = protocolOf(first);
     this.#decoder = decoders[this.protocol]({
-      request: (text) => {
-        const step = Object.assign(add(this.#side, 'request', text), { transaction });
+      request: (text, decoded) => {
+        const step = Object.assign(add(this.#side, 'request', text, decoded), { transaction, decoded });
         unanswered.push(step);
         this.#directions.fromClient.latest = { step, atNs: this.#nowNs };
       },
@@ -77,12 +78,13 @@ export class Conversation {
         unanswered.pop()!.response = { text: '(no reply was requested)', sentNs: this.#nowNs };
       },
       amend: (text) => this.#amend(text),
-      respond: (text, readRows) => {
+      respond: (text, result, readRows) => {
         const lastAnswered = unanswered.shift();
         this.lastAnswered = lastAnswered;
         if (lastAnswered && keepsRows) lastAnswered.rows = readRows?.();
         this.#directions.fromServer.latest = lastAnswered && { step: lastAnswered, atNs: this.#nowNs };
-        if (lastAnswered) this.#dispatch(Object.assign(lastAnswered, { response: { text, sentNs: this.#nowNs } }));
+        if (lastAnswered)
+          this.#dispatch(Object.assign(lastAnswered, { result, response: { text, sentNs: this.#nowNs } }));
       },
       servedBy: (process) => {
         this.serverProcess = process;

@@ -1,4 +1,6 @@
 /** Decodes HTTP/1. Any write that does not start with a head is a message, so this also serves unknown protocols. */
+
+import type { HttpCall } from '../../harness/statements/decoded-request.ts';
 import { type Decoder, type Exchanges, payloadText } from './decoder.ts';
 import { bodyBytesMax, bodyText, ChunkReader } from './http-body.ts';
 
@@ -12,6 +14,12 @@ function firstChunk(body: Buffer): Buffer {
 }
 
 const firstLines = { request: /^([A-Z]{3,7} \S+) HTTP\/1/, respond: /^HTTP\/1\.\d (101|[2-5]\d\d)/ };
+
+/** @param line The method and the path. */
+export function httpCallOf(line: string, head: string, body: Buffer): HttpCall {
+  const [method = '', path = ''] = line.split(' ');
+  return { protocol: 'http', method, path, head, body: body.toString('latin1', 0, bodyBytesMax) };
+}
 
 /** Reads the messages in one direction. */
 class HttpReader {
@@ -67,7 +75,8 @@ class HttpReader {
     this.#encoding = headerOf(head, 'content-encoding');
     this.#isInForm = /form-(?:data|urlencoded)/i.test(headerOf(head, 'content-type') ?? '');
     const body = length >= 0 ? rest.subarray(0, length) : firstChunk(rest);
-    this.#exchanges[this.#kind](this.#textWith(body));
+    if (this.#kind === 'respond') this.#exchanges.respond(this.#textWith(body));
+    else this.#exchanges.request(this.#textWith(body), httpCallOf(line, head, body));
     if (this.#encoding !== undefined) this.#exchanges.amend(this.#textWith(body, this.#encoding));
     if (length >= 0) this.#bodyBytesLeft = length;
     else if (line !== '101' && /chunked/i.test(headerOf(head, 'transfer-encoding') ?? ''))

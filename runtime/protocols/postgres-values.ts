@@ -1,7 +1,8 @@
 /** Shows values in PostgreSQL's binary format, which drivers such as pgx and asyncpg use. */
 
+import type { ExactValue } from '../../harness/statements/decoded-request.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
-import { valueText } from './decoder.ts';
+import { exactValueOf, valueText } from './decoder.ts';
 
 /** The OIDs of built-in types. */
 export const integerTypes = [20, 21, 23];
@@ -89,4 +90,15 @@ export function binaryText(value: Buffer, type: number): string {
   if (textTypes.includes(type) || type >= firstCustomType) return valueText(value);
   const text = orUndefined(() => readers.get(type)?.(value));
   return text === undefined ? `(${value.length} bytes)` : valueText(Buffer.from(text));
+}
+
+/** Like `binaryText`, but loses nothing. A value that cannot be spelled in full keeps its bytes. */
+export function exactBinaryOf(value: Buffer, type: number): ExactValue {
+  if (textTypes.includes(type) || type >= firstCustomType) return exactValueOf(value);
+  if (type === scalarTypes.jsonb![0]) return exactValueOf(value.subarray(1));
+  const text = orUndefined(() => readers.get(type)?.(value));
+  if (text !== undefined && !text.includes('…')) return text;
+  const exact = exactValueOf(value);
+  const raw = typeof exact === 'string' ? { sizeBytes: value.length, hex: value.toString('hex') } : exact!;
+  return text === undefined ? raw : { ...raw, start: text };
 }

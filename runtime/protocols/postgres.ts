@@ -3,8 +3,14 @@
 import type { ResultRows } from '../../harness/causes/application-trace.ts';
 import { isCredentialName, secretMask } from '../../harness/secrets/secrets.ts';
 import { statementText } from '../../harness/secrets/sql-secrets.ts';
-import { type Consume, type Decoder, type Exchanges, valueText } from './decoder.ts';
-import { binaryText, integerOf, integerTypes } from './postgres-values.ts';
+import type {
+  ExactValue,
+  StatementError,
+  StatementResult,
+  TransactionState,
+} from '../../harness/statements/decoded-request.ts';
+import { type Consume, type Decoder, type Exchanges, exactValueOf, valueText } from './decoder.ts';
+import { binaryText, exactBinaryOf, integerOf, integerTypes } from './postgres-values.ts';
 import { rowsKeptMax, rowsShownMax, rowsText, unnamed } from './result-text.ts';
 
 /** The codes of the requests for TLS and for GSSAPI. */
@@ -27,10 +33,30 @@ const backend = {
   readyForQuery: 'Z',
 } as const;
 
-/** The status in ReadyForQuery outside a transaction. */
-const idleStatus = 'I';
-/** The type of the field of an ErrorResponse that has its message. */
-const messageField = 'M';
+/** By the status in ReadyForQuery. */
+export const transactionStates: Readonly<Record<string, TransactionState>> = { I: 'idle', T: 'open', E: 'failed' };
+
+/** The types of the fields of an ErrorResponse. */
+const errorFields = { message: 'M', code: 'C' };
+
+/** By SQLSTATE. An exclusion constraint also rejects duplicates. */
+const errorKinds: Readonly<Record<string, StatementError['kind']>> = {
+  '23505': 'duplicate',
+  '23P01': 'duplicate',
+  '40001': 'conflict',
+  '40P01': 'conflict',
+  '55P03': 'lock-timeout',
+  '25P02': 'skipped',
+};
+
+const skipped: StatementResult = { error: { code: '', kind: 'skipped' } };
+
+/** Adds the tag of a CommandComplete, such as `INSERT 0 1`, to the result of the query's earlier commands. */
+function withTag(result: StatementResult, tag: string): StatementResult {
+  if (tag === 'ROLLBACK') return { ...result, isRolledBack: true };
+  const [, count] = /^(?:INSERT \d+|UPDATE|DELETE|MERGE) (\d+)$/.exec(tag) ?? [];
+  return count === undefined ? result : { ...result, affectedRows: (result.affectedRows ?? 0) + Number(count) };
+}
 
 /** Whether the first bytes of a connection are a start-up message or a request for encryption. */
 export const isPostgres = (bytes: Buffer): boolean =>
@@ -51,6 +77,9 @@ interface Field {
 interface Portal {
   readonly sql: string;
   readonly text: string;
+  readonly parameters?: readonly ExactValue[];
+  /** Set if `sql` is only the name of a cursor. */
+  readonly isCursor?: true;
   /** Present if a parameter is binary. */
   readonly decodedText?: string | undefined;
   /** Absent for a simple query, whose description has the formats. */
@@ -150,6 +179,9 @@ class PostgresSession {
   /** The rows of the current query's latest command that had any. */
   #completedRows: RawRows | undefined;
   #results: string[] = [];
+  #result: StatementResult = {};
+  /** Undefined from a request until the server has answered all. */
+  #state: TransactionState | undefined;
 
   constructor(exchanges: Exchanges) {
     this.#exchanges = exchanges;
@@ -175,7 +207,7 @@ class PostgresSession {
       case frontend.execute: {
         const [name = ''] = stringsOf(body);
         // A cursor from DECLARE is a portal without a Bind.
-        this.#begin('execute', this.#portals.get(name) ?? { sql: name, text: `FETCH ${name}` });
+        this.#begin('execute', this.#portals.get(name) ?? { sql: name, text: `FETCH ${name}`, isCursor: true });
         break;
       }
       case frontend.sync:
@@ -214,6 +246,7 @@ class PostgresSession {
       case backend.commandComplete:
       case backend.emptyQueryResponse:
       case backend.portalSuspended:
+        this.#result = withTag(this.#result, stringsOf(body)[0]!);
         this.#complete(
           (this.#rows && rowsText(decodeRows(this.#rows, rowsShownMax))) ||
             stringsOf(body)[0]?.replace(/^SELECT 0$/, 'no rows') ||
@@ -222,7 +255,7 @@ class PostgresSession {
         );
         break;
       case backend.errorResponse:
-        this.#fail(`error: ${errorMessageOf(body)}`);
+        this.#fail(body);
         break;
       case backend.readyForQuery:
         this.#becomeReady(body.toString('latin1'));
@@ -252,6 +285,9 @@ class PostgresSession {
     this.#portals.set(portal, {
       sql,
       text: statementText(sql, matched),
+      parameters: values.map((value, i) =>
+        value && isBinaryAt(formats, i) ? exactBinaryOf(value, fields[i]?.type ?? 0) : exactValueOf(value),
+      ),
       decodedText: decoded && statementText(sql, decoded),
       resultFormats: formatsAt(body, end),
     });
@@ -270,7 +306,9 @@ class PostgresSession {
   }
 
   #begin(kind: 'query' | 'execute', portal: Portal): void {
-    this.#exchanges.request(portal.text);
+    const { text, sql, parameters = [], isCursor } = portal;
+    this.#exchanges.request(text, { protocol: 'postgres', sql: isCursor ? text : sql, parameters, state: this.#state });
+    this.#state = undefined;
     if (portal.decodedText !== undefined) this.#exchanges.amend(portal.decodedText);
     this.#running.push(portal);
     this.#pending.push(kind);
@@ -283,7 +321,10 @@ class PostgresSession {
   }
 
   /** An error outside a statement is a message. A request for the failed Parse would be a new I/O site. */
-  #fail(error: string): void {
+  #fail(body: Buffer): void {
+    const error = `error: ${errorFieldOf(body, errorFields.message)}`;
+    const code = errorFieldOf(body, errorFields.code) ?? '';
+    this.#result = { error: { code, kind: errorKinds[code] ?? 'other' } };
     const parse = this.#currentOf(this.#parses);
     if (this.#pending[0] === 'query' || this.#pending[0] === 'execute') this.#complete(error, true);
     else this.#exchanges.send(parse === undefined ? error : `${error}, while preparing ${statementText(parse.sql)}`);
@@ -311,21 +352,25 @@ class PostgresSession {
     this.#parses = this.#parses.filter(({ batch }) => batch >= this.#batches.answered);
     this.#describes = this.#describes.filter(({ batch }) => batch >= this.#batches.answered);
     this.#results = [];
-    this.#exchanges.ready(status !== idleStatus);
+    this.#result = {};
+    if (this.#running.length === 0) this.#state = transactionStates[status];
+    this.#exchanges.ready(transactionStates[status] !== 'idle');
   }
 
   #respond(): void {
     this.#running.shift();
     const rows = this.#completedRows;
-    this.#exchanges.respond(this.#results.join('; ') || 'skipped after an error', rows && (() => decodeRows(rows)));
+    if (this.#results.length === 0) this.#exchanges.respond('skipped after an error', skipped);
+    else this.#exchanges.respond(this.#results.join('; '), this.#result, rows && (() => decodeRows(rows)));
     this.#completedRows = undefined;
     this.#results = [];
+    this.#result = {};
   }
 }
 
-const errorMessageOf = (body: Buffer): string | undefined =>
+const errorFieldOf = (body: Buffer, type: string): string | undefined =>
   stringsOf(body)
-    .find((field) => field.startsWith(messageField))
+    .find((field) => field.startsWith(type))
     ?.slice(1);
 
 export function postgresDecoder(exchanges: Exchanges): Decoder {

@@ -1,7 +1,8 @@
 /** Decodes RESP2 and RESP3 (https://redis.io/docs/latest/develop/reference/protocol-spec/). */
 import { createHash } from 'node:crypto';
 import { isCredentialName, secretMask } from '../../harness/secrets/secrets.ts';
-import { type Decoder, type Exchanges, payloadText, valueText } from './decoder.ts';
+import type { RedisRequest, StatementResult } from '../../harness/statements/decoded-request.ts';
+import { type Decoder, type Exchanges, exactValueOf, payloadText, valueText } from './decoder.ts';
 
 const depthMax = 32;
 
@@ -30,6 +31,26 @@ function readValue(bytes: Buffer, at: number, depth = 0): readonly [text: string
   // Attributes annotate the value that follows them.
   if (type === '|' && depth > 0) return readValue(bytes, end, depth + 1);
   return [depth === 0 && items.length > 0 ? items.join(' ') : `[${items.join(' ')}]`, end];
+}
+
+/** Reads a complete command, which is an array of strings. */
+function requestOf(bytes: Buffer): RedisRequest {
+  const words: Buffer[] = [];
+  for (let at = bytes.indexOf('\n') + 1; bytes[at] === '$'.charCodeAt(0); ) {
+    const start = bytes.indexOf('\n', at) + 1;
+    const end = start + Number(bytes.toString('latin1', at + 1, start));
+    words.push(bytes.subarray(start, end));
+    at = end + 2;
+  }
+  return { protocol: 'redis', command: words[0]?.toString() ?? '', parameters: words.slice(1).map(exactValueOf) };
+}
+
+function resultOf(reply: Buffer): StatementResult {
+  const start = reply.toString('latin1', 0, 48);
+  const [, code] = /^(?:-|!\d+\r\n)(\S*)/.exec(start) ?? [];
+  if (code !== undefined) return { error: { code, kind: 'other' } };
+  if (start.startsWith('+OK\r')) return { affectedRows: 1 };
+  return /^(?:_|[$*]-1)\r/.test(start) ? { affectedRows: 0 } : {};
 }
 
 /** Identifies the script of an EVAL by the start of the digest that EVALSHA uses, because its text is cut. */
@@ -71,7 +92,10 @@ class RedisSession {
     if (this.#hasSubscribed && /^[ps]?(?:un)?subscribe\b/i.test(command))
       this.#pending.push(command.toLowerCase().split(' ', 2).join(' '));
     else {
-      this.#exchanges.request(command.replace(/^(auth|hello) .*/is, '$1') + scriptNote(bytes));
+      this.#exchanges.request(
+        command.replace(/^(auth|hello) .*/is, '$1') + scriptNote(bytes),
+        requestOf(bytes.subarray(0, length)),
+      );
       if (getsReply) this.#pending.push('request');
       else this.#exchanges.expectNoResponse();
     }
@@ -93,7 +117,8 @@ class RedisSession {
       if (type === '*') this.#subscriptions[confirmed[1] ? 'sharded' : 'plain'] = Number(confirmed[2]);
     } else if (type === '>' ? !confirmed : plain + sharded > 0 && /^[ps]?message /.test(text))
       this.#exchanges.send(text);
-    else this.#exchanges[this.#pending.shift()?.includes('subscribe') ? 'send' : 'respond'](text);
+    else if (this.#pending.shift()?.includes('subscribe')) this.#exchanges.send(text);
+    else this.#exchanges.respond(text, resultOf(bytes));
     if (type === '+' && text === 'RESET') this.#subscriptions = { plain: 0, sharded: 0 };
     return length;
   }

@@ -83,12 +83,14 @@ export class StatementWatch {
   }
 
   #receive(gated: GatedRequest): void {
-    const { from, to, text, connection, isInTransaction } = gated;
+    const { from, to, text, connection, decoded } = gated;
     const { role = to, url } = this.#setting.nodes.find(({ node }) => node === to) ?? {};
     const protocol = protocolOfUrl(url) ?? 'http';
     if (protocol === 'http') this.#workers.delete(to);
+    // A database that the target has not declared counts as any other service.
+    const isUndeclared = protocol === 'http' && decoded?.protocol !== 'http';
     const describe = (): Statement => ({
-      ...this.#reader.read(protocol, role, `${from} ${connection}`, text, isInTransaction),
+      ...this.#reader.read(role, `${from} ${connection}`, isUndeclared ? { text } : gated),
       from,
       protocol,
       isFromWorker: this.#workers.has(from),

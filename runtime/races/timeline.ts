@@ -3,7 +3,7 @@
 import { groupBy } from '../../checkers/group-by.ts';
 import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
 import { stackTag } from '../../harness/causes/calling-frames.ts';
-import { callerOf, outcomeOf } from '../../harness/causes/step-details.ts';
+import { accessOf, callerOf, outcomeOf } from '../../harness/causes/step-details.ts';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
 import type { SeenStatement } from './statement-watch.ts';
@@ -37,7 +37,6 @@ export class Timeline {
 
   addStatement(kind: 'statement' | 'hold' | 'release', seen: SeenStatement): void {
     const { from, to, connection, text } = seen.gated;
-    const { site, transaction, reads, writes } = seen.statement;
     this.add(
       {
         kind,
@@ -45,10 +44,7 @@ export class Timeline {
         to,
         connection,
         text,
-        site,
-        ...(transaction !== undefined && { transaction }),
-        reads,
-        writes,
+        ...accessOf(seen.statement),
         ...(kind !== 'statement' && seen.isDelivered && { isResponse: true }),
       },
       seen,

@@ -8,8 +8,6 @@ import type { TrialSetting } from './setting.ts';
 const incidentalFile =
   /\.(?:log(?:\.\d+)?|out|pid|lock|pyc)$|\/(?:logs?|\.?cache|__pycache__|hsperfdata_\w+|[\w.-]*compile-cache[\w.-]*)\/|-shm$/;
 
-const httpRequest = /^[A-Z]{3,10} (?:\/|https?:)/;
-
 export class UncomparedDataWatch {
   readonly #setting: TrialSetting;
   /** The nodes that are neither databases nor stand-ins. */
@@ -27,9 +25,7 @@ export class UncomparedDataWatch {
   conclude(statements: readonly Statement[]): readonly UncomparedData[] {
     const receivers = new Set([
       // A server that is only a role gets statements, or speaks a protocol that ftest cannot read.
-      ...statements.flatMap(({ protocol, site, reads, writes }) =>
-        protocol === 'http' && !httpRequest.test(site) ? [...reads, ...writes] : [],
-      ),
+      ...statements.flatMap(({ isOpaque, writes }) => (isOpaque ? writes : [])),
       ...this.#setting.holds.unreadableLinks.map((link) => link.split(' ').at(-1)),
     ]);
     return this.#nodes.flatMap(({ node, role = defaultRole }): readonly UncomparedData[] => {

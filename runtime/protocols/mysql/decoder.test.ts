@@ -68,7 +68,7 @@ describe.for([0, flags.deprecateEof])('with the capabilities %i', (capabilities)
       query('SELECT name, api_key FROM t'),
       [packet(2), column('name'), column('api_key'), eof, packet(string(''), string('x')), packet(251, 251), end()],
       query('UPDATE t SET a = "x"'),
-      ok(autocommit, 0, 'Rows matched: 1  Changed: 0'),
+      ok(autocommit, 0, 'Rows matched: 1  Changed: 0  Warnings: 0'),
       query('CALL p()'),
       [packet(1), column('a'), eof, end(autocommit | moreResults), ok()],
       query('SELECT a FROM t'),

@@ -3,8 +3,8 @@
 import type { ResultRows } from '../../../harness/causes/application-trace.ts';
 import { isCredentialName, secretMask } from '../../../harness/secrets/secrets.ts';
 import { maskMysqlError } from '../../../harness/secrets/sql-secrets.ts';
-import { isDeadlock } from '../../../harness/sql/mysql-syntax.ts';
 import { firstWordOf } from '../../../harness/sql/sql-tokens.ts';
+import type { StatementResult } from '../../../harness/statements/decoded-request.ts';
 import type { Consume, Decoder, Exchanges } from '../decoder.ts';
 import { rowsKeptMax, rowsShownMax, rowsText, unnamed } from '../result-text.ts';
 import type { PayloadReader } from './packets.ts';
@@ -23,27 +23,43 @@ function decodeRows({ definitions, rows, count }: RowsResult, isBinary: boolean,
   return { columns: columns.map(({ name }) => nameOf(name)), values, count };
 }
 
+const writingVerbs = ['INSERT', 'REPLACE', 'UPDATE', 'DELETE'];
+/** PostgreSQL answers these with their own name. */
+const echoedVerbs = ['BEGIN', 'COMMIT', 'ROLLBACK'];
+
+/**
+ * Depending on its flags, the client does not count a row that already had the new values. The server's remark on an UPDATE
+ * has the matched rows, the changed rows, and the warnings, in whichever language it speaks.
+ */
+function matchedRowsOf({ affectedRows, info }: Extract<Result, { type: 'ok' }>, verb: string): number {
+  const [, matched = affectedRows] = (verb === 'UPDATE' && / (\d+) \D+ \d+ \D+ \d+/.exec(info)) || [];
+  return Number(matched);
+}
+
 /** @param verb The first word of the statement. Empty if the query has several. */
 function resultText(result: Result, verb: string, isBinary: boolean): string {
   if (result.type === 'error') return `error: ${maskMysqlError(result.message)}`;
   if (result.type === 'rows')
     return result.hasCursor ? 'a cursor' : rowsText(decodeRows(result, isBinary, rowsShownMax)) || 'no rows';
-  const { affectedRows, info } = result;
-  if (/^(?:BEGIN|COMMIT|ROLLBACK)$/.test(verb)) return verb;
-  if (!/^(?:INSERT|REPLACE|UPDATE|DELETE)$/.test(verb)) return 'ok';
-  // Depending on its flags, the client does not count a row that already had the new values.
-  const matched = Number(/Rows matched: (\d+)/.exec(info)?.[1] ?? affectedRows);
-  return `${verb} ${matched}${affectedRows === matched ? '' : `, ${affectedRows} changed`}`;
+  if (!writingVerbs.includes(verb)) return echoedVerbs.includes(verb) ? verb : 'ok';
+  const matched = matchedRowsOf(result, verb);
+  return `${verb} ${matched}${result.affectedRows === matched ? '' : `, ${result.affectedRows} changed`}`;
+}
+
+function outcomeOf(last: Result | undefined, verb: string): StatementResult {
+  if (last?.type === 'error')
+    return { error: last.error, ...(last.error.kind === 'conflict' && { isRolledBack: true }) };
+  if (verb === 'ROLLBACK') return { isRolledBack: true };
+  return last?.type === 'ok' && writingVerbs.includes(verb) ? { affectedRows: matchedRowsOf(last, verb) } : {};
 }
 
 export function mysqlDecoder(exchanges: Exchanges): Decoder {
   const answered = ({ sql, isPrepared }: Statement, { results }: Response): void => {
     const verb = results.length === 1 ? firstWordOf(sql()).toUpperCase() : '';
     const text = results.map((result) => resultText(result, verb, isPrepared)).join('; ');
-    const hasFailed = results.at(-1)?.type === 'error';
-    const rows = hasFailed ? undefined : results.findLast((result) => result.type === 'rows');
-    exchanges.respond(text, rows?.count ? () => decodeRows(rows, isPrepared, rowsKeptMax) : undefined);
-    if (hasFailed && isDeadlock(text)) session.status &= ~statusFlags.inTransaction;
+    const outcome = outcomeOf(results.at(-1), verb);
+    const rows = outcome.error ? undefined : results.findLast((result) => result.type === 'rows');
+    exchanges.respond(text, outcome, rows?.count ? () => decodeRows(rows, isPrepared, rowsKeptMax) : undefined);
     reportTransaction();
   };
   let wasInTransaction = false;
@@ -55,7 +71,10 @@ export function mysqlDecoder(exchanges: Exchanges): Decoder {
     wasInTransaction = isInTransaction;
   };
   const session = new MysqlSession({
-    requested: (statement) => exchanges.request(statement.text()),
+    requested(statement) {
+      const { text, decoded } = statement.describe();
+      exchanges.request(text, decoded);
+    },
     answered,
     failed: (message) => exchanges.send(`error: ${maskMysqlError(message)}`),
   });

@@ -1,7 +1,8 @@
 /** Reads the parameters of COM_STMT_EXECUTE, and the attributes that MySQL lets a client send in the same form. */
 
+import type { WireValue } from '../decoder.ts';
 import { Fields } from './packets.ts';
-import { cutOff, isBitSet, readBinary, stringText, type ValueType } from './values.ts';
+import { cutOff, isBitSet, readBinary, stringOf, type ValueType } from './values.ts';
 
 const unsignedFlag = 0x80;
 
@@ -49,7 +50,7 @@ export class Parameters {
   }
 
   /** Notes an execution. Returns a function that decodes its values, and must be called at most once. */
-  bind(payload: Buffer, hasAttributes: boolean): () => readonly string[] {
+  bind(payload: Buffer, hasAttributes: boolean): () => readonly WireValue[] {
     if (this.#count === 0) return () => [];
     const fields = new Fields(payload, 10);
     const count = hasAttributes ? fields.count() : this.#count;
@@ -59,8 +60,8 @@ export class Parameters {
     this.reset();
     return () =>
       types.map((type, i) => {
-        if (longValues.has(i)) return stringText(longValues.get(i)!);
-        if (isBitSet(nulls, i)) return 'NULL';
+        if (longValues.has(i)) return stringOf(longValues.get(i)!);
+        if (isBitSet(nulls, i)) return null;
         return fields.isAtEnd ? cutOff : readBinary(fields, type);
       });
   }

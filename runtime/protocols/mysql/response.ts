@@ -1,5 +1,6 @@
 /** Follows the packets of the server's response to one command. */
 
+import type { StatementError } from '../../../harness/statements/decoded-request.ts';
 import { rowsKeptMax } from '../result-text.ts';
 import { Fields, type Payload } from './packets.ts';
 
@@ -10,6 +11,15 @@ export const headers = { ok: 0x00, localFile: 0xfb, end: 0xfe, error: 0xff };
 /** MariaDB reports the progress of a long statement as an error with this number. */
 const progressReport = 0xffff;
 
+/** By the error's number. After a conflict, InnoDB has rolled back the whole transaction. */
+const errorKinds: Readonly<Record<number, StatementError['kind']>> = {
+  1020: 'conflict',
+  1062: 'duplicate',
+  1205: 'lock-timeout',
+  1213: 'conflict',
+  1586: 'duplicate',
+};
+
 /** The capabilities that change the form of responses. Both sides must have announced them. */
 export interface ResponseFormat {
   /** CLIENT_DEPRECATE_EOF: nothing marks the end of column definitions, and an OK packet ends the rows. */
@@ -19,7 +29,7 @@ export interface ResponseFormat {
 }
 
 export type Result =
-  | { readonly type: 'error'; readonly message: string }
+  | { readonly type: 'error'; readonly message: string; readonly error: StatementError }
   | { readonly type: 'ok'; readonly affectedRows: number; readonly info: string }
   | RowsResult;
 
@@ -77,10 +87,12 @@ export class Response {
   }
 
   #fail(bytes: Buffer): void {
-    if (bytes.readUInt16LE(1) === progressReport) return;
+    const code = bytes.readUInt16LE(1);
+    if (code === progressReport) return;
     // The rows before an error are not a result.
     if (this.#rows !== undefined) this.results.pop();
-    this.results.push({ type: 'error', message: bytes.toString('utf8', 3).replace(/^#.{5}/, '') });
+    const error = { code: String(code), kind: errorKinds[code] ?? 'other' };
+    this.results.push({ type: 'error', error, message: bytes.toString('utf8', 3).replace(/^#.{5}/, '') });
     this.#stage = 'done';
   }
 

@@ -5,6 +5,8 @@
 
 import { statementText } from '../../../harness/secrets/sql-secrets.ts';
 import { inStandardNotation, parameterCountOf } from '../../../harness/sql/mysql-syntax.ts';
+import type { SqlRequest, TransactionState } from '../../../harness/statements/decoded-request.ts';
+import { exactValueOf, type WireValue, wireText } from '../decoder.ts';
 import { type Payload, PayloadReader } from './packets.ts';
 import { Parameters, queryIn } from './parameters.ts';
 import { type Description, headers, Response, type ResponseFormat, type Stage, statusFlags } from './response.ts';
@@ -49,8 +51,8 @@ interface Prepared {
 export interface Statement {
   /** Returns the SQL without its parameters. */
   sql(): string;
-  /** Returns the text of its step. Must be called at most once. */
-  text(): string;
+  /** Returns its content, and the text that holds match. Must be called at most once. */
+  describe(): { readonly text: string; readonly decoded: SqlRequest };
   /** Whether its rows are in the binary protocol. */
   readonly isPrepared: boolean;
 }
@@ -118,7 +120,7 @@ export class MysqlSession {
     switch (code) {
       case commands.query: {
         const sql = (): string => inStandardNotation(queryIn(bytes, hasAttributes));
-        this.#begin({ code, statement: { sql, text: () => statementText(sql()), isPrepared: false } });
+        this.#begin({ code, statement: this.#statementOf(sql, false) });
         break;
       }
       case commands.prepare: {
@@ -132,7 +134,7 @@ export class MysqlSession {
       case commands.bulkExecute: {
         const { sql = `EXECUTE ${id}`, parameters } = prepared ?? {};
         const values = code === commands.execute ? parameters?.bind(bytes, hasAttributes) : undefined;
-        const statement = { sql: () => sql, text: () => statementText(sql, values?.()), isPrepared: true };
+        const statement = this.#statementOf(() => sql, true, values);
         this.#begin({ code, statement, prepared });
         break;
       }
@@ -151,6 +153,24 @@ export class MysqlSession {
         if (code === commands.reset) prepared?.parameters.reset();
         this.#begin({ code });
     }
+  }
+
+  get #state(): TransactionState | undefined {
+    if (this.#pending.some(({ code }) => code !== commands.prepare)) return undefined;
+    if (this.status & statusFlags.inTransaction) return 'open';
+    return this.status & statusFlags.autocommit ? 'idle' : 'implicit';
+  }
+
+  #statementOf(readSql: () => string, isPrepared: boolean, readValues?: () => readonly WireValue[]): Statement {
+    const state = this.#state;
+    const describe: Statement['describe'] = () => {
+      const [sql, values] = [readSql(), readValues?.() ?? []];
+      return {
+        text: statementText(sql, values.map(wireText)),
+        decoded: { protocol: 'mysql', sql, parameters: values.map(exactValueOf), state },
+      };
+    };
+    return { sql: readSql, describe, isPrepared };
   }
 
   #begin(command: Command): void {
@@ -185,6 +205,8 @@ export class MysqlSession {
     this.#pending.shift();
     this.status = response.status ?? this.status;
     const last = response.results.at(-1);
+    // An error has no flags.
+    if (last?.type === 'error' && last.error.kind === 'conflict') this.status &= ~statusFlags.inTransaction;
     if (statement !== undefined) this.#listener.answered?.(statement, response);
     else if (last?.type === 'error')
       this.#listener.failed?.(last.message + (prepared ? `, while preparing ${statementText(prepared.sql)}` : ''));

@@ -1,7 +1,7 @@
 /** Decodes the values of MySQL's rows and parameters (https://mariadb.com/docs/server/reference/clientserver-protocol). */
 
 import { textOfBytes } from '../../../harness/sql/mysql-client.ts';
-import { valueText } from '../decoder.ts';
+import { type WireValue, wireText } from '../decoder.ts';
 import { Fields } from './packets.ts';
 
 export interface ValueType {
@@ -28,8 +28,8 @@ export function columnOf(definition: Buffer): Column {
 }
 
 /** Many applications store UUIDs as BINARY(16). */
-export const stringText = (bytes: Buffer): string =>
-  valueText(bytes.length === uuidBytes ? Buffer.from(textOfBytes(bytes)) : bytes);
+export const stringOf = (bytes: Buffer): Buffer =>
+  bytes.length === uuidBytes ? Buffer.from(textOfBytes(bytes)) : bytes;
 
 function integerText(bytes: Buffer, isUnsigned: boolean): string {
   const value = BigInt(`0x${Buffer.from(bytes).reverse().toString('hex')}`);
@@ -54,11 +54,11 @@ function dateText(fields: Fields, hasTime: boolean): string {
 }
 
 /** Reads a value of the binary protocol. */
-export function readBinary(fields: Fields, { code, isUnsigned }: ValueType): string {
+export function readBinary(fields: Fields, { code, isUnsigned }: ValueType): WireValue {
   if (code in integerBytes) return integerText(fields.bytes(integerBytes[code]), isUnsigned);
   switch (code) {
     case codes.null:
-      return 'NULL';
+      return null;
     case codes.float:
       return String(Number(fields.bytes(4).readFloatLE().toPrecision(6)));
     case codes.double:
@@ -72,7 +72,7 @@ export function readBinary(fields: Fields, { code, isUnsigned }: ValueType): str
       return `${time.integer(1) === 1 ? '-' : ''}${clockText(time, time.integer(4))}`;
     }
     default:
-      return stringText(fields.string());
+      return stringOf(fields.string());
   }
 }
 
@@ -89,8 +89,8 @@ export function rowOf(payload: Buffer, columns: readonly Column[], isBinary: boo
   return columns.map((column, i) => {
     if (isBitSet(nulls, i + 2)) return 'NULL';
     if (fields.isAtEnd) return cutOff;
-    if (isBinary) return readBinary(fields, column);
+    if (isBinary) return wireText(readBinary(fields, column));
     const value = fields.stringOrNull();
-    return value === null ? 'NULL' : stringText(value);
+    return wireText(value && stringOf(value));
   });
 }

@@ -2,6 +2,7 @@
 
 import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Execution, Session } from '../../../harness/run/interfaces.ts';
+import { loadSqlParser } from '../../../harness/sql/sql-parser.ts';
 import { withImageFolder } from '../linux/checkpoint/image-folder.ts';
 import type { SharedBoot } from '../linux/checkpoint/shared-boot.ts';
 import { kernelsOf } from '../linux/kernel.ts';
@@ -23,6 +24,8 @@ export interface ExecuteOptions extends Supervision {
 }
 
 export async function executePrograms(session: Session, options: ExecuteOptions = {}): Promise<Execution> {
+  // Loading takes real time, so it cannot happen during the simulation.
+  if (session.test.spec.trial !== undefined) await loadSqlParser();
   checkSnapshotsAgain();
   for (;;) {
     try {

@@ -5,7 +5,7 @@
  */
 
 import type { Exclusion, FewerFaults, Intervention, Section } from '../../../../harness/causes/intervention.ts';
-import { type Access, AccessReader, endsTransaction } from '../../../../harness/races/access.ts';
+import { type Access, AccessReader } from '../../../../harness/races/access.ts';
 import type { ProgramStep } from '../../../../harness/recording/program-steps.ts';
 import type { Completion } from '../../../../harness/run/interfaces.ts';
 import { isFaultOp } from '../../../../harness/spec/fault.ts';
@@ -96,10 +96,10 @@ class SectionLock extends Intervener<Exclusion> {
     this.setting.world.harness.after(deliveryNs, () => this.setting.holds.releaseAll());
   }
 
-  protected override answered({ site, transaction, step }: SentStatement): void {
+  protected override answered({ site, transaction, ends, step }: SentStatement): void {
     const ended = [...this.#running].find(({ section, first }) =>
       section.isInTransaction
-        ? first?.transaction === transaction && (section.end === site || endsTransaction(site))
+        ? first?.transaction === transaction && (section.end === site || ends !== undefined)
         : section.end === site && (first === undefined || first.step.from === step.from),
     );
     if (ended !== undefined) this.#end(ended);

@@ -9,6 +9,7 @@ import {
 } from '../../../../harness/recording/io-sites.ts';
 import type { ProgramStep } from '../../../../harness/recording/program-steps.ts';
 import { type SiteNames, siteNamesOf } from '../../../../harness/recording/site-names.ts';
+import { controlsOf, type TransactionControl } from '../../../../harness/statements/transaction-control.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Incarnation } from '../../machine/incarnation.ts';
 import { pendingTimeoutsOf } from '../../nodejs/private/timers.ts';
@@ -23,13 +24,18 @@ const timerMsMin = 10;
 const timeoutLeadMs = 50;
 
 const emptyResponse = /^(?:no rows|204|(?:200|UPDATE|DELETE|INSERT)?(?:nil|null|[0 [\]])+)$/;
-const beginsTransaction = /^(?:begin|start transaction|watch|multi)\b/i;
-const endsTransaction = /^(?:commit|end|rollback(?! to)|exec|discard|unwatch)\b/i;
+
+/** A fault matters as much after Redis's WATCH as inside a transaction. */
+function actionsOf({ decoded }: ProgramStep): readonly TransactionControl['action'][] {
+  const command = decoded?.protocol === 'redis' && decoded.command.toLowerCase();
+  if (command === 'watch') return ['begin'];
+  return command === 'unwatch' ? ['rollback'] : controlsOf(decoded).map(({ action }) => action);
+}
 
 interface Connection {
   isInTransaction: boolean;
   /** The site of its latest write. */
-  lastWrite?: string;
+  lastWrite?: string | undefined;
   /** The wait that its latest response began, and the time of the event in which that response was read. */
   wait?: { readonly visit: OpenVisit; readonly eventNs: number } | undefined;
 }
@@ -113,15 +119,17 @@ export class SiteWatcher {
   #requested(step: ProgramStep, program: Incarnation, visit: OpenVisit): void {
     const [name] = visit.names;
     const connection = this.#connectionOf(step);
-    const { wait, lastWrite } = connection;
+    const { wait } = connection;
     if (wait !== undefined) wait.visit.isRedundant = wait.eventNs === program.world.now;
     connection.wait = undefined;
-    if (beginsTransaction.test(name)) Object.assign(connection, { isInTransaction: true, lastWrite: undefined });
-    else if (endsTransaction.test(name)) {
-      connection.isInTransaction = false;
+    const actions = actionsOf(step);
+    for (const action of actions) {
+      connection.isInTransaction = action === 'begin';
+      if (action === 'begin') connection.lastWrite = undefined;
       // All transactions end with the same statement, so only their writes distinguish them.
-      if (lastWrite !== undefined) visit.variant = lastWrite;
-    } else if (!isRead(name)) connection.lastWrite = name;
+      else if (connection.lastWrite !== undefined) visit.variant = connection.lastWrite;
+    }
+    if (actions.length === 0 && !isRead(name)) connection.lastWrite = name;
     this.#requests.set(step, visit);
     this.#findTimeouts(program, visit);
   }

@@ -1,7 +1,7 @@
 /** Notes which statements wait for a lock. It only looks, because asking the server would change the run. */
 
 import { getOrInsert } from '../../../../checkers/group-by.ts';
-import { isDeadlock } from '../../../../harness/sql/mysql-syntax.ts';
+import { controlsOf } from '../../../../harness/statements/transaction-control.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Conversation, OpenStep } from '../../../protocols/conversation.ts';
 import type { Incarnation, ProcessTable } from '../incarnation.ts';
@@ -39,7 +39,14 @@ function checkProcessTitle(processes: ProcessTable, conversation: Conversation, 
 /** Computing takes almost no time, and the supervisor stalls a thread for at most 8 ms. */
 const promptNs = 25 * nsPerMs;
 
-const releasesLocks = /^(?:commit|rollback|unlock\s+tables?)\b|\brelease_(?:all_)?locks?\s*\(/i;
+const unlocking = /^unlock\s+tables?\b|\brelease_(?:all_)?locks?\s*\(/i;
+
+const sqlOf = ({ decoded }: OpenStep): string => (decoded && 'sql' in decoded ? decoded.sql : '');
+
+const releasesLocks = (step: OpenStep): boolean =>
+  step.result?.isRolledBack ||
+  controlsOf(step.decoded).some(({ action }) => action !== 'begin') ||
+  unlocking.test(sqlOf(step));
 
 /** A statement with the times at which the server had read it and had answered it. */
 interface Execution {
@@ -76,13 +83,12 @@ class MysqlLockWaits {
 
   #add(execution: Execution): void {
     const { step, fromNs, toNs } = execution;
-    // Statements before the load have no text.
-    const { text = '', response } = step;
-    const [isSlow, hasDeadlock] = [toNs - fromNs > promptNs, isDeadlock(response!.text)];
-    if (isSlow && (hasDeadlock || response!.text.startsWith('error: Lock wait timeout'))) step.lockWaitNs = fromNs;
-    else if (isSlow && !releasesLocks.test(text) && !/\bsleep\s*\(/i.test(text))
+    const error = step.result?.error?.kind;
+    const [isSlow, hasDeadlock] = [toNs - fromNs > promptNs, error === 'conflict'];
+    if (isSlow && (hasDeadlock || error === 'lock-timeout')) step.lockWaitNs = fromNs;
+    else if (isSlow && !releasesLocks(step) && !/\bsleep\s*\(/i.test(sqlOf(step)))
       this.#slow = [...this.#slow, execution];
-    if (hasDeadlock || (!isSlow && releasesLocks.test(text))) this.#release = execution;
+    if (hasDeadlock || (!isSlow && releasesLocks(step))) this.#release = execution;
     this.#slow = this.#slow.filter((each) => toNs - each.toNs <= promptNs);
     const release = this.#release;
     if (release === undefined || toNs - release.toNs > promptNs) return;

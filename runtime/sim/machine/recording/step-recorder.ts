@@ -257,7 +257,7 @@ export class StepRecorder {
 
   #open(client: Speaker, server: Speaker, first: Buffer): Connection {
     let lastOrigin: Origin | undefined;
-    const add: AddStep = (side, kind, text) => {
+    const add: AddStep = (side, kind, text, decoded) => {
       const [{ owner }, { owner: receiver }] = side === 'fromClient' ? [client, server] : [server, client];
       if (!this.hasBegun || !this.#isShown(owner.machine, receiver.machine, connection.origin)) return {} as OpenStep;
       connection.number ??= client.owner === this.#harness ? 0 : ++this.#numbered;
@@ -270,7 +270,7 @@ export class StepRecorder {
       const origin = connection.origin === lastOrigin ? {} : connection.origin;
       lastOrigin = connection.origin;
       if (this.#options.isTraced) connection.purposes.add(origin.purpose);
-      const step = this.add(owner, { ...fields, protocol: connection.conversation.protocol }, origin, client);
+      const step = this.add(owner, { ...fields, decoded, protocol: connection.conversation.protocol }, origin, client);
       connection.request = kind === 'request' ? step : undefined;
       return step;
     };

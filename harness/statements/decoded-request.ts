@@ -1,0 +1,62 @@
+/** The facts that decoders read from the wire. They are exact and not masked, so they are never shown or stored. */
+
+import type { SqlProtocol } from '../systems/databases.ts';
+
+/** A value that is binary, or too long to keep. */
+export interface RawValue {
+  readonly sizeBytes: number;
+  /** Present if the value is binary and complete. */
+  readonly hex?: string;
+  /** The start of a long text or array. */
+  readonly start?: string;
+}
+
+export type ExactValue = string | null | RawValue;
+
+/** A session is `implicit` if it is idle without autocommit, so that its next use of a table begins a transaction. */
+export type TransactionState = 'idle' | 'implicit' | 'open' | 'failed';
+
+export interface SqlRequest {
+  readonly protocol: SqlProtocol;
+  /** One or more statements. Those of MySQL are in standard notation. */
+  readonly sql: string;
+  readonly parameters: readonly ExactValue[];
+  /** The state that the server has reported before it. Undefined if an earlier request of a pipeline is unanswered. */
+  readonly state?: TransactionState | undefined;
+}
+
+export interface RedisRequest {
+  readonly protocol: 'redis';
+  /** In the client's spelling. */
+  readonly command: string;
+  readonly parameters: readonly ExactValue[];
+}
+
+export interface HttpCall {
+  readonly protocol: 'http';
+  readonly method: string;
+  readonly path: string;
+  /** The lines of the headers, and the start of the body, with one character for each byte. */
+  readonly head: string;
+  readonly body: string;
+}
+
+export type DecodedRequest = SqlRequest | RedisRequest | HttpCall;
+
+/** The error with which a database has answered a statement. */
+export interface StatementError {
+  /** PostgreSQL's SQLSTATE, MySQL's error number, or the first word of Redis's error. Empty if the statement was skipped. */
+  readonly code: string;
+  /** A `conflict` is a deadlock or a failure to serialize. A statement is `skipped` because of an earlier error. */
+  readonly kind: 'duplicate' | 'conflict' | 'lock-timeout' | 'skipped' | 'other';
+}
+
+/** The outcome of a statement, as its database has reported it. */
+export interface StatementResult {
+  /** Present if the statement has failed. */
+  readonly error?: StatementError;
+  /** The number of rows that it has written or matched, if the server says so. Redis's OK counts as 1, and nil as 0. */
+  readonly affectedRows?: number;
+  /** Set if the server has undone the writes of the transaction, or those since a savepoint. */
+  readonly isRolledBack?: true;
+}
