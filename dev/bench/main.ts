@@ -3,6 +3,7 @@
 import { benchCheckpoints } from './checkpoints.ts';
 import { benchCommands } from './commands.ts';
 import { benchPrograms } from './programs.ts';
+import { benchRaces, benchRaceTruth } from './race-services/measure.ts';
 import { benchScaling } from './scaling.ts';
 import { benchThroughput } from './throughput.ts';
 import { benchViewer } from './viewer.ts';
@@ -14,6 +15,8 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   throughput: benchThroughput,
   checkpoints: benchCheckpoints,
   viewer: benchViewer,
+  races: benchRaces,
+  'race-truth': benchRaceTruth,
 };
 
 const name = process.argv[2] ?? 'commands';
