@@ -105,13 +105,14 @@ function readOption({ type, name }: Option, value: YamlValue): unknown {
 
 function readOrder(value: YamlValue): RaceOrder {
   const { first, holds, copies } = value.fields(['first', 'holds', 'copies']);
-  const points = holds.items().map((hold) => hold.fields(['site', 'skip', 'isResponse']));
+  const points = holds.items().map((hold) => hold.fields(['site', 'skip', 'isResponse', 'isInside']));
   return {
     first: first.oneOf([0, 1]),
-    holds: points.map(({ site, skip, isResponse }) => ({
+    holds: points.map(({ site, skip, isResponse, isInside }) => ({
       site: site.text(),
       skip: skip.count(),
       ...(!isResponse.isAbsent && { isResponse: isResponse.oneOf([true]) }),
+      ...(!isInside.isAbsent && { isInside: isInside.oneOf([true]) }),
     })),
     copies: copies.oneOf([1, 2]),
   };

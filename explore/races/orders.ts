@@ -1,7 +1,7 @@
 /** Chooses the statements at which requests are held, from the statements of their serial runs. */
 
 import type { Change } from '../../checkers/serial/outcome.ts';
-import { conflicts, resourcesOf } from '../../harness/races/access.ts';
+import { conflicts, overlaps, resourcesOf } from '../../harness/races/access.ts';
 import type { HoldPoint, RaceOrder } from '../../harness/races/results.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 
@@ -29,7 +29,12 @@ function pointsOf(statements: readonly Statement[]): readonly Point[] {
     });
 }
 
-const holdAt = ({ site, skip, isResponse }: Point): HoldPoint => ({ site, skip, ...(isResponse && { isResponse }) });
+const holdAt = ({ site, skip, isResponse, isInside }: Point): HoldPoint => ({
+  site,
+  skip,
+  ...(isResponse && { isResponse }),
+  ...(isInside && { isInside }),
+});
 
 /**
  * Requests often share one connection to Redis, so a command that is held also stops those of the other request. Holding the
@@ -106,6 +111,41 @@ function readBeforeUpdate(points: readonly Point[]): readonly Point[] {
   return before.slice(before.findLastIndex((point) => !conflicts(point, write)) + 1).slice(0, 1);
 }
 
+/** A statement of each request. The two run at the same time in their database. */
+type Meeting = readonly [Point, Point];
+
+const isCompound = (meeting: Meeting): boolean => meeting.some(({ interior }) => interior?.isCompound);
+
+/** Returns the writing statements that may share a table. Two plain writes to single rows cannot race. */
+function meetingsOf(own: readonly Statement[], others: readonly Statement[]): readonly Meeting[] {
+  const writesIn = (statements: readonly Statement[]): readonly Point[] =>
+    pointsOf(statements).filter(({ interior, skip }) => interior !== undefined && skip < repeatsMax);
+  const mayMeet = (a: Point, b: Point): boolean =>
+    a.site === b.site || overlaps(a.interior!.tables, b.interior!.tables);
+  const otherWrites = writesIn(others);
+  return writesIn(own)
+    .filter(({ interior }) => interior!.canWait)
+    .flatMap((point) =>
+      otherWrites
+        .filter((other) => mayMeet(point, other))
+        .map((other): Meeting => [{ ...point, isInside: true }, other]),
+    );
+}
+
+/** A statement meets its own copy first, if the other request has one. */
+function isLikelyMeeting([point, other]: Meeting, others: readonly Statement[]): boolean {
+  const hasCopy = others.some(({ site }) => site === point.site);
+  return point.skip + other.skip === 0 && (!hasCopy || point.site === other.site);
+}
+
+/** Returns holds that overlap the requests although no race is expected. Holding the only statement itself would be serial. */
+function anyOverlapOf(own: readonly Statement[], meetings: readonly Meeting[]): readonly Point[] | undefined {
+  const accesses = pointsOf(own).filter(({ reads, writes }) => reads.length + writes.length > 0);
+  const last = accesses.at(-1);
+  if (last === undefined || accesses.length > 1) return last && [last];
+  return meetings[0] ?? [{ ...last, isResponse: true }];
+}
+
 /**
  * Returns the orders in which one request starts.
  *
@@ -122,20 +162,18 @@ export function ordersOf(
   const rest = points.filter((point) => !likely.includes(point));
   const otherWrites = otherPoints.filter(({ writes }) => writes.length > 0);
   const doubles = likely.flatMap((point) => otherWrites.map((other) => [point, other]));
+  const meetings = meetingsOf(own, others);
+  const likelyMeetings = meetings.filter((meeting) => isCompound(meeting) && isLikelyMeeting(meeting, others));
+  const otherMeetings = meetings.filter((meeting) => isCompound(meeting) && !likelyMeetings.includes(meeting));
+  const fallback = likely.length + likelyMeetings.length === 0 ? anyOverlapOf(own, meetings) : undefined;
   const order =
     (stage: Stage, copies: 1 | 2) =>
-    (held: Point | Point[]): StagedOrder => ({ stage, first, copies, holds: [held].flat().map(holdAt) });
+    (held: Point | readonly Point[]): StagedOrder => ({ stage, first, copies, holds: [held].flat().map(holdAt) });
   return [
-    // A request with a single statement has no such point, but that statement may still wait while the other runs.
-    ...(likely.length > 0
-      ? likely
-      : pointsOf(own)
-          .filter(({ reads, writes }) => reads.length + writes.length > 0)
-          .slice(-1)
-    ).map(order('first-writes', 1)),
+    ...(fallback === undefined ? [...likely, ...likelyMeetings] : [fallback]).map(order('first-writes', 1)),
     ...responsesBeforeRedis(own).map(order('first-writes', 1)),
-    ...likely.map(order('two-copies', 2)),
+    ...[...likely, ...likelyMeetings].map(order('two-copies', 2)),
     ...([1, 2] as const).flatMap((copies) => rest.map(order('other-statements', copies))),
-    ...([1, 2] as const).flatMap((copies) => doubles.map(order('two-holds', copies))),
+    ...([1, 2] as const).flatMap((copies) => [...doubles, ...otherMeetings].map(order('two-holds', copies))),
   ];
 }

@@ -31,6 +31,7 @@ export interface RaceExperiments {
 }
 
 const earlierCrashesMax = 3;
+const noEvidence = 'No experiment confirmed which statements cause it.';
 
 export class RaceCause {
   readonly #label: Pick<RaceFinding, 'form' | 'requests'>;
@@ -54,6 +55,7 @@ export class RaceCause {
     if (held === undefined || hold === undefined) return undefined;
     if (this.#label.form === 'crash') return this.#ofCrash(held, hold);
     if (this.#label.form === 'lost-response') return this.#ofLostResponse(held, hold);
+    if (hold.isInside) return this.#ofOverlap(held, hold);
     const earlier = this.#label.form === 'job' ? undefined : await this.#moveHoldBack(held);
     const conflict =
       earlier && isRead(earlier.early) ? earlier : ((await this.#moveHoldForward(held, hold)) ?? earlier);
@@ -126,6 +128,32 @@ export class RaceCause {
     return candidates.flatMap((early) => confirmedConflict(experiment, early, partnersOf(early)) ?? [])[0];
   }
 
+  /** The experiment has the same order, except that the first statement ends before the second begins. */
+  async #ofOverlap(held: Step, hold: HoldPoint): Promise<Cause> {
+    const failing = this.#failing;
+    // Each statement is held before it starts. A third hold shows that the first has waited in the database.
+    const [, otherHeld, waiting] = failing.steps.filter(({ kind }) => kind === 'hold');
+    if (otherHeld === undefined || waiting === undefined) return this.#unconfirmed(held);
+    const [first, second] = [held, otherHeld].map((step) =>
+      failing.after(step).find(({ node, connection }) => node === step.node && connection === step.connection),
+    );
+    if (first === undefined || second === undefined) return this.#unconfirmed(held);
+    const { withHold } = this.#experiments;
+    const isConfirmed = (await withHold({ ...hold, isResponse: true })).hasPassed && (await withHold(hold)).hasFailed;
+    const draft = new CauseDraft(failing, [first, second]);
+    const [a, b] = [draft.refer(first), draft.refer(second)];
+    const overlap = `${b} starts while ${a} is still running in ${first.to}`;
+    if (!isConfirmed)
+      return draft.finish({
+        isConfirmed,
+        summary: `The difference appears in a run in which ${overlap}.`,
+        evidence: noEvidence,
+      });
+    const summary = `Cause: ${overlap}. A single statement can race too, as can its functions and triggers.`;
+    const evidence = `Confirmed: if ${a} ends before ${b} starts, the failure disappears.`;
+    return draft.finish({ isConfirmed, summary, evidence }, [[first, second]]);
+  }
+
   async #ofCrash(held: Step, hold: HoldPoint): Promise<Cause> {
     const failing = this.#failing;
     const { commits, withHold } = this.#experiments;
@@ -188,7 +216,7 @@ export class RaceCause {
     return draft.finish({
       isConfirmed: false,
       summary: `The difference appears if ${crash ? `${crash.node} is killed before ${place}` : `${place} is delayed`}.`,
-      evidence: 'No experiment confirmed which statements cause it.',
+      evidence: noEvidence,
     });
   }
 }

@@ -80,6 +80,13 @@ export async function usingMysql<Result>(
 export const mysqlErrorNumberOf = (error: unknown): number | undefined =>
   isError(error) && 'sqlMessage' in error && 'errno' in error ? Number(error.errno) : undefined;
 
+/** Resolves with false if the server answers with an error. */
+export const isAccepted = (work: Promise<unknown>): Promise<boolean> =>
+  work.then(
+    () => true,
+    (error) => (mysqlErrorNumberOf(error) === undefined ? Promise.reject(error) : false),
+  );
+
 /** The types of binary columns hold text, UUIDs, and other bytes. This returns a form that can be compared and shown. */
 export function textOfBytes(bytes: Buffer): string {
   const text = bytes.toString('utf8');

@@ -1,7 +1,7 @@
 /**
  * Sends the requests of an experiment in the order of its script.
  *
- * Fault model: a statement or its response waits for at most a few seconds, the node that sent it is killed and the statement is
+ * Fault model: a statement or its response waits for at most a few seconds, perhaps inside its database, the node that sent it is killed and the statement is
  * lost, or its connection is reset and the response is lost. All can happen in production, so a verdict holds even if a hold stops another statement than intended.
  */
 
@@ -17,6 +17,7 @@ import { truncate } from '../../history/display.ts';
 import type { Application } from '../user-tests/application.ts';
 import type { DataWatch } from './data/data-watch.ts';
 import type { TrialSetting } from './setting.ts';
+import { StatementOverlap } from './statement-overlap.ts';
 import { followUpMs, type SeenStatement, StatementWatch, untilQuiet } from './statement-watch.ts';
 import { Timeline } from './timeline.ts';
 
@@ -39,6 +40,8 @@ interface Call {
   readonly replied: Promise<Reply>;
   hasReplied: boolean;
   held?: SeenStatement | undefined;
+  /** Whether one of its statements that use data has been delivered. */
+  hasUsedData?: true;
 }
 
 /** A hold that waits for its statement. */
@@ -56,6 +59,8 @@ export class ScriptRunner {
   readonly #application: Application;
   readonly #data: DataWatch;
   readonly #watch: StatementWatch;
+  readonly #overlap: StatementOverlap;
+  readonly #seen = new Map<Statement, SeenStatement>();
   readonly #backgroundSites: ReadonlySet<string>;
   readonly #calls: Call[] = [];
   readonly #replies: (Reply | null)[] = [null, null];
@@ -63,6 +68,8 @@ export class ScriptRunner {
   #timeline: Timeline | undefined;
   #trap: Trap | undefined;
   #holdsReached = 0;
+  /** Set if a race had the same order as a serial run, although a statement was held. */
+  #wasSerial = false;
   #statementsToDelay = 0;
   /** The time of the last statement that the idle application does not send. */
   #workedMs = 0;
@@ -73,6 +80,7 @@ export class ScriptRunner {
     this.#experiment = experiment;
     this.#application = application;
     this.#backgroundSites = new Set(experiment.background.sites);
+    this.#overlap = new StatementOverlap(data.barriers, experiment.writtenTables, experiment.stallMs);
     this.#watch = new StatementWatch(setting);
     this.#watch.listener = {
       arrived: (seen) => this.#arrived(seen),
@@ -84,6 +92,8 @@ export class ScriptRunner {
   async prepare(): Promise<void> {
     await this.#watch.start();
     await this.#settle();
+    const { script } = this.#experiment;
+    if (script.type === 'race' && script.holds[0]?.isInside) await this.#overlap.prepare();
   }
 
   async run(requests: readonly HttpRequest[]): Promise<Omit<Observation, 'changes' | 'context'>> {
@@ -97,7 +107,7 @@ export class ScriptRunner {
     await this.#data.sample();
     await this.#settle();
     const trace = endTrace?.() ?? [];
-    const steps = this.#timeline?.stepsWith(trace) ?? [];
+    const steps = this.#timeline?.stepsWith(trace).map((step) => this.#overlap.withoutOwnWait(step)) ?? [];
     const log = trace.findLast(({ kind, text }) => kind === 'log' && errorLine.test(text));
     const loggedError =
       log &&
@@ -108,18 +118,27 @@ export class ScriptRunner {
       await this.#data.sample();
       await untilQuiet(() => this.#workedMs, background.watchedMs, 2 * background.watchedMs);
     }
+    if ([...this.#seen.values()].some((seen) => this.#overlap.couldHaveNoticed(seen))) this.#holdsReached = 0;
     const hasLateWork = this.#workedMs > settledMs;
     return {
       replies: this.#replies,
-      statements,
+      statements: this.#experiment.script.type === 'serial' ? await this.#withInteriors(statements) : statements,
       holdsReached: this.#holdsReached,
-      hasOverlapped: this.#holdsReached > 0,
+      hasOverlapped: this.#holdsReached > 0 && !this.#wasSerial,
       repliedMs,
       workedMs: Math.max(repliedMs, this.#workedMs - startMs),
       hasLateWork,
       steps,
       loggedError,
     };
+  }
+
+  async #withInteriors(statements: readonly Statement[]): Promise<readonly Statement[]> {
+    await this.#overlap.readCode();
+    return statements.map((statement) => {
+      const interior = this.#overlap.interiorOf(this.#seen.get(statement)!);
+      return { ...statement, ...(interior && { interior }) };
+    });
   }
 
   #perform(): Promise<void> {
@@ -167,10 +186,40 @@ export class ScriptRunner {
     const second = this.#send(1 - firstIndex);
     const stopped = this.#finishedOrStalled(second);
     await (secondHold === undefined ? stopped : this.#holdAt(second, secondHold, stopped));
+    const secondWaits = !second.hasReplied && second.held === undefined;
+    const hasInterleaved = first.hasUsedData || secondWaits || (second.held !== undefined && second.hasUsedData);
+    this.#wasSerial = !hasInterleaved;
+    if (firstHold?.isInside && first.held !== undefined && second.held !== undefined) {
+      this.#wasSerial = false;
+      await this.#runTogether(first.held, second.held, firstHold);
+    }
     this.#release(first);
     if (second.held !== undefined) await this.#finishedOrStalled(first);
     this.#release(second);
     await Promise.all([first.replied, second.replied]);
+  }
+
+  /**
+   * Runs two held statements, and holds their responses, so that no later statement joins them. With `isResponse`, the first
+   * ends before the second begins, which shows whether their overlap matters.
+   */
+  async #runTogether(first: SeenStatement, second: SeenStatement, { isResponse }: HoldPoint): Promise<void> {
+    const start = (seen: SeenStatement): void => {
+      this.#timeline?.addStatement('release', seen);
+      this.#watch.finish(seen, 'hold-response');
+    };
+    if (isResponse || !this.#data.barriers.has(first.gated.to)) {
+      for (const seen of [first, second]) {
+        start(seen);
+        await sleep(Math.min(this.#experiment.stallMs, holdMsMax / 2));
+      }
+      return;
+    }
+    const { from: node, to, connection, text } = first.gated;
+    const onWaiting = (): void =>
+      this.#timeline?.add({ kind: 'hold', node, to, connection, text, note: 'inside the database' }, first);
+    if (!(await this.#overlap.run([first, second], start, onWaiting))) this.#holdsReached = 0;
+    await this.#followUps();
   }
 
   async #besideJob(hold: HoldPoint | undefined): Promise<void> {
@@ -284,6 +333,7 @@ export class ScriptRunner {
   #arrived(seen: SeenStatement): boolean {
     const { statement } = seen;
     const trap = this.#trap;
+    this.#seen.set(statement, seen);
     if (!this.#backgroundSites.has(statement.site)) this.#workedMs = performance.now();
     this.#timeline?.arrived(seen, this.#senderOf(statement));
     if (statement.isFromWorker) return false;
@@ -292,10 +342,15 @@ export class ScriptRunner {
       setTimeout(() => this.#watch.finish(seen, 'pass'), slow.statementMs);
       return true;
     }
-    if (trap?.site !== statement.site || trap.skip-- > 0) return false;
+    if (trap === undefined) return false;
+    const isHeld = trap.site === statement.site && trap.skip-- === 0;
+    const holdsResponse = isHeld && trap.isResponse && !trap.isInside;
+    const usesData = statement.reads.length + statement.writes.length > 0;
+    if (holdsResponse || (!isHeld && usesData)) trap.call.hasUsedData = true;
+    if (!isHeld) return false;
     this.#trap = undefined;
     this.#holdsReached++;
-    if (trap.isResponse) this.#watch.finish(seen, 'hold-response');
+    if (holdsResponse) this.#watch.finish(seen, 'hold-response');
     this.#timeline?.addStatement('hold', seen);
     trap.call.held = seen;
     trap.onReached();

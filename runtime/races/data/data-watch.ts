@@ -7,7 +7,7 @@ import { MysqlStore } from './mysql.ts';
 import { PostgresStore } from './postgres.ts';
 import { RedisStore } from './redis.ts';
 import { StandInStore } from './stand-in.ts';
-import type { Store } from './store.ts';
+import type { OmittedData, Store, WriteBarrier } from './store.ts';
 
 const openers: Readonly<Record<DatabaseProtocol, (url: string, signal: AbortSignal, name: string) => Promise<Store>>> =
   {
@@ -32,6 +32,21 @@ export class DataWatch {
 
   get idColumns(): Store['idColumns'] {
     return Object.assign({}, ...[...this.#stores.values()].map(({ idColumns }) => idColumns));
+  }
+
+  /** By the database's node. */
+  get barriers(): ReadonlyMap<string, WriteBarrier> {
+    return new Map(
+      [...this.#stores].flatMap(([node, { barrier }]) => (barrier === undefined ? [] : [[node, barrier]])),
+    );
+  }
+
+  /** Returns the data that exists now, and that `changes` leaves out. */
+  async omitted(): Promise<readonly (OmittedData & { readonly node: string })[]> {
+    const lists = [...this.#stores].map(async ([node, store]) =>
+      ((await store.omitted?.()) ?? []).map((data) => ({ node, ...data })),
+    );
+    return (await Promise.all(lists)).flat();
   }
 
   async mark(): Promise<void> {

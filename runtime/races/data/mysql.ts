@@ -7,6 +7,7 @@ import { groupBy } from '../../../checkers/group-by.ts';
 import type { Row } from '../../../checkers/serial/outcome.ts';
 import type { KeyedChange } from '../../../harness/races/trial.ts';
 import { connectMysql, exactValues, type MysqlClient, mysqlErrorNumberOf } from '../../../harness/sql/mysql-client.ts';
+import { MysqlBarrier } from './mysql-barrier.ts';
 import { MysqlCounters } from './mysql-counters.ts';
 import { type Query, readSchema, type Schema, type Table } from './mysql-schema.ts';
 import { ownStatementTag, type Store } from './store.ts';
@@ -24,7 +25,7 @@ const sessionSettings = `SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ
     /*M! , max_statement_time = 0, idle_transaction_timeout = 0, check_constraint_checks = 0 */`;
 
 const hashOf = ({ columns }: Table): string =>
-  `SHA2(CONCAT_WS(',', ${columns.map((column) => `QUOTE(CAST(${column} AS BINARY))`).join(', ')}), 256)`;
+  `SHA2(CONCAT_WS(',', ${columns.map(({ value }) => `QUOTE(CAST(${value} AS BINARY))`).join(', ')}), 256)`;
 
 /** A sum, unlike XOR, notices two equal rows. */
 const digestOf = (table: Table): string =>
@@ -33,7 +34,8 @@ const digestOf = (table: Table): string =>
 /** Divides a table's rows into 256 parts. */
 const partOf = (table: Table): string => `LEFT(${hashOf(table)}, 2)`;
 
-const selectRows = (table: Table): string => `SELECT ${table.columns.join(', ')} FROM ${table.quotedName}`;
+const selectRows = (table: Table): string =>
+  `SELECT ${table.columns.map(({ name, value }) => `${value} AS ${name}`).join(', ')} FROM ${table.quotedName}`;
 
 const queryOf =
   (client: MysqlClient): Query =>
@@ -78,6 +80,7 @@ interface Copy {
 
 export class MysqlStore implements Store {
   readonly sequences: MysqlCounters;
+  readonly barrier: MysqlBarrier;
   readonly #past: Query;
   readonly #present: Query;
   #schema: Schema | undefined;
@@ -85,19 +88,24 @@ export class MysqlStore implements Store {
   #copies = new Map<string, Copy>();
 
   static async open(url: string, signal: AbortSignal): Promise<MysqlStore> {
-    const connect = async (): Promise<Query> => queryOf(await connectMysql(url, signal, exactValues));
-    const store = new MysqlStore(await connect(), await connect());
-    for (const query of [store.#past, store.#present]) await query(sessionSettings);
+    const connect = async (): Promise<Query> => {
+      const query = queryOf(await connectMysql(url, signal, exactValues));
+      await query(sessionSettings);
+      return query;
+    };
+    const store = new MysqlStore(await connect(), await connect(), connect);
+    await store.sequences.disableCaches();
     // This fills the server's caches, which a checkpoint then includes.
     await store.mark();
     await store.changes();
     return store;
   }
 
-  private constructor(past: Query, present: Query) {
+  private constructor(past: Query, present: Query, connect: () => Promise<Query>) {
     this.#past = past;
     this.#present = present;
-    this.sequences = new MysqlCounters(present, () => this.#readTables());
+    this.sequences = new MysqlCounters(present, () => this.#readSchema());
+    this.barrier = new MysqlBarrier(present, connect, () => this.#readSchema());
   }
 
   get idColumns(): Store['idColumns'] {
@@ -106,13 +114,13 @@ export class MysqlStore implements Store {
 
   /** A snapshot takes no lock until it reads a table. */
   async mark(): Promise<void> {
-    const tables = (await this.#readTables()).filter(({ hasTransactions }) => !hasTransactions);
+    const tables = (await this.#readSchema()).tables.filter(({ hasTransactions }) => !hasTransactions);
     await this.#past('START TRANSACTION WITH CONSISTENT SNAPSHOT');
     this.#copies = await this.#currentCopiesOf(tables);
   }
 
   async changes(): Promise<readonly KeyedChange[]> {
-    const all = await this.#readTables();
+    const { tables: all } = await this.#readSchema();
     const tables = all.filter(({ hasTransactions }) => hasTransactions);
     const others = all.filter(({ hasTransactions }) => !hasTransactions);
     await this.#present('START TRANSACTION WITH CONSISTENT SNAPSHOT');
@@ -130,9 +138,9 @@ export class MysqlStore implements Store {
     return changes.flat();
   }
 
-  async #readTables(): Promise<readonly Table[]> {
+  async #readSchema(): Promise<Schema> {
     this.#schema = await readSchema(this.#present, this.#schema);
-    return this.#schema.tables;
+    return this.#schema;
   }
 
   async #changesIn(table: Table): Promise<readonly KeyedChange[]> {

@@ -1,5 +1,7 @@
 import type { DataRules } from '../../../checkers/serial/generated-values.ts';
+import type { WrittenTable } from '../../../harness/races/statement-interior.ts';
 import type { KeyedChange } from '../../../harness/races/trial.ts';
+import type { StoredCode } from './stored-code.ts';
 
 /** The part of `races` that depends on the kind of database. */
 export interface Store {
@@ -12,12 +14,42 @@ export interface Store {
   changes(): Promise<readonly KeyedChange[]>;
   /** Absent if the database has no sequences. */
   readonly sequences?: Sequences;
+  /** Absent if the database runs each statement atomically. */
+  readonly barrier?: WriteBarrier;
+  /** Returns the data that exists now, and that `changes` leaves out. */
+  omitted?(): Promise<readonly OmittedData[]>;
+}
+
+export interface OmittedData {
+  readonly name: string;
+  readonly reason: 'materialized-view' | 'foreign-table' | 'large-objects' | 'other-database';
+}
+
+/** Makes running statements wait before their writes take effect. It is used at most once in a run. */
+export interface WriteBarrier {
+  readonly stopsAt: 'write' | 'commit';
+  /** Matches the SQL for which the barrier of its table would be more than a delay. */
+  readonly noticedBy: RegExp;
+  readCode(): Promise<StoredCode>;
+  /** Must be called before the transactions begin. It ignores the tables of other stores, and makes nothing wait. */
+  prepare(tables: readonly WrittenTable[]): Promise<void>;
+  /** Resolves with the tables whose writers will now wait. The server may refuse some. */
+  close(): Promise<readonly string[]>;
+  waiters(): Promise<Waiters>;
+  open(tables: readonly string[]): Promise<void>;
+}
+
+export interface Waiters {
+  /** The number of statements that wait for the barrier, or for any other lock. */
+  readonly count: number;
+  /** The tables at whose barriers they wait. */
+  readonly tables: readonly string[];
 }
 
 export interface Sequences {
-  /** Returns the last value of each sequence that has been used. */
+  /** Returns the last value of every sequence. For an unused one, that is the number before its first. */
   read(): Promise<Readonly<Record<string, string>>>;
-  /** Sets those sequences that are behind these values. */
+  /** Moves the sequences that are behind these values by whole steps, unless they would have no number left. */
   advanceTo(values: Readonly<Record<string, string>>): Promise<void>;
   /** Moves all sequences into `sequenceRange`, with this offset in each part. */
   moveToRange(offset: number): Promise<void>;

@@ -13,11 +13,13 @@ export const hasServer =
   programDir !== undefined || findProgram('mariadbd') !== undefined || existsSync('/usr/sbin/mariadbd');
 export const canSimulate = hasServer && hasSupervisor;
 
+export const installedMysql = { kind: programDir ? 'mysql' : 'mariadb', programDir };
+
 export const bank = (fields = {}, plan = {}) =>
   defineTarget({
     name: 'bank',
     roles: { app: { nodes: 1 } },
-    databases: { db: { kind: programDir ? 'mysql' : 'mariadb', programDir, schema: beside('schema.sql'), ...fields } },
+    databases: { db: { ...installedMysql, schema: beside('schema.sql'), ...fields } },
     clientPorts: [3000],
     plan: ({ ports, urls }) => ({
       command: ['node', beside('server.mjs')],
