@@ -121,7 +121,7 @@ const realTimeAllowed: Readonly<Record<string, readonly string[]>> = {
   'harness/support/deadline.ts': ['setTimeout'],
   'harness/run/run.ts': ['performance', 'Date'],
   // Date.UTC and Date.parse do not read the clock.
-  'checkers/serial/generated-values.ts': ['Date'],
+  'checkers/serial/times.ts': ['Date'],
   'history/dates.ts': ['Date'],
 };
 

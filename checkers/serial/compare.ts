@@ -3,9 +3,10 @@
  * concurrent requests do must equal what they do in some order.
  */
 
+import { imbalancesOf } from './balances.ts';
 import { differencesOf } from './differences.ts';
-import type { DataRules } from './generated-values.ts';
-import { type Change, type Outcome, type RaceKind, replyTable, type TableDifference } from './outcome.ts';
+import { type DataRules, matcherOf } from './generated-values.ts';
+import { type Effects, type Outcome, placesOf, type RaceKind, replyTable, type TableDifference } from './outcome.ts';
 
 export interface Anomaly {
   readonly kind: RaceKind;
@@ -13,21 +14,30 @@ export interface Anomaly {
   readonly nearest: Outcome;
   /** Empty if only the kinds of the replies differ. */
   readonly differences: readonly TableDifference[];
+  /** The places that differ from the outcome with the most similar data, if that is not `nearest`. */
+  readonly closestPlaces?: readonly string[];
 }
 
 /** Returns the changes with a row for each successful reply, so that its ids are renamed together with those in the data. */
-export const changesWithReplies = ({ changes, replies }: Outcome): readonly Change[] => [
-  ...changes,
-  ...replies.flatMap((reply, request) =>
-    reply?.kind === 'ok'
-      ? {
-          table: replyTable,
-          before: { request },
-          after: { request, status: reply.status ?? null, body: reply.body ?? null },
-        }
-      : [],
-  ),
-];
+export function withReplies({ changes, replies, context }: Outcome): Effects {
+  const rows = replies.flatMap((reply, request) => {
+    if (reply?.kind !== 'ok') return [];
+    const { status = null, body = null, location = null } = reply;
+    return { table: replyTable, before: { request }, after: { request, status, body, location } };
+  });
+  return { changes: [...changes, ...rows], context };
+}
+
+/** Amounts in the replies count only if every request has succeeded. */
+function wrongTotalsOf(actual: Outcome, rules: DataRules): readonly TableDifference[] {
+  const isIgnored = matcherOf(rules.ignored);
+  const hasAllReplies = actual.replies.every((reply) => reply?.kind === 'ok');
+  const balances = rules.balances.filter(
+    ({ table, column, amounts }) =>
+      !isIgnored(table) && !isIgnored(`${table}.${column}`) && (hasAllReplies || !amounts.startsWith(replyTable)),
+  );
+  return imbalancesOf(withReplies(actual), { ...rules, ignored: [], balances });
+}
 
 const sizeOf = ({ differences }: Omit<Anomaly, 'kind'>): number =>
   differences.flatMap(({ rows }) => rows).reduce((size, { columns }) => size + 1 + columns.length / 100, 0);
@@ -51,12 +61,23 @@ const hasSameSuccesses = (actual: Outcome, serial: Outcome): boolean =>
  * requests out. It must have at least one that does not.
  */
 export function checkConcurrent(actual: Outcome, serial: readonly Outcome[], rules: DataRules): Anomaly | undefined {
-  const nothing: Outcome = { replies: actual.replies.map(() => null), changes: [] };
+  const nothing: Outcome = { context: actual.context, replies: actual.replies.map(() => null), changes: [] };
   const compared = [...serial, nothing]
     .filter(({ replies }) => actual.replies.every((reply, index) => reply?.kind !== 'ok' || replies[index]))
-    .map((nearest) => ({ nearest, differences: differencesOf(actual.changes, nearest.changes, rules) }));
+    .map((nearest) => ({ nearest, differences: differencesOf(actual, nearest, rules) }));
   const sameData = compared.filter(({ differences }) => differences.length === 0);
-  if (sameData.length === 0) return mostSimilar('state', compared);
+  if (sameData.length === 0) {
+    // Beside a run in which a refused request succeeds, its missing effects would look like the difference.
+    const fitting = compared.filter(({ nearest }) =>
+      actual.replies.every((reply, index) => reply?.kind !== 'refused' || nearest.replies[index]?.kind !== 'ok'),
+    );
+    const closest = mostSimilar('state', compared);
+    return fitting.length === 0
+      ? closest
+      : { ...mostSimilar('state', fitting), closestPlaces: placesOf(closest.differences) };
+  }
+  const wrongTotals = wrongTotalsOf(actual, rules);
+  if (wrongTotals.length > 0) return { kind: 'state', nearest: sameData[0]!.nearest, differences: wrongTotals };
 
   const sameSuccesses = sameData.filter(({ nearest }) => hasSameSuccesses(actual, nearest));
   if (sameSuccesses.length === 0) {
@@ -69,7 +90,7 @@ export function checkConcurrent(actual: Outcome, serial: readonly Outcome[], rul
   if (hasError(actual)) return serial.some(hasError) ? undefined : mostSimilar('error', sameSuccesses);
 
   const bodies = sameSuccesses.map(({ nearest }) => {
-    const differences = differencesOf(changesWithReplies(actual), changesWithReplies(nearest), rules);
+    const differences = differencesOf(withReplies(actual), withReplies(nearest), rules);
     return { nearest, differences: differences.filter(({ table }) => table === replyTable) };
   });
   return bodies.some(({ differences }) => differences.length === 0) ? undefined : mostSimilar('reply', bodies);
@@ -80,12 +101,15 @@ export function checkConcurrent(actual: Outcome, serial: readonly Outcome[], rul
  * those outcomes. If the retry failed, it may also have had no effect.
  */
 export function checkRetried(actual: Outcome, serial: readonly Outcome[], rules: DataRules): Anomaly | undefined {
-  if (actual.replies[0]?.kind !== 'ok' && differencesOf(actual.changes, [], rules).length === 0) return undefined;
+  if (actual.replies[0]?.kind !== 'ok' && differencesOf(actual, { ...actual, changes: [] }, rules).length === 0)
+    return undefined;
   const compared = serial.map((nearest) => ({
     nearest,
-    differences: differencesOf(actual.changes, nearest.changes, rules),
+    differences: differencesOf(actual, nearest, rules),
   }));
-  return compared.some(({ differences }) => differences.length === 0) ? undefined : mostSimilar('crash', compared);
+  const closest = mostSimilar('crash', compared);
+  const differences = closest.differences.length > 0 ? closest.differences : wrongTotalsOf(actual, rules);
+  return differences.length === 0 ? undefined : { ...closest, differences };
 }
 
 /**
@@ -98,7 +122,7 @@ export function checkRepeated(
   rules: DataRules,
   tables: readonly string[],
 ): Anomaly | undefined {
-  const differences = differencesOf(actual.changes, serial.changes, rules).filter(
+  const differences = differencesOf(actual, serial, rules).filter(
     ({ table, inserted }) => tables.includes(table) && inserted.actual > inserted.serial,
   );
   return differences.length === 0 ? undefined : { kind: 'state', nearest: serial, differences };

@@ -1,7 +1,12 @@
-/** Puts changes into a form that does not depend on generated values, or on the order of fields and of array items. */
+/** Puts changes into a form that does not depend on generated values, or on the order of fields. */
 
-import { type DataRules, generatedTemplateOf, matcherOf, type Template, templateOf } from './generated-values.ts';
-import type { Change, Json, Row } from './outcome.ts';
+import { groupBy } from '../group-by.ts';
+import { includesRow } from './background-rows.ts';
+import { parseJson } from './exact-json.ts';
+import { type DataRules, matcherOf } from './generated-values.ts';
+import type { Change, Effects, Json, Row } from './outcome.ts';
+import { type Template, templateOf, withoutGenerated } from './templates.ts';
+import { groupsOf } from './times.ts';
 
 /** One occurrence of a generated id. `role` says where in its value it is. */
 export interface Use {
@@ -13,6 +18,8 @@ export interface Use {
 export interface Shape {
   readonly text: string;
   readonly uses: readonly Use[];
+  /** The fields of an object whose names are not generated. */
+  readonly fields?: Cells;
 }
 
 export type Cells = ReadonlyMap<string, Shape>;
@@ -23,10 +30,20 @@ export interface Fact extends Shape {
   readonly after: Cells | undefined;
 }
 
-/** Receives the path and the template's text of each string and number. */
-export type LeafObserver = (path: string, text: string) => void;
+/** A string, a number, or the name of a field. */
+export interface Leaf {
+  readonly path: string;
+  readonly value: string;
+  /** The value without its tokens, but with any other generated parts. */
+  readonly template: Template;
+  /** Whether it belongs to a row's state before its change. */
+  readonly isFormer: boolean;
+}
 
-/** Deeper values count as equal. */
+/** The results of `groupsOf` for each path. */
+type TimeGroups = ReadonlyMap<string, ReadonlyMap<number, number>>;
+
+/** Deeper values are compared as text. */
 const depthMax = 64;
 
 export const exactTextOf = ({ text, uses }: Shape): string =>
@@ -41,87 +58,120 @@ function combined(brackets: string, parts: readonly (readonly [label: string, sh
 export const shapeOfRow = (cells: Cells | undefined): Shape =>
   cells === undefined ? { text: '', uses: [] } : combined('{}', [...cells]);
 
-const shapeOfTemplate = ({ text, symbols }: Template): Shape => ({
-  text: JSON.stringify(text),
-  uses: symbols.map((symbol, index) => ({ role: String(index), symbol })),
-});
-
 /** Many ORMs store JSON in columns of text. */
-function parsed(value: Json): Json {
+export function parsed(value: Json): Json {
   if (typeof value !== 'string' || !/^[[{]/.test(value)) return value;
   try {
-    return JSON.parse(value);
+    return parseJson(value);
   } catch {
     return value;
   }
 }
 
+/** Reads the changes of one run. */
 class FactReader {
+  readonly facts: readonly Fact[];
+  readonly leaves: Leaf[] = [];
+  /** The paths of the arrays with several items. */
+  readonly arrayPaths = new Set<string>();
+  readonly #run: Effects;
   readonly #rules: DataRules;
+  readonly #timeGroups: TimeGroups | undefined;
   readonly #isIgnored: (place: string) => boolean;
-  readonly #observe: LeafObserver | undefined;
   /** The integer keys of the inserted rows. An application may take them from a block that it has reserved earlier. */
   readonly #newKeys = new Set<string>();
+  #isFormer = false;
 
-  constructor(rules: DataRules, observe: LeafObserver | undefined) {
+  constructor(run: Effects, rules: DataRules, timeGroups?: TimeGroups) {
+    this.#run = run;
     this.#rules = rules;
+    this.#timeGroups = timeGroups;
     this.#isIgnored = matcherOf(rules.ignored);
-    this.#observe = observe;
-  }
-
-  read(changes: readonly Change[]): readonly Fact[] {
-    for (const { table, after = {} } of changes.filter(({ before }) => before === undefined)) {
+    for (const { table, after = {} } of run.changes.filter(({ before }) => before === undefined)) {
       for (const [column, value] of Object.entries(after))
-        if (this.#rules.idColumns[`${table}.${column}`]?.isPrimaryKey) this.#newKeys.add(`${table} ${value}`);
+        if (rules.idColumns[`${table}.${column}`]?.isPrimaryKey) this.#newKeys.add(`${table} ${value}`);
     }
-    return changes.filter(({ table }) => !this.#isIgnored(table)).flatMap((change) => this.#factOf(change) ?? []);
+    this.facts = run.changes.flatMap((change) => this.#factOf(change) ?? []);
   }
 
   #factOf(change: Change): Fact | undefined {
-    const before = change.before && this.#cellsOf(change.table, change.before);
-    const after = change.after && this.#cellsOf(change.table, change.after);
+    const { table } = change;
+    const background = this.#rules.background.filter((rows) => includesRow(rows, change));
+    if (this.#isIgnored(table) || background.some(({ columns }) => columns === undefined)) return undefined;
+    const isCompared = (column: string): boolean =>
+      !this.#isIgnored(`${table}.${column}`) && !background.some(({ columns }) => columns?.includes(column));
+    const cellsOf = (row: Row): Cells => {
+      this.#isFormer = row === change.before;
+      const cells = Object.entries(row).filter(([column]) => isCompared(column));
+      return new Map(cells.map(([column, value]) => [column, this.#shapeOf(value, `${table}.${column}`, 0)]));
+    };
+    const [before, after] = [change.before && cellsOf(change.before), change.after && cellsOf(change.after)];
     const sides = { before: shapeOfRow(before), after: shapeOfRow(after) };
     if (exactTextOf(sides.before) === exactTextOf(sides.after)) return undefined;
     const { text, uses } = combined('()', Object.entries(sides));
-    return { change, before, after, text: change.table + text, uses };
-  }
-
-  #cellsOf(table: string, row: Row): Cells {
-    const columns = Object.entries(row).filter(([column]) => !this.#isIgnored(`${table}.${column}`));
-    return new Map(columns.map(([column, value]) => [column, this.#shapeOf(value, `${table}.${column}`, 0)]));
+    return { change, before, after, text: table + text, uses };
   }
 
   #shapeOf(stored: Json, path: string, depth: number): Shape {
-    const value = depth > depthMax ? null : parsed(stored);
+    const value = depth > depthMax ? JSON.stringify(stored) : parsed(stored);
     if (value === null || typeof value === 'boolean') return { text: String(value), uses: [] };
-    if (typeof value !== 'object') return shapeOfTemplate(this.#templateOf(String(value), path));
-    if (Array.isArray(value)) {
-      // A list is often sorted by a generated value, so an item is identified by its content instead of its position.
-      const items = value.map((item) => this.#shapeOf(item, `${path}[]`, depth + 1));
-      const ranks = new Map([...new Set(items.map(({ text }) => text))].sort().map((text, rank) => [text, rank]));
+    if (typeof value !== 'object') return this.#shapeOfTemplate(this.#templateOf(String(value), path), path);
+    return Array.isArray(value)
+      ? this.#shapeOfArray(value, path, depth)
+      : this.#shapeOfObject(value as Row, path, depth);
+  }
+
+  #shapeOfArray(array: readonly Json[], path: string, depth: number): Shape {
+    if (array.length > 1) this.arrayPaths.add(path);
+    const items = array.map((item) => this.#shapeOf(item, `${path}[]`, depth + 1));
+    if (!this.#rules.unordered.has(path))
       return combined(
         '[]',
-        items.map((item) => [String(ranks.get(item.text)), item]),
+        items.map((item, index) => [String(index), item]),
       );
-    }
-    const fields = Object.entries(value).map(([name, field]) => {
-      const key = shapeOfTemplate(this.#templateOf(name, `${path}{}`));
-      const { text, uses } = this.#shapeOf(field, `${path}.${key.text}`, depth + 1);
-      return [key.text, { text, uses: [...key.uses, ...uses] }] as const;
+    const ranks = new Map([...new Set(items.map(({ text }) => text))].sort().map((text, rank) => [text, rank]));
+    return combined(
+      '[]',
+      items.map((item) => [String(ranks.get(item.text)), item]),
+    );
+  }
+
+  #shapeOfObject(object: Row, path: string, depth: number): Shape {
+    const fields = new Map<string, Shape>();
+    const parts = Object.entries(object).map(([name, field]) => {
+      const template = this.#templateOf(name, `${path}{}`);
+      const key = this.#shapeOfTemplate(template, `${path}{}`);
+      const shape = this.#shapeOf(field, `${path}.${JSON.stringify(template.text)}`, depth + 1);
+      if (template.text === name) fields.set(name, shape);
+      return [key.text, { text: shape.text, uses: [...key.uses, ...shape.uses] }] as const;
     });
-    return combined('{}', fields);
+    return { ...combined('{}', parts), fields };
+  }
+
+  #shapeOfTemplate({ text, symbols, offsets }: Template, path: string): Shape {
+    const groups = offsets.map(([minMs]) => this.#timeGroups?.get(path)?.get(minMs));
+    return {
+      text: JSON.stringify(text) + groups.join(' '),
+      uses: symbols.map((symbol, index) => ({ role: String(index), symbol })),
+    };
   }
 
   #templateOf(value: string, path: string): Template {
-    const { nowMs, idColumns, generated } = this.#rules;
-    const template = templateOf(value, nowMs);
-    if (template.text === '<id>') return template;
-    const key = `${idColumns[path]?.table} ${value}`;
-    if (this.#newKeys.has(key)) return { text: '<id>', symbols: [key] };
-    this.#observe?.(path, template.text);
-    return generated.get(path)?.has(template.text) === false ? generatedTemplateOf(value) : template;
+    const template = templateOf(value, path, this.#rules, this.#run.context);
+    const key = `${this.#rules.idColumns[path]?.table} ${value}`;
+    const isId = template.text === '<id>';
+    if (!isId && this.#newKeys.has(key)) return { text: '<id>', symbols: [key], offsets: [] };
+    this.leaves.push({ path, value, template, isFormer: this.#isFormer });
+    const generated = this.#rules.generated.get(path);
+    return isId || generated === undefined ? template : withoutGenerated(template, value, generated);
   }
 }
+
+export const leavesOf = (run: Effects, rules: DataRules): readonly Leaf[] => new FactReader(run, rules).leaves;
+
+export const arrayPathsOf = (run: Effects, rules: DataRules): readonly string[] => [
+  ...new FactReader(run, rules).arrayPaths,
+];
 
 /** Returns the items that are left if each of `others` cancels one with the same key. */
 export function without<Item>(items: readonly Item[], others: readonly Item[], keyOf: (item: Item) => string): Item[] {
@@ -135,10 +185,8 @@ export function without<Item>(items: readonly Item[], others: readonly Item[], k
   });
 }
 
-/** Returns a fact for each change, except those that affect only times and ignored places. */
-export function factsOf(changes: readonly Change[], rules: DataRules, observe?: LeafObserver): readonly Fact[] {
-  const facts = new FactReader(rules, observe).read(changes);
-  // In a table without a primary key, an update appears as a deletion and an insertion.
+/** In a table without a primary key, an update appears as a deletion and an insertion. */
+function withoutUnchanged(facts: readonly Fact[]): readonly Fact[] {
   const inserted = facts.filter(({ before }) => before === undefined);
   const deleted = facts.filter(({ after }) => after === undefined);
   const contentOf = ({ change, before, after }: Fact): string =>
@@ -148,4 +196,21 @@ export function factsOf(changes: readonly Change[], rules: DataRules, observe?: 
     ...without(inserted, deleted, contentOf),
     ...without(deleted, inserted, contentOf),
   ];
+}
+
+/**
+ * Returns a fact for each change of each run, except for changes that only renew a time or affect ignored data. Only facts from
+ * one call can be compared, because their times are grouped together.
+ */
+export function factsOf(runs: readonly Effects[], rules: DataRules): readonly (readonly Fact[])[] {
+  const readers = runs.map((run) => new FactReader(run, rules));
+  const times = readers.flatMap(({ leaves }) => leaves.filter(({ template }) => template.offsets.length > 0));
+  const groups: TimeGroups = new Map(
+    [...groupBy(times, ({ path }) => path)].map(([path, leaves]) => [
+      path,
+      groupsOf(leaves.flatMap(({ template }) => template.offsets)),
+    ]),
+  );
+  const final = groups.size === 0 ? readers : runs.map((run) => new FactReader(run, rules, groups));
+  return final.map(({ facts }) => withoutUnchanged(facts));
 }

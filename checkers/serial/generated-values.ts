@@ -1,15 +1,59 @@
-/** Recognizes the values that an application generates, and that therefore differ between equivalent runs. */
+/** The evidence about the values that an application generates, and that therefore differ between equivalent runs. */
 
-/** The knowledge about the application's data that a comparison needs. */
+import type { BackgroundRows } from './background-rows.ts';
+
+/**
+ * The knowledge about the application's data that a comparison needs. A path is `TABLE.COLUMN`, followed by `."NAME"` for a field
+ * of JSON, `[]` for the items of an array, and `{}` for the names of fields.
+ */
 export interface DataRules {
-  /** The wall time at which the runs begin, give or take some minutes. */
-  readonly nowMs: number;
+  /** The period from the making of the seed data to the end of the recording. Its times follow the clock, but are the same in all runs. */
+  readonly recentMs: readonly [from: number, to: number];
   /** The places that are not compared: `TABLE` or `TABLE.COLUMN`, in which `*` stands for any text. */
   readonly ignored: readonly string[];
   /** The table whose integer primary key each `TABLE.COLUMN` holds, as that key itself or as a foreign key. */
   readonly idColumns: Readonly<Record<string, IdColumn>>;
-  /** The paths whose values have differed between equivalent runs, each with the values that have not. */
-  readonly generated: ReadonlyMap<string, ReadonlySet<string>>;
+  readonly background: readonly BackgroundRows[];
+  /** The paths whose UUIDs, times, or JSON web tokens have varied, each with those that have not. */
+  readonly varyingTokens: ReadonlyMap<string, ReadonlySet<string>>;
+  /** The paths whose values have varied in any other way. */
+  readonly generated: ReadonlyMap<string, GeneratedValues>;
+  /** The paths of the arrays whose order has varied. */
+  readonly unordered: ReadonlySet<string>;
+  readonly balances: readonly Balance[];
+}
+
+/** Without evidence, everything is compared exactly. */
+export const exactRules: DataRules = {
+  recentMs: [0, 0],
+  ignored: [],
+  idColumns: {},
+  background: [],
+  varyingTokens: new Map(),
+  generated: new Map(),
+  unordered: new Set(),
+  balances: [],
+};
+
+export interface GeneratedValues {
+  /** Whether only some words of each text vary. The other fields then describe words. */
+  readonly isByWord: boolean;
+  /** The values that have not varied. */
+  readonly constants: ReadonlySet<string>;
+  /** The lengths of those that have. */
+  readonly lengths: ReadonlySet<number>;
+  /** Whether those are numbers, or times that do not follow the clock. */
+  readonly hasNumbers: boolean;
+  /** Whether they are compared up to renaming. Otherwise all are equal. */
+  readonly areIds: boolean;
+}
+
+/** A column that changes by the sum of the random numbers at the path `amounts`, times `sign`. */
+export interface Balance {
+  readonly table: string;
+  readonly column: string;
+  readonly amounts: string;
+  readonly sign: number;
 }
 
 export interface IdColumn {
@@ -18,69 +62,12 @@ export interface IdColumn {
 }
 
 /**
- * Just before the requests, each sequence is moved to its own part of this range. Its numbers can then be recognized anywhere,
- * even inside text or in a column without a foreign key.
+ * Just before the requests, each sequence is moved to its own part of this range. The numbers that it issues can then be
+ * recognized anywhere, even inside text or in a column without a foreign key.
  */
 export const sequenceRange = { start: 730_000_000, perSequence: 10_000, sequences: 1000 };
 
-/** A value without its generated parts. */
-export interface Template {
-  readonly text: string;
-  /** The generated ids, in order. Two runs may use different ones, but each must stand for the same thing throughout. */
-  readonly symbols: readonly string[];
-}
-
 export const uuidPattern = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/i;
-const sequenceNumber = /(?<![\da-z])73\d{7}(?![\da-z])/;
-const isoTime = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d(?::?\d\d)?)?/;
-/** The rest of a time in any other format is its day. */
-const timeOfDay =
-  /(?<![\d:])\d?\d:\d\d:\d\d(?:\.\d+)?(?= ?(?:GMT|UTC|[AP]M|[+-]\d{4}|\d{4}))|(?<=\d{4},? )\d?\d:\d\d:\d\d/;
-const unixTime = /(?<![\w.])[12]\d{9}(?:\d{3}){0,3}(?:\.\d+)?(?!\w)/;
-/** Two of these are equal if they are issued within one second, so they cannot be renamed. */
-const jsonWebToken = /(?<![\w-])eyJ[\w-]+\.[\w-]+\.[\w-]*/;
-
-const generatedPart = new RegExp(
-  `(${uuidPattern.source}|${sequenceNumber.source})|(${isoTime.source})|(${unixTime.source})|${timeOfDay.source}|${jsonWebToken.source}`,
-  'gi',
-);
-
-const dayMs = 86_400_000;
-/** A number that is further from the present is more likely an amount than a time. */
-const unixDistanceMsMax = 800 * dayMs;
-/** Days begin this long before the runs, so that no usual lifetime, such as an hour or a week, ends near the start of one. */
-const dayStartMs = 83 * 60_000;
-
-function msOfIso(text: string): number {
-  const zoned = /(?:Z|[+-]\d\d(?::?\d\d)?)$/i.test(text) ? text.replace(/[+-]\d\d$/, '$&:00') : `${text}Z`;
-  return Date.parse(zoned.replace(' ', 'T'));
-}
-
-/** A time keeps only its day, so that a subscription that is extended once still differs from one that is extended twice. */
-export function templateOf(value: string, nowMs: number): Template {
-  const symbols: string[] = [];
-  const day = (timeMs: number): string => `<day ${Math.floor((timeMs - nowMs + dayStartMs) / dayMs)}>`;
-  const text = value.replace(generatedPart, (_, id?: string, iso?: string, unix?: string) => {
-    if (iso !== undefined) return day(msOfIso(iso));
-    if (unix !== undefined) {
-      const timeMs = 1000 * Number(unix.slice(0, 10));
-      return Math.abs(timeMs - nowMs) < unixDistanceMsMax ? day(timeMs) : unix;
-    }
-    if (id === undefined) return '<erased>';
-    symbols.push(id.toLowerCase());
-    return '<id>';
-  });
-  return { text, symbols };
-}
-
-/** Shorter values may be equal by chance. */
-const symbolLengthMin = 8;
-
-/** Returns the template of a value that is known to be generated. */
-export const generatedTemplateOf = (value: string): Template => ({
-  text: '<generated>',
-  symbols: value.length < symbolLengthMin || /^-?\d+\.\d+$|^-?\d{1,11}$/.test(value) ? [] : [value],
-});
 
 /** Whether a text may be the name of a state, such as `pending` or `PaymentSettled`. */
 export function isWords(text: string): boolean {

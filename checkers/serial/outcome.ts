@@ -8,6 +8,8 @@ export type Row = Readonly<Record<string, Json>>;
 export interface Change {
   /** A table, or a pattern of Redis keys. */
   readonly table: string;
+  /** The row's primary key, if it has one. */
+  readonly key?: string;
   readonly before?: Row;
   readonly after?: Row;
   /** Set if the row expires. Like an entry of a cache, it may then be missing at any time. */
@@ -31,10 +33,25 @@ export interface Reply {
   readonly complaints?: number;
 }
 
-export interface Outcome {
+/** The facts about a run that its times and its ids depend on. */
+export interface RunContext {
+  /** The wall times at which the test began, and at which the work of the requests had ended. */
+  readonly startMs: number;
+  readonly endMs: number;
+  /** The time for which the requests were in progress. */
+  readonly delayMs: number;
+  /** The closed ranges from which moved sequences have issued numbers. */
+  readonly issued: readonly (readonly [min: number, max: number])[];
+}
+
+export interface Effects {
+  readonly changes: readonly Change[];
+  readonly context: RunContext;
+}
+
+export interface Outcome extends Effects {
   /** The reply to each request, or null if it was not sent. */
   readonly replies: readonly (Reply | null)[];
-  readonly changes: readonly Change[];
 }
 
 /** The kinds of finding of `races`, the most serious first. */
@@ -43,10 +60,14 @@ export const raceKinds = ['state', 'crash', 'reply', 'error'] as const;
 /** `state` and `crash` concern the data, and `reply` and `error` only the replies. */
 export type RaceKind = (typeof raceKinds)[number];
 
+export const isAboutData = ({ kind }: { readonly kind: RaceKind }): boolean => kind === 'state' || kind === 'crash';
+
 /** A row in a run, and the corresponding row in the most similar serial run. Null means that the run has no such row. */
 export interface RowDifference {
   /** The columns whose values differ. Empty if only one of the runs has the row. */
   readonly columns: readonly string[];
+  /** The paths into those columns at which more than a generated id differs. @internal */
+  readonly fields?: readonly (readonly string[])[];
   /** The row before the requests. */
   readonly before: Row | null;
   /** The row after the concurrent or interrupted requests. */
@@ -74,3 +95,7 @@ export function placesOf(differences: readonly TableDifference[]): readonly stri
   );
   return [...new Set(places)].sort();
 }
+
+/** Whether a place or a path is the other one, or a part of it. */
+export const isWithin = (place: string, outer: string): boolean =>
+  place.startsWith(outer) && /^(?:$|[.[{])/.test(place.slice(outer.length));

@@ -2,12 +2,12 @@
 
 import type { GivenOptions } from '../../engine/options/table.ts';
 import type { ProgressEvent } from '../../engine/progress.ts';
+import { describePair } from '../../harness/races/names.ts';
 import type { RaceCounts, RaceFinding } from '../../harness/races/results.ts';
 import type { RaceResults } from '../../harness/races/verdict.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { type RacesSnapshot, startRacesDisplay } from '../../reports/races/races-progress.ts';
 import { renderRace, renderRacesSummary } from '../../reports/races/races-terminal.ts';
-import { describePair } from '../../reports/races/races-text.ts';
 import { withoutWorkflowCommands } from './annotations.ts';
 import type { GithubReport } from './github.ts';
 import { LiveDisplay } from './live-display.ts';

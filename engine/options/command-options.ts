@@ -51,6 +51,13 @@ export const commandOptions = {
     help: 'the file with accepted findings and ignored tables (default: ftest.races.yml)',
     commands: ['races'],
   },
+  minTested: {
+    flags: '--min-tested <percent>',
+    type: types.percent,
+    group: 'Verdict',
+    help: 'report unknown unless this share of all pairs is tested (default: half of those attempted)',
+    commands: ['races'],
+  },
   failFast: {
     flags: '--fail-fast',
     type: types.flag,

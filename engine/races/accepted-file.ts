@@ -2,10 +2,10 @@
 
 import { existsSync, writeFileSync } from 'node:fs';
 import { type Document, isAlias, isCollection, isNode, type Node, YAMLMap, YAMLSeq } from 'yaml';
-import { raceKinds } from '../../checkers/serial/outcome.ts';
+import { isWithin, raceKinds } from '../../checkers/serial/outcome.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import type { RaceFinding, RaceIdentity, RaceSearchResults } from '../../harness/races/results.ts';
-import { areSameRequests, hasFullyPassed, type StaleRace } from '../../harness/races/verdict.ts';
+import type { AcceptanceHints, RaceFinding, RaceIdentity, RaceSearchResults } from '../../harness/races/results.ts';
+import { areSameRequests, hasFullyPassed, namesRequests, type StaleRace } from '../../harness/races/verdict.ts';
 import { readText, YamlFile, type YamlValue } from './yaml-file.ts';
 
 export const defaultAcceptedFile = 'ftest.races.yml';
@@ -16,6 +16,8 @@ targets:
 
 export interface AcceptedEntry extends RaceIdentity, Pick<RaceFinding, 'alsoWith'> {
   readonly line: number;
+  /** Whether it matches only its own actions and places. Otherwise a path includes its actions, and a table its columns. */
+  readonly isExact: boolean;
 }
 
 /** The part of the file that concerns one target. */
@@ -43,8 +45,14 @@ function targetsIn({ root }: YamlFile): ReadonlyMap<string, AcceptedRaces> {
 }
 
 function readEntry(value: YamlValue): AcceptedEntry {
-  const fields = value.fields(['kind', 'requests', 'places', 'also-with']);
-  return { ...readIdentity(fields), alsoWith: fields['also-with'].items().map(readRequests), line: value.line };
+  const fields = value.fields(['kind', 'requests', 'places', 'also-with', 'exact']);
+  const isExact = !fields.exact.isAbsent && fields.exact.oneOf([true, false]);
+  return {
+    ...readIdentity(fields),
+    alsoWith: fields['also-with'].items().map(readRequests),
+    isExact,
+    line: value.line,
+  };
 }
 
 export function readIdentity({ kind, requests, places }: Record<keyof RaceIdentity, YamlValue>): RaceIdentity {
@@ -57,14 +65,48 @@ function readRequests(value: YamlValue): readonly string[] {
   return value.refuse(`expected one or two requests, such as [POST /orders, POST /orders], got ${names.length}`);
 }
 
-const namesRequests = (entry: AcceptedEntry, requests: readonly string[]): boolean =>
-  [entry.requests, ...entry.alsoWith].some((each) => areSameRequests(each, requests));
+const hasRequests = (entry: AcceptedEntry, requests: readonly string[]): boolean =>
+  [entry.requests, ...entry.alsoWith].some((each) => (entry.isExact ? areSameRequests : namesRequests)(each, requests));
 
-/** Whether an entry has the kind, the requests, and all places of a difference. A table includes its columns. */
-export function accepts(entry: AcceptedEntry, { kind, requests, places }: RaceIdentity): boolean {
-  const isCovered = (place: string): boolean => entry.places.some((each) => `${place}.`.startsWith(`${each}.`));
-  return entry.kind === kind && namesRequests(entry, requests) && places.every(isCovered);
+function hasPlaces(entry: AcceptedEntry, places: readonly string[]): boolean {
+  if (!entry.isExact) return places.every((place) => entry.places.some((each) => isWithin(place, each)));
+  // A difference without places is a further success, which an entry about a body does not cover.
+  return places.length === 0 ? entry.places.length === 0 : places.every((place) => entry.places.includes(place));
 }
+
+/** Whether an entry has the kind, the requests, and all places of a difference. */
+export const accepts = (entry: AcceptedEntry, { kind, requests, places }: RaceIdentity): boolean =>
+  entry.kind === kind && hasRequests(entry, requests) && hasPlaces(entry, places);
+
+/**
+ * Whether ftest 0.4.0 may have written the entry for a counted attempt, for which it named the request's own data. The file
+ * then also has an entry for that request with both the counter and that data.
+ */
+function mayBeForCounter(
+  entry: AcceptedEntry,
+  entries: readonly AcceptedEntry[],
+  counters: readonly string[],
+): boolean {
+  const isCounter = (place: string): boolean => counters.some((counter) => isWithin(place, counter));
+  const revealsAlarm = ({ isExact, requests, places }: AcceptedEntry): boolean =>
+    !isExact &&
+    requests.some((name) => entry.requests.includes(name)) &&
+    places.some(isCounter) &&
+    entry.places.every((place) => places.includes(place));
+  return !entry.isExact && entry.kind === 'state' && !entry.places.some(isCounter) && entries.some(revealsAlarm);
+}
+
+export const isAcceptedBy = (
+  entries: readonly AcceptedEntry[],
+  identity: RaceIdentity,
+  { attemptCounters, hasFormerPlaces }: AcceptanceHints,
+): boolean =>
+  entries.some(
+    (entry) =>
+      accepts(entry, identity) &&
+      !(entry.isExact && hasFormerPlaces) &&
+      !mayBeForCounter(entry, entries, attemptCounters),
+  );
 
 /**
  * Returns the entries that the search has shown to be unnecessary.
@@ -73,15 +115,22 @@ export function accepts(entry: AcceptedEntry, { kind, requests, places }: RaceId
  */
 export function staleEntries(
   entries: readonly AcceptedEntry[],
-  search: Pick<RaceSearchResults, 'accepted' | 'pairs'>,
+  search: Pick<RaceSearchResults, 'accepted' | 'pairs' | 'findings'>,
   isComplete: boolean,
 ): readonly StaleRace[] {
   return entries.flatMap((entry) => {
     if (search.accepted.some((identity) => accepts(entry, identity))) return [];
-    const { alsoWith, ...identity } = entry;
-    const pairs = search.pairs.filter(({ requests }) => namesRequests(entry, requests));
+    const { alsoWith, isExact, ...identity } = entry;
+    if (!isExact && search.findings.some((finding) => accepts(entry, finding)))
+      return [
+        {
+          ...identity,
+          reason: 'it may have been written for a counted attempt; to accept the finding, add exact: true',
+        },
+      ];
+    const pairs = search.pairs.filter(({ requests }) => hasRequests(entry, requests));
     const isKnown = (names: readonly string[]): boolean =>
-      isComplete || pairs.some(({ requests }) => areSameRequests(requests, names));
+      isComplete || pairs.some(({ requests }) => namesRequests(names, requests));
     if (!pairs.every(hasFullyPassed) || ![entry.requests, ...alsoWith].every(isKnown)) return [];
     const reason = pairs.length === 0 ? 'these tests have no such pair' : 'no order showed this difference';
     return [{ ...identity, reason }];
@@ -102,7 +151,7 @@ export function addAccepted(path: string, target: string, findings: readonly Rac
   const inline = (names: readonly string[]): Node => document.createNode(names, { flow: true });
   for (const { kind, requests, places, alsoWith } of findings) {
     const others = alsoWith.length > 0 && { 'also-with': alsoWith.map(inline) };
-    list.add(document.createNode({ kind, requests: inline(requests), places: inline(places), ...others }));
+    list.add(document.createNode({ kind, requests: inline(requests), places: inline(places), ...others, exact: true }));
   }
   const updated = document.toString({ lineWidth: 0, flowCollectionPadding: false });
   try {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import type { RaceSearchResults } from '../../harness/races/results.ts';
 import {
+  hasFailedTest,
   isFailing,
   type RaceResults,
   type ReportedRace,
@@ -30,6 +31,7 @@ export interface SearchOrigin {
   readonly accepted: AcceptedRaces;
   /** Whether a part of the test was passed by value, so that no command line can name it. */
   readonly isByValue: boolean;
+  readonly runsAsProcesses: boolean;
   readonly startedAt: Date;
 }
 
@@ -73,14 +75,22 @@ function resultsOf(found: RaceSearchResults, origin: SearchOrigin, folder: strin
     const fails = !given.accept && isFailing(finding.kind, given.strict);
     return { ...finding, fails, file, replay: isByValue ? null : replayCommandOf(file, { test: given.test }) };
   });
-  const search = { ...found, findings, interrupted, newlyAccepted: given.accept ? findings.length : 0 };
-  const isComplete = given.workload === undefined && whyInconclusive(search) === undefined;
+  const search = {
+    ...found,
+    findings,
+    interrupted,
+    hasExplicitLimit: given.forMs !== undefined,
+    ...(given.minTested !== undefined && { minTested: given.minTested }),
+    newlyAccepted: given.accept ? findings.length : 0,
+  };
+  const isComplete = given.workload === undefined && !hasFailedTest(search) && whyInconclusive(search) === undefined;
   return {
     ...verdictOfRaces(search),
     target: spec.target,
     runtime: spec.runtime,
     seed: spec.seed,
     ...search,
+    runsAsProcesses: origin.runsAsProcesses,
     acceptedFile: given.acceptedFile ?? defaultAcceptedFile,
     stale: staleEntries(accepted.entries, found, isComplete),
     ignored: accepted.ignore,
@@ -98,7 +108,10 @@ const flagsOf = (options: GivenOptions<'races'>): readonly string[] =>
 
 function searchCommandOf({ spec, given }: SearchOrigin): string {
   const limit = given.forMs === undefined ? [] : [`--for ${given.forMs / 1000}`];
-  return ['ftest races', shellWord(spec.target), ...flagsOf(given), ...limit, `--seed ${spec.seed}`].join(' ');
+  const floor = given.minTested === undefined ? [] : [`--min-tested ${given.minTested}`];
+  return ['ftest races', shellWord(spec.target), ...flagsOf(given), ...limit, ...floor, `--seed ${spec.seed}`].join(
+    ' ',
+  );
 }
 
 export const replayCommandOf = (file: string, options: GivenOptions<'races'>): string =>

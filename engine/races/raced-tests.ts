@@ -1,17 +1,18 @@
 /** Turns the input of `races` into a spec for each of its tests. */
 
 import type { RacedTest } from '../../explore/races/trials.ts';
+import { withOptions } from '../../harness/options/spec-options.ts';
 import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { resolveTest } from '../../harness/spec/resolved-test.ts';
 import { SpecError, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
-import { displayList } from '../../history/display.ts';
 import { type PreparedTest, prepareTest } from '../spec/prepare-test.ts';
 
 type Prepared = PreparedTest<'races'>;
 
 export interface PreparedRaces extends Prepared {
   readonly tests: readonly RacedTest[];
-  readonly warnings: readonly string[];
+  /** The scenarios that choose their own order or faults. */
+  readonly skippedScenarios: readonly string[];
 }
 
 /** A whole test is one step of a scenario. */
@@ -26,6 +27,11 @@ function racedTestOf({ spec: given, registry }: Prepared): RacedTest {
   const hasCopies = roles?.some(({ hasClients, nodes }) => hasClients && nodes.length > 1);
   return { spec: withCopies(1), withTwoCopies: hasCopies ? withCopies(Math.min(2, spec.nodes)) : undefined };
 }
+
+export const runsAsProcesses = ({ spec, registry }: Prepared): boolean =>
+  unlessRejected(() =>
+    resolveTest(withOptions({ ...spec, runtime: 'process' }, { supervised: undefined }), registry),
+  ) !== undefined;
 
 /** Returns the scenarios that the target lists. Without a list, it has those that no other target names. */
 function scenariosOf({ registry, test: { system } }: Prepared): readonly string[] {
@@ -57,7 +63,7 @@ export async function prepareRaces(input: {
       'a target or scenario that is passed by value cannot go through the queue: put it in a config file',
     );
   if (workload !== undefined || command !== undefined)
-    return { ...prepared, tests: [racedTestOf(prepared)], warnings: [] };
+    return { ...prepared, tests: [racedTestOf(prepared)], skippedScenarios: [] };
 
   const names = scenariosOf(prepared);
   const ordered = names.filter((name) =>
@@ -68,7 +74,5 @@ export async function prepareRaces(input: {
     throw SpecError.missingValue(
       `${spec.target} has no scenario${ordered.length > 0 ? ' without hold and inject' : ''}: add one to the config's workloads, or name your tests with --test 'COMMAND'`,
     );
-  const warnings =
-    ordered.length === 0 ? [] : [`Scenarios that call hold or inject were not used: ${displayList(ordered)}.`];
-  return { ...all[0], tests: all.map(racedTestOf), warnings };
+  return { ...all[0], tests: all.map(racedTestOf), skippedScenarios: ordered };
 }

@@ -13,7 +13,7 @@ import { type Controls, type ProgressEvent, splitControls } from '../progress.ts
 import { reportedToJunit } from '../runs/runs-results.ts';
 import { checkStore, checkWritable } from '../runs/writable.ts';
 import { splitParts } from '../spec/parts.ts';
-import { accepts, defaultAcceptedFile, readAccepted } from './accepted-file.ts';
+import { defaultAcceptedFile, isAcceptedBy, readAccepted } from './accepted-file.ts';
 
 /** The options of `ftest races`. */
 export interface RacesOptions extends Omit<LibraryOptions<'races'>, 'workload'>, Controls {
@@ -39,7 +39,7 @@ export async function races(input: RacesOptions): Promise<RaceResults> {
   const accepted = readAccepted(given.acceptedFile ?? defaultAcceptedFile, names.target, mustExist);
   const settings: RaceSettings = {
     ignore: accepted.ignore,
-    isAccepted: (identity) => accepted.entries.some((entry) => accepts(entry, identity)),
+    isAccepted: (identity, hints) => isAcceptedBy(accepted.entries, identity, hints),
   };
 
   let started: TestSpec | undefined;
@@ -57,11 +57,14 @@ export async function races(input: RacesOptions): Promise<RaceResults> {
     import('./conclude-search.ts'),
   ]);
   try {
-    const { spec, ...found } = await searchRaces({ ...given, target, workload }, settings, { ...session, emit });
+    const { spec, runsAsProcesses, ...found } = await searchRaces({ ...given, target, workload }, settings, {
+      ...session,
+      emit,
+    });
     const moved = { ...given, supervised: specOptions(spec).supervised };
     return await concludeSearch(
       found,
-      { spec, given: moved, accepted, isByValue: byValue !== undefined, startedAt },
+      { spec, given: moved, accepted, isByValue: byValue !== undefined, runsAsProcesses, startedAt },
       session,
     );
   } catch (error) {

@@ -1,11 +1,11 @@
 /** Decides whether a finding that was kept as a test still occurs. */
 
 import type { Validity } from '../../checkers/checker.ts';
+import { describePair } from '../../harness/races/names.ts';
 import type { RaceFinding, RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
-import { areSameRequests, hasFullyPassed, isFailing } from '../../harness/races/verdict.ts';
+import { hasFullyPassed, isFailing, namesRequests } from '../../harness/races/verdict.ts';
 import { displayList, plural } from '../../history/display.ts';
-import { describePair } from '../../reports/races/races-text.ts';
-import { type AcceptedRaces, accepts } from './accepted-file.ts';
+import { type AcceptedRaces, accepts, isAcceptedBy } from './accepted-file.ts';
 import type { KeptFinding } from './finding-file.ts';
 
 export interface Recheck {
@@ -23,9 +23,9 @@ export function recheckSettings({ race, options }: KeptFinding, { ignore, entrie
   return {
     ignore,
     only: [race],
-    isAccepted: (identity) =>
+    isAccepted: (identity, hints) =>
       (identity.kind !== race.kind && !isFailing(identity.kind, options.strict)) ||
-      others.some((entry) => accepts(entry, identity)),
+      isAcceptedBy(others, identity, hints),
   };
 }
 
@@ -39,12 +39,15 @@ export function verdictOfRecheck({ race }: KeptFinding, search: RaceSearchResult
   }
   const unknown = (cause: string): Recheck => ({ valid: 'unknown', reason: `unknown: ${cause}` });
   if (search.problems.length > 0) return unknown(search.problems.join('\n'));
+  // A fix that breaks the request would otherwise pass.
+  const failure = search.gaps.find(({ code }) => code === 'test-failed');
+  if (failure !== undefined) return unknown(`a test failed: ${displayList(failure.subjects)}`);
   const hidden = race.places.find((place) =>
     search.backgroundPlaces.some((each) => `${place}.`.startsWith(`${each}.`)),
   );
   if (hidden !== undefined) return unknown(`${hidden} now changes without a request, so it is not compared`);
   const pairs = search.pairs.filter(
-    ({ form, requests }) => form === race.form && areSameRequests(requests, race.requests),
+    ({ form, requests }) => form === race.form && namesRequests(race.requests, requests),
   );
   if (pairs.length === 0) return unknown(`the recording of the test has no pair "${describePair(race)}"`);
   const incomplete = pairs.find((pair) => !hasFullyPassed(pair));

@@ -13,7 +13,7 @@ import { type RunPool, startRunPool } from '../runs/run-pool.ts';
 import { runUnstored } from '../runs/unstored-run.ts';
 import { withCheckpoints } from '../simulator/checkpoints.ts';
 import { withSupervisorIfNeeded } from '../simulator/move-to-supervisor.ts';
-import { type PreparedRaces, prepareRaces } from './raced-tests.ts';
+import { type PreparedRaces, prepareRaces, runsAsProcesses } from './raced-tests.ts';
 
 const progressEveryMs = 250;
 
@@ -45,9 +45,9 @@ async function searchOnce(
   input: object,
   settings: RaceSettings,
   session: Session,
-): Promise<RaceSearchResults & { readonly spec: TestSpec }> {
+): Promise<RaceSearchResults & { readonly spec: TestSpec; readonly runsAsProcesses: boolean }> {
   const prepared = await prepareRaces(input);
-  const { tests, registry, options, warnings } = prepared;
+  const { tests, registry, options, skippedScenarios } = prepared;
   const { trial: _, ...spec } = prepared.spec;
   const { emit, signal } = session;
   await emit({ type: 'start', spec });
@@ -59,6 +59,7 @@ async function searchOnce(
     const search = new RaceSearch({
       ...settings,
       tests,
+      skippedScenarios,
       width,
       forMs: options.forMs,
       isStrict: options.strict === true,
@@ -82,7 +83,6 @@ async function searchOnce(
       stopReceiving();
       await pool.close();
     }
-    const { results } = search;
-    return { ...results, warnings: [...warnings, ...results.warnings], spec };
+    return { ...search.results, spec, runsAsProcesses: runsAsProcesses(prepared) };
   });
 }

@@ -1,32 +1,33 @@
-/** Compares the runs of one pair with its serial runs. A run that equals any of them passes, so the cheapest come first. */
+/** Runs the orders of one pair, and decides which of their differences from the serial runs are real. */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
-import { type Anomaly, checkConcurrent, checkRepeated, checkRetried } from '../../checkers/serial/compare.ts';
-import { sharesDifference } from '../../checkers/serial/differences.ts';
+import { withReplies } from '../../checkers/serial/compare.ts';
+import { changedPlacesOf, sharesDifference } from '../../checkers/serial/differences.ts';
+import { briefTablesOf } from '../../checkers/serial/expiry.ts';
+import { factsOf } from '../../checkers/serial/facts.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
-import { changedPlacesOf } from '../../checkers/serial/learning.ts';
-import { placesOf } from '../../checkers/serial/outcome.ts';
+import { withoutOrder } from '../../checkers/serial/learning.ts';
+import { isAboutData, placesOf, replyTable } from '../../checkers/serial/outcome.ts';
 import type { Cause } from '../../harness/causes/application-trace.ts';
 import { type ChangedRun, inconclusive } from '../../harness/causes/intervention.ts';
-import type { HoldPoint, RaceFinding, RaceForm, RaceOrder } from '../../harness/races/results.ts';
-import type { Script, Statement } from '../../harness/races/trial.ts';
-import { siteNamesOf } from '../../harness/recording/site-names.ts';
+import type { HoldPoint, RaceOrder } from '../../harness/races/results.ts';
+import type { Script } from '../../harness/races/trial.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
-import { isAboutData } from './findings.ts';
+import { withoutBlindSpots } from './blind-spots.ts';
+import type { Pair } from './pairs.ts';
 import type { RecordedTest } from './recorded-test.ts';
+import { type Deviation, ignoring, type Question, SerialCheck } from './serial-check.ts';
 import type { SerialRuns, Variation } from './serial-runs.ts';
-import { type Run, Untestable } from './trials.ts';
+import { type Boot, type Run, Untestable } from './trials.ts';
 
 /** A run that no serial run explains. */
-export interface Suspect extends Anomaly {
+export interface Suspect extends Deviation {
   readonly run: Run;
   readonly order: RaceOrder;
   readonly places: readonly string[];
   readonly rules: DataRules;
-  /** The places of an accepted difference in the same run, which are not compared. */
-  readonly acceptedPlaces: readonly string[];
-  /** Further details for the finding. */
-  readonly notes: RaceFinding['details'];
+  /** The places that are not compared when the order is repeated: those of counted attempts, and of an accepted difference. */
+  readonly excused: readonly string[];
   /** Absent until the difference is confirmed. */
   readonly cause?: Cause | undefined;
 }
@@ -34,88 +35,82 @@ export interface Suspect extends Anomaly {
 /** The run of each test that shows what the application writes whenever it starts. */
 const restarts = new WeakMap<RecordedTest, Promise<Run>>();
 
-/** Further calls of other kinds, such as a refund, may be the right reaction to a lost response. */
-function repetitionIn(run: Run, serial: Run, site: string | undefined, rules: DataRules): Anomaly | undefined {
-  const callsOf = ({ statements }: Run): readonly Statement[] => statements.filter((each) => each.site === site);
-  const repeated = callsOf(run)[callsOf(serial).length];
-  if (repeated === undefined) return undefined;
-  // A repetition with the same idempotency key has no row, so the further rows may all belong to other calls.
-  const effectsIn = ({ changes }: Run): number =>
-    changes.filter(
-      ({ table, after }) =>
-        repeated.writes.includes(table) && siteNamesOf({ text: `${after?.method} ${after?.path}` })[0] === site,
-    ).length;
-  // If the site does not match the rows, as after masking, they cannot be told apart.
-  const isHarmless = effectsIn(serial) > 0 && effectsIn(run) <= effectsIn(serial);
-  return isHarmless ? undefined : checkRepeated(run, serial, rules, repeated.writes);
-}
+/** A key that a crash leaves behind, such as a lock, does no lasting harm if it expires within this time. */
+const healingMs = 65_000;
+
+/** Two items in random order have the same order in all of this many further seeds once in 256 times. */
+const orderSeeds = 8;
 
 export class Comparison {
+  /** The places in which a run differed, although they are not compared. */
+  readonly hiddenPlaces = new Set<string>();
   readonly #test: RecordedTest;
-  readonly #form: RaceForm;
+  readonly #pair: Pair;
   readonly #serial: SerialRuns;
+  readonly #check: SerialCheck;
   #startUpPlaces: readonly string[] = [];
 
-  constructor(test: RecordedTest, form: RaceForm, serial: SerialRuns) {
+  constructor(test: RecordedTest, pair: Pair, serial: SerialRuns) {
     this.#test = test;
-    this.#form = form;
+    this.#pair = pair;
     this.#serial = serial;
+    this.#check = new SerialCheck(test, pair, serial);
   }
 
-  /** Resolves with `missed` if the request never came to the order's first hold. */
-  async attempt(order: RaceOrder): Promise<Suspect | 'passed' | 'missed'> {
-    const run = await this.#serial.perform(this.#scriptOf(order), 'main', { copies: order.copies });
+  /** Resolves with `missed` if the request never came to the order's first hold, and with `serial` if two did not overlap. */
+  async attempt(order: RaceOrder): Promise<Suspect | 'passed' | 'missed' | 'serial'> {
+    const run = await this.#perform(order, 'main');
     if (order.holds.length > 0 && run.holdsReached === 0) return 'missed';
-    if ((await this.#check(run, order, [{}])) === undefined) return 'passed';
-    if (run.brokenRules === undefined) await this.#serial.repeat();
-    let suspect = await this.#check(run, order, this.#variationsFor(order, run));
-    if (suspect?.kind === 'crash') {
-      const isLoggedOut = ({ replies }: Run): boolean => replies.some((reply) => reply?.status === 401);
-      if (isLoggedOut(run) && !isLoggedOut(await this.#serial.inOrder([0, 1])))
-        throw new Untestable('the retry gets 401, as it would if sessions did not survive a restart');
-      const restart = await getOrInsert(restarts, this.#test, () =>
-        this.#serial.perform({ type: 'restart' }, 'main', { isPatient: true }),
-      );
-      this.#startUpPlaces = changedPlacesOf(restart.changes, this.#serial.rules);
-      for (const place of this.#startUpPlaces) this.#test.unstablePlaces.add(place);
-      suspect = await this.#check(run, order, this.#variationsFor(order, run));
-    }
-    return suspect ?? 'passed';
+    this.#test.gaps.add('short-lived-keys', briefTablesOf([run]));
+    const suspect = await this.#examine(run, order);
+    if (this.#scriptOf(order).type !== 'race') return suspect ?? 'passed';
+    if (suspect === undefined || !isAboutData(suspect)) await this.#noteHiddenPlaces(run, order);
+    return suspect ?? (run.hasOverlapped ? 'passed' : 'serial');
   }
 
-  /** Returns a success or an error that an accepted difference in the data would hide. Bodies usually just show that data. */
+  /** Returns a difference in the replies that an accepted difference in the data would hide. Bodies usually just show that data. */
   async behindAccepted({ run, order, places }: Suspect): Promise<Suspect | undefined> {
-    const rest = await this.#check(run, order, this.#variationsFor(order, run), places);
-    return rest?.places.length === 0 ? rest : undefined;
+    const rest = await this.#suspectOf(run, order, [...places, `${replyTable}.body`]);
+    return rest?.differences.every(({ table }) => table === replyTable) ? rest : undefined;
   }
 
   /**
    * Repeats the order from a cold start with another seed, and waits for slow background work. Resolves with undefined if the
    * result then equals a serial one. Throws an Untestable if it differs in another way.
    */
-  async confirm({ order, kind, differences, rules, acceptedPlaces }: Suspect): Promise<Suspect | undefined> {
-    const { copies, holds } = order;
-    const run = await this.#serial.perform(this.#scriptOf(order), 'cold', { copies, isPatient: true, isTraced: true });
-    if (holds.length > 0 && run.holdsReached === 0)
-      throw new Untestable('a difference appeared, but the request sent other statements after a cold start');
+  async confirm(suspect: Suspect): Promise<Suspect | undefined> {
+    const { order, kind, differences, excused } = suspect;
+    const run = await this.#perform(order, 'cold', { isPatient: true, isTraced: true });
+    if (order.holds.length > 0 && run.holdsReached === 0)
+      throw new Untestable(
+        'runs-differ',
+        'a difference appeared, but the request sent other statements after a cold start',
+      );
     const mayChangeLate = run.hasLateWork || this.#test.background.sites.length > 0;
-    const variations = [...this.#variationsFor(order, run), ...(mayChangeLate ? [{ copies, isPatient: true }] : [])];
-    const again = await this.#check(run, order, variations, acceptedPlaces);
-    if (again === undefined || (again.kind !== kind && (again.kind === 'reply' || again.kind === 'error')))
-      return undefined;
-    if (again.kind === kind && (differences.length === 0 || sharesDifference(differences, again.differences, rules)))
+    const check = () =>
+      this.#suspectOf(run, order, excused, mayChangeLate ? [{ copies: order.copies, isPatient: true }] : []);
+    let again = await check();
+    // Late work may have written values whose variation is not known yet.
+    if (again?.places.some((place) => !suspect.places.includes(place)) && (await this.#serial.learnFrom(again.nearest)))
+      again = await check();
+    for (let seed = 0; again !== undefined && seed < orderSeeds && (await this.#differsOnlyInOrder(again)); seed++) {
+      await this.#serial.learnFrom(again.nearest, seed);
+      again = await check();
+    }
+    if (again === undefined || (again.kind !== kind && !isAboutData(again))) return undefined;
+    if (again.kind === kind && (differences.length === 0 || sharesDifference(suspect, again, this.#serial.rules)))
       return again;
-    throw new Untestable(`the runs do not repeat: they differ in ${again.places[0] ?? 'the replies'}`);
+    throw new Untestable('runs-differ', `the runs do not repeat: they differ in ${again.places[0] ?? 'the replies'}`);
   }
 
   /** Runs a suspect's order with another first hold. Only the simulator records the responses that an explanation needs. */
-  async withHold({ order: original, kind, places, acceptedPlaces }: Suspect, hold: HoldPoint): Promise<ChangedRun> {
+  async withHold({ order: original, kind, places, excused }: Suspect, hold: HoldPoint): Promise<ChangedRun> {
     if (!capabilitiesOf(this.#test.trials.test.spec.runtime).deterministic) return inconclusive;
     const order = { ...original, holds: original.holds.with(0, hold) };
     try {
-      const run = await this.#serial.perform(this.#scriptOf(order), 'main', { copies: order.copies, isTraced: true });
+      const run = await this.#perform(order, 'main', { isTraced: true });
       if (run.holdsReached === 0) return inconclusive;
-      const again = await this.#check(run, order, this.#variationsFor(order, run), acceptedPlaces);
+      const again = await this.#suspectOf(run, order, excused);
       const hasPassed = again === undefined || (isAboutData({ kind }) && again.kind === 'reply');
       const hasFailed =
         again?.kind === kind && (places.length === 0 || again.places.some((place) => places.includes(place)));
@@ -127,60 +122,85 @@ export class Comparison {
   }
 
   #scriptOf({ first, holds }: RaceOrder): Script {
+    const { form } = this.#pair;
     if (holds.length === 0) return { type: 'serial', order: [first, 1 - first] };
-    return { type: this.#form === 'twice' || this.#form === 'pair' ? 'race' : this.#form, first, holds };
+    return { type: form === 'twice' || form === 'pair' ? 'race' : form, first, holds };
+  }
+
+  async #perform(order: RaceOrder, boot: Boot, variation: Variation = {}): Promise<Run> {
+    const run = await this.#serial.perform(this.#scriptOf(order), boot, { copies: order.copies, ...variation });
+    return this.#pair.form === 'crash' ? { ...run, context: { ...run.context, delayMs: healingMs } } : run;
+  }
+
+  /** Gathers evidence about generated values only as long as a difference remains. */
+  async #examine(run: Run, order: RaceOrder): Promise<Suspect | undefined> {
+    if ((await this.#check.exactly({ ...this.#questionOf(run, order), variations: [{}] })) === undefined)
+      return undefined;
+    if (run.brokenRules !== undefined) return this.#suspectOf(run, order);
+    await this.#serial.repeat();
+    let suspect = await this.#suspectOf(run, order);
+    while (suspect !== undefined && suspect.differences.length > 0 && (await this.#serial.learnFrom(suspect.nearest)))
+      suspect = await this.#suspectOf(run, order);
+    if (suspect?.kind !== 'crash') return suspect;
+    await this.#learnFromRestart(run);
+    return this.#suspectOf(run, order);
+  }
+
+  async #learnFromRestart(run: Run): Promise<void> {
+    const isLoggedOut = ({ replies }: Run): boolean => replies.some((reply) => reply?.status === 401);
+    if (isLoggedOut(run) && !isLoggedOut(await this.#serial.inOrder([0, 1]))) throw new Untestable('session-lost');
+    const restart = await getOrInsert(restarts, this.#test, () =>
+      this.#serial.perform({ type: 'restart' }, 'main', { isPatient: true }),
+    );
+    this.#startUpPlaces = changedPlacesOf(factsOf([restart], this.#serial.rules)[0]!);
+    this.#test.gaps.add('restart-data', this.#startUpPlaces);
+  }
+
+  async #noteHiddenPlaces(run: Run, order: RaceOrder): Promise<void> {
+    const question = this.#questionOf(run, order);
+    const rules = withoutBlindSpots(question.rules, [this.#pair.first, this.#pair.second]);
+    const anomaly = rules && (await this.#check.withAllowances({ ...question, rules }));
+    if (anomaly === undefined || !isAboutData(anomaly)) return;
+    for (const place of placesOf(anomaly.differences)) this.hiddenPlaces.add(place);
+  }
+
+  async #differsOnlyInOrder({ run, order, nearest, kind, excused }: Suspect): Promise<boolean> {
+    const question = this.#questionOf(run, order, excused);
+    const rules = withoutOrder(question.rules, [run, nearest].map(withReplies));
+    return (
+      rules.unordered.size > question.rules.unordered.size &&
+      (await this.#check.withAllowances({ ...question, rules }))?.kind !== kind
+    );
   }
 
   /** Each copy may have its own cache, and a job may run before or after the next request. */
-  #variationsFor({ copies }: RaceOrder, { statements }: Run): readonly Variation[] {
-    const hasJobs = statements.some((each) => each.during !== undefined && (each.isAfterReply || each.isFromWorker));
-    return [{}, { copies }, ...(hasJobs ? (['between', 'last'] as const).map((jobs) => ({ copies, jobs })) : [])];
-  }
-
-  /** Returns the serial orders that may explain a run, in groups that are run only as far as needed. */
-  #ordersFor({ replies }: Run): readonly (readonly number[])[][] {
-    if (this.#form === 'job' || this.#form === 'lost-response') return [[[0]]];
-    if (this.#form === 'crash') return [[[0], [0, 1]]];
-    const alone = [0, 1].filter((index) => replies[1 - index]?.kind !== 'ok');
-    return [
-      [
-        [0, 1],
-        [1, 0],
-      ],
-      ...alone.map((index) => [[index]]),
+  #questionOf(run: Run, order: RaceOrder, excused: readonly string[] = []): Question {
+    const { copies } = order;
+    const hasJobs = run.statements.some(
+      (each) => each.during !== undefined && (each.isAfterReply || each.isFromWorker),
+    );
+    const variations = [
+      {},
+      { copies },
+      ...(hasJobs ? (['between', 'last'] as const).map((jobs) => ({ copies, jobs })) : []),
     ];
+    return { run, order, variations, rules: ignoring(this.#serial.rules, [...this.#startUpPlaces, ...excused]) };
   }
 
-  async #check(
+  async #suspectOf(
     run: Run,
     order: RaceOrder,
-    variations: readonly Variation[],
-    acceptedPlaces: readonly string[] = [],
+    excused: readonly string[] = [],
+    further: readonly Variation[] = [],
   ): Promise<Suspect | undefined> {
-    const ignored = [...this.#serial.rules.ignored, ...this.#startUpPlaces, ...acceptedPlaces];
-    const rules = { ...this.#serial.rules, ignored };
-    const serial = new Set<Run>();
-    let anomaly: Anomaly | undefined;
-    for (const variation of variations) {
-      for (const group of this.#ordersFor(run)) {
-        for (const each of group) serial.add(await this.#serial.inOrder(each, variation));
-        anomaly = this.#anomalyOf(run, order, [...serial], rules);
-        if (anomaly === undefined) return undefined;
-      }
-    }
+    const question = this.#questionOf(run, order, excused);
+    const deviation = await this.#check.withAllowances({
+      ...question,
+      variations: [...question.variations, ...further],
+    });
+    if (deviation === undefined) return undefined;
     const ruleNames = run.brokenRules?.names.map((name) => `rule ${name}`) ?? [];
-    const places = [...placesOf(anomaly?.differences ?? []), ...ruleNames];
-    return anomaly && { ...anomaly, run, order, rules, places, acceptedPlaces, notes: [] };
-  }
-
-  #anomalyOf(run: Run, { holds }: RaceOrder, serial: readonly Run[], rules: DataRules): Anomaly | undefined {
-    if (this.#form === 'lost-response') return repetitionIn(run, serial[0] as Run, holds[0]?.site, rules);
-    const isCrash = this.#form === 'crash';
-    const anomaly = (isCrash ? checkRetried : checkConcurrent)(run, serial, rules);
-    if (anomaly?.kind === 'state' || anomaly?.kind === 'crash') return anomaly;
-    const sameData = { nearest: serial[0] as Run, differences: [] };
-    if (run.brokenRules !== undefined) return { kind: isCrash ? 'crash' : 'state', ...sameData };
-    const hasNewExit = run.exit !== undefined && serial.every(({ exit }) => exit === undefined);
-    return hasNewExit ? { kind: 'error', ...sameData } : anomaly;
+    const places = [...placesOf(deviation.differences), ...ruleNames];
+    return { ...deviation, run, order, rules: question.rules, places, excused: [...excused, ...deviation.counted] };
   }
 }

@@ -1,6 +1,7 @@
 /** Keeps one finding for each cause. Only a difference with a new cause is confirmed, which costs a cold start. */
 
-import { raceKinds } from '../../checkers/serial/outcome.ts';
+import { isAboutData, raceKinds } from '../../checkers/serial/outcome.ts';
+import { overlaps, resourcesOf } from '../../harness/races/access.ts';
 import type { RaceFinding, RaceIdentity, RacePair, RaceSettings } from '../../harness/races/results.ts';
 import { areSameRequests } from '../../harness/races/verdict.ts';
 import { withSecretsMasked } from '../../harness/secrets/secrets.ts';
@@ -9,13 +10,15 @@ import { describeFinding } from './finding-text.ts';
 
 export type PairLabel = Pick<RacePair, 'requests' | 'form' | 'scenario' | 'requestNumbers'>;
 
-export const isAboutData = ({ kind }: Pick<Suspect, 'kind'>): boolean => kind === 'state' || kind === 'crash';
-
 interface Cause {
   finding: RaceFinding;
   /** The tables and rules of the confirmed difference. */
   readonly subjects: readonly string[];
+  /** The tables that its run has written. */
+  readonly writes: readonly string[];
 }
+
+const writesOf = ({ run }: Suspect): readonly string[] => resourcesOf(run.statements).writes;
 
 const subjectsOf = ({ differences, run }: Suspect): readonly string[] => [
   ...differences.map(({ table }) => table),
@@ -34,13 +37,18 @@ const union = (a: readonly string[], b: readonly string[]): readonly string[] =>
  * Other orders of the same pair have the same cause unless they affect a further table. Another pair has it if the two share a
  * request or the held statement, and exactly the same tables differ in no further column. For replies, both requests must send the statement that is held.
  */
-function explains({ finding, subjects }: Cause, label: PairLabel, suspect: Suspect): boolean {
+function explains({ finding, subjects, writes }: Cause, label: PairLabel, suspect: Suspect): boolean {
   if (finding.kind !== suspect.kind || finding.requests.length !== label.requests.length) return false;
   const sharesRequest = finding.requests.some((name) => label.requests.includes(name));
   const hasSameHold = finding.order.holds[0]?.site === suspect.order.holds[0]?.site;
   const { first, holds } = suspect.order;
   const isSentByBoth = suspect.run.statements.some(({ site, during }) => site === holds[0]?.site && during !== first);
-  if (!isAboutData(suspect)) return areSameRequests(finding.requests, label.requests) || (hasSameHold && isSentByBoth);
+  if (!isAboutData(suspect)) {
+    // A further success is another matter than a body that differs, and one name may cover actions on different data.
+    const isAlike =
+      (finding.places.length === 0) === (suspect.places.length === 0) && overlaps(writes, writesOf(suspect));
+    return isAlike && (areSameRequests(finding.requests, label.requests) || (hasSameHold && isSentByBoth));
+  }
   if (isSamePair(finding, label)) return includesAll(subjects, subjectsOf(suspect));
   return (
     (sharesRequest || hasSameHold) &&
@@ -51,6 +59,8 @@ function explains({ finding, subjects }: Cause, label: PairLabel, suspect: Suspe
 }
 
 export class Findings {
+  /** Those of all recorded tests. */
+  readonly attemptCounters = new Set<string>();
   readonly #accepted = new Map<string, RaceIdentity>();
   readonly #settings: RaceSettings;
   readonly #onFinding: (finding: RaceFinding) => void;
@@ -94,8 +104,18 @@ export class Findings {
   #recognize(label: PairLabel, suspect: Suspect): 'finding' | 'accepted' | undefined {
     const { requests } = label;
     const identity = { kind: suspect.kind, requests, places: suspect.places };
-    if (this.#settings.isAccepted(identity)) {
-      this.#accepted.set(JSON.stringify(identity), identity);
+    const former =
+      suspect.run.brokenRules === undefined
+        ? { ...identity, places: suspect.closestPlaces ?? suspect.places }
+        : identity;
+    const accepted = [identity, former].find((each) =>
+      this.#settings.isAccepted(each, {
+        attemptCounters: [...this.attemptCounters],
+        hasFormerPlaces: each !== identity,
+      }),
+    );
+    if (accepted !== undefined) {
+      this.#accepted.set(JSON.stringify(accepted), accepted);
       return 'accepted';
     }
     const cause = this.#causes.find((each) => explains(each, label, suspect));
@@ -112,7 +132,10 @@ export class Findings {
     const subjects = subjectsOf(suspect);
     const narrower = this.#causes.filter(
       (each) =>
-        each.finding.kind === suspect.kind && isSamePair(each.finding, label) && includesAll(subjects, each.subjects),
+        isAboutData(suspect) &&
+        each.finding.kind === suspect.kind &&
+        isSamePair(each.finding, label) &&
+        includesAll(subjects, each.subjects),
     );
     const finding = {
       ...label,
@@ -123,7 +146,10 @@ export class Findings {
       ),
       alsoWith: narrower.flatMap((each) => each.finding.alsoWith),
     };
-    this.#causes = [...this.#causes.filter((each) => !narrower.includes(each)), { finding, subjects }];
+    this.#causes = [
+      ...this.#causes.filter((each) => !narrower.includes(each)),
+      { finding, subjects, writes: writesOf(suspect) },
+    ];
     this.#onFinding(finding);
     return 'finding';
   }

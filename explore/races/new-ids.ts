@@ -2,7 +2,8 @@
 
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import type { Change } from '../../checkers/serial/outcome.ts';
-import type { RecordedTest, TestRequest } from './recorded-test.ts';
+import type { RecordedTest } from './recorded-test.ts';
+import type { TestRequest } from './test-requests.ts';
 
 interface RowId {
   readonly table: string;

@@ -1,11 +1,14 @@
 /** Works through the orders of one pair, and keeps its result. */
 
+import { isAboutData } from '../../checkers/serial/outcome.ts';
 import type { Cause } from '../../harness/causes/application-trace.ts';
+import { gapKinds } from '../../harness/races/gaps.ts';
 import type { HoldPoint, RaceFinding, RacePair } from '../../harness/races/results.ts';
 import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { registerSecret } from '../../harness/secrets/secrets.ts';
+import { displayList } from '../../history/display.ts';
 import { Comparison, type Suspect } from './comparison.ts';
-import { type Findings, isAboutData, type PairLabel } from './findings.ts';
+import type { Findings, PairLabel } from './findings.ts';
 import { credentialsIn } from './issued-credentials.ts';
 import {
   commitsOf,
@@ -21,7 +24,7 @@ import type { Pair } from './pairs.ts';
 import { RaceCause } from './race-cause.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { SerialRuns } from './serial-runs.ts';
-import { ImpossiblePair, Untestable } from './trials.ts';
+import { Untestable } from './trials.ts';
 
 export class PairCheck {
   readonly pair: Pair;
@@ -30,8 +33,6 @@ export class PairCheck {
   earlier: Pick<RaceFinding, 'kind' | 'order'> | undefined;
   /** Whether a difference was gone at the end of its cold run. */
   hasVanishedDifference = false;
-  /** Whether it has turned out that no client could send both requests at once. */
-  isImpossible = false;
   readonly #test: RecordedTest;
   readonly #serial: SerialRuns;
   readonly #comparison: Comparison;
@@ -42,11 +43,10 @@ export class PairCheck {
   #missedOrders = 0;
   /** Differences in the replies wait, because a difference in the data usually has the same cause. */
   readonly #postponed: Suspect[] = [];
-  #hasDataDifference = false;
   /** An accepted difference does not count, because nobody will fix its cause. */
   #hasDataFinding = false;
   #status: 'finding' | 'accepted' | undefined;
-  #obstacle: string | undefined;
+  #obstacle: Untestable | undefined;
   #work: Promise<void> = Promise.resolve();
 
   constructor(test: RecordedTest, pair: Pair, serial: SerialRuns, findings: Findings) {
@@ -62,7 +62,7 @@ export class PairCheck {
     };
     this.#test = test;
     this.#serial = serial;
-    this.#comparison = new Comparison(test, form, serial);
+    this.#comparison = new Comparison(test, pair, serial);
     this.#findings = findings;
   }
 
@@ -70,18 +70,34 @@ export class PairCheck {
     return this.#postponed.some((suspect) => this.#isDistinct(suspect)) && this.#obstacle === undefined;
   }
 
+  /** Whether it has turned out that no client could send both requests at once. */
+  get isImpossible(): boolean {
+    return this.#obstacle?.code === 'dependent-requests';
+  }
+
+  /** The reason why the orders that have passed do not count. */
+  get #doubt(): Pick<Untestable, 'code' | 'message'> | undefined {
+    const hidden = [...this.#comparison.hiddenPlaces];
+    if (hidden.length > 0 && !this.#hasDataFinding)
+      return {
+        code: 'hidden-difference',
+        message: `a difference appeared in ${displayList(hidden)}, which also varies without a race`,
+      };
+    if (this.hasVanishedDifference && this.earlier !== undefined && this.#test.trials.test.spec.runtime !== 'sim')
+      return { code: 'not-confirmed', message: 'a difference appeared in one run, but not in its repetition' };
+    if (this.#orders?.length !== 0 || this.#testedOrders > 0) return undefined;
+    const code = this.#missedOrders > 0 || this.label.requests.length === 1 ? 'hold-missed' : 'no-overlap';
+    return { code, message: gapKinds[code].reason };
+  }
+
   get result(): RacePair {
-    const hasMissedAll = this.#orders?.length === 0 && this.#testedOrders === 0;
-    const isDoubtful =
-      this.hasVanishedDifference && this.earlier !== undefined && this.#test.trials.test.spec.runtime !== 'sim';
-    const doubt = isDoubtful ? 'a difference appeared in one run, but not in its repetition' : undefined;
-    const reason = this.#obstacle ?? doubt ?? (hasMissedAll ? 'no statement could be held' : undefined);
+    const { code, message: reason } = this.#obstacle ?? this.#doubt ?? {};
     const status = this.#status ?? (reason ? 'not-tested' : this.#testedOrders > 0 ? 'passed' : 'left-out');
     const ordersLeftOut = reason ? 0 : (this.#orders?.length ?? 0) + this.#postponed.length;
     return {
       ...this.label,
       status,
-      ...(reason && { reason }),
+      ...(code && reason && { code, reason }),
       orders: this.#testedOrders,
       ordersLeftOut,
       ...(this.#missedOrders > 0 && { ordersMissed: this.#missedOrders }),
@@ -96,13 +112,13 @@ export class PairCheck {
       const orders = this.#orders;
       for (const order of orders.filter((each) => stages.indexOf(each.stage) <= stages.indexOf(stage))) {
         // Other pairs are more likely to show a new cause.
-        if (stage === stages[0] && this.#hasDataDifference) return;
+        if (stage === stages[0] && this.#hasDataFinding) return;
         if (isOver() || !orders.includes(order)) return;
         const outcome = await this.#comparison.attempt(order);
         if (typeof outcome === 'object') await this.#handle(outcome);
-        if (outcome !== 'missed') this.#testedOrders++;
+        if (outcome !== 'missed' && outcome !== 'serial') this.#testedOrders++;
         // A fix may well have removed the statement of the earlier finding.
-        else if (order.holds !== this.earlier?.order.holds) this.#missedOrders++;
+        else if (outcome === 'missed' && order.holds !== this.earlier?.order.holds) this.#missedOrders++;
         orders.splice(orders.indexOf(order), 1);
       }
     });
@@ -124,16 +140,14 @@ export class PairCheck {
       .then(() => (this.#obstacle === undefined ? work() : undefined))
       .catch((error) => {
         if (!(error instanceof Untestable)) throw error;
-        this.#obstacle = error.message;
-        this.isImpossible = error instanceof ImpossiblePair;
+        this.#obstacle = error;
       });
     return this.#work;
   }
 
   async #plan(): Promise<StagedOrder[]> {
     const hasCopies = this.#test.trials.test.withTwoCopies !== undefined;
-    if (this.earlier?.order.copies === 2 && !hasCopies)
-      throw new Untestable('the finding needs two copies of the application');
+    if (this.earlier?.order.copies === 2 && !hasCopies) throw new Untestable('one-copy');
     await this.#serial.prepare();
     const orders = [
       ...(this.earlier === undefined ? [] : [{ ...this.earlier.order, stage: 'first-writes' } as const]),
@@ -173,7 +187,10 @@ export class PairCheck {
 
   async #handle(suspect: Suspect): Promise<void> {
     if (isAboutData(suspect) || suspect.kind === this.earlier?.kind) await this.#report(suspect);
-    else if (!this.#postponed.some(({ kind }) => kind === suspect.kind)) this.#postponed.push(suspect);
+    else if (
+      !this.#postponed.some(({ kind, places }) => kind === suspect.kind && String(places) === String(suspect.places))
+    )
+      this.#postponed.push(suspect);
   }
 
   async #report(suspect: Suspect): Promise<void> {
@@ -186,7 +203,6 @@ export class PairCheck {
     if (status === 'finding' && suspect.kind === this.earlier?.kind) this.#orders?.splice(0);
     if (!isAboutData(suspect)) return;
     const isAccepted = status === 'accepted' || this.#findings.willBeAccepted;
-    this.#hasDataDifference = true;
     this.#hasDataFinding ||= !isAccepted;
     const hidden = isAccepted ? await this.#comparison.behindAccepted(suspect) : undefined;
     if (hidden !== undefined && !isAboutData(hidden)) await this.#handle(hidden);

@@ -1,15 +1,20 @@
 /** Chooses the requests of a test that are raced, and ranks them by how likely they are to have a race. */
 
-import { conflicts } from '../../harness/races/access.ts';
+import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
+import { conflicts, overlaps } from '../../harness/races/access.ts';
+import { Gaps } from '../../harness/races/gaps.ts';
 import type { RaceForm } from '../../harness/races/results.ts';
 import type { Replay } from '../../harness/races/trial.ts';
 import { interruptionsOf, jobHoldsOf, standInResponsesOf } from './orders.ts';
-import type { RecordedTest, TestRequest } from './recorded-test.ts';
+import type { RecordedTest } from './recorded-test.ts';
 import { changeSameRow, createsRowOf, Replays } from './replays.ts';
+import type { TestRequest } from './test-requests.ts';
 
 /** The order in which pairs are tested. About half of all known races are those of one request with itself. */
 export const ranks = {
   twice: 0,
+  /** The last of several similar requests that succeeds before one is refused. */
+  beforeLimit: 1,
   rivals: 1,
   neighboursOnRow: 2,
   job: 3,
@@ -17,8 +22,12 @@ export const ranks = {
   crash: 4,
   neighbours: 5,
   sameRow: 6,
+  /** One request writes back what it has read, and the other changes that. */
+  rewrite: 6,
+  /** The last of several similar requests, which may have reached a limit that the test does not show. */
+  last: 6,
   sameTable: 7,
-  /** An earlier pair sends the same statements, with other effects. */
+  /** An earlier pair sends the same statements, with other effects, or the two share only a counter of attempts. */
   variant: 8,
 };
 
@@ -36,21 +45,70 @@ export interface Pair {
 /** A request is paired with at most this many of the following ones that may write. */
 const distanceMax = 40;
 
+/** Of the requests with one name, at most this many are sent twice because the next one is refused. */
+const limitsMax = 5;
+
 /** A request that was refused has written nothing, but it may succeed in a race. */
 const mayWrite = ({ isWriting, position }: TestRequest): boolean => isWriting || position[1] === 0;
 
-/** Returns the later requests up to the next reset of a database. */
-function followersOf({ index }: TestRequest, requests: readonly TestRequest[]): readonly TestRequest[] {
+/** Returns the next requests that fit, up to a reset of a database. */
+function followersOf(
+  { index }: TestRequest,
+  requests: readonly TestRequest[],
+  fits: (request: TestRequest) => boolean,
+): readonly TestRequest[] {
   const followers: TestRequest[] = [];
-  for (let at = index + 1; at < requests.length && followers.length < distanceMax; at++) {
+  for (
+    let at = index + 1, distance = 0;
+    at < requests.length && Math.max(distance, followers.length) < distanceMax;
+    at++
+  ) {
     const request = requests[at] as TestRequest;
     if (request.followsReset) break;
-    if (mayWrite(request)) followers.push(request);
+    if (mayWrite(request)) distance++;
+    if (request.exclusion === undefined && fits(request)) followers.push(request);
   }
   return followers;
 }
 
+const mayUndo = ({ rewrites }: TestRequest, { changes }: TestRequest): boolean =>
+  rewrites.length > 0 && changes.some(({ table, before }) => before !== undefined && overlaps(rewrites, [table]));
+
+function sharesOnlyCounters(first: TestRequest, second: TestRequest, counters: readonly string[]): boolean {
+  const withoutCounters = ({ reads, writes }: TestRequest) => ({
+    reads,
+    writes: writes.filter((table) => !overlaps([table], counters)),
+  });
+  return (
+    first.name !== second.name &&
+    conflicts(first, second) &&
+    !conflicts(withoutCounters(first), withoutCounters(second))
+  );
+}
+
+/** A test reaches a limit last, so the first of several similar requests may be far from it. */
+function nearLimit(requests: readonly TestRequest[]): readonly (readonly [TestRequest, Pair['rank']])[] {
+  return [...groupBy(requests, ({ name }) => name).values()].flatMap((similar) => {
+    const hasSucceeded = ({ changes, reply }: TestRequest): boolean => changes.length > 0 && reply.kind === 'ok';
+    const beforeLimit = similar
+      .filter((each, i) => hasSucceeded(each) && !hasSucceeded(similar[i + 1] ?? each))
+      .slice(-limitsMax);
+    const last = similar
+      .filter(hasSucceeded)
+      .slice(-1)
+      .filter((each) => !beforeLimit.includes(each));
+    return [
+      ...beforeLimit.map((each) => [each, 'beforeLimit'] as const),
+      ...last.map((each) => [each, 'last'] as const),
+    ];
+  });
+}
+
+const namesOf = ({ first, second }: Pick<Pair, 'first' | 'second'>): string =>
+  [first.name, second.name].sort().join(' and ');
+
 function rankOf(first: TestRequest, second: TestRequest, distance: number): Pair['rank'] {
+  if (!first.isWriting || !mayWrite(second)) return 'rewrite';
   const sharesRow = changeSameRow(first, second);
   if (first.name === second.name && (sharesRow || second.reply.kind !== 'ok')) return 'rivals';
   if (distance === 0) return sharesRow ? 'neighboursOnRow' : 'neighbours';
@@ -62,6 +120,9 @@ export class PairChooser {
   readonly #signatures = new Set<string>();
   readonly #pairKeys = new Set<string>();
   readonly #codePaths = new Set<string>();
+  /** The names of the requests that have been paired, and the reason for those that conflict but have not. */
+  readonly #paired = new Set<string>();
+  readonly #unpaired = new Map<string, 'dependent-requests' | 'far-apart'>();
   readonly #keepsAll: boolean;
 
   /** @param keepsAll Whether to include the pairs that cannot have a race, as those of a finding may be after its fix. */
@@ -73,10 +134,31 @@ export class PairChooser {
     return this.#signatures.size;
   }
 
+  get gaps(): Gaps {
+    const gaps = new Gaps();
+    for (const [names, code] of this.#unpaired) if (!this.#paired.has(names)) gaps.add(code, [names]);
+    return gaps;
+  }
+
   pairsOf(test: RecordedTest): readonly Pair[] {
     const writing = test.requests.filter(({ isWriting }) => isWriting);
-    const pairs = [...writing.flatMap((request) => this.#alone(request, test)), ...this.#together(writing, test)];
+    const alone = writing.flatMap((request) => this.#alone(request, test));
+    const chosen = new Set(alone.map(({ first }) => first));
+    const further = nearLimit(test.requests)
+      .filter(([request]) => !chosen.has(request))
+      .map(([request, rank]): Pair => ({ form: 'twice', first: request, second: request, setUps: [[]], rank }));
+    const pairs = [...alone, ...further, ...this.#together(test)];
+    for (const pair of pairs) this.#paired.add(namesOf(pair));
+    this.#noteFarApart(writing);
     return pairs.map((pair) => this.#postponeVariant(pair));
+  }
+
+  #noteFarApart(writing: readonly TestRequest[]): void {
+    const distinct = [...new Map(writing.map((request) => [request.signature, request])).values()];
+    for (const [index, first] of distinct.entries()) {
+      for (const second of distinct.slice(index + 1).filter((each) => conflicts(first, each)))
+        getOrInsert(this.#unpaired, namesOf({ first, second }), () => 'far-apart' as const);
+    }
   }
 
   #postponeVariant(pair: Pair): Pair {
@@ -102,11 +184,23 @@ export class PairChooser {
   }
 
   /** If several pairs do the same thing, the closest is used. */
-  #together(writing: readonly TestRequest[], { requests }: RecordedTest): readonly Pair[] {
+  #together({ requests, attemptCounters }: RecordedTest): readonly Pair[] {
     const replays = new Replays(requests);
-    const candidates = writing
-      .flatMap((first) => followersOf(first, requests).map((second, distance) => ({ first, second, distance })))
-      .filter(({ first, second }) => (this.#keepsAll || conflicts(first, second)) && !isSameRequest(first, second))
+    const candidatesOf = (first: TestRequest) => {
+      const withDistance = (second: TestRequest, distance: number) => ({ first, second, distance });
+      const writers = first.isWriting ? followersOf(first, requests, mayWrite).map(withDistance) : [];
+      // The fix of a finding may have removed the write altogether.
+      const isRewrite = (second: TestRequest): boolean =>
+        mayUndo(first, second) || mayUndo(second, first) || (this.#keepsAll && conflicts(first, second));
+      const rewrites = followersOf(first, requests, isRewrite).map((second) =>
+        withDistance(second, distanceMax + second.index - first.index),
+      );
+      return [...writers.filter(({ second }) => this.#keepsAll || conflicts(first, second)), ...rewrites];
+    };
+    const candidates = requests
+      .filter(({ isWriting, rewrites }) => isWriting || rewrites.length > 0 || this.#keepsAll)
+      .flatMap(candidatesOf)
+      .filter(({ first, second }) => !isSameRequest(first, second))
       .sort((a, b) => a.distance - b.distance);
     return candidates.flatMap(({ first, second, distance }): Pair[] => {
       const [sharesRow, isSameUser] = [changeSameRow(first, second), first.user === second.user];
@@ -118,7 +212,10 @@ export class PairChooser {
         isSameUser,
       ]);
       const choices = this.#pairKeys.has(key) ? [] : replays.setUpsFor(first, second);
-      if (choices.length === 0) return [];
+      if (choices.length === 0) {
+        this.#unpaired.set(namesOf({ first, second }), 'dependent-requests');
+        return [];
+      }
       this.#pairKeys.add(key);
       const setUps = choices.map((choice) => choice.map((request) => replays.replayOf(request)));
       return [
@@ -128,7 +225,7 @@ export class PairChooser {
           second,
           replay: replays.replayOf(second),
           setUps,
-          rank: rankOf(first, second, distance),
+          rank: sharesOnlyCounters(first, second, attemptCounters) ? 'variant' : rankOf(first, second, distance),
         },
       ];
     });

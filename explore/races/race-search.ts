@@ -1,6 +1,9 @@
 /** The search for races: it records the tests, and then tries the likeliest orders of all pairs before the others. */
 
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
+import { isEveryRow, placesOfRows } from '../../checkers/serial/background-rows.ts';
+import { Gaps, type RaceGap, warningsOf } from '../../harness/races/gaps.ts';
+import { describePair } from '../../harness/races/names.ts';
 import type {
   RaceCounts,
   RaceFinding,
@@ -8,20 +11,22 @@ import type {
   RaceSearchResults,
   RaceSettings,
 } from '../../harness/races/results.ts';
-import { areSameRequests } from '../../harness/races/verdict.ts';
+import { namesRequests } from '../../harness/races/verdict.ts';
 import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { displayList, plural } from '../../history/display.ts';
 import { Findings } from './findings.ts';
 import { type Stage, stages } from './orders.ts';
 import { PairCheck } from './pair-check.ts';
 import { PairChooser, ranks } from './pairs.ts';
-import { type RecordedTest, recordTest, type TestRequest } from './recorded-test.ts';
+import { type RecordedTest, recordTest } from './recorded-test.ts';
 import { SerialRuns } from './serial-runs.ts';
+import type { TestRequest } from './test-requests.ts';
 import { type RacedTest, type RunSpec, Trials } from './trials.ts';
-import { describeUncompared } from './uncompared-text.ts';
 
 export interface RaceSearchOptions extends RaceSettings {
   readonly tests: readonly RacedTest[];
+  /** The names of the scenarios that cannot be used. */
+  readonly skippedScenarios: readonly string[];
   readonly run: RunSpec;
   /** The number of runs that may be in progress at once. */
   readonly width: number;
@@ -61,8 +66,6 @@ function ranked(checks: readonly PairCheck[]): readonly PairCheck[] {
   ];
 }
 
-const nameOf = ({ label }: PairCheck): string => [...new Set(label.requests)].join(' with ');
-
 export class RaceSearch {
   readonly #options: RaceSearchOptions;
   readonly #findings: Findings;
@@ -88,10 +91,16 @@ export class RaceSearch {
     const [pairsNotTested = 0, pairsLeftOut = 0] = ['not-tested', 'left-out'].map(
       (each) => pairs.filter(({ status }) => status === each).length,
     );
+    const raced = this.#checks
+      .filter(
+        ({ result: { status, requests } }) => requests.length === 2 && status !== 'not-tested' && status !== 'left-out',
+      )
+      .flatMap(({ pair }) => [pair.first, pair.second]);
     return {
       requests: requests.length,
       writingRequests: requests.filter(({ isWriting }) => isWriting).length,
       distinctRequests: this.#chooser.distinctRequests,
+      requestsRaced: new Set(raced.flatMap(({ isWriting, signature }) => (isWriting ? signature : []))).size,
       pairs: pairs.length,
       pairsTested: pairs.length - pairsNotTested - pairsLeftOut,
       pairsNotTested,
@@ -104,14 +113,20 @@ export class RaceSearch {
 
   /** The results so far. */
   get results(): RaceSearchResults {
+    const gaps = this.#gaps();
+    const backgroundPlaces = this.#tests.flatMap((test) => [
+      ...test.rules.background.filter(isEveryRow).flatMap(placesOfRows),
+      ...test.backgroundPlaces,
+    ]);
     return {
       findings: this.#findings.all,
       accepted: this.#findings.accepted,
       pairs: this.#pairs,
       counts: this.counts,
       problems: this.#problems,
-      warnings: this.#warnings(),
-      backgroundPlaces: [...new Set(this.#tests.flatMap(({ backgroundPlaces }) => [...backgroundPlaces]))],
+      gaps,
+      warnings: warningsOf(gaps),
+      backgroundPlaces: [...new Set(backgroundPlaces)],
     };
   }
 
@@ -168,43 +183,43 @@ export class RaceSearch {
     const { only } = this.#options;
     const ofSingleRequests = new Map<TestRequest, SerialRuns>();
     this.#tests.push(test);
+    for (const place of test.attemptCounters) this.#findings.attemptCounters.add(place);
     for (const pair of this.#chooser.pairsOf(test)) {
       const create = (): SerialRuns => new SerialRuns(test, pair);
       const serial = pair.form === 'pair' ? create() : getOrInsert(ofSingleRequests, pair.first, create);
       const check = new PairCheck(test, pair, serial, this.#findings);
       check.earlier = only?.find(
-        ({ form, requests }) => form === pair.form && areSameRequests(requests, check.label.requests),
+        ({ form, requests }) => form === pair.form && namesRequests(requests, check.label.requests),
       );
       if (only === undefined || check.earlier !== undefined) this.#checks.push(check);
     }
   }
 
-  #warnings(): readonly string[] {
-    const links = [...new Set(this.#tests.flatMap(({ unreadableLinks }) => unreadableLinks))];
-    const vanished = this.#checks.filter((check) => check.hasVanishedDifference && check.result.status === 'passed');
-    const unconfirmed = this.#checks.filter(({ hasPostponed }) => hasPostponed).map(nameOf);
-    const unstable = this.#tests.flatMap(({ unstablePlaces }) => [...unstablePlaces]);
-    const missed = sumOf(this.#pairs.map(({ ordersMissed = 0 }) => ordersMissed));
-    return [
-      ...describeUncompared(this.#tests.flatMap(({ uncompared }) => uncompared)),
-      ...(missed === 0
-        ? []
-        : [
-            `${plural(missed, 'order')} could not be tested, because a request did not send the statement at which it was to be held.`,
-          ]),
-      ...(unstable.length === 0
-        ? []
-        : [`Some pairs were compared without ${displayList(unstable)}, whose values also vary in serial runs.`]),
-      ...(unconfirmed.length === 0
-        ? []
-        : [`There was no time to confirm a difference in the replies to ${displayList(unconfirmed)}.`]),
-      ...(links.length === 0
-        ? []
-        : [`ftest cannot read the traffic of ${displayList(links)}, so it held no request there.`]),
-      ...vanished.map(
-        (check) =>
-          `A difference for ${nameOf(check)} is not a finding, because it was absent after a cold start and a longer wait for background work.`,
-      ),
-    ];
+  #gaps(): readonly RaceGap[] {
+    const { ignore, skippedScenarios } = this.#options;
+    const gaps = new Gaps([this.#chooser, ...this.#tests].flatMap((each) => each.gaps.all));
+    gaps.add('ignored', ignore).add('scenario-skipped', skippedScenarios);
+    for (const { backgroundPlaces } of this.#tests) gaps.add('background-data', backgroundPlaces);
+    for (const [name, similar] of groupBy(
+      this.#tests.flatMap(({ requests }) => requests),
+      ({ name }) => name,
+    )) {
+      if (
+        similar.every(
+          ({ isWriting, position, exclusion }) => !isWriting && position[1] === 0 && exclusion === undefined,
+        )
+      )
+        gaps.add('no-change', [name]);
+    }
+    for (const { result, hasVanishedDifference, hasPostponed } of this.#checks) {
+      const { code, reason, status, ordersLeftOut, ordersMissed } = result;
+      const subjects = [describePair(result)];
+      if (code !== undefined) gaps.add(code, subjects, reason);
+      if (ordersMissed !== undefined) gaps.add('hold-missed', subjects);
+      if (status === 'left-out' || ordersLeftOut > 0) gaps.add('time-limit', subjects);
+      if (hasPostponed) gaps.add('replies-unconfirmed', subjects);
+      if (hasVanishedDifference && status === 'passed') gaps.add('not-confirmed', subjects);
+    }
+    return gaps.all;
   }
 }

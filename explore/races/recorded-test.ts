@@ -1,112 +1,36 @@
-/** Records a test with two seeds, and derives from that what each request does and which of its values are generated. */
+/** Records a test with two seeds, and derives from that which of its values are generated. */
 
-import { factsOf } from '../../checkers/serial/facts.ts';
-import type { DataRules } from '../../checkers/serial/generated-values.ts';
-import { changedPlacesOf, withLearnedValues } from '../../checkers/serial/learning.ts';
-import { resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
-import type { HttpRequest } from '../../harness/races/http-messages.ts';
-import { requestNameOf } from '../../harness/races/names.ts';
-import type { Background, KeyedChange, RecordedRequest, Recording } from '../../harness/races/trial.ts';
+import { backgroundRowsOf } from '../../checkers/serial/background-rows.ts';
+import { type DataRules, exactRules } from '../../checkers/serial/generated-values.ts';
+import { withLearnedValues } from '../../checkers/serial/learning.ts';
+import { Gaps } from '../../harness/races/gaps.ts';
+import type { Background, Recording } from '../../harness/races/trial.ts';
 import { commandWorkload } from '../../harness/scenarios/scenario.ts';
-import { plural } from '../../history/display.ts';
+import { capitalize, plural, truncate } from '../../history/display.ts';
+import { attemptCountersOf } from './attempt-counters.ts';
+import { noteBlindSpots } from './blind-spots.ts';
+import { sessionTablesOf } from './sessions.ts';
+import { mayBeOfJob, type RecordedTwice, recordedTwice, type TestRequest, testRequestsOf } from './test-requests.ts';
 import type { Trials } from './trials.ts';
-
-export interface TestRequest extends RecordedRequest {
-  /** Its place in the test, from 0. */
-  readonly index: number;
-  readonly name: string;
-  /** Requests with the same signature do the same thing, though perhaps with other rows. */
-  readonly signature: string;
-  /** Requests with the same code path send the same statements, though these may change other tables and columns. */
-  readonly codePath: string;
-  /** The credentials that it carries. */
-  readonly user: string;
-  readonly reads: readonly string[];
-  readonly writes: readonly string[];
-  /** The tables in which it changes nothing that is compared, such as the time at which a token was last used. */
-  readonly touches: readonly string[];
-  readonly isWriting: boolean;
-  /** Its changes that are compared. */
-  readonly changes: readonly KeyedChange[];
-  /** Its values that depend on the seed. */
-  readonly values: RecordedRequest['values'];
-}
 
 export interface RecordedTest {
   readonly trials: Trials;
   readonly requests: readonly TestRequest[];
   readonly rules: DataRules;
   readonly background: Background;
-  /** The places that change without a request. Serial runs may reveal more of them. */
+  readonly attemptCounters: readonly string[];
+  readonly sessionTables: readonly string[];
+  /** The tables in which serial runs have revealed further background work. */
   readonly backgroundPlaces: Set<string>;
-  /** The places that some pairs do not compare, because their numbers vary in serial runs or a restart changes them. */
-  readonly unstablePlaces: Set<string>;
-  readonly unreadableLinks: readonly string[];
-  readonly uncompared: Recording['uncompared'];
+  /** Whether the requests with each signature behave the same with moved sequences, as far as that is known. */
+  readonly toleratesMove: Map<string, boolean>;
+  readonly gaps: Gaps;
 }
 
-const credentialHeader = /^(?:authorization|cookie)$|(?:auth|access|session)-token|api-?key|user(?:-id)?$/i;
+/** The simulator prepares seed data with its clocks set back by an hour. */
+const seedAgeMsMax = 75 * 60_000;
 
-const namingColumn = /^(?:id|name|user_?name|login|handle|slug|email)$/i;
-
-function rowNamesOf({ requests }: Recording): ReadonlySet<string> {
-  const cells = requests.flatMap(({ changes }) => changes).flatMap(({ after = {} }) => Object.entries(after));
-  return new Set(cells.flatMap(([column, value]) => (value && namingColumn.test(column) ? String(value) : [])));
-}
-
-const tablesOf = (changes: readonly KeyedChange[]): readonly string[] => [
-  ...new Set(changes.map(({ table }) => table)),
-];
-
-/** A test with concurrent requests may send them in another order in its second run. */
-function mayBeSame(one: HttpRequest, other: HttpRequest): boolean {
-  const [a, b] = [requestNameOf(one).split('/'), requestNameOf(other).split('/')];
-  return a.length === b.length && a[0] === b[0] && a[1] === b[1];
-}
-
-function testRequestsOf(first: Recording, second: Recording, rules: DataRules): readonly TestRequest[] {
-  const repeats = new Map(second.requests.map((each) => [String(each.position), each]));
-  const backgroundSites = new Set(first.idle?.background.sites);
-  const rowNames = rowNamesOf(first);
-  return first.requests.map((recorded, index) => {
-    const { request, position, reply, statements } = recorded;
-    const repeat = repeats.get(String(position));
-    const again = repeat !== undefined && mayBeSame(request, repeat.request) ? repeat : recorded;
-    const name = requestNameOf(request, again.request, rowNames);
-    const changes = factsOf(recorded.changes, rules).map(({ change }) => change);
-    const changed = tablesOf(changes);
-    const touches = tablesOf(recorded.changes).filter((table) => !changed.includes(table));
-    const own = statements
-      .filter(({ site }) => !backgroundSites.has(site))
-      .map((each) => withoutWritesTo(each, touches));
-    const { reads, writes } = resourcesOf([...own, { reads: [], writes: changed }]);
-    return {
-      ...recorded,
-      index,
-      name,
-      signature: JSON.stringify([
-        name,
-        reply.kind,
-        reads.toSorted(),
-        writes.toSorted(),
-        changedPlacesOf(changes, rules),
-      ]),
-      codePath: JSON.stringify([name, reply.kind, [...new Set(own.map(({ site }) => site))].sort()]),
-      user: String(request.headers.filter(([header]) => credentialHeader.test(header))),
-      reads,
-      writes,
-      touches,
-      // A key that expires soon is not among the changes, but a race or a crash may make it last.
-      isWriting:
-        changes.length > 0 || (position[1] === 0 && own.some((each) => each.protocol === 'redis' && each.commits)),
-      changes,
-      statements: own,
-      values: Object.fromEntries(
-        Object.entries(recorded.values).filter(([path, value]) => again.values[path] !== value),
-      ),
-    };
-  });
-}
+const failureLengthMax = 300;
 
 function explainNoRequests(isCommand: boolean, { directStatements }: Recording): string {
   if (!isCommand) return "sent no request to the application. Take the address of each request from url('app', PATH).";
@@ -117,44 +41,98 @@ function explainNoRequests(isCommand: boolean, { directStatements }: Recording):
     : `sent no request to the application. ${remedy}`;
 }
 
+/** Returns the first line, and those of a command's output that seem to name what failed. */
+function abridgeFailure(failure: string): string {
+  const [first, ...output] = failure.split('\n').map((line) => line.trim());
+  return truncate(
+    [first, ...output.filter((line) => /fail|error|not ok|standIns|[✕✖×]/i.test(line))].join('; '),
+    failureLengthMax,
+  );
+}
+
+function rulesOf(
+  first: Recording,
+  second: Recording,
+  requests: readonly RecordedTwice[],
+  ignored: readonly string[],
+): DataRules {
+  const { startMs, endMs } = first.requests.at(-1)!.context;
+  const given: DataRules = {
+    ...exactRules,
+    recentMs: [startMs - seedAgeMsMax, endMs],
+    idColumns: first.idColumns,
+    ignored,
+  };
+  const idle = first.idle && second.idle ? [[first.idle, second.idle] as const] : [];
+  const learned = withLearnedValues(
+    given,
+    [...requests.filter(([one, other]) => one.request !== other.request), ...idle],
+    false,
+  );
+  const ofRequests = requests.flatMap((twice) => twice[0].changes.filter((change) => !mayBeOfJob(change, twice)));
+  return {
+    ...learned,
+    background: backgroundRowsOf([first.idle?.changes ?? [], second.idle?.changes ?? []], ofRequests),
+  };
+}
+
+function gapsOf({ streams, uncompared, unreadableLinks, idle }: Recording, requests: readonly TestRequest[]): Gaps {
+  const gaps = new Gaps()
+    .add('stream', streams)
+    .add('unreadable-traffic', unreadableLinks)
+    .add('background-work', idle?.nodes ?? []);
+  for (const { name, exclusion, statements } of requests) {
+    if (exclusion !== undefined) gaps.add(exclusion, [name]);
+    gaps.add(
+      'background-work',
+      statements.flatMap(({ from, isFromWorker }) => (isFromWorker ? from : [])),
+    );
+  }
+  for (const { role, file } of uncompared) {
+    if (file === undefined) gaps.add('other-servers', [role]);
+    else gaps.add('files', [`${file} on ${role}`]);
+  }
+  return gaps;
+}
+
 /** Resolves with a message for the user if the test cannot be used. */
 export async function recordTest(trials: Trials, ignored: readonly string[]): Promise<RecordedTest | string> {
   const { workload } = trials.test.spec;
   const isCommand = workload === commandWorkload;
-  const subject = isCommand ? 'The test command' : `The scenario ${workload}`;
-  const { recording: first, ...report } = await trials.record();
-  const failure = report.exit ?? report.failure ?? report.brokenRules?.reason;
-  if (failure !== undefined || first === undefined) {
-    const last = first?.requests.at(-1);
-    const when = last
-      ? `after ${requestNameOf(last.request)} got ${last.reply.status ?? 'no reply'}`
-      : 'before its first request';
-    const advice = isCommand && first?.requests.length === 0 ? '\nThe application is at the address in FTEST_URL.' : '';
-    return `${subject} failed without any concurrency or fault${first ? `, ${when}` : ''}: ${failure}${advice}`;
+  const name = isCommand ? 'the test command' : `the scenario ${workload}`;
+  const subject = capitalize(name);
+  const report = await trials.record();
+  const { recording: first, exit, failure, brokenRules, isFatal } = report;
+  const hasChanges = first?.requests.some(({ changes }) => changes.length > 0);
+  const obstacle = exit ?? (hasChanges && !isFatal ? undefined : failure) ?? brokenRules?.reason;
+  if (obstacle !== undefined || first === undefined) {
+    const isEarly = first?.requests.length === 0;
+    const advice = isCommand && isEarly ? '\nThe application is at the address in FTEST_URL.' : '';
+    return `${subject} failed without any concurrency or fault${isEarly ? ', before its first request' : ''}: ${obstacle}${advice}`;
   }
   if (first.idle === undefined) return `${subject} ${explainNoRequests(isCommand, first)}`;
-  const { recording: second, failure: laterFailure } = await trials.recordAgain();
-  if (laterFailure !== undefined || second === undefined)
-    return `${subject} passed once, but failed with another seed: ${laterFailure}`;
+  const { recording: second, failure: laterFailure } = await trials.recordAgain(report);
+  if (second === undefined || second.requests.length === 0)
+    return `${subject} ran once, but failed with another seed: ${laterFailure}`;
 
-  const { nowMs, idColumns, idle, unreadableLinks, uncompared } = first;
-  const given: DataRules = { nowMs, idColumns, ignored, generated: new Map() };
-  const backgroundPlaces = changedPlacesOf(idle.changes, given);
-  const changesOf = ({ requests }: Recording): readonly KeyedChange[] => requests.flatMap(({ changes }) => changes);
-  const rules = withLearnedValues(
-    { ...given, ignored: [...ignored, ...backgroundPlaces] },
-    [changesOf(first), changesOf(second)],
-    false,
-  );
-  const requests = testRequestsOf(first, second, rules);
+  const recorded = recordedTwice(first, second);
+  const rules = rulesOf(first, second, recorded, ignored);
+  const requests = testRequestsOf(recorded, rules);
+  const gaps = gapsOf(first, requests);
+  noteBlindSpots(gaps, rules);
+  const anyFailure = failure ?? laterFailure;
+  if (anyFailure !== undefined) gaps.add('test-failed', [`${name} (${abridgeFailure(anyFailure)})`]);
   return {
     trials,
     requests,
     rules,
-    background: idle.background,
-    backgroundPlaces: new Set(backgroundPlaces),
-    unstablePlaces: new Set(),
-    unreadableLinks,
-    uncompared,
+    background: first.idle.background,
+    attemptCounters: attemptCountersOf(requests),
+    sessionTables: sessionTablesOf(requests),
+    backgroundPlaces: new Set(),
+    toleratesMove: new Map(),
+    gaps,
   };
 }
+
+export type { TestRequest };

@@ -3,7 +3,7 @@
 import { getOrInsert } from '../../checkers/group-by.ts';
 import type { Binding, Replay } from '../../harness/races/trial.ts';
 import { ValueIndex } from '../../harness/races/values.ts';
-import type { TestRequest } from './recorded-test.ts';
+import type { TestRequest } from './test-requests.ts';
 
 interface Source {
   readonly request: TestRequest;

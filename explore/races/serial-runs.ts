@@ -1,34 +1,42 @@
 /** Runs the experiments of two requests. Each serial order is run once, and only when a comparison needs it. */
 
 import { getOrInsert } from '../../checkers/group-by.ts';
-import { changesWithReplies } from '../../checkers/serial/compare.ts';
+import { includesRow } from '../../checkers/serial/background-rows.ts';
+import { balancesOf } from '../../checkers/serial/balances.ts';
+import { withReplies } from '../../checkers/serial/compare.ts';
 import { differencesOf } from '../../checkers/serial/differences.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import { withLearnedValues } from '../../checkers/serial/learning.ts';
-import { placesOf, replyTable } from '../../checkers/serial/outcome.ts';
+import { type Outcome, placesOf, replyTable } from '../../checkers/serial/outcome.ts';
 import { overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
 import { writtenTablesOf } from '../../harness/races/statement-interior.ts';
-import type { Experiment, Replay, Script, SerialScript, Statement } from '../../harness/races/trial.ts';
+import type { Experiment, Script, SerialScript, Statement } from '../../harness/races/trial.ts';
 import { displayList } from '../../history/display.ts';
+import { noteBlindSpots } from './blind-spots.ts';
 import { mayUseNewId } from './new-ids.ts';
 import type { Pair } from './pairs.ts';
-import type { RecordedTest, TestRequest } from './recorded-test.ts';
-import { type Boot, ImpossiblePair, type Run, Untestable } from './trials.ts';
+import { deviationOf, hasSameReplyKinds, takeSameCourse } from './recorded-behaviour.ts';
+import type { RecordedTest } from './recorded-test.ts';
+import { tablesOf } from './test-requests.ts';
+import { type Boot, type Run, Untestable } from './trials.ts';
 
-export type Variation = Partial<Pick<Experiment, 'copies' | 'isPatient' | 'isTraced'>> & Pick<SerialScript, 'jobs'>;
+export type Variation = Partial<Pick<Experiment, 'copies' | 'isPatient' | 'isTraced' | 'sequenceMove'>> &
+  Pick<SerialScript, 'jobs'>;
 
 const stallMsMin = 200;
 const placesShownMax = 3;
 
-const mirrored = (run: Run): Run => ({ ...run, replies: run.replies.toReversed() });
+/** The statuses with which applications refuse a wrong signature. */
+const signatureStatuses = [400, 401, 403, 406, 422];
 
-/** A request that has lost its session may be redirected or shown a form instead of being refused, but it then writes nothing. */
-function behavesAsRecorded({ reply, statements }: TestRequest, index: number, run: Run): boolean {
-  const writesOf = (all: readonly Statement[]): readonly string[] =>
-    resourcesOf(all.filter((each) => !each.isAfterReply && !each.isFromWorker)).writes;
-  const [recorded, actual] = [writesOf(statements), writesOf(run.statements.filter(({ during }) => during === index))];
-  const { kind, status } = run.replies[index] ?? {};
-  return kind === reply.kind && status === reply.status && (recorded.length === 0 || overlaps(recorded, actual));
+/** The way in which the experiments of a pair get to their requests. */
+type Approach = Pick<Experiment, 'setUp' | 'second' | 'sequenceMove'>;
+
+interface SerialRun {
+  readonly run: Run;
+  readonly script: SerialScript;
+  readonly variation: Variation;
+  repeated?: Promise<Run>;
 }
 
 export class SerialRuns {
@@ -36,7 +44,9 @@ export class SerialRuns {
   readonly #test: RecordedTest;
   readonly #pair: Pair;
   readonly #runs = new Map<string, Promise<Run>>();
-  #setUp: readonly Replay[] = [];
+  /** The origin of each result of `inOrder`. */
+  readonly #origins = new WeakMap<Outcome, SerialRun>();
+  #approach: Approach = { setUp: [], sequenceMove: 'far' };
   #prepared: Promise<void> | undefined;
   #repeated: Promise<void> | undefined;
 
@@ -53,7 +63,7 @@ export class SerialRuns {
 
   /** Throws an Untestable unless the requests behave as in the recording if they are sent in the test's order. */
   prepare(): Promise<void> {
-    this.#prepared ??= this.#chooseSetUp();
+    this.#prepared ??= this.#chooseApproach();
     return this.#prepared;
   }
 
@@ -63,18 +73,37 @@ export class SerialRuns {
     return this.#repeated;
   }
 
+  /**
+   * Repeats one serial run with another seed, and learns which of its values are generated. Resolves with false if that had
+   * already been done.
+   *
+   * @param extraSeed Numbers a further repetition, from 0.
+   */
+  async learnFrom(outcome: Outcome, extraSeed?: number): Promise<boolean> {
+    const origin = this.#origins.get(outcome);
+    if (origin === undefined) return false;
+    const isNew = origin.repeated === undefined || extraSeed !== undefined;
+    await (extraSeed === undefined ? this.#repetitionOf(origin) : this.#learn(origin, { extraSeed }));
+    return isNew;
+  }
+
   async inOrder(order: readonly number[], { copies = 1, isPatient = false, jobs }: Variation = {}): Promise<Run> {
-    if (this.#pair.form !== 'pair' && copies === 1 && order[0] === 1)
-      return mirrored(
-        await this.inOrder(
-          order.map((index) => 1 - index),
-          { isPatient, jobs },
-        ),
+    if (this.#pair.form !== 'pair' && copies === 1 && order[0] === 1) {
+      const run = await this.inOrder(
+        order.map((index) => 1 - index),
+        { isPatient, jobs },
       );
+      const mirrored = { ...run, replies: run.replies.toReversed() };
+      this.#origins.set(mirrored, this.#origins.get(run)!);
+      return mirrored;
+    }
     const script = { type: 'serial', order, jobs: order.length > 1 ? jobs : undefined } as const;
-    return getOrInsert(this.#runs, JSON.stringify([script, copies, isPatient]), () =>
-      this.perform(script, 'main', { copies, isPatient }),
-    );
+    const variation = { copies, isPatient };
+    return getOrInsert(this.#runs, JSON.stringify([script, variation, this.#approach.sequenceMove]), async () => {
+      const run = await this.perform(script, 'main', variation);
+      this.#origins.set(run, { run, script, variation });
+      return run;
+    });
   }
 
   /** Returns the statements that a request sends if it runs first. Its polls are kept, since it may share code with them. */
@@ -82,19 +111,21 @@ export class SerialRuns {
     const first = this.#pair.form === 'pair' ? index : 0;
     const { statements } = await this.inOrder([first, 1 - first]);
     const { sites } = this.#test.background;
-    const { touches } = index === 0 ? this.#pair.first : this.#pair.second;
+    const [own, other] = index === 0 ? [this.#pair.first, this.#pair.second] : [this.#pair.second, this.#pair.first];
+    // A write that changes nothing by itself can still undo that of the other request.
+    const touches =
+      own.changes.length === 0 ? [] : own.touches.filter((table) => !tablesOf(other.changes).includes(table));
     return statements
       .filter(({ during, isAfterReply, site }) => during === first && !(isAfterReply && sites.includes(site)))
       .map((statement) => withoutWritesTo(statement, touches));
   }
 
   perform(script: Script, boot: Boot, variation: Variation = {}): Promise<Run> {
-    const { first, second, replay } = this.#pair;
+    const { first, second } = this.#pair;
     const experiment: Experiment = {
       position: first.position,
       name: first.name,
-      setUp: this.#setUp,
-      second: replay,
+      ...this.#approach,
       script,
       copies: 1,
       writtenTables: writtenTablesOf([...first.changes, ...second.changes]),
@@ -106,55 +137,120 @@ export class SerialRuns {
     return this.#test.trials.perform(experiment, boot);
   }
 
-  async #chooseSetUp(): Promise<void> {
-    const { form, first, second, setUps } = this.#pair;
-    const recorded = form === 'pair' ? [first, second] : [first];
+  async #chooseApproach(): Promise<void> {
+    const { form, first, second, replay, setUps } = this.#pair;
+    this.#rules = withLearnedValues(this.#rules, [first.replies, second.replies], false);
+    let deviation: string | undefined;
     for (const setUp of setUps) {
-      this.#setUp = setUp;
-      this.#runs.clear();
-      const run = await this.inOrder([0, 1]);
-      if (recorded.every((request, index) => behavesAsRecorded(request, index, run))) return;
+      deviation = await this.#tryApproach({ setUp, second: replay });
+      if (deviation === undefined) return;
     }
-    if (form === 'pair' && mayUseNewId(first, second, this.#test))
-      throw new ImpossiblePair('the second request needs an id from the first');
-    throw new Untestable(
-      form === 'pair'
-        ? 'the second request behaves differently if it is moved up to the first'
-        : 'the request does not behave as in the recording',
-    );
+    if (form === 'pair') {
+      const { replies } = await this.inOrder([0, 1]);
+      if (signatureStatuses.includes(replies[1]?.status ?? 0) && (await this.#letsTestMakeSecond())) return;
+      if (mayUseNewId(first, second, this.#test)) throw new Untestable('dependent-requests');
+    }
+    throw new Untestable('behaves-differently', deviation);
+  }
+
+  /** A replayed request has the values of the current run, which break its signature. */
+  async #letsTestMakeSecond(): Promise<boolean> {
+    const {
+      first,
+      second: { position, name },
+    } = this.#pair;
+    const firstResponse = first.response ?? { status: first.reply.status ?? 200, headers: [], body: '' };
+    try {
+      return (await this.#tryApproach({ setUp: [], second: { position, name, firstResponse } })) === undefined;
+    } catch (error) {
+      if (error instanceof Untestable) return false;
+      throw error;
+    }
+  }
+
+  /** Resolves with a clause if a request does not behave as recorded. */
+  async #tryApproach(approach: Omit<Approach, 'sequenceMove'>): Promise<string | undefined> {
+    const { form, first, second } = this.#pair;
+    this.#runs.clear();
+    this.#approach = { ...approach, sequenceMove: 'far' };
+    if (!(await this.#toleratesMovedSequences())) this.#approach = { ...approach, sequenceMove: 'none' };
+    const run = await this.inOrder([0, 1]);
+    const ofFirst = deviationOf(first, 0, run);
+    if (ofFirst !== undefined) return `${first.name} ${ofFirst} when the test was repeated`;
+    const ofSecond = form === 'pair' ? deviationOf(second, 1, run) : undefined;
+    return ofSecond && `the second request ${ofSecond} when it was moved up to the first`;
+  }
+
+  /** A large id may overflow a column, or be cut off. Each kind of request is compared once with a run that has the usual ids. */
+  async #toleratesMovedSequences(): Promise<boolean> {
+    const { form, first, second } = this.#pair;
+    const { toleratesMove } = this.#test;
+    const known = [first, second]
+      .filter(({ isWriting }) => isWriting)
+      .map(({ signature }) => toleratesMove.get(signature));
+    if (!known.includes(undefined)) return !known.includes(false);
+    const moved = await this.inOrder([0, 1]);
+    const isTolerated =
+      moved.context.issued.length === 0 ||
+      this.#takeSameCourse(
+        moved,
+        await this.perform({ type: 'serial', order: [0, 1] }, 'main', { sequenceMove: 'none' }),
+      );
+    if (form !== 'pair') toleratesMove.set(first.signature, isTolerated);
+    return isTolerated;
+  }
+
+  #takeSameCourse(one: Run, other: Run): boolean {
+    return takeSameCourse([one, other], (change) => !this.#rules.background.some((rows) => includesRow(rows, change)));
   }
 
   /** A rare job may fall into only one of two equal runs. Its table is one that no request of the test has written. */
   #noteBackground(one: Run, other: Run): void {
     const { writes } = resourcesOf(this.#test.requests);
-    for (const { table } of differencesOf(one.changes, other.changes, this.rules))
+    for (const { table } of differencesOf(one, other, this.rules))
       if (!overlaps([table], writes)) this.#test.backgroundPlaces.add(table);
   }
 
+  #repetitionOf(origin: SerialRun): Promise<Run> {
+    origin.repeated ??= this.#learn(origin, 'other');
+    return origin.repeated;
+  }
+
+  async #learn({ run, script, variation }: SerialRun, boot: Boot): Promise<Run> {
+    const repeat = (sequenceMove: Approach['sequenceMove']): Promise<Run> =>
+      this.perform({ ...script, isSlow: true }, boot, { ...variation, sequenceMove });
+    const isMoved = this.#approach.sequenceMove === 'far';
+    let again = await repeat(isMoved ? 'far' : 'near');
+    // The application may treat a particular id specially, such as that of its first user.
+    if (!isMoved && !this.#takeSameCourse(run, again)) again = await repeat('none');
+    if (!hasSameReplyKinds(run, again)) return again;
+    const runs = [withReplies(run), withReplies(again)] as const;
+    const learned = withLearnedValues(this.#rules, [runs], true);
+    this.#rules = learned.balances.length > 0 ? learned : { ...learned, balances: balancesOf(runs, learned) };
+    noteBlindSpots(this.#test.gaps, this.#rules);
+    return again;
+  }
+
   async #repeatWithOtherSeed(): Promise<void> {
-    for (const order of this.#pair.form === 'pair'
-      ? [
-          [0, 1],
-          [1, 0],
-        ]
-      : [[0, 1]]) {
-      const once = await this.inOrder(order);
-      const again = await this.perform({ type: 'serial', order, isSlow: true }, 'other');
-      if (once.replies.some((reply, index) => reply?.kind !== again.replies[index]?.kind))
-        throw new Untestable('the serial runs do not repeat: the replies differ');
-      const both = [changesWithReplies(once), changesWithReplies(again)] as const;
-      const texts = withLearnedValues(this.rules, both, false).generated;
-      this.#rules = withLearnedValues(this.rules, both, true);
-      for (const path of this.#rules.generated.keys())
-        if (!texts.has(path) && !path.startsWith(replyTable)) this.#test.unstablePlaces.add(path.replaceAll('"', ''));
+    const { form, first, second } = this.#pair;
+    for (const start of form === 'pair' ? [0, 1] : [0]) {
+      const once = await this.inOrder([start, 1 - start]);
+      const again = await this.#repetitionOf(this.#origins.get(once)!);
+      if (!hasSameReplyKinds(once, again))
+        throw new Untestable('runs-differ', 'the serial runs do not repeat: the replies differ');
       this.#noteBackground(again, once);
-      const places = placesOf(differencesOf(again.changes, once.changes, this.rules));
+      const places = placesOf(differencesOf(again, once, this.rules));
       if (places.length > 0)
         throw new Untestable(
+          'runs-differ',
           `the serial runs do not repeat: they differ in ${displayList(places.slice(0, placesShownMax))}`,
         );
-      if (differencesOf(...both, this.rules).length > 0)
-        this.#rules = { ...this.rules, ignored: [...this.rules.ignored, replyTable] };
+      const inReplies = differencesOf(withReplies(again), withReplies(once), this.rules).filter(
+        ({ table }) => table === replyTable,
+      );
+      if (inReplies.length === 0) continue;
+      this.#rules = { ...this.#rules, ignored: [...this.#rules.ignored, ...placesOf(inReplies)] };
+      this.#test.gaps.add('varying-replies', [first.name, second.name]);
     }
   }
 }

@@ -1,6 +1,7 @@
 /** Runs the trials of one test as ordinary specs, and decides which of them share a boot. */
 
 import { withOptions } from '../../harness/options/spec-options.ts';
+import { type GapCode, gapKinds } from '../../harness/races/gaps.ts';
 import type { Experiment, Observation, Trial, TrialReport } from '../../harness/races/trial.ts';
 import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
 import type { Results } from '../../harness/results/results.ts';
@@ -19,10 +20,13 @@ export type RunSpec = (spec: TestSpec) => Promise<Results>;
 
 /**
  * Branches of one boot share the state of the application's random generators, so only `other` can show what is generated.
- * A `cold` run has a third seed, and no checkpoint.
+ * A `cold` run has a third seed, and no checkpoint. Nor has a run with an extra seed.
  */
-export type Boot = keyof typeof seedOffsets;
+export type Boot = keyof typeof seedOffsets | { readonly extraSeed: number };
 const seedOffsets = { main: 0, other: 1, cold: 2 };
+
+/** The clocks of `other` differ in their minutes and seconds. Webhooks commonly refuse a signature that is five minutes off. */
+const clockShiftMs = 197_300;
 
 /** The results of the checks that apply to every run. */
 interface Violations {
@@ -30,15 +34,21 @@ interface Violations {
   readonly brokenRules?: { readonly names: readonly string[]; readonly reason: string };
   /** Describes the exit of a node that ftest did not kill. */
   readonly exit?: string;
+  /** Set if the failure is not the test's own, as with an audit that cannot run. */
+  readonly isFatal?: true;
 }
 
 export type Run = Observation & Violations;
 
 /** Thrown if a pair cannot be tested. The message is a clause. */
-export class Untestable extends Error {}
+export class Untestable extends Error {
+  readonly code: GapCode;
 
-/** Thrown if the second request needs the reply to the first, so that no client could send both at once. */
-export class ImpossiblePair extends Untestable {}
+  constructor(code: GapCode, reason: string = gapKinds[code].reason) {
+    super(reason);
+    this.code = code;
+  }
+}
 
 function reportOf({ trial, checkers, warnings = [] }: Results): TrialReport & Violations {
   const { nodes, audit } = checkers;
@@ -49,6 +59,7 @@ function reportOf({ trial, checkers, warnings = [] }: Results): TrialReport & Vi
   return {
     ...trial,
     ...(failure !== undefined && { failure: [failure, ...missingHosts].join('\n') }),
+    ...(failed && { isFatal: true }),
     ...(nodes?.valid === false && { exit: String(nodes.reason) }),
     ...(assertions?.valid === false && {
       brokenRules: { names: assertions.violated.map(({ message }) => message), reason: String(assertions.reason) },
@@ -79,11 +90,16 @@ export class Trials {
   }
 
   /** Uses the boot of the experiments. A Node.js program that does not work under the supervisor goes without it. */
-  async recordAgain(): Promise<TrialReport & Violations> {
-    const attempt = (): Promise<TrialReport & Violations> => this.#run(this.#specOf('main', {})).then(reportOf);
+  async recordAgain(first: TrialReport): Promise<TrialReport & Violations> {
+    const watchesIdle = Boolean(first.recording?.idle?.changes.length);
+    const attempt = (): Promise<TrialReport & Violations> =>
+      this.#run(this.#specOf('main', { watchesIdle })).then(reportOf);
     if (!this.#bootSupervised) return attempt();
     const report = await attempt().catch(() => undefined);
-    if (report !== undefined && report.failure === undefined) return report;
+    const statusesOf = ({ recording }: TrialReport): string =>
+      String(recording?.requests.map(({ reply }) => reply.status));
+    const failsAlike = report !== undefined && first.failure !== undefined && statusesOf(report) === statusesOf(first);
+    if (report !== undefined && (report.failure === undefined || failsAlike)) return report;
     this.#bootSupervised = false;
     return attempt();
   }
@@ -91,15 +107,21 @@ export class Trials {
   /** Throws an Untestable if the run does not get as far as the experiment's end. */
   async perform(experiment: Experiment, boot: Boot): Promise<Run> {
     const { observation, failure, ...violations } = reportOf(await this.#run(this.#specOf(boot, { experiment })));
-    if (observation === undefined || failure !== undefined) throw new Untestable(failure?.split('\n')[0]);
+    if (observation === undefined || failure !== undefined)
+      throw new Untestable('test-varies', failure?.split('\n')[0]);
     return { ...observation, ...violations };
   }
 
   #specOf(boot: Boot, fields: Partial<Trial>): TestSpec {
     const base = (fields.experiment?.copies === 2 && this.test.withTwoCopies) || this.test.spec;
-    const seed = (base.seed + seedOffsets[boot]) >>> 0;
-    const spec = { ...base, seed, trial: { ...base.trial, testSeed: base.seed, ...fields } };
-    const isShared = capabilitiesOf(spec.runtime).deterministic && boot !== 'cold';
+    const seed =
+      (base.seed + (typeof boot === 'string' ? seedOffsets[boot] : seedOffsets.cold + 1 + boot.extraSeed)) >>> 0;
+    const spec = {
+      ...base,
+      seed,
+      trial: { ...base.trial, testSeed: base.seed, ...(boot === 'other' && { clockShiftMs }), ...fields },
+    };
+    const isShared = capabilitiesOf(spec.runtime).deterministic && (boot === 'main' || boot === 'other');
     return withOptions(spec, {
       warmUpMs: this.#warmUpMs,
       ...(isShared && { bootSeed: seed, bootSupervised: this.#bootSupervised }),

@@ -3,10 +3,13 @@
 import { uuidPattern } from '../../checkers/serial/generated-values.ts';
 import { truncate } from '../../history/display.ts';
 import { maskSecrets } from '../secrets/secrets.ts';
+import { actionsOf } from './actions.ts';
 import { graphqlOperationOf } from './graphql.ts';
 import type { HttpRequest } from './http-messages.ts';
+import type { RacePair } from './results.ts';
 
 const nameLengthMax = 120;
+const actionsMax = 3;
 
 /** A name with a digit, such as `v1`, `oauth2`, or `2fa`. */
 const numberedName = /^(?:v\d+(?:\.\d+)?|\d\.\d|[a-z_-]+\d[a-z_-]*|\d[a-z]{2})$/;
@@ -24,8 +27,21 @@ export function keyPatternOf(key: string): string {
 
 const segmentsOf = ({ path }: HttpRequest): readonly string[] => path.replace(/\?.*/s, '').split('/');
 
+/** Returns a suffix such as ` action=pay`. A value that depends on the seed is data. */
+function actionSuffixOf(request: HttpRequest, again: HttpRequest): string {
+  const textsOf = (each: HttpRequest): readonly string[] => actionsOf(each).map(([name, value]) => ` ${name}=${value}`);
+  const repeated = new Set(textsOf(again));
+  return [...new Set(textsOf(request))]
+    .filter((text) => repeated.has(text))
+    .slice(0, actionsMax)
+    .join('');
+}
+
+/** Returns the name that a request had before actions were a part of it, as in older accepted files and finding files. */
+export const withoutAction = (name: string): string => name.split(' ', 2).join(' ');
+
 /**
- * Returns a name such as `POST /orders/:id/pay` or `mutation refundOrder`.
+ * Returns a name such as `POST /orders/:id/pay`, `POST /api action=pay`, or `mutation refundOrder`.
  *
  * @param again The same request in a run with another seed.
  * @param rowNames The names and slugs of the test's rows, which are ids too.
@@ -38,11 +54,32 @@ export function requestNameOf(request: HttpRequest, again = request, rowNames?: 
     const namesRow = /s$|^:id$/.test(segments[i - 1] ?? '') && rowNames?.has(each);
     segments.push(isId(each) || each !== otherSegments[i] || namesRow ? ':id' : each);
   }
-  return truncate(maskSecrets(graphqlOperationOf(request) ?? `${request.method} ${segments.join('/')}`), nameLengthMax);
+  const operation = graphqlOperationOf(request);
+  const name = truncate(maskSecrets(operation ?? `${request.method} ${segments.join('/')}`), nameLengthMax);
+  return operation === undefined ? name + actionSuffixOf(request, again) : name;
 }
 
 /** Whether a request may be the one that got this name in another run. */
 export function hasName(request: HttpRequest, name: string): boolean {
-  const [own, given] = [requestNameOf(request).split('/'), name.split('/')];
+  const ownName = requestNameOf(request);
+  if (
+    !name
+      .split(' ')
+      .slice(2)
+      .every((action) => ownName.split(' ').includes(action))
+  )
+    return false;
+  const [own, given] = [withoutAction(ownName).split('/'), withoutAction(name).split('/')];
   return own.length === given.length && given.every((each, i) => each === ':id' || each === own[i]);
+}
+
+export function describePair({ requests, form }: Pick<RacePair, 'requests' | 'form'>): string {
+  const endings = {
+    twice: 'twice',
+    pair: `and ${requests[1]}`,
+    job: 'and its background job',
+    crash: 'with a crash',
+    'lost-response': 'with a lost response',
+  };
+  return `${requests[0]} ${endings[form]}`;
 }

@@ -2,6 +2,7 @@
 
 import type { RaceKind, Reply, TableDifference } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep, Cause } from '../causes/application-trace.ts';
+import type { GapCode, RaceGap } from './gaps.ts';
 
 /** The parts of a finding that depend neither on a seed, nor on source lines, nor on positions in the test. */
 export interface RaceIdentity {
@@ -77,6 +78,8 @@ export interface RacePair extends Pick<RaceFinding, 'requests' | 'form' | 'scena
   readonly status: 'passed' | 'finding' | 'accepted' | 'not-tested' | 'left-out';
   /** A clause that says why it was not tested. */
   readonly reason?: string;
+  /** The code of that reason, as in `gaps`. */
+  readonly code?: GapCode;
   /** The number of interleavings or crashes that were compared with the serial orders. */
   readonly orders: number;
   /** The number of its known orders for which there was no time. */
@@ -93,9 +96,11 @@ export interface RaceCounts {
   readonly writingRequests: number;
   /** The writing requests that do different things. */
   readonly distinctRequests: number;
+  /** Those of them that have raced with a copy or another request. */
+  readonly requestsRaced: number;
   /** All pairs that touch the same data. */
   readonly pairs: number;
-  /** The pairs with at least one order. */
+  /** The pairs with at least one order in which the requests overlapped. */
   readonly pairsTested: number;
   /** The pairs that cannot be tested. */
   readonly pairsNotTested: number;
@@ -121,17 +126,27 @@ export interface RaceSearchResults {
   readonly counts: RaceCounts;
   /** For each test that could not be recorded or has nothing to test, a message that may have several lines. */
   readonly problems: readonly string[];
-  /** Limits of what was tested, one sentence each. */
+  /** Everything that was not raced or not compared. */
+  readonly gaps: readonly RaceGap[];
+  /** The gaps that need attention, one sentence each. */
   readonly warnings: readonly string[];
   /** The tables and columns that were not compared, because they also change without a request. */
   readonly backgroundPlaces: readonly string[];
+}
+
+/** The facts with which entries from ftest 0.4.0 are matched. */
+export interface AcceptanceHints {
+  /** The places in which the application counts attempts. */
+  readonly attemptCounters: readonly string[];
+  /** Whether the places are those that 0.4.0 named, instead of those that really differ. */
+  readonly hasFormerPlaces: boolean;
 }
 
 /** The decisions of a team, and the limits of one search. */
 export interface RaceSettings {
   /** The tables and columns that are not compared: `TABLE` or `TABLE.COLUMN`, in which `*` stands for any text. */
   readonly ignore: readonly string[];
-  isAccepted(identity: RaceIdentity): boolean;
+  isAccepted(identity: RaceIdentity, hints: AcceptanceHints): boolean;
   /** Whether the findings of this search will be accepted. */
   readonly isAccepting?: boolean | undefined;
   /** If present, only the pairs of these findings are tested. Each starts with the finding's order, and ends at a finding. */

@@ -5,16 +5,18 @@
  */
 
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
-import type { Change, Outcome, Reply } from '../../checkers/serial/outcome.ts';
+import type { Change, Effects, Outcome, Reply, RunContext } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep } from '../causes/application-trace.ts';
 import type { Access, Protocol } from './access.ts';
-import type { HttpRequest } from './http-messages.ts';
+import type { HttpRequest, HttpResponse } from './http-messages.ts';
 import type { HoldPoint } from './results.ts';
 import type { StatementInterior, WrittenTable } from './statement-interior.ts';
 
 export interface Trial {
   /** The seed of the test's own random numbers. It is the same in all trials, so that the test sends the same requests. */
   readonly testSeed: number;
+  /** The time by which all simulated clocks start later, so that the values that follow them show up. */
+  readonly clockShiftMs?: number;
   /** Whether a recording goes on after the test, to see what the application does by itself. */
   readonly watchesIdle?: boolean;
   readonly experiment?: Experiment;
@@ -51,6 +53,17 @@ export interface Replay extends Pick<RecordedRequest, 'position' | 'request' | '
   readonly bindings: readonly Binding[];
 }
 
+/** A later request that the test must make itself, because it is signed. */
+export interface AwaitedRequest {
+  readonly position: Position;
+  readonly name: string;
+  /** The recorded response to the first request, with which the test goes on while that request is kept back. */
+  readonly firstResponse: HttpResponse;
+}
+
+/** Sequences are moved `far`, into `sequenceRange`, unless that changes the application's behaviour. `near` skips a few numbers. */
+export type SequenceMove = 'far' | 'near' | 'none';
+
 export interface SerialScript {
   readonly type: 'serial';
   /** The indexes of the requests to send. */
@@ -86,7 +99,8 @@ export interface Experiment {
   /** The requests that the second one needs. They are sent first. */
   readonly setUp: readonly Replay[];
   /** The request with the index 1. Default: a copy of the first. */
-  readonly second?: Replay | undefined;
+  readonly second?: Replay | AwaitedRequest | undefined;
+  readonly sequenceMove: SequenceMove;
   readonly script: Script;
   readonly copies: 1 | 2;
   /** The tables that the two requests changed in the recording. */
@@ -115,15 +129,17 @@ export interface Statement extends Access {
   readonly interior?: StatementInterior;
 }
 
-export interface KeyedChange extends Change {
-  /** The row's primary key, if it has one. */
-  readonly key?: string;
-}
+export type KeyedChange = Change;
 
 export interface RecordedRequest {
   readonly position: Position;
   readonly request: HttpRequest;
-  readonly reply: Omit<Reply, 'body'>;
+  /** The reply's body and the response are kept only if they are short, and the request may write. */
+  readonly reply: Reply;
+  readonly response?: HttpResponse | undefined;
+  readonly context: RunContext;
+  /** Set if the request cannot be raced. It then has no statements and no changes. */
+  readonly exclusion?: 'reset' | 'stream' | undefined;
   /** The texts in the request and the reply that a later request may repeat, by their paths. */
   readonly values: Readonly<Record<string, string>>;
   readonly durationMs: number;
@@ -141,7 +157,9 @@ export interface UncomparedData {
   readonly file?: string;
 }
 
-export interface Recording extends Pick<DataRules, 'nowMs' | 'idColumns'> {
+export interface Recording extends Pick<DataRules, 'idColumns'> {
+  /** Names the WebSockets and event streams that are not among the requests. */
+  readonly streams: readonly string[];
   readonly requests: readonly RecordedRequest[];
   /** The number of statements that the test sent to a database itself. */
   readonly directStatements: number;
@@ -149,9 +167,10 @@ export interface Recording extends Pick<DataRules, 'nowMs' | 'idColumns'> {
   readonly unreadableLinks: readonly string[];
   /** Empty unless the trial watches the idle application. */
   readonly uncompared: readonly UncomparedData[];
-  readonly idle?: {
+  readonly idle?: Effects & {
     readonly background: Background;
-    readonly changes: readonly Change[];
+    /** The nodes that have sent statements about data. */
+    readonly nodes: readonly string[];
     /** Whether something wrote long after the test and never again, as a job does that is scheduled at the start. */
     readonly hasDelayedStart: boolean;
   };

@@ -3,7 +3,8 @@
 import type { Validity } from '../../checkers/checker.ts';
 import type { RaceKind } from '../../checkers/serial/outcome.ts';
 import { plural } from '../../history/display.ts';
-import type { RaceFinding, RaceIdentity, RacePair, RaceSearchResults } from './results.ts';
+import { withoutAction } from './names.ts';
+import type { RaceCounts, RaceFinding, RaceIdentity, RacePair, RaceSearchResults } from './results.ts';
 
 /** A finding of a search that has ended. */
 export interface ReportedRace extends RaceFinding {
@@ -25,7 +26,7 @@ export interface StaleRace extends RaceIdentity {
 
 /** The result of `races`. */
 export interface RaceResults extends RaceSearchResults {
-  /** False if a finding fails. Otherwise unknown if nothing was tested, a test had a problem, or the search was interrupted. */
+  /** False if a finding fails. Otherwise unknown if too little was tested, a test could not be used, or the search was interrupted. */
   readonly valid: Validity;
   /** The reason for the verdict, in one line. */
   readonly reason: string;
@@ -39,6 +40,12 @@ export interface RaceResults extends RaceSearchResults {
   readonly seed: number;
   /** Whether a signal stopped the search. */
   readonly interrupted: boolean;
+  /** Whether the time limit was given, instead of being the default. */
+  readonly hasExplicitLimit: boolean;
+  /** The percentage of the pairs that must be tested, if one was given. */
+  readonly minTested?: number;
+  /** Whether a finding can be replayed with real processes. A target with stand-ins cannot. */
+  readonly runsAsProcesses: boolean;
   /** The path of the accepted file, which need not exist. */
   readonly acceptedFile: string;
   /** The number of findings that `accept` has added to that file. */
@@ -64,22 +71,48 @@ export const isFailing = (kind: RaceKind, isStrict = false): boolean =>
 export const areSameRequests = (one: readonly string[], other: readonly string[]): boolean =>
   JSON.stringify(one.toSorted()) === JSON.stringify(other.toSorted());
 
+/** Like `areSameRequests`, but stored names without an action match every action. */
+export const namesRequests = (stored: readonly string[], requests: readonly string[]): boolean =>
+  areSameRequests(stored, requests) || areSameRequests(stored, requests.map(withoutAction));
+
 /** Whether every order of a pair was tested without a finding. */
 export const hasFullyPassed = ({ status, reason, ordersLeftOut }: RacePair): boolean =>
   (status === 'passed' || status === 'accepted') && reason === undefined && ordersLeftOut === 0;
 
-type Extent = Pick<RaceResults, 'counts' | 'problems' | 'interrupted'>;
+export const hasFailedTest = ({ gaps }: Pick<RaceResults, 'gaps'>): boolean =>
+  gaps.some(({ code }) => code === 'test-failed');
+
+type Extent = Pick<RaceResults, 'counts' | 'problems' | 'interrupted' | 'hasExplicitLimit' | 'minTested'>;
+
+const describeShare = ({ pairs, pairsTested }: RaceCounts): string =>
+  `the search tested only ${pairsTested} of ${plural(pairs, 'pair')} (${Math.floor((100 * pairsTested) / pairs)}%)`;
+
+/** A team's own floor replaces the default ones. */
+function whyTooFew({ counts, hasExplicitLimit, minTested }: Extent): string | undefined {
+  const { pairs, pairsTested, pairsNotTested, pairsLeftOut, distinctRequests, requestsRaced } = counts;
+  if (minTested !== undefined)
+    return 100 * pairsTested < minTested * pairs
+      ? `${describeShare(counts)}, and --min-tested is ${minTested}`
+      : undefined;
+  if (pairsNotTested > pairsTested)
+    return `${pairsNotTested} of ${pairsTested + pairsNotTested} attempted pairs could not be tested`;
+  const unraced = distinctRequests - requestsRaced;
+  if (!hasExplicitLimit && pairsLeftOut > 0 && unraced > requestsRaced)
+    return `the time limit left ${unraced} of ${distinctRequests} writing requests without any race: raise --for`;
+  return undefined;
+}
 
 /** Returns why a search cannot be valid even if it has no finding, or undefined if it can. */
-export function whyInconclusive({ counts, problems, interrupted }: Extent): string | undefined {
+export function whyInconclusive(extent: Extent): string | undefined {
+  const { counts, problems, interrupted } = extent;
   if (interrupted) return 'the search was interrupted';
   if (problems.length > 0) return problems[0]!.split('\n', 1)[0]!.replace(/[.:]$/, '');
-  if (counts.pairsTested > 0) return undefined;
+  if (counts.pairsTested > 0) return whyTooFew(extent);
   return counts.pairsLeftOut > 0 ? 'the time limit was reached before any pair was tested' : 'no pair could be tested';
 }
 
 export function verdictOfRaces(
-  search: Extent & Pick<RaceResults, 'findings' | 'accepted' | 'newlyAccepted'>,
+  search: Extent & Pick<RaceResults, 'findings' | 'accepted' | 'newlyAccepted' | 'gaps'>,
 ): Pick<RaceResults, 'valid' | 'reason'> {
   const { findings, accepted, newlyAccepted, counts } = search;
   const found = plural(findings.length, 'finding');
@@ -88,9 +121,10 @@ export function verdictOfRaces(
   if (obstacle !== undefined) return { valid: 'unknown', reason: obstacle };
   const pairs = plural(counts.pairs, 'pair');
   const isPartial = counts.pairsTested < counts.pairs;
-  const caveat = isPartial ? `, but the search tested only ${counts.pairsTested} of ${pairs}` : '';
+  const caveats = [...(hasFailedTest(search) ? ['a test failed'] : []), ...(isPartial ? [describeShare(counts)] : [])];
+  const caveat = caveats.length === 0 ? '' : `, but ${caveats.join(' and ')}`;
   if (newlyAccepted > 0) return { valid: true, reason: `${found} accepted${caveat}` };
   if (findings.length > 0) return { valid: true, reason: `${found} in which only the replies differ${caveat}` };
   const noun = accepted.length > 0 ? 'new finding' : 'finding';
-  return { valid: true, reason: `no ${noun}${isPartial ? caveat : ` in ${pairs}`}` };
+  return { valid: true, reason: `no ${noun}${isPartial ? '' : ` in ${pairs}`}${caveat}` };
 }

@@ -4,11 +4,11 @@
  */
 
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { describePair } from '../../harness/races/names.ts';
 import type { RacePair } from '../../harness/races/results.ts';
 import { hasFullyPassed, type RaceResults, type ReportedRace, whyInconclusive } from '../../harness/races/verdict.ts';
 import { attribute, documentOf, escapeXml, secondsOf } from '../ci/junit.ts';
 import { renderRace, renderRacesSummary } from './races-terminal.ts';
-import { describePair } from './races-text.ts';
 
 const plain = { colours: false, columns: 120 };
 

@@ -1,6 +1,8 @@
 /** Renders the report of a search for races as one self-contained file. */
 
 import type { Validity } from '../../checkers/checker.ts';
+import { describeGap } from '../../harness/races/gaps.ts';
+import { describePair } from '../../harness/races/names.ts';
 import type { RaceFinding, RacePair } from '../../harness/races/results.ts';
 import { areSameRequests, type RaceResults } from '../../harness/races/verdict.ts';
 import { capitalize, displayCount, displayMs, displayText, plural } from '../../history/display.ts';
@@ -21,9 +23,10 @@ import { figures } from '../html/summary.ts';
 import type { StoredSearch } from '../store/stored-search.ts';
 import { commandView, detailsView, findingView, kindBadge } from './finding-view.ts';
 import { traceOf } from './race-trace.ts';
-import { describeLeftOut, describePair, describeRequests, describeStale } from './races-text.ts';
+import { describeLeftOut, describeRequests, describeStale } from './races-text.ts';
 
 const pairsShownMax = 2000;
+const subjectsShownMax = 30;
 
 /** In the order of the table of pairs. */
 const statuses: Readonly<Record<RacePair['status'], readonly [label: string, tone: Validity]>> = {
@@ -41,7 +44,7 @@ export function renderRacesPage(search: StoredSearch, assets: PageAssets = built
   const findingPanes = findings.map((finding, index) => ({
     id: `finding-${index + 1}`,
     label: markup`${index + 1} ${kindBadge(finding)}`,
-    content: findingView(finding, lanes[index]!, runtime === 'sim'),
+    content: findingView(finding, lanes[index]!, runtime === 'sim' && results.runsAsProcesses !== false),
   }));
   const findingsView = {
     id: 'findings',
@@ -93,19 +96,37 @@ function summaryView(results: RaceResults): Part {
   ];
 }
 
+/** Returns the limits of a search that was stored without its gaps. */
+const formerLimitsOf = ({
+  warnings,
+  backgroundPlaces,
+  ignored,
+  acceptedFile,
+}: RaceResults): readonly (string | false)[] => [
+  backgroundPlaces.length > 0 &&
+    `Not compared, because it also changes without a request: ${backgroundPlaces.join(', ')}.`,
+  ignored.length > 0 && `Ignored by ${acceptedFile}: ${ignored.join(', ')}.`,
+  ...warnings,
+];
+
 function limitsView(results: RaceResults): Part {
-  const { warnings, backgroundPlaces, ignored, acceptedFile, interrupted } = results;
+  const { gaps, interrupted }: Partial<RaceResults> = results;
   const leftOut = describeLeftOut(results);
-  const limits = [
+  const sentences = [
     interrupted && 'The search was interrupted.',
     leftOut !== undefined && `Left out: ${leftOut}.`,
-    backgroundPlaces.length > 0 &&
-      `Not compared, because it also changes without a request: ${backgroundPlaces.join(', ')}.`,
-    ignored.length > 0 && `Ignored by ${acceptedFile}: ${ignored.join(', ')}.`,
-    ...warnings,
-  ].filter((limit) => limit !== false);
-  if (limits.length === 0) return null;
-  return markup`<div class="untested"><h3>Limits of this search</h3><ul>${limits.map((limit) => markup`<li>${displayText(limit)}</li>`)}</ul></div>`;
+    ...(gaps === undefined ? formerLimitsOf(results) : []),
+  ];
+  const items = [
+    ...sentences.flatMap((sentence) => (sentence ? markup`<li>${displayText(sentence)}</li>` : [])),
+    ...(gaps ?? []).map(
+      (gap) =>
+        markup`<li><code>${gap.code}</code> ${displayText(describeGap(gap, subjectsShownMax))} ${gap.remedy}</li>`,
+    ),
+  ];
+  return items.length === 0
+    ? null
+    : markup`<div class="untested"><h3>Limits of this search</h3><ul>${items}</ul></div>`;
 }
 
 function pairsView({ pairs, findings }: RaceResults): Part {

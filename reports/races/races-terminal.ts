@@ -1,6 +1,8 @@
 /** Renders the findings and the summary of a search for races as text. */
 
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { abridged, describeGap, isWarning } from '../../harness/races/gaps.ts';
+import { describePair } from '../../harness/races/names.ts';
 import type { RaceFinding } from '../../harness/races/results.ts';
 import type { RaceResults } from '../../harness/races/verdict.ts';
 import { displayMs, displayText, plural, truncate, wrap } from '../../history/display.ts';
@@ -8,14 +10,11 @@ import { causeLines, screenLines } from '../application/cause-text.ts';
 import { verdictSign, verdictWord } from '../explain/verdict.ts';
 import { limited, SummaryWriter, styleOf, type Terminal } from '../terminal/summary-writer.ts';
 import {
-  abridged,
   describeLeftOut,
-  describePair,
   describeRequestCounts,
   describeRequests,
   describeStale,
   describeTested,
-  untestedByReason,
 } from './races-text.ts';
 
 const detailLinesMin = 3;
@@ -24,7 +23,7 @@ const explanationLinesMax = 15;
 const subjectWidthMax = 24;
 const pairsListedMax = 3;
 const placesListedMax = 8;
-const reasonsListedMax = 8;
+const gapsListedMax = 20;
 
 /** Renders a finding with a trailing newline, on one screen unless the steps of its cause need more. */
 export function renderRace({ headline, details, explanation, cause }: RaceFinding, terminal: Terminal): string {
@@ -86,27 +85,20 @@ function writeFindings(writer: SummaryWriter, { findings, newlyAccepted }: RaceR
 }
 
 function writeExtent(writer: SummaryWriter, results: RaceResults): void {
-  const { counts, pairs, backgroundPlaces, warnings, wallMs, interrupted } = results;
+  const { counts, gaps, wallMs, interrupted } = results;
   writer.field('requests', describeRequestCounts(counts));
   const cost = `${plural(counts.runs, 'run')} in ${displayMs(wallMs)}${interrupted ? ', until the interrupt' : ''}`;
   writer.field('tested', `${describeTested(counts)}; ${cost}`);
   const leftOut = describeLeftOut(results);
   if (leftOut !== undefined) writer.field('left out', leftOut);
-  const groups = untestedByReason(pairs);
-  for (const [reason, group] of groups.slice(0, reasonsListedMax)) {
-    const examples = abridged(group.map(describePair), pairsListedMax, '; ');
-    writer.field('untested', `${plural(group.length, 'pair')}, because ${reason}: ${examples}`);
-  }
-  const unlisted = groups.slice(reasonsListedMax).flatMap(([, group]) => group);
-  if (unlisted.length > 0) writer.field('untested', `${plural(unlisted.length, 'more pair')}; --json has all reasons`);
-  if (backgroundPlaces.length > 0)
-    writer.field('ignored', `data that also changes without a request: ${abridged(backgroundPlaces, placesListedMax)}`);
-  for (const warning of warnings) writer.field('warning', warning);
+  for (const gap of gaps.slice(0, gapsListedMax))
+    writer.field(isWarning(gap) ? 'warning' : 'gap', `[${gap.code}] ${describeGap(gap)} ${gap.remedy}`);
+  if (gaps.length > gapsListedMax)
+    writer.field('gap', `${gaps.length - gapsListedMax} more; the report and --json have all`);
 }
 
 function writeAccepted(writer: SummaryWriter, results: RaceResults): void {
-  const { acceptedFile, accepted, newlyAccepted, ignored, stale } = results;
-  if (ignored.length > 0) writer.field('ignored', `by ${acceptedFile}: ${abridged(ignored, placesListedMax)}`);
+  const { acceptedFile, accepted, newlyAccepted, stale } = results;
   if (accepted.length > 0) writer.field('accepted', `${plural(accepted.length, 'difference')}, by ${acceptedFile}`);
   if (newlyAccepted > 0)
     writer.field('added', `${plural(newlyAccepted, 'finding')} to ${acceptedFile}; review and commit that file`);
@@ -123,7 +115,8 @@ function writeCommands(writer: SummaryWriter, results: RaceResults): void {
     return;
   }
   writer.unwrappedField('replay', asTyped(replay));
-  if (runtime === 'sim') writer.field('confirm', 'add --runtime process to that command, to use real processes');
+  if (runtime === 'sim' && results.runsAsProcesses)
+    writer.field('confirm', 'add --runtime process to that command, to use real processes');
   writer.field('keep', 'each finding has such a file: copy it into your repository, and replay it after the fix');
   writer.unwrappedField('accept', asTyped(`${reproduce} --accept`));
 }

@@ -1,6 +1,7 @@
 /** Fixed results of a search for races: two deposits, of which one is lost. */
 
 import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
+import { Gaps } from '../../harness/races/gaps.ts';
 import type { RaceFinding, RacePair, RaceSearchResults } from '../../harness/races/results.ts';
 import type { StoredSearch } from '../store/stored-search.ts';
 
@@ -85,6 +86,7 @@ export function sampleSearch(fields: Partial<RaceSearchResults> = {}): RaceSearc
     requests: 9,
     writingRequests: 5,
     distinctRequests: 4,
+    requestsRaced: 4,
     pairs: pairs.length,
     pairsTested: sum(({ orders }) => orders > 0),
     pairsNotTested: sum(({ status }) => status === 'not-tested'),
@@ -93,7 +95,17 @@ export function sampleSearch(fields: Partial<RaceSearchResults> = {}): RaceSearc
     ordersLeftOut: sum(({ ordersLeftOut }) => ordersLeftOut),
     runs: 20,
   };
-  return { findings: [], accepted: [], pairs, counts, problems: [], warnings: [], backgroundPlaces: [], ...fields };
+  return {
+    findings: [],
+    accepted: [],
+    pairs,
+    counts,
+    problems: [],
+    gaps: [],
+    warnings: [],
+    backgroundPlaces: [],
+    ...fields,
+  };
 }
 
 /** An invalid search with one finding, and pairs with every other status. */
@@ -109,6 +121,10 @@ export function sampleStoredSearch(fields: Partial<RaceFinding> = {}): StoredSea
     crash('POST /prizes', untested),
     crash('POST /cards', { status: 'left-out', orders: 0 }),
   ];
+  const gaps = new Gaps()
+    .add('time-limit', ['POST /accounts with a crash', 'POST /cards with a crash'])
+    .add('runs-differ', ['POST /draws with a crash', 'POST /prizes with a crash'], untested.reason)
+    .add('background-data', ['jobs']);
   const file = 'store/latest/findings/deposits.yaml';
   return {
     versions: { ftest: '0.3.0', node: '20.20.0' },
@@ -116,7 +132,7 @@ export function sampleStoredSearch(fields: Partial<RaceFinding> = {}): StoredSea
     startedAt: '2026-01-01T00:00:00.000Z',
     excerpts: { 'bank.ts:2': { firstLine: 1, line: 2, lines: ['await begin();', 'const balance = await load(id);'] } },
     results: {
-      ...sampleSearch({ pairs, backgroundPlaces: ['jobs'] }),
+      ...sampleSearch({ pairs, gaps: gaps.all, backgroundPlaces: ['jobs'] }),
       valid: false,
       reason: '1 finding',
       findings: [{ ...sampleFinding, ...fields, fails: true, file, replay: `ftest replay ${file}` }],
@@ -124,6 +140,8 @@ export function sampleStoredSearch(fields: Partial<RaceFinding> = {}): StoredSea
       runtime: 'sim',
       seed: 7,
       interrupted: false,
+      hasExplicitLimit: false,
+      runsAsProcesses: true,
       acceptedFile: 'ftest.races.yml',
       newlyAccepted: 0,
       stale: [

@@ -4,20 +4,23 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sequenceRange } from '../../checkers/serial/generated-values.ts';
 import type { HttpRequest, HttpResponse } from '../../harness/races/http-messages.ts';
 import { hasName } from '../../harness/races/names.ts';
 import {
   checkpointsOf,
   type Experiment,
+  type Observation,
   type Position,
   type Replay,
   type TrialReport,
 } from '../../harness/races/trial.ts';
 import { valuesOf, withValues } from '../../harness/races/values.ts';
 import { Application, decompressed } from '../user-tests/application.ts';
+import type { TestClient } from '../user-tests/test-client.ts';
 import type { DataWatch } from './data/data-watch.ts';
+import { forward } from './forward.ts';
 import { ScriptRunner } from './script-runner.ts';
+import { moveSequences } from './sequence-moves.ts';
 import type { TrialSetting } from './setting.ts';
 import { followUpMs } from './statement-watch.ts';
 import { UserTest } from './user-test.ts';
@@ -27,12 +30,16 @@ interface Exchange {
   readonly response?: HttpResponse | undefined;
 }
 
+/** Covers the quiet period after the last work. */
+const settlingMs = 500;
+
 export class ExperimentRun {
   readonly #setting: TrialSetting;
   readonly #experiment: Experiment;
   readonly #data: DataWatch;
   readonly #application: Application;
   readonly #exchanges = new Map<string, Exchange>();
+  readonly #startMs = Date.now();
 
   constructor(setting: TrialSetting, experiment: Experiment, data: DataWatch) {
     this.#setting = setting;
@@ -43,36 +50,50 @@ export class ExperimentRun {
 
   async run(): Promise<TrialReport> {
     const { position, setUp, second } = this.#experiment;
-    const first = await this.#runTestUpTo(position);
-    if (typeof first === 'string') return { failure: first };
+    const sent = await this.#runTest();
+    if (typeof sent === 'string') return { failure: sent };
+    const [first, last] = [sent[0]!, sent.at(-1)!];
     this.#exchanges.set(String(position), { request: first });
     for (const replay of setUp) {
       // Some requests have been left out, but later ones have the ids of the recording.
       await this.#data.advanceSequences(replay.sequences);
-      await this.#send(this.#requestOf(replay), replay.position);
+      const request = this.#requestOf(replay);
+      await this.#note(replay.position, { request, response: await this.#application.send(request) });
     }
-    const runner = new ScriptRunner(this.#setting, this.#experiment, this.#application, this.#data);
-    await runner.prepare();
-    // Another seed gives other ids, so that values that are derived from them show up as generated.
-    await this.#data.moveSequences((this.#setting.test.spec.seed * 1237) % (sequenceRange.perSequence / 2));
-    await this.#data.mark();
-    const observed = await runner.run([first, second === undefined ? first : this.#requestOf(second)]);
-    return { observation: { ...observed, changes: await this.#data.changes() } };
+    const requests = [first, second !== undefined && 'request' in second ? this.#requestOf(second) : last];
+    return { observation: await this.#observe(requests) };
   }
 
-  /** Resolves with the request at the position, which never gets a reply, or with the reason why there was none. */
-  #runTestUpTo(end: Position): Promise<HttpRequest | string> {
+  async #observe(requests: readonly HttpRequest[]): Promise<Observation> {
+    const { sequenceMove, background } = this.#experiment;
+    const runner = new ScriptRunner(this.#setting, this.#experiment, this.#application, this.#data);
+    await runner.prepare();
+    const readIssued = await moveSequences(this.#data, sequenceMove, this.#setting.test.spec.seed);
+    await this.#data.mark();
+    const sentMs = Date.now();
+    const observed = await runner.run(requests);
+    const changes = await this.#data.changes();
+    const endMs = sentMs + observed.workedMs + background.pollMs + settlingMs;
+    const context = { startMs: this.#startMs, endMs, delayMs: observed.repliedMs, issued: await readIssued() };
+    return { ...observed, changes, context };
+  }
+
+  /** Resolves with the requests of the experiment that the test makes, without sending them, or with the reason why it did not. */
+  #runTest(): Promise<readonly HttpRequest[] | string> {
+    const { second } = this.#experiment;
+    const awaited = second !== undefined && 'firstResponse' in second ? second : undefined;
+    const wanted = awaited === undefined ? [this.#experiment] : [this.#experiment, awaited];
     const checkpoints = new Set(checkpointsOf(this.#setting.trial).map(String));
+    const kept: HttpRequest[] = [];
     return new Promise((resolve, reject) => {
-      const test = new UserTest(this.#setting, async (request, position, respond) => {
+      const test = new UserTest(this.#setting, async (request, position, client) => {
         if (checkpoints.has(String(position))) this.#setting.scope.checkpoint?.();
-        if (String(position) !== String(end)) return respond(await this.#send(request, position));
+        if (String(position) !== String(wanted[kept.length]?.position)) return this.#pass(request, position, client);
+        kept.push(request);
+        if (kept.length < wanted.length) return client.respond(awaited?.firstResponse);
         test.stop();
-        resolve(
-          hasName(request, this.#experiment.name)
-            ? request
-            : 'the test does not always send its requests in the same order',
-        );
+        const areRight = kept.every((each, index) => hasName(each, wanted[index]!.name));
+        resolve(areRight ? kept : 'the test does not always send its requests in the same order');
         return new Promise(() => {});
       });
       test
@@ -87,11 +108,16 @@ export class ExperimentRun {
     });
   }
 
-  async #send(request: HttpRequest, position: Position): Promise<HttpResponse | undefined> {
-    const response = await this.#application.send(request);
-    this.#exchanges.set(String(position), { request, response });
+  async #pass(request: HttpRequest, position: Position, client: TestClient): Promise<void> {
+    const response = await forward(request, client, this.#application);
+    if (response === 'open') return;
+    await this.#note(position, { request, response });
+    client.respond(response);
+  }
+
+  async #note(position: Position, exchange: Exchange): Promise<void> {
+    this.#exchanges.set(String(position), exchange);
     await sleep(followUpMs.quiet);
-    return response;
   }
 
   #requestOf({ request, bindings }: Replay): HttpRequest {

@@ -2,12 +2,16 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { groupBy } from '../../checkers/group-by.ts';
+import type { RunContext } from '../../checkers/serial/outcome.ts';
 import type { RecordedRequest, Recording, SequenceValues, Statement, TrialReport } from '../../harness/races/trial.ts';
 import { valuesOf } from '../../harness/races/values.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { Application, decompressed } from '../user-tests/application.ts';
 import type { RequestHandler } from '../user-tests/test-proxy.ts';
 import type { DataWatch } from './data/data-watch.ts';
+import { forward } from './forward.ts';
+import { deletesAllData, truncates } from './resets.ts';
+import { advancedSequences } from './sequence-moves.ts';
 import type { TrialSetting } from './setting.ts';
 import { followUpMs, StatementWatch, untilQuiet } from './statement-watch.ts';
 import { UncomparedDataWatch } from './uncompared-data.ts';
@@ -21,21 +25,9 @@ const idle = { simulatedMs: 65_000, msMin: 6000, statementsMax: 1000, stepMs: 50
 /** Ordinary runs do not wait for slower polls. */
 const pollMsMax = 5500;
 
-const reset = /^(?:truncate|drop|flushall|flushdb)\b|^delete from (?!.* where )/i;
+const keptBodyBytesMax = 16 * 1024;
 
-function advancedSequences(before: SequenceValues, after: SequenceValues): SequenceValues {
-  const entries = Object.entries(before).map(([node, values]) => {
-    const advanced = Object.entries(values).filter(([name, value]) => after[node]?.[name] !== value);
-    return [node, Object.fromEntries(advanced)];
-  });
-  return Object.fromEntries(entries);
-}
-
-/** An ordinary request may empty one table and fill it again. */
-function resetsData(statements: readonly Statement[]): boolean {
-  const sites = statements.map(({ site }) => site).filter((site) => reset.test(site) && !/^drop/i.test(site));
-  return sites.length > 1 || sites.some((site) => !/^delete/i.test(site));
-}
+const noEffects = { changes: [], sequences: {} };
 
 const hasWrite = (statements: readonly Statement[]): boolean => statements.some(({ writes }) => writes.length > 0);
 
@@ -45,6 +37,7 @@ export class Recorder {
   readonly #application: Application;
   readonly #watch: StatementWatch;
   readonly #requests: RecordedRequest[] = [];
+  readonly #startMs = Date.now();
   #directStatements = 0;
   #hasReset = false;
   /** Undefined if the data may have changed since it was marked. */
@@ -59,13 +52,13 @@ export class Recorder {
   }
 
   async run(): Promise<TrialReport> {
-    const nowMs = Date.now();
     await this.#watch.start();
     const outside = this.#setting.trial.watchesIdle ? new UncomparedDataWatch(this.#setting) : undefined;
-    const failure = await new UserTest(this.#setting, this.#record).run();
-    const watchesIdle = this.#setting.trial.watchesIdle && failure === undefined && this.#requests.length > 0;
+    const test = new UserTest(this.#setting, this.#record);
+    const failure = await test.run();
+    const watchesIdle = this.#setting.trial.watchesIdle && this.#requests.length > 0;
     const recording = {
-      nowMs,
+      streams: [...test.streams],
       requests: this.#requests,
       idColumns: this.#data.idColumns,
       directStatements: this.#directStatements,
@@ -76,14 +69,18 @@ export class Recorder {
     return { failure, recording };
   }
 
-  #noteDirect({ site, writes }: Statement): void {
+  get #context(): RunContext {
+    return { startMs: this.#startMs, endMs: Date.now(), delayMs: 0, issued: [] };
+  }
+
+  #noteDirect({ empties, writes }: Statement): void {
     this.#directStatements++;
-    this.#hasReset ||= reset.test(site);
+    this.#hasReset ||= empties !== undefined;
     if (writes.length > 0) this.#markedSequences = undefined;
   }
 
   /** The test gets its reply last, so that nothing that it does next counts as an effect of the request. */
-  readonly #record: RequestHandler = async (request, position, respond) => {
+  readonly #record: RequestHandler = async (request, position, client) => {
     if (this.#requests.length === requestsMax)
       throw new Error(`the test sends more than ${requestsMax} requests, which is the limit`);
     const [watch, followsReset] = [this.#watch, this.#hasReset];
@@ -96,28 +93,30 @@ export class Recorder {
     }
     watch.statements.length = 0;
     const startMs = performance.now();
-    const response = await watch.beforeWorkers(() => watch.during(0, () => this.#application.send(request)));
+    const result = await watch.beforeWorkers(() => watch.during(0, () => forward(request, client, this.#application)));
+    const response = result === 'open' ? undefined : result;
     const durationMs = performance.now() - startMs;
     await untilQuiet(() => watch.progressMs, followUpMs.quiet, followUpMs.limit);
     const statements = watch.statements.splice(0);
-    // Some tests ask the application to reset its data. Such a request is not raced.
-    const isReset = resetsData(statements);
-    if (isReset) this.#hasReset = true;
     const mayWrite = hasWrite(statements) || position[1] === 0;
-    const effects = mayWrite && !isReset ? await this.#effects(sequences) : { changes: [], sequences: {} };
-    const { body: _, ...reply } = this.#application.replyOf(request, response);
-    const values = valuesOf(request, response && decompressed(response));
+    const effects = mayWrite && !truncates(statements) ? await this.#effects(sequences) : noEffects;
+    const isReset = truncates(statements) || deletesAllData(request, statements, effects.changes);
+    this.#hasReset ||= isReset;
+    const exclusion = isReset ? 'reset' : result === 'open' ? 'stream' : undefined;
+    const { body, ...reply } = this.#application.replyOf(request, response);
+    const isKept = mayWrite && response !== undefined && response.body.length <= keptBodyBytesMax;
     this.#requests.push({
       position,
       request,
-      reply,
-      values,
+      reply: isKept && body !== undefined ? { ...reply, body } : reply,
+      ...(isKept && { response }),
+      values: valuesOf(request, response && decompressed(response)),
+      context: this.#context,
       durationMs,
-      statements: isReset ? [] : statements,
       followsReset,
-      ...effects,
+      ...(exclusion === undefined ? { statements, ...effects } : { exclusion, statements: [], ...noEffects }),
     });
-    respond(response);
+    if (result !== 'open') client.respond(response);
   };
 
   async #effects(before: SequenceValues): Promise<Pick<RecordedRequest, 'changes' | 'sequences'>> {
@@ -154,6 +153,12 @@ export class Recorder {
     return {
       background: { sites: [...bySite.keys()], pollMs, watchedMs },
       changes: await this.#data.changes(),
+      context: this.#context,
+      nodes: [
+        ...new Set(
+          visits.flatMap(({ statement: { from, reads, writes } }) => (reads.length + writes.length > 0 ? from : [])),
+        ),
+      ],
       hasDelayedStart: [...lateWrites].some((site) => !bySite.has(site)),
     };
   }

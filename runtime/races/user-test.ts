@@ -34,6 +34,8 @@ const unavailable = (name: string) => (): never => {
 };
 
 export class UserTest {
+  /** Names the WebSockets and event streams that have passed unseen. */
+  readonly streams = new Set<string>();
   readonly #setting: TrialSetting;
   readonly #proxy: TestProxy;
   #urls: TestUrls = new Map();
@@ -42,6 +44,7 @@ export class UserTest {
   constructor(setting: TrialSetting, handle: RequestHandler) {
     this.#setting = setting;
     this.#proxy = new TestProxy(handle, setting.context.signal);
+    this.#proxy.onStream = (name) => this.streams.add(name);
     setting.context.signal.addEventListener('abort', () => this.stop());
   }
 
@@ -51,7 +54,7 @@ export class UserTest {
     const { test: command } = specOptions(this.#setting.test.spec);
     const ended = command === undefined ? this.#runScenario() : this.#runCommand(command);
     const failure = await Promise.race([ended, this.#proxy.failure]);
-    await this.#proxy.idle;
+    await this.#proxy.drain();
     return failure;
   }
 

@@ -1,20 +1,15 @@
 /** Sends requests to the application's nodes, and classifies their replies. */
 
 import { type IncomingMessage, request as startRequest } from 'node:http';
+import { finished } from 'node:stream/promises';
 import zlib from 'node:zlib';
-import type { Reply, ReplyKind } from '../../checkers/serial/outcome.ts';
-import { graphqlOperationOf, graphqlReplyKindOf } from '../../harness/races/graphql.ts';
-import {
-  type HttpMessage,
-  type HttpRequest,
-  type HttpResponse,
-  headerOf,
-  jsonOf,
-  textOf,
-} from '../../harness/races/http-messages.ts';
+import type { Reply } from '../../checkers/serial/outcome.ts';
+import { type HttpMessage, type HttpRequest, type HttpResponse, headerOf } from '../../harness/races/http-messages.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import { type NamedNode, nodesNamed } from '../cluster/addresses.ts';
+import { replyOf } from './replies.ts';
+import type { TestClient } from './test-client.ts';
 
 /** A request without a reply for this long has none. */
 const replyMsMax = 60_000;
@@ -24,17 +19,23 @@ const bodyBytesMax = 64 * 2 ** 20;
 /** These describe one connection, so they are not passed on. */
 const connectionHeader = /^(?:connection|keep-alive|transfer-encoding|expect|upgrade|http2-settings)$/i;
 
-export async function readMessage(message: IncomingMessage): Promise<HttpMessage> {
-  let body = '';
-  for await (const text of message.setEncoding('latin1')) {
-    body += text;
-    if (body.length > bodyBytesMax)
-      throw new RangeError(`a body is larger than the limit of ${bodyBytesMax / 2 ** 20} MiB`);
-  }
+/** @param onStart Gets a function that returns the part of the message that has arrived. */
+export async function readMessage(
+  message: IncomingMessage,
+  onStart?: (received: () => HttpMessage) => void,
+): Promise<HttpMessage> {
   const { rawHeaders } = message;
   const headers = rawHeaders.flatMap((name, i) =>
     i % 2 === 1 || connectionHeader.test(name) ? [] : [[name, rawHeaders[i + 1] as string] as const],
   );
+  let body = '';
+  message.setEncoding('latin1').on('data', (text) => {
+    body += text;
+    if (body.length > bodyBytesMax)
+      message.destroy(new RangeError(`a body is larger than the limit of ${bodyBytesMax / 2 ** 20} MiB`));
+  });
+  onStart?.(() => ({ headers, body }));
+  await finished(message);
   return { headers, body };
 }
 
@@ -60,11 +61,16 @@ export class Application {
     return copies[copy % copies.length] as NamedNode;
   }
 
-  /** Uses a new connection. Resolves with undefined if there is no complete response before `signal` aborts. */
+  /**
+   * Uses a new connection. Resolves with undefined if there is no complete response before `signal` aborts.
+   *
+   * @param client Gets a stream as it arrives, for as long as it lasts.
+   */
   send(
     request: HttpRequest,
     { host, ports } = this.nodeFor(request),
     signal?: AbortSignal,
+    client?: TestClient,
   ): Promise<HttpResponse | undefined> {
     const { method, path, body } = request;
     const hasLength = body !== '' || !['GET', 'HEAD'].includes(method);
@@ -81,27 +87,19 @@ export class Application {
       };
       const timer = setTimeout(finish, replyMsMax);
       outgoing.on('error', () => finish());
-      outgoing.on('response', (incoming) =>
-        readMessage(incoming).then(
-          (message) => finish({ ...message, status: incoming.statusCode as number }),
+      void client?.streaming.then(() => clearTimeout(timer));
+      outgoing.on('response', (incoming) => {
+        const status = incoming.statusCode as number;
+        readMessage(incoming, (received) => client?.relayIfSlow(incoming, () => ({ ...received(), status }))).then(
+          (message) => finish({ ...message, status }),
           () => finish(),
-        ),
-      );
+        );
+      });
       outgoing.end(Buffer.from(body, 'latin1'));
     });
   }
 
   replyOf(request: HttpRequest, response: HttpResponse | undefined): Reply {
-    if (response === undefined) return { kind: 'error' };
-    const { status, body } = decompressed(response);
-    const json = jsonOf(body);
-    const headers = Object.fromEntries(response.headers.map(([name, value]) => [name.toLowerCase(), value]));
-    const { method, path } = request;
-    const kindOf = (): ReplyKind => {
-      if (this.#system.isRefusal?.({ method, path, status, headers, text: textOf(body), json })) return 'refused';
-      if (status >= 400) return status >= 500 ? 'error' : 'refused';
-      return graphqlOperationOf(request) === undefined ? 'ok' : graphqlReplyKindOf(json);
-    };
-    return { kind: kindOf(), status, ...(json !== undefined && { body: json }) };
+    return response === undefined ? { kind: 'error' } : replyOf(request, decompressed(response), this.#system);
   }
 }

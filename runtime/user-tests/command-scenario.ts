@@ -84,7 +84,7 @@ export class CommandScenario {
     return code === 0 ? undefined : new CommandFailed(ending, { kind: 'command', ...this.#traffic.doubts }, output);
   }
 
-  async #forward(...[request, , respond, abandoned]: Parameters<RequestHandler>): Promise<void> {
+  async #forward(...[request, , client]: Parameters<RequestHandler>): Promise<void> {
     const { nodes, context } = this.#setting;
     await this.#phases.beforeRequest();
     // The query string may contain secrets.
@@ -93,11 +93,11 @@ export class CommandScenario {
     const copies = nodesNamed(nodes, request.role);
     const node = this.#phases.isPreparing ? copies[0] : context.random.pick(copies);
     const headers = request.headers.filter(([name]) => name.toLowerCase() !== attemptHeader.toLowerCase());
-    const response = await this.#application.send({ ...request, headers }, node, abandoned);
+    const response = await this.#application.send({ ...request, headers }, node, client.abandoned, client);
     const { kind, status } = this.#application.replyOf(request, response);
-    if (kind !== 'error') end();
+    if (kind !== 'error' || client.hasLeftStream) end();
     else end(status === 200 ? 'a reply with errors' : String(status ?? noReply));
-    respond(response);
+    client.respond(response);
   }
 
   /** Resolves with the endpoint's URL. In real time, a secret path keeps other users of the machine from calling it. */

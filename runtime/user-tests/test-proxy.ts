@@ -5,19 +5,14 @@ import http, { type IncomingMessage, type ServerResponse } from 'node:http';
 import net, { type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { graphqlOperationOf } from '../../harness/races/graphql.ts';
-import type { HttpRequest, HttpResponse } from '../../harness/races/http-messages.ts';
+import type { HttpRequest } from '../../harness/races/http-messages.ts';
 import type { Position } from '../../harness/races/trial.ts';
 import type { NamedNode } from '../cluster/addresses.ts';
 import { readMessage } from './application.ts';
+import { TestClient } from './test-client.ts';
 
 /** The next request waits until the handler resolves, which may be after it has responded. */
-export type RequestHandler = (
-  request: HttpRequest,
-  position: Position,
-  respond: (response: HttpResponse | undefined) => void,
-  /** Aborts if the test closes the connection before it has the response. */
-  abandoned: AbortSignal,
-) => Promise<void>;
+export type RequestHandler = (request: HttpRequest, position: Position, client: TestClient) => Promise<void>;
 
 const isSafe = (request: HttpRequest): boolean =>
   ['GET', 'HEAD', 'OPTIONS'].includes(request.method) || graphqlOperationOf(request)?.startsWith('query ') === true;
@@ -42,12 +37,16 @@ export class TestProxy {
   readonly failure: Promise<never>;
   /** Called for each connection whose bytes pass unseen, with a phrase such as `connection to db1`. */
   onTunnel: ((client: Duplex, name: string) => void) | undefined;
+  /** Called for those of them that are not connections to a database. */
+  onStream: ((name: string) => void) | undefined;
   readonly #handle: RequestHandler;
   readonly #sockets = new Set<Socket>();
   readonly #servers: Server[] = [];
   #fail: (error: unknown) => void = () => {};
   #queue: Promise<void> = Promise.resolve();
   #position: Position = [0, 0];
+  /** Notifies the latest request that the test has gone on. */
+  #moveOn = (): void => {};
 
   constructor(handle: RequestHandler, signal: AbortSignal) {
     this.#handle = handle;
@@ -59,12 +58,13 @@ export class TestProxy {
     });
   }
 
-  /** Resolves once the requests so far have been handled. */
-  get idle(): Promise<void> {
+  /** Notes that the test has ended, and resolves once its requests have been handled. */
+  drain(): Promise<void> {
+    this.#moveOn();
     return Promise.race([this.failure, this.#queue]);
   }
 
-  /** Stands in for one HTTP port of a role, and resolves with the URL. WebSockets and event streams pass unseen. */
+  /** Stands in for one HTTP port of a role, and resolves with the URL. WebSockets and an EventSource pass unseen. */
   async serve(role: string, node: NamedNode, port: number, localPort: number): Promise<string> {
     const options = { keepAliveTimeout: 0, requestTimeout: 0, maxHeaderSize: 2 ** 20 };
     const server = http.createServer(options, (incoming, outgoing) => {
@@ -103,6 +103,7 @@ export class TestProxy {
 
   #tunnel(client: Duplex, node: NamedNode, port: number, start?: string): void {
     this.onTunnel?.(client, `${start === undefined ? 'connection to' : 'stream from'} ${node.node}`);
+    if (start !== undefined) this.onStream?.(`a stream from ${node.node}`);
     tunnel(client, node, port, start);
   }
 
@@ -116,12 +117,8 @@ export class TestProxy {
     const [unsafe, safe] = this.#position;
     const position: Position = isSafe(request) ? [unsafe, safe + 1] : [unsafe + 1, 0];
     this.#position = position;
-    const respond = (response: HttpResponse | undefined): void => {
-      if (response === undefined) outgoing.destroy();
-      else outgoing.writeHead(response.status, response.headers.flat()).end(Buffer.from(response.body, 'latin1'));
-    };
-    const abandoned = new AbortController();
-    outgoing.on('close', () => outgoing.writableEnded || abandoned.abort());
-    this.#queue = this.#queue.then(() => this.#handle(request, position, respond, abandoned.signal)).catch(this.#fail);
+    this.#moveOn();
+    const client = new TestClient(outgoing, new Promise((resolve) => (this.#moveOn = resolve)));
+    this.#queue = this.#queue.then(() => this.#handle(request, position, client)).catch(this.#fail);
   }
 }

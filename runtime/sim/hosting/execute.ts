@@ -55,6 +55,7 @@ function executeOnce(outer: Session, options: ExecuteOptions, sharedBoot?: Share
       const { system, spec } = session.test;
       Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
       if (spec.trial !== undefined) world.seedClients(spec.trial.testSeed);
+      world.shiftClocks(spec.trial?.clockShiftMs ?? 0);
       if (system.kind === 'program') {
         return runMaelstromProgram(session, world, announce && ((line) => runAs(undefined, () => announce(line))));
       }

@@ -28,6 +28,7 @@ export class Machine {
     this.world = world;
     this.id = id;
     this.address = address;
+    this.clock.bump(world.clockShiftMs);
   }
 }
 

@@ -36,6 +36,8 @@ export class World {
   seed: number;
   /** Nanoseconds since the simulation began. */
   now = 0;
+  /** The time by which all wall clocks start later than usual. */
+  clockShiftMs = 0;
   readonly incarnations = new Set<Incarnation>();
   /** The incarnations that have ended but still hold resources. */
   readonly ended: Incarnation[] = [];
@@ -81,6 +83,12 @@ export class World {
       reseedStream(stream, seed, name);
       this.#streams.delete(stream);
     }
+  }
+
+  /** Must be called before any node has a machine. */
+  shiftClocks(shiftMs: number): void {
+    this.clockShiftMs = shiftMs;
+    this.harness.machine.clock.bump(shiftMs);
   }
 
   at(time: number, owner: Incarnation | undefined, work: () => void): void {

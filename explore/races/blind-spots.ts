@@ -1,0 +1,48 @@
+/** The data that the rules of a comparison leave out. */
+
+import { isEveryRow, placesOfRows } from '../../checkers/serial/background-rows.ts';
+import type { DataRules } from '../../checkers/serial/generated-values.ts';
+import { isWithin, replyTable } from '../../checkers/serial/outcome.ts';
+import type { Gaps } from '../../harness/races/gaps.ts';
+import type { TestRequest } from './test-requests.ts';
+
+const displayPaths = (paths: Iterable<string>): readonly string[] =>
+  [...paths]
+    .map((path) => path.replaceAll('"', ''))
+    .sort((a, b) => Number(a.startsWith(replyTable)) - Number(b.startsWith(replyTable)));
+
+export function noteBlindSpots(gaps: Gaps, { generated, unordered, background, balances }: DataRules): void {
+  const totals = balances.map(({ table, column }) => `${table}.${column}`);
+  gaps.add(
+    'generated-values',
+    displayPaths(generated.keys()).filter((path) => !totals.includes(path)),
+  );
+  gaps.add('array-order', displayPaths(unordered));
+  for (const rows of background)
+    gaps.add(
+      'background-data',
+      placesOfRows(rows).map((place) => (isEveryRow(rows) ? place : `${place} (some rows)`)),
+    );
+}
+
+/**
+ * Returns the rules without their exceptions for the data that the requests read and then change, or undefined if there are
+ * none. A lost update could hide there.
+ */
+export function withoutBlindSpots(rules: DataRules, requests: readonly TestRequest[]): DataRules | undefined {
+  const places = requests.flatMap(({ places, reads }) =>
+    places.filter((place) => reads.some((table) => isWithin(place, table))),
+  );
+  // The first write of a key in Redis is an insertion.
+  const isUpdated = (place: string): boolean =>
+    place.includes(' ') || !requests.some(({ reads }) => reads.includes(place));
+  const totals = rules.balances.map(({ table, column }) => `${table}.${column}`);
+  const isExposed = (path: string): boolean =>
+    !totals.includes(path) && places.filter(isUpdated).some((place) => isWithin(path, place));
+  const generated = new Map([...rules.generated].filter(([path, { hasNumbers }]) => !hasNumbers || !isExposed(path)));
+  const background = rules.background.filter(
+    (rows) => !placesOfRows(rows).some((each) => places.some((place) => isWithin(place, each))),
+  );
+  const isSame = generated.size === rules.generated.size && background.length === rules.background.length;
+  return isSame ? undefined : { ...rules, generated, background };
+}

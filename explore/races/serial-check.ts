@@ -1,0 +1,173 @@
+/** Checks one run against the serial runs of its pair. A run that equals any of them passes, so the cheapest come first. */
+
+import { type Anomaly, checkConcurrent, checkRepeated, checkRetried } from '../../checkers/serial/compare.ts';
+import { differencesOf } from '../../checkers/serial/differences.ts';
+import type { DataRules } from '../../checkers/serial/generated-values.ts';
+import { isAboutData, isWithin, placesOf } from '../../checkers/serial/outcome.ts';
+import type { RaceFinding, RaceOrder } from '../../harness/races/results.ts';
+import type { Statement } from '../../harness/races/trial.ts';
+import { siteNamesOf } from '../../harness/recording/site-names.ts';
+import { hiddenRefusalNote, withHiddenRefusals } from './hidden-refusals.ts';
+import type { Pair } from './pairs.ts';
+import type { RecordedTest } from './recorded-test.ts';
+import type { SerialRuns, Variation } from './serial-runs.ts';
+import { areSpareOrLost, withholdsSession } from './sessions.ts';
+import type { Run } from './trials.ts';
+
+/** A run, and the terms on which it is compared. */
+export interface Question {
+  readonly run: Run;
+  readonly order: RaceOrder;
+  readonly variations: readonly Variation[];
+  readonly rules: DataRules;
+}
+
+export interface Deviation extends Anomaly {
+  /** The counters of attempts that were left out. */
+  readonly counted: readonly string[];
+  /** Further details for the finding. */
+  readonly notes: RaceFinding['details'];
+}
+
+export const ignoring = (rules: DataRules, places: readonly string[]): DataRules => ({
+  ...rules,
+  ignored: [...rules.ignored, ...places],
+});
+
+const concernsData = (anomaly: Anomaly | undefined): boolean => anomaly !== undefined && isAboutData(anomaly);
+
+/** Further calls of other kinds, such as a refund, may be the right reaction to a lost response. */
+function repetitionIn(run: Run, serial: Run, site: string | undefined, rules: DataRules): Anomaly | undefined {
+  const callsOf = ({ statements }: Run): readonly Statement[] => statements.filter((each) => each.site === site);
+  const repeated = callsOf(run)[callsOf(serial).length];
+  if (repeated === undefined) return undefined;
+  // A repetition with the same idempotency key has no row, so the further rows may all belong to other calls.
+  const effectsIn = ({ changes }: Run): number =>
+    changes.filter(
+      ({ table, after }) =>
+        repeated.writes.includes(table) && siteNamesOf({ text: `${after?.method} ${after?.path}` })[0] === site,
+    ).length;
+  // If the site does not match the rows, as after masking, they cannot be told apart.
+  const isHarmless = effectsIn(serial) > 0 && effectsIn(run) <= effectsIn(serial);
+  return isHarmless ? undefined : checkRepeated(run, serial, rules, repeated.writes);
+}
+
+export class SerialCheck {
+  readonly #test: RecordedTest;
+  readonly #pair: Pair;
+  readonly #serial: SerialRuns;
+
+  constructor(test: RecordedTest, pair: Pair, serial: SerialRuns) {
+    this.#test = test;
+    this.#pair = pair;
+    this.#serial = serial;
+  }
+
+  /** Resolves with undefined if the run equals a serial run. */
+  async exactly({ run, order, variations, rules }: Question): Promise<Anomaly | undefined> {
+    const serial = new Set<Run>();
+    let anomaly: Anomaly | undefined;
+    for (const variation of variations) {
+      for (const group of this.#ordersFor(run)) {
+        for (const each of group) serial.add(await this.#serial.inOrder(each, variation));
+        anomaly = this.#anomalyOf(run, order, [...serial], rules);
+        if (anomaly === undefined) return undefined;
+      }
+    }
+    return anomaly;
+  }
+
+  /** Like `exactly`, but allows counted attempts and spare sessions. A refusal without such a status only differs in its reply. */
+  async withAllowances(given: Question): Promise<Deviation | undefined> {
+    const exact = await this.exactly(given);
+    if (!concernsData(exact) || this.#pair.form === 'job' || this.#pair.form === 'lost-response')
+      return exact && { ...exact, counted: [], notes: [] };
+    const refused = await this.#withHiddenRefusals(given.run);
+    const counted = await this.#countedAttempts(refused ?? given.run, given.rules);
+    this.#test.gaps.add('counted-attempts', counted);
+    const question = { ...given, rules: ignoring(given.rules, counted) };
+    const anomaly = await this.#allowingSessions(question);
+    if (anomaly === undefined) return undefined;
+    if (
+      refused === undefined ||
+      !isAboutData(anomaly) ||
+      concernsData(await this.exactly({ ...question, run: refused }))
+    )
+      return { ...anomaly, counted, notes: [] };
+    return { kind: 'reply', nearest: anomaly.nearest, differences: [], counted, notes: [hiddenRefusalNote] };
+  }
+
+  async #withHiddenRefusals(run: Run): Promise<Run | undefined> {
+    if (this.#pair.form === 'crash') return undefined;
+    const { first, second } = this.#pair;
+    const [forward, backward] = [await this.#serial.inOrder([0, 1]), await this.#serial.inOrder([1, 0])];
+    return withHiddenRefusals(run, [
+      [forward.replies[0]!, first.reply],
+      [backward.replies[1]!, second.reply],
+    ]);
+  }
+
+  /** Returns the counters that stand as after two requests, although one has failed. */
+  async #countedAttempts(run: Run, rules: DataRules): Promise<readonly string[]> {
+    const { attemptCounters } = this.#test;
+    if (attemptCounters.length === 0 || run.replies.every((reply) => reply?.kind === 'ok')) return [];
+    const both = await this.#serial.inOrder([0, 1]);
+    const differingIn = (one: Run, other: Run): readonly string[] => {
+      const places = placesOf(differencesOf(one, other, rules));
+      return attemptCounters.filter((counter) => places.some((place) => isWithin(place, counter)));
+    };
+    // A key that only marks the request as done, such as an idempotency key, is the same after one request as after two.
+    const fewer = this.#pair.form === 'pair' ? { ...both, changes: [] } : await this.#serial.inOrder([0]);
+    const wrong = differingIn(run, both);
+    return differingIn(both, fewer).filter((counter) => !wrong.includes(counter));
+  }
+
+  /** Between different requests, a spare session may be one that the other should have ended. */
+  async #allowingSessions(question: Question): Promise<Anomaly | undefined> {
+    const anomaly = await this.exactly(question);
+    const { sessionTables, gaps } = this.#test;
+    const { form, first, second } = this.#pair;
+    if (
+      !concernsData(anomaly) ||
+      sessionTables.length === 0 ||
+      first.name !== second.name ||
+      /refresh/i.test(first.name)
+    )
+      return anomaly;
+    const both = await this.#serial.inOrder([0, 1]);
+    const differences = differencesOf(question.run, both, question.rules).filter(({ table }) =>
+      sessionTables.includes(table),
+    );
+    if (!differences.every(areSpareOrLost) || (form !== 'crash' && withholdsSession(both, sessionTables)))
+      return anomaly;
+    const rest = await this.exactly({ ...question, rules: ignoring(question.rules, sessionTables) });
+    if (concernsData(rest)) return anomaly;
+    gaps.add('spare-sessions', sessionTables);
+    return rest;
+  }
+
+  /** Returns the serial orders that may explain a run, in groups that are run only as far as needed. */
+  #ordersFor({ replies }: Run): readonly (readonly number[])[][] {
+    if (this.#pair.form === 'job' || this.#pair.form === 'lost-response') return [[[0]]];
+    if (this.#pair.form === 'crash') return [[[0], [0, 1]]];
+    const alone = [0, 1].filter((index) => replies[1 - index]?.kind !== 'ok');
+    return [
+      [
+        [0, 1],
+        [1, 0],
+      ],
+      ...alone.map((index) => [[index]]),
+    ];
+  }
+
+  #anomalyOf(run: Run, { holds }: RaceOrder, serial: readonly Run[], rules: DataRules): Anomaly | undefined {
+    if (this.#pair.form === 'lost-response') return repetitionIn(run, serial[0] as Run, holds[0]?.site, rules);
+    const isCrash = this.#pair.form === 'crash';
+    const anomaly = (isCrash ? checkRetried : checkConcurrent)(run, serial, rules);
+    if (anomaly?.kind === 'state' || anomaly?.kind === 'crash') return anomaly;
+    const sameData = { nearest: serial[0] as Run, differences: [] };
+    if (run.brokenRules !== undefined) return { kind: isCrash ? 'crash' : 'state', ...sameData };
+    const hasNewExit = run.exit !== undefined && serial.every(({ exit }) => exit === undefined);
+    return hasNewExit ? { kind: 'error', ...sameData } : anomaly;
+  }
+}

@@ -1,0 +1,132 @@
+/** Derives from two recordings what each request of a test does. */
+
+import { withReplies } from '../../checkers/serial/compare.ts';
+import { changedPlacesOf } from '../../checkers/serial/differences.ts';
+import { factsOf } from '../../checkers/serial/facts.ts';
+import type { DataRules } from '../../checkers/serial/generated-values.ts';
+import type { Repetition } from '../../checkers/serial/learning.ts';
+import type { Change, Effects } from '../../checkers/serial/outcome.ts';
+import { overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
+import type { HttpRequest } from '../../harness/races/http-messages.ts';
+import { requestNameOf, withoutAction } from '../../harness/races/names.ts';
+import type { RecordedRequest, Recording } from '../../harness/races/trial.ts';
+
+export interface TestRequest extends RecordedRequest {
+  /** Its place in the test, from 0. */
+  readonly index: number;
+  readonly name: string;
+  /** Requests with the same signature do the same thing, though perhaps with other rows. */
+  readonly signature: string;
+  /** Requests with the same code path send the same statements, though these may change other tables and columns. */
+  readonly codePath: string;
+  /** The credentials that it carries. */
+  readonly user: string;
+  readonly reads: readonly string[];
+  readonly writes: readonly string[];
+  /** The tables in which it changes nothing that is compared, such as the time at which a token was last used. */
+  readonly touches: readonly string[];
+  /** The tables that it reads and writes without a change. In a race, that can undo another request's write. */
+  readonly rewrites: readonly string[];
+  readonly isWriting: boolean;
+  /** Its changes that do more than renew a time, and their places. */
+  readonly changes: readonly Change[];
+  readonly places: readonly string[];
+  /** Its values that depend on the seed. */
+  readonly values: RecordedRequest['values'];
+  /** Its replies in both recordings, as rows. */
+  readonly replies: Repetition;
+}
+
+/** A request in the first recording and in the second. If the second lacks it, both are the same. */
+export type RecordedTwice = readonly [RecordedRequest, RecordedRequest];
+
+const credentialHeader = /^(?:authorization|cookie)$|(?:auth|access|session)-token|api-?key|user(?:-id)?$/i;
+
+const namingColumn = /^(?:id|name|user_?name|login|handle|slug|email)$/i;
+
+function rowNamesOf(requests: readonly RecordedTwice[]): ReadonlySet<string> {
+  const cells = requests.flatMap(([{ changes }]) => changes).flatMap(({ after = {} }) => Object.entries(after));
+  return new Set(cells.flatMap(([column, value]) => (value && namingColumn.test(column) ? String(value) : [])));
+}
+
+export const tablesOf = (changes: readonly Change[]): readonly string[] => [
+  ...new Set(changes.map(({ table }) => table)),
+];
+
+/** A test with concurrent requests may send them in another order in its second run. */
+function mayBeSame(one: HttpRequest, other: HttpRequest): boolean {
+  const [a = [], b = []] = [one, other].map((request) => withoutAction(requestNameOf(request)).split('/'));
+  return a.length === b.length && a[0] === b[0] && a[1] === b[1];
+}
+
+/** Matches the requests of two recordings, and removes the statements that the idle application sends too. */
+export function recordedTwice(first: Recording, second: Recording): readonly RecordedTwice[] {
+  const repeats = new Map(second.requests.map((each) => [String(each.position), each]));
+  const backgroundSites = new Set(first.idle?.background.sites);
+  return first.requests.map((recorded) => {
+    const repeat = repeats.get(String(recorded.position));
+    const statements = recorded.statements.filter(({ site }) => !backgroundSites.has(site));
+    return [
+      { ...recorded, statements },
+      repeat !== undefined && mayBeSame(recorded.request, repeat.request) ? repeat : recorded,
+    ];
+  });
+}
+
+/** Whether a job may have made a request's change at the same time. Triggers and functions hide the tables that they write. */
+export function mayBeOfJob({ table }: Change, [recorded, again]: RecordedTwice): boolean {
+  const { writes } = resourcesOf(recorded.statements);
+  return !overlaps([table], writes) && (writes.length === 0 || !again.changes.some((each) => each.table === table));
+}
+
+const replyRowsOf = ({ reply, context }: RecordedRequest): Effects =>
+  withReplies({ replies: [reply], changes: [], context });
+
+function effectsOf(
+  recorded: RecordedRequest,
+  rules: DataRules,
+): Pick<TestRequest, 'changes' | 'places' | 'touches' | 'rewrites'> {
+  const { reads, writes } = resourcesOf(recorded.statements.filter(({ protocol }) => protocol !== 'http'));
+  const background = rules.background.filter(({ table }) => !writes.includes(table));
+  const [facts = []] = factsOf([recorded], { ...rules, background });
+  const changes = facts.map(({ change }) => change);
+  const changed = tablesOf(changes);
+  return {
+    changes,
+    places: changedPlacesOf(facts),
+    touches: tablesOf(recorded.changes).filter((table) => !changed.includes(table)),
+    rewrites: writes.filter((table) => reads.includes(table) && !overlaps([table], changed)),
+  };
+}
+
+export function testRequestsOf(requests: readonly RecordedTwice[], rules: DataRules): readonly TestRequest[] {
+  const rowNames = rowNamesOf(requests);
+  return requests.map(([recorded, again], index) => {
+    const { request, position, reply } = recorded;
+    const name = requestNameOf(request, again.request, rowNames);
+    const effects = effectsOf(recorded, rules);
+    const statements = recorded.statements.map((each) => withoutWritesTo(each, effects.touches));
+    const { reads, writes } = resourcesOf([...statements, { reads: [], writes: tablesOf(effects.changes) }]);
+    // A lock is not among the changes, but a race or a crash may make it last.
+    const writesWithoutChange =
+      statements.some((each) => each.protocol === 'redis' && each.commits) ||
+      (reply.kind === 'ok' && effects.rewrites.length > 0);
+    return {
+      ...recorded,
+      ...effects,
+      index,
+      name,
+      signature: JSON.stringify([name, reply.kind, reads.toSorted(), writes.toSorted(), effects.places]),
+      codePath: JSON.stringify([name, reply.kind, [...new Set(statements.map(({ site }) => site))].sort()]),
+      user: String(request.headers.filter(([header]) => credentialHeader.test(header))),
+      reads,
+      writes,
+      isWriting: effects.changes.length > 0 || (position[1] === 0 && writesWithoutChange),
+      statements,
+      values: Object.fromEntries(
+        Object.entries(recorded.values).filter(([path, value]) => again.values[path] !== value),
+      ),
+      replies: [replyRowsOf(recorded), replyRowsOf(again)],
+    };
+  });
+}

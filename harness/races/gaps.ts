@@ -1,0 +1,184 @@
+/** The things that a search for races can leave untested or uncompared. Their codes are stable. */
+
+import { getOrInsert } from '../../checkers/group-by.ts';
+import { capitalize } from '../../history/display.ts';
+
+const useAudit = 'To check these values, add an audit.';
+const useScenario = 'To test them, write a scenario with hold.';
+
+/** Each reason is a clause, and each remedy a sentence. */
+export const gapKinds = {
+  'test-failed': {
+    reason: 'a test failed without any concurrency or fault, so only the requests that it sent were raced',
+    remedy: 'Fix the test, or leave it out.',
+  },
+  'scenario-skipped': {
+    reason: 'scenarios that call hold or inject were not used',
+    remedy: 'Run them with ftest explore.',
+  },
+  'time-limit': { reason: 'the search ended before all orders of these pairs were tested', remedy: 'Raise --for.' },
+  'replies-unconfirmed': {
+    reason: 'there was no time to confirm a difference in the replies of these pairs',
+    remedy: 'Raise --for, or add --strict.',
+  },
+  'test-varies': {
+    reason: 'the test did not reach these requests in every run',
+    remedy: 'Make the test send the same requests in the same order.',
+  },
+  'behaves-differently': {
+    reason: 'a request did not behave as in the recording',
+    remedy: 'Add a test that sends the requests directly after each other.',
+  },
+  'runs-differ': {
+    reason: 'two runs of the same order differ',
+    remedy: 'If a place is meant to vary, add it to ignore in the accepted file.',
+  },
+  'no-overlap': { reason: 'the requests never overlapped', remedy: useScenario },
+  'hold-missed': { reason: 'a request did not send the statement at which it was to be held', remedy: useScenario },
+  'session-lost': {
+    reason: 'the retry gets 401, as it would if sessions did not survive a restart',
+    remedy: 'Give the application a fixed secret, and keep its sessions in a database.',
+  },
+  'one-copy': { reason: 'the finding needs two copies of the application', remedy: 'Give its role two nodes.' },
+  'hidden-difference': {
+    reason: 'a difference appeared in data that also varies without a race',
+    remedy: 'Check that data with an audit, and add it to ignore in the accepted file.',
+  },
+  'not-confirmed': {
+    reason: 'a difference appeared, but not after a cold start and a longer wait for background work',
+    remedy: 'If a temporary difference matters, add an audit.',
+  },
+  reset: {
+    reason: "these requests empty tables, and were taken for resets of the test's data",
+    remedy: useScenario,
+  },
+  stream: { reason: 'streams, long polls, and WebSockets are not raced', remedy: useScenario },
+  'no-change': {
+    reason: 'these requests changed no data in the test, so they were not sent twice',
+    remedy: 'If they can change data, add a test in which they do.',
+  },
+  'far-apart': {
+    reason: 'these requests use the same data, but are too far apart in the test to be paired',
+    remedy: 'Add a test that sends them directly after each other.',
+  },
+  'dependent-requests': {
+    reason: 'the second request of these pairs needs a value from the reply to the first',
+    remedy: 'To race them, send the first request once more before the second.',
+  },
+  'background-work': {
+    reason: 'the background work of these nodes was neither held nor crashed',
+    remedy: 'To test it, add an audit and run ftest explore.',
+  },
+  'background-data': { reason: 'this data also changes without a request, and was not compared', remedy: useAudit },
+  'restart-data': { reason: 'a restart changes this data, so it was not compared after a crash', remedy: useAudit },
+  'generated-values': {
+    reason: 'these values vary between serial runs, so their content was not compared',
+    remedy: useAudit,
+  },
+  'array-order': {
+    reason: 'the order of these arrays varies between serial runs, and was not compared',
+    remedy: 'If it matters, make it depend only on the requests.',
+  },
+  'varying-replies': {
+    reason: 'the replies to these requests vary between serial runs, so they were only partly compared',
+    remedy: 'To check them, write a scenario.',
+  },
+  'short-lived-keys': {
+    reason: 'these keys can expire during a hold or after a crash, and were not compared there',
+    remedy: 'Give them a longer lifetime in the test.',
+  },
+  'counted-attempts': {
+    reason: 'a refused or interrupted request still counts here, as in a rate limiter',
+    remedy: 'If it must not, write a scenario that checks the count.',
+  },
+  'spare-sessions': {
+    reason: 'a repeated or interrupted request can leave a spare session here, or lose one',
+    remedy: 'If it must not, write a scenario that counts them.',
+  },
+  'other-servers': {
+    reason:
+      "the application talks to servers that are not among the target's databases, and their data was not compared",
+    remedy: 'Declare them in databases if ftest supports them, or check them in a scenario.',
+  },
+  files: { reason: 'data in files, as in SQLite, is not compared', remedy: 'To check it, write a scenario.' },
+  'omitted-data': { reason: 'these parts of a database are not compared', remedy: useAudit },
+  'unreadable-traffic': {
+    reason: 'ftest cannot read the traffic of these links, so it held no request there',
+    remedy: 'If they lead to a database, turn off TLS and compression.',
+  },
+  ignored: { reason: 'the accepted file excludes this data', remedy: 'To compare it, remove it from ignore.' },
+} as const;
+
+/** Identifies a kind of gap. Later versions may add codes. */
+export type GapCode = keyof typeof gapKinds;
+
+/** Something that a search has not raced, or not compared. */
+export interface RaceGap {
+  /** A stable name for the kind of gap. */
+  readonly code: GapCode;
+  /** The requests, pairs, or places that it concerns. */
+  readonly subjects: readonly string[];
+  /** A clause that says what was left out, and why. */
+  readonly reason: string;
+  /** A sentence that says how to close the gap. */
+  readonly remedy: string;
+}
+
+/** Collects gaps, and merges those with the same reason. */
+export class Gaps {
+  readonly #subjects = new Map<GapCode, Map<string, Set<string>>>();
+
+  constructor(gaps: readonly RaceGap[] = []) {
+    for (const { code, subjects, reason } of gaps) this.add(code, subjects, reason);
+  }
+
+  /** Adds nothing if there are no subjects. */
+  add(code: GapCode, subjects: Iterable<string>, reason: string = gapKinds[code].reason): this {
+    const byReason = getOrInsert(this.#subjects, code, () => new Map<string, Set<string>>());
+    for (const subject of subjects) getOrInsert(byReason, reason, () => new Set()).add(subject);
+    return this;
+  }
+
+  /** In the order of `gapKinds`. */
+  get all(): readonly RaceGap[] {
+    return (Object.keys(gapKinds) as GapCode[]).flatMap((code) =>
+      [...(this.#subjects.get(code) ?? [])].map(([reason, subjects]) => ({
+        code,
+        subjects: [...subjects],
+        reason,
+        remedy: gapKinds[code].remedy,
+      })),
+    );
+  }
+}
+
+/** The other gaps are routine, or have their own fields in the results. */
+const warningCodes: readonly GapCode[] = [
+  'test-failed',
+  'scenario-skipped',
+  'replies-unconfirmed',
+  'hold-missed',
+  'hidden-difference',
+  'not-confirmed',
+  'restart-data',
+  'other-servers',
+  'files',
+  'omitted-data',
+  'unreadable-traffic',
+];
+
+export const isWarning = ({ code }: RaceGap): boolean => warningCodes.includes(code);
+
+/** Joins the first distinct items, and counts the rest. */
+export function abridged(items: readonly string[], countMax: number, separator = ', '): string {
+  const distinct = [...new Set(items)];
+  const rest = distinct.length > countMax ? [`and ${distinct.length - countMax} more`] : [];
+  return [...distinct.slice(0, countMax), ...rest].join(separator);
+}
+
+/** Returns a sentence with the reason and the first subjects. */
+export const describeGap = ({ reason, subjects }: RaceGap, subjectsMax = 4): string =>
+  `${capitalize(reason)}: ${abridged(subjects, subjectsMax, '; ')}.`;
+
+export const warningsOf = (gaps: readonly RaceGap[]): readonly string[] =>
+  gaps.filter(isWarning).map((gap) => describeGap(gap));
