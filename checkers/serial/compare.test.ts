@@ -2,14 +2,19 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { checkConcurrent, checkRetried } from './compare.ts';
 import { differencesOf } from './differences.ts';
-import { changedPlacesOf, withLearnedValues } from './learning.ts';
+import { exactRules } from './generated-values.ts';
 import { placesOf } from './outcome.ts';
 
 const nowMs = Date.UTC(2026, 0, 1);
-const rules = { nowMs, ignored: [], idColumns: {}, generated: new Map() };
+const varyingPaths = ['a', 'b', 't'].flatMap((table) =>
+  ['id', 'data."links"[]', 'data."at"'].map((path) => `${table}.${path}`),
+);
+const rules = { ...exactRules, varyingTokens: new Map(varyingPaths.map((path) => [path, new Set()])) };
+const context = { startMs: nowMs, endMs: nowMs + 600_000, delayMs: 1000, issued: [[730_010_000, 730_010_100]] };
+const runOf = (changes) => ({ changes, context });
 const uuid = (number) => `${String(number).padStart(8, '0')}-0000-4000-8000-000000000000`;
 const insert = (table, after) => ({ table, after });
-const placesBetween = (actual, serial, given = rules) => placesOf(differencesOf(actual, serial, given));
+const placesBetween = (actual, serial, given = rules) => placesOf(differencesOf(runOf(actual), runOf(serial), given));
 
 const permutationsOf = (items) =>
   items.length === 0
@@ -78,16 +83,15 @@ describe('equality up to renaming', () => {
     expect(placesBetween(rows(1, 2, 1), rows(1, 2, 2), { ...rules, idColumns })).toContain('lines.order');
   });
 
-  test.each([
-    ['2026-01-01T00:00:01.5+00:00', '2026-01-01 02:09:00+02', true],
-    [nowMs / 1000 + 3600, nowMs / 1000 + 3700, true],
-    ['2026-01-31T00:00:01Z', '2026-03-02T00:00:01Z', false],
-    ['Thu, 01 Jan 2026 00:00:01 GMT', 'Thu, 01 Jan 2026 00:00:03 GMT', true],
-    ['10:00:00', '11:00:00', false],
-    [1_000_000_010, 1_000_000_020, false],
-    ['2026-01-01T00:00:01Z', null, false],
-  ])('the times %s and %s', (a, b, areEqual) => {
-    expect(placesBetween([insert('t', { at: a })], [insert('t', { at: b })])).toEqual(areEqual ? [] : ['t.at']);
+  test('a key that expires is compared unless it may have done so during the requests', () => {
+    const count = (value, lifetimeMs) => [{ ...insert('cache', { key: 'n', value }), expires: true, lifetimeMs }];
+    expect([900, 1100].map((ms) => placesBetween(count(1, ms), count(2, ms)))).toEqual([[], ['cache.value']]);
+  });
+
+  test('a key that expires may not keep its former value, or lack an item', () => {
+    const item = (value) => ({ ...insert('cache', { key: 'k', value }), expires: true });
+    expect(placesBetween([], [{ ...item(2), before: item(1).after }])).toEqual(['cache.value']);
+    expect(placesBetween([item(1)], [item(1), item(2)])).toEqual(['cache']);
   });
 
   test('an entry of a cache may be missing, but not stale', () => {
@@ -107,35 +111,9 @@ describe('equality up to renaming', () => {
   test('one wrong row is found among 5,000', () => {
     const rows = (offset) => Array.from({ length: 5000 }, (_, i) => insert('t', { id: uuid(offset + i), n: 1 }));
     expect(placesBetween(rows(0), rows(7))).toEqual([]);
-    expect(differencesOf(rows(0).with(9, insert('t', { id: uuid(9), n: 2 })), rows(7), rules)[0].rows).toHaveLength(1);
-  });
-});
-
-describe('learning', () => {
-  const session = (token, state = 'pending', count = 1) => [insert('s', { data: { token, state, count } })];
-
-  test('a generated field does not hide the rest of its JSON', () => {
-    const learned = withLearnedValues(rules, [session('k3J9xQ2mZp'), session('b7Tq0LmW4x')], true);
-    expect(placesBetween(session('Zz81hHq2Lk'), session('k3J9xQ2mZp'), learned)).toEqual([]);
-    expect(placesBetween(session('Zz81hHq2Lk', 'pending', 2), session('k3J9xQ2mZp'), learned)).toEqual(['s.data']);
-  });
-
-  test.each([
-    ['pending', 'PaymentSettled'],
-    [true, false],
-    [null, 'k3J9xQ2mZp'],
-  ])('%s and %s are not generated', (a, b) => {
-    const runs = [session('same', a), session('same', b)];
-    expect(placesBetween(...runs, withLearnedValues(rules, runs, true))).toEqual(['s.data']);
-  });
-
-  test('background work claims only the columns that it updates', () => {
-    const update = {
-      table: 'nodes',
-      before: { id: 1, beats: 1, at: nowMs },
-      after: { id: 1, beats: 2, at: nowMs + 5 },
-    };
-    expect(changedPlacesOf([update, insert('log', { n: 1 })], rules)).toEqual(['log', 'nodes.beats']);
+    expect(
+      differencesOf(runOf(rows(0).with(9, insert('t', { id: uuid(9), n: 2 }))), runOf(rows(7)), rules)[0].rows,
+    ).toHaveLength(1);
   });
 });
 
@@ -143,6 +121,7 @@ describe('the kinds of anomaly', () => {
   const [ok, refused, error] = [{ kind: 'ok' }, { kind: 'refused' }, { kind: 'error' }];
   const outcome = (count, ...replies) => ({
     replies,
+    context,
     changes: Array.from({ length: count }, () => insert('t', { n: 1 })),
   });
   const singleUse = [outcome(1, ok, refused), outcome(1, refused, ok)];
@@ -185,6 +164,15 @@ describe('the kinds of anomaly', () => {
     });
   });
 
+  test('a refused request is blamed for what it has left, and not for what it lacks', () => {
+    const run = (replies, ...tables) => ({ replies, ...runOf(tables.map((table) => insert(table, {}))) });
+    const serial = [run([ok, ok], 'holds', 'holds', 'orders', 'orders'), run([ok, null], 'holds', 'orders')];
+    expect(checkConcurrent(run([ok, refused], 'holds', 'holds', 'orders'), serial, rules)).toMatchObject({
+      differences: [{ table: 'holds' }],
+      closestPlaces: ['orders'],
+    });
+  });
+
   test('withdrawals pass exactly if the balance matches the successes and is not negative', () => {
     const execute = (amounts, turns) => {
       let balance = 10;
@@ -194,7 +182,7 @@ describe('the kinds of anomaly', () => {
         else if (seen[who] < amounts[who]) replies[who] = refused;
         else [balance, replies[who]] = [seen[who] - amounts[who], ok];
       }
-      return { balance, replies, changes: [{ table: 't', before: { balance: 10 }, after: { balance } }] };
+      return { balance, replies, context, changes: [{ table: 't', before: { balance: 10 }, after: { balance } }] };
     };
     const amount = fc.integer({ min: 1, max: 12 });
     fc.assert(

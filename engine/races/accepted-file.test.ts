@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
 import { errorWith } from '../../dev/testing/error-with.ts';
 import { sampleFinding, samplePair } from '../../reports/testing/sample-races.ts';
-import { accepts, addAccepted, readAccepted, staleEntries } from './accepted-file.ts';
+import { accepts, addAccepted, isAcceptedBy, readAccepted, staleEntries } from './accepted-file.ts';
 
 const path = join(temporaryFolder(), 'accepted.yml');
 const entry = { kind: 'state', requests: ['A', 'B'], places: ['log', 'order.total'], alsoWith: [['A', 'C']] };
@@ -40,6 +40,29 @@ test.for([
   expect(readFileSync(path, 'utf8')).toContain(text.includes('\r') ? '# note\r\n' : '# note\n');
 });
 
+test.for([
+  ['a column of its table', { places: ['log.text'] }],
+  ['a further success', { places: [] }],
+  ['an action of its path', { requests: ['POST /api action=pay'] }],
+])('only an entry that is not exact accepts %s', ([, fields]) => {
+  const stored = { ...entry, requests: ['POST /api'] };
+  expect([false, true].map((isExact) => accepts({ ...stored, isExact }, { ...stored, ...fields }))).toEqual([
+    true,
+    false,
+  ]);
+});
+
+test('an entry that may have been written for a counted attempt accepts nothing until it is exact', () => {
+  const state = { kind: 'state', requests: ['A', 'A'], places: ['docs.version'], alsoWith: [] };
+  const crash = { ...state, kind: 'crash', requests: ['A'], places: ['cache hits.value', 'docs.version'] };
+  const files = [[state], [state, crash], [{ ...state, isExact: true }, crash]];
+  expect(files.map((entries) => isAcceptedBy(entries, state, { attemptCounters: ['cache hits'] }))).toEqual([
+    true,
+    false,
+    true,
+  ]);
+});
+
 test('UTF-16 is read', () => {
   writeFileSync(path, '\ufefftargets: { shop: { ignore: [log] } }', 'utf16le');
   expect(readAccepted(path, 'shop').ignore).toEqual(['log']);
@@ -65,5 +88,5 @@ test.for([
   ['is partly tested', { pairs: [samplePair({ ordersLeftOut: 1 })] }, true, 0],
   ['is untested in one scenario', { pairs: [samplePair(), samplePair({ status: 'not-tested' })] }, true, 0],
 ])('stale entries if the pair %s', ([, search, isComplete, count]) => {
-  expect(staleEntries([sampleFinding], { accepted: [], ...search }, isComplete)).toHaveLength(count);
+  expect(staleEntries([sampleFinding], { accepted: [], findings: [], ...search }, isComplete)).toHaveLength(count);
 });

@@ -16,6 +16,13 @@ const cwd = temporaryFolder();
 const store = join(cwd, 'store');
 const findings = [sampleFinding];
 const ofKind = (kind) => ({ findings: [{ ...sampleFinding, kind }] });
+/** One tested pair, and three others. */
+const mostly = (status, requestsRaced = 1) => {
+  const { pairs, counts } = sampleSearch({
+    pairs: [samplePair(), ...Array(3).fill(samplePair({ status, orders: 0 }))],
+  });
+  return { pairs, counts: { ...counts, requestsRaced } };
+};
 const accept = { accept: true, acceptedFile: join(cwd, 'accepted.yml') };
 
 function conclude(fields, { aborted = false, ...options } = {}) {
@@ -37,6 +44,12 @@ test.for([
   ['a reply finding and strict', false, ofKind('reply'), { strict: true }],
   ['no pair', 'unknown', { pairs: [] }],
   ['no tested pair', 'unknown', { pairs: [samplePair({ status: 'left-out', orders: 0 })] }],
+  ['mostly untestable pairs', 'unknown', mostly('not-tested'), { forMs: 1000 }],
+  ['most requests left out by the default limit', 'unknown', mostly('left-out')],
+  ['half of the requests raced', true, mostly('left-out', 2)],
+  ['most requests left out by an explicit limit', true, mostly('left-out'), { forMs: 1000 }],
+  ['a floor that is missed', 'unknown', mostly('left-out'), { forMs: 1000, minTested: 26 }],
+  ['a floor that is met', true, mostly('not-tested'), { minTested: 25 }],
   ['a problem', 'unknown', { problems: ['failed'] }],
   ['an interrupt', 'unknown', {}, { aborted: true }],
   ['a finding before an interrupt', false, { findings }, { aborted: true }],
@@ -52,7 +65,7 @@ test.for([
 
 test('the reason of a valid search says if pairs were left out', async () => {
   const { reason } = await conclude({ pairs: [samplePair(), samplePair({ status: 'left-out', orders: 0 })] });
-  expect(reason).toContain('only 1 of 2 pairs');
+  expect(reason).toContain('only 1 of 2 pairs (50%)');
 });
 
 test('each finding has a file with its test and its order, but no seed', async () => {

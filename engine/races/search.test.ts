@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { isThorough, sized } from '../../dev/testing/cases.ts';
+import { sized } from '../../dev/testing/cases.ts';
 import { defineScenario, defineTarget, races } from '../../index.ts';
 import { canSimulate, folderWith } from '../../targets/real/databases/testing/target.ts';
 
@@ -44,7 +44,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     expect(pairs.map(({ requestNumbers }) => requestNumbers)).not.toContainEqual([1, 2]);
   });
 
-  test.runIf(isThorough)('needs two copies to defeat a lock in memory', async () => {
+  test('needs two copies to defeat a lock in memory', async () => {
     const { findings } = await search((post) => post('/take-with-mutex'), {
       roles: { app: { nodes: 2, quorum: false } },
     });
@@ -58,7 +58,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     expect(findings).toMatchObject([{ kind: 'state', form: 'job', places: ['orders.is_confirmed'] }]);
   });
 
-  test.runIf(isThorough)('allows both jobs to run after both requests', async () => {
+  test('allows both jobs to run after both requests', async () => {
     const { pairs } = await search((post) => post('/reset').then(() => post('/take-and-report')), {
       roles: { app: { nodes: 1 }, worker: { nodes: 1, clients: false } },
     });
@@ -79,7 +79,6 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     const { findings } = await searchWith({ accept: true });
     expect(findings).toMatchObject([{ kind: 'state' }, { kind: 'reply' }]);
     expect(JSON.stringify(findings)).not.toContain('c0ffee');
-    if (!isThorough) return;
     expect(await searchWith({})).toMatchObject({
       valid: true,
       stale: [],
@@ -87,12 +86,12 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     });
   });
 
-  test.runIf(isThorough)('drops a pair whose second request needs a small id from the first', async () => {
+  test('drops a pair whose second request needs a small id from the first', async () => {
     const { pairs } = await search((post) => post('/drafts').then(() => post('/lines/1')));
     expect(pairs.map(({ form, status }) => `${form} ${status}`)).toEqual(['twice passed', 'twice passed']);
   });
 
-  test.runIf(isThorough)('lets the target say which replies are refusals', async () => {
+  test('lets the target say which replies are refusals', async () => {
     const take = (post) => post('/take-or-decline');
     expect((await search(take)).valid).toBe(false);
     expect(await search(take, { isRefusal: ({ json }) => json.isDeclined })).toMatchObject({
@@ -109,22 +108,19 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     });
   });
 
-  test.runIf(isThorough)(
-    'tests equal requests once, pairs none across a reset, and reaches the end of a long test',
-    async () => {
-      const count = sized(4, 1000);
-      const { counts, findings } = await search(async (post, sql) => {
-        for (let i = 0; i < count - 2; i++) await post('/notes');
-        await post('/take-with-mutex');
-        await sql('db', 'TRUNCATE notes');
-        await post('/take');
-      });
-      expect(counts).toMatchObject({ requests: count, distinctRequests: 3, pairs: 3 });
-      expect(findings).toMatchObject([{ requestNumbers: [count, count] }]);
-    },
-  );
+  test('tests equal requests once, pairs none across a reset, and reaches the end of a long test', async () => {
+    const count = sized(4, 1000);
+    const { counts, findings } = await search(async (post, sql) => {
+      for (let i = 0; i < count - 2; i++) await post('/notes');
+      await post('/take-with-mutex');
+      await sql('db', 'TRUNCATE notes');
+      await post('/take');
+    });
+    expect(counts).toMatchObject({ requests: count, distinctRequests: 3, pairs: 3 });
+    expect(findings).toMatchObject([{ requestNumbers: [count, count] }]);
+  });
 
-  test.runIf(isThorough)('applies an audit to the serial runs too', async () => {
+  test('applies an audit to the serial runs too', async () => {
     const audit = join(
       folderWith({ 'audit.sql': '-- always: one note\nSELECT 1 FROM notes HAVING count(*) > 1;' }),
       'audit.sql',
@@ -173,14 +169,11 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     ['logins', 'crash', 'redis attempts:ann'],
   ];
 
-  test.each(examples.filter(([name]) => isThorough || name === 'logins'))(
-    'finds the bug of the example %s',
-    async (target, kind, place) => {
-      expect((await example(target, 'original')).findings[0]).toMatchObject({
-        kind,
-        places: expect.arrayContaining([place]),
-      });
-      if (isThorough) expect((await example(target, 'fixed')).valid).toBe(true);
-    },
-  );
+  test.each(examples)('finds the bug of the example %s', async (target, kind, place) => {
+    expect((await example(target, 'original')).findings[0]).toMatchObject({
+      kind,
+      places: expect.arrayContaining([place]),
+    });
+    expect((await example(target, 'fixed')).valid).toBe(true);
+  });
 });

@@ -33,6 +33,8 @@ export class PairCheck {
   earlier: Pick<RaceFinding, 'kind' | 'order'> | undefined;
   /** Whether a difference was gone at the end of its cold run. */
   hasVanishedDifference = false;
+  /** The reasons why some of its orders could not be run. */
+  readonly misses = new Set<'hold-missed' | 'inside-statement'>();
   readonly #test: RecordedTest;
   readonly #serial: SerialRuns;
   readonly #comparison: Comparison;
@@ -86,7 +88,7 @@ export class PairCheck {
     if (this.hasVanishedDifference && this.earlier !== undefined && this.#test.trials.test.spec.runtime !== 'sim')
       return { code: 'not-confirmed', message: 'a difference appeared in one run, but not in its repetition' };
     if (this.#orders?.length !== 0 || this.#testedOrders > 0) return undefined;
-    const code = this.#missedOrders > 0 || this.label.requests.length === 1 ? 'hold-missed' : 'no-overlap';
+    const [code = this.label.requests.length === 1 ? 'hold-missed' : 'no-overlap'] = this.misses;
     return { code, message: gapKinds[code].reason };
   }
 
@@ -118,7 +120,7 @@ export class PairCheck {
         if (typeof outcome === 'object') await this.#handle(outcome);
         if (outcome !== 'missed' && outcome !== 'serial') this.#testedOrders++;
         // A fix may well have removed the statement of the earlier finding.
-        else if (outcome === 'missed' && order.holds !== this.earlier?.order.holds) this.#missedOrders++;
+        else if (outcome === 'missed' && order.holds !== this.earlier?.order.holds) this.#noteMiss(order);
         orders.splice(orders.indexOf(order), 1);
       }
     });
@@ -129,6 +131,11 @@ export class PairCheck {
       if (isOver()) return;
       for (const suspect of this.#postponed.splice(0)) if (this.#isDistinct(suspect)) await this.#report(suspect);
     });
+  }
+
+  #noteMiss({ holds }: StagedOrder): void {
+    this.#missedOrders++;
+    this.misses.add(holds[0]?.isInside ? 'inside-statement' : 'hold-missed');
   }
 
   #isDistinct({ kind }: Suspect): boolean {

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { exactRules } from '../../checkers/serial/generated-values.ts';
+import { Gaps } from '../../harness/races/gaps.ts';
 import { PairCheck } from './pair-check.ts';
 import { PairChooser } from './pairs.ts';
 
@@ -11,6 +13,10 @@ const testWith = (...requests) => ({
     followsReset: true,
     statements: [],
     values: {},
+    changes: [],
+    reads: [],
+    writes: [],
+    rewrites: [],
     ...fields,
   })),
   background: { sites: ['poll'] },
@@ -36,4 +42,30 @@ test('an order whose hold is not reached counts as missed, and not as tested', a
   const check = new PairCheck(recorded, new PairChooser(false).pairsOf(recorded)[1], serial);
   await check.runStage('first-writes', () => false);
   expect(check.result).toMatchObject({ status: 'not-tested', orders: 0, ordersMissed: 2 });
+});
+
+test.each([
+  [true, { status: 'passed' }],
+  [false, { status: 'not-tested', code: 'no-overlap', orders: 0 }],
+])('a pair is tested only if its requests overlapped: %s', async (hasOverlapped, result) => {
+  const statements = [write('one'), write('two')];
+  const recorded = { ...testWith({ statements, places: [] }), gaps: new Gaps() };
+  const run = {
+    holdsReached: 1,
+    hasOverlapped,
+    statements,
+    changes: [],
+    replies: [{ kind: 'ok' }, { kind: 'ok' }],
+    context: {},
+  };
+  const serial = {
+    prepare() {},
+    rules: exactRules,
+    statementsOf: () => statements,
+    perform: () => run,
+    inOrder: () => run,
+  };
+  const check = new PairCheck(recorded, new PairChooser(false).pairsOf(recorded)[0], serial);
+  await check.runStage('two-holds', () => false);
+  expect(check.result).toMatchObject(result);
 });

@@ -211,11 +211,11 @@ export class RaceSearch {
       )
         gaps.add('no-change', [name]);
     }
-    for (const { result, hasVanishedDifference, hasPostponed } of this.#checks) {
-      const { code, reason, status, ordersLeftOut, ordersMissed } = result;
+    for (const { result, misses, hasVanishedDifference, hasPostponed } of this.#checks) {
+      const { code, reason, status, ordersLeftOut } = result;
       const subjects = [describePair(result)];
       if (code !== undefined) gaps.add(code, subjects, reason);
-      if (ordersMissed !== undefined) gaps.add('hold-missed', subjects);
+      for (const miss of misses) gaps.add(miss, subjects);
       if (status === 'left-out' || ordersLeftOut > 0) gaps.add('time-limit', subjects);
       if (hasPostponed) gaps.add('replies-unconfirmed', subjects);
       if (hasVanishedDifference && status === 'passed') gaps.add('not-confirmed', subjects);

@@ -76,9 +76,13 @@ function rulesOf(
   };
 }
 
-function gapsOf({ streams, uncompared, unreadableLinks, idle }: Recording, requests: readonly TestRequest[]): Gaps {
+function gapsOf(
+  { streams, omitted, uncompared, unreadableLinks, idle }: Recording,
+  requests: readonly TestRequest[],
+): Gaps {
   const gaps = new Gaps()
     .add('stream', streams)
+    .add('omitted-data', omitted)
     .add('unreadable-traffic', unreadableLinks)
     .add('background-work', idle?.nodes ?? []);
   for (const { name, exclusion, statements } of requests) {

@@ -35,6 +35,10 @@ export const gapKinds = {
   },
   'no-overlap': { reason: 'the requests never overlapped', remedy: useScenario },
   'hold-missed': { reason: 'a request did not send the statement at which it was to be held', remedy: useScenario },
+  'inside-statement': {
+    reason: 'ftest could not hold a request inside a statement with several steps',
+    remedy: 'Send the requests concurrently in a scenario, and run ftest explore.',
+  },
   'session-lost': {
     reason: 'the retry gets 401, as it would if sessions did not survive a restart',
     remedy: 'Give the application a fixed secret, and keep its sessions in a database.',
@@ -158,6 +162,7 @@ const warningCodes: readonly GapCode[] = [
   'scenario-skipped',
   'replies-unconfirmed',
   'hold-missed',
+  'inside-statement',
   'hidden-difference',
   'not-confirmed',
   'restart-data',

@@ -12,6 +12,13 @@ test.each([
   [graphql('mutation { r: pay(input: { note: "})" }) { id } }'), 'mutation pay'],
   [graphql('fragment F on T { id } query A { a } mutation B($x: In = { a: 1 }) { b { ...F } }', 'B'), 'mutation B'],
   [graphql('# mutation\n{ me { id } }'), 'query me'],
+  [post('/api?id=3&action=pay'), 'POST /api action=pay'],
+  [post('/admin-ajax.php', 'nonce=abc&action=save_post'), 'POST /admin-ajax.php action=save_post'],
+  [post('/rpc', '[{"jsonrpc":"2.0","method":"cart.add"}]'), 'POST /rpc method=cart.add'],
+  [post('/xmlrpc', '<methodCall><methodName>wp.newPost</methodName>'), 'POST /xmlrpc method=wp.newPost'],
+  [post('/soap', '', [['SOAPAction', '"urn:Pay"']]), 'POST /soap soapaction=urn:Pay'],
+  [post('/hooks', '{"type":"invoice.paid"}'), 'POST /hooks type=invoice.paid'],
+  [post('/payments', '{"method":"card","type":"gift"}'), 'POST /payments'],
   [graphql('red shoes'), 'POST /graphql'],
 ])('the name of request %#', (request, name) => {
   expect(requestNameOf(request)).toBe(name);

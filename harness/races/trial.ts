@@ -163,6 +163,8 @@ export interface Recording extends Pick<DataRules, 'idColumns'> {
   readonly requests: readonly RecordedRequest[];
   /** The number of statements that the test sent to a database itself. */
   readonly directStatements: number;
+  /** The parts of the databases that are not compared. */
+  readonly omitted: readonly string[];
   /** The links whose traffic ftest cannot read. */
   readonly unreadableLinks: readonly string[];
   /** Empty unless the trial watches the idle application. */

@@ -61,6 +61,7 @@ export class Recorder {
       streams: [...test.streams],
       requests: this.#requests,
       idColumns: this.#data.idColumns,
+      omitted: (await this.#data.omitted()).map(({ name, reason }) => `${name} (${reason.replace('-', ' ')})`),
       directStatements: this.#directStatements,
       unreadableLinks: this.#setting.holds.unreadableLinks,
       uncompared: outside?.conclude(this.#requests.flatMap(({ statements }) => statements)) ?? [],

@@ -1,0 +1,12 @@
+CREATE TABLE accounts (id int PRIMARY KEY, balance int, paid_until timestamptz, cards jsonb, tags jsonb);
+INSERT INTO accounts VALUES (1, 100, NULL, '["a", "b", "c"]', '[]'), (2, 100, NULL, '[]', '[]');
+CREATE TABLE prizes (amount int);
+CREATE TABLE invoices (id serial PRIMARY KEY, number varchar(10));
+CREATE SEQUENCE receipt_numbers;
+CREATE TABLE receipts (number text PRIMARY KEY DEFAULT lpad(nextval('receipt_numbers')::text, 6, '0'));
+CREATE TABLE menus (name text);
+CREATE TABLE links (name text);
+CREATE TABLE events (id uuid PRIMARY KEY);
+CREATE TABLE sessions (id text PRIMARY KEY, data text);
+CREATE TABLE vouchers (code text PRIMARY KEY, is_used boolean NOT NULL DEFAULT false);
+INSERT INTO vouchers VALUES ('a'), ('b');
