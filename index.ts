@@ -63,9 +63,12 @@ export type { RunOutcome } from './harness/run/run.ts';
 export type { HeldRequest, Hold, HoldOptions, RequestMatch } from './harness/scenarios/hold.ts';
 export type { Scenario, ScenarioContext } from './harness/scenarios/scenario.ts';
 export { defineScenario } from './harness/scenarios/workload.ts';
+export type { SecretNames } from './harness/secrets/credential-names.ts';
 export type { Fault, FaultName } from './harness/spec/fault.ts';
 export { SpecError, type TestSpec } from './harness/spec/spec.ts';
 export type { Nemesis, Workload } from './harness/spec/test-parts.ts';
+export type { StatementError, StatementResult } from './harness/statements/decoded-request.ts';
+export type { Verb } from './harness/statements/footprint.ts';
 export type {
   ClientSetting,
   ContainerPlan,

@@ -5,6 +5,7 @@ import { resolve } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { locationOf, reasonOf } from '../../harness/diagnostics/error-location.ts';
 import { debugging } from '../../harness/run/step-limit.ts';
+import { setSecretNames } from '../../harness/secrets/credential-names.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
@@ -17,7 +18,7 @@ import { sharedTransform } from './shared-translations.ts';
 /** The default file names, in order of preference. */
 export const defaultConfigNames = ['ftest.config.ts', 'ftest.config.mts', 'ftest.config.js', 'ftest.config.mjs'];
 
-export interface LoadedConfig extends Required<Config> {
+export interface LoadedConfig extends ReturnType<typeof defineConfig> {
   /** The path as the user gave it, or the default name that was found. */
   readonly path: string;
 }
@@ -58,7 +59,10 @@ async function load(path: string): Promise<LoadedConfig> {
     );
   }
   try {
-    return { path, ...defineConfig(defaultExport as Config) };
+    const config = defineConfig(defaultExport as Config);
+    // Every thread that runs the target loads its config.
+    setSecretNames(config.secrets ?? {});
+    return { path, ...config };
   } catch (error) {
     throw BadInput.invalidDefinition(`cannot load ${path}: ${reasonOf(error)}`, error);
   }

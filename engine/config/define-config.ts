@@ -3,6 +3,7 @@
 import type { Model } from '../../checkers/models/model.ts';
 import { asJson, isRecord, namePattern } from '../../harness/diagnostics/definition-checks.ts';
 import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import type { SecretNames } from '../../harness/secrets/credential-names.ts';
 import { targetWithBothNames } from '../../harness/spec/former-names.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import type { Nemesis, Workload } from '../../harness/spec/test-parts.ts';
@@ -28,22 +29,25 @@ export interface Config {
   readonly nemeses?: readonly Nemesis[];
   /** Results of `defineModel`, for `ftest check --workload`. */
   readonly models?: readonly Model[];
+  /** Further names whose values are masked in output, and names whose values are shown. */
+  readonly secrets?: SecretNames;
 }
 
 const invalid = (message: string): SpecError => SpecError.invalidDefinition(message);
 
 const parts = ['targets', 'workloads', 'nemeses', 'models'] as const;
+const fields = [...parts, 'secrets'];
 
 /**
  * Validates a project's configuration. Use it in ftest.config.ts as `export default defineConfig({ targets: [ … ] })`.
  * Throws a SpecError if a part is invalid.
  */
-export function defineConfig(config: Config): Required<Config> {
+export function defineConfig(config: Config): Required<Omit<Config, 'secrets'>> & Config {
   const input: unknown = config;
   if (!isRecord(input)) throw invalid(`the config must be an object with targets, got ${describeValue(input)}`);
-  const unknownField = Object.keys(input).find((key) => !parts.some((part) => part === key));
-  if (unknownField !== undefined) throw invalid(unknownName('config field', unknownField, parts));
-  if (parts.every((part) => input[part] === undefined)) {
+  const unknownField = Object.keys(input).find((key) => !fields.includes(key));
+  if (unknownField !== undefined) throw invalid(unknownName('config field', unknownField, fields));
+  if (fields.every((field) => input[field] === undefined)) {
     throw invalid(`the config is empty: expected ${orList(parts)}`);
   }
   for (const part of parts) {
@@ -62,7 +66,24 @@ export function defineConfig(config: Config): Required<Config> {
   ]);
   const targets = (config.targets ?? []).map((target, index) => checkTarget(target, index, workloads));
   checkNames(targets.map(({ name }) => name));
-  return { targets, workloads, nemeses, models };
+  return {
+    targets,
+    workloads,
+    nemeses,
+    models,
+    ...(config.secrets !== undefined && { secrets: checkSecrets(config.secrets) }),
+  };
+}
+
+function checkSecrets(secrets: unknown): SecretNames {
+  const lists = ['mask', 'show'];
+  if (!isRecord(secrets)) throw invalid(`secrets must be an object with mask or show, got ${describeValue(secrets)}`);
+  for (const [list, names = []] of Object.entries(secrets)) {
+    if (!lists.includes(list)) throw invalid(unknownName('field of secrets', list, lists));
+    if (!Array.isArray(names) || !names.every((name) => typeof name === 'string' && name !== ''))
+      throw invalid(`secrets.${list} must be an array of names, such as ['pin', '*_code'], got ${asJson(names)}`);
+  }
+  return secrets;
 }
 
 const plurals = { workload: 'workloads', nemesis: 'nemeses', model: 'models' } as const;

@@ -3,10 +3,12 @@
 import { CauseSearch } from '../../explore/causes/cause-search.ts';
 import { isSameViolation, violationOf } from '../../explore/search/violation.ts';
 import { type ChangedRun, type Intervention, inconclusive } from '../../harness/causes/intervention.ts';
+import { shownStep } from '../../harness/causes/step-details.ts';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import { sumOf } from '../../harness/run/boot-plan.ts';
 import { unrecorded } from '../../harness/run/memory-journal.ts';
 import { readAudit } from '../../harness/scenarios/audit-file.ts';
+import { registerCredentialsOf } from '../../harness/secrets/credential-finder.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { nodeIdsOf } from '../../harness/spec/spec.ts';
 import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
@@ -40,7 +42,8 @@ export async function withCause(
   const { spec, results, history } = outcome;
   const nodeIds = nodeIdsOf(spec);
   if (recorded.some(({ decoded }) => decoded && 'sql' in decoded)) await loadSqlParser();
-  const { faults, ...applicationTrace } = applicationTraceOf(recorded, history, nodeIds);
+  const { faults, requests, steps } = applicationTraceOf(recorded, history, nodeIds);
+  const applicationTrace = { requests, steps: steps.map(shownStep) };
   const violation = violationOf(results);
   if (violation === undefined || results.checkers.determinism !== undefined) return { ...outcome, applicationTrace };
 
@@ -49,6 +52,7 @@ export async function withCause(
     let steps: readonly ProgramStep[] = [];
     const programSteps = (all: readonly ProgramStep[]): void => {
       steps = all;
+      registerCredentialsOf(all);
     };
     const journal = { ...unrecorded, programSteps, announce() {} };
     // The finding stands even if the application cannot cope with an experiment.
@@ -62,7 +66,6 @@ export async function withCause(
   };
   const rule = readAudit(spec)?.rules.find(({ name }) => name === violation.kind);
   const check = `${violation.reason} ${rule?.query ?? ''}`;
-  const { steps } = applicationTrace;
   const cause = await new CauseSearch({ steps, faults, check, runsMax: runsMaxFor(outcome), repeat }).find();
   return { ...outcome, applicationTrace, results: { ...results, ...(cause && { cause }) } };
 }

@@ -3,6 +3,7 @@
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import type { Journal } from '../../harness/run/interfaces.ts';
 import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
+import { registerCredentialsOf } from '../../harness/secrets/credential-finder.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { isSql } from '../../harness/sql/short-sql.ts';
@@ -75,6 +76,7 @@ export class FindingExplainer implements Explainer {
     const { results, history } = outcome;
     if (evidenceExtent(results, history) === undefined) return outcome;
     if (this.#programSteps?.some(({ text }) => isSql(text))) await loadSqlParser();
+    registerCredentialsOf(this.#programSteps ?? []);
     const run = this.traced(results, history);
     const isSymptom = followsInvariant && results.brokenInvariants.length > 0;
     const defaultTrace = traceOfRun(run, eventsInTerminal);

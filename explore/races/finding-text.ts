@@ -2,7 +2,11 @@
 
 import { type Reply, type Row, replyTable, type TableDifference } from '../../checkers/serial/outcome.ts';
 import { sentencesOfCause } from '../../harness/causes/cause-draft.ts';
+import { shownStep } from '../../harness/causes/step-details.ts';
 import type { RaceFinding } from '../../harness/races/results.ts';
+import { CredentialFinder } from '../../harness/secrets/credential-finder.ts';
+import { secrecyOf } from '../../harness/secrets/credential-names.ts';
+import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import { couldBeSecret, maskCredentials, secretMask, withCredentialsMasked } from '../../harness/secrets/secrets.ts';
 import { truncate } from '../../history/display.ts';
 import type { Suspect } from './comparison.ts';
@@ -79,14 +83,26 @@ function errorsOf({ replies, steps, loggedError }: Run): readonly string[] {
         ? [loggedError]
         : body
       : [`${failed.to} answered a statement with ${failed.response}`];
-  return texts.map((text) => truncate(text, errorLengthMax));
+  return texts.map((text) => truncate(maskCredentials(text), errorLengthMax));
+}
+
+/** A row may hold a credential that no request or statement has, because the database has generated it. */
+function registerCredentialsIn(differences: readonly TableDifference[]): void {
+  const finder = new CredentialFinder();
+  for (const { table, rows } of differences.filter((each) => each.table !== replyTable))
+    for (const row of rows.flatMap(({ before, actual, serial }) => [before, actual, serial]))
+      finder.addRow(table, row ?? {});
+  registerCredentials(finder.values);
 }
 
 /** The table of sessions or tokens often keeps its secret in a column with a plain name. */
 function maskedTable(difference: TableDifference): TableDifference {
   const hasSecrets = /token|session|verification|api_?key/i.test(difference.table);
   const isSecret = (column: string, value: unknown): boolean =>
-    hasSecrets && /^(?:key|sid|value|identifier)$/.test(column) && couldBeSecret(String(value));
+    hasSecrets &&
+    /^(?:key|sid|value|identifier)$/.test(column) &&
+    secrecyOf(column) !== 'shown' &&
+    couldBeSecret(String(value));
   const mask = (row: Row | null): Row | null =>
     row &&
     Object.fromEntries(
@@ -105,6 +121,7 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
   const { kind, run, nearest, rules, cause } = suspect;
   const { first, holds, copies } = suspect.order;
   const contrast = contrastOf(label, suspect);
+  registerCredentialsIn(suspect.differences);
   const masked = suspect.differences.map(maskedTable);
   const [replies, serialReplies] = [describeReplies(run.replies), describeReplies(nearest.replies)];
   const isComplete = contrast === contrasts[label.form];
@@ -131,6 +148,6 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
     differences: masked.map((each) => ({ ...each, rows: each.rows.slice(0, rowsMax) })),
     replies: withCredentialsMasked(run.replies) as RaceFinding['replies'],
     serialReplies: withCredentialsMasked(nearest.replies) as RaceFinding['replies'],
-    steps: run.steps,
+    steps: run.steps.map(shownStep),
   };
 }

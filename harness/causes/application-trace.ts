@@ -1,6 +1,6 @@
-/** The steps of an application's failing run, and their cause. Credentials are masked in all text, but nothing is escaped. */
+/** The steps of an application's failing run, and their cause. In results, credentials are masked, but nothing is escaped. */
 
-import type { StatementResult } from '../statements/decoded-request.ts';
+import type { DecodedRequest, StatementResult } from '../statements/decoded-request.ts';
 import type { Verb } from '../statements/footprint.ts';
 /** A line of a program that was running or waiting when a step was issued. */
 export interface CallingFrame {
@@ -47,6 +47,8 @@ export interface ApplicationStep {
   readonly transaction?: number;
   /** The statement with its parameters, the request, or the reply. For a hold or a release, the statement that waits. */
   readonly text: string;
+  /** The exact statement. Only the search for a cause sees it, because `shownStep` removes it. @internal */
+  readonly decoded?: DecodedRequest;
   /** A statement's text without its values. */
   readonly site?: string;
   /** The kind of a statement. Runs that were stored by version 0.4 or earlier lack it. */

@@ -2,6 +2,7 @@
 
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { displayList, truncate } from '../../history/display.ts';
+import { maskCredentials, maskOutput } from '../secrets/secrets.ts';
 import { shortRequest } from '../sql/short-sql.ts';
 import { type ApplicationStep, type Cause, type CauseStep, letterOf } from './application-trace.ts';
 import { notableFrames } from './calling-frames.ts';
@@ -70,7 +71,7 @@ export class CauseDraft {
     const transactions = new Map<number, number>();
     return {
       ...sentences,
-      summary: [sentences.summary, ...this.#describeRequests()].join(' '),
+      summary: [maskOutput(sentences.summary), ...this.#describeRequests()].join(' '),
       steps: this.#steps.map((step) => this.#describe(step, transactions)),
       conflicts: conflicts.map(([from, to]) => ({ from: steps.indexOf(from), to: steps.indexOf(to) })),
       foldedStatements: all.filter((step) => !this.#steps.includes(step)).length,
@@ -80,7 +81,7 @@ export class CauseDraft {
 
   /** Says what the numbered requests are, unless the run has only one kind. */
   #describeRequests(): readonly string[] {
-    const titleOf = ({ text }: Step): string => truncate(text.split(' ', 2).join(' '), titleLength);
+    const titleOf = ({ text }: Step): string => truncate(maskCredentials(text.split(' ', 2).join(' ')), titleLength);
     const all = this.#run.steps.filter(({ kind }) => kind === 'request');
     if (new Set(all.map(titleOf)).size < 2) return [];
     const shown = all.filter(

@@ -1,10 +1,10 @@
 /** Explains a failure that depends on a fault. */
 
 import { capitalize } from '../../history/display.ts';
-import { incompleteValue } from '../sql/sql-effect.ts';
 import type { ApplicationStep, Cause } from './application-trace.ts';
 import { CauseDraft } from './cause-draft.ts';
 import {
+  areIdentical,
   areRelated,
   hasFailed,
   haveSameSender,
@@ -55,7 +55,7 @@ export function causeOfInterruption(interruption: Interruption, names?: readonly
       (each) =>
         each !== missing && startOf(each) > crash.atMs && (each.request !== undefined || done.request === undefined),
     );
-  const repeated = later.find(({ text }) => text === first.text) ?? later.find(({ site }) => site === first.site);
+  const repeated = later.find((each) => areIdentical(each, first)) ?? later.find(({ site }) => site === first.site);
   const found = later.find((each) => each.reads?.[0] === first.writes?.[0]);
   const draft = new CauseDraft(failing, [first, done, crash, second, missing, repeated ?? found], {
     names,
@@ -64,7 +64,7 @@ export function causeOfInterruption(interruption: Interruption, names?: readonly
   const [before, after] = [draft.refer(first, done), draft.refer(second, missing)];
   // If a retry makes both writes, nothing is left half done.
   const isRepeatOf = (write: Step, step: Step): boolean =>
-    (isRetried ? step.site === write.site : step.text === write.text) && failing.commitOf(step) !== undefined;
+    (isRetried ? step.site === write.site : areIdentical(step, write)) && failing.commitOf(step) !== undefined;
   const isRedone = [first, second].every((write) => later.some((step) => isRepeatOf(write, step)));
   const isProved = passesIfEarlier && passesIfLater && isOneRequest && !isRedone;
   const transaction = (first.transaction ?? second.transaction) === undefined ? 'transaction' : 'shared transaction';
@@ -86,6 +86,9 @@ export function causeOfInterruption(interruption: Interruption, names?: readonly
 
 const followersMax = 3;
 
+/** A value that is shortened or masked may stand for several. */
+const incompleteValue = /…|\*\*\*|\(\d+ bytes\)|\(binary\)/;
+
 /**
  * Shows what an application did about a statement that a fault has hit.
  *
@@ -100,7 +103,7 @@ export function causeOfFault(
 ): Cause {
   const write = mainWriteOf(hit, failing, tables);
   const later = failing.after(hit);
-  const repeated = later.find(({ text }) => text === write.text) ?? later.find(({ site }) => site === write.site);
+  const repeated = later.find((each) => areIdentical(each, write)) ?? later.find(({ site }) => site === write.site);
   const earlier = failing.before(write).findLast((each) => haveSameSender(each, hit) && isWrite(each));
   const followers = later.filter(
     (each) => areRelated(each, hit) && (isWrite(each) || (hasFailed(each) && tablesOf(each).length > 0)),

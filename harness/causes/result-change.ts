@@ -4,6 +4,7 @@ import { displayList, plural, truncate } from '../../history/display.ts';
 import { shortened } from '../recording/program-steps.ts';
 import type { ApplicationStep } from './application-trace.ts';
 import { hasFailed, isCommit, ranked } from './statements.ts';
+import { shownCell } from './step-details.ts';
 
 const shown = { columnsMax: 2, valueLengthMax: 24, responseLengthMax: 48, errorLengthMax: 110 };
 
@@ -28,7 +29,9 @@ export const isAliasOf = (alias: string, column: string): boolean =>
 function cellsOf({ rows }: ApplicationStep, { columns, row }: Omit<ResultChange, 'text'>): readonly string[] {
   return columns.slice(0, shown.columnsMax).flatMap((column) => {
     const value = rows?.values[row]?.[rows.columns.indexOf(column)];
-    return value === undefined ? [] : `${shortName(column)}=${truncate(value || "''", shown.valueLengthMax)}`;
+    return value === undefined
+      ? []
+      : `${shortName(column)}=${truncate(shownCell(column, value) || "''", shown.valueLengthMax)}`;
   });
 }
 

@@ -2,8 +2,8 @@
 
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { conflicts, overlaps } from '../races/access.ts';
-import { isSql } from '../sql/short-sql.ts';
 import { type SqlEffect, sqlEffectOf } from '../sql/sql-effect.ts';
+import type { DecodedRequest, RedisRequest } from '../statements/decoded-request.ts';
 import type { ApplicationStep } from './application-trace.ts';
 
 type Step = ApplicationStep;
@@ -44,21 +44,32 @@ export const areRelated = (a: Step, b: Step): boolean =>
 const effects = new WeakMap<Step, { readonly effect: SqlEffect | undefined }>();
 
 /** A plain GET or SET of Redis is like a statement about the column `value` of one row. */
-function redisEffectOf(text: string): SqlEffect | undefined {
-  const [, key, value] = /^get (\S+)$/i.exec(text) ?? /^set (\S+) (.*)/is.exec(text) ?? [];
-  if (key === undefined || /…|\*\*\*/.test(key) || / nx\b/i.test(value ?? '')) return undefined;
-  const assigned = new Map(value === undefined ? [] : [['value', value]]);
+function redisEffectOf({ command, parameters: [key, value, ...options] }: RedisRequest): SqlEffect | undefined {
+  const isConditional = options.some((option) => String(option).toLowerCase() === 'nx');
+  if (!/^[gs]et$/i.test(command) || typeof key !== 'string' || isConditional) return undefined;
   return {
     verb: value === undefined ? 'select' : 'update',
     isKeyComplete: true,
     key: new Map([['key', key]]),
-    assigned,
+    assigned: new Map(
+      value === undefined ? [] : [['value', typeof value === 'string' ? value : JSON.stringify(value)]],
+    ),
   };
 }
 
+function effectOfRequest(request: DecodedRequest | undefined): SqlEffect | undefined {
+  if (request === undefined || request.protocol === 'http') return undefined;
+  return request.protocol === 'redis' ? redisEffectOf(request) : sqlEffectOf(request);
+}
+
 export const effectOf = (step: Step): SqlEffect | undefined =>
-  getOrInsert(effects, step, () => ({ effect: isSql(step.text) ? sqlEffectOf(step.text) : redisEffectOf(step.text) }))
-    .effect;
+  getOrInsert(effects, step, () => ({ effect: effectOfRequest(step.decoded) })).effect;
+
+const parametersOf = ({ decoded }: Step): string =>
+  JSON.stringify(decoded && 'parameters' in decoded && decoded.parameters);
+
+/** Also compares the parameters that the text masks or shortens. */
+export const areIdentical = (a: Step, b: Step): boolean => a.text === b.text && parametersOf(a) === parametersOf(b);
 
 /** Compares the conditions of two statements about one table. */
 export function compareRows(a: Step, b: Step): 'same' | 'different' | 'unknown' {

@@ -1,9 +1,10 @@
-/** Copies what the simulator has recorded about a step into its masked form. */
+/** Copies what the simulator has recorded about a step into an application's step, and masks that for output. */
 
 import { nsPerMs } from '../../history/time-units.ts';
 import type { Access } from '../races/access.ts';
 import { noteOf, type ProgramStep } from '../recording/program-steps.ts';
-import { maskCredentials } from '../secrets/secrets.ts';
+import { isCredentialName } from '../secrets/credential-names.ts';
+import { maskCredentials, secretMask, withOutputMasked } from '../secrets/secrets.ts';
 import type { ApplicationStep } from './application-trace.ts';
 import { sourceOf } from './calling-frames.ts';
 
@@ -25,11 +26,26 @@ export function outcomeOf(step: ProgramStep): Outcome {
   const { response, result, isLost, rows, lockWaitNs } = step;
   const note = noteOf(step);
   return {
-    ...(response && { response: maskCredentials(response.text), respondedMs: response.sentNs / nsPerMs }),
-    ...(rows && { rows: { ...rows, values: rows.values.map((row) => row.map(maskCredentials)) } }),
+    ...(response && { response: response.text, respondedMs: response.sentNs / nsPerMs }),
+    ...(rows && { rows }),
     ...(lockWaitNs !== undefined && { waitedForLock: true }),
     ...(result && { result }),
     ...(isLost && { isLost }),
     ...(note && { note }),
+  };
+}
+
+export const shownCell = (column: string, value: string): string =>
+  value !== 'NULL' && isCredentialName(column) ? secretMask : maskCredentials(value);
+
+/** Returns the step as it may be printed or stored. */
+export function shownStep({ decoded: _, text, response, rows, ...rest }: ApplicationStep): ApplicationStep {
+  const shownRow = (row: readonly string[]): readonly string[] =>
+    row.map((value, i) => shownCell(rows!.columns[i] ?? '', value));
+  return {
+    ...withOutputMasked(rest),
+    text: maskCredentials(text),
+    ...(response !== undefined && { response: maskCredentials(response) }),
+    ...(rows && { rows: { ...rows, values: rows.values.map(shownRow) } }),
   };
 }

@@ -24,7 +24,7 @@ export interface ProgramStep {
   readonly lockWaitNs?: number;
   /** The user's own text, which is not escaped. */
   readonly text: string;
-  /** A request's text with its binary, compressed, or chunked data decoded. Stored schedules depend on `text`. */
+  /** An HTTP request's text with its compressed or chunked body decoded. Stored schedules depend on `text`. */
   readonly decodedText?: string | undefined;
   /** The exact content of a request. It must not be shown or stored. */
   readonly decoded?: DecodedRequest | undefined;
@@ -44,7 +44,7 @@ export interface ProgramStep {
   readonly isGuessed?: boolean | undefined;
   /** The result of a file operation, or the response to a request. Absent if the server never answered. */
   readonly response?: { readonly text: string; readonly sentNs: number };
-  /** The rows of that response. */
+  /** The rows of that response, in which credentials are not masked. */
   readonly rows?: ResultRows | undefined;
   /** The protocol of a request. */
   readonly protocol?: 'postgres' | 'mysql' | 'redis' | 'http' | 'mqtt';

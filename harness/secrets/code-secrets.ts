@@ -1,6 +1,7 @@
 /** Masks the credentials in source code and in printed objects, which assign values in more ways than payloads do. */
 
-import { isCredentialName, maskCredentials, secretMask } from './secrets.ts';
+import { isCredentialName } from './credential-names.ts';
+import { maskCredentials, secretMask } from './secrets.ts';
 
 /** A name, perhaps quoted or with a type, and an operator that gives it a value or a default. */
 const assignment = /(?<![\w-])([\w-]+)(['"]?\]?(?::? \w+)? *(?::=|=>|={1,3}|:|\?\?|\|\|) *|['"], *)/;

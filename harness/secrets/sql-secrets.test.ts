@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { PostgresLogMask, registerTable, statementText } from './sql-secrets.ts';
+import { registerTable } from './inserted-values.ts';
+import { PostgresLogMask, statementText } from './sql-secrets.ts';
 
 registerTable('members', ['email', 'password']);
 statementText('CREATE TABLE IF NOT EXISTS app."Keys" (a numeric(4, 2), UNIQUE (a), apiToken text, note text)');
@@ -15,6 +16,13 @@ test.each([
   ["INSERT INTO shifted VALUES ('b', 'hidden') RETURNING 'visible'", []],
   ["INSERT INTO members VALUES ROW('visible', 'hid'), ROW('b', 'hid')", []],
   [`SELECT 1 FROM t WHERE "token" IN ('hid''hid', $1, 'hid') AND name IN ($2)`, ['hid', 'visible']],
+  ["UPDATE t SET password = CASE WHEN name = 'visible' THEN 'hid' ELSE $1 END", ['hid']],
+  ['UPDATE t SET (name, password) = ($1, $2)', ['visible', 'hid']],
+  ["SELECT 1 FROM t WHERE (token, name) IN (('hid', 'visible'), ('hid', 'b'))", []],
+  ['SELECT 1 FROM api_token WHERE $1 = t.token AND api_token.name = $2', ['hid', 'visible']],
+  ["SELECT 1 FROM t WHERE token LIKE 'hid' || '%' OR lower(api_key) = ANY($1) OR a = 'visible'", ['{hid}']],
+  ["SELECT 1 FROM t WHERE a = 'visible' AND data->>'secret' IS NOT DISTINCT FROM 'hid'", []],
+  ["UPDATE t SET token_balance = $1, otp_seed = coalesce($2, 'hid'), \"cardNumber\" = 'hid", ['visible', 'hid']],
 ])('masks %s', (sql, parameters) => {
   expect(statementText(sql, parameters)).toContain('visible');
   expect(statementText(sql, parameters)).not.toContain('hid');

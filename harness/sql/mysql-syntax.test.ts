@@ -96,7 +96,12 @@ test.each([
 ])('shortens MySQL by its structure', (sql, expected) => expect(shortRequest(sql, 90)).toBe(expected));
 
 test('reads the effects of MySQL', () => {
-  expect(sqlEffectOf("UPDATE IGNORE `t` SET `t`.`a` = $1, b = 'limit 1' WHERE `t`.`id` = 2 LIMIT 1 [5]")).toEqual({
+  expect(
+    sqlEffectOf({
+      parameters: ['5'],
+      sql: "UPDATE IGNORE `t` SET `t`.`a` = $1, b = 'limit 1' WHERE `t`.`id` = 2 LIMIT 1",
+    }),
+  ).toEqual({
     verb: 'update',
     isKeyComplete: true,
     key: new Map([['id', '2']]),
@@ -107,7 +112,7 @@ test('reads the effects of MySQL', () => {
     'INSERT IGNORE INTO t VALUES (1)',
     'INSERT INTO `t` VALUES (1) ON DUPLICATE KEY UPDATE a = 2',
   ];
-  for (const sql of inserts) expect(sqlEffectOf(sql).verb).toBe('upsert');
+  for (const sql of inserts) expect(sqlEffectOf({ sql, parameters: [] }).verb).toBe('upsert');
 });
 
 test('splits a file as the client does, and keeps the body of a routine together', () => {

@@ -1,8 +1,8 @@
 /** Reads from a statement's syntax tree which rows it addresses, and what it assigns. It needs `loadSqlParser`. */
 
 import type { Node } from 'libpg-query';
-import { boundStatementOf } from './sql-parameters.ts';
-import { syntaxTreeOf } from './sql-parser.ts';
+import type { ExactValue, SqlRequest } from '../statements/decoded-request.ts';
+import { exactTreeOf } from './sql-parser.ts';
 
 export interface SqlEffect {
   readonly verb: 'select' | 'insert' | 'upsert' | 'update' | 'delete';
@@ -16,8 +16,11 @@ export interface SqlEffect {
 
 const parsedLengthMax = 100_000;
 
-/** Recording shortens long values and masks secrets, so such a value may stand for several. */
-export const incompleteValue = /…|\*\*\*|\(\d+ bytes\)/;
+/** Stands for a value that is binary or too long, and so may be one of several. MySQL's standard notation writes the same. */
+const unknownValue = '(binary)';
+
+const textOf = (value: ExactValue): string =>
+  typeof value === 'string' ? value : value === null ? 'NULL' : unknownValue;
 
 const mysqlUpsert = /^(?:\s|\/\*.*?\*\/)*(?:replace|insert\s+ignore)\b/is;
 
@@ -25,7 +28,7 @@ function constantOf(node: Node | undefined, literals: readonly string[]): string
   if (node === undefined) return undefined;
   if ('TypeCast' in node) return constantOf(node.TypeCast.arg, literals);
   if ('List' in node) return node.List.items?.length === 1 ? constantOf(node.List.items[0], literals) : undefined;
-  if ('ParamRef' in node) return literals[(node.ParamRef.number ?? 0) - 1]?.replace(/^'|'$/g, '') ?? '…';
+  if ('ParamRef' in node) return literals[(node.ParamRef.number ?? 0) - 1] ?? unknownValue;
   if (!('A_Const' in node)) return undefined;
   // The tree leaves out zero, false, and the empty string.
   const { ival, fval, boolval, sval } = node.A_Const;
@@ -50,25 +53,17 @@ function equalityOf(node: Node, literals: readonly string[]): (readonly [string,
   const isEquality = (kind === 'AEXPR_OP' || kind === 'AEXPR_IN') && nameOf(name?.[0]) === '=';
   const column = lexpr && 'ColumnRef' in lexpr ? nameOf(lexpr.ColumnRef.fields?.at(-1)) : undefined;
   const value = constantOf(rexpr, literals);
-  return isEquality && column !== undefined && value !== undefined && !incompleteValue.test(value)
-    ? [[column, value]]
-    : [];
+  return isEquality && column !== undefined && value !== undefined && value !== unknownValue ? [[column, value]] : [];
 }
 
-/** Takes a statement with its parameters. Returns undefined for any other kind, and for several statements. */
-export function sqlEffectOf(recorded: string): SqlEffect | undefined {
-  if (recorded.length > parsedLengthMax) return undefined;
-  const { sql, literals } = boundStatementOf(recorded);
-  const [{ stmt } = {}, ...others] = syntaxTreeOf(sql)?.stmts ?? [];
+/** Returns undefined for any other kind of statement, and for several statements. */
+export function sqlEffectOf({ sql, parameters }: Pick<SqlRequest, 'sql' | 'parameters'>): SqlEffect | undefined {
+  if (sql.length > parsedLengthMax) return undefined;
+  const literals = parameters.map(textOf);
+  const [{ stmt } = {}, ...others] = exactTreeOf(sql)?.stmts ?? [];
   if (stmt === undefined || others.length > 0) return undefined;
-  // The tree has an x for each character outside ASCII, so it cannot distinguish such strings.
-  const isExact = !/[\u0080-\uffff]/.test(sql);
   const keyOf = (condition: Node | undefined): SqlEffect['key'] =>
-    new Map(
-      conjunctsOf(condition)
-        .flatMap((each) => equalityOf(each, literals))
-        .filter(([, value]) => isExact || !value.includes('x')),
-    );
+    new Map(conjunctsOf(condition).flatMap((each) => equalityOf(each, literals)));
   const effect = (verb: SqlEffect['verb'], condition?: Node, targets: readonly Node[] = []): SqlEffect => ({
     verb,
     key: keyOf(condition),

@@ -29,6 +29,8 @@ export interface RedisRequest {
   readonly protocol: 'redis';
   /** In the client's spelling. */
   readonly command: string;
+  /** The start of the digest of the script that EVAL sends. */
+  readonly script?: string | undefined;
   readonly parameters: readonly ExactValue[];
 }
 

@@ -6,7 +6,6 @@ import { accessOf, callerOf, outcomeOf } from '../../harness/causes/step-details
 import { type Access, AccessReader } from '../../harness/races/access.ts';
 import { type ProgramStep, shortened } from '../../harness/recording/program-steps.ts';
 import { scenarioService } from '../../harness/scenarios/scenario.ts';
-import { maskCredentials } from '../../harness/secrets/secrets.ts';
 import { isFaultOp } from '../../harness/spec/fault.ts';
 import { isDatabaseProtocol } from '../../harness/systems/databases.ts';
 import { displayValue } from '../../history/display.ts';
@@ -57,7 +56,8 @@ function stepsOf(step: ProgramStep, request: number | undefined, access: Access 
   const common = {
     atMs: sentMs,
     node: from,
-    text: maskCredentials(step.text),
+    text: step.text,
+    ...(step.decoded && { decoded: step.decoded }),
     ...(request !== undefined && { request }),
   };
   if (from === testSender && kind === 'request') {
@@ -123,6 +123,7 @@ function faultsIn(history: Lines, nodeIds: readonly string[]): readonly { step: 
   });
 }
 
+/** The steps need `shownStep` before any output. */
 export function applicationTraceOf(
   recorded: readonly ProgramStep[],
   history: Lines,

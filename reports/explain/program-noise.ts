@@ -2,6 +2,7 @@
 
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import { isSql } from '../../harness/sql/short-sql.ts';
+import { shownTextOf } from '../../harness/statements/shown-text.ts';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: colour codes start with an escape character
 const colourCode = /\x1b\[[\d;:]*[mK]/g;
@@ -18,8 +19,8 @@ const fileRead = /^(?:read|readlink|scandir|open|access|[lf]?stat) (.*)/;
 const programFile = /\/node_modules\/|\/(?:package|tsconfig)\.json$|\.(?:[cm]?[jt]sx?|js\.map)$/;
 
 export function readableStep(step: ProgramStep): ProgramStep {
-  const { kind, text, decodedText = text } = step;
-  return { ...step, text: kind === 'log' ? text.replace(colourCode, '') : decodedText };
+  const { kind, text } = step;
+  return { ...step, text: kind === 'log' ? text.replace(colourCode, '') : shownTextOf(step) };
 }
 
 function statementKeyOf({ from, text }: ProgramStep): string | undefined {

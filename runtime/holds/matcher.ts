@@ -2,7 +2,9 @@
 import { shortened } from '../../harness/recording/program-steps.ts';
 import { type RequestMatch, scenarioSender } from '../../harness/scenarios/hold.ts';
 import { nodesOfEnd, writeMatch } from '../../harness/schedule/hold-syntax.ts';
+import { secretMask } from '../../harness/secrets/secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { shownTextOf } from '../../harness/statements/shown-text.ts';
 import { plural } from '../../history/display.ts';
 import type { GatedRequest } from './gates.ts';
 
@@ -25,8 +27,8 @@ function indexOf(pattern: string, subject: string): number {
   return at < 0 && pattern.includes(' ? ') ? subject.replace(/\$ \d+/g, '?').indexOf(pattern) : at;
 }
 
-export const describeRequest = ({ from, to, text }: GatedRequest): string =>
-  `${from} → ${to}: ${shortened(text, shownLengthMax)}`;
+export const describeRequest = (request: GatedRequest): string =>
+  `${request.from} → ${request.to}: ${shortened(shownTextOf(request), shownLengthMax)}`;
 
 export class Matcher {
   /** The match in the syntax of schedules. */
@@ -72,7 +74,10 @@ export class Matcher {
     return `The most similar requests after the hold was set: ${this.#similar.map(({ text }) => text).join('; ')}`;
   }
 
-  #isMatch({ from, to, text, longText }: GatedRequest): boolean {
+  #isMatch(request: GatedRequest): boolean {
+    const { from, to, text } = request;
+    // A match may be copied from a trace, which shows some values that `text` masks.
+    const longText = request.longText ?? (text.includes(secretMask) ? shownTextOf(request) : undefined);
     if (this.#senders?.includes(from) === false || this.#receivers?.includes(to) === false) return false;
     const pattern = this.#pattern;
     // A match such as `tickets` is meant for a statement, and must not stop the `POST /tickets` that causes it.

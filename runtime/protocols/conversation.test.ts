@@ -80,7 +80,7 @@ test('decodes binary values by the descriptions of pipelined statements, and kee
     message('D', values(int32(-7))) + message('D', values(int32(8))) + message('C', 'SELECT 2\0') + ready,
   ];
   expect(record(writes, 1000)).toMatchObject([
-    { text: 'SELECT -$1 [ihce]', decodedText: 'SELECT -$1 [1768448869]', response: { text: '(n=-7) (8)' } },
+    { text: 'SELECT -$1 [ihce]', decoded: { parameters: ['1768448869'] }, response: { text: '(n=-7) (8)' } },
   ]);
 });
 

@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import type { ResultRows } from '../../harness/causes/application-trace.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import type { DecodedRequest, ExactValue, StatementResult } from '../../harness/statements/decoded-request.ts';
+import { maskedLengthMax, valueLengthMax } from '../../harness/statements/shown-text.ts';
 
 export interface Exchanges {
   /** Reports a request. Holds and I/O sites in stored schedules match this text, so it must not change between releases. */
@@ -28,10 +29,6 @@ export interface Decoder {
   readonly fromClient: Consume;
   readonly fromServer: Consume;
 }
-
-const valueLengthMax = 200;
-/** Secrets are masked in this much text, so that the cut does not leave the start of one. */
-const maskedLengthMax = 4096;
 
 const isBinary = (text: string): boolean => text.includes('\0') || text.slice(0, -1).includes('\ufffd');
 

@@ -1,7 +1,7 @@
 /** Reads compressed and chunked bodies of HTTP. */
 
 import zlib from 'node:zlib';
-import { maskForms } from '../../harness/secrets/secrets.ts';
+import { maskMatchedForms } from '../../harness/secrets/named-values.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { valueText } from './decoder.ts';
 
@@ -21,7 +21,7 @@ function decompress(bytes: Buffer, encoding: string): Buffer | undefined {
 
 export function bodyText(bytes: Buffer, encoding = ''): string {
   const plain = orUndefined(() => decompress(bytes.subarray(0, bodyBytesMax), encoding.trim().toLowerCase()));
-  return maskForms(valueText(plain?.length ? plain : bytes));
+  return maskMatchedForms(valueText(plain?.length ? plain : bytes));
 }
 
 /** Separates the data of a chunked body from its sizes and trailers. */

@@ -1,7 +1,6 @@
 /** Decodes version 3 of PostgreSQL's protocol (https://www.postgresql.org/docs/current/protocol-message-formats.html). */
 
 import type { ResultRows } from '../../harness/causes/application-trace.ts';
-import { isCredentialName, secretMask } from '../../harness/secrets/secrets.ts';
 import { statementText } from '../../harness/secrets/sql-secrets.ts';
 import type {
   ExactValue,
@@ -10,6 +9,7 @@ import type {
   TransactionState,
 } from '../../harness/statements/decoded-request.ts';
 import { type Consume, type Decoder, type Exchanges, exactValueOf, valueText } from './decoder.ts';
+import { matchedSql } from './matched-text.ts';
 import { binaryText, exactBinaryOf, integerOf, integerTypes } from './postgres-values.ts';
 import { rowsKeptMax, rowsShownMax, rowsText, unnamed } from './result-text.ts';
 
@@ -80,8 +80,6 @@ interface Portal {
   readonly parameters?: readonly ExactValue[];
   /** Set if `sql` is only the name of a cursor. */
   readonly isCursor?: true;
-  /** Present if a parameter is binary. */
-  readonly decodedText?: string | undefined;
   /** Absent for a simple query, whose description has the formats. */
   readonly resultFormats?: Formats;
 }
@@ -142,8 +140,7 @@ interface RawRows {
 function decodeRows({ columns, formats, bodies, count }: RawRows, rowsMax = rowsKeptMax): ResultRows {
   const values = bodies.slice(0, rowsMax).map((body) =>
     valuesAt(body, 0)[0].map((value, i) => {
-      const { name = unnamed, type, isBinary = false } = columns[i] ?? {};
-      if (value !== null && isCredentialName(name)) return secretMask;
+      const { type, isBinary = false } = columns[i] ?? {};
       return fieldText(value, formats ? isBinaryAt(formats, i) : isBinary, type);
     }),
   );
@@ -191,7 +188,7 @@ class PostgresSession {
     switch (type) {
       case frontend.query: {
         const [sql = ''] = stringsOf(body);
-        this.#begin('query', { sql, text: statementText(sql) });
+        this.#begin('query', { sql, text: matchedSql(sql) });
         this.#batches.sent++;
         break;
       }
@@ -279,16 +276,12 @@ class PostgresSession {
     const formats = formatsAt(body, start);
     const [values, end] = valuesAt(body, start + 2 + 2 * formats.length);
     const matched = values.map((value, i) => matchedText(value, fields[i]?.type));
-    const decoded = formats.includes(true)
-      ? values.map((value, i) => fieldText(value, isBinaryAt(formats, i), fields[i]?.type))
-      : undefined;
     this.#portals.set(portal, {
       sql,
-      text: statementText(sql, matched),
+      text: matchedSql(sql, matched),
       parameters: values.map((value, i) =>
         value && isBinaryAt(formats, i) ? exactBinaryOf(value, fields[i]?.type ?? 0) : exactValueOf(value),
       ),
-      decodedText: decoded && statementText(sql, decoded),
       resultFormats: formatsAt(body, end),
     });
   }
@@ -309,7 +302,6 @@ class PostgresSession {
     const { text, sql, parameters = [], isCursor } = portal;
     this.#exchanges.request(text, { protocol: 'postgres', sql: isCursor ? text : sql, parameters, state: this.#state });
     this.#state = undefined;
-    if (portal.decodedText !== undefined) this.#exchanges.amend(portal.decodedText);
     this.#running.push(portal);
     this.#pending.push(kind);
   }

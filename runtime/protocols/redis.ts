@@ -1,13 +1,19 @@
 /** Decodes RESP2 and RESP3 (https://redis.io/docs/latest/develop/reference/protocol-spec/). */
 import { createHash } from 'node:crypto';
-import { isCredentialName, secretMask } from '../../harness/secrets/secrets.ts';
+import { isCredentialName, isMaskedInMatches, type NameRule } from '../../harness/secrets/credential-names.ts';
+import { secretMask } from '../../harness/secrets/secrets.ts';
 import type { RedisRequest, StatementResult } from '../../harness/statements/decoded-request.ts';
 import { type Decoder, type Exchanges, exactValueOf, payloadText, valueText } from './decoder.ts';
 
 const depthMax = 32;
 
 /** Returns the text of the value at an offset, and its end. Returns undefined if it is incomplete. */
-function readValue(bytes: Buffer, at: number, depth = 0): readonly [text: string, end: number] | undefined {
+function readValue(
+  bytes: Buffer,
+  at: number,
+  isSecret: NameRule,
+  depth = 0,
+): readonly [text: string, end: number] | undefined {
   const lineEnd = bytes.indexOf('\r\n', at);
   if (lineEnd === -1 || depth > depthMax) return undefined;
   const [type, line] = [String.fromCharCode(bytes[at] as number), bytes.toString('utf8', at + 1, lineEnd)];
@@ -21,15 +27,15 @@ function readValue(bytes: Buffer, at: number, depth = 0): readonly [text: string
   if (!'*~>%|'.includes(type)) return [type === '-' ? `error: ${line}` : line, end];
   const items: string[] = [];
   while (items.length < Number(line) * ('%|'.includes(type) ? 2 : 1)) {
-    const item = readValue(bytes, end, depth + 1);
+    const item = readValue(bytes, end, isSecret, depth + 1);
     if (item === undefined) return undefined;
     // The fields of a hash alternate with their values.
     const previous = items.at(-1) ?? '';
-    items.push(/^[\w-]+$/.test(previous) && isCredentialName(previous) ? secretMask : item[0]);
+    items.push(/^[\w-]+$/.test(previous) && isSecret(previous) ? secretMask : item[0]);
     end = item[1];
   }
   // Attributes annotate the value that follows them.
-  if (type === '|' && depth > 0) return readValue(bytes, end, depth + 1);
+  if (type === '|' && depth > 0) return readValue(bytes, end, isSecret, depth + 1);
   return [depth === 0 && items.length > 0 ? items.join(' ') : `[${items.join(' ')}]`, end];
 }
 
@@ -42,7 +48,11 @@ function requestOf(bytes: Buffer): RedisRequest {
     words.push(bytes.subarray(start, end));
     at = end + 2;
   }
-  return { protocol: 'redis', command: words[0]?.toString() ?? '', parameters: words.slice(1).map(exactValueOf) };
+  const command = words.shift()?.toString() ?? '';
+  // The text of a script is cut, so the digest that EVALSHA uses identifies it.
+  const source = /^eval(?:_ro)?$/i.test(command) ? words[0] : undefined;
+  const script = source && createHash('sha1').update(source).digest('hex').slice(0, 8);
+  return { protocol: 'redis', command, parameters: words.map(exactValueOf), script };
 }
 
 function resultOf(reply: Buffer): StatementResult {
@@ -51,14 +61,6 @@ function resultOf(reply: Buffer): StatementResult {
   if (code !== undefined) return { error: { code, kind: 'other' } };
   if (start.startsWith('+OK\r')) return { affectedRows: 1 };
   return /^(?:_|[$*]-1)\r/.test(start) ? { affectedRows: 0 } : {};
-}
-
-/** Identifies the script of an EVAL by the start of the digest that EVALSHA uses, because its text is cut. */
-function scriptNote(command: Buffer): string {
-  const [head, length] = /^\*\d+\r\n\$\d\r\neval(?:_ro)?\r\n\$(\d+)\r\n/i.exec(command.toString('latin1', 0, 48)) ?? [];
-  if (head === undefined) return '';
-  const script = command.subarray(head.length, head.length + Number(length));
-  return ` [script ${createHash('sha1').update(script).digest('hex').slice(0, 8)}]`;
 }
 
 /** The server confirms each channel, with the number of subscriptions that remain. Sharded ones are counted separately. */
@@ -83,7 +85,7 @@ class RedisSession {
   }
 
   fromClient(bytes: Buffer): number {
-    const [command, length = 0] = readValue(bytes, 0) ?? [];
+    const [command, length = 0] = readValue(bytes, 0, isMaskedInMatches) ?? [];
     if (command === undefined) return 0;
     this.#hasSubscribed ||= /^[ps]?subscribe /i.test(command);
     this.#isReplica ||= /^p?sync\b/i.test(command);
@@ -92,10 +94,9 @@ class RedisSession {
     if (this.#hasSubscribed && /^[ps]?(?:un)?subscribe\b/i.test(command))
       this.#pending.push(command.toLowerCase().split(' ', 2).join(' '));
     else {
-      this.#exchanges.request(
-        command.replace(/^(auth|hello) .*/is, '$1') + scriptNote(bytes),
-        requestOf(bytes.subarray(0, length)),
-      );
+      const request = requestOf(bytes.subarray(0, length));
+      const note = request.script === undefined ? '' : ` [script ${request.script}]`;
+      this.#exchanges.request(command.replace(/^(auth|hello) .*/is, '$1') + note, request);
       if (getsReply) this.#pending.push('request');
       else this.#exchanges.expectNoResponse();
     }
@@ -107,7 +108,7 @@ class RedisSession {
       this.#exchanges.send(payloadText(Buffer.from(bytes.toString('latin1').replace(/^[*$]\d+\r\n/gm, ''), 'latin1')));
       return bytes.length;
     }
-    const [text, length = 0] = readValue(bytes, 0) ?? [];
+    const [text, length = 0] = readValue(bytes, 0, isCredentialName) ?? [];
     const type = bytes.toString('latin1', 0, 1);
     if (text === undefined || type === '|') return length;
     const confirmed = text.includes('subscribe') && confirmation.exec(bytes.toString('latin1', 0, length));

@@ -5,7 +5,7 @@ import type { ApplicationStep } from '../../harness/causes/application-trace.ts'
 import { stackTag } from '../../harness/causes/calling-frames.ts';
 import { accessOf, callerOf, outcomeOf } from '../../harness/causes/step-details.ts';
 import type { ProgramStep } from '../../harness/recording/program-steps.ts';
-import { maskCredentials } from '../../harness/secrets/secrets.ts';
+import { shownTextOf } from '../../harness/statements/shown-text.ts';
 import type { SeenStatement } from './statement-watch.ts';
 
 const stepsMax = 10_000;
@@ -51,7 +51,7 @@ export class Timeline {
     );
   }
 
-  /** Returns the steps with the responses and the source lines of a trace. */
+  /** Returns the steps with the responses and the source lines of a trace. They need `shownStep` before any output. */
   stepsWith(trace: readonly ProgramStep[]): readonly ApplicationStep[] {
     // A gate may spell binary parameters differently than the trace.
     const traced = new Map([
@@ -60,10 +60,12 @@ export class Timeline {
     ]);
     return this.#entries.map(({ step, seen }) => {
       const recorded = seen && traced.get(seen);
+      const source = recorded ?? seen?.gated ?? step;
       const request = seen && this.#requestOf(seen, recorded);
       return {
         ...step,
-        text: maskCredentials((recorded?.decodedText ?? step.text).replace(stackTag, '')),
+        text: shownTextOf(source).replace(stackTag, ''),
+        ...(source.decoded && { decoded: source.decoded }),
         ...(request !== undefined && { request }),
         ...(recorded && callerOf(recorded)),
         ...(recorded && step.kind === 'statement' && outcomeOf(recorded)),

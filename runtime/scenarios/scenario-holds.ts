@@ -4,6 +4,7 @@ import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { type HeldRequest, type Hold, type HoldOptions, holdTimeoutMsMax } from '../../harness/scenarios/hold.ts';
 import type { ScenarioError } from '../../harness/scenarios/scenario-result.ts';
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
+import { shownTextOf } from '../../harness/statements/shown-text.ts';
 import { isRegExp } from '../../harness/support/any-realm.ts';
 import type { Holds } from '../holds/holds.ts';
 import type { RequestHold } from '../holds/request-hold.ts';
@@ -94,6 +95,6 @@ export class ScenarioHolds {
     const request = await hold.reached();
     if (request === undefined) throw error;
     this.hasStoppedNode ||= request.from !== 'scenario';
-    return { from: request.from, to: request.to, text: maskCredentials(request.text) };
+    return { from: request.from, to: request.to, text: maskCredentials(shownTextOf(request)) };
   }
 }

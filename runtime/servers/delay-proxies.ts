@@ -9,6 +9,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
+import { secretNames } from '../../harness/secrets/credential-names.ts';
 import { registeredSecrets } from '../../harness/secrets/secrets.ts';
 import type { ConnectionFault, ConnectionHits, Link } from '../../harness/spec/fault.ts';
 import type { GateControl, GateOptions } from '../holds/gates.ts';
@@ -134,7 +135,7 @@ export class DelayProxies implements Proxies {
     for (const [id, { logListeners, request }] of this.#proxies) {
       logListeners.push((line) => write(`${id} ${line}`));
       // The proxy must mask a secret before it shortens the text.
-      await request({ type: 'log', secrets: registeredSecrets() });
+      await request({ type: 'log', secrets: registeredSecrets(), names: secretNames() });
     }
   }
 

@@ -10,6 +10,7 @@
  */
 
 import { connect, type Socket } from 'node:net';
+import { type SecretNames, setSecretNames } from '../../harness/secrets/credential-names.ts';
 import { registerSecret } from '../../harness/secrets/secrets.ts';
 import type { ConnectionFault, ConnectionHits } from '../../harness/spec/fault.ts';
 import { type Decision, Gate, Gates, type RequestId } from '../holds/gates.ts';
@@ -34,7 +35,7 @@ export type ProxyRequest =
   | { readonly type: 'route'; readonly routes: readonly Route[] }
   | { readonly type: 'delay'; readonly to: Delays; readonly from: Delays }
   | { readonly type: 'disrupt'; readonly peers: readonly string[]; readonly fault: ConnectionFault }
-  | { readonly type: 'log'; readonly secrets: readonly string[] }
+  | { readonly type: 'log'; readonly secrets: readonly string[]; readonly names: SecretNames }
   | { readonly type: 'install-gates'; readonly node: string; readonly reportsAnswers: boolean }
   | { readonly type: 'watch' }
   | { readonly type: 'decide'; readonly request: RequestId; readonly decision: Decision }
@@ -87,6 +88,7 @@ export class DelayProxy {
     }
     if (request.type === 'log') {
       request.secrets.forEach(registerSecret);
+      setSecretNames(request.names);
       this.relays.log = new RequestLog((peer, line) => process.stdout.write(`${loggedPrefix}${peer} ${line}\n`));
       return { type: 'logging' };
     }

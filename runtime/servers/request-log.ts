@@ -1,6 +1,7 @@
 /** Describes the requests and statements that pass through a proxy, each in one line with its response. */
 import type { Socket } from 'node:net';
 import { shortened } from '../../harness/recording/program-steps.ts';
+import { shownTextOf } from '../../harness/statements/shown-text.ts';
 import { plural } from '../../history/display.ts';
 import { Conversation, type OpenStep, type Side } from '../protocols/conversation.ts';
 
@@ -25,11 +26,12 @@ export class RequestLog {
     const write = withoutPolling((line) => this.#write(link, `#${number}: ${line}`));
     const pending: OpenStep[] = [];
     let conversation: Conversation | undefined;
-    const report = ({ text, decodedText = text, sentNs, response }: OpenStep): void => {
+    const report = (step: OpenStep): void => {
+      const { sentNs, response } = step;
       const tookMs = Math.round(performance.now() - sentNs / 1e6);
       const result = response ? shortened(response.text, 80) : 'no response';
       const loss = isBroken() ? ` ✗ ftest ${response ? 'dropped this response' : 'broke the connection'}` : '';
-      write(`${shortened(decodedText, 220)} → ${result}${tookMs < slowMs ? '' : `, after ${tookMs} ms`}${loss}`);
+      write(`${shortened(shownTextOf(step), 220)} → ${result}${tookMs < slowMs ? '' : `, after ${tookMs} ms`}${loss}`);
       if (++this.#requests === requestsMax) write(`this proxy logs nothing after ${plural(requestsMax, 'request')}`);
     };
     const decode = (side: Side) => (bytes: Buffer) => {

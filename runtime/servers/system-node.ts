@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Announce, TermPoll } from '../../harness/run/interfaces.ts';
+import { registerTable } from '../../harness/secrets/inserted-values.ts';
 import { registerCommand } from '../../harness/secrets/secrets.ts';
-import { registerTable } from '../../harness/secrets/sql-secrets.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import {
   type ContainerPlan,

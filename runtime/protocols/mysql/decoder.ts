@@ -1,7 +1,8 @@
 /** Describes the statements of MySQL and MariaDB, and their results, in the same terms as those of PostgreSQL. */
 
 import type { ResultRows } from '../../../harness/causes/application-trace.ts';
-import { isCredentialName, secretMask } from '../../../harness/secrets/secrets.ts';
+import { isCredentialName } from '../../../harness/secrets/credential-names.ts';
+import { secretMask } from '../../../harness/secrets/secrets.ts';
 import { maskMysqlError } from '../../../harness/secrets/sql-secrets.ts';
 import { firstWordOf } from '../../../harness/sql/sql-tokens.ts';
 import type { StatementResult } from '../../../harness/statements/decoded-request.ts';
@@ -17,8 +18,9 @@ const nameOf = (name: string): string => (/['"]/.test(name) ? unnamed : name);
 
 function decodeRows({ definitions, rows, count }: RowsResult, isBinary: boolean, rowsMax: number): ResultRows {
   const columns = definitions.map(columnOf);
+  // A column that loses its name here cannot be masked later.
   const masked = (text: string, i: number): string =>
-    text !== 'NULL' && isCredentialName(columns[i]!.name) ? secretMask : text;
+    nameOf(columns[i]!.name) === unnamed && isCredentialName(columns[i]!.name) ? secretMask : text;
   const values = rows.slice(0, rowsMax).map((row) => rowOf(row, columns, isBinary).map(masked));
   return { columns: columns.map(({ name }) => nameOf(name)), values, count };
 }

@@ -7,6 +7,7 @@ import { statementText } from '../../../harness/secrets/sql-secrets.ts';
 import { inStandardNotation, parameterCountOf } from '../../../harness/sql/mysql-syntax.ts';
 import type { SqlRequest, TransactionState } from '../../../harness/statements/decoded-request.ts';
 import { exactValueOf, type WireValue, wireText } from '../decoder.ts';
+import { matchedSql } from '../matched-text.ts';
 import { type Payload, PayloadReader } from './packets.ts';
 import { Parameters, queryIn } from './parameters.ts';
 import { type Description, headers, Response, type ResponseFormat, type Stage, statusFlags } from './response.ts';
@@ -166,7 +167,7 @@ export class MysqlSession {
     const describe: Statement['describe'] = () => {
       const [sql, values] = [readSql(), readValues?.() ?? []];
       return {
-        text: statementText(sql, values.map(wireText)),
+        text: matchedSql(sql, values.map(wireText)),
         decoded: { protocol: 'mysql', sql, parameters: values.map(exactValueOf), state },
       };
     };

@@ -205,7 +205,7 @@ export class StepRecorder {
   }
 
   /** Records that a hold has stopped, released, or discarded a request. */
-  held({ from, to, text }: HeldRequest, action: string): void {
+  held({ from, to, text, decoded }: HeldRequest & Pick<ProgramStep, 'decoded'>, action: string): void {
     if (!this.#options.isTraced || !this.hasBegun) return;
     const step: OpenStep = { kind: 'hold', action, from, to, text, sentNs: this.timeOf(this.#harness) };
     const sender = from === scenarioSender ? this.#harness.machine.id : from;
@@ -216,6 +216,7 @@ export class StepRecorder {
     // The step belongs to the same op or request as the one that is held, unless several look alike.
     this.#originOf.set(step, { purpose: others.length === 0 ? request : undefined });
     if (others.length === 0) step.decodedText = request?.decodedText;
+    step.decoded = (others.length === 0 && request?.decoded) || decoded;
     this.#steps.push(step);
   }
 
