@@ -3,6 +3,8 @@
 import { availableParallelism } from 'node:os';
 import { RaceSearch } from '../../explore/races/race-search.ts';
 import type { RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
+import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
+import { withOutputMasked } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
@@ -67,9 +69,11 @@ async function searchOnce(
       nowMs: () => performance.now(),
       async run(trial) {
         stopped.throwIfAborted();
-        return pool.run(trial, signal).finally(() => stopped.throwIfAborted());
+        const results = await pool.run(trial, signal).finally(() => stopped.throwIfAborted());
+        registerCredentials(results.trial?.credentials);
+        return results;
       },
-      onFinding: (finding) => emit({ type: 'race', finding }),
+      onFinding: (finding) => emit({ type: 'race', finding: withOutputMasked(finding) }),
     });
     const stopReceiving = receiveBroadcasts(['notice', 'warning'], emit);
     const timer = setInterval(() => emit({ type: 'races', counts: search.counts }), progressEveryMs);
@@ -83,6 +87,6 @@ async function searchOnce(
       stopReceiving();
       await pool.close();
     }
-    return { ...search.results, spec, runsAsProcesses: runsAsProcesses(prepared) };
+    return { ...withOutputMasked(search.results), spec, runsAsProcesses: runsAsProcesses(prepared) };
   });
 }

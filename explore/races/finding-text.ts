@@ -3,6 +3,7 @@
 import { type Reply, type Row, replyTable, type TableDifference } from '../../checkers/serial/outcome.ts';
 import { sentencesOfCause } from '../../harness/causes/cause-draft.ts';
 import { shownStep } from '../../harness/causes/step-details.ts';
+import { keyPatternOf } from '../../harness/races/names.ts';
 import type { RaceFinding } from '../../harness/races/results.ts';
 import { CredentialFinder } from '../../harness/secrets/credential-finder.ts';
 import { secrecyOf } from '../../harness/secrets/credential-names.ts';
@@ -18,6 +19,7 @@ type Description = Omit<RaceFinding, keyof Label | 'requestNumbers' | 'places' |
 
 const rowsMax = 20;
 const errorLengthMax = 200;
+const locationLengthMax = 80;
 
 /** The phrase that introduces the serial run. */
 const contrasts = {
@@ -59,8 +61,28 @@ function describeReply({ kind, status }: Reply): string {
     : `${status} with ${kind === 'error' ? 'an error' : 'a refusal'}`;
 }
 
-const describeReplies = (replies: readonly (Reply | null)[]): string =>
-  replies.flatMap((reply) => (reply === null ? [] : describeReply(reply))).join(' and ');
+function describeReplies(replies: readonly (Reply | null)[], showsLocation: boolean): string {
+  const targetOf = ({ location }: Reply): string =>
+    showsLocation && location !== undefined ? ` to ${truncate(maskCredentials(location), locationLengthMax)}` : '';
+  return replies.flatMap((reply) => (reply === null ? [] : describeReply(reply) + targetOf(reply))).join(' and ');
+}
+
+/** The ids in a location differ between any two runs, so they count only if the comparison has found that they do. */
+function differsInLocation({ differences, run, nearest }: Suspect): boolean {
+  const patternsOf = (replies: readonly (Reply | null)[]): string =>
+    String(replies.flatMap((reply) => (reply?.location === undefined ? [] : keyPatternOf(reply.location))).sort());
+  const rows = differences.find(({ table }) => table === replyTable)?.rows ?? [];
+  return (
+    rows.some(({ columns }) => columns.includes('location')) || patternsOf(run.replies) !== patternsOf(nearest.replies)
+  );
+}
+
+const shownReplies = (replies: readonly (Reply | null)[]): RaceFinding['replies'] =>
+  replies.map((reply) => {
+    if (reply === null) return null;
+    const { kind, complaints: _, ...rest } = reply;
+    return { kind, ...(withCredentialsMasked(rest) as typeof rest) };
+  });
 
 /** Names the serial run with which the rows are compared, which may leave out a request that has failed. */
 function contrastOf({ form, requests }: Label, { nearest }: Suspect): string {
@@ -123,7 +145,9 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
   const contrast = contrastOf(label, suspect);
   registerCredentialsIn(suspect.differences);
   const masked = suspect.differences.map(maskedTable);
-  const [replies, serialReplies] = [describeReplies(run.replies), describeReplies(nearest.replies)];
+  const showsLocation = differsInLocation(suspect);
+  const replies = describeReplies(run.replies, showsLocation);
+  const serialReplies = describeReplies(nearest.replies, showsLocation);
   const isComplete = contrast === contrasts[label.form];
   const details = [
     ...masked.map((each) => ({
@@ -137,6 +161,7 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
       subject: label.form === 'crash' ? 'retry' : label.requests.length === 1 ? 'reply' : 'replies',
       text: replies === serialReplies || !isComplete ? replies : `${replies}; ${contrast}, ${serialReplies}`,
     },
+    ...suspect.notes,
   ];
   return {
     kind,
@@ -146,8 +171,8 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
     explanation: cause === undefined ? [] : sentencesOfCause(cause),
     ...(cause && { cause }),
     differences: masked.map((each) => ({ ...each, rows: each.rows.slice(0, rowsMax) })),
-    replies: withCredentialsMasked(run.replies) as RaceFinding['replies'],
-    serialReplies: withCredentialsMasked(nearest.replies) as RaceFinding['replies'],
+    replies: shownReplies(run.replies),
+    serialReplies: shownReplies(nearest.replies),
     steps: run.steps.map(shownStep),
   };
 }

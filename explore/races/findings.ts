@@ -4,7 +4,6 @@ import { isAboutData, raceKinds } from '../../checkers/serial/outcome.ts';
 import { overlaps, resourcesOf } from '../../harness/races/access.ts';
 import type { RaceFinding, RaceIdentity, RacePair, RaceSettings } from '../../harness/races/results.ts';
 import { areSameRequests } from '../../harness/races/verdict.ts';
-import { withSecretsMasked } from '../../harness/secrets/secrets.ts';
 import type { Suspect } from './comparison.ts';
 import { describeFinding } from './finding-text.ts';
 
@@ -139,7 +138,7 @@ export class Findings {
     );
     const finding = {
       ...label,
-      ...withSecretsMasked(describeFinding(label, suspect)),
+      ...describeFinding(label, suspect),
       places: union(
         suspect.places,
         narrower.flatMap((each) => each.finding.places),

@@ -5,7 +5,7 @@ import type { Cause } from '../../harness/causes/application-trace.ts';
 import { gapKinds } from '../../harness/races/gaps.ts';
 import type { HoldPoint, RaceFinding, RacePair } from '../../harness/races/results.ts';
 import { commandWorkload } from '../../harness/scenarios/scenario.ts';
-import { registerSecret } from '../../harness/secrets/secrets.ts';
+import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import { displayList } from '../../history/display.ts';
 import { Comparison, type Suspect } from './comparison.ts';
 import type { Findings, PairLabel } from './findings.ts';
@@ -220,8 +220,7 @@ export class PairCheck {
     const confirmed = await this.#comparison.confirm(suspect);
     for (const [index, { name }] of [this.pair.first, this.pair.second].entries()) {
       const replies = [confirmed?.run, confirmed?.nearest].flatMap((run) => run?.replies[index] ?? []);
-      for (const value of replies.flatMap((reply) => credentialsIn(reply, name, this.#test.requests)))
-        registerSecret(value);
+      registerCredentials(replies.flatMap((reply) => credentialsIn(reply, name, this.#test.requests)));
     }
     // The finding must survive an interrupt during the experiments.
     return confirmed && { ...confirmed, cause: await this.#causeOf(confirmed).catch(() => undefined) };

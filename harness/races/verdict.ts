@@ -3,6 +3,7 @@
 import type { Validity } from '../../checkers/checker.ts';
 import type { RaceKind } from '../../checkers/serial/outcome.ts';
 import { plural } from '../../history/display.ts';
+import { maskOutput } from '../secrets/secrets.ts';
 import { withoutAction } from './names.ts';
 import type { RaceCounts, RaceFinding, RaceIdentity, RacePair, RaceSearchResults } from './results.ts';
 
@@ -67,9 +68,9 @@ export interface RaceResults extends RaceSearchResults {
 export const isFailing = (kind: RaceKind, isStrict = false): boolean =>
   isStrict || kind === 'state' || kind === 'crash';
 
-/** Whether two lists name the same requests, in any order. */
+/** Whether two lists name the same requests, in any order. A stored name may have its credential masked. */
 export const areSameRequests = (one: readonly string[], other: readonly string[]): boolean =>
-  JSON.stringify(one.toSorted()) === JSON.stringify(other.toSorted());
+  JSON.stringify(one.map(maskOutput).sort()) === JSON.stringify(other.map(maskOutput).sort());
 
 /** Like `areSameRequests`, but stored names without an action match every action. */
 export const namesRequests = (stored: readonly string[], requests: readonly string[]): boolean =>

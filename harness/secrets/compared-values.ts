@@ -19,6 +19,7 @@ interface Group {
 type Part = SqlToken | Group;
 
 const depthMax = 32;
+const nestedCallsMax = 3;
 const columnsMax = 16;
 
 const separators = new Set(
@@ -61,10 +62,12 @@ const isFieldAt = (term: readonly Part[], i: number): boolean =>
   wordOf(term[i - 1]) === '>' && ['-', '>'].includes(wordOf(term[i - 2]));
 
 /** Includes the arguments of functions, but not subqueries and CASE. */
-function columnsIn(term: readonly Part[]): readonly string[] {
+function columnsIn(term: readonly Part[], depth = 0): readonly string[] {
   return term.flatMap((part, i) => {
     if (isGroup(part))
-      return part.isCase || wordOf(part.items[0]![0]) === 'select' ? [] : part.items.flatMap(columnsIn);
+      return depth === nestedCallsMax || part.isCase || wordOf(part.items[0]![0]) === 'select'
+        ? []
+        : part.items.flatMap((item) => columnsIn(item, depth + 1));
     if (isString(part.text)) return isFieldAt(term, i) ? contentOf(part.text) : [];
     if (wordOf(term[i + 1]) === '.') return [];
     return isQuotedName(part.text) ? part.text.slice(1, -1) : /^[\p{L}_]/u.test(part.text) ? part.text : [];

@@ -22,7 +22,10 @@ function found(add) {
 }
 
 const inExchange = (request, response = {}) =>
-  found((finder) => finder.addExchange(message(request), message(response)));
+  found((finder) => {
+    finder.addHttpRequest(message(request));
+    finder.addResponse(message(response));
+  });
 
 test.each([
   [{ Cookie: `theme=dark; connect.sid=s%3A${id}.c2ln%2Bbm` }, id],
@@ -74,7 +77,7 @@ test.each([
 });
 
 test('masks a credential in any spelling, as a key, and if it is cut off, but keeps sites', () => {
-  const value = `it's "my" pass/word`;
+  const value = `it's "my" own/phrase`;
   registerCredentials([value, 'qqqqqqqq']);
   const spellings = [value, encodeURIComponent(value), JSON.stringify(value).slice(1, -1), value.replace("'", "''")];
   expect(maskOutput(`${spellings.join(' ')} ${value.slice(0, 14)}…`)).toBe('*** *** *** *** ***…');

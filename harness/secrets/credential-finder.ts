@@ -1,6 +1,6 @@
 /** Finds the credentials in an application's traffic and data, so that they can be masked wherever they reappear. */
 
-import type { HttpMessage } from '../races/http-messages.ts';
+import { type HttpMessage, headerOf, textOf } from '../races/http-messages.ts';
 import { contentOf, isString } from '../sql/sql-tokens.ts';
 import type { DecodedRequest, ExactValue, HttpCall, RedisRequest, SqlRequest } from '../statements/decoded-request.ts';
 import { orUndefined } from '../support/or-undefined.ts';
@@ -46,18 +46,14 @@ export class CredentialFinder {
     return [...this.#found];
   }
 
-  /** Takes an HTTP request, and its response without compression. */
-  addExchange(request: HttpMessage & { readonly path: string }, response?: HttpMessage): void {
+  addHttpRequest(request: HttpMessage & { readonly path: string }): void {
     this.#addQuery(request.path);
-    for (const { headers, body } of response === undefined ? [request] : [request, response]) {
-      for (const [name, value] of headers) this.#addHeader(name.toLowerCase(), value);
-      const [, type = ''] = headers.find(([name]) => name.toLowerCase() === 'content-type') ?? [];
-      // Pages and scripts have names without values, as in `password: "Enter your password"`.
-      if (/html|script|css|^(?:image|font|audio|video)/.test(type)) continue;
-      const text = Buffer.from(body.slice(0, limits.bodyLength), 'latin1').toString();
-      if (type.includes('urlencoded') && jsonIn(text) === undefined) this.#addQuery(`?${text}`);
-      else this.#addData('', text, { depth: 0, isSent: headers === request.headers });
-    }
+    this.#addMessage(request, true);
+  }
+
+  /** Takes a response without compression. */
+  addResponse(response: HttpMessage): void {
+    this.#addMessage(response, false);
   }
 
   addRequest(request: DecodedRequest | undefined): void {
@@ -88,6 +84,16 @@ export class CredentialFinder {
     const parts = [...plain.split(/[.:|]/), ...plain.split('--')];
     for (const value of [token, plain, signed, ...parts.filter(looksGenerated)]) this.#add(value);
     for (const part of parts) if (part.startsWith('eyJ')) this.#addData('', Buffer.from(part, 'base64').toString());
+  }
+
+  #addMessage(message: HttpMessage, isSent: boolean): void {
+    for (const [name, value] of message.headers) this.#addHeader(name.toLowerCase(), value);
+    const type = headerOf(message, 'content-type') ?? '';
+    // Pages and scripts have names without values, as in `password: "Enter your password"`.
+    if (/html|script|css|^(?:image|font|audio|video)/.test(type)) return;
+    const text = textOf(message.body.slice(0, limits.bodyLength));
+    if (type.includes('urlencoded') && jsonIn(text) === undefined) this.#addQuery(`?${text}`);
+    else this.#addData('', text, { isSent });
   }
 
   #addHeader(name: string, value: string): void {
@@ -146,7 +152,7 @@ export class CredentialFinder {
 
   #addCall({ path, head, body }: HttpCall): void {
     const headers = [...head.matchAll(/^([\w-]+): *(.*)/gm)].map(([, name, value]) => [name!, value!] as const);
-    this.addExchange({ path, headers, body });
+    this.addHttpRequest({ path, headers, body });
   }
 
   /** In a key such as `sess:ID`, one part names the next. It may also be an ordinary id, as in `token:alice`. */

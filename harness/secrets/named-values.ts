@@ -33,7 +33,7 @@ const shortPassword = /^pwd?$/i;
 export function fieldNameOf(name: string): string {
   const parts = /\W/.test(name) ? partsOf(name) : [name];
   const [whole, last = ''] = [parts.join('_'), parts.at(-1)];
-  const decisive = [whole, last].find((each) => ['shown', 'certain'].includes(secrecyOf(each)));
+  const decisive = [last, whole].find((each) => ['shown', 'certain'].includes(secrecyOf(each)));
   return decisive ?? (shortPassword.test(name) ? 'password' : whole);
 }
 

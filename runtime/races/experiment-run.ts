@@ -45,7 +45,7 @@ export class ExperimentRun {
     this.#setting = setting;
     this.#experiment = experiment;
     this.#data = data;
-    this.#application = new Application(setting.system, setting.nodes);
+    this.#application = new Application(setting.system, setting.nodes, setting.credentials);
   }
 
   async run(): Promise<TrialReport> {

@@ -46,7 +46,7 @@ export class Recorder {
   constructor(setting: TrialSetting, data: DataWatch) {
     this.#setting = setting;
     this.#data = data;
-    this.#application = new Application(setting.system, setting.nodes);
+    this.#application = new Application(setting.system, setting.nodes, setting.credentials);
     this.#watch = new StatementWatch(setting);
     this.#watch.listener = { sentByTest: (statement) => this.#noteDirect(statement) };
   }

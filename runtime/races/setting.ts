@@ -1,5 +1,6 @@
 import type { Trial } from '../../harness/races/trial.ts';
 import type { Scenario, ScenarioContext } from '../../harness/scenarios/scenario.ts';
+import type { CredentialFinder } from '../../harness/secrets/credential-finder.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import type { NamedNode } from '../cluster/addresses.ts';
@@ -20,4 +21,6 @@ export interface TrialSetting {
   readonly holds: Holds;
   readonly scope: ScenarioScope;
   readonly startClient: StartClient;
+  /** Collects the credentials of this run, for the thread that prints the results. */
+  readonly credentials: CredentialFinder;
 }

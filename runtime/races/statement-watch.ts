@@ -97,6 +97,10 @@ export class StatementWatch {
       during: this.#during,
       isAfterReply: this.#isAfterReply,
     });
+    const { trial, credentials } = this.#setting;
+    // Only these runs provide the names and statements that are shown.
+    const isShown = trial.experiment === undefined || trial.experiment.isTraced;
+    if (isShown && !text.includes(ownStatementTag)) credentials.addRequest(decoded);
     if (from === scenarioSender) {
       if (protocol !== 'http' && !text.includes(ownStatementTag)) this.listener.sentByTest?.(describe());
       this.#setting.holds.decide(gated, 'pass');

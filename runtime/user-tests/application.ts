@@ -5,6 +5,7 @@ import { finished } from 'node:stream/promises';
 import zlib from 'node:zlib';
 import type { Reply } from '../../checkers/serial/outcome.ts';
 import { type HttpMessage, type HttpRequest, type HttpResponse, headerOf } from '../../harness/races/http-messages.ts';
+import type { CredentialFinder } from '../../harness/secrets/credential-finder.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import { type NamedNode, nodesNamed } from '../cluster/addresses.ts';
@@ -50,10 +51,12 @@ export function decompressed(response: HttpResponse): HttpResponse {
 export class Application {
   readonly #system: Pick<ContainerSystem, 'isRefusal'>;
   readonly #nodes: readonly NamedNode[];
+  readonly #credentials: CredentialFinder | undefined;
 
-  constructor(system: Pick<ContainerSystem, 'isRefusal'>, nodes: readonly NamedNode[]) {
+  constructor(system: Pick<ContainerSystem, 'isRefusal'>, nodes: readonly NamedNode[], credentials?: CredentialFinder) {
     this.#system = system;
     this.#nodes = nodes;
+    this.#credentials = credentials;
   }
 
   nodeFor({ role }: Pick<HttpRequest, 'role'>, copy = 0): NamedNode {
@@ -73,6 +76,7 @@ export class Application {
     client?: TestClient,
   ): Promise<HttpResponse | undefined> {
     const { method, path, body } = request;
+    this.#credentials?.addHttpRequest(request);
     const hasLength = body !== '' || !['GET', 'HEAD'].includes(method);
     const headers = [
       ...request.headers.filter(([name]) => name.toLowerCase() !== 'content-length'),
@@ -83,6 +87,7 @@ export class Application {
       const finish = (response?: HttpResponse): void => {
         clearTimeout(timer);
         outgoing.destroy();
+        if (response !== undefined) this.#credentials?.addResponse(decompressed(response));
         resolve(response);
       };
       const timer = setTimeout(finish, replyMsMax);
