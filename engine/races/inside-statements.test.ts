@@ -79,3 +79,11 @@ describe.each([
     expect(readFindingFile(file).race.order).toEqual(findings[0].order);
   });
 });
+
+test.runIf(canSimulateMysql && installedMysql.kind === 'mariadb')(
+  "a timeout at ftest's barrier is not a finding",
+  async () => {
+    const impatient = { sql: 'SET innodb_lock_wait_timeout = 0; INSERT INTO @log (n) VALUES (1)' };
+    expect(await search(installedMysql, { impatient })).toMatchObject({ findings: [] });
+  },
+);

@@ -9,7 +9,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
 import type { StatementInterior, WrittenTable } from '../../harness/races/statement-interior.ts';
-import { siteNamesOf } from '../../harness/recording/site-names.ts';
+import { isComment, isString, tokensOf } from '../../harness/sql/sql-tokens.ts';
 import type { WriteBarrier } from './data/store.ts';
 import type { ExpandedStatement, StoredCode } from './data/stored-code.ts';
 import type { SeenStatement } from './statement-watch.ts';
@@ -17,6 +17,17 @@ import type { SeenStatement } from './statement-watch.ts';
 /** InnoDB's timeout for a lock can be as short as one second. */
 const waitMsMax = 800;
 const pollMs = { first: 4, max: 100 };
+
+/** Drops comments, and strings unless the statement may run them. */
+function withoutData(sql: string): string {
+  const tokens = tokensOf(sql)
+    .map(({ text }) => text)
+    .filter((text) => !isComment(text));
+  const runsStrings = tokens.some(
+    (text, at) => /^(?:do|prepare|execute)$/i.test(text) && (tokens[at - 1] ?? ';') === ';',
+  );
+  return (runsStrings ? tokens : tokens.filter((text) => !isString(text))).join(' ');
+}
 
 const isCovered = (interior: StatementInterior | undefined, closed: readonly string[]): boolean =>
   !interior?.isCompound || closed.some((table) => interior.tables.length === 0 || interior.tables.includes(table));
@@ -78,7 +89,7 @@ export class StatementOverlap {
 
   /**
    * Starts each statement once the previous one waits, and lets them pass one table after the other.
-   * Resolves with false if the database refused a barrier that they need. They have been started even then.
+   * Resolves with false if the database refused a barrier that they need, or if a wait timed out. Both start even then.
    */
   async run(
     statements: readonly [SeenStatement, SeenStatement],
@@ -87,6 +98,7 @@ export class StatementOverlap {
   ): Promise<boolean> {
     const barrier = this.#barriers.get(statements[0].gated.to)!;
     let closed = await barrier.close();
+    const timeouts = await barrier.timeouts?.();
     const hasClosed = statements.every((seen) => isCovered(this.interiorOf(seen), closed));
     let awaited: readonly string[] = [];
     this.#started = statements;
@@ -101,7 +113,7 @@ export class StatementOverlap {
       awaited = await this.#awaitedOf(barrier, closed, statements.length);
     }
     await barrier.open(closed);
-    return hasClosed;
+    return hasClosed && timeouts === (await barrier.timeouts?.());
   }
 
   /** A trace cannot tell a barrier from a lock of the application's, so it must not claim that these statements waited for one. */
@@ -126,8 +138,8 @@ export class StatementOverlap {
 
   #expand({ gated, statement }: SeenStatement): ExpandedStatement | undefined {
     const code = this.#code.get(gated.to);
-    if (code === undefined) return undefined;
-    const [site, withoutValues = site] = siteNamesOf(gated);
-    return code.expand(withoutValues, statement.commits ? statement.writes : []);
+    const { decoded } = gated;
+    if (code === undefined || decoded === undefined || !('sql' in decoded)) return undefined;
+    return code.expand(withoutData(decoded.sql), statement.commits ? statement.writes : []);
   }
 }

@@ -1,5 +1,6 @@
 /** Watches all of a target's databases and stand-ins. */
 
+import { setMaxListeners } from 'node:events';
 import type { KeyedChange, SequenceValues } from '../../../harness/races/trial.ts';
 import { type DatabaseProtocol, protocolOfUrl } from '../../../harness/systems/databases.ts';
 import type { NamedNode } from '../../cluster/addresses.ts';
@@ -20,6 +21,8 @@ export class DataWatch {
   readonly #stores = new Map<string, Store>();
 
   static async open(nodes: readonly NamedNode[], signal: AbortSignal): Promise<DataWatch> {
+    // Each session listens, and a barrier may have one for each table.
+    setMaxListeners(Infinity, signal);
     const watch = new DataWatch();
     for (const { node, role = node, superuserUrl: url, standIn } of nodes) {
       if (standIn !== undefined) watch.#stores.set(node, new StandInStore(role, standIn));

@@ -47,7 +47,7 @@ const commitLatch = { lock: 'BACKUP STAGE START; BACKUP STAGE BLOCK_COMMIT', unl
 export class MysqlBarrier implements WriteBarrier {
   readonly stopsAt = 'write';
   /** These skip a locked row or fail, instead of waiting. */
-  readonly noticedBy = /\b(?:skip\s+locked|nowait|wait\s+[\d*]|(?:innodb_)?lock_wait_timeout)/i;
+  readonly noticedBy = /\b(?:skip\s+locked|nowait|wait\s+\d)/i;
   readonly #query: Query;
   readonly #connect: () => Promise<Query>;
   readonly #readSchema: () => Promise<Schema>;
@@ -96,6 +96,11 @@ export class MysqlBarrier implements WriteBarrier {
 
   async open(tables: readonly string[]): Promise<void> {
     for (const [name, { session, unlock }] of this.#latches) if (tables.includes(name)) await session(unlock);
+  }
+
+  async timeouts(): Promise<number> {
+    const sql = "SELECT count AS count FROM information_schema.innodb_metrics WHERE name = 'lock_timeouts'";
+    return (await this.#query<{ count: number }>(sql))[0]?.count ?? 0;
   }
 
   /** Each has its own session, because a transaction releases its locks only all at once. */

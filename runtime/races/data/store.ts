@@ -37,6 +37,8 @@ export interface WriteBarrier {
   close(): Promise<readonly string[]>;
   waiters(): Promise<Waiters>;
   open(tables: readonly string[]): Promise<void>;
+  /** Counts the waits for locks that have timed out so far. Absent if a wait for the barrier cannot. */
+  timeouts?(): Promise<number>;
 }
 
 export interface Waiters {

@@ -18,9 +18,9 @@ const wordsOf = (code: string): readonly string[] => code.toLowerCase().match(/[
 const hasName = (words: ReadonlySet<string>, name: string): boolean =>
   wordsOf(name.slice(name.lastIndexOf('.') + 1)).every((word) => words.has(word));
 
-/** These words also appear in locking clauses, in upserts, and as names of functions. */
+/** These words also appear in locking clauses, in upserts, and as names. */
 const writingStep =
-  /\b(?:(?<!\b(?:for|do|key|on)\s{1,80})(?:insert|update|delete|replace)\b(?!\s*[('"`])|(?:merge|call|execute)\s)/gi;
+  /\b(?<!['"`.]|\b(?:for|do|key|on)\s{1,80})(?:insert|update|delete|replace|merge|call)\b(?!\s*\()|\bexecute\b/gi;
 const readingStep = /\b(?:select|perform|join|using)\b/i;
 const hiddenStep = /\b(?:call|execute)\s/i;
 const dynamicCode = /\b(?:execute|prepare|concat|format)\b|\|\|/i;
@@ -31,7 +31,8 @@ function searchesRows(sql: string): boolean {
   if (words.find((word) => /^(?:insert|replace|update|delete)$/.test(word))?.match(/insert|replace/)) return false;
   const condition = words.includes('where') ? words.slice(words.indexOf('where')) : [];
   const isById = (condition.includes('id') || condition.includes('uuid')) && !condition.includes('or');
-  return !isById || (words.includes('update') && words.includes('from'));
+  const hasTableList = words.includes('update') && sql.split(/\bset\b/i, 1)[0]!.includes(',');
+  return !isById || hasTableList || (words.includes('update') && words.includes('from'));
 }
 
 /** A statement together with the stored code that it may run. */
