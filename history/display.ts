@@ -47,9 +47,9 @@ export function displayMs(ms: number): string {
 export const displayTime = (timeNs: number): string => `${(timeNs / 1e9).toFixed(3)} s`;
 
 /** `n1, n2, and n3`. */
-export function displayList(items: readonly string[]): string {
-  if (items.length <= 2) return items.join(' and ');
-  return `${items.slice(0, -1).join(', ')}, and ${items.at(-1)}`;
+export function displayList(items: readonly string[], conjunction: 'and' | 'or' = 'and'): string {
+  if (items.length <= 2) return items.join(` ${conjunction} `);
+  return `${items.slice(0, -1).join(', ')}, ${conjunction} ${items.at(-1)}`;
 }
 
 /** Wraps text at `columns`, prefixing the first line with `first` and the others with `rest`. Never splits a word. */

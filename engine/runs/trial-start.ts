@@ -11,7 +11,7 @@ import { unrecorded } from '../../harness/run/memory-journal.ts';
 import type { ScenarioContext } from '../../harness/scenarios/scenario.ts';
 import { defineScenario } from '../../harness/scenarios/workload.ts';
 import type { ContainerPlan, ContainerSystem, Placement } from '../../harness/systems/container-system.ts';
-import { isSqlDatabase } from '../../harness/systems/databases.ts';
+import { isSqlDatabase, sqlDescriptors } from '../../harness/systems/databases.ts';
 import { defineTarget } from '../config/define-server.ts';
 import { callsForSupervisor, describeMove } from '../simulator/move-to-supervisor.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
@@ -35,8 +35,9 @@ export interface TrialResult {
 const idlePlan: ContainerPlan = { command: ['sh', '-c', 'echo idle; exec sleep 86400'], readyInLog: /idle/ };
 
 const requestTimeoutMs = 30_000;
+const systemSchemas = sqlDescriptors.flatMap((each) => each.systemSchemas).map((name) => `'${name}'`);
 const anyTable = `SELECT 1 FROM information_schema.tables WHERE table_type = 'BASE TABLE'
-  AND table_schema NOT IN ('information_schema', 'pg_catalog', 'mysql', 'sys', 'performance_schema') LIMIT 1`;
+  AND table_schema NOT IN (${systemSchemas.join(', ')}) LIMIT 1`;
 
 export class TrialStart {
   readonly #target: ContainerSystem;

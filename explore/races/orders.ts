@@ -4,6 +4,7 @@ import type { Change } from '../../checkers/serial/outcome.ts';
 import { conflicts, overlaps, resourcesOf } from '../../harness/races/access.ts';
 import type { HoldPoint, RaceOrder } from '../../harness/races/results.ts';
 import type { Statement } from '../../harness/races/trial.ts';
+import { descriptorOf, isSqlProtocol } from '../../harness/systems/databases.ts';
 
 /** The groups of a pair's orders. All pairs get one group before any gets the next. */
 export const stages = ['first-writes', 'two-copies', 'other-statements', 'two-holds'] as const;
@@ -36,15 +37,17 @@ const holdAt = ({ site, skip, isResponse, isInside }: Point): HoldPoint => ({
   ...(isInside && { isInside }),
 });
 
+const isShared = ({ protocol }: Statement): boolean => descriptorOf(protocol)?.sharesConnections === true;
+
 /**
  * Requests often share one connection to Redis, so a command that is held also stops those of the other request. Holding the
  * preceding response of another server does not.
  */
-function responsesBeforeRedis(statements: readonly Statement[]): readonly Point[] {
+function responsesBeforeSharedWrites(statements: readonly Statement[]): readonly Point[] {
   return pointsOf(statements).flatMap((point, index, all) => {
     const next = all[index + 1];
     const precedesWrite =
-      point.protocol !== 'redis' && next?.protocol === 'redis' && (next.commits || next.transaction !== undefined);
+      !isShared(point) && next !== undefined && isShared(next) && (next.commits || next.transaction !== undefined);
     return precedesWrite && point.skip < repeatsMax ? { ...point, isResponse: true as const } : [];
   });
 }
@@ -106,7 +109,7 @@ function isFirstWriteOrCommit(point: Point, index: number, points: readonly Poin
 function readBeforeUpdate(points: readonly Point[]): readonly Point[] {
   const at = points.findIndex(({ writes }) => writes.length > 0);
   const write = points[at];
-  if (write === undefined || !/^update/i.test(write.site)) return [];
+  if (write?.verb !== 'update' || !isSqlProtocol(write.protocol)) return [];
   const before = points.slice(0, at);
   return before.slice(before.findLastIndex((point) => !conflicts(point, write)) + 1).slice(0, 1);
 }
@@ -171,7 +174,7 @@ export function ordersOf(
     (held: Point | readonly Point[]): StagedOrder => ({ stage, first, copies, holds: [held].flat().map(holdAt) });
   return [
     ...(fallback === undefined ? [...likely, ...likelyMeetings] : [fallback]).map(order('first-writes', 1)),
-    ...responsesBeforeRedis(own).map(order('first-writes', 1)),
+    ...responsesBeforeSharedWrites(own).map(order('first-writes', 1)),
     ...[...likely, ...likelyMeetings].map(order('two-copies', 2)),
     ...([1, 2] as const).flatMap((copies) => rest.map(order('other-statements', copies))),
     ...([1, 2] as const).flatMap((copies) => [...doubles, ...otherMeetings].map(order('two-holds', copies))),

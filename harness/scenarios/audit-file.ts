@@ -5,7 +5,7 @@ import { specOptions } from '../options/spec-options.ts';
 import { SpecError, type TestSpec } from '../spec/spec.ts';
 import { readSqlFile, statementsOf } from '../sql/sql-statements.ts';
 import { isComment, tokensOf } from '../sql/sql-tokens.ts';
-import { isSqlProtocol, protocolOfUrl } from '../systems/databases.ts';
+import { isSqlProtocol, protocolOfUrl, sqlDescriptors } from '../systems/databases.ts';
 
 export interface AuditRule {
   /** Whether the query must be empty at all times, or only some time after the run. */
@@ -76,7 +76,8 @@ function checkEachRuleHasQuery(sql: string, path: string): void {
 export function auditedDatabaseOf({ path, comments }: AuditFile, known: readonly string[]): string | undefined {
   const names = comments.flatMap((comment) => {
     const [, name = ''] = /^database:\s*(\S+)/i.exec(comment) ?? [];
-    const isExact = /^database:\s*\S+$/.test(comment) && !/^(?:postgres(?:ql)?|mysql|mariadb)$/i.test(name);
+    const isExact =
+      /^database:\s*\S+$/.test(comment) && !sqlDescriptors.some(({ schemes }) => schemes.includes(name.toLowerCase()));
     return isExact || known.includes(name) || isSqlProtocol(protocolOfUrl(name)) ? [name] : [];
   });
   if (new Set(names).size > 1) throw SpecError.invalidValue(`${path} names several databases: keep one`);

@@ -1,5 +1,10 @@
 /** The databases that a target declares. targets/real/databases/ has their plans. */
+import { displayList } from '../../history/display.ts';
 import type { Member, Ports } from './container-system.ts';
+import type { DatabaseDescriptor } from './descriptors/descriptor.ts';
+import { mysql } from './descriptors/mysql.ts';
+import { postgres } from './descriptors/postgres.ts';
+import { redis } from './descriptors/redis.ts';
 
 interface DatabaseSettings {
   /** The server's settings, such as `{ max_connections: 20 }` or `{ maxmemory: '10mb' }`. */
@@ -48,39 +53,54 @@ export type Database = PostgresDatabase | MysqlDatabase | RedisDatabase;
 
 export type SqlDatabase = PostgresDatabase | MysqlDatabase;
 
-export const isSqlDatabase = (database: Database): database is SqlDatabase => database.kind !== 'redis';
-
 /** The protocols of databases, which are also the schemes of their URLs. */
-const databaseProtocols = ['postgres', 'mysql', 'redis'] as const;
+export type SqlProtocol = 'postgres' | 'mysql';
+export type DatabaseProtocol = SqlProtocol | 'redis';
 
-export type DatabaseProtocol = (typeof databaseProtocols)[number];
-export type SqlProtocol = Exclude<DatabaseProtocol, 'redis'>;
+type Descriptor = DatabaseDescriptor<Database>;
+
+const descriptors: Readonly<Record<DatabaseProtocol, Descriptor>> = { postgres, mysql, redis };
+
+export const allDescriptors: readonly Descriptor[] = Object.values(descriptors);
+export const sqlDescriptors = allDescriptors.filter(({ isSql }) => isSql);
 
 export const isDatabaseProtocol = (name: string | undefined): name is DatabaseProtocol =>
-  databaseProtocols.includes(name as DatabaseProtocol);
+  Object.hasOwn(descriptors, name ?? '');
 
-export const isSqlProtocol = (name: string | undefined): name is SqlProtocol =>
-  isDatabaseProtocol(name) && name !== 'redis';
+/** Returns undefined unless the protocol is that of a database. */
+export const descriptorOf = (protocol: string | undefined): Descriptor | undefined =>
+  isDatabaseProtocol(protocol) ? descriptors[protocol] : undefined;
+
+const descriptorOfKind = ({ kind }: Database): Descriptor => allDescriptors.find(({ products }) => kind in products)!;
+
+export const isSqlProtocol = (name: string | undefined): name is SqlProtocol => descriptorOf(name)?.isSql === true;
+
+export const isSqlDatabase = (database: Database): database is SqlDatabase => descriptorOfKind(database).isSql;
+
+/** Returns a phrase such as `PostgreSQL or MySQL`. */
+export const anyTitleOf = (some: readonly Descriptor[]): string =>
+  displayList(
+    some.map(({ title }) => title),
+    'or',
+  );
 
 /** Returns undefined unless the text starts like the URL of a database. */
-export function protocolOfUrl(url = ''): DatabaseProtocol | undefined {
-  const scheme = /^(\w+):\/\//.exec(url)?.[1]?.replace('postgresql', 'postgres').replace('mariadb', 'mysql');
-  return isDatabaseProtocol(scheme) ? scheme : undefined;
-}
+export const protocolOfUrl = (url = ''): DatabaseProtocol | undefined =>
+  Object.keys(descriptors)
+    .filter(isDatabaseProtocol)
+    .find((protocol) => descriptors[protocol].schemes.some((scheme) => url.startsWith(`${scheme}://`)));
 
-export const databasePorts = { postgres: 5432, mysql: 3306, mariadb: 3306, redis: 6379 } as const;
+export const databasePorts = Object.fromEntries(
+  allDescriptors.flatMap(({ products, port }) => Object.keys(products).map((kind) => [kind, port])),
+) as Readonly<Record<Database['kind'], number>>;
 
-export const superuser = 'postgres';
+const addressOf = ({ kind }: Database, host: string, ports: Ports): string => `${host}:${ports[databasePorts[kind]]}`;
 
-export function urlOf(database: Database, host: string, ports: Ports): string {
-  const address = `${host}:${ports[databasePorts[database.kind]]}`;
-  if (database.kind === 'redis') return `redis://${address}`;
-  if (database.kind !== 'postgres') return `mysql://root:root@${address}/${database.database ?? 'app'}`;
-  return `postgres://${encodeURIComponent(database.role ?? superuser)}:postgres@${address}/postgres`;
-}
+export const urlOf = (database: Database, host: string, ports: Ports): string =>
+  descriptorOfKind(database).urlOf(database, addressOf(database, host, ports));
 
 export const superuserUrlOf = (database: Database, host: string, ports: Ports): string =>
-  urlOf(database.kind === 'postgres' ? { kind: 'postgres' } : database, host, ports);
+  descriptorOfKind(database).superuserUrlOf?.(addressOf(database, host, ports)) ?? urlOf(database, host, ports);
 
 /** The files and the command from which a database got its initial data. */
 export interface DatabaseOrigin {

@@ -1,7 +1,7 @@
 /** Chooses the variables of a generated target. Values are TypeScript expressions over `db`, `redis`, and `ownPort`. */
 import { quoted } from './init-files.ts';
 import type { Project } from './project/project.ts';
-import type { SqlServer } from './project/sql-servers.ts';
+import { anyServerName, type SqlServer } from './project/sql-servers.ts';
 
 const urlName = /(?:UR[LI]|DSN|SOURCE|CONNECTION(?:_?STRING)?)$/;
 
@@ -12,7 +12,10 @@ const addressParts: readonly (readonly [RegExp, string])[] = [
   [/PORT$/, 'URL.port'],
   [/USER(?:_?NAME)?$/, 'URL.username'],
   [/(?:PASS(?:WORD)?|PWD)$/, 'URL.password'],
-  [/^(?!.*(?:REDIS|VALKEY)).*(?:DATABASE|DB|(?:DB|DATABASE|POSTGRES|MYSQL)_?NAME)$/, 'URL.pathname.slice(1)'],
+  [
+    new RegExp(`^(?!.*(?:REDIS|VALKEY)).*(?:DATABASE|DB|(?:DB|DATABASE|${anyServerName.toUpperCase()})_?NAME)$`),
+    'URL.pathname.slice(1)',
+  ],
 ];
 
 /** Variables that describe the application's own address, or a server that a test must not reach. */
@@ -100,9 +103,7 @@ function sqlUrlOf(exampleScheme: string | undefined, server: SqlServer, { langua
   const own = `${server.scheme}:`;
   const scheme = exampleScheme ?? server.schemeFor(language) ?? own;
   if (scheme.startsWith('jdbc:')) return `\`${scheme}//\${db.host}\${db.pathname}\``;
-  // Go's driver for MySQL takes no URL.
-  if (language.name === 'Go' && server.client === 'MySQL' && exampleScheme === undefined)
-    return `\`\${db.username}:\${db.password}@tcp(\${db.host})\${db.pathname}?parseTime=true\``;
-  const needsScheme = language.name === 'Python' || (language.name === 'Ruby' && server.client === 'MySQL');
+  if (language.name === 'Go' && server.goAddress !== undefined && exampleScheme === undefined) return server.goAddress;
+  const needsScheme = server.schemeLanguages.includes(language.name);
   return needsScheme && scheme !== own ? `db.href.replace('${own}', '${scheme}')` : 'db.href';
 }

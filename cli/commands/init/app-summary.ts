@@ -1,6 +1,8 @@
 /** The text that `ftest init` prints about an application. */
+
 import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
+import { allDescriptors, anyTitleOf, sqlDescriptors } from '../../../harness/systems/databases.ts';
 import { displayList, displayText } from '../../../history/display.ts';
 import { indented, lineWidth, table } from '../../terminal/layout.ts';
 import { environmentOf } from './app-environment.ts';
@@ -43,7 +45,7 @@ export function databaseWarnings({ databases, sqlServer, hasSupportedDatabase }:
   const unused = databases.filter((name) => name !== sqlServer?.client && name !== 'Redis');
   const others = displayList(unused);
   if (databases.length === 0)
-    return ['The dependencies include no client for PostgreSQL, MySQL, or Redis, and races needs one of them.'];
+    return [`The dependencies include no client for ${anyTitleOf(allDescriptors)}, and races needs one of them.`];
   if (unused.length === 0) return [];
   if (sqlServer)
     return [`The project also has a client for ${others}. The target provides ${sqlServer.title} instead.`];
@@ -51,7 +53,7 @@ export function databaseWarnings({ databases, sqlServer, hasSupportedDatabase }:
     ? 'races compares only the data in Redis'
     : 'races cannot test this application';
   return [
-    `The project uses ${others}, which is not yet a kind in databases, so ${consequence}.\nUse PostgreSQL or MySQL if the application supports one, or test its Compose file with --kind stack.`,
+    `The project uses ${others}, which is not yet a kind in databases, so ${consequence}.\nUse ${anyTitleOf(sqlDescriptors)} if the application supports one, or test its Compose file with --kind stack.`,
   ];
 }
 

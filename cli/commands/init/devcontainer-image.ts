@@ -1,7 +1,10 @@
 /** Writes the Dockerfile of a development container, with the project's language and its databases. */
+
+import { allDescriptors } from '../../../harness/systems/databases.ts';
 import type { DatabaseName } from './project/frameworks.ts';
 import type { LanguageName, Step } from './project/language.ts';
 import type { Project } from './project/project.ts';
+import { sqlServers } from './project/sql-servers.ts';
 
 interface LanguageImage {
   /** Returns the name of Docker's official image. All of them are based on Debian or Ubuntu. */
@@ -26,7 +29,7 @@ const languageImages: Readonly<Record<LanguageName, LanguageImage>> = {
     packages: ['libpq-dev', 'unzip'],
     instructions: [
       'COPY --from=composer:2 /usr/bin/composer /usr/local/bin/',
-      'RUN docker-php-ext-install pgsql pdo_pgsql mysqli pdo_mysql',
+      `RUN docker-php-ext-install ${[...new Set(Object.values(sqlServers).flatMap((each) => each.phpExtensions))].join(' ')}`,
     ],
   },
 };
@@ -36,12 +39,10 @@ interface Server {
   readonly debianPackage: string;
 }
 
-/** The server for each kind of client. Debian has no MySQL, and the kind `mysql` falls back to MariaDB. */
-const servers: Readonly<Partial<Record<DatabaseName, Server>>> = {
-  PostgreSQL: { name: 'PostgreSQL', debianPackage: 'postgresql' },
-  MySQL: { name: 'MariaDB', debianPackage: 'mariadb-server' },
-  Redis: { name: 'Redis', debianPackage: 'redis-server' },
-};
+/** The server for each kind of client. */
+const servers: Readonly<Partial<Record<DatabaseName, Server>>> = Object.fromEntries(
+  allDescriptors.map(({ title, debianServer }) => [title, debianServer]),
+);
 
 const nodeInstructions = [
   '# ftest needs Node.js.',

@@ -1,5 +1,7 @@
 /** Chooses the edits for an obstacle of a trial start. Each needs evidence in the error or in the log. */
+
 import type { Obstacle } from '../../../engine/runs/trial-start.ts';
+import { allDescriptors } from '../../../harness/systems/databases.ts';
 import { displayList } from '../../../history/display.ts';
 import { environmentOf } from './app-environment.ts';
 import type { Project } from './project/project.ts';
@@ -79,18 +81,14 @@ const remedies: readonly Remedy[] = [
     /pass urls\.db |tried to connect to localhost:(?:543|330)\d,|\[2002\] No such file|through socket '/,
     (_, project) => replaceLocalhost(project),
   ],
-  [
-    /localhost:6379, where nothing listens\. Declare/,
-    () => "Add redis: { kind: 'redis' } to databases, and pass urls.redis in the environment.",
-  ],
-  [
-    /localhost:5432, where nothing listens\. Declare/,
-    () => "Add db: { kind: 'postgres' } to databases, and pass urls.db in the environment.",
-  ],
-  [
-    /localhost:3306, where nothing listens\. Declare/,
-    () => "Add db: { kind: 'mysql' } to databases, and pass urls.db in the environment.",
-  ],
+  ...allDescriptors.map(
+    ({ port, usualName, products }) =>
+      [
+        new RegExp(`localhost:${port}, where nothing listens\\. Declare`),
+        () =>
+          `Add ${usualName}: { kind: '${Object.keys(products)[0]}' } to databases, and pass urls.${usualName} in the environment.`,
+      ] as const,
+  ),
   [
     /\[2002\] No such file|through socket '|mysqld?\.sock/,
     () => "Set the database's host to the hostname of its URL, because the client tries a local socket otherwise.",

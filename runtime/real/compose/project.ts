@@ -94,19 +94,10 @@ export function restartsAfter({ restart, deploy }: Service, code: number): boole
   return policy.startsWith('on-failure') ? code !== 0 : policy !== 'no' && policy !== 'none';
 }
 
-/** Returns the URL of root, or else of the user, that the official images of MySQL and MariaDB take from the service's variables. */
-export function mysqlUrlOf({ environment = {} }: Service, address: string): string {
-  const read = (name: string): string =>
-    encodeURIComponent(unescaped(environment[`MARIADB_${name}`] ?? environment[`MYSQL_${name}`] ?? ''));
-  const isRoot = read('ROOT_PASSWORD') !== '' || read('USER') === '';
-  const login = isRoot ? `root:${read('ROOT_PASSWORD')}` : `${read('USER')}:${read('PASSWORD')}`;
-  return `mysql://${login}@${address}/${read('DATABASE')}`;
-}
-
-/** Returns the URL with which the official image of PostgreSQL would be initialized from the service's variables. */
-export function postgresUrlOf({ environment = {} }: Service, address: string): string {
-  const read = (name: string, fallback: string): string =>
-    environment[name] ? encodeURIComponent(unescaped(environment[name])) : fallback;
-  const user = read('POSTGRES_USER', 'postgres');
-  return `postgres://${user}:${read('POSTGRES_PASSWORD', '')}@${address}/${read('POSTGRES_DB', user)}`;
-}
+/** Returns a function that reads one of the service's variables, encoded for a URL. */
+export const urlPartReaderOf =
+  ({ environment = {} }: Service) =>
+  (name: string): string | undefined => {
+    const value = environment[name];
+    return typeof value === 'string' ? encodeURIComponent(unescaped(value)) : undefined;
+  };

@@ -12,7 +12,7 @@ import { coverageOf } from '../../../harness/results/assertions.ts';
 import type { Completion, Execution, NodeExit } from '../../../harness/run/interfaces.ts';
 import type { Test } from '../../../harness/spec/resolved-test.ts';
 import { isFinalCommand, onRunningNodes, soloTimeoutMs } from '../../../harness/systems/command-selection.ts';
-import { databasePorts } from '../../../harness/systems/databases.ts';
+import { sqlDescriptors } from '../../../harness/systems/databases.ts';
 import { describeMissingVariables, testCommands } from '../../../harness/systems/stack.ts';
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
 import { plural } from '../../../history/display.ts';
@@ -32,7 +32,7 @@ import { ExistingContainer } from '../docker/sandbox.ts';
 import { CommandRunner } from './command-runner.ts';
 import { EarlyKills } from './early-kills.ts';
 import { FinalChecks } from './final-checks.ts';
-import { mysqlUrlOf, postgresUrlOf, restartsAfter } from './project.ts';
+import { restartsAfter, urlPartReaderOf } from './project.ts';
 import { hasPod, podSettingsOf } from './run-project.ts';
 import { RunningStack } from './running-stack.ts';
 import {
@@ -107,11 +107,6 @@ export async function prepareStack(
   return { containers, hosting: new StackNodes({ ...system, peerPorts }, test, stack, containers, exposed, signal) };
 }
 
-const databaseUrls = [
-  [databasePorts.postgres, postgresUrlOf],
-  [databasePorts.mysql, mysqlUrlOf],
-] as const;
-
 class StackNodes extends SystemNodes {
   readonly #stack: RunningStack;
   readonly #containers: Containers;
@@ -175,8 +170,11 @@ class StackNodes extends SystemNodes {
     return this.#nodes.flatMap(({ id, endpoint }) => {
       const ports = this.furtherPortsOf(id);
       const addressOf = (port: number): string => `${endpoint.host}:${endpoint.ports[port]}`;
-      const [port, urlOf] = databaseUrls.find(([each]) => ports.includes(each)) ?? [];
-      const url = port === undefined ? undefined : urlOf?.(containerIn(this.#stack.stack, id).service, addressOf(port));
+      const database = sqlDescriptors.find(({ port }) => ports.includes(port));
+      const url = database?.imageUrlOf?.(
+        urlPartReaderOf(containerIn(this.#stack.stack, id).service),
+        addressOf(database.port),
+      );
       return ports[0] === undefined ? [] : { ...endpoint, address: addressOf(ports[0]), url };
     });
   }

@@ -1,6 +1,8 @@
 /** Gives a new PostgreSQL server its role, schema, and migrations. */
+
 import { type PostgresClient, usingPostgres } from '../../../harness/sql/postgres-client.ts';
-import { type PostgresDatabase, type PreparedData, superuser } from '../../../harness/systems/databases.ts';
+import type { PostgresDatabase, PreparedData } from '../../../harness/systems/databases.ts';
+import { superuser } from '../../../harness/systems/descriptors/postgres.ts';
 import { schemaFilesOf } from './migrations/layouts.ts';
 import { statementsToApply } from './migrations/statements.ts';
 import { type NewServer, originOf, untilConnected } from './preparation.ts';

@@ -12,6 +12,7 @@ import type {
 } from '../../../harness/systems/container-system.ts';
 import { type Database, databaseOf, databaseOfNode, databasePorts } from '../../../harness/systems/databases.ts';
 import { checkStandIns, hostOfNode, refusalOperations, roleOfHost } from '../../../harness/systems/stand-ins.ts';
+import { displayList } from '../../../history/display.ts';
 import { mysqlKind } from './mysql/kind.ts';
 import { postgresKind } from './postgres.ts';
 import { redisKind } from './redis.ts';
@@ -27,11 +28,14 @@ export interface DatabaseKind<Definition> {
   version(endpoint: Endpoint, signal: AbortSignal): Promise<string | undefined>;
 }
 
-const kinds = { postgres: postgresKind, mysql: mysqlKind, mariadb: mysqlKind, redis: redisKind } as Readonly<
-  Record<string, DatabaseKind<Database>>
->;
+const kinds: Readonly<Record<Database['kind'], DatabaseKind<Database>>> = {
+  postgres: postgresKind,
+  mysql: mysqlKind,
+  mariadb: mysqlKind,
+  redis: redisKind,
+};
 
-const kindOf = ({ kind }: Database): DatabaseKind<Database> => kinds[kind] as DatabaseKind<Database>;
+const kindOf = ({ kind }: Database): DatabaseKind<Database> => kinds[kind];
 
 const isSettings = (value: unknown): boolean =>
   typeof value === 'object' &&
@@ -50,7 +54,7 @@ function checkDatabase(name: string, database: Database): void {
   const subject = `the database ${name}`;
   if (!Object.hasOwn(kinds, database?.kind)) {
     throw SpecError.invalidDefinition(
-      `${subject} must have the kind "postgres", "mysql", "mariadb", or "redis", got ${asJson(database?.kind)}`,
+      `${subject} must have the kind ${displayList(Object.keys(kinds).map(asJson), 'or')}, got ${asJson(database?.kind)}`,
     );
   }
   const fields = { ...commonFields, ...kindOf(database).fields };

@@ -1,5 +1,7 @@
 /** Finds the database settings that a project keeps in its files, where no variable can change them. */
+
 import type { ProjectFiles } from './files.ts';
+import { anyScheme, anyServerName } from './sql-servers.ts';
 
 export interface SampleConfig {
   readonly path: string;
@@ -12,14 +14,14 @@ export interface SampleConfig {
 const configPath =
   /^(?!docs?\/|examples?\/|contrib\/)(?=.*(?:config|settings|database)).*\.(?:[cm]?[jt]s|py|rb|php|json|ya?ml|toml|ini|properties)\b/;
 const sampleMarker = /[._-](?:sample|example|dist|template)(?=(?:\.\w+)?$)/;
-const databaseSetting = /\b(?:\w+_)?(?:db|database|dsn)|postgres|mysql/i;
+const databaseSetting = new RegExp(String.raw`\b(?:\w+_)?(?:db|database|dsn)|${anyServerName}`, 'i');
 
 const localhost = String.raw`(?:localhost|127\.0\.0\.1)`;
 
 /** Settings that do not work with ftest's databases. */
 const fixedSettings = {
   localhost: new RegExp(
-    String.raw`(?:postgres\w*|mysql|mariadb|redis)[\w+]*://\S*${localhost}|@tcp\(${localhost}|host(?:name)?['"]?\s*[:=,]>?\s*['"]?${localhost}`,
+    String.raw`${anyScheme}\S*${localhost}|@tcp\(${localhost}|host(?:name)?['"]?\s*[:=,]>?\s*['"]?${localhost}`,
     'i',
   ),
   tls: /\bsslmode=(?:require|verify)|\bssl_require=True/,

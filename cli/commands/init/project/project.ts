@@ -16,7 +16,7 @@ import { readPhp } from './languages/php.ts';
 import { readPython } from './languages/python.ts';
 import { readRuby } from './languages/ruby.ts';
 import { type Command, withoutOptions } from './shell-commands.ts';
-import { type SqlServer, sqlServers } from './sql-servers.ts';
+import { anyServerName, type SqlServer, sqlServerFor, sqlServers } from './sql-servers.ts';
 import { type Variables, variablesOf } from './variables.ts';
 
 export interface Start {
@@ -83,7 +83,7 @@ export class Project {
     // Prisma names its database in its schema, instead of a dependency.
     const usesPrisma = language.dependencies.some((name) => name.includes('prisma'));
     const providers = (usesPrisma ? files.matching(/\.prisma$/) : []).flatMap(
-      (path) => files.capture(path, /provider\s*=\s*"(postgres|mysql|mongodb|sqlite)/) ?? [],
+      (path) => files.capture(path, new RegExp(String.raw`provider\s*=\s*"(${anyServerName}|mongodb|sqlite)`)) ?? [],
     );
     const dependencies = [...language.dependencies, ...providers];
     this.#frameworks = frameworks[language.name].filter(({ dependency }) =>
@@ -102,17 +102,9 @@ export class Project {
     return this.#frameworks.flatMap(({ addressHint }) => addressHint ?? []);
   }
 
-  /** The SQL server that the target gets. If the project has clients for both, that is PostgreSQL. */
+  /** The SQL server that the target gets. */
   get sqlServer(): SqlServer | undefined {
-    if (this.databases.includes('PostgreSQL')) return sqlServers.postgres;
-    if (!this.databases.includes('MySQL')) return undefined;
-    const namesMariadb =
-      this.language.dependencies.some((name) => name.includes('mariadb')) ||
-      this.#files.find(
-        /(?:^|\/)(?:(?:docker-)?compose[\w.-]*\.ya?ml|\.env\.example)$/,
-        /(?:image: *\S*|DB_CONNECTION=)mariadb/,
-      );
-    return namesMariadb ? sqlServers.mariadb : sqlServers.mysql;
+    return sqlServerFor(this.databases, this.language, this.#files);
   }
 
   get usesRedis(): boolean {

@@ -1,6 +1,8 @@
 /** The SQL servers that `init` can declare, and how projects refer to each. */
-import type { SqlDatabase } from '../../../../harness/systems/databases.ts';
-import type { Language } from './language.ts';
+
+import { allDescriptors, type SqlDatabase } from '../../../../harness/systems/databases.ts';
+import type { ProjectFiles } from './files.ts';
+import type { Language, LanguageName } from './language.ts';
 
 export interface SqlServer {
   readonly kind: SqlDatabase['kind'];
@@ -17,6 +19,11 @@ export interface SqlServer {
   /** The variables that its clients read themselves. */
   readonly clientVariables: readonly string[];
   readonly drivers: { readonly node: string; readonly php: string; readonly django: string };
+  readonly phpExtensions: readonly string[];
+  /** The languages whose libraries choose their driver by the URL's scheme. */
+  readonly schemeLanguages: readonly LanguageName[];
+  /** The expression for its address, if Go's driver takes no URL. */
+  readonly goAddress?: string;
   /** The SSL mode that turns off TLS. */
   readonly withoutTls: string;
   /** Absent if GitHub's runners have the server. */
@@ -37,6 +44,8 @@ const postgres: SqlServer = {
   variables: /^PG|POSTGRES/,
   clientVariables: ['PGHOST', 'PGPORT', 'PGUSER', 'PGDATABASE'],
   drivers: { node: 'pg', php: 'pgsql', django: 'postgresql' },
+  phpExtensions: ['pgsql', 'pdo_pgsql'],
+  schemeLanguages: ['Python'],
   withoutTls: 'disable',
   ubuntuPackage: 'postgresql',
   // SQLAlchemy rejects the scheme `postgres`.
@@ -53,6 +62,9 @@ const mysql: SqlServer = {
   variables: /MYSQL|MARIADB/,
   clientVariables: [],
   drivers: { node: 'mysql2', php: 'mysql', django: 'mysql' },
+  phpExtensions: ['mysqli', 'pdo_mysql'],
+  schemeLanguages: ['Python', 'Ruby'],
+  goAddress: `\`\${db.username}:\${db.password}@tcp(\${db.host})\${db.pathname}?parseTime=true\``,
   withoutTls: 'DISABLED',
   schemeFor({ name, dependencies }) {
     const has = (part: string): boolean => dependencies.some((each) => each.includes(part));
@@ -66,3 +78,24 @@ const mysql: SqlServer = {
 const mariadb: SqlServer = { ...mysql, kind: 'mariadb', title: 'MariaDB', ubuntuPackage: 'mariadb-server' };
 
 export const sqlServers = { postgres, mysql, mariadb };
+
+/** Patterns for the name of any SQL server, and for the scheme of any database's URL with its driver. */
+export const anyServerName = Object.keys(sqlServers).join('|');
+export const anyScheme = String.raw`(?:${allDescriptors.flatMap(({ schemes }) => schemes).join('|')})[\w+]*://`;
+
+/** Returns the server for a project's database clients. If it has clients for both, that is PostgreSQL. */
+export function sqlServerFor(
+  clients: readonly string[],
+  { dependencies }: Language,
+  files: ProjectFiles,
+): SqlServer | undefined {
+  if (clients.includes(postgres.client)) return postgres;
+  if (!clients.includes(mysql.client)) return undefined;
+  const namesMariadb =
+    dependencies.some((name) => name.includes('mariadb')) ||
+    files.find(
+      /(?:^|\/)(?:(?:docker-)?compose[\w.-]*\.ya?ml|\.env\.example)$/,
+      /(?:image: *\S*|DB_CONNECTION=)mariadb/,
+    );
+  return namesMariadb ? mariadb : mysql;
+}

@@ -1,7 +1,9 @@
 /** Finds the environment variables that an application reads, and example values for them. */
+
 import type { Declarations } from './declarations.ts';
 import { capturesOf, type ProjectFiles } from './files.ts';
 import type { Language } from './language.ts';
+import { anyScheme } from './sql-servers.ts';
 
 /** Example values by name. A value is empty if there is no example. */
 export type Variables = ReadonlyMap<string, string>;
@@ -24,8 +26,10 @@ const readPatterns = [
 ];
 
 /** A default such as `getenv('BROKER', 'redis://…')` shows what a variable means. Only its scheme is kept. */
-const defaultUrl =
-  /\b([A-Z][A-Z\d_]+)['")\]]*\s*(?:[,:]|\|\||\?\?|or)\s*(?:default=)?['"]?((?:jdbc:)?(?:postgres|mysql|mariadb|redis)[\w+]*:\/\/)/g;
+const defaultUrl = new RegExp(
+  String.raw`\b([A-Z][A-Z\d_]+)['")\]]*\s*(?:[,:]|\|\||\?\?|or)\s*(?:default=)?['"]?((?:jdbc:)?${anyScheme})`,
+  'g',
+);
 
 /** A real `.env` file is never read, because its secrets must not reach the config. */
 const examplePath = /^(?=.*\benv\b).*\b(?:example|sample|template|dist)\b[\w.-]*(?<![jt]s)$/;
@@ -67,7 +71,7 @@ function settingsFieldsIn(source: string): readonly string[] {
 
 /** A Compose file is not an example, so its credentials may be real. Its absolute paths exist only in the image. */
 function withoutSecret([name, value]: Entry): Entry {
-  const databaseScheme = /^(?:jdbc:)?(?:postgres|mysql|mariadb|redis)[\w+]*:\/\//.exec(value)?.[0];
+  const databaseScheme = new RegExp(`^(?:jdbc:)?${anyScheme}`).exec(value)?.[0];
   const isPlainSetting = /^[\w.:-]{1,16}$/.test(value) && !/SECRET|PASS|PWD|TOKEN|KEY|SALT|AUTH|CREDENTIAL/i.test(name);
   return [name, databaseScheme ?? (isPlainSetting ? value : '')];
 }
