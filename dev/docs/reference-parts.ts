@@ -2,6 +2,7 @@
 
 import { list } from '../../engine/list.ts';
 import { errorCodeMeanings } from '../../harness/diagnostics/bad-input.ts';
+import { gapKinds } from '../../harness/races/gaps.ts';
 import { type FieldSyntax, faultDescriptors, faultWording } from '../../harness/spec/fault.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec/spec.ts';
@@ -94,6 +95,11 @@ const parts: Readonly<Record<string, (registry: Registry) => string>> = {
     markdownTable([
       ['`--model`', 'meaning', 'aliases'],
       ...transactionModelsByName().map(({ name, summary, aliases }) => [code(name), summary, codes(aliases)]),
+    ]),
+  'race-gaps': () =>
+    markdownTable([
+      ['`code`', 'reason', 'remedy'],
+      ...Object.entries(gapKinds).map(([name, { reason, remedy }]) => [code(name), reason, remedy]),
     ]),
   'error-codes': () =>
     markdownTable([

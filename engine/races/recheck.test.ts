@@ -22,8 +22,13 @@ test('the kept finding counts even if it is accepted, and other differences coun
     { ...race, places: ['log'] },
     { ...race, kind: 'error' },
   ];
+  const hints = { attemptCounters: [] };
   const accepted = { ignore: [], entries: [race, logged] };
-  expect([race, logged, error].map(recheckSettings(kept, accepted).isAccepted)).toEqual([false, true, true]);
-  expect(recheckSettings({ ...kept, options: { strict: true } }, accepted).isAccepted(error)).toBe(false);
-  expect(recheckSettings({ ...kept, race: error }, accepted).isAccepted(error)).toBe(false);
+  expect([race, logged, error].map((each) => recheckSettings(kept, accepted).isAccepted(each, hints))).toEqual([
+    false,
+    true,
+    true,
+  ]);
+  expect(recheckSettings({ ...kept, options: { strict: true } }, accepted).isAccepted(error, hints)).toBe(false);
+  expect(recheckSettings({ ...kept, race: error }, accepted).isAccepted(error, hints)).toBe(false);
 });
