@@ -1,5 +1,5 @@
 /** Follows a race from its discovery to its fix. */
-import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
@@ -30,6 +30,26 @@ describe.skipIf(!canSimulate)('with PostgreSQL', () => {
     const server = join(cwd, 'server.mjs');
     writeFileSync(server, readFileSync(server, 'utf8').replace('FROM accounts', 'FROM accounts FOR UPDATE'));
     expect(await run('replay findings')).toMatchObject({ code: 0 });
+  });
+
+  test('no output has a credential, and a finding with masked names can be accepted', async () => {
+    const folder = temporaryFolder();
+    cpSync(pathOf('../testing/credentials'), folder, { recursive: true });
+    symlinkSync(pathOf('../../node_modules'), join(folder, 'node_modules'));
+    const search = (flags) => ftestHere(`races app --no-source ${flags}`.split(' '), { cwd: folder, oneCore: true });
+    const { stdout, stderr } = await search('--seed 1 --accept');
+    expect(stdout).toEqual(
+      mentioning('POST /ping/***', 'balance:***', 'token_balance is 90', 'Lost update', 'thimble'),
+    );
+    const stored = readdirSync(join(folder, 'store/latest'), { recursive: true }).filter((name) => name.includes('.'));
+    const files = ['ftest.races.yml', ...stored.map((name) => join('store/latest', name))];
+    for (const text of [stdout, stderr, ...files.map((name) => readFileSync(join(folder, name), 'utf8'))])
+      expect(text.match(/.{0,40}zzzzzz/g)).toBeNull();
+    expect(JSON.parse((await search('--seed 2 --json')).stdout)).toMatchObject({
+      valid: true,
+      findings: [],
+      stale: [],
+    });
   });
 });
 

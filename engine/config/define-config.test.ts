@@ -35,6 +35,8 @@ describe('rejects', () => {
     ['a plain object as a target', { targets: [own, { name: 'other' }] }, ['targets[1]', 'defineTarget']],
     ['an undefined target', { targets: [undefined] }, ['targets[0]', 'undefined']],
     ['a function as a target', { targets: [() => own] }, ['targets[0]', 'function']],
+    ['an unknown list of secrets', { secrets: { masks: [] } }, ['"masks"', 'mask?']],
+    ['a single name of a secret', { secrets: { show: 'pin' } }, ['secrets.show', 'array']],
     ['duplicate names', { targets: [own, { ...boxed, name: 'own' }] }, ['two targets', 'own']],
   ])('%s', (_, config, values) => {
     expect(() => define(config)).toThrow(errorWith('invalid-definition', ...values));

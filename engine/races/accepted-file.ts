@@ -6,6 +6,7 @@ import { isWithin, raceKinds } from '../../checkers/serial/outcome.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { AcceptanceHints, RaceFinding, RaceIdentity, RaceSearchResults } from '../../harness/races/results.ts';
 import { areSameRequests, hasFullyPassed, namesRequests, type StaleRace } from '../../harness/races/verdict.ts';
+import { maskOutput } from '../../harness/secrets/secrets.ts';
 import { readText, YamlFile, type YamlValue } from './yaml-file.ts';
 
 export const defaultAcceptedFile = 'ftest.races.yml';
@@ -68,10 +69,12 @@ function readRequests(value: YamlValue): readonly string[] {
 const hasRequests = (entry: AcceptedEntry, requests: readonly string[]): boolean =>
   [entry.requests, ...entry.alsoWith].some((each) => (entry.isExact ? areSameRequests : namesRequests)(each, requests));
 
-function hasPlaces(entry: AcceptedEntry, places: readonly string[]): boolean {
-  if (!entry.isExact) return places.every((place) => entry.places.some((each) => isWithin(place, each)));
+function hasPlaces(entry: AcceptedEntry, found: readonly string[]): boolean {
+  // A key may contain a credential, which the file has masked.
+  const [stored, places] = [entry.places.map(maskOutput), found.map(maskOutput)];
+  if (!entry.isExact) return places.every((place) => stored.some((each) => isWithin(place, each)));
   // A difference without places is a further success, which an entry about a body does not cover.
-  return places.length === 0 ? entry.places.length === 0 : places.every((place) => entry.places.includes(place));
+  return places.length === 0 ? stored.length === 0 : places.every((place) => stored.includes(place));
 }
 
 /** Whether an entry has the kind, the requests, and all places of a difference. */

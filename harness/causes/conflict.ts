@@ -66,7 +66,7 @@ export function confirmedConflict(
     isRead(early) ? fitOf(early, each, change) : 0,
   );
   // A read of the clock changes with any delay.
-  if (late === undefined || (isRead(early) && change?.hasOnlyTimes && !changedColumnOf(late, change))) return undefined;
+  if (late === undefined || (isRead(early) && change?.followsClock && !changedColumnOf(late, change))) return undefined;
   const column = changedColumnOf(late, change);
   const rival = others.find((each) => !mayConflict(each, late) && (changedColumnOf(each, change) ?? column) !== column);
   const preferred = [column, rival && changedColumnOf(rival, change)];

@@ -3,7 +3,7 @@
 import { overlaps } from '../races/access.ts';
 import type { ApplicationStep, BugPattern } from './application-trace.ts';
 import type { Conflict } from './conflict.ts';
-import { isAliasOf, isTime } from './result-change.ts';
+import { delayBetween, isAliasOf, isShiftedTime } from './result-change.ts';
 import { compareRows, effectOf, endOf, haveSameSender, isRead, isWrite, mayConflict } from './statements.ts';
 
 type Step = ApplicationStep;
@@ -42,12 +42,14 @@ function lostUpdateBy(write: Step, conflict: Conflict): PatternProof | undefined
     return undefined;
   const [first, last] = endOf(late) < endOf(write) ? [late, write] : [write, late];
   if (last === late && missedReadOf(conflict, write) === undefined) return undefined;
+  const counterpartsOf = (step: Step): readonly (Step | undefined)[] =>
+    [swapped, control].map((run) => run.counterpartOf(step, failing));
+  const delaysMs = [early, write].map(counterpartsOf).map(([a, b]) => (a && b ? delayBetween(a, b) : 0));
   const dependsOnRead = (column: string): boolean => {
-    const [one, other] = [swapped, control].map((run) => {
-      const counterpart = run.counterpartOf(write, failing);
-      return counterpart && effectOf(counterpart)?.assigned.get(column);
-    });
-    return one !== undefined && other !== undefined && one !== other && !isTime(one);
+    const [one, other] = counterpartsOf(write).map((each) => each && effectOf(each)?.assigned.get(column));
+    return (
+      one !== undefined && other !== undefined && one !== other && !isShiftedTime(one, other, Math.max(...delaysMs))
+    );
   };
   const isLost = (column: string): boolean =>
     effectOf(last)?.assigned.get(column) !== undefined &&

@@ -1,5 +1,6 @@
 /** Compares the results of one statement in two runs, and describes results by the part that matters. */
 
+import { msOfTime } from '../../checkers/serial/times.ts';
 import { displayList, plural, truncate } from '../../history/display.ts';
 import { shortened } from '../recording/program-steps.ts';
 import type { ApplicationStep } from './application-trace.ts';
@@ -14,7 +15,8 @@ export interface ResultChange {
   /** The columns that differ in the first row that differs. Times count only if nothing else does. */
   readonly columns: readonly string[];
   readonly row: number;
-  readonly hasOnlyTimes?: boolean;
+  /** Whether the delay alone could account for the change. */
+  readonly followsClock?: boolean;
   /** A phrase for the other run's result, such as `balance=1`. */
   readonly text: string;
 }
@@ -62,23 +64,34 @@ export function changeBetween(
       ? undefined
       : { columns: [], row: 0, text };
   }
-  for (const ignoresTimes of [true, false]) {
+  const delayMs = delayBetween(first, other);
+  // A column such as updated_at changes with every write, so other columns explain more.
+  const isAnyTime: AreAlike = (a, b) => time.test(a) || time.test(b);
+  const isSameClock: AreAlike = (a, b) => isShiftedTime(a, b, delayMs);
+  for (const isIgnored of [isAnyTime, isSameClock, undefined]) {
     for (const [row, values] of before.values.entries()) {
-      const hasTime = (i: number): boolean => isTime(values[i]!) || isTime(after.values[row]?.[i] ?? '');
+      const others = after.values[row] ?? [];
       const differing = before.columns.filter(
-        (_, i) => values[i] !== after.values[row]?.[i] && !(ignoresTimes && hasTime(i)),
+        (_, i) => values[i] !== others[i] && !isIgnored?.(values[i]!, others[i] ?? ''),
       );
+      if (differing.length === 0) continue;
       const columns = ranked(differing, (column) => Number(preferred.includes(column)));
-      if (columns.length > 0)
-        return {
-          columns,
-          row,
-          hasOnlyTimes: !ignoresTimes,
-          text: displayList(cellsOf(other, { columns, row }).map(withoutGeneratedValue)),
-        };
+      const text = displayList(cellsOf(other, { columns, row }).map(withoutGeneratedValue));
+      return { columns, row, followsClock: isIgnored === undefined, text };
     }
   }
   return undefined;
 }
 
-export const isTime = (value: string): boolean => time.test(value);
+type AreAlike = (one: string, other: string) => boolean;
+
+/** Returns how much later or earlier a statement was executed in another run. */
+export const delayBetween = (a: ApplicationStep, b: ApplicationStep): number =>
+  Math.abs((a.respondedMs ?? a.atMs) - (b.respondedMs ?? b.atMs));
+
+/** Either time may have been rounded to a second. */
+const roundingMs = 2000;
+
+/** Whether two values are times that differ by no more than an experiment's delay, as two readings of a clock would. */
+export const isShiftedTime = (one: string, other: string, delayMs: number): boolean =>
+  time.test(one) && time.test(other) && Math.abs(msOfTime(one, 0) - msOfTime(other, 0)) <= delayMs + roundingMs;

@@ -59,7 +59,7 @@ function redisEffectOf({ command, parameters: [key, value, ...options] }: RedisR
 
 function effectOfRequest(request: DecodedRequest | undefined): SqlEffect | undefined {
   if (request === undefined || request.protocol === 'http') return undefined;
-  return request.protocol === 'redis' ? redisEffectOf(request) : sqlEffectOf(request);
+  return 'command' in request ? redisEffectOf(request) : sqlEffectOf(request);
 }
 
 export const effectOf = (step: Step): SqlEffect | undefined =>

@@ -53,7 +53,7 @@ export class AccessReader {
   /** @param receiver The name of the database or service. */
   read(receiver: string, connection: string, request: Request): Access {
     const { text, decoded } = request;
-    const site = decoded?.protocol === 'redis' ? redisSiteOf(text) : siteNamesOf({ text })[0];
+    const site = decoded && 'command' in decoded ? redisSiteOf(text) : siteNamesOf({ text })[0];
     const footprint = this.#footprintOf(receiver, decoded);
     const { verb, reads, writes } = footprint;
     const state = decoded && 'sql' in decoded ? decoded.state : undefined;
@@ -98,7 +98,7 @@ export class AccessReader {
 
   #footprintOf(receiver: string, request: DecodedRequest | undefined): Footprint {
     if (request === undefined) return { verb: 'call', reads: [], writes: [receiver], isOpaque: true };
-    if (request.protocol === 'redis') return redisFootprintOf(request, receiver);
+    if ('command' in request) return redisFootprintOf(request, receiver);
     if ('sql' in request)
       return getOrInsert(this.#databases, receiver, () => new SqlFootprints(request.protocol)).of(request.sql);
     return request.method === 'GET' || request.method === 'HEAD'

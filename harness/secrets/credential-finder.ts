@@ -58,7 +58,7 @@ export class CredentialFinder {
 
   addRequest(request: DecodedRequest | undefined): void {
     if (request?.protocol === 'http') this.#addCall(request);
-    else if (request?.protocol === 'redis') this.#addCommand(request);
+    else if (request && 'command' in request) this.#addCommand(request);
     else if (request !== undefined) this.#addStatement(request);
   }
 

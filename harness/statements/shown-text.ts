@@ -35,7 +35,5 @@ export function shownTextOf({
   decoded,
 }: Pick<ProgramStep, 'text' | 'decodedText' | 'decoded'>): string {
   if (decoded === undefined || decoded.protocol === 'http') return decodedText;
-  return decoded.protocol === 'redis'
-    ? commandText(decoded)
-    : statementText(decoded.sql, decoded.parameters.map(shownValue));
+  return 'command' in decoded ? commandText(decoded) : statementText(decoded.sql, decoded.parameters.map(shownValue));
 }

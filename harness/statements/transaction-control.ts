@@ -63,7 +63,7 @@ export function controlsOfStatement(sql: string): readonly TransactionControl[] 
 /** Returns the beginnings and ends of transactions in a request, in order. */
 export function controlsOf(request: DecodedRequest | undefined): readonly TransactionControl[] {
   if (request === undefined || request.protocol === 'http') return [];
-  if (request.protocol !== 'redis') return splitQuery(request.sql).flatMap(controlsOfStatement);
+  if ('sql' in request) return splitQuery(request.sql).flatMap(controlsOfStatement);
   const action = redisActions.get(request.command.toLowerCase());
   return action === undefined ? [] : [{ action, word: request.command }];
 }

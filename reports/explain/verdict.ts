@@ -13,6 +13,7 @@ import type { Results } from '../../harness/results/results.ts';
 import { nameScenario } from '../../harness/scenarios/scenario.ts';
 import { faultDescriptors } from '../../harness/spec/fault.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
+import { allDescriptors } from '../../harness/systems/databases.ts';
 import { displayCount, displayList, displayMs, displayText, displayValue, plural } from '../../history/display.ts';
 import { describeAnomaly, worstFirst } from './anomaly-definitions.ts';
 import { labelOf, scalarText } from './field-text.ts';
@@ -314,7 +315,8 @@ export function describeServers({ target, servers = [] }: Results): string {
     return `${version ?? 'of unknown version'}${source === null ? '' : ` from ${source}`}${location}`;
   });
   // The version of one of the target's databases starts with the database's name.
-  const namesItself = /^(?:PostgreSQL|MySQL|MariaDB|Redis) /.test(servers[0]?.version ?? '');
+  const products = allDescriptors.flatMap((each) => Object.values(each.products));
+  const namesItself = products.some((product) => servers[0]?.version?.startsWith(`${product} `));
   return parts.length === 0 ? '' : displayText(`${namesItself ? '' : `${target} `}${parts.join('; ')}`);
 }
 

@@ -87,7 +87,8 @@ function executionOf(bind: Buffer): Buffer {
   return message;
 }
 
-const encryptionRequestBytes = 8;
+/** The upper half of the code in a request for encryption. */
+const encryptionCode = 1234;
 
 const stringAt = (bytes: Buffer, at: number): string => bytes.toString('latin1', at, bytes.indexOf(0, at));
 
@@ -108,7 +109,7 @@ class PostgresFramer implements Framer {
       // The messages of the start-up have no type.
       const end = at + (type === '\0' ? bytes.readInt32BE(at) : 1 + bytes.readInt32BE(at + 1));
       if (end < at + 5) return unreadable;
-      if (type === '\0' && end - at === encryptionRequestBytes) this.#state.expectByte();
+      if (type === '\0' && bytes[at + 4] === encryptionCode >> 8) this.#state.expectByte();
       if (!'PDCBQ'.includes(type)) return this.#frame(type, end);
       if (end > bytes.length) return undefined;
       const message = bytes.subarray(at, end);
@@ -132,7 +133,7 @@ class PostgresFramer implements Framer {
     if (read === undefined) return { length };
     const describe = (): RequestText | undefined => {
       const request = read();
-      return request?.decoded?.protocol === 'postgres'
+      return request?.decoded && 'sql' in request.decoded
         ? { ...request, decoded: { ...request.decoded, state } }
         : request;
     };
@@ -264,8 +265,8 @@ class HttpFramer implements Framer {
   }
 }
 
-/** The upper half of the code in PostgreSQL's first message: the version, or 1234 in a request for encryption. */
-const postgresCodes = [3, 1234];
+/** The upper half of the code in PostgreSQL's first message: the version, unless it requests encryption. */
+const postgresCodes = [3, encryptionCode];
 
 /** Guesses the protocol from a client's first bytes. Returns undefined if it needs more of them. */
 export function framerFor(first: Buffer): Framer | undefined {

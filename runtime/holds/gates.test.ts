@@ -134,3 +134,31 @@ test('a dropped request resets its connection', () => {
   decide('drop');
   expect(seen).toMatchObject({ received: '', isReset: true });
 });
+
+test("reports exact parameters, and PostgreSQL's transaction state unless a response is due", async () => {
+  const { gates, gate, seen, send, decide } = connect();
+  const respond = (text) => {
+    for (const byte of text) gate.fromServer(Buffer.from(byte, 'latin1'));
+  };
+  const password = 'a, '.repeat(100);
+  await gates.watch();
+  const exchanges = [
+    [sslRequest, 'N'],
+    [startUp, message('Z', 'I')],
+    [query('BEGIN'), message('D', message('Z', 'E')) + message('Z', 'T')],
+    [parse('', 'UPDATE t SET password = $1') + execute('', password), ''],
+    [execute('', '\xff') + sync, message('Z', 'E')],
+    [query('COMMIT'), ''],
+  ];
+  for (const [request, response] of exchanges) {
+    send(request);
+    if (gate.isWaiting) decide();
+    respond(response);
+  }
+  expect(seen.events.map(({ decoded }) => [decoded.state, ...decoded.parameters])).toEqual([
+    ['idle'],
+    ['open', password],
+    [undefined, { sizeBytes: 1, hex: 'ff' }],
+    ['failed'],
+  ]);
+});

@@ -242,3 +242,17 @@ test('pairs the replies of Redis despite skipped ones and attributes', () => {
   const answered = exchangesOf(record(writes, 1)).filter((line) => !line.endsWith('(no reply was requested)'));
   expect(answered).toEqual(['INCR k => 8', 'CLIENT REPLY ON => OK', 'MGET k => 8']);
 });
+
+test('reports the outcomes of PostgreSQL by their codes, in any language', () => {
+  const writes = [
+    ...[startUp, ready],
+    ...[message('Q', 'UPDATE t SET a = 1\0'), message('C', 'UPDATE 2\0') + message('Z', 'T')],
+    ...[execute('INSERT') + sync, message('E', 'SFEHLER\0C23505\0Mdoppelter Wert\0\0') + message('Z', 'E')],
+    ...[message('Q', 'COMMIT\0'), message('C', 'ROLLBACK\0') + ready],
+  ];
+  expect(record(writes, 7).map(({ decoded, result }) => [decoded.state, result])).toEqual([
+    ['idle', { affectedRows: 2 }],
+    ['open', { error: { code: '23505', kind: 'duplicate' } }],
+    ['failed', { isRolledBack: true }],
+  ]);
+});

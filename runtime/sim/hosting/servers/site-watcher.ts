@@ -27,7 +27,7 @@ const emptyResponse = /^(?:no rows|204|(?:200|UPDATE|DELETE|INSERT)?(?:nil|null|
 
 /** A fault matters as much after Redis's WATCH as inside a transaction. */
 function actionsOf({ decoded }: ProgramStep): readonly TransactionControl['action'][] {
-  const command = decoded?.protocol === 'redis' && decoded.command.toLowerCase();
+  const command = decoded && 'command' in decoded && decoded.command.toLowerCase();
   if (command === 'watch') return ['begin'];
   return command === 'unwatch' ? ['rollback'] : controlsOf(decoded).map(({ action }) => action);
 }

@@ -2,18 +2,25 @@
 
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { controlsOf } from '../../../../harness/statements/transaction-control.ts';
+import { isSqlProtocol, type SqlProtocol } from '../../../../harness/systems/databases.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Conversation, OpenStep } from '../../../protocols/conversation.ts';
 import type { Incarnation, ProcessTable } from '../incarnation.ts';
 
+/** Returns a check of one session, which returns false once that has ended. */
+type CheckerOf = (processes: ProcessTable, conversation: Conversation, nowNs: () => number) => () => boolean;
+
+const checkers: Readonly<Record<SqlProtocol, CheckerOf>> = {
+  postgres: (processes, conversation, nowNs) => () => checkProcessTitle(processes, conversation, nowNs),
+  mysql: (processes, conversation, nowNs) =>
+    getOrInsert(mysqlServers, processes, () => new MysqlLockWaits()).checkerOf(conversation, nowNs),
+};
+
 /** Checks the session after each step of its server, so a wait that begins and ends within one step goes unnoticed. */
 export function watchLockWaits(server: Incarnation, conversation: Conversation, nowNs: () => number): void {
   const { processes } = server;
-  if (processes === undefined) return;
-  const check =
-    conversation.protocol === 'mysql'
-      ? getOrInsert(mysqlServers, server, () => new MysqlLockWaits()).checkerOf(conversation, nowNs)
-      : () => checkProcessTitle(processes, conversation, nowNs);
+  if (processes === undefined || !isSqlProtocol(conversation.protocol)) return;
+  const check = checkers[conversation.protocol](processes, conversation, nowNs);
   const afterStep = (): void => {
     if (!server.isAlive || !check()) processes.afterStep.delete(afterStep);
   };
@@ -55,7 +62,7 @@ interface Execution {
   readonly toNs: number;
 }
 
-const mysqlServers = new WeakMap<Incarnation, MysqlLockWaits>();
+const mysqlServers = new WeakMap<ProcessTable, MysqlLockWaits>();
 
 /**
  * MySQL shows a wait nowhere. A statement has waited if its error says so, or if it was slow and ended together with a prompt
