@@ -3,6 +3,7 @@
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import { allDescriptors, descriptorOf, protocolOfUrl } from '../../harness/systems/databases.ts';
 import { defaultRole, type NamedNode } from '../cluster/addresses.ts';
 import type { TestProxy } from './test-proxy.ts';
 
@@ -53,9 +54,11 @@ async function databaseUrl(
 
 export function variablesOf(byName: TestUrls): Record<string, string> {
   const urls = [...byName];
-  const usual = Object.entries({ FTEST_URL: /^http:/, DATABASE_URL: /^(?:postgres|mysql):/, REDIS_URL: /^redis:/ });
+  const usual = ['FTEST_URL', ...allDescriptors.map(({ urlVariable }) => urlVariable)];
+  const variableFor = (url: string): string | undefined =>
+    url.startsWith('http:') ? 'FTEST_URL' : descriptorOf(protocolOfUrl(url))?.urlVariable;
   return Object.fromEntries([
-    ...usual.map(([variable, scheme]) => [variable, urls.find(([, url]) => scheme.test(url))?.[1] ?? '']),
+    ...usual.map((variable) => [variable, urls.find(([, url]) => variableFor(url) === variable)?.[1] ?? '']),
     ...urls.map(([name, url]) => [`FTEST_URL_${name.toUpperCase().replace(/\W/g, '_')}`, url]),
   ]);
 }
