@@ -117,7 +117,8 @@ export class Findings {
       this.#accepted.set(JSON.stringify(accepted), accepted);
       return 'accepted';
     }
-    const cause = this.#causes.find((each) => explains(each, label, suspect));
+    const causes = this.#causes.filter((each) => explains(each, label, suspect));
+    const cause = causes.find((each) => isSamePair(each.finding, label)) ?? causes[0];
     if (cause === undefined) return undefined;
     const { finding } = cause;
     const isListed = [finding.requests, ...finding.alsoWith].some((each) => areSameRequests(each, requests));

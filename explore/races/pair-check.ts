@@ -26,6 +26,8 @@ import type { RecordedTest } from './recorded-test.ts';
 import type { SerialRuns } from './serial-runs.ts';
 import { Untestable } from './trials.ts';
 
+const keyOf = ({ kind, places }: Suspect): string => `${kind} ${places}`;
+
 export class PairCheck {
   readonly pair: Pair;
   readonly label: PairLabel;
@@ -45,6 +47,7 @@ export class PairCheck {
   #missedOrders = 0;
   /** Differences in the replies wait, because a difference in the data usually has the same cause. */
   readonly #postponed: Suspect[] = [];
+  readonly #reported = new Set<string>();
   /** An accepted difference does not count, because nobody will fix its cause. */
   #hasDataFinding = false;
   #status: 'finding' | 'accepted' | undefined;
@@ -206,6 +209,7 @@ export class PairCheck {
       this.hasVanishedDifference = true;
       return;
     }
+    this.#reported.add(keyOf(suspect));
     if (this.#status !== 'finding') this.#status = status;
     if (status === 'finding' && suspect.kind === this.earlier?.kind) this.#orders?.splice(0);
     if (!isAboutData(suspect)) return;
