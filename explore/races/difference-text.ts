@@ -22,7 +22,7 @@ function describeColumns({ columns, fields: paths = [], actual, serial }: RowDif
 }
 
 /** @param contrast The phrase that introduces the serial run, such as `one after the other`. */
-export function describeTable({ inserted, rows }: TableDifference, contrast: string, _rules?: unknown): string {
+export function describeTable({ inserted, rows }: TableDifference, contrast: string): string {
   const count = (side: 'actual' | 'serial'): number =>
     rows.filter((row) => row.before !== null && row[side] === null).length;
   const [deleted, kept] = [count('actual'), count('serial')];

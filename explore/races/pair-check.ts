@@ -197,9 +197,7 @@ export class PairCheck {
 
   async #handle(suspect: Suspect): Promise<void> {
     if (isAboutData(suspect) || suspect.kind === this.earlier?.kind) await this.#report(suspect);
-    else if (
-      !this.#postponed.some(({ kind, places }) => kind === suspect.kind && String(places) === String(suspect.places))
-    )
+    else if (![...this.#postponed.map(keyOf), ...this.#reported].includes(keyOf(suspect)))
       this.#postponed.push(suspect);
   }
 

@@ -138,5 +138,3 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
     gaps,
   };
 }
-
-export type { TestRequest };

@@ -56,7 +56,9 @@ function lostUpdateBy(write: Step, conflict: Conflict): PatternProof | undefined
     (early.rows === undefined
       ? compareRows(early, write) === 'same'
       : change!.columns.some((alias) => isAliasOf(alias, column))) &&
-    (places.includes(`${write.writes?.[0]}.${column}`) || dependsOnRead(column));
+    (places.includes(`${write.writes?.[0]}.${column}`) ||
+      // That one statement has a stale value says nothing about another that overwrites it.
+      (last.site === write.site && dependsOnRead(column)));
   const column = [...(effectOf(first)?.assigned.keys() ?? [])].find(isLost);
   return column === undefined ? undefined : { pattern: 'lost-update', write, column };
 }
