@@ -31,6 +31,7 @@ import { type Activity, testsApplication } from './activity.ts';
 import { type ErrorWithoutFault, errorsChecker, warningsOfErrors } from './errors-without-faults.ts';
 import { describeHalfOpen, type HalfOpenConnection } from './half-open.ts';
 import { type Load, loadOf, overloadWarnings } from './load.ts';
+import { type SkippedCheck, skippedChecksOf } from './skipped-checks.ts';
 import { countClientOps, gapsOf, type Tested, testedBy } from './tested.ts';
 import { describeUnmodelled, type UnmodelledFeature } from './unmodelled.ts';
 
@@ -148,6 +149,8 @@ export interface Results {
   readonly errorsWithoutFaults?: readonly ErrorWithoutFault[];
   /** The verdict of each checker, by name. */
   readonly checkers: Readonly<Record<string, Verdict>>;
+  /** The target's checks that the run could not make. They do not affect `--strict`. Absent if there are none. */
+  readonly skippedChecks?: readonly SkippedCheck[];
   /** The coverage of the run. Absent in runs stored by older versions of ftest. */
   readonly tested?: Tested;
   /**
@@ -256,6 +259,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
   const boot = bootOptionsOf(test.spec);
   const { servers = [], unmodelled = [] } = execution;
   const load = loadOf(spec, history, execution);
+  const skippedChecks = skippedChecksOf(test, execution, run.checkers);
   const caveats = [
     ...untestedWarnings(test.system),
     ...(run.checkers.availability === undefined ? [] : warningsOf(test, history, run.checkers.availability)),
@@ -308,6 +312,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...(execution.cost && { cost: execution.cost }),
     ...(unmodelled.length === 0 ? {} : { unmodelled }),
     checkers,
+    ...(skippedChecks.length === 0 ? {} : { skippedChecks }),
     tested,
     ...(byType === undefined
       ? {}

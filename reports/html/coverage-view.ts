@@ -2,6 +2,7 @@
 
 import { describeLoad } from '../../harness/results/load.ts';
 import type { Results } from '../../harness/results/results.ts';
+import { describeSkipped } from '../../harness/results/skipped-checks.ts';
 import { displayCount, displayMs, displayText, plural } from '../../history/display.ts';
 import { asSentence } from '../explain/field-text.ts';
 import type { Measurements } from '../explain/throughput.ts';
@@ -37,6 +38,7 @@ function exercised(results: Results, { concurrency, nodes }: Timeline): Part {
   ];
   const unexercisedItems = [
     ...warnings,
+    ...describeSkipped(results.skippedChecks),
     ...Object.keys(checkers).flatMap((name) => (checkers[name]?.valid === 'unknown' ? [`${name}: undecided`] : [])),
     ...(hasFaults ? [] : ['faults of any kind']),
     ...tested.coveragePointsNotReached.map(withSpaces),

@@ -5,6 +5,7 @@ import type { Finding } from '../../checkers/properties/findings.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { describeLoad } from '../../harness/results/load.ts';
 import type { Results } from '../../harness/results/results.ts';
+import { describeSkipped } from '../../harness/results/skipped-checks.ts';
 import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec/spec.ts';
 import { displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import { renderApplicationSummary } from '../application/application-terminal.ts';
@@ -175,6 +176,7 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
   for (const [label, text] of [
     ['load', results.load === undefined ? '' : describeLoad(results.load)],
     ['coverage', describeCoverage(results)],
+    ['skipped', describeSkipped(results.skippedChecks).join('; ')],
     ['cost', describeCost(results)],
     ['messages', describeMessages(results)],
     ['elements', describePropagation(results)],

@@ -1,6 +1,6 @@
 /** Explains the two usual reasons why a server does not work in the simulator: a wrong port, and a missing database. */
 import type { ContainerSystem } from '../../../../harness/systems/container-system.ts';
-import { databasePorts } from '../../../../harness/systems/databases.ts';
+import { allDescriptors, anyTitleOf, databasePorts } from '../../../../harness/systems/databases.ts';
 import { listenersOf } from '../../machine/network/connection.ts';
 import type { World } from '../../machine/world.ts';
 
@@ -12,7 +12,7 @@ export function missingServerHints(world: World, { databases = {} }: ContainerSy
   const name = Object.keys(databases).find((each) => databasePorts[databases[each]!.kind] === port);
   const advice =
     name === undefined
-      ? "Declare PostgreSQL, MySQL, or Redis in the target's databases, and any other server as a role."
+      ? `Declare ${anyTitleOf(allDescriptors)} in the target's databases, and any other server as a role.`
       : `The database ${name} is another node: pass urls.${name} to the program in its plan.`;
   const address = typeof port === 'number' ? `localhost:${port}` : port;
   return [`${machine.id} tried to connect to ${address}, where nothing listens. ${advice}`];

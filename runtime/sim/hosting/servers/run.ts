@@ -96,19 +96,25 @@ export async function runServers(session: Session, system: ContainerSystem, worl
         },
       });
     });
+    const holds = hosting.holds.conclude();
+    const { remarks = [], ...hosted } = await hosting.observed();
     cluster.check();
     return {
       ...driven,
-      ...hosting.holds.conclude(),
+      ...holds,
+      ...hosted,
       ...observer.observed(),
       ...traffic.observed(),
       ...(journal.visited && { sites: sites.sitesBetween(period.startNs, period.endNs ?? Number.POSITIVE_INFINITY) }),
       cost: { ...boot.cost, ...(hosting.scenarioActivity?.hasFixedPrepare && { hasFixedPrepare: true }) },
-      scenario: hosting.scenarioActivity,
       halfOpenConnections: ConnectionEnd.halfOpenIn(world).filter(({ from }) => test.nodeIds.includes(from)),
-      remarks: [...missingServerHints(world, system), ...unknownHostHints(world), ...imitationWarnings(world)],
+      remarks: [
+        ...remarks,
+        ...missingServerHints(world, system),
+        ...unknownHostHints(world),
+        ...imitationWarnings(world),
+      ],
       servers: hosting.servers.filter(({ version }) => version !== null),
-      ...hosting.preparedDatabases,
       thrownErrors: hosting.thrownErrors,
       exits: hosting.exits,
     };
