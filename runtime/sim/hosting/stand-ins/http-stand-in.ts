@@ -4,8 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { implicitTlsPorts, type StandIn, type StandInState } from '../../../../harness/systems/stand-ins.ts';
 import { readMessage } from '../../../user-tests/application.ts';
-
-const idempotencyHeaders = ['idempotency-key', 'x-idempotency-key', 'paypal-request-id'];
+import { idempotencyKeyOf, type KeyUse, keyUseOf, leavesKeyUnused, refusalOfReuse } from './idempotency.ts';
 
 /** Public services keep idle connections for longer than their clients do. */
 const keepAliveMs = 600_000;
@@ -33,8 +32,8 @@ export class HttpStandIn {
   readonly #state: StandInState;
   readonly #handler: Handler;
   readonly #onError: (error: unknown) => void;
-  /** By the request and its idempotency key. */
-  readonly #answers = new Map<string, Promise<Answer>>();
+  /** By idempotency key. */
+  readonly #firstUses = new Map<string, { readonly use: KeyUse; readonly answer: Promise<Answer> }>();
 
   constructor(state: StandInState, handler: Handler, onError: (error: unknown) => void) {
     this.#state = state;
@@ -59,26 +58,31 @@ export class HttpStandIn {
     const body = Buffer.from(message.body, 'latin1');
     const headers = message.headers.map(([name, value]) => [name, value] as [string, string]);
     const request = new Request(origin + url, { method, headers, ...(!['GET', 'HEAD'].includes(method) && { body }) });
-    const answer = await this.#answer(request, body.toString());
+    const answer = await this.#answer(request, body);
     outgoing.statusCode = answer.status;
     for (const [name, value] of answer.headers) outgoing.appendHeader(name, value);
     outgoing.end(answer.body);
   }
 
-  /** A request with a known idempotency key gets the first answer again, unless that asked for a retry. */
-  async #answer(request: Request, text: string): Promise<Answer> {
+  /** A request with a known idempotency key gets the first answer again, or a refusal if it is another request. */
+  async #answer(request: Request, body: Buffer): Promise<Answer> {
     const { refusal: status } = this.#state;
     if (status !== undefined) {
       const error = { message: `ftest injected the status ${status}` };
       return answerOf(Response.json({ error }, { status, headers: { 'retry-after': '1' } }));
     }
-    const [key] = idempotencyHeaders.flatMap((name) => request.headers.get(name) || []);
-    if (key === undefined || request.method === 'GET') return this.#execute(request, text);
-    const id = `${request.method} ${request.url} ${key}`;
-    const pending = this.#answers.get(id) ?? this.#execute(request, text);
-    this.#answers.set(id, pending);
+    const key = idempotencyKeyOf(request);
+    if (key === undefined) return this.#execute(request, body.toString());
+    const use = keyUseOf(request, body);
+    const first = this.#firstUses.get(key);
+    if (first !== undefined) {
+      const refusal = refusalOfReuse(first.use, use);
+      return refusal === undefined ? first.answer : answerOf(refusal);
+    }
+    const pending = this.#execute(request, body.toString());
+    this.#firstUses.set(key, { use, answer: pending });
     const answer = await pending;
-    if (answer.status === 429 || answer.status >= 500) this.#answers.delete(id);
+    if (leavesKeyUnused(answer.status)) this.#firstUses.delete(key);
     return answer;
   }
 

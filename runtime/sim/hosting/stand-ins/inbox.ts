@@ -1,4 +1,4 @@
-/** An SMTP server that accepts any login, and keeps all mail. */
+/** An SMTP server that accepts any credentials, and keeps all mail. */
 
 import PostalMime from 'postal-mime';
 import { SMTPServer, type SMTPServerDataStream, type SMTPServerSession } from 'smtp-server';
@@ -40,6 +40,7 @@ export class Inbox {
       name: this.#state.host,
       size: messageBytesMax,
       logger: false,
+      authMethods: ['PLAIN', 'LOGIN', 'CRAM-MD5', 'XOAUTH2'],
       authOptional: true,
       allowInsecureAuth: true,
       disableReverseLookup: true,

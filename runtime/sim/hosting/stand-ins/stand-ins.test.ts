@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../../../cli/testing/ftest.ts';
-import { isThorough } from '../../../../dev/testing/cases.ts';
 import { defineScenario, defineTarget, explore, races, run } from '../../../../index.ts';
 
 const fixture = (name) => join(import.meta.dirname, 'testing', name);
@@ -38,6 +37,52 @@ test('HTTPS reaches the function, once for each idempotency key', () =>
     );
     expect(calls(host)).toMatchObject(Array(3).fill({ method: 'POST', path: '/charges', body: { amount: '5' } }));
     expect(await post('/echo/1000000')).toBe('1000000');
+  }));
+
+const form = (body) => ({ body, headers: { 'content-type': 'application/x-www-form-urlencoded' } });
+const multipart = (boundary, content) => ({
+  body: `--${boundary}\r\n\r\n${content}\r\n--${boundary}--`,
+  headers: { 'content-type': `multipart/form-data; boundary=${boundary}` },
+});
+const relay = (call) => `/relay/${encodeURIComponent(JSON.stringify(call))}`;
+
+test.each([
+  ['another amount', '400', 1, form('a=5'), form('a=9')],
+  ['another item of a list', '400', 1, form('a=1&a=2'), form('a=3&a=2')],
+  ['other JSON', '400', 1, { body: '{"a":5}' }, { body: '{"a":9}' }],
+  ['another file', '400', 1, multipart('x', 'a'), multipart('x', 'b')],
+  ['another query', '400', 1, { path: '/charges?a=5' }, { path: '/charges?a=9' }],
+  ['another path', '400', 1, {}, { path: '/refunds' }],
+  ['reordered fields', '200', 1, form('a=1&b=2'), form('b=2&a=1')],
+  ['reordered JSON', '200', 1, { body: '{"a":1,"b":2}' }, { body: '{"b":2, "a":1}' }],
+  ['another boundary', '200', 1, multipart('x', 'a'), multipart('y', 'a')],
+  ['another account', '200', 2, {}, { headers: { 'stripe-account': 'b' } }],
+])('an idempotency key with %s gets %s', (_, status, count, first, second) =>
+  expectValid(async ({ post, calls }) => {
+    for (const call of [first, second, first]) expect(await post(relay(call))).toBe(call === first ? '200' : status);
+    expect(calls(host)).toHaveLength(count);
+  }),
+);
+
+test.each([
+  [402, 1],
+  [500, 1],
+  [429, 2],
+  [503, 2],
+])('a request that gets %i and its retry make %i calls', (status, count) =>
+  expectValid(
+    async ({ post, calls }) => {
+      expect([await post('/charge/a'), await post('/charge/a')].map(Number)).toEqual([status, status]);
+      expect(calls(host)).toHaveLength(count);
+    },
+    { target: shop({ standIns: { [host]: () => new Response('', { status }) } }) },
+  ),
+);
+
+test('an inbox accepts each method of login', () =>
+  expectValid(async ({ post, mail }) => {
+    for (const method of ['PLAIN', 'LOGIN', 'CRAM-MD5', 'XOAUTH2']) await post(`/mail/587/${method}`);
+    expect(mail()).toHaveLength(4);
   }));
 
 test('an inbox takes mail with either kind of TLS', () =>
@@ -83,7 +128,7 @@ test('explore loses the reply of a stand-in', async () => {
   ).toBe(false);
 });
 
-test.runIf(isThorough && existsSync('/usr/lib/postgresql')).each([
+test.runIf(existsSync('/usr/lib/postgresql')).each([
   ['', ['state', 'crash']],
   ['yes', []],
 ])('races counts calls as effects, with FIXED=%s', async (FIXED, kinds) => {

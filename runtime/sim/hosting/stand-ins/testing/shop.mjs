@@ -19,13 +19,18 @@ const routes = {
     ),
   echo: async (size) =>
     (await (await fetch('https://api.example.com/echo', { method: 'POST', body: 'é'.repeat(size) })).text()).length,
+  async relay(call) {
+    const { path = '/charges', headers, body } = JSON.parse(decodeURIComponent(call));
+    const request = { method: 'POST', headers: { 'Idempotency-Key': 'a', ...headers }, body };
+    return (await fetch(`https://api.example.com${path}`, request)).status;
+  },
   unknown: () => fetch('https://api.example.org/'),
-  async mail(port) {
+  async mail(port, method) {
     const transport = createTransport({
       host: 'smtp.example.com',
       port,
       requireTLS: true,
-      auth: { user: 'a', pass: 'b' },
+      auth: method === 'XOAUTH2' ? { type: 'OAuth2', user: 'a', accessToken: 'b' } : { user: 'a', pass: 'b', method },
     });
     await transport.sendMail({
       from: 'shop@example.com',
@@ -42,6 +47,6 @@ const routes = {
 };
 
 createServer(async ({ url }, response) => {
-  const [, route, argument] = url.split('/');
-  response.end(String(await routes[route](argument).catch(String)));
+  const [, route, ...parameters] = url.split('/');
+  response.end(String(await routes[route](...parameters).catch(String)));
 }).listen(80);
