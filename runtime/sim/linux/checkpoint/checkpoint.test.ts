@@ -51,6 +51,7 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
       'memory',
       'image_pages',
       'threads',
+      'thread_settings',
       'restarted_call',
       'timers',
     );

@@ -242,6 +242,31 @@ def threads():
     yield events, os.urandom(4)
 
 
+def thread_settings():
+    """Each thread has its own signal stack and name."""
+    stack_t, set_name, get_name = ctypes.c_size_t * 3, 15, 16
+    observed, go = {}, threading.Event()
+
+    def keep(size):
+        memory, stack, name = ctypes.create_string_buffer(size), stack_t(), ctypes.create_string_buffer(16)
+        assert libc.sigaltstack(stack_t(ctypes.addressof(memory), 0, size), None) == 0
+        libc.prctl(set_name, b'stack %d' % size)
+        go.wait()
+        libc.sigaltstack(None, stack)
+        libc.prctl(get_name, name)
+        observed[size] = stack[0] == ctypes.addressof(memory), stack[1:], name.value
+
+    sizes = [2**16, 2**17]
+    keepers = [threading.Thread(target=keep, args=[size]) for size in sizes]
+    for keeper in keepers:
+        keeper.start()
+    yield
+    go.set()
+    for keeper in keepers:
+        keeper.join()
+    yield [observed[size] for size in sizes]
+
+
 def restarted_call():
     reader, writer = os.pipe()
     counts = []
