@@ -63,6 +63,12 @@ test('an entry that may have been written for a counted attempt accepts nothing 
   ]);
 });
 
+test('a comment in Latin-1 is kept', () => {
+  writeFileSync(path, '# Größe\ntargets:\n', 'latin1');
+  addAccepted(path, 'shop', [entry]);
+  expect(readFileSync(path, 'latin1')).toContain('# Größe\n');
+});
+
 test('UTF-16 is read', () => {
   writeFileSync(path, '\ufefftargets: { shop: { ignore: [log] } }', 'utf16le');
   expect(readAccepted(path, 'shop').ignore).toEqual(['log']);

@@ -7,7 +7,7 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { AcceptanceHints, RaceFinding, RaceIdentity, RaceSearchResults } from '../../harness/races/results.ts';
 import { areSameRequests, hasFullyPassed, namesRequests, type StaleRace } from '../../harness/races/verdict.ts';
 import { maskOutput } from '../../harness/secrets/secrets.ts';
-import { readText, YamlFile, type YamlValue } from './yaml-file.ts';
+import { encodeText, readText, YamlFile, type YamlValue } from './yaml-file.ts';
 
 export const defaultAcceptedFile = 'ftest.races.yml';
 
@@ -158,7 +158,7 @@ export function addAccepted(path: string, target: string, findings: readonly Rac
   }
   const updated = document.toString({ lineWidth: 0, flowCollectionPadding: false });
   try {
-    writeFileSync(path, text.includes('\r\n') ? updated.replaceAll('\n', '\r\n') : updated);
+    writeFileSync(path, encodeText(text.includes('\r\n') ? updated.replaceAll('\n', '\r\n') : updated));
   } catch (error) {
     throw BadInput.fileAccess(`cannot write ${path} (${(error as NodeJS.ErrnoException).code})`, error);
   }

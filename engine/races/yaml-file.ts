@@ -1,19 +1,56 @@
 /** Reads YAML files that people edit. Every error names the file and the line. */
 
+import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
-import { type Document, isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
+import { type Document, isAlias, isMap, isNode, isScalar, isSeq, Lexer, LineCounter, parseDocument } from 'yaml';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+
+/** A byte that is not UTF-8 is kept as a lone surrogate, as in Python's `surrogateescape`, because its encoding is unknown. */
+const escapeBase = 0xdc00;
+const escapedByte = /([\udc80-\udcff])/u;
+
+function decodeUtf8(bytes: Buffer): string {
+  const text = bytes.toString('latin1').replace(/[\x80-\xff]+/g, (run) => {
+    const part = Buffer.from(run, 'latin1');
+    return isUtf8(part) ? part.toString() : Array.from(part, (byte) => String.fromCharCode(escapeBase + byte)).join('');
+  });
+  return text.replace(/^\ufeff/, '');
+}
+
+/** Encodes text as UTF-8, and restores the bytes that `readText` could not decode. */
+export function encodeText(text: string): Buffer {
+  const encode = (part: string) =>
+    escapedByte.test(part) ? Buffer.of(part.charCodeAt(0) - escapeBase) : Buffer.from(part);
+  return Buffer.concat(text.split(escapedByte).map(encode));
+}
 
 /** Reads UTF-8, or UTF-16 with a byte order mark, which PowerShell writes. Throws a BadInput. */
 export function readText(path: string): string {
   try {
     const bytes = readFileSync(path);
     const encoding = bytes[0] === 0xff ? 'utf-16le' : bytes[0] === 0xfe ? 'utf-16be' : 'utf-8';
-    return new TextDecoder(encoding).decode(bytes);
+    return encoding === 'utf-8' ? decodeUtf8(bytes) : new TextDecoder(encoding).decode(bytes);
   } catch (error) {
     throw BadInput.fileAccess(`cannot read ${path} (${(error as NodeJS.ErrnoException).code})`, error);
   }
+}
+
+/** Names the damage that an editor or a copy from a web page has done to a token of YAML, and gives its offset. */
+function damageIn(token: string): readonly [offset: number, message: string] | undefined {
+  if (token.startsWith('#')) return undefined;
+  const byte = token.search(escapedByte);
+  if (byte !== -1) return [byte, 'this line is not UTF-8: save the file as UTF-8'];
+  // Quoted text may contain anything, and so may a block, which starts with its indentation.
+  if (/^["' \n]/.test(token)) return undefined;
+  if (/^(```|~~~)/.test(token)) return [0, 'this line is a Markdown code fence: remove it'];
+  if (/^[“„‘].*[”“’]$/.test(token)) return [0, `${token} is in curly quotes: use straight ones`];
+  // Between two words, such a character can be part of a name.
+  const space = /(?<=^-?|[: ])[\u00a0\u2000-\u200b\u202f\u3000]|[\u00a0\u2000-\u200b\u202f\u3000]$/m.exec(token);
+  if (space === null) return undefined;
+  const code = space[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
+  const name = code === '00A0' ? 'a non-breaking space' : 'a special space';
+  return [space.index, `this line has ${name} (U+${code}): use only ordinary spaces`];
 }
 
 export class YamlFile {
@@ -24,7 +61,9 @@ export class YamlFile {
   /** Throws a BadInput if the text is not YAML. */
   constructor(path: string, text: string) {
     this.path = path;
-    this.document = parseDocument(text.replace(/\r\n?/g, '\n'), { lineCounter: this.#lines, prettyErrors: false });
+    const source = text.replace(/\r\n?/g, '\n');
+    this.document = parseDocument(source, { lineCounter: this.#lines, prettyErrors: false });
+    this.#refuseDamage(source);
     const [error] = this.document.errors;
     if (error !== undefined)
       throw BadInput.invalidValue(`${path}:${this.lineAt(error.pos[0])}: invalid YAML: ${error.message}`);
@@ -36,6 +75,18 @@ export class YamlFile {
 
   lineAt(offset: number): number {
     return this.#lines.linePos(offset).line;
+  }
+
+  #refuseDamage(source: string): void {
+    let offset = 0;
+    for (const token of new Lexer().lex(source)) {
+      // The lexer adds markers that are not in the text.
+      if (!source.startsWith(token, offset)) continue;
+      const damage = damageIn(token);
+      if (damage !== undefined)
+        throw BadInput.invalidValue(`${this.path}:${this.lineAt(offset + damage[0])}: ${damage[1]}`);
+      offset += token.length;
+    }
   }
 }
 
