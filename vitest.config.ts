@@ -28,7 +28,8 @@ const native = [
   'cli/rules.test.ts',
   'engine/simulator/move-to-supervisor.test.ts',
   'runtime/user-tests/command-scenario.test.ts',
-  'engine/races/{generated-services,search}.test.ts',
+  'engine/races/{generated-services,inside-statements,search,kinds-search,shared-connection-search}.test.ts',
+  'runtime/races/data/contract.test.ts',
   'examples/native-programs.test.ts',
   'examples/ten-bugs.test.ts',
   'runtime/sim/linux/{call-sequences,probe-coverage,runtime-defaults}.test.ts',
@@ -57,7 +58,7 @@ const processes = [
 /** Those of them that need Docker, root, or a browser, or that wait for many seconds. */
 const realTime = [
   ...testsOf('runtime/real/{docker,namespace,fuse-disk,kernel-pods}', 'runtime/{disk,pods}'),
-  'runtime/{contract,real/loopback/run,real/process/raft,servers/system-faults,sim/nodejs/conformance}.test.ts',
+  'runtime/{contract,contract-checks,real/loopback/run,real/process/raft,servers/system-faults,sim/nodejs/conformance}.test.ts',
   'reports/html/browser.test.ts',
   'cli/commands/{clean,playground,check/follow-history}.test.ts',
   'cli/{cluster,config,containers,docker-docs,interrupt,namespace,stack}.test.ts',

@@ -38,15 +38,14 @@ function search(design, isolation, seed, forMs) {
 }
 
 describe.skipIf(!canSimulate)('generated services', () => {
-  /** The nightly run sets this. */
-  const count = Number(process.env.FTEST_GENERATED_SERVICES ?? 0);
+  /** The nightly run raises this. */
+  const count = Number(process.env.FTEST_GENERATED_SERVICES ?? 2);
   /** Limits each search, for a quick pass over many services. */
   const forMs = Number(process.env.FTEST_GENERATED_MS ?? 600_000);
   const samples = fc.sample(designs, { seed: 1, numRuns: count, unbiased: true });
 
   test.each([...samples.entries()])('service %i has no finding', async (seed, design) => {
-    const { findings, valid, counts, pairs } = await search(design, 'SERIALIZABLE', seed, forMs);
-    console.log(seed, JSON.stringify([counts, pairs.flatMap(({ reason }) => reason ?? [])]));
+    const { findings, valid } = await search(design, 'SERIALIZABLE', seed, forMs);
     expect(findings.map(({ headline, details }) => ({ headline, details, design }))).toEqual([]);
     expect(valid).toBe(true);
   });
