@@ -89,7 +89,8 @@ describe('equality up to renaming', () => {
   });
 
   test('a key that expires may not keep its former value, or lack an item', () => {
-    const item = (value) => ({ ...insert('cache', { key: 'k', value }), expires: true });
+    const item = (value) => ({ ...insert('cache', { key: 'k', value }), expires: true, isItem: true });
+    expect(placesBetween([{ ...item(1), before: item(1).after, after: undefined }], [])).toEqual(['cache']);
     expect(placesBetween([], [{ ...item(2), before: item(1).after }])).toEqual(['cache.value']);
     expect(placesBetween([item(1)], [item(1), item(2)])).toEqual(['cache']);
   });
@@ -171,6 +172,14 @@ describe('the kinds of anomaly', () => {
       differences: [{ table: 'holds' }],
       closestPlaces: ['orders'],
     });
+  });
+
+  test('a retry is compared with one request if that is as similar as two', () => {
+    const run = (left, notes) => ({
+      replies: [ok],
+      ...runOf([insert('bucket', { left }), ...Array(notes).fill(insert('notes', {}))]),
+    });
+    expect(checkRetried(run(8, 1), [run(9, 1), run(8, 2)], rules).differences).toMatchObject([{ table: 'bucket' }]);
   });
 
   test('withdrawals pass exactly if the balance matches the successes and is not negative', () => {

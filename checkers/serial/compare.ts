@@ -108,8 +108,14 @@ export function checkRetried(actual: Outcome, serial: readonly Outcome[], rules:
     differences: differencesOf(actual, nearest, rules),
   }));
   const closest = mostSimilar('crash', compared);
-  const differences = closest.differences.length > 0 ? closest.differences : wrongTotalsOf(actual, rules);
-  return differences.length === 0 ? undefined : { ...closest, differences };
+  if (closest.differences.length === 0) {
+    const differences = wrongTotalsOf(actual, rules);
+    return differences.length === 0 ? undefined : { ...closest, differences };
+  }
+  // The caller wanted the request once, so the first outcome names the difference unless more of its rows differ.
+  const once = compared[0]!;
+  const isAsClose = Math.floor(sizeOf(once)) <= sizeOf(closest);
+  return isAsClose ? { kind: 'crash', ...once, closestPlaces: placesOf(closest.differences) } : closest;
 }
 
 /**

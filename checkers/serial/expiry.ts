@@ -15,6 +15,9 @@ export function briefTablesOf(runs: readonly Effects[]): ReadonlySet<string> {
 
 const originOf = ({ change, before }: Fact): string => change.table + shapeOfRow(before).text;
 
+/** The key of an item may contain generated values, which differ between the runs. */
+const keyOf = ({ change, after }: Fact): unknown => (change.isItem ? after?.get('key')?.text : change.after?.key);
+
 /** A key that expires may be missing as a whole, like an entry of a cache. It may not be stale, or lack some of its items. */
 export function withoutExpired(
   actual: readonly Fact[],
@@ -24,14 +27,12 @@ export function withoutExpired(
   const lasts = ({ change }: Fact): boolean => !change.expires || !briefTables.has(change.table);
   const onlyIn = (some: readonly Fact[], others: readonly Fact[]): readonly Fact[] =>
     without(some, others, ({ text }) => text).filter(({ change }) => change.expires);
-  const evicted = onlyIn(actual, serial).filter(({ after }) => after === undefined);
+  const evicted = onlyIn(actual, serial).filter(({ after, change }) => after === undefined && !change.isItem);
   const evictedRows = new Set(evicted.map(originOf));
-  const presentKeys = new Set(
-    actual.flatMap(({ change }) => (change.expires && change.after ? [change.after.key] : [])),
-  );
+  const presentKeys = new Set(actual.filter(({ change }) => change.expires && change.after).map(keyOf));
   const missing = onlyIn(serial, actual).filter((fact) =>
     fact.before === undefined
-      ? !presentKeys.has(fact.change.after?.key)
+      ? !presentKeys.has(keyOf(fact))
       : fact.after !== undefined && evictedRows.has(originOf(fact)),
   );
   const explained = new Set([...evicted, ...missing]);

@@ -58,11 +58,11 @@ function combined(brackets: string, parts: readonly (readonly [label: string, sh
 export const shapeOfRow = (cells: Cells | undefined): Shape =>
   cells === undefined ? { text: '', uses: [] } : combined('{}', [...cells]);
 
-/** Many ORMs store JSON in columns of text. */
+/** Many ORMs store JSON in columns of text, and sessions often encode it in Base64. */
 export function parsed(value: Json): Json {
-  if (typeof value !== 'string' || !/^[[{]/.test(value)) return value;
+  if (typeof value !== 'string' || !/^[[{]|^eyJ[\w+/=-]+$/.test(value)) return value;
   try {
-    return parseJson(value);
+    return parseJson(value.startsWith('eyJ') ? atob(value.replaceAll('-', '+').replaceAll('_', '/')) : value);
   } catch {
     return value;
   }

@@ -86,9 +86,27 @@ describe('a time that follows the clock', () => {
     expect(differ(at(15_000), at(30_000), learnedFrom(at(30_000), at(shiftMs + 30_000)))).toBe(true);
   });
 
+  test('gets no more tolerance from a long test', () => {
+    const at = (ms) => rowsOf(iso(nowMs + ms));
+    const late = (ms) => ({
+      changes: at(ms),
+      context: { ...runOf([]).context, startMs: nowMs - hourMs, sentMs: nowMs },
+    });
+    expect(differencesOf(late(60_000), late(120_000), learnedFrom(at(0), at(shiftMs)))).toHaveLength(1);
+  });
+
   test('in an unknown spelling may be equal to another or not', () => {
     const at = (...delays) => rowsOf(...delays.map((ms) => `t${(nowMs + ms).toString(36)}`));
     expect(differ(at(5, 5), at(0, 40), learnedFrom(at(0, 40), at(shiftMs, shiftMs + 90)))).toBe(false);
+  });
+
+  test('may stay as in the seed data, even with fewer digits', () => {
+    const update = (value) => [{ table: 't', before: { value: '2025-12-31T23:00:05.328417' }, after: { value } }];
+    const rules = {
+      ...learnedFrom(update(iso(nowMs)), update(iso(nowMs + shiftMs))),
+      recentMs: [nowMs - 2 * hourMs, nowMs],
+    };
+    expect(differ(update('2025-12-31T23:00:05.328'), update(iso(nowMs)), rules)).toBe(false);
   });
 
   test('is generated if its offset is random', () => {
@@ -101,6 +119,7 @@ describe('other values that vary', () => {
   test.each([
     ['JSON', (token, count) => ({ token, count })],
     ['text', (token, count) => `token|s:10:"${token}";count|i:${count};`],
+    ['Base64', (token, count) => btoa(JSON.stringify({ token, count }))],
     ['field', (token, count) => ({ [token]: { count } })],
   ])('do not hide the rest of their %s', (_, session) => {
     const serial = rowsOf(session('k3J9xQ2mZp', 2));

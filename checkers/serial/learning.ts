@@ -5,7 +5,7 @@ import { differencesOf } from './differences.ts';
 import { arrayPathsOf, type Leaf, leavesOf } from './facts.ts';
 import { type DataRules, type GeneratedValues, isWords } from './generated-values.ts';
 import { type Effects, placesOf } from './outcome.ts';
-import { isNumber, tokensIn, wordPattern } from './templates.ts';
+import { isNumber, tokensIn, withoutFraction, wordPattern } from './templates.ts';
 import { groupsOf } from './times.ts';
 
 /** Two runs of the same requests. */
@@ -49,7 +49,8 @@ function withVaryingTokens(rules: DataRules, repetitions: readonly Repetition[])
   for (const [path, samples] of samplesByPath(repetitions, rules)) {
     const { constants, varying } = evidenceOf(samples, ({ value }) => tokensIn(value));
     const known = varyingTokens.get(path);
-    if (known !== undefined || varying.length > 0) varyingTokens.set(path, new Set([...(known ?? []), ...constants]));
+    if (known !== undefined || varying.length > 0)
+      varyingTokens.set(path, new Set([...(known ?? []), ...constants, ...constants.map(withoutFraction)]));
   }
   return { ...rules, varyingTokens };
 }

@@ -14,6 +14,8 @@ export interface Change {
   readonly after?: Row;
   /** Set if the row expires. Like an entry of a cache, it may then be missing at any time. */
   readonly expires?: true;
+  /** Set if such a row is one item of a key that still exists. It cannot have expired by itself. */
+  readonly isItem?: true;
   /** The time from the start of the requests until the row first expires. */
   readonly lifetimeMs?: number;
 }
@@ -38,6 +40,8 @@ export interface RunContext {
   /** The wall times at which the test began, and at which the work of the requests had ended. */
   readonly startMs: number;
   readonly endMs: number;
+  /** The wall time at which the requests were sent. Default: `startMs`. */
+  readonly sentMs?: number;
   /** The time for which the requests were in progress. */
   readonly delayMs: number;
   /** The closed ranges from which moved sequences have issued numbers. */

@@ -26,6 +26,8 @@ const token = new RegExp(
 export const tokensIn = (value: string): readonly string[] =>
   [...value.matchAll(token)].flatMap(([text, , , number]) => (number === undefined ? text : []));
 
+export const withoutFraction = (time: string): string => time.replace(/\.\d+/, '');
+
 /** Replaces the numbers that sequences have issued, and the tokens that vary at this path. */
 export function templateOf(value: string, path: string, rules: DataRules, context: RunContext): Template {
   const constants = rules.varyingTokens.get(path);
@@ -36,9 +38,11 @@ export function templateOf(value: string, path: string, rules: DataRules, contex
   };
   const asTime = (text: string): string => {
     const timeMs = msOfTime(text, context.startMs);
-    if (!constants?.has(text)) offsets.push(offsetOf(timeMs, context));
-    else if (timeMs >= rules.recentMs[0] && timeMs <= rules.recentMs[1]) offsets.push([0, 0]);
-    else return text;
+    const isRecent = timeMs >= rules.recentMs[0] && timeMs <= rules.recentMs[1];
+    // An application may write a time back with fewer digits than it has read.
+    if (isRecent && constants?.has(withoutFraction(text))) offsets.push([0, 0]);
+    else if (constants?.has(text)) return text;
+    else offsets.push(offsetOf(timeMs, context));
     return '<time>';
   };
   const text = value.replace(token, (match, uuid?: string, time?: string, number?: string) => {

@@ -41,11 +41,14 @@ export type Offset = readonly [minMs: number, maxMs: number];
 /** A time this shortly before the test may have been written during the boot. */
 const bootMsMax = 2 * minuteMs;
 
-/** The application may have read the clock at any point of the run, and may have rounded it. */
-export function offsetOf(timeMs: number, { startMs, endMs }: RunContext): Offset {
+/** Two runs may differ by this much in the time since an earlier request of the test. */
+const driftMsMax = 10_000;
+
+/** The application may have read the clock at any point of the requests, and may have rounded it. */
+export function offsetOf(timeMs: number, { startMs, sentMs = startMs, endMs }: RunContext): Offset {
   const roundingMs = timeMs % minuteMs === 0 ? minuteMs : secondMs;
-  const maxMs = timeMs - startMs + roundingMs;
-  return [timeMs - endMs - roundingMs, maxMs > -bootMsMax ? Math.max(0, maxMs) : maxMs];
+  const maxMs = timeMs - Math.max(startMs, sentMs - driftMsMax) + roundingMs;
+  return [timeMs - endMs - roundingMs, timeMs + roundingMs > startMs - bootMsMax ? Math.max(0, maxMs) : maxMs];
 }
 
 /** Numbers the offsets, by their lower bounds, so that those that overlap get the same number. */

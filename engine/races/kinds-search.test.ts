@@ -64,6 +64,7 @@ describe.skipIf(!canSimulate)('a search finds', () => {
     ['a race behind numbers that are cut off', ['/receipt'], 'state accounts.balance'],
     ['a redirect that only one request should get', ['/download'], 'reply (reply).location'],
     ['a second session from a link for one', ['/magic-link'], 'state sessions'],
+    ['a session beyond a limit', ['/only-login'], 'state sessions'],
     ['a read that undoes a logout', ['/visit', 'GET /profile', '/logout'], 'state sessions'],
   ])('%s', async (_, requests, finding) => {
     expect(findingsOf(await search(sending(...requests)))).toEqual([finding]);
@@ -83,6 +84,11 @@ describe.skipIf(!canSimulate)('a search finds', () => {
     expect(results.pairs).toContainEqual(
       expect.objectContaining({ requestNumbers: [2, 2], code: 'hidden-difference' }),
     );
+  });
+
+  test('a read that writes back with the statements of a job', async () => {
+    const { findings } = await search(sending('/add', 'GET /view'), { environment: { BILLS: 'yes' } });
+    expect(findings).toMatchObject([{ requests: ['POST /add', 'GET /view'], places: ['accounts.balance'] }]);
   });
 
   test('a race in a request that replaces whole tables, and names a reset', async () => {

@@ -8,6 +8,9 @@ import type { TestRequest } from './test-requests.ts';
 const limiterName =
   /rate[-_:]?limit|limiter|throttl|rack::attack|\brlflx|\brl:|(?:^|\s|(?:login|auth|access)[-_:]?)attempts?\b/i;
 
+/** Another counter that falls may be a stock. */
+const bucketName = /bucket|quota|limit/i;
+
 function hasRisenByOne(before: Json | undefined, stored: Json | undefined): boolean {
   const after = parsed(stored ?? null);
   if (after === null || typeof after === 'boolean') return false;
@@ -28,7 +31,7 @@ function isEntryOfWindow({ before, after }: Change, { context }: TestRequest): b
 
 function countersIn(change: Change, request: TestRequest): readonly string[] {
   const { table, before, after, expires } = change;
-  if (limiterName.test(table)) return [table];
+  if (limiterName.test(table) || (expires && bucketName.test(table))) return [table];
   if (expires) return hasRisenByOne(before?.value, after?.value) || isEntryOfWindow(change, request) ? [table] : [];
   if (request.reply.kind !== 'refused' || before === undefined) return [];
   return Object.keys(before).flatMap((column) =>

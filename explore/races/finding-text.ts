@@ -140,7 +140,7 @@ function maskedTable(difference: TableDifference): TableDifference {
 }
 
 export function describeFinding(label: Label, suspect: Suspect): Description {
-  const { kind, run, nearest, rules, cause } = suspect;
+  const { kind, run, nearest, cause } = suspect;
   const { first, holds, copies } = suspect.order;
   const contrast = contrastOf(label, suspect);
   registerCredentialsIn(suspect.differences);
@@ -152,7 +152,7 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
   const details = [
     ...masked.map((each) => ({
       subject: each.table === replyTable ? 'bodies' : each.table,
-      text: describeTable(each, contrast, rules),
+      text: describeTable(each, contrast),
     })),
     ...(run.brokenRules ? [{ subject: 'rule', text: run.brokenRules.reason }] : []),
     ...errorsOf(run).map((text) => ({ subject: 'error', text })),

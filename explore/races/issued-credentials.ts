@@ -4,7 +4,7 @@ import { isWords, uuidPattern } from '../../checkers/serial/generated-values.ts'
 import type { Reply } from '../../checkers/serial/outcome.ts';
 import { valuesOfBody } from '../../harness/races/values.ts';
 import { isCredentialName } from '../../harness/secrets/credential-names.ts';
-import type { TestRequest } from './recorded-test.ts';
+import type { TestRequest } from './test-requests.ts';
 
 const issuingRequest = /token|keys?\b|secret|session|log_?in|sign[-_]?in|auth(?!ors?\b)/i;
 

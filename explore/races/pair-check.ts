@@ -168,7 +168,8 @@ export class PairCheck {
 
   async #interruptions(): Promise<readonly StagedOrder[]> {
     const statements = (await this.#serial.statementsOf(0)).filter(
-      ({ site }) => !this.#test.background.sites.includes(site),
+      ({ site }) =>
+        !this.#test.background.sites.includes(site) || this.pair.first.statements.some((each) => each.site === site),
     );
     const { form, first } = this.pair;
     const orderOf = (...holds: HoldPoint[]): StagedOrder => ({ stage: 'first-writes', first: 0, copies: 1, holds });

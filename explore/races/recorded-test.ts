@@ -63,10 +63,9 @@ function rulesOf(
     idColumns: first.idColumns,
     ignored,
   };
-  const idle = first.idle && second.idle ? [[first.idle, second.idle] as const] : [];
   const learned = withLearnedValues(
     given,
-    [...requests.filter(([one, other]) => one.request !== other.request), ...idle],
+    requests.filter(([one, other]) => one.request !== other.request),
     false,
   );
   const ofRequests = requests.flatMap((twice) => twice[0].changes.filter((change) => !mayBeOfJob(change, twice)));

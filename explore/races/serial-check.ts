@@ -3,7 +3,7 @@
 import { type Anomaly, checkConcurrent, checkRepeated, checkRetried } from '../../checkers/serial/compare.ts';
 import { differencesOf } from '../../checkers/serial/differences.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
-import { isAboutData, isWithin, placesOf } from '../../checkers/serial/outcome.ts';
+import { type Effects, isAboutData, isWithin, placesOf } from '../../checkers/serial/outcome.ts';
 import type { RaceFinding, RaceOrder } from '../../harness/races/results.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 import { siteNamesOf } from '../../harness/recording/site-names.ts';
@@ -135,10 +135,11 @@ export class SerialCheck {
     )
       return anomaly;
     const both = await this.#serial.inOrder([0, 1]);
-    const differences = differencesOf(question.run, both, question.rules).filter(({ table }) =>
-      sessionTables.includes(table),
-    );
-    if (!differences.every(areSpareOrLost) || (form !== 'crash' && withholdsSession(both, sessionTables)))
+    const isHarmlessBeside = (serial: Effects): boolean =>
+      differencesOf(question.run, serial, question.rules)
+        .filter(({ table }) => sessionTables.includes(table))
+        .every(areSpareOrLost);
+    if (![both, anomaly!.nearest].some(isHarmlessBeside) || (form !== 'crash' && withholdsSession(both, sessionTables)))
       return anomaly;
     const rest = await this.exactly({ ...question, rules: ignoring(question.rules, sessionTables) });
     if (concernsData(rest)) return anomaly;

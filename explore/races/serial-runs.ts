@@ -176,7 +176,7 @@ export class SerialRuns {
     if (!(await this.#toleratesMovedSequences())) this.#approach = { ...approach, sequenceMove: 'none' };
     const run = await this.inOrder([0, 1]);
     const ofFirst = deviationOf(first, 0, run);
-    if (ofFirst !== undefined) return `${first.name} ${ofFirst} when the test was repeated`;
+    if (ofFirst !== undefined) return `the first request ${ofFirst} when the test was repeated`;
     const ofSecond = form === 'pair' ? deviationOf(second, 1, run) : undefined;
     return ofSecond && `the second request ${ofSecond} when it was moved up to the first`;
   }

@@ -48,10 +48,12 @@ export const areSpareOrLost = ({ rows }: TableDifference): boolean =>
   rows.every(({ before, actual, serial }) => actual === null || (before === null && serial === null));
 
 /**
- * Whether the second of two equal requests has looked at other data, and then got no session. Something else then limits the
- * sessions, such as a link that works only once.
+ * Whether the second of two equal requests is denied a session by a limit, or by a link that works only once. It may also
+ * be refused because the first has replaced its session, which is harmless.
  */
-export function withholdsSession({ statements }: Run, tables: readonly string[]): boolean {
+export function withholdsSession({ statements, replies, changes }: Run, tables: readonly string[]): boolean {
+  const hasReplaced = changes.some(({ table, after }) => tables.includes(table) && after === undefined);
+  if (replies[1]?.kind === 'refused' && !hasReplaced) return true;
   const ofSecond = statements.filter(
     ({ during, isAfterReply, isFromWorker }) => during === 1 && !isAfterReply && !isFromWorker,
   );

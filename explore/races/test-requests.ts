@@ -9,7 +9,7 @@ import type { Change, Effects } from '../../checkers/serial/outcome.ts';
 import { overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
 import type { HttpRequest } from '../../harness/races/http-messages.ts';
 import { requestNameOf, withoutAction } from '../../harness/races/names.ts';
-import type { RecordedRequest, Recording } from '../../harness/races/trial.ts';
+import type { Background, RecordedRequest, Recording, Statement } from '../../harness/races/trial.ts';
 
 export interface TestRequest extends RecordedRequest {
   /** Its place in the test, from 0. */
@@ -59,17 +59,30 @@ function mayBeSame(one: HttpRequest, other: HttpRequest): boolean {
   return a.length === b.length && a[0] === b[0] && a[1] === b[1];
 }
 
-/** Matches the requests of two recordings, and removes the statements that the idle application sends too. */
+/** A request may share code with a job. A poll rarely falls into a short request in both recordings. */
+function ownStatementsOf(
+  recorded: RecordedRequest,
+  again: RecordedRequest,
+  background: Background | undefined,
+): readonly Statement[] {
+  const { sites = [], pollMs = 0 } = background ?? {};
+  const isBeforeReply = ({ isAfterReply, isFromWorker }: Statement): boolean => !isAfterReply && !isFromWorker;
+  const isShort = pollMs === 0 || 4 * recorded.durationMs < pollMs;
+  const repeated = new Set(
+    isShort && again !== recorded ? again.statements.filter(isBeforeReply).map(({ site }) => site) : [],
+  );
+  return recorded.statements.filter(
+    (each) => !sites.includes(each.site) || (isBeforeReply(each) && repeated.has(each.site)),
+  );
+}
+
+/** Matches the requests of two recordings, and removes the statements of background work from the first. */
 export function recordedTwice(first: Recording, second: Recording): readonly RecordedTwice[] {
   const repeats = new Map(second.requests.map((each) => [String(each.position), each]));
-  const backgroundSites = new Set(first.idle?.background.sites);
   return first.requests.map((recorded) => {
     const repeat = repeats.get(String(recorded.position));
-    const statements = recorded.statements.filter(({ site }) => !backgroundSites.has(site));
-    return [
-      { ...recorded, statements },
-      repeat !== undefined && mayBeSame(recorded.request, repeat.request) ? repeat : recorded,
-    ];
+    const again = repeat !== undefined && mayBeSame(recorded.request, repeat.request) ? repeat : recorded;
+    return [{ ...recorded, statements: ownStatementsOf(recorded, again, first.idle?.background) }, again];
   });
 }
 

@@ -18,6 +18,7 @@ test.each([
   [post('/xmlrpc', '<methodCall><methodName>wp.newPost</methodName>'), 'POST /xmlrpc method=wp.newPost'],
   [post('/soap', '', [['SOAPAction', '"urn:Pay"']]), 'POST /soap soapaction=urn:Pay'],
   [post('/hooks', '{"type":"invoice.paid"}'), 'POST /hooks type=invoice.paid'],
+  [post('/api', '{"type":"deposit"}'), 'POST /api type=deposit'],
   [post('/payments', '{"method":"card","type":"gift"}'), 'POST /payments'],
   [graphql('red shoes'), 'POST /graphql'],
 ])('the name of request %#', (request, name) => {

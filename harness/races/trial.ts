@@ -5,7 +5,7 @@
  */
 
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
-import type { Change, Effects, Outcome, Reply, RunContext } from '../../checkers/serial/outcome.ts';
+import type { Change, Outcome, Reply, RunContext } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep } from '../causes/application-trace.ts';
 import type { Access, Protocol } from './access.ts';
 import type { HttpRequest, HttpResponse } from './http-messages.ts';
@@ -169,7 +169,8 @@ export interface Recording extends Pick<DataRules, 'idColumns'> {
   readonly unreadableLinks: readonly string[];
   /** Empty unless the trial watches the idle application. */
   readonly uncompared: readonly UncomparedData[];
-  readonly idle?: Effects & {
+  readonly idle?: {
+    readonly changes: readonly Change[];
     readonly background: Background;
     /** The nodes that have sent statements about data. */
     readonly nodes: readonly string[];

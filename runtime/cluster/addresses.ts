@@ -3,7 +3,14 @@
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import type { Endpoint } from '../../harness/systems/container-system.ts';
-import { databasePorts, isSqlProtocol, protocolOfUrl, type SqlProtocol } from '../../harness/systems/databases.ts';
+import {
+  anyTitleOf,
+  databasePorts,
+  isSqlProtocol,
+  protocolOfUrl,
+  type SqlProtocol,
+  sqlDescriptors,
+} from '../../harness/systems/databases.ts';
 import type { StandInState } from '../../harness/systems/stand-ins.ts';
 
 /** A node's endpoint, with its connection URL if it is a known database. */
@@ -73,7 +80,7 @@ export function sqlServerOf(nodes: readonly NamedNode[], database?: string): Sql
   }
   const [found, ...others] = sqlAddressesOf(database === undefined ? nodes : nodesNamed(nodes, database));
   if (found !== undefined && others.length === 0) return found;
-  const problem = `${database ?? 'the target'} has ${found ? 'several SQL servers' : 'no known PostgreSQL or MySQL server'}`;
+  const problem = `${database ?? 'the target'} has ${found ? 'several SQL servers' : `no known ${anyTitleOf(sqlDescriptors)} server`}`;
   throw SpecError.missingValue(
     `${problem}: name the database by ${found ? 'its node or by ' : ''}a URL, such as ${found?.protocol ?? 'postgres'}://user:password@${(found ?? nodes[0])?.node}/name`,
   );

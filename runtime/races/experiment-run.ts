@@ -74,7 +74,7 @@ export class ExperimentRun {
     const observed = await runner.run(requests);
     const changes = await this.#data.changes();
     const endMs = sentMs + observed.workedMs + background.pollMs + settlingMs;
-    const context = { startMs: this.#startMs, endMs, delayMs: observed.repliedMs, issued: await readIssued() };
+    const context = { startMs: this.#startMs, sentMs, endMs, delayMs: observed.repliedMs, issued: await readIssued() };
     return { ...observed, changes, context };
   }
 

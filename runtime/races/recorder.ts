@@ -154,7 +154,6 @@ export class Recorder {
     return {
       background: { sites: [...bySite.keys()], pollMs, watchedMs },
       changes: await this.#data.changes(),
-      context: this.#context,
       nodes: [
         ...new Set(
           visits.flatMap(({ statement: { from, reads, writes } }) => (reads.length + writes.length > 0 ? from : [])),

@@ -11,7 +11,7 @@ const ownOrigin = /(?:https?:\/\/|https?%3A%2F%2F)(?:localhost|127\.0\.0\.1)(?:(
 const complaint = /error|invalid|conflict|danger|failed|denied|rejected|stale|try again|someone else|another user/gi;
 
 function isComplaint([name, value]: readonly [string, unknown]): boolean {
-  if (/^(?:ok|success)$/.test(name)) return value === false;
+  if (/^(?:ok|success|succeeded|saved|accepted|applied)$/.test(name)) return value === false;
   if (/^errors?$/.test(name)) return typeof value === 'object' ? Object.keys(value ?? {}).length > 0 : Boolean(value);
   return /^(?:status|result|message)$/.test(name) && typeof value === 'string' && value.search(complaint) >= 0;
 }

@@ -13,7 +13,7 @@ interface Entry {
   readonly key: string;
   /** The key together with the number of its database. */
   readonly fullKey: string;
-  readonly isInList: boolean;
+  readonly kind: string;
   /** On the clock of `performance`. Infinite if the key does not expire. */
   readonly expiresAtMs: number;
   readonly row: Row;
@@ -54,14 +54,20 @@ export class RedisStore implements Store {
   async changes(): Promise<readonly KeyedChange[]> {
     await this.sample();
     const entries = [...new Map([...this.#marked, ...this.#sampled]).values()];
-    return [...entries.flatMap((entry) => this.#changeOf(entry) ?? []), ...this.#reorderings()];
+    const collections = new Set(
+      [...this.#sampled.values()].flatMap(({ fullKey, kind }) => (kind === 'string' ? [] : fullKey)),
+    );
+    return [
+      ...entries.flatMap((entry) => this.#changeOf(entry, collections.has(entry.fullKey)) ?? []),
+      ...this.#reorderings(),
+    ];
   }
 
   #tableOf(key: string): string {
     return `${this.#name} ${keyPatternOf(key)}`;
   }
 
-  #changeOf({ id, key, expiresAtMs }: Entry): KeyedChange | undefined {
+  #changeOf({ id, key, expiresAtMs }: Entry, isItem: boolean): KeyedChange | undefined {
     const [before, after] = [this.#marked.get(id), this.#sampled.get(id)];
     if (JSON.stringify(before?.row) === JSON.stringify(after?.row)) return undefined;
     const table = this.#tableOf(key);
@@ -70,14 +76,14 @@ export class RedisStore implements Store {
     const change = { table, key: id, ...(before && { before: before.row }), ...(after && { after: after.row }) };
     if (expiresAtMs === Infinity) return change;
     const lifetimeMs = Math.min(expiresAtMs, before?.expiresAtMs ?? Infinity) - this.#markedAtMs;
-    return { ...change, expires: true, lifetimeMs };
+    return { ...change, expires: true, lifetimeMs, ...(isItem && { isItem }) };
   }
 
   /** Returns a change for each list whose remaining items have moved. New items have no order, like the new rows of a table. */
   #reorderings(): readonly KeyedChange[] {
     const listsIn = (entries: Entries, others: Entries) =>
       groupBy(
-        [...entries.values()].filter(({ id, isInList }) => isInList && others.has(id)),
+        [...entries.values()].filter(({ id, kind }) => kind === 'list' && others.has(id)),
         ({ fullKey }) => fullKey,
       );
     const formerLists = listsIn(this.#marked, this.#sampled);
@@ -106,7 +112,7 @@ export class RedisStore implements Store {
         id,
         key,
         fullKey: `${database} ${key}`,
-        isInList: kind === 'list',
+        kind,
         expiresAtMs: expires ? nowMs + lifetimeMs : Infinity,
         row: { key, ...content, expires },
       });

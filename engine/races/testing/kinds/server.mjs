@@ -51,6 +51,8 @@ const news = new EventEmitter();
 
 const routes = {
   deposit: ({ body }) => deposit(10, query, body?.id),
+  view: () => deposit(0),
+  add: () => query('UPDATE accounts SET balance = balance + 1 WHERE id = 1'),
   extend: () => modify('paid_until', (time) => new Date(Number(time ?? Date.now()) + 600_000)),
   move: ({ body: { card } }) =>
     modify('cards', (cards) => JSON.stringify([card, ...cards.filter((each) => each !== card)])),
@@ -97,6 +99,7 @@ const routes = {
     await query('INSERT INTO prizes VALUES (1)');
   },
   visit: (_, response) => startSession(response),
+  'only-login': async (_, response) => ((await query('SELECT 1 FROM sessions')) ? 409 : startSession(response)),
   async login(request, response) {
     if (!(await findSession(request))) return 403;
     await endSession(request);
@@ -126,4 +129,4 @@ express()
   })
   .listen(process.env.PORT);
 
-if (process.env.BILLS) setInterval(() => query('UPDATE accounts SET balance = balance - 1 WHERE id = 2'), 60_000);
+if (process.env.BILLS) setInterval(() => deposit(-1, query, 2), 60_000);
