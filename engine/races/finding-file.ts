@@ -105,14 +105,15 @@ function readOption({ type, name }: Option, value: YamlValue): unknown {
 
 function readOrder(value: YamlValue): RaceOrder {
   const { first, holds, copies } = value.fields(['first', 'holds', 'copies']);
-  const points = holds.items().map((hold) => hold.fields(['site', 'skip', 'isResponse', 'isInside']));
+  const points = holds.items().map((hold) => hold.fields(['site', 'skip', 'isResponse', 'isInside', 'startsLockstep']));
   return {
     first: first.oneOf([0, 1]),
-    holds: points.map(({ site, skip, isResponse, isInside }) => ({
+    holds: points.map(({ site, skip, isResponse, isInside, startsLockstep }) => ({
       site: site.text(),
       skip: skip.count(),
       ...(!isResponse.isAbsent && { isResponse: isResponse.oneOf([true]) }),
       ...(!isInside.isAbsent && { isInside: isInside.oneOf([true]) }),
+      ...(!startsLockstep.isAbsent && { startsLockstep: startsLockstep.oneOf([true]) }),
     })),
     copies: copies.oneOf([1, 2]),
   };

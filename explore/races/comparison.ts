@@ -44,6 +44,8 @@ const orderSeeds = 8;
 export class Comparison {
   /** The places in which a run differed, although they are not compared. */
   readonly hiddenPlaces = new Set<string>();
+  /** Whether a run has suggested that the requests share a connection. */
+  hasShutOut = false;
   readonly #test: RecordedTest;
   readonly #pair: Pair;
   readonly #serial: SerialRuns;
@@ -61,6 +63,7 @@ export class Comparison {
   async attempt(order: RaceOrder): Promise<Suspect | 'passed' | 'missed' | 'serial'> {
     const run = await this.#perform(order, 'main');
     if (order.holds.length > 0 && run.holdsReached === 0) return 'missed';
+    this.hasShutOut ||= run.wasShutOut;
     this.#test.gaps.add('short-lived-keys', briefTablesOf([run]));
     const suspect = await this.#examine(run, order);
     if (this.#scriptOf(order).type !== 'race') return suspect ?? 'passed';

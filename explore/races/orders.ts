@@ -12,12 +12,15 @@ export type Stage = (typeof stages)[number];
 
 export interface StagedOrder extends RaceOrder {
   readonly stage: Stage;
+  /** Set if other orders cover it unless the requests share a connection. */
+  readonly needsSharedConnection?: true;
 }
 
 type Point = Statement & HoldPoint;
 
 /** A statement in a loop is held only in its first rounds. */
 const repeatsMax = 3;
+const likelyHeadStartsMax = 2;
 
 function pointsOf(statements: readonly Statement[]): readonly Point[] {
   const counts = new Map<string, number>();
@@ -29,6 +32,9 @@ function pointsOf(statements: readonly Statement[]): readonly Point[] {
       return { ...statement, skip };
     });
 }
+
+const accessesOf = (statements: readonly Statement[]): readonly Point[] =>
+  pointsOf(statements).filter(({ reads, writes }) => reads.length + writes.length > 0);
 
 const holdAt = ({ site, skip, isResponse, isInside }: Point): HoldPoint => ({
   site,
@@ -143,10 +149,36 @@ function isLikelyMeeting([point, other]: Meeting, others: readonly Statement[]):
 
 /** Returns holds that overlap the requests although no race is expected. Holding the only statement itself would be serial. */
 function anyOverlapOf(own: readonly Statement[], meetings: readonly Meeting[]): readonly Point[] | undefined {
-  const accesses = pointsOf(own).filter(({ reads, writes }) => reads.length + writes.length > 0);
+  const accesses = accessesOf(own);
   const last = accesses.at(-1);
   if (last === undefined || accesses.length > 1) return last && [last];
   return meetings[0] ?? [{ ...last, isResponse: true }];
+}
+
+/** Returns the numbers of statements by which a request must lead in lockstep, so that its write is next to one of the other's. */
+function headStartsOf(own: readonly Point[], others: readonly Point[]): readonly number[] {
+  if (own.length === others.length && own.every(({ site }, index) => site === others[index]?.site)) return [0];
+  const writesIn = (points: readonly Point[], rivals: readonly Point[]): readonly number[] => {
+    const resources = resourcesOf(rivals);
+    return points.flatMap((point, index) =>
+      point.writes.length > 0 && point.skip < repeatsMax && conflicts(point, resources) ? index : [],
+    );
+  };
+  const otherWrites = writesIn(others, own);
+  const leads = writesIn(own, others).flatMap((at) => otherWrites.flatMap((other) => [at - other - 1, at - other]));
+  return leads.filter((lead) => lead >= 0).slice(0, likelyHeadStartsMax);
+}
+
+/** Pipelines and branches upset the count, so the last stage tries every head start. */
+function lockstepsOf(first: number, own: readonly Point[], others: readonly Point[]): readonly StagedOrder[] {
+  if (own.length + others.length <= 2) return [];
+  const likely = headStartsOf(own, others);
+  return own.flatMap(({ site, skip }, lead): readonly StagedOrder[] => {
+    if (!likely.includes(lead) && (skip >= repeatsMax || lead === own.length - 1)) return [];
+    const stage = likely.includes(lead) ? 'first-writes' : 'two-holds';
+    const hold = { site, skip, isResponse: true, startsLockstep: true } as const;
+    return [{ stage, first, copies: 1, holds: [hold], needsSharedConnection: true }];
+  });
 }
 
 /**
@@ -178,5 +210,6 @@ export function ordersOf(
     ...[...likely, ...likelyMeetings].map(order('two-copies', 2)),
     ...([1, 2] as const).flatMap((copies) => rest.map(order('other-statements', copies))),
     ...([1, 2] as const).flatMap((copies) => [...doubles, ...otherMeetings].map(order('two-holds', copies))),
+    ...lockstepsOf(first, accessesOf(own), accessesOf(others)),
   ];
 }

@@ -98,7 +98,9 @@ export class PairCheck {
   get result(): RacePair {
     const { code, message: reason } = this.#obstacle ?? this.#doubt ?? {};
     const status = this.#status ?? (reason ? 'not-tested' : this.#testedOrders > 0 ? 'passed' : 'left-out');
-    const ordersLeftOut = reason ? 0 : (this.#orders?.length ?? 0) + this.#postponed.length;
+    const ordersLeftOut = reason
+      ? 0
+      : (this.#orders?.filter((order) => this.#isNeeded(order)).length ?? 0) + this.#postponed.length;
     return {
       ...this.label,
       status,
@@ -119,7 +121,7 @@ export class PairCheck {
         // Other pairs are more likely to show a new cause.
         if (stage === stages[0] && this.#hasDataFinding) return;
         if (isOver() || !orders.includes(order)) return;
-        const outcome = await this.#comparison.attempt(order);
+        const outcome = !this.#isNeeded(order) ? 'serial' : await this.#comparison.attempt(order);
         if (typeof outcome === 'object') await this.#handle(outcome);
         if (outcome !== 'missed' && outcome !== 'serial') this.#testedOrders++;
         // A fix may well have removed the statement of the earlier finding.
@@ -134,6 +136,10 @@ export class PairCheck {
       if (isOver()) return;
       for (const suspect of this.#postponed.splice(0)) if (this.#isDistinct(suspect)) await this.#report(suspect);
     });
+  }
+
+  #isNeeded({ needsSharedConnection }: StagedOrder): boolean {
+    return !needsSharedConnection || this.#comparison.hasShutOut;
   }
 
   #noteMiss({ holds }: StagedOrder): void {
@@ -163,7 +169,10 @@ export class PairCheck {
       ...(this.earlier === undefined ? [] : [{ ...this.earlier.order, stage: 'first-writes' } as const]),
       ...(await (this.label.requests.length === 1 ? this.#interruptions() : this.#interleavings())),
     ];
-    return orders.filter(({ copies }) => copies === 1 || hasCopies);
+    // The other orders show whether the requests share a connection.
+    return orders
+      .filter(({ copies }) => copies === 1 || hasCopies)
+      .sort((a, b) => Number(a.needsSharedConnection ?? false) - Number(b.needsSharedConnection ?? false));
   }
 
   async #interruptions(): Promise<readonly StagedOrder[]> {

@@ -17,7 +17,6 @@ import {
   touches,
 } from '../../harness/causes/statements.ts';
 import type { HoldPoint, RaceFinding } from '../../harness/races/results.ts';
-import { withSecretsMasked } from '../../harness/secrets/secrets.ts';
 import type { Suspect } from './comparison.ts';
 
 type Step = ApplicationStep;
@@ -44,7 +43,7 @@ export class RaceCause {
     this.#label = label;
     this.#suspect = suspect;
     this.#experiments = experiments;
-    this.#failing = new Statements(withSecretsMasked(suspect.run.steps));
+    this.#failing = new Statements(suspect.run.steps);
     this.#tables = suspect.differences.map(({ table }) => table);
   }
 
@@ -56,6 +55,7 @@ export class RaceCause {
     if (this.#label.form === 'crash') return this.#ofCrash(held, hold);
     if (this.#label.form === 'lost-response') return this.#ofLostResponse(held, hold);
     if (hold.isInside) return this.#ofOverlap(held, hold);
+    if (hold.startsLockstep) return this.#ofLockstep(held, hold);
     const earlier = this.#label.form === 'job' ? undefined : await this.#moveHoldBack(held);
     const conflict =
       earlier && isRead(earlier.early) ? earlier : ((await this.#moveHoldForward(held, hold)) ?? earlier);
@@ -152,6 +152,27 @@ export class RaceCause {
     const summary = `Cause: ${overlap}. A single statement can race too, as can its functions and triggers.`;
     const evidence = `Confirmed: if ${a} ends before ${b} starts, the failure disappears.`;
     return draft.finish({ isConfirmed, summary, evidence }, [[first, second]]);
+  }
+
+  /** The experiment lets the first request make its last write before the other starts. */
+  async #ofLockstep(held: Step, hold: HoldPoint): Promise<Cause> {
+    const failing = this.#failing;
+    const { first } = this.#suspect.order;
+    const { withHold } = this.#experiments;
+    const own = failing.all.filter(({ request }) => request === first);
+    const last = own.findLast(({ writes = [] }) => writes.length > 0);
+    const swapped = last && (await withHold({ site: last.site!, skip: failing.repeatOf(last), isResponse: true }));
+    const partnersOf = (step: Step): readonly Step[] => own.filter((each) => isWrite(each) && mayConflict(step, each));
+    const others = failing.all.filter((each) => each.request === 1 - first && partnersOf(each).length > 0);
+    const candidates = ranked(others, (each) => Number(touches(each, this.#tables)));
+    const conflict = swapped?.hasPassed && this.#confirm(swapped, await withHold(hold), candidates, partnersOf);
+    if (conflict) return causeOfConflict(conflict, this.#names);
+    const shown = failing.all.filter((each) => touches(each, this.#tables));
+    return new CauseDraft(failing, shown.length > 0 ? shown : [held]).finish({
+      isConfirmed: false,
+      summary: 'The difference appears if the two requests take turns with their statements.',
+      evidence: noEvidence,
+    });
   }
 
   async #ofCrash(held: Step, hold: HoldPoint): Promise<Cause> {

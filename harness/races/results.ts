@@ -30,6 +30,8 @@ export interface HoldPoint {
   readonly isResponse?: true;
   /** Set if the statement starts, and waits inside the database before its writes take effect. */
   readonly isInside?: true;
+  /** Set if the other request starts while the response waits, and the two then take turns, one statement at a time. */
+  readonly startsLockstep?: true;
 }
 
 /** One way of interleaving the requests. */

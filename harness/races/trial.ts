@@ -185,6 +185,8 @@ export interface Observation extends Outcome {
   readonly holdsReached: number;
   /** Whether two requests were in progress at once, or one waited for the other. */
   readonly hasOverlapped: boolean;
+  /** Whether the second request may have waited for the connection of the held statement. */
+  readonly wasShutOut: boolean;
   /** The time from the start of the script until its last reply, and until the last work that it caused. */
   readonly repliedMs: number;
   readonly workedMs: number;

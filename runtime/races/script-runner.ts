@@ -13,9 +13,11 @@ import { requestNameOf } from '../../harness/races/names.ts';
 import type { HoldPoint } from '../../harness/races/results.ts';
 import type { Experiment, Observation, SerialScript, Statement } from '../../harness/races/trial.ts';
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
+import { descriptorOf } from '../../harness/systems/databases.ts';
 import { truncate } from '../../history/display.ts';
 import type { Application } from '../user-tests/application.ts';
 import type { DataWatch } from './data/data-watch.ts';
+import { Lockstep } from './lockstep.ts';
 import type { TrialSetting } from './setting.ts';
 import { StatementOverlap } from './statement-overlap.ts';
 import { followUpMs, type SeenStatement, StatementWatch, untilQuiet } from './statement-watch.ts';
@@ -70,6 +72,8 @@ export class ScriptRunner {
   #holdsReached = 0;
   /** Set if a race had the same order as a serial run, although a statement was held. */
   #wasSerial = false;
+  #wasShutOut = false;
+  #lockstep: Lockstep | undefined;
   #statementsToDelay = 0;
   /** The time of the last statement that the idle application does not send. */
   #workedMs = 0;
@@ -125,6 +129,7 @@ export class ScriptRunner {
       statements: this.#experiment.script.type === 'serial' ? await this.#withInteriors(statements) : statements,
       holdsReached: this.#holdsReached,
       hasOverlapped: this.#holdsReached > 0 && !this.#wasSerial,
+      wasShutOut: this.#wasShutOut,
       repliedMs,
       workedMs: Math.max(repliedMs, this.#workedMs - startMs),
       hasLateWork,
@@ -183,10 +188,13 @@ export class ScriptRunner {
     const first = this.#send(firstIndex);
     await this.#holdAt(first, firstHold, this.#finished(first));
     await this.#followUps();
+    const sentBefore = this.#watch.statements.length;
     const second = this.#send(1 - firstIndex);
+    if (firstHold?.startsLockstep && first.held !== undefined) return this.#inLockstep(first, first.held, second);
     const stopped = this.#finishedOrStalled(second);
     await (secondHold === undefined ? stopped : this.#holdAt(second, secondHold, stopped));
     const secondWaits = !second.hasReplied && second.held === undefined;
+    this.#wasShutOut = first.held !== undefined && this.#mayShutOut(first.held.statement, second, sentBefore);
     const hasInterleaved = first.hasUsedData || secondWaits || (second.held !== undefined && second.hasUsedData);
     this.#wasSerial = !hasInterleaved;
     if (firstHold?.isInside && first.held !== undefined && second.held !== undefined) {
@@ -196,6 +204,23 @@ export class ScriptRunner {
     this.#release(first);
     if (second.held !== undefined) await this.#finishedOrStalled(first);
     this.#release(second);
+    await Promise.all([first.replied, second.replied]);
+  }
+
+  /** Whether the second request may be waiting for a held statement's connection. One that waits for a lock has sent a statement. */
+  #mayShutOut({ protocol, isAfterReply }: Statement, second: Call, sentBefore: number): boolean {
+    if (second.held !== undefined || (second.hasReplied && !isAfterReply)) return false;
+    if (descriptorOf(protocol)?.sharesConnections) return true;
+    return !this.#watch.statements.slice(sentBefore).some((each) => each.protocol === protocol && this.#isWork(each));
+  }
+
+  async #inLockstep(first: Call, held: SeenStatement, second: Call): Promise<void> {
+    const endMs = performance.now() + holdMsMax;
+    const isOver = (): boolean =>
+      performance.now() >= endMs || (!held.statement.isAfterReply && (first.hasReplied || second.hasReplied));
+    first.held = undefined;
+    this.#lockstep = new Lockstep(this.#watch, held);
+    await this.#lockstep.runUntil(isOver, this.#experiment.stallMs);
     await Promise.all([first.replied, second.replied]);
   }
 
@@ -342,10 +367,11 @@ export class ScriptRunner {
       setTimeout(() => this.#watch.finish(seen, 'pass'), slow.statementMs);
       return true;
     }
+    const usesData = statement.reads.length + statement.writes.length > 0;
+    if (usesData && this.#isWork(statement) && this.#lockstep?.take(seen)) return true;
     if (trap === undefined) return false;
     const isHeld = trap.site === statement.site && trap.skip-- === 0;
     const holdsResponse = isHeld && trap.isResponse && !trap.isInside;
-    const usesData = statement.reads.length + statement.writes.length > 0;
     if (holdsResponse || (!isHeld && usesData)) trap.call.hasUsedData = true;
     if (!isHeld) return false;
     this.#trap = undefined;
