@@ -3,7 +3,6 @@ import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { canSimulate } from '../../targets/real/databases/testing/target.ts';
 import { racesTest } from '../../vitest.ts';
@@ -22,11 +21,9 @@ describe.skipIf(!canSimulate)('with PostgreSQL', () => {
     expect(found).toMatchObject({ code: 0, stdout: mentioning('POST /deposits', 'accounts.balance', '1 finding') });
     expect(found.stdout.match(/twice at once/g)).toHaveLength(1);
     cpSync(join(cwd, 'store/latest/findings'), join(cwd, 'findings'), { recursive: true });
-    if (isThorough) {
-      const again = JSON.parse((await run('races bank --nodes 1 --seed 2 --json')).stdout);
-      expect(again).toMatchObject({ valid: true, findings: [], accepted: [{ kind: 'state' }], stale: [] });
-      expect(await run('replay findings')).toMatchObject({ code: 1, stdout: mentioning('.yaml: reproduced') });
-    }
+    const again = JSON.parse((await run('races bank --nodes 1 --seed 2 --json')).stdout);
+    expect(again).toMatchObject({ valid: true, findings: [], accepted: [{ kind: 'state' }], stale: [] });
+    expect(await run('replay findings')).toMatchObject({ code: 1, stdout: mentioning('.yaml: reproduced') });
     const server = join(cwd, 'server.mjs');
     writeFileSync(server, readFileSync(server, 'utf8').replace('FROM accounts', 'FROM accounts FOR UPDATE'));
     expect(await run('replay findings')).toMatchObject({ code: 0 });
@@ -53,7 +50,7 @@ describe.skipIf(!canSimulate)('with PostgreSQL', () => {
   });
 });
 
-describe.runIf(canSimulate && isThorough)('in Vitest', () => {
+describe.runIf(canSimulate)('in Vitest', () => {
   racesTest(
     'racesTest passes for an atomic request',
     {

@@ -94,6 +94,9 @@ export class CredentialFinder {
     const text = textOf(message.body.slice(0, limits.bodyLength));
     if (type.includes('urlencoded') && jsonIn(text) === undefined) this.#addQuery(`?${text}`);
     else this.#addData('', text, { isSent });
+    if (type.includes('xml'))
+      for (const [, name = '', value] of text.matchAll(/<(?:\w+:)?([\w-]+)>([^<]+)/g))
+        this.#addData(name, value, { isSent });
   }
 
   #addHeader(name: string, value: string): void {
@@ -127,8 +130,10 @@ export class CredentialFinder {
 
   #addQuery(url: string): void {
     if (!url.includes('?')) return;
-    for (const [name, value] of new URLSearchParams(url.slice(url.indexOf('?') + 1).replace('#', '&')))
+    for (const [name, value] of new URLSearchParams(url.slice(url.indexOf('?') + 1).replace('#', '&'))) {
       this.#addData(fieldNameOf(name), value);
+      if (name === 'key' && isCredential(name, value, true)) this.#add(value);
+    }
   }
 
   /** A reply such as `{"password": "is too short"}` has no credential, so its values must not look like words. */
@@ -137,7 +142,8 @@ export class CredentialFinder {
     const inner = { depth: depth + 1, isSent };
     if (Array.isArray(data)) for (const item of data) this.#addData(name, item, inner);
     else if (typeof data === 'object') {
-      for (const [key, value] of Object.entries(data)) this.#addData(fieldNameOf(key), value, inner);
+      for (const [key, value] of Object.entries(data))
+        this.#addData(key === 'value' && name !== '' ? name : fieldNameOf(key), value, inner);
       // A setting is often a pair of a name and a value.
       const { key, name: label = key, value } = data as Record<string, unknown>;
       if (typeof label === 'string' && typeof value === 'string' && isCredential(label, value)) this.#add(value);

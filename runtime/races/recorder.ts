@@ -14,6 +14,7 @@ import { deletesAllData, truncates } from './resets.ts';
 import { advancedSequences } from './sequence-moves.ts';
 import type { TrialSetting } from './setting.ts';
 import { followUpMs, StatementWatch, untilQuiet } from './statement-watch.ts';
+import { withStoredReads } from './stored-reads.ts';
 import { UncomparedDataWatch } from './uncompared-data.ts';
 import { UserTest } from './user-test.ts';
 
@@ -59,7 +60,7 @@ export class Recorder {
     const watchesIdle = this.#setting.trial.watchesIdle && this.#requests.length > 0;
     const recording = {
       streams: [...test.streams],
-      requests: this.#requests,
+      requests: await withStoredReads(this.#requests, this.#data),
       idColumns: this.#data.idColumns,
       omitted: (await this.#data.omitted()).map(({ name, reason }) => `${name} (${reason.replace('-', ' ')})`),
       directStatements: this.#directStatements,

@@ -10,3 +10,5 @@ CREATE TABLE events (id uuid PRIMARY KEY);
 CREATE TABLE sessions (id text PRIMARY KEY, data text);
 CREATE TABLE vouchers (code text PRIMARY KEY, is_used boolean NOT NULL DEFAULT false);
 INSERT INTO vouchers VALUES ('a'), ('b');
+CREATE FUNCTION book() RETURNS void LANGUAGE sql AS $$ INSERT INTO menus SELECT 'a' WHERE NOT EXISTS (SELECT FROM links) $$;
+CREATE FUNCTION block() RETURNS void LANGUAGE sql AS $$ INSERT INTO links SELECT 'a' WHERE NOT EXISTS (SELECT FROM menus) $$;

@@ -53,6 +53,8 @@ const routes = {
   deposit: ({ body }) => deposit(10, query, body?.id),
   view: () => deposit(0),
   add: () => query('UPDATE accounts SET balance = balance + 1 WHERE id = 1'),
+  book: () => query('SELECT book()'),
+  block: () => query('SELECT block()'),
   extend: () => modify('paid_until', (time) => new Date(Number(time ?? Date.now()) + 600_000)),
   move: ({ body: { card } }) =>
     modify('cards', (cards) => JSON.stringify([card, ...cards.filter((each) => each !== card)])),
