@@ -107,13 +107,16 @@ export class StatementOverlap {
       awaited = await this.#awaitedOf(barrier, closed, index + 1);
       if (index === 0 && awaited.length > 0) onWaiting();
     }
+    // With a timeout of zero, a statement fails without waiting, and the server counts nothing.
+    const usesClosed = this.interiorOf(statements[0])?.tables.some((table) => closed.includes(table));
+    const mayHaveFailedAtOnce = timeouts !== undefined && usesClosed && awaited.length === 0;
     while (awaited.length > 0) {
       await barrier.open(awaited);
       closed = closed.filter((table) => !awaited.includes(table));
       awaited = await this.#awaitedOf(barrier, closed, statements.length);
     }
     await barrier.open(closed);
-    return hasClosed && timeouts === (await barrier.timeouts?.());
+    return hasClosed && !mayHaveFailedAtOnce && timeouts === (await barrier.timeouts?.());
   }
 
   /** A trace cannot tell a barrier from a lock of the application's, so it must not claim that these statements waited for one. */

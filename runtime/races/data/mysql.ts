@@ -24,8 +24,9 @@ const sessionSettings = `SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ
     innodb_lock_wait_timeout = 1 /*!80003 , information_schema_stats_expiry = 0, max_execution_time = 0 */
     /*M! , max_statement_time = 0, idle_transaction_timeout = 0, check_constraint_checks = 0 */`;
 
+/** MySQL's QUOTE would refuse bytes that are not UTF-8. */
 const hashOf = ({ columns }: Table): string =>
-  `SHA2(CONCAT_WS(',', ${columns.map(({ value }) => `QUOTE(CAST(${value} AS BINARY))`).join(', ')}), 256)`;
+  `SHA2(CONCAT_WS(',', ${columns.map(({ value }) => `IFNULL(HEX(CAST(${value} AS BINARY)), '-')`).join(', ')}), 256)`;
 
 /** A sum, unlike XOR, notices two equal rows. */
 const digestOf = (table: Table): string =>
