@@ -71,8 +71,10 @@ export function splitParts({ target, workload, nemesis }: Parts): SplitParts {
     nemeses: [nemesis].flat().filter(isNamedObject) as Nemesis[],
   };
   for (const system of byValue.targets.map(withKind)) {
-    if (system.kind === 'existing-cluster') completeCluster(system);
-    else if (system.kind !== 'state-machine') checkSystem(system);
+    if (system.kind === 'existing-cluster') {
+      const { kind: _, ...definition } = system;
+      completeCluster(definition);
+    } else if (system.kind !== 'state-machine') checkSystem(system);
     else if (typeof system.step !== 'function') {
       throw SpecError.invalidDefinition(`the target ${system.name} must define either step or clients`);
     }
