@@ -28,7 +28,7 @@ const sensitiveName =
   /(?:^|_)(?:[th]?otp|(?:[th]?otp|mfa|2fa|two_factor)_?(?:seed|code)|(?:recovery|backup)_codes?|seed_phrase|(?:card|cc)_?(?:number|num|no)|credit_card|cv[vc]2?|ssn|jwt|[cx]srf)$/;
 /** Unlike `auth_provider` and `product_key`, these leave no doubt. */
 const certainName =
-  /(?:^|_)(?:pass|pwd|auth_key)$|(?:password|passwd|passphrase|secret|token|authorization|(?:api|access|private|secret)_?key|(?:^|_)pwd?)\d?$/;
+  /(?:password|passwd|passphrase|secret|token|authorization|(?:api|access|auth|private|secret)_?key|(?:^|_)(?:pass|pwd?))\d?$/;
 const sessionName = /(?:^|_)(?:sid|sess)$|sess(?:ion)?_?id$|sessions?$/;
 
 /**
