@@ -46,5 +46,5 @@ export function refusalOfReuse(first: KeyUse, later: KeyUse): Response | undefin
   return Response.json({ error: { type: 'idempotency_error', message } }, { status: 400 });
 }
 
-/** A rate limiter or a gateway answers before the request runs. A 500 comes from the request itself, and is replayed. */
-export const leavesKeyUnused = (status: number): boolean => status === 429 || status > 500;
+/** A response that asks for a retry is not kept. */
+export const leavesKeyUnused = (status: number): boolean => status === 429 || status >= 500;

@@ -66,7 +66,7 @@ test.each([
 
 test.each([
   [402, 1],
-  [500, 1],
+  [500, 2],
   [429, 2],
   [503, 2],
 ])('a request that gets %i and its retry make %i calls', (status, count) =>
