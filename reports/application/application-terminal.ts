@@ -3,6 +3,7 @@
 import type { ResultRows } from '../../harness/causes/application-trace.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
+import { describeSkipped } from '../../harness/results/skipped-checks.ts';
 import { displayText, truncate, wrap } from '../../history/display.ts';
 import { alignColumns } from '../explain/field-text.ts';
 import { describeSchemas } from '../explain/schemas.ts';
@@ -49,6 +50,8 @@ export function renderApplicationSummary(
     for (const sentence of untestedBy(results)) writer.paragraph(sentence, '  ');
   } else for (const line of explanationLines(run, terminal)) writer.line(line.replace(workflowCommand, '$&| '));
   for (const line of conclusions ?? []) writer.paragraph(line, '  ');
+  for (const checks of describeSkipped(results.skippedChecks))
+    writer.paragraph(`Skipped: ${checks}`, '  ', '  ', 'yellow');
   for (const warning of warningsOf(results)) writer.paragraph(`Warning: ${warning}`, '  ', '  ', 'yellow');
   const expected = describeExpected(results);
   if (expected !== undefined) writer.paragraph(expected, '  ', '  ', 'yellow');
