@@ -45,7 +45,7 @@ export interface Pair {
 /** A request is paired with at most this many of the following ones that may write. */
 const distanceMax = 40;
 
-/** Of the requests with one name, at most this many are sent twice because the next one is refused. */
+/** At most this many requests with one name are sent twice because the next one is refused. */
 const limitsMax = 5;
 
 /** A request that was refused has written nothing, but it may succeed in a race. */

@@ -47,7 +47,7 @@ function repetitionIn(run: Run, serial: Run, site: string | undefined, rules: Da
       ({ table, after }) =>
         repeated.writes.includes(table) && siteNamesOf({ text: `${after?.method} ${after?.path}` })[0] === site,
     ).length;
-  // If the site does not match the rows, as after masking, they cannot be told apart.
+  // If the site does not match the rows, as after masking, they cannot be distinguished.
   const isHarmless = effectsIn(serial) > 0 && effectsIn(run) <= effectsIn(serial);
   return isHarmless ? undefined : checkRepeated(run, serial, rules, repeated.writes);
 }
@@ -107,7 +107,7 @@ export class SerialCheck {
     ]);
   }
 
-  /** Returns the counters that stand as after two requests, although one has failed. */
+  /** Returns the counters that have counted both requests, although one has failed. */
   async #countedAttempts(run: Run, rules: DataRules): Promise<readonly string[]> {
     const { attemptCounters } = this.#test;
     if (attemptCounters.length === 0 || run.replies.every((reply) => reply?.kind === 'ok')) return [];

@@ -26,7 +26,7 @@ function mapValues(
 export const advancedSequences = (before: SequenceValues, after: SequenceValues): SequenceValues =>
   mapValues(before, (value, name, node) => (after[node]?.[name] === value ? undefined : value));
 
-/** Resolves with a function that finds the numbers that have been issued since, if they can be told from other numbers. */
+/** Resolves with a function that finds the numbers that have been issued since, if they can be recognized. */
 export async function moveSequences(
   data: DataWatch,
   move: SequenceMove,

@@ -7,7 +7,7 @@ export type Parameter = string | Buffer;
 export interface Connection {
   /**
    * Sends SQL with a `?` for each parameter, or a Redis command. Resolves with the first column of a query, the number of
-   * rows that a statement wrote, or the items of a Redis reply. Of several statements, the last one counts.
+   * rows that a statement wrote, or the items of a Redis reply. The last of several statements counts.
    */
   send(statement: string, ...parameters: readonly Parameter[]): Promise<readonly (string | null)[]>;
   close(): unknown;
