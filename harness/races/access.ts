@@ -9,7 +9,7 @@ import { redisFootprintOf, redisSiteOf } from '../statements/redis-footprint.ts'
 import { scanResources } from '../statements/scanned-footprint.ts';
 import { SqlFootprints } from '../statements/sql-footprint.ts';
 import { controlsOf, type TransactionEnd } from '../statements/transaction-control.ts';
-import type { DatabaseProtocol } from '../systems/databases.ts';
+import type { DatabaseProtocol } from '../systems/database-protocol.ts';
 
 export { resourcesOf } from '../statements/footprint.ts';
 

@@ -12,7 +12,7 @@ import type {
 } from 'libpg-query';
 import { fieldsOf, syntaxTreeOf } from '../sql/sql-parser.ts';
 import { leadingWordsOf, tokensOf } from '../sql/sql-tokens.ts';
-import type { SqlProtocol } from '../systems/databases.ts';
+import type { SqlProtocol } from '../systems/database-protocol.ts';
 import { isHarmlessFunction } from './built-in-functions.ts';
 import { type Footprint, type Verb, withoutResources } from './footprint.ts';
 import { nameAt } from './table-names.ts';

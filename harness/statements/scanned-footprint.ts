@@ -1,7 +1,7 @@
 /** Estimates the footprint of a statement from its keywords, if the parser cannot read it. */
 
 import { isComment, tokensOf } from '../sql/sql-tokens.ts';
-import type { SqlProtocol } from '../systems/databases.ts';
+import type { SqlProtocol } from '../systems/database-protocol.ts';
 import { isHarmlessFunction } from './built-in-functions.ts';
 import type { Footprint, Resources, Verb } from './footprint.ts';
 import { nameAt } from './table-names.ts';

@@ -3,7 +3,7 @@
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { isSqlParserLoaded, queriesOfBlock } from '../sql/sql-parser.ts';
 import { contentOf, isComment, isString, leadingWordsOf, splitQuery, tokensOf } from '../sql/sql-tokens.ts';
-import type { SqlProtocol } from '../systems/databases.ts';
+import type { SqlProtocol } from '../systems/database-protocol.ts';
 import { combined, type Footprint, resourcesOf, withoutResources } from './footprint.ts';
 import { parsedFootprintOf } from './parsed-footprint.ts';
 import { scannedFootprintOf } from './scanned-footprint.ts';

@@ -1,7 +1,7 @@
 /** Spells the name of a table or a function as the comparison of data does. */
 
 import { isQuotedName } from '../sql/sql-tokens.ts';
-import type { SqlProtocol } from '../systems/databases.ts';
+import type { SqlProtocol } from '../systems/database-protocol.ts';
 
 /** MySQL's schema is usually the connection's database. */
 const rules: Readonly<Record<SqlProtocol, { readonly keepsCase: boolean; readonly keepsSchema: boolean }>> = {

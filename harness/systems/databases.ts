@@ -1,6 +1,7 @@
 /** The databases that a target declares. targets/real/databases/ has their plans. */
 import { displayList } from '../../history/display.ts';
 import type { Member, Ports } from './container-system.ts';
+import type { DatabaseProtocol, SqlProtocol } from './database-protocol.ts';
 import type { DatabaseDescriptor } from './descriptors/descriptor.ts';
 import { mysql } from './descriptors/mysql.ts';
 import { postgres } from './descriptors/postgres.ts';
@@ -52,10 +53,6 @@ export interface RedisDatabase extends DatabaseSettings {
 export type Database = PostgresDatabase | MysqlDatabase | RedisDatabase;
 
 export type SqlDatabase = PostgresDatabase | MysqlDatabase;
-
-/** The protocols of databases, which are also the schemes of their URLs. */
-export type SqlProtocol = 'postgres' | 'mysql';
-export type DatabaseProtocol = SqlProtocol | 'redis';
 
 type Descriptor = DatabaseDescriptor<Database>;
 

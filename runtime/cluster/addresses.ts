@@ -3,12 +3,12 @@
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import type { Endpoint } from '../../harness/systems/container-system.ts';
+import type { SqlProtocol } from '../../harness/systems/database-protocol.ts';
 import {
   anyTitleOf,
   databasePorts,
   isSqlProtocol,
   protocolOfUrl,
-  type SqlProtocol,
   sqlDescriptors,
 } from '../../harness/systems/databases.ts';
 import type { StandInState } from '../../harness/systems/stand-ins.ts';

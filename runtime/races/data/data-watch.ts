@@ -2,7 +2,8 @@
 
 import { setMaxListeners } from 'node:events';
 import type { KeyedChange, SequenceValues } from '../../../harness/races/trial.ts';
-import { type DatabaseProtocol, protocolOfUrl } from '../../../harness/systems/databases.ts';
+import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
+import { protocolOfUrl } from '../../../harness/systems/databases.ts';
 import type { NamedNode } from '../../cluster/addresses.ts';
 import { MysqlStore } from './mysql.ts';
 import { PostgresStore } from './postgres.ts';

@@ -2,7 +2,8 @@
 
 import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { controlsOf } from '../../../../harness/statements/transaction-control.ts';
-import { isSqlProtocol, type SqlProtocol } from '../../../../harness/systems/databases.ts';
+import type { SqlProtocol } from '../../../../harness/systems/database-protocol.ts';
+import { isSqlProtocol } from '../../../../harness/systems/databases.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Conversation, OpenStep } from '../../../protocols/conversation.ts';
 import type { Incarnation, ProcessTable } from '../incarnation.ts';
