@@ -16,8 +16,9 @@ test.for([
   [{ findings: [{ ...finding, requests: ['POST /other'] }] }, 'passed silently', 'passed'],
   [{ pairs: [] }, 'passed silently', 'left untested'],
   [{ pairs: [pair, { ...pair, status: 'not-tested' }] }, 'missed with a notice', 'left untested'],
-  [{ gaps: [{ subjects: [`${design.name}.val`] }] }, 'missed with a notice', 'passed'],
-  [{ gaps: [{ subjects: ['other.val'] }] }, 'passed silently', 'passed'],
+  [{ gaps: [{ code: 'hold-missed', subjects: requests }] }, 'missed with a notice', 'passed'],
+  [{ gaps: [{ code: 'background-data', subjects: [`${design.name}.val`] }] }, 'passed silently', 'passed'],
+  [{ gaps: [{ code: 'hold-missed', subjects: ['POST /other'] }] }, 'passed silently', 'passed'],
 ])('search %# is graded for a service with a race and for a correct one', ([fields, ...expected]) => {
   const search = { findings: [], pairs: [pair], problems: [], ...fields };
   expect([true, false].map((hasRace) => gradeService({ ...design, hasRace }, search).grade)).toEqual(expected);

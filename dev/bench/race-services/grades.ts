@@ -1,5 +1,6 @@
 /** Compares the results of a search with the truth about one of its services. */
 
+import { isWarning, type RaceGap } from '../../../harness/races/gaps.ts';
 import type { RaceResults } from '../../../harness/races/verdict.ts';
 import type { Design } from './service.ts';
 
@@ -21,12 +22,12 @@ export interface Graded {
 
 interface Search extends Pick<RaceResults, 'findings' | 'pairs' | 'problems'> {
   /** Older builds have none. */
-  readonly gaps?: readonly { readonly code: string; readonly subjects: readonly string[] }[];
+  readonly gaps?: readonly RaceGap[];
 }
 
 /**
  * A race is found only by a finding of concurrent requests that fails the search. Any finding in a correct service is a
- * false alarm, even one that fails only with `--strict`.
+ * false alarm, even one that fails only with `--strict`. A routine gap is not a notice, because correct services have those too.
  */
 export function gradeService(design: Design, search: Search): Graded {
   const isNamedIn = (subjects: readonly string[]): boolean => subjects.some((each) => each.includes(design.name));
@@ -44,7 +45,8 @@ export function gradeService(design: Design, search: Search): Graded {
 
   if (design.hasRace) {
     if (findings.some((each) => each.fails && isConcurrent(each) && isNamedIn(each.places))) return graded('found');
-    return graded(notes.length > 0 ? 'missed with a notice' : 'passed silently');
+    const notices = [...findings, ...untested, ...gaps.filter(isWarning), ...search.problems];
+    return graded(notices.length > 0 ? 'missed with a notice' : 'passed silently');
   }
   if (findings.length > 0) return graded('false alarm');
   return graded(pairs.some(isConcurrent) && !untested.some(isConcurrent) ? 'passed' : 'left untested');
