@@ -22,7 +22,7 @@ import { type GivenOptions, withDefaults } from '../options/table.ts';
 import type { Session } from '../progress.ts';
 import { build, version } from '../version.ts';
 import { type AcceptedRaces, addAccepted, defaultAcceptedFile, staleEntries } from './accepted-file.ts';
-import { fileNamesOf, formatFindingFile, testOptionsIn } from './finding-file.ts';
+import { fileNamesOf, formatFindingFile, sourceOptionsOf, testOptionsIn } from './finding-file.ts';
 
 /** The input of a search. */
 export interface SearchOrigin {
@@ -73,7 +73,8 @@ function resultsOf(found: RaceSearchResults, origin: SearchOrigin, folder: strin
   const findings = found.findings.map((finding, index): ReportedRace => {
     const file = join(folder, findingsFolder, names[index]!);
     const fails = !given.accept && isFailing(finding.kind, given.strict);
-    return { ...finding, fails, file, replay: isByValue ? null : replayCommandOf(file, { test: given.test }) };
+    const { test } = sourceOptionsOf(given, finding);
+    return { ...finding, fails, file, replay: isByValue ? null : replayCommandOf(file, { test }) };
   });
   const search = {
     ...found,

@@ -60,9 +60,15 @@ export function fileNamesOf(findings: readonly RaceIdentity[]): readonly string[
   return [...names];
 }
 
+/** Selects the source of a finding's requests, among those of its search. */
+export const sourceOptionsOf = ({ test }: GivenOptions<'races'>, { scenario }: RaceFinding): GivenOptions<'races'> => ({
+  workload: scenario,
+  test: scenario === undefined ? test : undefined,
+});
+
 export function formatFindingFile(target: string, options: GivenOptions<'races'>, finding: RaceFinding): string {
-  const { kind, requests, places, form, order, scenario, headline } = finding;
-  const test = Object.fromEntries(testOptionsIn({ ...options, workload: scenario ?? options.workload }));
+  const { kind, requests, places, form, order, headline } = finding;
+  const test = Object.fromEntries(testOptionsIn({ ...options, ...sourceOptionsOf(options, finding) }));
   const content = { version: formatVersion, target, ...test, race: { kind, requests, places, form, order } };
   const document = new Document(content, { aliasDuplicateObjects: false });
   document.commentBefore = ` ${displayText(headline)}\n ftest replay checks whether this still happens.`;

@@ -20,7 +20,7 @@ const testMsMax = 3_600_000;
 
 /** Most orders need only one copy of the application, which halves the cost of a boot and of a restore. */
 function racedTestOf({ spec: given, registry }: Prepared): RacedTest {
-  const spec = { ...given, opTimeoutMs: testMsMax, trial: { testSeed: given.seed } };
+  const spec = { ...given, opTimeoutMs: testMsMax };
   const { nodeNames: _, roles, ...unnamed } = spec;
   const withCopies = (nodes: number): TestSpec =>
     (!roles?.[0]?.hasQuorum && unlessRejected(() => resolveTest({ ...unnamed, nodes }, registry).spec)) || spec;
@@ -44,17 +44,40 @@ function scenariosOf({ registry, test: { system } }: Prepared): readonly string[
   );
 }
 
-/** Throws a SpecError unless the input names an application with a database, and at least one test. */
-export async function prepareRaces(input: {
+/** The options that name sources of requests. Without any, a search uses all of the target's scenarios. */
+interface SourceOptions {
   readonly workload?: unknown;
   readonly test?: unknown;
-  readonly runtime?: unknown;
-}): Promise<PreparedRaces> {
+}
+
+const noSources: SourceOptions = { workload: commandWorkload, test: undefined };
+
+/** Throws a SpecError unless the input names an application with a database, and at least one test. */
+export async function prepareRaces(input: SourceOptions & { readonly runtime?: unknown }): Promise<PreparedRaces> {
   const { workload, test: command, runtime = 'sim' } = input;
-  if (workload !== undefined && command !== undefined)
-    throw SpecError.conflict('--test and --workload cannot be combined');
-  const prepare = (name: unknown): Promise<Prepared> => prepareTest('races', { ...input, runtime, workload: name });
-  const prepared = await prepare(workload ?? commandWorkload);
+  const prepare = async (source: SourceOptions): Promise<Prepared> =>
+    checked(await prepareTest('races', { ...input, runtime, ...noSources, ...source }));
+  const named = [
+    ...(workload === undefined || workload === commandWorkload ? [] : [await prepare({ workload })]),
+    ...(command === undefined ? [] : [await prepare({ test: command })]),
+  ];
+  if (named[0] !== undefined) return { ...named[0], tests: named.map(racedTestOf), skippedScenarios: [] };
+
+  const prepared = await prepare({});
+  const names = scenariosOf(prepared);
+  const ordered = names.filter((name) =>
+    /\b(?:hold|inject)\s*\(/.test(String(prepared.registry.workloads.get(name)?.scenario)),
+  );
+  const usable = names.filter((name) => !ordered.includes(name));
+  const all = await Promise.all(usable.map((name) => prepare({ workload: name })));
+  if (all[0] === undefined)
+    throw SpecError.missingValue(
+      `${prepared.spec.target} has no scenario${ordered.length > 0 ? ' without hold and inject' : ''}: add one to the config's workloads, or name your tests with --test 'COMMAND'`,
+    );
+  return { ...all[0], tests: all.map(racedTestOf), skippedScenarios: ordered };
+}
+
+function checked(prepared: Prepared): Prepared {
   const { spec, test, options, isLocal } = prepared;
   if (test.scenario === undefined)
     throw SpecError.unsupported(`races needs a scenario or --test, but ${spec.workload} is another kind of workload`);
@@ -62,17 +85,5 @@ export async function prepareRaces(input: {
     throw SpecError.unsupported(
       'a target or scenario that is passed by value cannot go through the queue: put it in a config file',
     );
-  if (workload !== undefined || command !== undefined)
-    return { ...prepared, tests: [racedTestOf(prepared)], skippedScenarios: [] };
-
-  const names = scenariosOf(prepared);
-  const ordered = names.filter((name) =>
-    /\b(?:hold|inject)\s*\(/.test(String(prepared.registry.workloads.get(name)?.scenario)),
-  );
-  const all = await Promise.all(names.filter((name) => !ordered.includes(name)).map(prepare));
-  if (all[0] === undefined)
-    throw SpecError.missingValue(
-      `${spec.target} has no scenario${ordered.length > 0 ? ' without hold and inject' : ''}: add one to the config's workloads, or name your tests with --test 'COMMAND'`,
-    );
-  return { ...all[0], tests: all.map(racedTestOf), skippedScenarios: ordered };
+  return prepared;
 }

@@ -2,6 +2,7 @@
 
 import { basename } from 'node:path';
 import { withDefaultOptions } from '../../harness/options/spec-options.ts';
+import type { RequestSource } from '../../harness/races/request-source.ts';
 import { readAudit } from '../../harness/scenarios/audit-file.ts';
 import { commandWorkload, scenarioTimeLimitMs } from '../../harness/scenarios/scenario.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
@@ -179,7 +180,7 @@ export async function prepareTest<Command extends TestCommand>(
     ...others,
     ...(nodeNames === undefined ? {} : { nodeNames }),
     ...(isPaced && { paced: true }),
-    ...(command === 'races' && { trial: { testSeed: seeds.first } }),
+    ...(command === 'races' && { trial: { source: sourceOf(others.workload), testSeed: seeds.first } }),
     // Only custom parts can read an option that ftest does not know.
     options: { ...recordedVariables(system), ...others.options, ...(isCustom ? fromText.unknown : {}) },
     ...(typeof schedule === 'object' ? { schedule } : {}),
@@ -199,6 +200,9 @@ export async function prepareTest<Command extends TestCommand>(
     seeds,
   } as PreparedTest<Command>;
 }
+
+const sourceOf = (workload: string): RequestSource =>
+  workload === commandWorkload ? { kind: 'command' } : { kind: 'scenario', name: workload };
 
 function withCommandWorkload(given: GivenOptions<'test'>): GivenOptions<'test'> {
   if (given.test === '') throw SpecError.missingValue('--test needs a command');

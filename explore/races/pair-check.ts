@@ -4,7 +4,6 @@ import { isAboutData } from '../../checkers/serial/outcome.ts';
 import type { Cause } from '../../harness/causes/application-trace.ts';
 import { gapKinds } from '../../harness/races/gaps.ts';
 import type { HoldPoint, RaceFinding, RacePair } from '../../harness/races/results.ts';
-import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import { displayList } from '../../history/display.ts';
 import { Comparison, type Suspect } from './comparison.ts';
@@ -57,12 +56,12 @@ export class PairCheck {
   constructor(test: RecordedTest, pair: Pair, serial: SerialRuns, findings: Findings) {
     const { form, first, second } = pair;
     const requests = form === 'twice' || form === 'pair' ? [first, second] : [first];
-    const { workload } = test.trials.test.spec;
+    const { source } = test.trials;
     this.pair = pair;
     this.label = {
       requests: requests.map(({ name }) => name),
       form,
-      ...(workload !== commandWorkload && { scenario: workload }),
+      ...(source.kind === 'scenario' && { scenario: source.name }),
       requestNumbers: requests.map(({ index }) => index + 1),
     };
     this.#test = test;

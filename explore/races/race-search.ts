@@ -4,6 +4,7 @@ import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { isEveryRow, placesOfRows } from '../../checkers/serial/background-rows.ts';
 import { Gaps, type RaceGap, warningsOf } from '../../harness/races/gaps.ts';
 import { describePair } from '../../harness/races/names.ts';
+import { describeSource } from '../../harness/races/request-source.ts';
 import type {
   RaceCounts,
   RaceFinding,
@@ -12,8 +13,7 @@ import type {
   RaceSettings,
 } from '../../harness/races/results.ts';
 import { namesRequests } from '../../harness/races/verdict.ts';
-import { commandWorkload } from '../../harness/scenarios/scenario.ts';
-import { displayList, plural } from '../../history/display.ts';
+import { capitalize, displayList, plural } from '../../history/display.ts';
 import { Findings } from './findings.ts';
 import { type Stage, stages } from './orders.ts';
 import { PairCheck } from './pair-check.ts';
@@ -166,14 +166,10 @@ export class RaceSearch {
     }
     const { requests, writingRequests } = this.counts;
     if (requests === 0 || writingRequests > 0) return;
-    const scenarios = this.#tests.flatMap(({ trials: { test } }) =>
-      test.spec.workload === commandWorkload ? [] : test.spec.workload,
-    );
-    const subject =
-      scenarios.length === 0
-        ? 'The test command'
-        : `The scenario${scenarios.length > 1 ? 's' : ''} ${displayList(scenarios)}`;
-    const advice = scenarios.length === 0 ? '' : " To use tests of your own, add --test 'COMMAND'.";
+    const sources = this.#tests.map(({ trials }) => trials.source);
+    const subject = capitalize(displayList(sources.map(describeSource)));
+    const hasOnlyScenarios = sources.every(({ kind }) => kind === 'scenario');
+    const advice = hasOnlyScenarios ? " To use tests of your own, add --test 'COMMAND'." : '';
     this.#problems.push(
       `${subject} sent ${plural(requests, 'request')}, but none changed data in the target's databases.${advice}`,
     );

@@ -4,8 +4,8 @@ import { backgroundRowsOf } from '../../checkers/serial/background-rows.ts';
 import { type DataRules, exactRules } from '../../checkers/serial/generated-values.ts';
 import { withLearnedValues } from '../../checkers/serial/learning.ts';
 import { Gaps } from '../../harness/races/gaps.ts';
+import { describeSource } from '../../harness/races/request-source.ts';
 import type { Background, Recording } from '../../harness/races/trial.ts';
-import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { capitalize, plural, truncate } from '../../history/display.ts';
 import { attemptCountersOf } from './attempt-counters.ts';
 import { noteBlindSpots } from './blind-spots.ts';
@@ -100,9 +100,8 @@ function gapsOf(
 
 /** Resolves with a message for the user if the test cannot be used. */
 export async function recordTest(trials: Trials, ignored: readonly string[]): Promise<RecordedTest | string> {
-  const { workload } = trials.test.spec;
-  const isCommand = workload === commandWorkload;
-  const name = isCommand ? 'the test command' : `the scenario ${workload}`;
+  const isCommand = trials.source.kind === 'command';
+  const name = describeSource(trials.source);
   const subject = capitalize(name);
   const report = await trials.record();
   const { recording: first, exit, failure, brokenRules, isFatal } = report;

@@ -2,6 +2,7 @@
 
 import { withOptions } from '../../harness/options/spec-options.ts';
 import { type GapCode, gapKinds } from '../../harness/races/gaps.ts';
+import type { RequestSource } from '../../harness/races/request-source.ts';
 import type { Experiment, Observation, Trial, TrialReport } from '../../harness/races/trial.ts';
 import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
 import type { Results } from '../../harness/results/results.ts';
@@ -9,7 +10,7 @@ import { bootPlanOf } from '../../harness/run/boot-plan.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 
-/** A scenario or a test command. */
+/** One source of requests. */
 export interface RacedTest {
   readonly spec: TestSpec;
   /** The same test with two copies of the application. Absent if the target has only one. */
@@ -80,6 +81,10 @@ export class Trials {
     this.#run = run;
   }
 
+  get source(): RequestSource {
+    return this.test.spec.trial!.source;
+  }
+
   /** The cost of this run decides whether Node.js programs get checkpoints too. */
   async record(): Promise<TrialReport & Violations> {
     const results = await this.#run(this.#specOf('other', { watchesIdle: true }));
@@ -119,7 +124,7 @@ export class Trials {
     const spec = {
       ...base,
       seed,
-      trial: { ...base.trial, testSeed: base.seed, ...(boot === 'other' && { clockShiftMs }), ...fields },
+      trial: { source: this.source, testSeed: base.seed, ...(boot === 'other' && { clockShiftMs }), ...fields },
     };
     const isShared = capabilitiesOf(spec.runtime).deterministic && (boot === 'main' || boot === 'other');
     return withOptions(spec, {

@@ -9,10 +9,12 @@ import type { Change, Outcome, Reply, RunContext } from '../../checkers/serial/o
 import type { ApplicationStep } from '../causes/application-trace.ts';
 import type { Access, Protocol } from './access.ts';
 import type { HttpRequest, HttpResponse } from './http-messages.ts';
+import type { RequestSource } from './request-source.ts';
 import type { HoldPoint } from './results.ts';
 import type { StatementInterior, WrittenTable } from './statement-interior.ts';
 
 export interface Trial {
+  readonly source: RequestSource;
   /** The seed of the test's own random numbers. It is the same in all trials, so that the test sends the same requests. */
   readonly testSeed: number;
   /** The time by which all simulated clocks start later, so that the values that follow them show up. */
@@ -129,8 +131,6 @@ export interface Statement extends Access {
   readonly interior?: StatementInterior;
 }
 
-export type KeyedChange = Change;
-
 export interface RecordedRequest {
   readonly position: Position;
   readonly request: HttpRequest;
@@ -144,7 +144,7 @@ export interface RecordedRequest {
   readonly values: Readonly<Record<string, string>>;
   readonly durationMs: number;
   readonly statements: readonly Statement[];
-  readonly changes: readonly KeyedChange[];
+  readonly changes: readonly Change[];
   /** The sequences that it advanced, with their values before it. */
   readonly sequences: SequenceValues;
   /** Whether the test has reset a database just before it. */

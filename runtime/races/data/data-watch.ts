@@ -1,7 +1,8 @@
 /** Watches all of a target's databases and stand-ins. */
 
 import { setMaxListeners } from 'node:events';
-import type { KeyedChange, SequenceValues } from '../../../harness/races/trial.ts';
+import type { Change } from '../../../checkers/serial/outcome.ts';
+import type { SequenceValues } from '../../../harness/races/trial.ts';
 import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
 import { protocolOfUrl } from '../../../harness/systems/databases.ts';
 import type { NamedNode } from '../../cluster/addresses.ts';
@@ -61,7 +62,7 @@ export class DataWatch {
     await Promise.all([...this.#stores.values()].map((store) => store.sample?.()));
   }
 
-  async changes(): Promise<readonly KeyedChange[]> {
+  async changes(): Promise<readonly Change[]> {
     return (await Promise.all([...this.#stores.values()].map((store) => store.changes()))).flat();
   }
 

@@ -4,8 +4,7 @@
  */
 
 import { groupBy } from '../../../checkers/group-by.ts';
-import type { Row } from '../../../checkers/serial/outcome.ts';
-import type { KeyedChange } from '../../../harness/races/trial.ts';
+import type { Change, Row } from '../../../checkers/serial/outcome.ts';
 import { connectMysql, exactValues, type MysqlClient, mysqlErrorNumberOf } from '../../../harness/sql/mysql-client.ts';
 import { MysqlBarrier } from './mysql-barrier.ts';
 import { MysqlCounters } from './mysql-counters.ts';
@@ -61,10 +60,10 @@ async function digestsOf(query: Query, tables: readonly Table[]): Promise<readon
 }
 
 /** Pairs rows by their primary key. Without one, a changed row counts as deleted and inserted. */
-function changesBetween(table: Table, before: readonly Row[], after: readonly Row[]): readonly KeyedChange[] {
+function changesBetween(table: Table, before: readonly Row[], after: readonly Row[]): readonly Change[] {
   const unmatched = groupBy(before, (row) => JSON.stringify(row));
   const added = after.filter((row) => (unmatched.get(JSON.stringify(row)) as Row[] | undefined)?.pop() === undefined);
-  const changes = new Map<unknown, KeyedChange>();
+  const changes = new Map<unknown, Change>();
   const add = (side: 'before' | 'after', row: Row): void => {
     const key = table.key.length === 0 ? undefined : JSON.stringify(table.key.map((column) => row[column]));
     changes.set(key ?? row, { ...changes.get(key), table: table.name, ...(key && { key }), [side]: row });
@@ -120,13 +119,13 @@ export class MysqlStore implements Store {
     this.#copies = await this.#currentCopiesOf(tables);
   }
 
-  async changes(): Promise<readonly KeyedChange[]> {
+  async changes(): Promise<readonly Change[]> {
     const { tables: all } = await this.#readSchema();
     const tables = all.filter(({ hasTransactions }) => hasTransactions);
     const others = all.filter(({ hasTransactions }) => !hasTransactions);
     await this.#present('START TRANSACTION WITH CONSISTENT SNAPSHOT');
     const [before, after] = [await digestsOf(this.#past, tables), await digestsOf(this.#present, tables)];
-    const changes: (readonly KeyedChange[])[] = [];
+    const changes: (readonly Change[])[] = [];
     for (const table of tables.filter((_, i) => before[i] !== after[i])) changes.push(await this.#changesIn(table));
     const copies = await this.#currentCopiesOf(others);
     for (const table of others) {
@@ -144,7 +143,7 @@ export class MysqlStore implements Store {
     return this.#schema;
   }
 
-  async #changesIn(table: Table): Promise<readonly KeyedChange[]> {
+  async #changesIn(table: Table): Promise<readonly Change[]> {
     const partsIn = async (query: Query): Promise<ReadonlyMap<string, string>> => {
       const sql = `SELECT ${partOf(table)} AS ftest_part, ${digestOf(table)} AS digest FROM ${table.quotedName} GROUP BY 1`;
       const rows = await orNoRows(query<{ ftest_part: string; digest: string }>(sql));

@@ -4,8 +4,7 @@
  */
 
 import { parseJson } from '../../../checkers/serial/exact-json.ts';
-import type { Row } from '../../../checkers/serial/outcome.ts';
-import type { KeyedChange } from '../../../harness/races/trial.ts';
+import type { Change, Row } from '../../../checkers/serial/outcome.ts';
 import { connectPostgres, type PostgresClient } from '../../../harness/sql/postgres-client.ts';
 import { PostgresBarrier } from './postgres-barrier.ts';
 import { type Query, readOmitted, readSchema, type Schema, type Table } from './postgres-schema.ts';
@@ -72,14 +71,14 @@ export class PostgresStore implements Store {
     this.#horizon = snapshot?.horizon;
   }
 
-  async changes(): Promise<readonly KeyedChange[]> {
+  async changes(): Promise<readonly Change[]> {
     await this.#present('BEGIN ISOLATION LEVEL REPEATABLE READ');
     const tables = await this.#readTables();
     // In this order, a version that both snapshots see and the first list has is in the second list too.
     const before = await this.#versionsIn(this.#past, tables);
     const after = await this.#versionsIn(this.#present, tables);
     this.#horizon = undefined;
-    const changes = new Map<string, KeyedChange>();
+    const changes = new Map<string, Change>();
     const add = (side: 'before' | 'after', { table, location, json }: RowVersion): void => {
       const { name, key: columns } = tables[table] as Table;
       const row = parseJson(json) as Row;

@@ -2,9 +2,8 @@
 
 import { groupBy } from '../../../checkers/group-by.ts';
 import type { IdColumn } from '../../../checkers/serial/generated-values.ts';
-import type { Row } from '../../../checkers/serial/outcome.ts';
+import type { Change, Row } from '../../../checkers/serial/outcome.ts';
 import { keyPatternOf } from '../../../harness/races/names.ts';
-import type { KeyedChange } from '../../../harness/races/trial.ts';
 import { dumpRedis } from './redis-dump.ts';
 import type { Store } from './store.ts';
 
@@ -51,7 +50,7 @@ export class RedisStore implements Store {
     this.#sampled = new Map([...expired, ...current]);
   }
 
-  async changes(): Promise<readonly KeyedChange[]> {
+  async changes(): Promise<readonly Change[]> {
     await this.sample();
     const entries = [...new Map([...this.#marked, ...this.#sampled]).values()];
     const collections = new Set(
@@ -67,7 +66,7 @@ export class RedisStore implements Store {
     return `${this.#name} ${keyPatternOf(key)}`;
   }
 
-  #changeOf({ id, key, expiresAtMs }: Entry, isItem: boolean): KeyedChange | undefined {
+  #changeOf({ id, key, expiresAtMs }: Entry, isItem: boolean): Change | undefined {
     const [before, after] = [this.#marked.get(id), this.#sampled.get(id)];
     if (JSON.stringify(before?.row) === JSON.stringify(after?.row)) return undefined;
     const table = this.#tableOf(key);
@@ -80,7 +79,7 @@ export class RedisStore implements Store {
   }
 
   /** Returns a change for each list whose remaining items have moved. New items have no order, like the new rows of a table. */
-  #reorderings(): readonly KeyedChange[] {
+  #reorderings(): readonly Change[] {
     const listsIn = (entries: Entries, others: Entries) =>
       groupBy(
         [...entries.values()].filter(({ id, kind }) => kind === 'list' && others.has(id)),

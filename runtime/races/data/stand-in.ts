@@ -1,7 +1,6 @@
 /** Treats each mail, and each successful call that may change something, as a new row. */
 
-import type { Row } from '../../../checkers/serial/outcome.ts';
-import type { KeyedChange } from '../../../harness/races/trial.ts';
+import type { Change, Row } from '../../../checkers/serial/outcome.ts';
 import type { StandInState } from '../../../harness/systems/stand-ins.ts';
 import type { Store } from './store.ts';
 
@@ -23,7 +22,7 @@ export class StandInStore implements Store {
     this.#marked = { calls: this.#state.calls.length, mail: this.#state.mail.length };
   }
 
-  async changes(): Promise<readonly KeyedChange[]> {
+  async changes(): Promise<readonly Change[]> {
     const calls = new Map<unknown, Row>();
     for (const call of this.#state.calls.slice(this.#marked.calls)) {
       const { method, path, body, status } = call;

@@ -1,6 +1,6 @@
 import type { DataRules } from '../../../checkers/serial/generated-values.ts';
+import type { Change } from '../../../checkers/serial/outcome.ts';
 import type { WrittenTable } from '../../../harness/races/statement-interior.ts';
-import type { KeyedChange } from '../../../harness/races/trial.ts';
 import type { StoredCode } from './stored-code.ts';
 
 /** The part of `races` that depends on the kind of database. */
@@ -11,7 +11,7 @@ export interface Store {
   /** Remembers the rows that expire, so that `changes` has them even if they are gone by then. */
   sample?(): Promise<void>;
   /** Returns the committed changes since `mark`, which it needs again afterwards. */
-  changes(): Promise<readonly KeyedChange[]>;
+  changes(): Promise<readonly Change[]>;
   /** Absent if the database has no sequences. */
   readonly sequences?: Sequences;
   /** Absent if the database runs each statement atomically. */

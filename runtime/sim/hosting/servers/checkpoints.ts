@@ -22,7 +22,7 @@ function keysOf({ test, journal }: Session): readonly string[] {
   const scenario = bootPrepare || bootRequests !== undefined ? [spec.workload, bootRequests, audit] : [];
   const first = [bootSeed, system, scenario, journal.programSteps !== undefined, spec.trial?.testSeed];
   const positions = spec.trial === undefined ? [] : checkpointsOf(spec.trial);
-  const later = positions.map((position) => [first, spec.workload, specOptions(spec).test, position]);
+  const later = positions.map((position) => [first, spec.trial?.source, specOptions(spec).test, position]);
   return [first, ...later].map((key) => createHash('sha1').update(JSON.stringify(key)).digest('hex'));
 }
 
