@@ -146,6 +146,12 @@ describe('other values that vary', () => {
     ]);
   });
 
+  test('an array keeps its order if only another column of its row varies', () => {
+    const move = (weight) =>
+      runOf([{ table: 't', before: { cards: [1, 2], weight }, after: { cards: [2, 1], weight: weight / 2 } }]);
+    expect(withLearnedValues(exactRules, [[move(0.25), move(0.75)]], false).unordered.size).toBe(0);
+  });
+
   test('a total of random amounts must equal their sum', () => {
     const spins = (coins, ...prizes) => [
       { table: 'players', before: { coins: 100 }, after: { coins } },

@@ -4,7 +4,7 @@ import { getOrInsert, groupBy } from '../group-by.ts';
 import { differencesOf } from './differences.ts';
 import { arrayPathsOf, type Leaf, leavesOf } from './facts.ts';
 import { type DataRules, type GeneratedValues, isWords } from './generated-values.ts';
-import { type Effects, placesOf } from './outcome.ts';
+import { type Effects, isWithin, placesOf } from './outcome.ts';
 import { isNumber, tokensIn, withoutFraction, wordPattern } from './templates.ts';
 import { groupsOf } from './times.ts';
 
@@ -124,9 +124,22 @@ export const withoutOrder = (rules: DataRules, runs: readonly Effects[]): DataRu
   unordered: new Set([...rules.unordered, ...runs.flatMap((run) => arrayPathsOf(run, rules))]),
 });
 
-/** Adds only the arrays whose order is needed to explain a difference. */
+/** Returns the paths of the arrays whose items are not the same, one by one, in both runs. */
+function differingArraysOf(runs: Repetition, rules: DataRules): readonly string[] {
+  const paths = new Set(runs.flatMap((run) => arrayPathsOf(run, rules)));
+  const leaves = paths.size === 0 ? [] : runs.map((run) => leavesOf(run, rules));
+  return [...paths].filter((array) => {
+    const [one, other] = leaves.map((all) => all.flatMap(({ path, value }) => (isWithin(path, array) ? value : [])));
+    return JSON.stringify(one) !== JSON.stringify(other);
+  });
+}
+
+/**
+ * Adds only the arrays whose order is needed to explain a difference. Fewer differences alone are no evidence, because an
+ * update that reorders an array would no longer count at all.
+ */
 function withVaryingOrders(rules: DataRules, runs: Repetition): DataRules {
-  const unordered = new Set(withoutOrder(rules, runs).unordered);
+  const unordered = new Set([...rules.unordered, ...differingArraysOf(runs, rules)]);
   if (unordered.size === rules.unordered.size) return rules;
   const countDifferences = (paths: ReadonlySet<string>): number =>
     placesOf(differencesOf(...runs, { ...rules, unordered: paths })).length;
