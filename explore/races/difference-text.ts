@@ -2,14 +2,16 @@
 
 import { parsed } from '../../checkers/serial/facts.ts';
 import type { Json, Row, RowDifference, TableDifference } from '../../checkers/serial/outcome.ts';
+import { withCredentialsMasked } from '../../harness/secrets/secrets.ts';
 import { displayList, plural, truncate } from '../../history/display.ts';
 
 const shown = { columnsMax: 3, valueLengthMax: 40 };
 
 const display = (value: Json | undefined): string => truncate(JSON.stringify(value) ?? 'absent', shown.valueLengthMax);
 
+/** The row is masked already, but a value in Base64 may hide further credentials. */
 const valueAt = (row: Row | null, path: readonly string[]): Json | undefined =>
-  path.reduce((outer: Json | undefined, name) => Object(parsed(outer ?? null))[name], row);
+  path.reduce((outer: Json | undefined, name) => Object(withCredentialsMasked(parsed(outer ?? null)))[name], row);
 
 function describeColumns({ columns, fields: paths = [], actual, serial }: RowDifference, contrast: string): string {
   const fields = paths

@@ -38,6 +38,12 @@ test.each([
   [{ body: '{"smtp_pass":"Summer2024!x"}' }, 'Summer2024!x'],
   [{ body: '{"password":{"value":"open sesame"}}' }, 'open sesame'],
   [{ 'Content-Type': 'text/xml', body: '<a><password>letmein</password></a>' }, 'letmein'],
+  [{ 'Content-Type': 'text/xml', body: '<wsse:Password Type="Text">letmein</wsse:Password>' }, 'letmein'],
+  [{ 'Content-Type': 'text/xml', body: '<password><![CDATA[let<mein]]></password>' }, 'let<mein'],
+  [{ 'Content-Type': 'text/xml', body: '<name>password</name><value><string>letmein</string></value>' }, 'letmein'],
+  [{ body: '{"password":{"first":"open sesame"}}' }, 'open sesame'],
+  [{ body: '{"password_new":"open sesame"}' }, 'open sesame'],
+  [{ body: JSON.stringify({ data: btoa('{"api_key":"letmein"}') }) }, 'letmein'],
   [{ path: `/a?key=${id}` }, id],
   [{ 'X-Api-Key': 'letmein' }, 'letmein'],
   [{ path: '/a?b=1&api_key=a%2Fb+cde' }, 'a/b cde'],
@@ -58,6 +64,7 @@ test.each([
 test('takes no ordinary value for a credential', () => {
   const body = JSON.stringify({
     id,
+    season_pass: 'tickets',
     auth_provider: 'google',
     product_key: 'large-blue-widget',
     token_balance: 12345678901,

@@ -17,7 +17,15 @@ const limits = { valueLength: 8192, bodyLength: 2 ** 20, depth: 32 };
 const credentialTable = /token|session|verification|api_?key/i;
 const plainColumn = /^(?:id|key|value|identifier)$/;
 
+/** Each has a name, and then either a CDATA section or plain text. A member is a named value of XML-RPC. */
+const xmlElement = /<(?:[\w-]+:)?([\w-]+)(?:\s[^<>]*)?>(?:<!\[CDATA\[([^\]]{1,8192})\]\]>|([^<]+))/g;
+const xmlMember = /<name>([\w-]+)<\/name>\s*<value>(?:\s*<\w+>)?(?:<!\[CDATA\[([^\]]{1,8192})\]\]>|([^<]+))/g;
+
+/** The fields that hold the value of their object, as in `{"password": {"first": …, "second": …}}`. */
+const valueField = /^(?:value|first|second|new|old|current|confirm(?:ation)?|plain(?:text)?|raw)$/i;
+
 const uuid = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
+const base64Json = /^eyJ[\w+/=-]+$/;
 const word = /^(?:(?=.*[aeiouy])(?!.*[^aeiouy]{5})[a-z]{1,14}\d{0,4}|\d*)$/i;
 
 /** Whether a value is neither words, a number, a time, nor an address. */
@@ -94,9 +102,9 @@ export class CredentialFinder {
     const text = textOf(message.body.slice(0, limits.bodyLength));
     if (type.includes('urlencoded') && jsonIn(text) === undefined) this.#addQuery(`?${text}`);
     else this.#addData('', text, { isSent });
-    if (type.includes('xml'))
-      for (const [, name = '', value] of text.matchAll(/<(?:\w+:)?([\w-]+)>([^<]+)/g))
-        this.#addData(name, value, { isSent });
+    if (!type.includes('xml')) return;
+    for (const [, name = '', section, value = section] of [...text.matchAll(xmlElement), ...text.matchAll(xmlMember)])
+      this.#addData(name, value, { isSent });
   }
 
   #addHeader(name: string, value: string): void {
@@ -143,12 +151,14 @@ export class CredentialFinder {
     if (Array.isArray(data)) for (const item of data) this.#addData(name, item, inner);
     else if (typeof data === 'object') {
       for (const [key, value] of Object.entries(data))
-        this.#addData(key === 'value' && name !== '' ? name : fieldNameOf(key), value, inner);
+        this.#addData(valueField.test(key) && name !== '' ? name : fieldNameOf(key), value, inner);
       // A setting is often a pair of a name and a value.
       const { key, name: label = key, value } = data as Record<string, unknown>;
       if (typeof label === 'string' && typeof value === 'string' && isCredential(label, value)) this.#add(value);
     } else if (isCredential(name, String(data))) {
       if (isSent || looksGenerated(String(data)) || /^(?=\D*\d)\S+$/.test(String(data))) this.#add(String(data));
+    } else if (typeof data === 'string' && base64Json.test(data)) {
+      this.#addData('', Buffer.from(data, 'base64').toString(), inner);
     } else if (typeof data === 'string' && /[=:]/.test(data)) {
       const json = jsonIn(data);
       if (json !== undefined) this.#addData('', json, inner);

@@ -1,6 +1,5 @@
 /** Decides by its name whether a variable, a field, or a column holds a credential. */
 
-import { getOrInsert } from '../../checkers/group-by.ts';
 import { sharedByBundles } from './shared-state.ts';
 
 /** Adjusts which values ftest masks. `apiKey`, `api-key`, and `API_KEY` are one name, and `*` stands for any text. */
@@ -26,9 +25,9 @@ const factName =
 /** Second factors, and the data of payment cards. */
 const sensitiveName =
   /(?:^|_)(?:[th]?otp|(?:[th]?otp|mfa|2fa|two_factor)_?(?:seed|code)|(?:recovery|backup)_codes?|seed_phrase|(?:card|cc)_?(?:number|num|no)|credit_card|cv[vc]2?|ssn|jwt|[cx]srf)$/;
-/** Unlike `auth_provider` and `product_key`, these leave no doubt. */
+/** Unlike `auth_provider`, `product_key`, and `season_pass`, these leave no doubt. */
 const certainName =
-  /(?:password|passwd|passphrase|secret|token|authorization|(?:api|access|auth|private|secret)_?key|(?:^|_)(?:pass|pwd?))\d?$/;
+  /(?:password(?:_(?:new|old|current|again|repeat|confirm(?:ation)?))?|passwd|passphrase|secret|token|authorization|(?:api|access|auth|private|secret)_?key|(?:^|_)pwd?|(?:^|(?:db|smtp|mail|ftp|ldap|proxy|user|admin|auth|login|new|old)_)pass)\d?$/;
 const sessionName = /(?:^|_)(?:sid|sess)$|sess(?:ion)?_?id$|sessions?$/;
 
 /**
@@ -83,7 +82,9 @@ function classify(name: string): Secrecy {
 
 export function secrecyOf(name: string): Secrecy {
   if (state.cache.size > cached.namesMax) state.cache.clear();
-  return name.length > cached.lengthMax ? classify(name) : getOrInsert(state.cache, name, () => classify(name));
+  const secrecy = state.cache.get(name) ?? classify(name);
+  if (name.length <= cached.lengthMax) state.cache.set(name, secrecy);
+  return secrecy;
 }
 
 /** Whether the name of a field or a column suggests that its value is a credential. */

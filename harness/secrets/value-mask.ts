@@ -1,5 +1,3 @@
-import { getOrInsert } from '../../checkers/group-by.ts';
-
 /** The replacement for a secret. */
 export const secretMask = '***';
 
@@ -31,8 +29,11 @@ export class ValueMask {
   add(value: string): void {
     if (value.length < secretLengthMin || this.#values.has(value)) return;
     this.#values.add(value);
-    getOrInsert(this.#lengths, hashAt(value, 0), () => new Set()).add(value.length);
-    getOrInsert(this.#byStart, value.slice(0, startLength), () => []).push(value);
+    const [hash, start] = [hashAt(value, 0), value.slice(0, startLength)];
+    this.#lengths.set(hash, (this.#lengths.get(hash) ?? new Set<number>()).add(value.length));
+    const similar = this.#byStart.get(start) ?? [];
+    similar.push(value);
+    this.#byStart.set(start, similar);
   }
 
   /** Also masks a value whose end has been cut off. */
