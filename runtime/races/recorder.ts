@@ -60,7 +60,7 @@ export class Recorder {
     const watchesIdle = this.#setting.trial.watchesIdle && this.#requests.length > 0;
     const recording = {
       streams: [...test.streams],
-      requests: await withStoredReads(this.#requests, this.#data),
+      requests: await withStoredReads(this.#requests, this.#data, (statement) => this.#watch.sqlOf(statement)),
       idColumns: this.#data.idColumns,
       omitted: (await this.#data.omitted()).map(({ name, reason }) => `${name} (${reason.replace('-', ' ')})`),
       directStatements: this.#directStatements,

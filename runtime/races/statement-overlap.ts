@@ -9,25 +9,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
 import type { StatementInterior, WrittenTable } from '../../harness/races/statement-interior.ts';
-import { isComment, isString, tokensOf } from '../../harness/sql/sql-tokens.ts';
 import type { WriteBarrier } from './data/store.ts';
 import type { ExpandedStatement, StoredCode } from './data/stored-code.ts';
+import { withoutData } from './data/stored-code.ts';
 import type { SeenStatement } from './statement-watch.ts';
 
 /** InnoDB's timeout for a lock can be as short as one second. */
 const waitMsMax = 800;
 const pollMs = { first: 4, max: 100 };
-
-/** Drops comments, and strings unless the statement may run them. */
-function withoutData(sql: string): string {
-  const tokens = tokensOf(sql)
-    .map(({ text }) => text)
-    .filter((text) => !isComment(text));
-  const runsStrings = tokens.some(
-    (text, at) => /^(?:do|prepare|execute)$/i.test(text) && (tokens[at - 1] ?? ';') === ';',
-  );
-  return (runsStrings ? tokens : tokens.filter((text) => !isString(text))).join(' ');
-}
 
 const isCovered = (interior: StatementInterior | undefined, closed: readonly string[]): boolean =>
   !interior?.isCompound || closed.some((table) => interior.tables.length === 0 || interior.tables.includes(table));

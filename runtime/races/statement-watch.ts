@@ -36,6 +36,7 @@ export class StatementWatch {
   readonly #reader = new AccessReader();
   readonly #workers: Set<string>;
   readonly #sites = new Set<string>();
+  readonly #sql = new WeakMap<Statement, string>();
   #during: number | undefined;
   #isAfterReply = true;
   /** The workers' statements that wait. Undefined while workers may run. */
@@ -48,6 +49,10 @@ export class StatementWatch {
 
   start(): Promise<void> {
     return this.#setting.holds.takeOver((gated) => this.#receive(gated));
+  }
+
+  sqlOf(statement: Statement): string | undefined {
+    return this.#sql.get(statement);
   }
 
   /** Labels the statements that arrive during and after a request. */
@@ -109,6 +114,7 @@ export class StatementWatch {
     const statement = describe();
     const seen = { statement, gated };
     this.statements.push(statement);
+    if (isSqlProtocol(protocol) && decoded !== undefined && 'sql' in decoded) this.#sql.set(statement, decoded.sql);
     if (!this.#sites.has(statement.site)) this.progressMs = performance.now();
     this.#sites.add(statement.site);
     if (this.listener.arrived?.(seen)) return;

@@ -4,6 +4,7 @@
  */
 
 import { groupBy } from '../../../checkers/group-by.ts';
+import { isComment, isString, tokensOf } from '../../../harness/sql/sql-tokens.ts';
 
 /** Code that may run if a statement has this name in it. A trigger has the name of its table. */
 export interface Definition {
@@ -94,4 +95,15 @@ export class StoredCode {
     const words = new Set(wordsOf(code));
     return [...words].flatMap((word) => this.#byFirstWord.get(word) ?? []).filter(({ name }) => hasName(words, name));
   }
+}
+
+/** Drops comments, and strings unless the statement may run them. */
+export function withoutData(sql: string): string {
+  const tokens = tokensOf(sql)
+    .map(({ text }) => text)
+    .filter((text) => !isComment(text));
+  const runsStrings = tokens.some(
+    (text, at) => /^(?:do|prepare|execute)$/i.test(text) && (tokens[at - 1] ?? ';') === ';',
+  );
+  return (runsStrings ? tokens : tokens.filter((text) => !isString(text))).join(' ');
 }
