@@ -65,6 +65,7 @@ describe.skipIf(!canSimulate)('a search finds', () => {
     ['a redirect that only one request should get', ['/download'], 'reply (reply).location'],
     ['a second session from a link for one', ['/magic-link'], 'state sessions'],
     ['a session beyond a limit', ['/only-login'], 'state sessions'],
+    ['a second session that should have ended the first', ['/evicting-login'], 'state sessions'],
     ['a conflict that only two functions show', ['/book', '/block'], 'state links'],
     ['a read that undoes a logout', ['/visit', 'GET /profile', '/logout'], 'state sessions'],
   ])('%s', async (_, requests, finding) => {

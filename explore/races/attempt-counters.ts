@@ -8,8 +8,9 @@ import type { TestRequest } from './test-requests.ts';
 const limiterName =
   /rate[-_:]?limit|limiter|throttl|rack::attack|\brlflx|\brl:|(?:^|\s|(?:login|auth|access)[-_:]?)attempts?\b/i;
 
-/** Another counter that falls may be a stock. */
-const bucketName = /bucket|quota|limit/i;
+/** Another counter that falls may be a stock, even one with a name such as `stock:limited` or `credit_limit`. */
+const bucketName = /(?:^|[\s:])(?:(?:token|leaky)[-_]?)?bucket(?::|$)/i;
+const allowanceName = /(?:^|[\s:])(?:quota|limit)(?::|$)/i;
 
 function hasRisenByOne(before: Json | undefined, stored: Json | undefined): boolean {
   const after = parsed(stored ?? null);
@@ -32,6 +33,7 @@ function isEntryOfWindow({ before, after }: Change, { context }: TestRequest): b
 function countersIn(change: Change, request: TestRequest): readonly string[] {
   const { table, before, after, expires } = change;
   if (limiterName.test(table) || (expires && bucketName.test(table))) return [table];
+  if (expires && allowanceName.test(table) && hasRisenByOne(after?.value, before?.value)) return [table];
   if (expires) return hasRisenByOne(before?.value, after?.value) || isEntryOfWindow(change, request) ? [table] : [];
   if (request.reply.kind !== 'refused' || before === undefined) return [];
   return Object.keys(before).flatMap((column) =>

@@ -20,7 +20,7 @@ const testWith = (...requests) => ({
     ...fields,
   })),
   background: { sites: ['poll'] },
-  trials: { test: { spec: {} } },
+  trials: { test: { spec: {} }, source: { kind: 'command' } },
 });
 
 const ranksOf = (...requests) => new PairChooser(false).pairsOf(testWith(...requests)).map(({ rank }) => rank);

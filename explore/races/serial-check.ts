@@ -11,7 +11,7 @@ import { hiddenRefusalNote, withHiddenRefusals } from './hidden-refusals.ts';
 import type { Pair } from './pairs.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { SerialRuns, Variation } from './serial-runs.ts';
-import { areSpareOrLost, withholdsSession } from './sessions.ts';
+import { areSpareOrLost, evictsSession, withholdsSession } from './sessions.ts';
 import type { Run } from './trials.ts';
 
 /** A run, and the terms on which it is compared. */
@@ -139,8 +139,11 @@ export class SerialCheck {
       differencesOf(question.run, serial, question.rules)
         .filter(({ table }) => sessionTables.includes(table))
         .every(areSpareOrLost);
-    if (![both, anomaly!.nearest].some(isHarmlessBeside) || (form !== 'crash' && withholdsSession(both, sessionTables)))
-      return anomaly;
+    if (![both, anomaly!.nearest].some(isHarmlessBeside)) return anomaly;
+    const limitsSessions =
+      form !== 'crash' &&
+      (withholdsSession(both, sessionTables) || evictsSession(both, await this.#serial.inOrder([0]), sessionTables));
+    if (limitsSessions) return anomaly;
     const rest = await this.exactly({ ...question, rules: ignoring(question.rules, sessionTables) });
     if (concernsData(rest)) return anomaly;
     gaps.add('spare-sessions', sessionTables);

@@ -47,6 +47,14 @@ export function sessionTablesOf(requests: readonly TestRequest[]): readonly stri
 export const areSpareOrLost = ({ rows }: TableDifference): boolean =>
   rows.every(({ before, actual, serial }) => actual === null || (before === null && serial === null));
 
+/** Whether the second of two equal requests has ended the session of the first, as a limit of one session for each user does. */
+export function evictsSession(both: Run, one: Run, tables: readonly string[]): boolean {
+  const countNew = ({ changes }: Run): number =>
+    changes.filter(({ table, before }) => tables.includes(table) && before === undefined).length;
+  const hasStored = both.statements.some(({ during, writes }) => during === 1 && overlaps(writes, tables));
+  return both.replies[1]?.kind === 'ok' && hasStored && countNew(one) > 0 && countNew(both) <= countNew(one);
+}
+
 /**
  * Whether the second of two equal requests is denied a session by a limit, or by a link that works only once. It may also
  * be refused because the first has replaced its session, which is harmless.

@@ -102,6 +102,8 @@ const routes = {
   },
   visit: (_, response) => startSession(response),
   'only-login': async (_, response) => ((await query('SELECT 1 FROM sessions')) ? 409 : startSession(response)),
+  'evicting-login': (_, response) =>
+    transaction((one) => one("DELETE FROM sessions WHERE data = 'ann'").then(() => startSession(response, one))),
   async login(request, response) {
     if (!(await findSession(request))) return 403;
     await endSession(request);
