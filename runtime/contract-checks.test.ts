@@ -38,7 +38,7 @@ function replicatedSet({ diverges }) {
     },
     settled: async () => true,
     clients: {
-      set: ({ endpoint }) => ({
+      set: ({ endpoint, prefix: _ }) => ({
         async invoke({ f, value }) {
           if (f === 'add') elements.push(value);
           return {
