@@ -1,6 +1,7 @@
 /** Decides whether a finding that was kept as a test still occurs. */
 
 import type { Validity } from '../../checkers/checker.ts';
+import { isWithin } from '../../checkers/serial/outcome.ts';
 import { describePair } from '../../harness/races/names.ts';
 import type { RaceFinding, RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
 import { hasFullyPassed, isFailing, namesRequests } from '../../harness/races/verdict.ts';
@@ -33,7 +34,7 @@ export function recheckSettings({ race, options }: KeptFinding, { ignore, entrie
 export function verdictOfRecheck({ race }: KeptFinding, search: RaceSearchResults): Recheck {
   const finding = search.findings.find(({ kind }) => kind === race.kind) ?? search.findings[0];
   if (finding !== undefined) {
-    const sharesPlace = race.places.length === 0 || race.places.some((place) => finding.places.includes(place));
+    const sharesPlace = race.places.length === 0 || race.places.some((stored) => finding.places.some((place) => isWithin(place, stored)));
     const reason = finding.kind === race.kind && sharesPlace ? 'reproduced' : 'the pair has another finding';
     return { valid: false, reason, race: finding };
   }

@@ -108,7 +108,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     });
   });
 
-  test('tests equal requests once, pairs none across a reset, and reaches the end of a long test', async () => {
+  test('tests only the first and the last of equal requests, pairs none across a reset, and reaches the end of a long test', async () => {
     const count = sized(4, 1000);
     const { counts, findings } = await search(async (post, sql) => {
       for (let i = 0; i < count - 2; i++) await post('/notes');
@@ -116,7 +116,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
       await sql('db', 'TRUNCATE notes');
       await post('/take');
     });
-    expect(counts).toMatchObject({ requests: count, distinctRequests: 3, pairs: 3 });
+    expect(counts).toMatchObject({ requests: count, distinctRequests: 3, pairs: 4 });
     expect(findings).toMatchObject([{ requestNumbers: [count, count] }]);
   });
 
@@ -166,7 +166,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     ['search', 'state', 'search_index'],
     ['invoices', 'state', 'redis last-invoice.value'],
     ['signup', 'crash', 'emails'],
-    ['logins', 'crash', 'redis attempts:ann'],
+    ['logins', 'crash', 'redis attempts:ann.expires'],
   ];
 
   test.each(examples)('finds the bug of the example %s', async (target, kind, place) => {

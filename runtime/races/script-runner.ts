@@ -53,7 +53,8 @@ interface Trap extends Partial<HoldPoint> {
   onReached(): void;
 }
 
-const bodyText = (text: string): string => truncate(maskCredentials(text), bodyLengthMax);
+/** Steps are masked when they are shown. Masking now could split a credential that is not known yet. */
+const bodyText = (text: string): string => truncate(text, bodyLengthMax);
 
 export class ScriptRunner {
   readonly #setting: TrialSetting;
