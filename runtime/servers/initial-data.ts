@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
 import { gunzip, gzip } from 'node:zlib';
-import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Announce } from '../../harness/run/interfaces.ts';
 import { maskSecrets, registerCommand } from '../../harness/secrets/secrets.ts';
 import { cacheFolder } from '../../harness/support/cache-folder.ts';
@@ -24,11 +23,11 @@ import { tlsFilesBeside } from '../../harness/systems/tls.ts';
 import { displayText } from '../../history/display.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
 import { withTimeout } from '../with-timeout.ts';
+import { CommandOutput } from './command-output.ts';
 import { filesOutsideVolumes } from './planned-files.ts';
 
 const cachedArchivesMax = 32;
 export const initializeTimeoutMs = 120_000;
-const quotedLinesMax = 20;
 
 const entryFolder = (): string => cacheFolder('initial-data');
 
@@ -97,9 +96,8 @@ export const initialDataKey = (plan: ContainerPlan, installation: string, seesRe
 
 type Execute = Parameters<Preparation['run']>[1];
 
-/** Returns the error for a command of a preparation. */
-export const commandFailed = (command: readonly string[], reason: string, output: string): Error =>
-  new RuntimeFailed(`${command.join(' ')} ${reason}:\n${output.trim().split('\n').slice(-quotedLinesMax).join('\n')}`);
+/** The log of a command that fails is stored with the entries, so that it is removed like them. */
+export const newCommandOutput = (): CommandOutput => new CommandOutput(entryFolder());
 
 const executeHere: Execute = async ([program = '', ...args], env) => {
   const options = {
@@ -112,13 +110,12 @@ const executeHere: Execute = async ([program = '', ...args], env) => {
   } as const;
   // Simulator threads import this module too, and execa takes a tenth of a second to load.
   const { execa } = await import('execa');
-  const { failed, exitCode, all, shortMessage } = await execa(program, args, options);
+  const { failed, exitCode, all, stderr, shortMessage } = await execa(program, args, options);
   if (!failed) return;
-  throw commandFailed(
-    [program, ...args],
-    exitCode ? `exited with code ${exitCode}` : 'failed',
-    all || `${shortMessage}`,
-  );
+  const output = newCommandOutput();
+  const stderrLines = new Set(stderr?.split('\n'));
+  for (const line of (all || `${shortMessage}`).split('\n')) output.add(line, stderrLines.has(line));
+  throw output.failure([program, ...args], exitCode ? `exited with code ${exitCode}` : 'failed');
 };
 
 /** The certificates are left out, because they differ in each run. */
@@ -137,12 +134,12 @@ export async function runInitializer(
   server: Parameters<Preparation['run']>[0],
   execute: Execute,
 ): Promise<PreparedData | undefined> {
-  const lines: string[] = [];
-  const failed = (reason: string) => commandFailed(["the plan's initialize command"], reason, lines.join('\n'));
+  const output = newCommandOutput();
+  const failed = (reason: string) => output.failure(["the plan's initialize command"], reason);
   const sandbox = sandboxFor(initializerOf(plan));
   const exited = new AbortController();
   await sandbox.create();
-  const { ended } = await sandbox.attach((line) => lines.push(line));
+  const { ended } = await sandbox.attach((line) => output.add(line));
   await sandbox.start();
   void ended.finally(() => exited.abort()).catch(() => {});
   let prepared: PreparedData | undefined;

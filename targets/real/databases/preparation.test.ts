@@ -117,6 +117,17 @@ describe.skipIf(!canSimulate)('preparation', () => {
     await expect(rowsOf(db, '')).rejects.toMatchObject({ message: mentioning('code 3', 'broken-postgres') });
   });
 
+  test.for(['sim', 'process'])(
+    'in %s, quotes an error that progress follows, and keeps the output',
+    async (runtime) => {
+      vi.stubEnv('XDG_CACHE_HOME', cache);
+      const db = { migrate: ['sh', '-c', 'echo no-$PGUSER >&2; sleep 0.1; seq 40; exit 1'], inputs: [folderWith({})] };
+      const { message } = await rowsOf(db, '', { runtime }).catch((error) => error);
+      expect(message).toContain('no-postgres');
+      expect(readFileSync(/\S+\.log/.exec(message)[0], 'utf8')).toContain('no-postgres\n1\n2\n');
+    },
+  );
+
   test("quotes the server's complaint about a setting", async () => {
     await expect(rowsOf({ settings: { no_such: 1 } }, '', { runtime: 'process' })).rejects.toMatchObject({
       message: mentioning('no_such'),

@@ -62,20 +62,23 @@ export class SimulatedSandbox implements Sandbox {
     disk.onPowerFailure.add(() => void this.kill());
   }
 
-  readonly attach: Attach = async (line) => {
+  readonly attach: Attach = (line) => this.attachToStreams((text) => line(text));
+
+  /** Like `attach`, for a caller that distinguishes stdout from stderr. */
+  async attachToStreams(line: (text: string, isStderr: boolean) => void): ReturnType<Attach> {
     const { world } = this.#machine;
     const { harness } = world;
     const isNative = this.#disk instanceof NativeDisk;
     const logMask = new PostgresLogMask();
-    const log = (text: string): void => {
+    const log = (text: string, isStderr: boolean): void => {
       const filtered = withoutSimulatorFrames(text);
       if (filtered === '' && text !== '') return;
       if (this.#program !== undefined) recorderOf(this.#program)?.logged(this.#program, logMask.mask(filtered));
       // A native program's line arrives during a step, in which a trigger could not kill it.
-      if (isNative) world.at((this.#program as NativeProgram).now, harness, () => line(filtered));
-      else runAs(harness, () => line(filtered));
+      if (isNative) world.at((this.#program as NativeProgram).now, harness, () => line(filtered, isStderr));
+      else runAs(harness, () => line(filtered, isStderr));
     };
-    const splitters = [1, 2].map(() => new LineSplitter(log, logLineLengthMax));
+    const splitters = [1, 2].map((fd) => new LineSplitter((text) => log(text, fd === 2), logLineLengthMax));
     this.#exited = new Promise((resolve) => {
       this.#streams = {
         output: (fd, bytes) => splitters[fd - 1]?.push(bytes),
@@ -87,7 +90,7 @@ export class SimulatedSandbox implements Sandbox {
       };
     });
     return { write() {}, ended: this.#exited.then(() => {}) };
-  };
+  }
 
   async start(): Promise<void> {
     for (const { path, text, secret } of filesToWrite(this.#plan, this.#program === undefined)) {

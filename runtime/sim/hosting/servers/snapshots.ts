@@ -10,10 +10,10 @@ import manifest from '../../../../package.json' with { type: 'json' };
 import { statOf, type TreeEntry } from '../../../disk/file-tree.ts';
 import { findProgram, fingerprintOf } from '../../../installed.ts';
 import {
-  commandFailed,
   initialDataKey,
   initializeTimeoutMs,
   loadInitialData,
+  newCommandOutput,
   preparingNotice,
   runInitializer,
   saveInitialData,
@@ -123,15 +123,16 @@ async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> 
   };
   const disk = diskFor('initialize', '10.0.0.1');
   const execute = async (command: readonly string[], environment: ContainerPlan['environment'] = {}): Promise<void> => {
-    const lines: string[] = [];
+    const output = runAs(undefined, newCommandOutput);
     const commandDisk = diskFor('migrate', '10.0.0.2');
     commandDisk.kernel.watchPaths((path, use) => recorder.add(path, use));
     const sandbox = new SimulatedSandbox(commandDisk, { command, environment });
-    await sandbox.attach((line) => lines.push(line));
+    await sandbox.attachToStreams((line, isStderr) => output.add(line, isStderr));
     await sandbox.start();
     const code = await withTimeout(initializeTimeoutMs, () => sandbox.wait()).catch(() => undefined);
-    if (code !== 0)
-      throw commandFailed(command, code === undefined ? 'did not end' : `exited with code ${code}`, lines.join('\n'));
+    if (code === 0) return;
+    const reason = code === undefined ? 'did not end' : `exited with code ${code}`;
+    throw runAs(undefined, () => output.failure(command, reason));
   };
   const ports = Object.fromEntries(Object.values(databasePorts).map((port) => [port, port]));
   const prepared = await runInitializer(
