@@ -9,6 +9,7 @@ import { dependenciesOf } from '../../harness/results/node-exits.ts';
 import type { Completion, Execution, NodeExit, Server } from '../../harness/run/interfaces.ts';
 import { commandWorkload, type Scenario } from '../../harness/scenarios/scenario.ts';
 import { registerCommand, registerEnvironment, withSecretsMasked } from '../../harness/secrets/secrets.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { type Fault, isClockFault } from '../../harness/spec/fault.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
@@ -51,6 +52,7 @@ import { ClockJumps } from '../scenarios/clock-jumps.ts';
 import { ScenarioRunner } from '../scenarios/runner.ts';
 import { RealScope, type ScenarioScope } from '../scenarios/scope.ts';
 import { CommandScenario } from '../user-tests/command-scenario.ts';
+import { withSharedSecrets } from '../user-tests/shared-secrets.ts';
 import { describeError } from '../with-timeout.ts';
 import { type Certificates, credentialFilesOf, makeCertificates } from './certificates.ts';
 import { ClientCommand, clientLog } from './client-command.ts';
@@ -106,6 +108,8 @@ export class SystemNodes implements Hosting {
   /** For each node that has rejoined, the number of times and the members at its last join. */
   readonly #joined = new Map<string, { readonly times: number; readonly ids: readonly string[] }>();
   readonly #clockJumps = new ClockJumps();
+  /** The variables in each node's first plan. */
+  readonly #environments = new Map<string, ContainerPlan['environment']>();
   #scenario: ScenarioRunner | undefined;
   #trialReport: TrialReport | undefined;
   #certificates: Certificates | undefined;
@@ -304,10 +308,10 @@ export class SystemNodes implements Hosting {
   }
 
   #runnerOf(scenario: Scenario): ScenarioRunner {
-    const { scenarioScope: scope = new RealScope(), startClient = startHere } = this.#maker;
+    const { scenarioScope: scope = new RealScope() } = this.#maker;
     const parts = { test: this.#test, scenario, nodes: this.namedNodes, holds: this.holds, scope };
     const options = { ...parts, clockJumps: this.#clockJumps, signal: this.#closing.signal };
-    const running = { ...parts, system: this.#system, startClient };
+    const running = { ...parts, system: this.#system, startClient: this.#testStarter() };
     const { trial } = this.#test.spec;
     if (trial !== undefined) {
       const performTrial: Scenario = async (context) => {
@@ -326,6 +330,14 @@ export class SystemNodes implements Hosting {
       onCounts: this.#callbacks?.counted,
     });
     return runner;
+  }
+
+  /** A test command shares the secrets of the first node that has clients. In the simulator, it inherits no variables. */
+  #testStarter(): StartClient {
+    const { roles, spec } = this.#test;
+    const id = roles?.find(({ hasClients }) => hasClients)?.nodes[0] ?? this.#nodes[0]?.id ?? '';
+    const inherited = capabilitiesOf(spec.runtime).virtualTime ? {} : process.env;
+    return withSharedSecrets(this.#maker.startClient ?? startHere, this.#environments.get(id) ?? {}, inherited);
   }
 
   faultBegins(fault: Fault): void {
@@ -415,6 +427,7 @@ export class SystemNodes implements Hosting {
     const { id, role } = placement;
     this.#placements.set(id, placement);
     const plan = this.#planOf(placement, this.#test);
+    this.#environments.set(id, plan.environment);
     const needsClock = this.#test.faults?.some(isClockFault) ?? false;
     const sandbox = await this.#maker.sandboxOf(id, plan, needsClock, this.#closing.signal);
     const restarts = plan.restart === 'always' || dependenciesOf(this.#test, id).length > 0;

@@ -21,7 +21,7 @@ const files = {
       roles: { app: { nodes: 1 }, store: { nodes: 1, clients: false } },
       clientPorts: [80],
       isRefusal: ({ status }) => status === 503,
-      plan: ({ role }) => ({ command: ['node', role + '.cjs'] }),
+      plan: ({ role }) => ({ command: ['node', role + '.cjs'], environment: { SECRET_KEY: role + '-signs', MODE: 'a' } }),
     })] });`,
 };
 
@@ -48,6 +48,7 @@ const violation = (output: string) => ({ valid: false, message: mentioning('exit
 describe.skipIf(!hasSupervisor || findProgram('curl') === undefined)('a test command', () => {
   const endings = [
     ['passes', 'add; add; count_is 2', { valid: true, requests: { sent: 3 } }],
+    ["has the application's secrets", 'add; [ "$SECRET_KEY,$MODE" = app-signs, ]', { valid: true }],
     ['cannot start', 'absent-program', { ...testError('127'), message: mentioning('absent-program') }],
     ['passes without a request', 'true', testError('no request')],
     ['fails without a request', 'ftest /prepare; add; ftest /prepared; false', testError('no request')],
@@ -81,7 +82,12 @@ describe.skipIf(!hasSupervisor || findProgram('curl') === undefined)('a test com
       violation('the count is 1'),
     ],
   ] as const;
-  const essential = ['meets a server error', 'meets a network error', 'forces a lost update'];
+  const essential = [
+    "has the application's secrets",
+    'meets a server error',
+    'meets a network error',
+    'forces a lost update',
+  ];
 
   test.each(endings.filter(([name]) => isThorough || essential.includes(name)))('%s', async (_, script, scenario) => {
     expect((await resultsOf(script)).checkers.scenario).toMatchObject(scenario);
