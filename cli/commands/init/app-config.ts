@@ -80,7 +80,7 @@ function sqlLinesOf(kind: string, { migration, seed, language }: Project): reado
   const commands: Command[] = [];
   if (typeof migration === 'object') {
     if ('schema' in migration) schemas.push(migration.schema);
-    else commands.push(migration.command);
+    else commands.push(...migration.commands);
   }
   if (typeof seed === 'string') schemas.push(seed);
   else if (seed !== undefined) commands.push(seed);

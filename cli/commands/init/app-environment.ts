@@ -52,8 +52,16 @@ export function environmentOf(project: Project): ReadonlyMap<string, string> {
   return new Map(entries.filter((entry): entry is [string, string] => entry[1] !== undefined));
 }
 
-function expressionOf(name: string, project: Project): string | undefined {
-  const example = project.variables.get(name) ?? '';
+/** Rewrites names such as `SHOP_db__host`, `db.host`, and `dbHost` in the usual style, for which the patterns are written. */
+const inCapitals = (name: string): string =>
+  name
+    .replace(/(?<=[a-z])(?=[A-Z])/g, '_')
+    .replace(/[_.:-]+/g, '_')
+    .toUpperCase();
+
+function expressionOf(variable: string, project: Project): string | undefined {
+  const example = project.variables.get(variable) ?? '';
+  const name = inCapitals(variable);
   // An example that already allows every host has the syntax that the application expects.
   if (/^(?:DJANGO_)?ALLOWED_HOSTS$/.test(name)) return quoted(/['"]\*['"]/.test(example) ? example : '*');
   const address =

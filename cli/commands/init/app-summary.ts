@@ -7,6 +7,7 @@ import { displayList, displayText } from '../../../history/display.ts';
 import { indented, lineWidth, table } from '../../terminal/layout.ts';
 import { environmentOf } from './app-environment.ts';
 import { applicationsBelow, type Project } from './project/project.ts';
+import { shellLineOf } from './project/shell-commands.ts';
 import { storeOption } from './project-folder.ts';
 
 const namesMax = 12;
@@ -18,7 +19,8 @@ const abbreviated = (names: readonly string[]): string =>
 export function describeApp(project: Project): string {
   const { language, frameworkNames, start, workers, sqlServer, usesRedis, variables } = project;
   const environment = environmentOf(project);
-  const command = start && `${start.command.join(' ')}${start.source ? ` (from ${start.source})` : ''}`;
+  const command =
+    start && `${start.command.map((word) => word || "''").join(' ')}${start.source ? ` (from ${start.source})` : ''}`;
   const rows = [
     ['project', [language.name, ...frameworkNames].join(', ')],
     ['command', command ?? 'not found: set it in ftest.config.ts'],
@@ -37,7 +39,7 @@ export function describeApp(project: Project): string {
 function describeMigration({ migration }: Project): string {
   if (migration === undefined) return 'not found: set schema or migrate, unless the application creates its tables';
   if (migration === 'at start') return 'left to the application, when it starts';
-  return 'schema' in migration ? migration.schema : migration.command.join(' ');
+  return 'schema' in migration ? migration.schema : migration.commands.map(shellLineOf).join(' && ');
 }
 
 /** Returns a paragraph if the project may keep data in a database that ftest does not run. */
@@ -83,12 +85,26 @@ export function whyUnrecognized(project: Project | undefined): string {
 export const checkStep = ({ build }: Project): string =>
   `${build ? 'Build the application, and check that it' : 'Check that the application'} starts:\n${build ? `  ${build}\n` : ''}  ${asTyped('ftest init --check')}`;
 
-export function searchStep(target: string, tests: string | undefined, hasDatabase: boolean): string {
+export function searchStep(target: string, project: Project, hasDatabase: boolean): string {
   const words = [target, ...storeOption()].join(' ');
   if (!hasDatabase)
     return `Next, write your rule in the scenario, and search for a violation:\n  ${asTyped(`ftest explore ${words}`)}`;
   const races = asTyped(`ftest races ${words}`);
-  return tests === undefined
-    ? `Next, make the scenario send a few requests that write, and search for races:\n  ${races}`
-    : `Next, search for races in the requests of your tests:\n  ${races} --test ${shellWord(tests)}`;
+  if (project.tests === undefined)
+    return `Next, make the scenario send a few requests that write, and search for races:\n  ${races}`;
+  return `Next, ${httpTestsStep(project, `${races} --test ${shellWord(project.tests)}`)}`;
+}
+
+function httpTestsStep({ postmanTests, port }: Project, command: string): string {
+  if (postmanTests === undefined) return `search for races in the requests of your tests:\n  ${command}`;
+  const { install, fixedPort = port } = postmanTests;
+  const lines = [
+    'search for races in the requests of your Postman collection, which newman sends:',
+    ...(install === undefined ? [] : [`  ${install}`]),
+    `  ${command}`,
+    ...(fixedPort === port
+      ? []
+      : [`The collection calls port ${fixedPort}. First change that, or the target's port ${port}.`]),
+  ];
+  return lines.join('\n');
 }

@@ -18,7 +18,7 @@ export function appWorkflowOf(project: Project): string {
     '# The simulator needs user namespaces.',
     '- run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0',
     ...setUp.map(yamlOf),
-    ...[install, build].flatMap((run) => (run === undefined ? [] : yamlOf({ run }))),
+    ...[install, build, project.postmanTests?.install].flatMap((run) => (run === undefined ? [] : yamlOf({ run }))),
     ...(project.hasSupportedDatabase && project.tests === undefined
       ? ['# Edit: once the scenario sends requests that write, run races as well as explore.']
       : []),

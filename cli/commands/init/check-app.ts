@@ -15,7 +15,7 @@ import { searchStep } from './app-summary.ts';
 import type { Project } from './project/project.ts';
 import { remediesFor } from './remedies.ts';
 
-const quoted = { linesMax: 8, lineLengthMax: 400 };
+const quoted = { linesMax: 12, lineLengthMax: 400 };
 
 export async function checkApp(project: Project): Promise<ExitCode> {
   const { path, targets } = (await findConfig(undefined))!;
@@ -32,7 +32,7 @@ export async function checkApp(project: Project): Promise<ExitCode> {
       obstacles.length === 0
         ? [
             `${target.name} starts, and answers GET / with status ${status}.`,
-            searchStep(target.name, project.tests, Object.keys(target.databases ?? {}).length > 0),
+            searchStep(target.name, project, Object.keys(target.databases ?? {}).length > 0),
           ]
         : [
             `The trial start of ${target.name} found ${plural(obstacles.length, 'obstacle')}.`,

@@ -70,7 +70,8 @@ export const baseImageOf = ({ language }: Project): string =>
 export const serversOf = ({ databases }: Project): readonly Server[] =>
   databases.flatMap((name) => servers[name] ?? []);
 
-export function dockerfileOf(project: Project): string {
+/** @param tarball The file from which the image installs ftest, unless the project installs it. */
+export function dockerfileOf(project: Project, tarball: string | undefined): string {
   const { name, toolchain } = project.language;
   const { packages = [], instructions = [] } = languageImages[name];
   const serverPackages = serversOf(project).map(({ debianPackage }) => debianPackage);
@@ -81,6 +82,7 @@ export function dockerfileOf(project: Project): string {
     'RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \\',
     `  ${[...serverPackages, 'gcc', 'libc6-dev', 'git', ...packages].join(' ')} && rm -rf /var/lib/apt/lists/*`,
     ...(name === 'Node.js' ? [] : nodeInstructions),
+    ...(tarball === undefined ? [] : [`COPY ${tarball} /tmp/`, `RUN npm install --global /tmp/${tarball}`]),
     ...instructions,
     ...toolchain.setUp.flatMap((step) => managerInstalledBy(step) ?? []).map((command) => `RUN ${command}`),
     '# Some images already have a user with the id 1000.',

@@ -3,27 +3,26 @@ import { type ExitCode, exitCodes } from '../../exit.ts';
 import { appConfigOf } from './app-config.ts';
 import { checkStep, databaseWarnings, describeApp, searchStep, tlsWarnings } from './app-summary.ts';
 import { appWorkflowOf } from './app-workflow.ts';
-import { contentOf, describeFiles, type FileName, fileNames, missingPackages } from './init-files.ts';
+import { contentOf, createFiles, type FileName, fileNames, missingPackages } from './init-files.ts';
 import { confirm, type Streams } from './init-questions.ts';
 import { goOutput } from './project/languages/go.ts';
 import { Nodejs } from './project/languages/nodejs.ts';
 import type { Project } from './project/project.ts';
-import { excludeFromBuild, ignoreInGit, storeFolder, write } from './project-folder.ts';
+import { excludeFromBuild, ignoreInGit, storeFolder } from './project-folder.ts';
 
 /** @param streams undefined if the user cannot be asked */
 export async function initApp(project: Project, check: boolean, streams: Streams | undefined): Promise<ExitCode> {
   const { language } = project;
   const isNodejs = language instanceof Nodejs;
   const names = fileNames.filter((name) => isNodejs || name !== 'faults.test.ts');
-  const files = names.map((name) => [name, appFileOf(name, project)] as const);
-  for (const [name, content] of files) write(name, content);
+  const created = createFiles(names, (name) => appFileOf(name, project));
   const ignored = ignoreInGit([`/${storeFolder()}/`, ...(language.name === 'Go' ? [`/${goOutput}/`] : [])]);
   const exclusion = isNodejs ? excludeFromBuild(names.filter((name) => name.endsWith('.ts'))) : undefined;
   const parts = [
     describeApp(project),
     ...databaseWarnings(project),
     ...tlsWarnings(project),
-    describeFiles(names),
+    created,
     ...(ignored.length > 0 ? [`Added to .gitignore: ${ignored.join(' ')}`] : []),
     ...(exclusion === undefined ? [] : [exclusion]),
     ...(isNodejs ? missingPackages(language.manager) : ['Edit the workflow to name your copy of ftest.']),
@@ -31,7 +30,7 @@ export async function initApp(project: Project, check: boolean, streams: Streams
   process.stdout.write(`${parts.join('\n\n')}\n\n`);
   if (check || (streams && (await confirm('Run the migrations and start the application now, as a trial?', streams))))
     return (await import('./check-app.ts')).checkApp(project);
-  process.stdout.write(`${checkStep(project)}\n${searchStep('my-app', project.tests, project.hasSupportedDatabase)}\n`);
+  process.stdout.write(`${checkStep(project)}\n${searchStep('my-app', project, project.hasSupportedDatabase)}\n`);
   return exitCodes.valid;
 }
 

@@ -1,4 +1,5 @@
 /** `npm run nightly -- devcontainer` builds the container, and follows the tutorial in it. */
+import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -6,10 +7,12 @@ import { mentioning } from '../../../dev/testing/error-with.ts';
 import { folderWith } from '../../../targets/real/databases/testing/target.ts';
 import { ftestHere, rejection } from '../../testing/here.ts';
 
-const manifest = (...names) => JSON.stringify({ dependencies: Object.fromEntries(names.map((name) => [name, '*'])) });
+const manifest = (...names) =>
+  JSON.stringify({ dependencies: Object.fromEntries(['ftest', ...names].map((name) => [name, '*'])) });
 
+/** Packing ftest is slow, so a project depends on it unless the test is about that. */
 async function containerOf(files) {
-  const cwd = folderWith(files);
+  const cwd = folderWith({ 'package.json': manifest(), ...files });
   const { code, stdout, stderr } = await ftestHere(['init', '--devcontainer'], { cwd });
   expect(code, stderr).toBe(0);
   const read = (name) => readFileSync(join(cwd, '.devcontainer', name), 'utf8');
@@ -43,6 +46,20 @@ test.for([
   ['node:22', {}, 'USER developer'],
 ])('starts from %s', async ([image, files, part]) => {
   expect((await containerOf(files)).dockerfile).toEqual(mentioning(`ARG IMAGE=${image}\n`, part));
+});
+
+test('installs the running ftest, unless package.json does', async () => {
+  const python = { 'requirements.txt': 'psycopg' };
+  const { cwd, dockerfile, stdout } = await containerOf({ ...python, 'package.json': '{}' });
+  expect(dockerfile).toMatch(/COPY --from=node.*COPY ftest.tgz.*npm install --global \/tmp\/ftest.tgz.*USER/s);
+  expect(stdout).toContain('\n  ftest doctor');
+  const packed = execFileSync('tar', ['-tzf', '.devcontainer/ftest.tgz'], { cwd, encoding: 'utf8' });
+  expect(packed).toEqual(mentioning('package/package.json', 'package/dist/cli/main.cjs'));
+  expect(packed).not.toContain('dist/dev/');
+
+  const withPackage = await containerOf(python);
+  expect(withPackage.settings.postCreateCommand).toMatch(/^npm install && python3/);
+  expect(withPackage.dockerfile).not.toContain('ftest.tgz');
 });
 
 test.for(['.devcontainer.json', '.devcontainer/devcontainer.json', '.devcontainer/api/devcontainer.json'])(

@@ -1,18 +1,19 @@
 /** `ftest init --devcontainer`: writes a Linux container in which the simulator can run native programs (containers.dev). */
 import { existsSync, readdirSync } from 'node:fs';
 import type { Options } from '../../../engine/options/table.ts';
-import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { wrap } from '../../../history/display.ts';
 import { indented, lineWidth, table } from '../../terminal/layout.ts';
 import { baseImageOf, containerUser, dockerfileOf, serversOf } from './devcontainer-image.ts';
+import { packFtest, tarballName } from './devcontainer-tarball.ts';
 import type { Project } from './project/project.ts';
-import { write } from './project-folder.ts';
+import { dependsOnFtest, write } from './project-folder.ts';
 
 const folder = '.devcontainer';
 const settingsFile = `${folder}/devcontainer.json`;
 const dockerfile = `${folder}/Dockerfile`;
+const tarball = `${folder}/${tarballName}`;
 
 /** The values of Docker's `--security-opt`. */
 const securityOptions = [
@@ -36,10 +37,11 @@ const securityOptions = [
 const runArgumentOf = (value: string): string => `"--security-opt=${value}"`;
 
 /** Returns a description of the files. Throws a BadInput if the project already has a development container. */
-export function initDevcontainer(project: Project, options: Options<'init'>): string {
+export async function initDevcontainer(project: Project, options: Options<'init'>): Promise<string> {
   refuseOtherOptions(options);
   refuseExistingContainer();
-  write(dockerfile, dockerfileOf(project));
+  if (!dependsOnFtest()) write(tarball, await packFtest());
+  write(dockerfile, dockerfileOf(project, dependsOnFtest() ? undefined : tarballName));
   write(settingsFile, settingsOf(project));
   return describeContainer(project);
 }
@@ -63,8 +65,11 @@ function refuseExistingContainer(): void {
   );
 }
 
-const setUpCommandOf = ({ language, build }: Project): string =>
-  [language.toolchain.install, build].filter(Boolean).join(' && ');
+function setUpCommandOf({ language, build }: Project): string {
+  // A project in another language may have a package.json that installs ftest.
+  const ofFtest = dependsOnFtest() && language.name !== 'Node.js' ? 'npm install' : undefined;
+  return [ofFtest, language.toolchain.install, build].filter(Boolean).join(' && ');
+}
 
 function settingsOf(project: Project): string {
   const runArguments = securityOptions.map(
@@ -88,6 +93,7 @@ function describeContainer(project: Project): string {
   const files = [
     [settingsFile, 'the options of the container'],
     [dockerfile, [baseImageOf(project), ...databases].join(', ')],
+    ...(dependsOnFtest() ? [] : [[tarball, 'this copy of ftest, which the container installs']]),
   ];
   const costs = securityOptions.map(({ value, purpose, cost }) => [value, `${purpose} ${cost}`]);
   const setUp = setUpCommandOf(project);
@@ -104,7 +110,7 @@ function describeContainer(project: Project): string {
             `The container first runs \`${setUp}\`, which puts files for Linux into the project. Use a separate clone if you also run the project outside the container.`,
           ),
         ]),
-    `Next, reopen the project in the container, and check the simulator there:\n  ${asTyped('ftest doctor')}`,
+    `Next, reopen the project in the container, and check the simulator there:\n  ${dependsOnFtest() ? 'npx ' : ''}ftest doctor`,
   ];
   return `${parts.join('\n\n')}\n`;
 }

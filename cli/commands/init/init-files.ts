@@ -2,8 +2,10 @@
  * The files that `ftest init` writes. The templates are valid as they are, and the user's answers replace constants.
  */
 import { readFileSync } from 'node:fs';
+import { displayText } from '../../../history/display.ts';
 import { indented, lineWidth, table } from '../../terminal/layout.ts';
-import { projectDependencies } from './project-folder.ts';
+import { projectDependencies, write } from './project-folder.ts';
+import { WorkflowFile } from './workflow-file.ts';
 
 export const kinds = ['service', 'state-machine'] as const;
 export type Kind = (typeof kinds)[number];
@@ -29,8 +31,19 @@ const purposes: Readonly<Record<FileName, string>> = {
   '.github/workflows/ftest.yml': 'a GitHub Actions workflow',
 };
 
-export function describeFiles(names: readonly FileName[]): string {
-  const rows = names.toReversed().map((name) => [name, purposes[name]]);
+const workflowName = fileNames[0];
+
+/** Returns the path at which a file is created. */
+export const pathOf = (name: FileName): string => (name === workflowName ? new WorkflowFile().path : name);
+
+/** Creates the files, and returns their description. */
+export function createFiles(names: readonly FileName[], contentFor: (name: FileName) => string): string {
+  const files = names.map((name) => ({ name, path: pathOf(name), content: contentFor(name) }));
+  for (const { name, content } of files) {
+    if (name === workflowName) new WorkflowFile().write(content);
+    else write(name, content);
+  }
+  const rows = files.toReversed().map(({ name, path }) => [displayText(path), purposes[name]]);
   return `Created:\n${indented(table(rows, lineWidth() - 2))}`;
 }
 

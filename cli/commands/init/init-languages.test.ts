@@ -1,46 +1,11 @@
 /** Tests what init recognizes in each language. It evaluates the generated config, but starts nothing. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { transformSync } from 'esbuild';
 import { expect, test } from 'vitest';
-import { parse } from 'yaml';
 import { mentioning } from '../../../dev/testing/error-with.ts';
-import { defineTarget } from '../../../engine/config/define-server.ts';
 import { folderWith } from '../../../targets/real/databases/testing/target.ts';
 import { ftestHere, rejection } from '../../testing/here.ts';
-
-const urls = { db: 'postgres://user:secret@db:5432/shop', redis: 'redis://cache:6379' };
-const mysqlUrls = { db: 'mysql://user:secret@db:3306/shop' };
-
-/** Runs init, and returns its output and the plans for the port 99. */
-async function initialized(files, ...flags) {
-  const cwd = folderWith(files);
-  const { code, stdout, stderr } = await ftestHere(['init', ...flags], { cwd, environment: { VIRTUAL_ENV: '' } });
-  expect(code, stderr).toBe(0);
-  const read = (name) => readFileSync(join(cwd, name), 'utf8');
-  const module = { exports: {} };
-  const compiled = transformSync(read('ftest.config.ts'), { loader: 'ts', format: 'cjs' }).code;
-  new Function('module', 'require', compiled)(module, () => ({ defineTarget, defineConfig() {}, defineScenario() {} }));
-  const { plan, clientPorts, databases, roles } = module.exports.myApp;
-  const planOf = (role) =>
-    plan({ role, urls: databases.db?.kind.startsWith('m') ? mysqlUrls : urls, ports: { [clientPorts[0]]: 99 } });
-  const ownRoles = Object.keys(roles).filter((role) => !(role in databases));
-  const { steps } = parse(read('.github/workflows/ftest.yml')).jobs.ftest;
-  return {
-    ...Object.fromEntries(ownRoles.map((role) => [role, planOf(role).command.join(' ')])),
-    environment: planOf('app').environment,
-    migrate: databases.db?.migrate?.join(' '),
-    kind: databases.db?.kind,
-    schema: databases.db?.schema,
-    workflow: steps.map((step) => step.run ?? Object.entries(step.with ?? {}).join(' ')).join('\n'),
-    names: readdirSync(cwd),
-    stdout,
-  };
-}
-
-const packageJson = (fields, ...packages) => ({
-  'package.json': JSON.stringify({ ...fields, dependencies: Object.fromEntries(packages.map((name) => [name, '*'])) }),
-});
+import { initialized, packageJson, urls } from './testing/initialized.js';
 
 const django = {
   'requirements.txt': 'Django==5.2\npsycopg[binary]\ncelery[redis]>=5\ngunicorn\npytest # for CI\n# mysqlclient\n',

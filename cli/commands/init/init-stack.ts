@@ -17,12 +17,12 @@ import {
   storeOption,
   write,
 } from './project-folder.ts';
+import { WorkflowFile } from './workflow-file.ts';
 
 type Language = NonNullable<Options<'init'>['language']>;
 
 const extensions: Readonly<Record<Language, string>> = { python: 'py', go: 'go', javascript: 'mjs' };
 const auditFile = 'audit.sql';
-const jobFile = '.github/workflows/ftest.yml';
 const compiledClient = 'ftest-client';
 
 const templateOf = (name: string): string =>
@@ -56,7 +56,8 @@ export async function initStack(options: Options<'init'>, streams: Streams | und
   if (compose === undefined) {
     throw BadInput.missingValue('this folder has no compose.yaml or docker-compose.yml: name the file with --compose');
   }
-  refuseToReplace([jobFile]);
+  const workflow = new WorkflowFile();
+  refuseToReplace([workflow.path]);
   const stack = await readStackServices(compose.split(','));
   const readService = (text: string): string => {
     stack.check(text.split(','));
@@ -118,7 +119,7 @@ export async function initStack(options: Options<'init'>, streams: Streams | und
     .map(shellWord)
     .join(' ');
   const isInstalled = projectDependencies().includes('ftest');
-  write(jobFile, jobOf({ args, build, store, isInstalled }));
+  workflow.write(jobOf({ args, build, store, isInstalled }));
   write(client, templateOf(template));
   const writesAudit = audit !== undefined && !existsSync(audit);
   if (writesAudit) write(audit, templateOf(auditFile));
@@ -127,7 +128,7 @@ export async function initStack(options: Options<'init'>, streams: Streams | und
   const rows = [
     [client, 'your client; the comments that start with "Edit" say what to change'],
     ...(writesAudit ? [[audit, 'your rules, as queries that must return no rows']] : []),
-    [jobFile, `a GitHub Actions workflow${isInstalled ? '' : '; edit it to name your copy of ftest'}`],
+    [workflow.path, `a GitHub Actions workflow${isInstalled ? '' : '; edit it to name your copy of ftest'}`],
   ];
   const parts = [
     `Created:\n${indented(table(rows, lineWidth() - 2))}`,

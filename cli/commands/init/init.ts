@@ -10,11 +10,19 @@ import { type ExitCode, exitCodes } from '../../exit.ts';
 import { whyUnrecognized } from './app-summary.ts';
 import { initApp } from './init-app.ts';
 import { initDevcontainer } from './init-devcontainer.ts';
-import { contentOf, describeFiles, fileNames, missingPackages, targetNames, type UserSystem } from './init-files.ts';
+import {
+  contentOf,
+  createFiles,
+  fileNames,
+  missingPackages,
+  pathOf,
+  targetNames,
+  type UserSystem,
+} from './init-files.ts';
 import { askFor, type Flags } from './init-questions.ts';
 import { findComposeFiles, initStack } from './init-stack.ts';
 import { blankProject, type Project, recognizeProject } from './project/project.ts';
-import { hasLockFile, refuseToReplace, write } from './project-folder.ts';
+import { hasLockFile, refuseToReplace } from './project-folder.ts';
 
 /** The default kind is a state machine, because its template runs without any changes. */
 const defaults = { kind: 'state-machine', command: './my-service --port=$PORT --data=$DATA', port: 8080 } as const;
@@ -23,7 +31,7 @@ const defaults = { kind: 'state-machine', command: './my-service --port=$PORT --
 export async function initCommand(options: Options<'init'>): Promise<ExitCode> {
   const project = recognizeProject('.');
   if (options.devcontainer) {
-    process.stdout.write(initDevcontainer(project ?? blankProject('.'), options));
+    process.stdout.write(await initDevcontainer(project ?? blankProject('.'), options));
     return exitCodes.valid;
   }
   const kind = kindOf(options, project);
@@ -40,7 +48,7 @@ export async function initCommand(options: Options<'init'>): Promise<ExitCode> {
   if (options.check && defaultConfigNames.some((name) => existsSync(name)))
     return (await import('./check-app.ts')).checkApp(project ?? blankProject('.'));
   // A config file with another extension would shadow the new one, or the reverse.
-  refuseToReplace([...defaultConfigNames, ...fileNames]);
+  refuseToReplace([...defaultConfigNames, ...fileNames.map(pathOf)]);
   if (options.check && options.kind === undefined && project?.start === undefined)
     throw BadInput.missingValue(whyUnrecognized(project));
   if (kind === 'app')
@@ -48,9 +56,8 @@ export async function initCommand(options: Options<'init'>): Promise<ExitCode> {
   if (kind === undefined) process.stderr.write(`${whyUnrecognized(project)}\n\n`);
   const flags = { ...options, kind };
   const system = prompts ? await askFor(flags, defaults, streams) : withDefaults(flags);
-  for (const name of fileNames) write(name, contentOf(name, system, hasLockFile()));
   const parts = [
-    describeFiles(fileNames),
+    createFiles(fileNames, (name) => contentOf(name, system, hasLockFile())),
     ...(prompts ? [] : defaultsUsed(flags, system)),
     ...missingPackages(),
     nextStep(system),

@@ -15,11 +15,12 @@ export function refuseToReplace(names: readonly string[]): void {
 }
 
 /** Creates a file, which is executable if it starts with `#!`. */
-export function write(name: string, content: string): void {
+export function write(name: string, content: string | Buffer): void {
   withWriteErrors(name, () => {
     makeFolder(dirname(name));
+    const isScript = typeof content === 'string' && content.startsWith('#!');
     // The flag guards against a file that was created since the check, and against symlinks.
-    writeFileSync(name, content, { flag: 'wx', mode: content.startsWith('#!') ? 0o777 : 0o666 });
+    writeFileSync(name, content, { flag: 'wx', mode: isScript ? 0o777 : 0o666 });
   });
 }
 
@@ -82,6 +83,9 @@ interface Manifest {
 
 /** Returns the contents of package.json, or nothing if it is missing or invalid. */
 const readManifest = (): Manifest => orUndefined(() => JSON.parse(readFileSync('package.json', 'utf8'))) ?? {};
+
+/** Whether the project's package.json installs ftest. */
+export const dependsOnFtest = (): boolean => projectDependencies().includes('ftest');
 
 export function projectDependencies(): readonly string[] {
   const { dependencies, devDependencies } = readManifest();

@@ -47,7 +47,8 @@ export function readDeclarations(files: ProjectFiles): Declarations {
     ...services.map(([name, { entrypoint, command }]) => ({
       name,
       source: composeFile!,
-      script: scriptOf(entrypoint, command),
+      // Compose needs `$$` for a shell's `$`.
+      script: scriptOf(entrypoint, command).replaceAll('$$', '$'),
     })),
     ...(dockerfile ? [{ name: 'web', source: dockerfile, script: scriptOfImage(files.text(dockerfile)) }] : []),
   ];
@@ -65,7 +66,7 @@ export function readDeclarations(files: ProjectFiles): Declarations {
 }
 
 function purposeOf(name: string): DeclaredProcess['purpose'] {
-  if (/release|migrat|seed|prestart|setup|init/.test(name)) return 'release';
+  if (/release|migrat|seed|prestart|setup|init|install/.test(name)) return 'release';
   return workerName.test(name) ? 'worker' : 'web';
 }
 

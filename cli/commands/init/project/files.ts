@@ -1,7 +1,8 @@
 /** The files of a project, from which `init` recognizes it. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { join, posix } from 'node:path';
+import { join, posix, relative, resolve, sep } from 'node:path';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
+import { depthInRepository } from './repository.ts';
 
 const skippedFolders = /^(?:\.|(?:node_modules|vendor|__pycache__|dist|build|target|coverage|public|frontend)$)/;
 const testPath = /(?:^|\/)(?:e2e|spec|cypress|testdata|_*tests?_*)\/|[._-](?:test|spec)\.\w+$|(?:^|\/)test_\w+\.py$/;
@@ -10,6 +11,10 @@ const testPath = /(?:^|\/)(?:e2e|spec|cypress|testdata|_*tests?_*)\/|[._-](?:tes
 const depthMax = 10;
 /** Larger files are generated, or contain data. */
 const fileBytesMax = 500_000;
+
+const lockFile = { path: /[.-]lock(?:\.\w+)?$/, bytesMax: 20_000_000 };
+/** Outside a repository, nothing marks the top of a workspace. */
+const levelsAboveMax = 3;
 
 const depthOf = (path: string): number => path.split('/').length;
 
@@ -32,11 +37,27 @@ export class ProjectFiles {
     return paths.find((path) => this.has(path));
   }
 
+  /** The folders in which a workspace that contains the project may have its root, the nearest first. */
+  get foldersAbove(): readonly string[] {
+    const length = depthInRepository(this.#root) ?? levelsAboveMax;
+    return Array.from({ length }, (_, i) => `..${'/..'.repeat(i)}`);
+  }
+
+  /** Returns the path of a file in the project, or otherwise in the nearest of `foldersAbove`. */
+  nearest(path: string): string | undefined {
+    return this.firstOf(path, ...this.foldersAbove.map((folder) => `${folder}/${path}`));
+  }
+
+  /** Returns the project's path, relative to one of `foldersAbove`. */
+  pathFrom(folder: string): string {
+    return relative(resolve(this.#root, folder), this.#root).replaceAll(sep, '/');
+  }
+
   text(path: string | undefined): string {
     if (path === undefined) return '';
     if (!this.#texts.has(path)) {
       const size = this.#sizeOf(path);
-      const isReadable = size !== undefined && size <= fileBytesMax;
+      const isReadable = size !== undefined && size <= (lockFile.path.test(path) ? lockFile.bytesMax : fileBytesMax);
       const text = isReadable ? orUndefined(() => readFileSync(join(this.#root, path), 'utf8')) : undefined;
       this.#texts.set(path, text?.replaceAll('\r\n', '\n') ?? '');
     }

@@ -7,10 +7,10 @@ import type { ProjectFiles } from './files.ts';
 import type { LanguageName } from './language.ts';
 import { pythonObjectOf } from './languages/python.ts';
 import type { Command } from './shell-commands.ts';
+import { springProfilesFor } from './spring-profiles.ts';
+import { type SqlServer, sqlServers } from './sql-servers.ts';
 
 const { basename, dirname } = posix;
-
-import { type SqlServer, sqlServers } from './sql-servers.ts';
 
 export type DatabaseName = 'PostgreSQL' | 'Redis' | 'MySQL' | 'MongoDB' | 'SQLite';
 
@@ -257,14 +257,12 @@ export const frameworks: Readonly<Record<LanguageName, readonly Framework[]>> = 
           files.find(/\/application[\w-]*\.\w+$/, /mode *[=:] *always|ddl-auto *[=:] *(?:update|create)/),
           () => 'at start' as const,
         ),
-      variables: (files, { names } = sqlServers.postgres) => ({
+      variables: (files, server = sqlServers.postgres) => ({
         SERVER_PORT: '',
         SPRING_DATASOURCE_URL: '',
         SPRING_DATASOURCE_USERNAME: '',
         SPRING_DATASOURCE_PASSWORD: '',
-        ...ifFound(files.find(new RegExp(`/application-(?:${names})\\.`)), (path) => ({
-          SPRING_PROFILES_ACTIVE: posix.parse(path).name.replace('application-', ''),
-        })),
+        ...ifFound(springProfilesFor(files, server), (profiles) => ({ SPRING_PROFILES_ACTIVE: profiles })),
       }),
     },
     { dependency: /^spring-.*-redis/, variables: () => ({ SPRING_DATA_REDIS_URL: '' }) },

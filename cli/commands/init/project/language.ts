@@ -25,6 +25,8 @@ export interface Language {
   readonly sourcePath: RegExp;
   /** The names of the direct dependencies. */
   readonly dependencies: readonly string[];
+  /** Lists the packages that those dependencies install. It may read large lock files. */
+  indirectDependencies?(): readonly string[];
   readonly toolchain: Toolchain;
   readonly defaultPort: number;
   /** Variables that the language's servers or database clients need. */

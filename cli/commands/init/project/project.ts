@@ -4,9 +4,10 @@
  */
 import { posix } from 'node:path';
 import { locationsOf, type SampleConfig, uncopiedSamplesOf } from './config-files.ts';
+import { databasesOf } from './databases.ts';
 import { type Declarations, type DeclaredProcess, readDeclarations } from './declarations.ts';
 import { ProjectFiles } from './files.ts';
-import { type DatabaseName, type Framework, frameworks, type Migration, sqlMigrationsOf } from './frameworks.ts';
+import { type DatabaseName, type Framework, frameworks, sqlMigrationsOf } from './frameworks.ts';
 import { httpTestsOf } from './http-tests.ts';
 import type { Language } from './language.ts';
 import { readGo } from './languages/go.ts';
@@ -15,8 +16,10 @@ import { Nodejs, readNodejs, runsCompiledOutput } from './languages/nodejs.ts';
 import { readPhp } from './languages/php.ts';
 import { readPython } from './languages/python.ts';
 import { readRuby } from './languages/ruby.ts';
+import { type PostmanTests, postmanTestsOf } from './postman.ts';
 import { type Command, withoutOptions } from './shell-commands.ts';
-import { anyServerName, type SqlServer, sqlServerFor, sqlServers } from './sql-servers.ts';
+import { type SqlServer, sqlServerFor, sqlServers } from './sql-servers.ts';
+import { databaseStepsOf, installationWords, isTask, migrationWords, seedWords } from './tasks.ts';
 import { type Variables, variablesOf } from './variables.ts';
 
 export interface Start {
@@ -25,15 +28,15 @@ export interface Start {
   readonly source?: string;
 }
 
+/** The source of the project's tables. The commands run in order. */
+export type ProjectMigration = { readonly schema: string } | { readonly commands: readonly Command[] } | 'at start';
+
 const readers = [readNodejs, readPython, readGo, readRuby, readJava, readPhp];
 
 const nestedManifest =
   /^(?:[^/]+\/){1,2}(?:package\.json|pyproject\.toml|requirements\.txt|go\.mod|Gemfile|pom\.xml|build\.gradle(?:\.kts)?|composer\.json)$/;
 const subfoldersMax = 50;
 
-const migrationWords = /migrat(?!ions\b)|migrations:|\bupgrade\b|db:prepare/;
-const seedWords = /\bseed|loaddata/;
-const otherTaskWords = /makemigrations|collectstatic|compile|createsuperuser|\bwait|\b(?:py)?test\b/;
 const addressOption = /^(?:-[bpoH]|--(?:bind(?:ing)?|host(?:name)?|port))$/;
 const portInSource =
   /\.listen\(\s*(?:\{[^}]*?port:\s*)?(\d+)|\bPORT\s*=\s*(\d+)|\.(?:ListenAndServe|Run|Start|Listen)\("[\d.]*:(\d+)/;
@@ -80,17 +83,10 @@ export class Project {
     this.language = language;
     this.#files = files;
     this.#declarations = readDeclarations(files);
-    // Prisma names its database in its schema, instead of a dependency.
-    const usesPrisma = language.dependencies.some((name) => name.includes('prisma'));
-    const providers = (usesPrisma ? files.matching(/\.prisma$/) : []).flatMap(
-      (path) => files.capture(path, new RegExp(String.raw`provider\s*=\s*"(${anyServerName}|mongodb|sqlite)`)) ?? [],
-    );
-    const dependencies = [...language.dependencies, ...providers];
     this.#frameworks = frameworks[language.name].filter(({ dependency }) =>
-      dependencies.some((name) => dependency.test(name)),
+      language.dependencies.some((name) => dependency.test(name)),
     );
-    const clients = [...new Set(this.#frameworks.flatMap(({ database }) => database ?? []))];
-    this.databases = clients.length === 0 && this.#declarations.hasPostgresAddOn ? ['PostgreSQL'] : clients;
+    this.databases = databasesOf(files, language, this.#declarations);
     this.start = this.#findStart();
   }
 
@@ -133,14 +129,18 @@ export class Project {
     return new Map(command && [['worker', command]]);
   }
 
-  get migration(): Migration | undefined {
+  get migration(): ProjectMigration | undefined {
     const framework = this.#frameworks.find(({ migration }) => migration?.(this.#files, this.sqlServer));
     const known = framework?.migration?.(this.#files, this.sqlServer);
-    const declared = this.language.migrate ?? this.#declaredTask(migrationWords);
-    if (declared !== undefined && framework?.prefersDeclared !== false) return { command: declared };
-    if (known === undefined) return this.#sqlSchema();
+    const { migrate } = this.language;
+    const declared = migrate ? [migrate] : this.#declaredSteps(migrationWords);
+    if (declared !== undefined && framework?.prefersDeclared !== false) return { commands: declared };
+    if (known === undefined) {
+      const installation = this.#declaredSteps(installationWords);
+      return installation ? { commands: installation } : this.#sqlSchema();
+    }
     if (known === 'at start' || 'schema' in known) return known;
-    return { command: this.#adapt(known.command) ?? known.command };
+    return { commands: [this.#adapt(known.command) ?? known.command] };
   }
 
   /** A command or a SQL file that adds initial rows after the migration. */
@@ -148,7 +148,7 @@ export class Project {
     const { migration } = this;
     if (migration === undefined || migration === 'at start') return undefined;
     const command = this.#declaredTask(seedWords) ?? this.language.seed ?? this.#frameworkCommand('seed');
-    if ('command' in migration) return String(command) === String(migration.command) ? undefined : command;
+    if ('commands' in migration) return migration.commands.map(String).includes(String(command)) ? undefined : command;
     return command ?? this.#files.matching(/\bseeds?\.sql$/).find((path) => !path.startsWith(migration.schema));
   }
 
@@ -190,7 +190,12 @@ export class Project {
 
   /** The shell command of the tests that `races` can record. */
   get tests(): string | undefined {
-    return httpTestsOf(this.#files, this.language);
+    return httpTestsOf(this.#files, this.language) ?? this.postmanTests?.command;
+  }
+
+  /** The Postman collection that serves as those tests, because the project has no others. */
+  get postmanTests(): PostmanTests | undefined {
+    return httpTestsOf(this.#files, this.language) === undefined ? postmanTestsOf(this.#files, this.port) : undefined;
   }
 
   #findStart(): Start | undefined {
@@ -217,8 +222,6 @@ export class Project {
 
   /** Returns the last command of each process that runs a program of the project, and is not a preparation. */
   #declaredServers(purpose: DeclaredProcess['purpose']): readonly (Required<Start> & { readonly name: string })[] {
-    const isTask = (command: Command): boolean =>
-      [migrationWords, seedWords, otherTaskWords].some((words) => words.test(command.join(' ')));
     return this.#declarations.processes
       .filter((each) => each.purpose === purpose)
       .flatMap(({ name, source, commands }) => {
@@ -232,12 +235,25 @@ export class Project {
   }
 
   #declaredTask(words: RegExp): Command | undefined {
-    const { language } = this;
     return this.#declarations.processes
       .flatMap(({ commands }) => commands)
-      .filter((command) => words.test(command.join(' ')) && !hasVariable(command))
-      .map((command) => (language.localizeTask ? language.localizeTask(command) : language.localize(command)))
+      .filter((command) => words.test(command.join(' ')))
+      .map((command) => this.#localizeTask(command))
       .find(Boolean);
+  }
+
+  /** Returns all steps that prepare the database, of the first process in which one of them matches. */
+  #declaredSteps(words: RegExp): readonly Command[] | undefined {
+    for (const process of this.#declarations.processes) {
+      const steps = databaseStepsOf(process, (command) => this.#localizeTask(command));
+      if (steps.some(({ declared }) => words.test(declared))) return steps.map(({ command }) => command);
+    }
+    return undefined;
+  }
+
+  #localizeTask(command: Command): Command | undefined {
+    if (hasVariable(command)) return undefined;
+    return this.language.localizeTask ? this.language.localizeTask(command) : this.language.localize(command);
   }
 
   #frameworkCommand(part: 'start' | 'worker' | 'seed'): Command | undefined {
@@ -249,7 +265,7 @@ export class Project {
     return this.language instanceof Nodejs ? command : this.language.localize(command);
   }
 
-  #sqlSchema(): Migration | undefined {
+  #sqlSchema(): ProjectMigration | undefined {
     const { rivals } = this.sqlServer ?? sqlServers.postgres;
     const paths = this.#files.matching(
       new RegExp(`^(?!.*\\b(?:${rivals}|sqlite|h2|clickhouse|query|queries)\\b).*\\.sql$`),

@@ -5,7 +5,9 @@ import { shellWord } from '../../../../harness/diagnostics/shell-word.ts';
 /** A program and its arguments. `$PORT` stands for the port to listen on. */
 export type Command = readonly string[];
 
-const tokenPattern = /#.*|&&|\|\||[;|&\n]|\d?[<>]+ ?&?[^\s;&|]+|(?:"[^"]*"|'[^']*'|[^\s;&|"'<>])+/g;
+const quotation = /"((?:\\.|[^"\\])*)"|'([^']*)'|\\(.)/gs;
+const operator = /#[^\n]*|&&|\|\||[;|&\n]|\d?[<>]+ ?&?[^\s;&|]+/;
+const tokenPattern = new RegExp(String.raw`${operator.source}|(?:${quotation.source}|[^\s;&|"'<>\\])+`, 'gs');
 const separator = /^(?:&&|\|\||[;&\n])$/;
 /** Variable assignments, and programs that only start the rest of the command. */
 const launcher = /^(?:\w+=.*|exec|(?:.*\/)?(?:env|tini|dumb-init)|cross-env|dotenv|env-cmd|npx|--)$/;
@@ -29,11 +31,18 @@ export function commandsIn(script: string): readonly Command[] {
     } else if (token === '|') {
       isPiped = true;
     } else if (!isPiped && !/^(?:#|\d?[<>])/.test(token)) {
-      commands.at(-1)!.push(token.replace(/"([^"]*)"|'([^']*)'/g, '$1$2'));
+      commands.at(-1)!.push(unquoted(token));
     }
   }
   return commands.flatMap(withoutLaunchers);
 }
+
+const unquoted = (word: string): string =>
+  word.replace(
+    quotation,
+    (_, double?: string, single?: string, escaped?: string) =>
+      double?.replace(/\\(["\\$`])/g, '$1') ?? single ?? escaped!,
+  );
 
 function withoutLaunchers(command: Command): readonly Command[] {
   const [first, second = '', third = ''] = command;

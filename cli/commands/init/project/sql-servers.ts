@@ -66,7 +66,10 @@ const mysql: SqlServer = {
   schemeLanguages: ['Python', 'Ruby'],
   goAddress: `\`\${db.username}:\${db.password}@tcp(\${db.host})\${db.pathname}?parseTime=true\``,
   withoutTls: 'DISABLED',
-  schemeFor({ name, dependencies }) {
+  schemeFor(language) {
+    const { name } = language;
+    const namesDriver = language.dependencies.some((each) => /mysql|mariadb|trilogy/.test(each));
+    const dependencies = [...language.dependencies, ...(namesDriver ? [] : (language.indirectDependencies?.() ?? []))];
     const has = (part: string): boolean => dependencies.some((each) => each.includes(part));
     if (name === 'Java') return has('mariadb') ? 'jdbc:mariadb:' : 'jdbc:mysql:';
     if (name === 'Ruby') return has('trilogy') ? 'trilogy:' : 'mysql2:';

@@ -25,6 +25,10 @@ const readPatterns = [
   /\bdefine\(\s*['"](?:\w+_)?DB_(?:HOST|PORT|USER|PASS|NAME|DRIVER)\w*['"]/g,
 ];
 
+/** A name such as `SHOP_db__host` counts only if the code certainly reads it from the environment. */
+const mixedCaseRead =
+  /(?:\bprocess\.env\.|(?:[gG]etenv|LookupEnv|environ(?:\.get)?|\bENV|process\.env)[[(]['"])((?!npm_)[A-Za-z]\w*_\w+)/g;
+
 /** A default such as `getenv('BROKER', 'redis://…')` shows what a variable means. Only its scheme is kept. */
 const defaultUrl = new RegExp(
   String.raw`\b([A-Z][A-Z\d_]+)['")\]]*\s*(?:[,:]|\|\||\?\?|or)\s*(?:default=)?['"]?((?:jdbc:)?${anyScheme})`,
@@ -58,6 +62,7 @@ function namesIn(path: string, source: string): readonly string[] {
   const reads = readPatterns.flatMap((pattern) => source.match(pattern) ?? []);
   return [
     ...reads.flatMap((read) => read.match(/\b[A-Z][A-Z\d_]*[A-Z\d]\b(?![.[(])/g) ?? []),
+    ...capturesOf(source, mixedCaseRead),
     ...(path.endsWith('.py') ? settingsFieldsIn(source) : []),
   ];
 }
@@ -77,6 +82,6 @@ function withoutSecret([name, value]: Entry): Entry {
 }
 
 function valuesIn(example: string): readonly Entry[] {
-  const lines = example.matchAll(/^(?:export )?([A-Z]\w*) *= *(?:(["'])(.*)\2|(.*?))(?: +#.*)?\s*$/gm);
+  const lines = example.matchAll(/^(?:export )?([A-Za-z]\w*) *= *(?:(["'])(.*)\2|(.*?))(?: +#.*)?\s*$/gm);
   return [...lines].map(([, name, , quotedValue, value]) => [name!, quotedValue ?? value!]);
 }

@@ -37,7 +37,10 @@ export const readGo: LanguageReader = (files) => {
   return {
     name: 'Go',
     sourcePath: /\.go$/,
-    dependencies: capturesOf(files.text('go.mod'), /^(?:require)?[ \t]+(\S+) v\S+$/gm).map(withoutVersion),
+    dependencies: capturesOf(files.text('go.mod'), /^(?:require)?[ \t]+(\S+) v\S+(?: +\/\/(?! indirect).*)?$/gm).map(
+      withoutVersion,
+    ),
+    indirectDependencies: () => capturesOf(files.text('go.mod'), /(\S+) v\S+ +\/\/ indirect/g).map(withoutVersion),
     toolchain: {
       setUp: [{ uses: 'actions/setup-go@v6', with: { 'go-version-file': 'go.mod' } }],
       install: undefined,

@@ -26,6 +26,7 @@ export const readJava: LanguageReader = (files) => {
     name: 'Java',
     sourcePath: /\.(?:java|kt)$|\/application[\w-]*\.(?:properties|ya?ml)$/,
     dependencies,
+    indirectDependencies: () => dependenciesOfModules(files),
     toolchain: {
       setUp: [{ uses: 'actions/setup-java@v5', with: { distribution: 'temurin', 'java-version': version } }],
       install: undefined,
@@ -39,6 +40,14 @@ export const readJava: LanguageReader = (files) => {
     testCommand: (paths) => tool.testCommand(paths.map((path) => posix.parse(path).name)),
   };
 };
+
+/** Lists the dependencies of the project's modules, and of its parent. */
+function dependenciesOfModules(files: ProjectFiles): readonly string[] {
+  const manifests = [...files.matching(/\/(?:pom\.xml|build\.gradle(?:\.kts)?)$/), '../pom.xml'];
+  const text = manifests.map((path) => files.text(path)).join('\n');
+  const used = text.replace(/<!--.*?-->|<dependencyManagement>.*?<\/dependencyManagement>/gs, '');
+  return capturesOf(used, /(?:<artifactId>|['"][\w.-]+:)([\w.-]+)/g);
+}
 
 function readMaven(files: ProjectFiles): BuildTool | undefined {
   if (!files.has('pom.xml')) return undefined;

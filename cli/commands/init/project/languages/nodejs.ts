@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import type { ProjectFiles } from '../files.ts';
 import { type Language, type LanguageReader, pinnedVersionOf, type Step, type Toolchain } from '../language.ts';
 import { type Command, commandsIn, programOf } from '../shell-commands.ts';
+import { indirectPackagesOf } from './nodejs-dependencies.ts';
 
 interface Manifest {
   readonly main: string;
@@ -57,9 +58,13 @@ export class Nodejs implements Language {
     this.#scripts = new Map(Object.entries(scripts ?? {}).filter(([, text]) => typeof text === 'string'));
   }
 
+  indirectDependencies(): readonly string[] {
+    return indirectPackagesOf(this.#files, Object.keys(this.#manifest.dependencies ?? {}));
+  }
+
   get toolchain(): Toolchain {
     const manager = this.manager;
-    const hasLockFile = this.#files.firstOf(...lockFiles[manager]) !== undefined;
+    const hasLockFile = this.#hasLockFile(manager, '.') || this.#hasLockFile(manager, this.#workspace);
     const version = this.#nodeVersion;
     const setUp: Step[] = [];
     if (version !== undefined) setUp.push({ uses: 'actions/setup-node@v6', with: { 'node-version': version } });
@@ -130,9 +135,22 @@ export class Nodejs implements Language {
   get manager(): PackageManager {
     return (
       managers.find((name) => String(this.#manifest.packageManager).startsWith(`${name}@`)) ??
-      managers.find((name) => this.#files.firstOf(...lockFiles[name])) ??
+      managers.find((name) => this.#hasLockFile(name, '.')) ??
+      managers.find((name) => this.#hasLockFile(name, this.#workspace)) ??
       'npm'
     );
+  }
+
+  /** The root of the workspace that contains the project, or otherwise the project itself. */
+  get #workspace(): string {
+    const isRoot = (folder: string): boolean =>
+      this.#files.has(`${folder}/pnpm-workspace.yaml`) ||
+      this.#files.text(`${folder}/package.json`).includes('"workspaces"');
+    return this.#files.foldersAbove.find(isRoot) ?? '.';
+  }
+
+  #hasLockFile(manager: PackageManager, folder: string): boolean {
+    return lockFiles[manager].some((name) => this.#files.has(`${folder}/${name}`));
   }
 
   get #nodeVersion(): string | undefined {

@@ -1,5 +1,6 @@
 /** PHP projects. They run in PHP's built-in server, which needs no configuration. */
 import { posix } from 'node:path';
+import type { ProjectFiles } from '../files.ts';
 import { type LanguageReader, pinnedVersionOf } from '../language.ts';
 import { programOf } from '../shell-commands.ts';
 
@@ -26,6 +27,7 @@ export const readPhp: LanguageReader = (files) => {
     name: 'PHP',
     sourcePath: /\.php$|^config\/.*\.yaml$/,
     dependencies,
+    indirectDependencies: () => lockedRequirementsOf(files),
     toolchain: {
       setUp: [
         {
@@ -52,3 +54,8 @@ export const readPhp: LanguageReader = (files) => {
     testCommand: (paths) => ['php', 'vendor/bin/phpunit', ...paths],
   };
 };
+
+function lockedRequirementsOf(files: ProjectFiles): readonly string[] {
+  const { packages } = files.json<{ packages: readonly { require?: object }[] }>('composer.lock');
+  return Array.isArray(packages) ? packages.flatMap((each) => Object.keys(each?.require ?? {})) : [];
+}

@@ -1,7 +1,9 @@
 /** Python projects, whose programs are in a virtual environment. */
+import { posix } from 'node:path';
 import { capturesOf, type ProjectFiles } from '../files.ts';
 import { type LanguageReader, pinnedVersionOf, type Toolchain } from '../language.ts';
 import { type Command, programOf } from '../shell-commands.ts';
+import { type PythonEnvironment, pythonEnvironmentOf } from './python-environment.ts';
 
 const manifests = ['pyproject.toml', 'Pipfile', 'setup.py', 'setup.cfg'];
 
@@ -15,10 +17,10 @@ export const readPython: LanguageReader = (files) => {
     .filter((path) => /^requirements.*\.txt$/.test(path));
   if (files.firstOf(...manifests, ...requirementFiles, 'manage.py') === undefined) return undefined;
   const dependencies = [...manifests, ...requirementFiles].flatMap((path) => dependenciesIn(files.text(path)));
-  const ownEnvironment = ['.venv', 'venv', 'env'].find((name) => files.has(`${name}/pyvenv.cfg`));
-  const environment = ownEnvironment ?? '.venv';
+  const found = pythonEnvironmentOf(files);
+  const environment = found.path;
   // The path of an environment outside the project would not work on another machine.
-  const bin = ownEnvironment === undefined && process.env.VIRTUAL_ENV ? '' : `${environment}/bin/`;
+  const bin = !found.exists && process.env.VIRTUAL_ENV ? '' : `${environment}/bin/`;
 
   function localize(command: Command): Command | undefined {
     const program = programOf(command);
@@ -39,7 +41,8 @@ export const readPython: LanguageReader = (files) => {
     name: 'Python',
     sourcePath: /\.py$/,
     dependencies,
-    toolchain: toolchainOf(files, environment, requirementFiles),
+    indirectDependencies: () => lockedOrInstalled(files, found),
+    toolchain: toolchainOf(files, found, requirementFiles),
     defaultPort: 8000,
     variables: { PYTHONUNBUFFERED: '1' },
     conventionalStart: script === undefined ? undefined : localize(['python', script]),
@@ -53,12 +56,25 @@ export const readPython: LanguageReader = (files) => {
 function dependenciesIn(manifest: string): readonly string[] {
   const text = manifest.replace(/#.*/g, '');
   const extras = capturesOf(text, /\w\[([\w, -]+)\]/g).flatMap((list) => list.split(/, */));
-  return [...capturesOf(text, requirement), ...extras].map((name) => name.toLowerCase().replaceAll('_', '-'));
+  return [...capturesOf(text, requirement), ...extras].map(normalized);
 }
 
-function toolchainOf(files: ProjectFiles, environment: string, requirementFiles: readonly string[]): Toolchain {
+const normalized = (name: string): string => name.toLowerCase().replaceAll('_', '-');
+
+function lockedOrInstalled(files: ProjectFiles, { path, root }: PythonEnvironment): readonly string[] {
+  const lockFile = files.text(files.firstOf(...['uv', 'poetry', 'pdm'].map((tool) => `${root}/${tool}.lock`)));
+  const installed = files
+    .namesIn(`${path}/lib`)
+    .flatMap((python) => files.namesIn(`${path}/lib/${python}/site-packages`))
+    .flatMap((name) => /^([^-]+)-.*\.dist-info$/.exec(name)?.[1] ?? []);
+  const ofPipenv = Object.keys(files.json<{ default: object }>('Pipfile.lock').default ?? {});
+  return [...capturesOf(lockFile, /^name = "([^"]+)"/gm), ...ofPipenv, ...installed].map(normalized);
+}
+
+function toolchainOf(files: ProjectFiles, found: PythonEnvironment, requirementFiles: readonly string[]): Toolchain {
+  const { path: environment, root } = found;
   const version =
-    pinnedVersionOf(files, 'python', '.python-version', 'runtime.txt') ??
+    pinnedVersionOf(files, 'python', '.python-version', `${root}/.python-version`, 'runtime.txt') ??
     files.capture(
       files.firstOf('Pipfile', 'pyproject.toml'),
       /^(?:requires-python|python|python_version) *=\D*(3\.\d+)/m,
@@ -66,8 +82,9 @@ function toolchainOf(files: ProjectFiles, environment: string, requirementFiles:
     files.capture(files.firstOf('Dockerfile', 'docker/Dockerfile'), /^FROM \S*python:(3\.\d+)/m);
   const create = `python3 -m venv ${environment}`;
   const activate = `${create} && . ${environment}/bin/activate`;
+  const isUvDefault = environment === posix.join(root, '.venv');
   const manager = [
-    { name: 'uv', file: 'uv.lock', install: environment === '.venv' ? 'uv sync' : `${activate} && uv sync --active` },
+    { name: 'uv', file: `${root}/uv.lock`, install: isUvDefault ? 'uv sync' : `${activate} && uv sync --active` },
     { name: 'poetry', file: 'poetry.lock', install: `${activate} && poetry install` },
     { name: 'pipenv', file: 'Pipfile', install: `${activate} && pipenv install --dev` },
   ].find(({ file }) => files.has(file));

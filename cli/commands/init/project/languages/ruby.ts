@@ -20,6 +20,7 @@ export const readRuby: LanguageReader = (files) => {
     name: 'Ruby',
     sourcePath: /\.r[bu]$|^config\/[^/]+\.yml$/,
     dependencies,
+    indirectDependencies: () => capturesOf(files.text('Gemfile.lock'), /^ {4}([\w-]+) \(/gm),
     toolchain: {
       setUp: [{ uses: 'ruby/setup-ruby@v1', with: { 'ruby-version': version ?? 'ruby' } }],
       install: 'bundle install',
