@@ -55,6 +55,14 @@ test.each([
   expect(await configOf({ [file]: '' }, manifest)).toContain(expected);
 });
 
+test('takes the start command from a Makefile if nothing else has one', async () => {
+  const cwd = mkdtempSync(join(root, 'project-'));
+  writeFileSync(join(cwd, 'package.json'), '{ "dependencies": { "pg": "*" } }');
+  writeFileSync(join(cwd, 'Makefile'), 'run: base\n\t@node run-server.js\n');
+  writeFileSync(join(cwd, 'run-server.js'), '');
+  expect((await ftestHere(['init'], { cwd })).stdout).toContain('node run-server.js');
+});
+
 test('sets the variables that the program reads, and copies nothing from .env', async () => {
   const files = {
     'index.js': `const { DB_HOST, DB_NAME } = process.env; config.get('QUEUE_REDIS_URL'); process.env.TOKEN; app.listen(81);`,

@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import type { ProjectFiles } from '../files.ts';
 import { type Language, type LanguageReader, pinnedVersionOf, type Step, type Toolchain } from '../language.ts';
+import { makeRecipesOf } from '../makefile.ts';
 import { type Command, commandsIn, programOf } from '../shell-commands.ts';
 import { indirectPackagesOf } from './nodejs-dependencies.ts';
 
@@ -98,7 +99,15 @@ export class Nodejs implements Language {
     const commands = [String(this.#manifest.main ?? ''), ...usualEntryPoints]
       .map((path) => this.#reduce([...runner, path], '.'))
       .filter((command) => command !== undefined);
-    return commands.find((command) => !runsCompiledOutput(command)) ?? commands[0];
+    return commands.find((command) => !runsCompiledOutput(command)) ?? commands[0] ?? this.#startInMakefile();
+  }
+
+  #startInMakefile(): Command | undefined {
+    const recipes = makeRecipesOf(this.#files);
+    return ['start', 'run', 'serve', 'dev']
+      .flatMap((name) => commandsIn(recipes.get(name) ?? '').slice(-1))
+      .map((command) => this.localize(command))
+      .find(Boolean);
   }
 
   get worker(): Command | undefined {
