@@ -30,7 +30,7 @@ export function describeApp(project: Project): string {
     ['seeds', sqlServer ? [project.seed ?? []].flat().join(' ') : ''],
     ['variables', abbreviated([...environment.keys()])],
     ['left unset', abbreviated([...variables.keys()].filter((name) => !environment.has(name)))],
-    ['tests', project.tests ?? 'found none that call a running server'],
+    ['tests', project.inProcessTests ?? project.tests ?? 'found none that send requests'],
   ];
   const shown = rows.filter(([, text]) => text !== '').map((row) => row.map(displayText));
   return `Found:\n${indented(table(shown, lineWidth() - 2))}`;
@@ -82,21 +82,46 @@ export function whyUnrecognized(project: Project | undefined): string {
   return `init did not recognize an application in this folder: ${reason}.\n${advice}`;
 }
 
-export const checkStep = ({ build }: Project): string =>
+const checkStep = ({ build }: Project): string =>
   `${build ? 'Build the application, and check that it' : 'Check that the application'} starts:\n${build ? `  ${build}\n` : ''}  ${asTyped('ftest init --check')}`;
+
+/** Returns the steps that follow if there was no trial start. */
+export function nextSteps(target: string, project: Project): string {
+  const { hasSupportedDatabase, inProcessTests, build } = project;
+  if (!hasSupportedDatabase || inProcessTests === undefined)
+    return `${checkStep(project)}\n${searchStep(target, project, hasSupportedDatabase)}`;
+  const check = `If the application does not start, list the obstacles:\n  ${asTyped('ftest init --check')}`;
+  return `${harvestStep(target, project, inProcessTests, build)}\n${check}`;
+}
+
+const racesCommand = (target: string): string => asTyped(['ftest races', target, ...storeOption()].join(' '));
+
+/** @param build The command that must run first, if any. */
+function harvestStep(target: string, project: Project, tests: string, build?: string): string {
+  const races = racesCommand(target);
+  const lines = [
+    'Next, search for races in the requests of your tests:',
+    ...(build === undefined ? [] : [`  ${build}`]),
+    `  ${races} --harvest ${shellWord(tests)}`,
+  ];
+  if (project.tests !== undefined && project.tests !== tests)
+    lines.push(`You can also ${httpTestsStep(project, `${races} --test ${shellWord(project.tests)}`)}`);
+  return lines.join('\n');
+}
 
 export function searchStep(target: string, project: Project, hasDatabase: boolean): string {
   const words = [target, ...storeOption()].join(' ');
   if (!hasDatabase)
     return `Next, write your rule in the scenario, and search for a violation:\n  ${asTyped(`ftest explore ${words}`)}`;
-  const races = asTyped(`ftest races ${words}`);
+  if (project.inProcessTests !== undefined) return harvestStep(target, project, project.inProcessTests);
+  const races = racesCommand(target);
   if (project.tests === undefined)
     return `Next, make the scenario send a few requests that write, and search for races:\n  ${races}`;
   return `Next, ${httpTestsStep(project, `${races} --test ${shellWord(project.tests)}`)}`;
 }
 
 function httpTestsStep({ postmanTests, port }: Project, command: string): string {
-  if (postmanTests === undefined) return `search for races in the requests of your tests:\n  ${command}`;
+  if (postmanTests === undefined) return `search for races in the tests that call a running server:\n  ${command}`;
   const { install, fixedPort = port } = postmanTests;
   const lines = [
     'search for races in the requests of your Postman collection, which newman sends:',

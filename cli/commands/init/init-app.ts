@@ -1,7 +1,7 @@
 /** `ftest init` for an application: writes its target and its workflow, and offers a trial start. */
 import { type ExitCode, exitCodes } from '../../exit.ts';
 import { appConfigOf } from './app-config.ts';
-import { checkStep, databaseWarnings, describeApp, searchStep, tlsWarnings } from './app-summary.ts';
+import { databaseWarnings, describeApp, nextSteps, tlsWarnings } from './app-summary.ts';
 import { appWorkflowOf } from './app-workflow.ts';
 import { contentOf, createFiles, type FileName, fileNames, missingPackages } from './init-files.ts';
 import { confirm, type Streams } from './init-questions.ts';
@@ -30,7 +30,7 @@ export async function initApp(project: Project, check: boolean, streams: Streams
   process.stdout.write(`${parts.join('\n\n')}\n\n`);
   if (check || (streams && (await confirm('Run the migrations and start the application now, as a trial?', streams))))
     return (await import('./check-app.ts')).checkApp(project);
-  process.stdout.write(`${checkStep(project)}\n${searchStep('my-app', project, project.hasSupportedDatabase)}\n`);
+  process.stdout.write(`${nextSteps('my-app', project)}\n`);
   return exitCodes.valid;
 }
 

@@ -9,6 +9,7 @@ import { type Declarations, type DeclaredProcess, readDeclarations } from './dec
 import { ProjectFiles } from './files.ts';
 import { type DatabaseName, type Framework, frameworks, sqlMigrationsOf } from './frameworks.ts';
 import { httpTestsOf } from './http-tests.ts';
+import { inProcessTestsOf } from './in-process-tests/index.ts';
 import type { Language } from './language.ts';
 import { readGo } from './languages/go.ts';
 import { readJava } from './languages/java.ts';
@@ -188,7 +189,12 @@ export class Project {
     return candidates.map(Number).find(isUsable) ?? this.language.defaultPort;
   }
 
-  /** The shell command of the tests that `races` can record. */
+  /** The shell command of the tests that call the application in their own process. */
+  get inProcessTests(): string | undefined {
+    return inProcessTestsOf(this.#files, this.language);
+  }
+
+  /** The shell command of the tests that call a running server. */
   get tests(): string | undefined {
     return httpTestsOf(this.#files, this.language) ?? this.postmanTests?.command;
   }
