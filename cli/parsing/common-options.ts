@@ -57,6 +57,7 @@ export const commonOptions: { readonly [Command in CommandName]?: CommonOptions<
   },
   races: {
     config,
+    harvest: 'the command that runs your unchanged test suite',
     test: 'the command that runs your tests against FTEST_URL',
     workload: 'race the requests of only this scenario',
     forMs: 'the time limit after the recording (default: 10m)',

@@ -21,6 +21,9 @@ import { bundleDocker, dockerPackages, requiredBuiltins } from './third-party.js
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const dist = join(root, 'dist');
 
+/** The files that other people's programs load, as they are. */
+const adapters = 'runtime/harvest/adapters';
+
 /** The live terminal views, which contain ink and React. They get only plain data from other bundles. */
 const views = ['reports/terminal/live.tsx', 'reports/terminal/live-search.tsx', 'reports/races/live-races.tsx'];
 
@@ -262,6 +265,7 @@ for (const [path, textOf] of outputs) {
 for (const path of started)
   if (!existsSync(path)) throw new Error(`${path} is started by path, but is missing from the bundles`);
 packSupervisor(root, dist);
+cpSync(join(root, adapters), join(dist, adapters), { recursive: true });
 if (isProgramsOnly) process.exit(0);
 cpSync(join(dist, 'assert.d.ts'), join(dist, 'assert.d.cts'));
 mkdirSync(join(dist, 'reports'), { recursive: true });

@@ -37,6 +37,16 @@ export const commandOptions = {
     help: 'run the test and the timed faults in this schedule file; command-line options override the file',
     commands: ['test', 'bin'],
   },
+  harvest: {
+    flags: '--harvest <command>',
+    type: types.text,
+    group: 'Workload',
+    help: 'run this test suite once, and race the requests that it sends to the application in its own process',
+    commands: ['races', 'replay'],
+    variants: {
+      replay: { help: "the suite's command, if the finding was harvested; the stored command is never run" },
+    },
+  },
   accept: {
     flags: '--accept',
     type: types.flag,

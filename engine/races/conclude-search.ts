@@ -73,8 +73,8 @@ function resultsOf(found: RaceSearchResults, origin: SearchOrigin, folder: strin
   const findings = found.findings.map((finding, index): ReportedRace => {
     const file = join(folder, findingsFolder, names[index]!);
     const fails = !given.accept && isFailing(finding.kind, given.strict);
-    const { test } = sourceOptionsOf(given, finding);
-    return { ...finding, fails, file, replay: isByValue ? null : replayCommandOf(file, { test }) };
+    const { test, harvest } = sourceOptionsOf(given, finding);
+    return { ...finding, fails, file, replay: isByValue ? null : replayCommandOf(file, { test, harvest }) };
   });
   const search = {
     ...found,

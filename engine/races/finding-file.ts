@@ -18,6 +18,7 @@ const testFields = [
   'config',
   'workload',
   'test',
+  'harvest',
   'runtime',
   'supervised',
   'nodes',
@@ -40,7 +41,7 @@ export function testOptionsIn(options: Readonly<Record<string, unknown>>): reado
   return testOptions().flatMap(({ name, field }) => {
     const value = options[field];
     if (value === undefined || value === false) return [];
-    return [[name, field === 'test' || field === 'targetOption' ? maskSecrets(String(value)) : value] as const];
+    return [[name, ['test', 'harvest', 'targetOption'].includes(field) ? maskSecrets(String(value)) : value] as const];
   });
 }
 
@@ -61,9 +62,13 @@ export function fileNamesOf(findings: readonly RaceIdentity[]): readonly string[
 }
 
 /** Selects the source of a finding's requests, among those of its search. */
-export const sourceOptionsOf = ({ test }: GivenOptions<'races'>, { scenario }: RaceFinding): GivenOptions<'races'> => ({
+export const sourceOptionsOf = (
+  { test, harvest }: GivenOptions<'races'>,
+  { scenario, tests }: RaceFinding,
+): GivenOptions<'races'> => ({
   workload: scenario,
-  test: scenario === undefined ? test : undefined,
+  test: (scenario ?? tests) === undefined ? test : undefined,
+  harvest: tests === undefined ? undefined : harvest,
 });
 
 export function formatFindingFile(target: string, options: GivenOptions<'races'>, finding: RaceFinding): string {

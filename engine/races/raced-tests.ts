@@ -5,6 +5,7 @@ import { withOptions } from '../../harness/options/spec-options.ts';
 import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { resolveTest } from '../../harness/spec/resolved-test.ts';
 import { SpecError, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
+import type { Session } from '../progress.ts';
 import { type PreparedTest, prepareTest } from '../spec/prepare-test.ts';
 
 type Prepared = PreparedTest<'races'>;
@@ -28,7 +29,8 @@ function racedTestOf({ spec: given, registry }: Prepared): RacedTest {
   return { spec: withCopies(1), withTwoCopies: hasCopies ? withCopies(Math.min(2, spec.nodes)) : undefined };
 }
 
-export const runsAsProcesses = ({ spec, registry }: Prepared): boolean =>
+export const runsAsProcesses = ({ spec, registry, tests }: PreparedRaces): boolean =>
+  tests.every((test) => test.spec.trial?.source.kind !== 'harvest') &&
   unlessRejected(() =>
     resolveTest(withOptions({ ...spec, runtime: 'process' }, { supervised: undefined }), registry),
   ) !== undefined;
@@ -48,18 +50,23 @@ function scenariosOf({ registry, test: { system } }: Prepared): readonly string[
 interface SourceOptions {
   readonly workload?: unknown;
   readonly test?: unknown;
+  readonly harvest?: unknown;
 }
 
-const noSources: SourceOptions = { workload: commandWorkload, test: undefined };
+const noSources: SourceOptions = { workload: commandWorkload, test: undefined, harvest: undefined };
 
 /** Throws a SpecError unless the input names an application with a database, and at least one test. */
-export async function prepareRaces(input: SourceOptions & { readonly runtime?: unknown }): Promise<PreparedRaces> {
-  const { workload, test: command, runtime = 'sim' } = input;
+export async function prepareRaces(
+  input: SourceOptions & { readonly runtime?: unknown },
+  session: Session,
+): Promise<PreparedRaces> {
+  const { workload, test: command, harvest, runtime = 'sim' } = input;
   const prepare = async (source: SourceOptions): Promise<Prepared> =>
     checked(await prepareTest('races', { ...input, runtime, ...noSources, ...source }));
   const named = [
     ...(workload === undefined || workload === commandWorkload ? [] : [await prepare({ workload })]),
     ...(command === undefined ? [] : [await prepare({ test: command })]),
+    ...(harvest === undefined ? [] : [await withHarvest(await prepare({ harvest }), session)]),
   ];
   if (named[0] !== undefined) return { ...named[0], tests: named.map(racedTestOf), skippedScenarios: [] };
 
@@ -75,6 +82,15 @@ export async function prepareRaces(input: SourceOptions & { readonly runtime?: u
       `${prepared.spec.target} has no scenario${ordered.length > 0 ? ' without hold and inject' : ''}: add one to the config's workloads, or name your tests with --test 'COMMAND'`,
     );
   return { ...all[0], tests: all.map(racedTestOf), skippedScenarios: ordered };
+}
+
+async function withHarvest(prepared: Prepared, session: Session): Promise<Prepared> {
+  const { spec, test, options } = prepared;
+  if (options.queue !== undefined)
+    throw SpecError.conflict('--harvest and --queue cannot be combined, because harvested data stays on this machine');
+  const { harvestSourceOf } = await import('./harvest-source.ts');
+  const source = await harvestSourceOf(options.harvest!, test, session);
+  return { ...prepared, spec: { ...spec, trial: { ...spec.trial!, source } } };
 }
 
 function checked(prepared: Prepared): Prepared {

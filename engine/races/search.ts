@@ -48,7 +48,7 @@ async function searchOnce(
   settings: RaceSettings,
   session: Session,
 ): Promise<RaceSearchResults & { readonly spec: TestSpec; readonly runsAsProcesses: boolean }> {
-  const prepared = await prepareRaces(input);
+  const prepared = await prepareRaces(input, session);
   const { tests, registry, options, skippedScenarios } = prepared;
   const { trial: _, ...spec } = prepared.spec;
   const { emit, signal } = session;

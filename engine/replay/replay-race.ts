@@ -17,13 +17,14 @@ import type { ReplayedSchedule } from './replay-schedules.ts';
 /** Throws a BadInput if the file or its test is invalid. */
 export async function replayRace(
   file: string,
-  { config, runtime, forMs, test: givenTest }: GivenOptions<'replay'>,
+  { config, runtime, forMs, test: givenTest, harvest: givenHarvest }: GivenOptions<'replay'>,
   parts: Parts,
   session: Session,
 ): Promise<ReplayedSchedule> {
   const kept = readFindingFile(file);
   const { options } = kept;
-  const test = testCommandFor(options.test, givenTest);
+  const test = commandFor('test', options.test, givenTest);
+  const harvest = commandFor('harvest', options.harvest, givenHarvest);
   const { acceptedFile } = options;
   const accepted = readAccepted(acceptedFile ?? defaultAcceptedFile, kept.target, acceptedFile !== undefined);
   const input = {
@@ -34,6 +35,7 @@ export async function replayRace(
     runtime: runtime ?? options.runtime,
     supervised: (runtime ?? 'sim') === 'sim' ? options.supervised : undefined,
     test,
+    harvest,
     forMs,
   };
   session.emit({ type: 'notice', message: displayText(`recording the test of ${file} again`) });
@@ -48,16 +50,16 @@ export async function replayRace(
     runs: search.counts.runs,
     violation:
       race === undefined ? null : { checker: 'races', kind: race.kind, reason: race.headline, isVisible: true },
-    reproduce: replayCommandOf(file, { config, runtime, test }),
+    reproduce: replayCommandOf(file, { config, runtime, test, harvest }),
   };
 }
 
 /** The file may come from someone else, so its test command runs only if the caller gives it again. */
-function testCommandFor(stored: string | undefined, given: string | undefined): string | undefined {
+function commandFor(flag: string, stored: string | undefined, given: string | undefined): string | undefined {
   if (stored === undefined) return undefined;
   if (given === undefined) {
     throw SpecError.missingValue(
-      `the finding has a test command, which runs only if you give it: add --test ${shellWord(stored)}`,
+      `the finding has a test command, which runs only if you give it: add --${flag} ${shellWord(stored)}`,
     );
   }
   registerCommand(given);

@@ -75,6 +75,8 @@ export interface ReplayOptions<State, Config, B extends Body, D extends Descript
   readonly client?: string | undefined;
   /** The test command, if the run or finding has one. The stored command is never run. */
   readonly test?: string | undefined;
+  /** The suite's command, if the finding was harvested. The stored command is never run. */
+  readonly harvest?: string | undefined;
   /** The runtime for findings of `races`. `process` confirms them with real processes. */
   readonly runtime?: RuntimeName | undefined;
   /** The time limit for each finding of `races`. Default: ten minutes. */

@@ -14,7 +14,7 @@ import type { Suspect } from './comparison.ts';
 import { describeTable } from './difference-text.ts';
 import type { Run } from './trials.ts';
 
-type Label = Pick<RaceFinding, 'requests' | 'form'>;
+type Label = Pick<RaceFinding, 'requests' | 'form' | 'tests'>;
 type Description = Omit<RaceFinding, keyof Label | 'requestNumbers' | 'places' | 'alsoWith'>;
 
 const rowsMax = 20;
@@ -162,6 +162,7 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
       text: replies === serialReplies || !isComplete ? replies : `${replies}; ${contrast}, ${serialReplies}`,
     },
     ...suspect.notes,
+    ...(label.tests ?? []).filter(Boolean).map((text) => ({ subject: 'test', text })),
   ];
   return {
     kind,

@@ -7,7 +7,7 @@ import { areSameRequests } from '../../harness/races/verdict.ts';
 import type { Suspect } from './comparison.ts';
 import { describeFinding } from './finding-text.ts';
 
-export type PairLabel = Pick<RacePair, 'requests' | 'form' | 'scenario' | 'requestNumbers'>;
+export type PairLabel = Pick<RacePair, 'requests' | 'form' | 'scenario' | 'tests' | 'requestNumbers'>;
 
 interface Cause {
   finding: RaceFinding;

@@ -62,6 +62,7 @@ export class PairCheck {
       requests: requests.map(({ name }) => name),
       form,
       ...(source.kind === 'scenario' && { scenario: source.name }),
+      ...(first.origin && { tests: [...new Set(requests.map(({ origin }) => origin!.test))] }),
       requestNumbers: requests.map(({ index }) => index + 1),
     };
     this.#test = test;

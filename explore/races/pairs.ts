@@ -123,6 +123,8 @@ export class PairChooser {
   /** The names of the requests that have been paired, and the reason for those that conflict but have not. */
   readonly #paired = new Set<string>();
   readonly #unpaired = new Map<string, 'dependent-requests' | 'far-apart'>();
+  /** The names of the harvested requests that conflict with one of another case. */
+  readonly #separate = new Set<string>();
   readonly #keepsAll: boolean;
 
   /** @param keepsAll Whether to include the pairs that cannot have a race, as those of a finding may be after its fix. */
@@ -135,7 +137,7 @@ export class PairChooser {
   }
 
   get gaps(): Gaps {
-    const gaps = new Gaps();
+    const gaps = new Gaps().add('separate-tests', this.#separate);
     for (const [names, code] of this.#unpaired) if (!this.#paired.has(names)) gaps.add(code, [names]);
     return gaps;
   }
@@ -156,8 +158,12 @@ export class PairChooser {
   #noteFarApart(writing: readonly TestRequest[]): void {
     const distinct = [...new Map(writing.map((request) => [request.signature, request])).values()];
     for (const [index, first] of distinct.entries()) {
-      for (const second of distinct.slice(index + 1).filter((each) => conflicts(first, each)))
-        getOrInsert(this.#unpaired, namesOf({ first, second }), () => 'far-apart' as const);
+      for (const second of distinct.slice(index + 1).filter((each) => conflicts(first, each))) {
+        const names = namesOf({ first, second });
+        // A hundred routes have thousands of such pairs.
+        if (first.origin === undefined) getOrInsert(this.#unpaired, names, () => 'far-apart' as const);
+        else if (!this.#paired.has(names)) this.#separate.add(first.name).add(second.name);
+      }
     }
   }
 

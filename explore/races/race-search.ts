@@ -15,6 +15,7 @@ import type {
 import { namesRequests } from '../../harness/races/verdict.ts';
 import { capitalize, displayList, plural } from '../../history/display.ts';
 import { Findings } from './findings.ts';
+import { routeCountsOf } from './harvested-routes.ts';
 import { type Stage, stages } from './orders.ts';
 import { PairCheck } from './pair-check.ts';
 import { PairChooser, ranks } from './pairs.ts';
@@ -101,6 +102,7 @@ export class RaceSearch {
       writingRequests: requests.filter(({ isWriting }) => isWriting).length,
       distinctRequests: this.#chooser.distinctRequests,
       requestsRaced: new Set(raced.flatMap(({ isWriting, signature }) => (isWriting ? signature : []))).size,
+      ...routeCountsOf(this.#tests),
       pairs: pairs.length,
       pairsTested: pairs.length - pairsNotTested - pairsLeftOut,
       pairsNotTested,

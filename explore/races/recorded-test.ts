@@ -9,6 +9,7 @@ import type { Background, Recording } from '../../harness/races/trial.ts';
 import { capitalize, plural, truncate } from '../../history/display.ts';
 import { attemptCountersOf } from './attempt-counters.ts';
 import { noteBlindSpots } from './blind-spots.ts';
+import { noteLostRoutes } from './harvested-routes.ts';
 import { sessionTablesOf } from './sessions.ts';
 import { mayBeOfJob, type RecordedTwice, recordedTwice, type TestRequest, testRequestsOf } from './test-requests.ts';
 import type { Trials } from './trials.ts';
@@ -85,7 +86,7 @@ function gapsOf(
     .add('unreadable-traffic', unreadableLinks)
     .add('background-work', idle?.nodes ?? []);
   for (const { name, exclusion, statements } of requests) {
-    if (exclusion !== undefined) gaps.add(exclusion, [name]);
+    if (exclusion !== undefined && exclusion !== 'not-replayed') gaps.add(exclusion, [name]);
     gaps.add(
       'background-work',
       statements.flatMap(({ from, isFromWorker }) => (isFromWorker ? from : [])),
@@ -112,6 +113,9 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
     const advice = isCommand && isEarly ? '\nThe application is at the address in FTEST_URL.' : '';
     return `${subject} failed without any concurrency or fault${isEarly ? ', before its first request' : ''}: ${obstacle}${advice}`;
   }
+  const [unsent] = first.unsent ?? [];
+  if (first.idle === undefined && unsent !== undefined)
+    return `${subject} has no request that can be sent. For ${unsent.route}, ${unsent.deviation}`;
   if (first.idle === undefined) return `${subject} ${explainNoRequests(isCommand, first)}`;
   const { recording: second, failure: laterFailure } = await trials.recordAgain(report);
   if (second === undefined || second.requests.length === 0)
@@ -122,6 +126,7 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
   const requests = testRequestsOf(recorded, rules);
   const gaps = gapsOf(first, requests);
   noteBlindSpots(gaps, rules);
+  noteLostRoutes(gaps, trials.source, first);
   const anyFailure = failure ?? laterFailure;
   if (anyFailure !== undefined) gaps.add('test-failed', [`${name} (${abridgeFailure(anyFailure)})`]);
   return {

@@ -86,6 +86,11 @@ export class AccessReader {
       : { ...access, ends: 'commit', writes: [...open.writes], commits: open.writes.size > 0 };
   }
 
+  /** Returns what a request uses by itself, whatever transaction it belongs to. */
+  readAlone(receiver: string, { decoded }: Request): Footprint {
+    return this.#footprintOf(receiver, decoded);
+  }
+
   /** Returns undefined unless the step is a statement. */
   readStep(step: ProgramStep): Access | undefined {
     const { kind, decoded, from, to = '', connection } = step;

@@ -16,6 +16,14 @@ export const gapKinds = {
     reason: 'scenarios that call hold or inject were not used',
     remedy: 'Run them with ftest explore.',
   },
+  'not-harvested': {
+    reason: 'no request of these routes could be harvested',
+    remedy: 'Add a test that sends one request at a time, with little data.',
+  },
+  'not-replayed': {
+    reason: 'these routes did not behave in the simulator as in their tests, so they were not raced',
+    remedy: "Add a stand-in for the mocked service, or give the target the test's configuration.",
+  },
   'time-limit': { reason: 'the search ended before all orders of these pairs were tested', remedy: 'Raise --for.' },
   'replies-unconfirmed': {
     reason: 'there was no time to confirm a difference in the replies of these pairs',
@@ -63,6 +71,11 @@ export const gapKinds = {
   },
   'far-apart': {
     reason: 'these requests use the same data, but are too far apart in the test to be paired',
+    remedy: 'Add a test that sends them directly after each other.',
+  },
+  'separate-tests': {
+    reason:
+      'these harvested requests were not paired with some others that use the same tables, because no case has both',
     remedy: 'Add a test that sends them directly after each other.',
   },
   'dependent-requests': {
@@ -160,6 +173,8 @@ export class Gaps {
 const warningCodes: readonly GapCode[] = [
   'test-failed',
   'scenario-skipped',
+  'not-harvested',
+  'not-replayed',
   'replies-unconfirmed',
   'hold-missed',
   'inside-statement',

@@ -1,7 +1,22 @@
 /** The origins of the requests that `races` uses. A search may combine several. */
 
+import type { Omission } from '../harvest/harvest.ts';
+
 /** A source is a part of each trial, so it names large data instead of containing it. */
-export type RequestSource = { readonly kind: 'scenario'; readonly name: string } | { readonly kind: 'command' };
+export type RequestSource =
+  | { readonly kind: 'scenario'; readonly name: string }
+  | { readonly kind: 'command' }
+  | HarvestSource;
+
+export interface HarvestSource {
+  readonly kind: 'harvest';
+  readonly folder: string;
+  /** Simulated clocks start at this wall time, so that the sessions and tokens of the cases are still valid. */
+  readonly endedAtMs: number;
+  /** The number of routes that write, and those of them that have no case. */
+  readonly routes: number;
+  readonly omitted: Readonly<Record<string, Omission>>;
+}
 
 /** Returns a noun phrase such as `the scenario checkout`. */
 export function describeSource(source: RequestSource): string {
@@ -10,5 +25,7 @@ export function describeSource(source: RequestSource): string {
       return `the scenario ${source.name}`;
     case 'command':
       return 'the test command';
+    case 'harvest':
+      return 'the harvested suite';
   }
 }

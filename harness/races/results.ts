@@ -50,6 +50,8 @@ export interface RaceFinding extends RaceIdentity {
   readonly form: RaceForm;
   /** The scenario that has the requests. Absent for a test command. */
   readonly scenario?: string;
+  /** The harvested tests that have sent the requests. Absent for other sources. */
+  readonly tests?: readonly string[];
   /** The number of each request in the test, from 1. */
   readonly requestNumbers: readonly number[];
   /** The interleaving that shows the difference. */
@@ -75,7 +77,7 @@ export interface RaceFinding extends RaceIdentity {
 }
 
 /** The result of testing two requests against each other, or one against its job or a fault. */
-export interface RacePair extends Pick<RaceFinding, 'requests' | 'form' | 'scenario' | 'requestNumbers'> {
+export interface RacePair extends Pick<RaceFinding, 'requests' | 'form' | 'scenario' | 'tests' | 'requestNumbers'> {
   /** `left-out` means that the time was over before its first order, and `not-tested` has a `reason`. */
   readonly status: 'passed' | 'finding' | 'accepted' | 'not-tested' | 'left-out';
   /** A clause that says why it was not tested. */
@@ -100,6 +102,10 @@ export interface RaceCounts {
   readonly distinctRequests: number;
   /** Those of them that have raced with a copy or another request. */
   readonly requestsRaced: number;
+  /** With `harvest`, the routes that have written in the suite. */
+  readonly routesHarvested?: number;
+  /** Those of them that behave in the simulator as in their tests. */
+  readonly routesReplayed?: number;
   /** All pairs that touch the same data. */
   readonly pairs: number;
   /** The pairs with at least one order in which the requests overlapped. */

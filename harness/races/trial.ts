@@ -34,8 +34,10 @@ export type Position = readonly [unsafe: number, safe: number];
 const requestsPerCheckpoint = 50;
 
 /** Returns the positions at which a trial has a checkpoint, apart from the one before the test. */
-export function checkpointsOf({ experiment }: Trial): readonly Position[] {
+export function checkpointsOf({ experiment, source }: Trial): readonly Position[] {
   if (experiment === undefined) return [];
+  // An experiment skips the other cases of a harvest.
+  if (source.kind === 'harvest') return [experiment.position];
   const length = Math.floor((experiment.position[0] - 1) / requestsPerCheckpoint);
   return [...Array.from({ length }, (_, i): Position => [(i + 1) * requestsPerCheckpoint, 0]), experiment.position];
 }
@@ -131,7 +133,16 @@ export interface Statement extends Access {
   readonly interior?: StatementInterior;
 }
 
+/** The place of a harvested request in its suite. */
+export interface RequestOrigin {
+  readonly test: string;
+  readonly route: string;
+  /** A clause that says how it has behaved differently than in that test. */
+  readonly deviation?: string | undefined;
+}
+
 export interface RecordedRequest {
+  readonly origin?: RequestOrigin | undefined;
   readonly position: Position;
   readonly request: HttpRequest;
   /** The reply's body and the response are kept only if they are short, and the request may write. */
@@ -139,7 +150,7 @@ export interface RecordedRequest {
   readonly response?: HttpResponse | undefined;
   readonly context: RunContext;
   /** Set if the request cannot be raced. It then has no statements and no changes. */
-  readonly exclusion?: 'reset' | 'stream' | undefined;
+  readonly exclusion?: 'reset' | 'stream' | 'not-replayed' | undefined;
   /** The texts in the request and the reply that a later request may repeat, by their paths. */
   readonly values: Readonly<Record<string, string>>;
   readonly durationMs: number;
@@ -163,6 +174,8 @@ export interface Recording extends Pick<DataRules, 'idColumns'> {
   readonly requests: readonly RecordedRequest[];
   /** The number of statements that the test sent to a database itself. */
   readonly directStatements: number;
+  /** The harvested requests that could not be sent. */
+  readonly unsent?: readonly RequestOrigin[];
   /** The parts of the databases that are not compared. */
   readonly omitted: readonly string[];
   /** The links whose traffic ftest cannot read. */

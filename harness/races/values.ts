@@ -108,7 +108,10 @@ export class ValueIndex {
 }
 
 /** Replaces each key with its value, also in the spelling of a URL. */
-export function withValues(request: HttpRequest, replacements: ReadonlyMap<string, string>): HttpRequest {
+export function withValues<Request extends HttpMessage & Pick<HttpRequest, 'path'>>(
+  request: Request,
+  replacements: ReadonlyMap<string, string>,
+): Request {
   const longestFirst = [...replacements].sort(([a], [b]) => b.length - a.length);
   const replace = (text: string, isEncoded: boolean): string =>
     longestFirst.reduce((result, [recorded, current]) => {

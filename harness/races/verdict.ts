@@ -95,6 +95,9 @@ function whyTooFew({ counts, hasExplicitLimit, minTested }: Extent): string | un
     return 100 * pairsTested < minTested * pairs
       ? `${describeShare(counts)}, and --min-tested is ${minTested}`
       : undefined;
+  const { routesHarvested = 0, routesReplayed = 0 } = counts;
+  if (2 * routesReplayed < routesHarvested)
+    return `only ${routesReplayed} of ${routesHarvested} harvested routes behave as in their tests`;
   if (pairsNotTested > pairsTested)
     return `${pairsNotTested} of ${pairsTested + pairsNotTested} attempted pairs could not be tested`;
   const unraced = distinctRequests - requestsRaced;

@@ -13,6 +13,7 @@ import {
   describeLeftOut,
   describeRequestCounts,
   describeRequests,
+  describeRoutes,
   describeStale,
   describeTested,
 } from './races-text.ts';
@@ -86,6 +87,8 @@ function writeFindings(writer: SummaryWriter, { findings, newlyAccepted }: RaceR
 
 function writeExtent(writer: SummaryWriter, results: RaceResults): void {
   const { counts, gaps, wallMs, interrupted } = results;
+  const routes = describeRoutes(counts);
+  if (routes !== undefined) writer.field('harvest', routes);
   writer.field('requests', describeRequestCounts(counts));
   const cost = `${plural(counts.runs, 'run')} in ${displayMs(wallMs)}${interrupted ? ', until the interrupt' : ''}`;
   writer.field('tested', `${describeTested(counts)}; ${cost}`);

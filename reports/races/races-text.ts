@@ -10,6 +10,12 @@ export const describeRequests = ([first = '', second]: readonly string[]): strin
 export const describeRequestCounts = ({ requests, writingRequests, distinctRequests }: RaceCounts): string =>
   `${displayCount(requests)} recorded, ${displayCount(writingRequests)} with writes, ${displayCount(distinctRequests)} of those distinct`;
 
+/** Returns undefined unless the search has a harvest. */
+export const describeRoutes = ({ routesHarvested, routesReplayed = 0 }: RaceCounts): string | undefined =>
+  routesHarvested === undefined
+    ? undefined
+    : `${displayCount(routesReplayed)} of ${plural(routesHarvested, 'writing route')} replayed as in the tests`;
+
 export const describeTested = ({ pairs, pairsTested, orders }: RaceCounts): string =>
   `${displayCount(pairsTested)} of ${plural(pairs, 'pair')}, in ${plural(orders, 'order')}`;
 

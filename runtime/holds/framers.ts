@@ -5,7 +5,7 @@
  */
 
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
-import type { DecodedRequest } from '../../harness/statements/decoded-request.ts';
+import type { DecodedRequest, TransactionState } from '../../harness/statements/decoded-request.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import type { Decoder, Exchanges } from '../protocols/decoder.ts';
 import { httpCallOf, httpDecoder } from '../protocols/http.ts';
@@ -14,6 +14,7 @@ import { MysqlSession, type Statement } from '../protocols/mysql/session.ts';
 import { postgresDecoder } from '../protocols/postgres.ts';
 import { PostgresState } from '../protocols/postgres-state.ts';
 import { redisDecoder } from '../protocols/redis.ts';
+import { mysqlSideQuery, postgresSideQuery, type SideQuery } from '../protocols/side-query.ts';
 
 export interface RequestText {
   /** The text of its step. */
@@ -38,6 +39,10 @@ export interface Framer {
   next(bytes: Buffer): Frame | undefined;
   /** Present if the framer must see all that the server sends. */
   fromServer?(bytes: Buffer): void;
+  /** The state of a SQL session. Undefined unless the server has answered every statement. */
+  readonly transactionState?: TransactionState | undefined;
+  /** Present for SQL. The framer must not see the response. */
+  sideQuery?(sql: string): SideQuery;
 }
 
 /** The rest of a connection that is encrypted or has an unknown protocol. */
@@ -101,6 +106,11 @@ class PostgresFramer implements Framer {
   /** The Parse message of each prepared statement. */
   readonly #prepared = new Map<string, Buffer>();
   readonly #state = new PostgresState();
+  readonly sideQuery = postgresSideQuery;
+
+  get transactionState(): TransactionState | undefined {
+    return this.#state.current;
+  }
 
   next(bytes: Buffer): Frame | undefined {
     if (startsTls(bytes)) return unreadable;
@@ -152,6 +162,14 @@ class MysqlFramer implements Framer {
   readonly #session = new MysqlSession({ requested: (statement) => this.#requested.push(statement) });
   readonly #requested: Statement[] = [];
   #isMalformed = false;
+
+  get transactionState(): TransactionState | undefined {
+    return this.#session.idleState;
+  }
+
+  sideQuery(sql: string): SideQuery {
+    return mysqlSideQuery(sql, this.#session.queryFormat);
+  }
 
   next(bytes: Buffer): Frame | undefined {
     const { phase, fromClient } = this.#session;

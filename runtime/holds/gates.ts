@@ -137,6 +137,11 @@ export class Gate {
     if (reportsAnswers) this.#answers = new Answers((number) => report({ type: 'answered', from: link.from, number }));
   }
 
+  /** Undefined until the protocol is known. */
+  get framer(): Framer | undefined {
+    return this.#framer;
+  }
+
   /** Whether `readAnswers` has any effect. */
   get readsAnswers(): boolean {
     return this.#answers !== undefined;

@@ -2,8 +2,18 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { groupBy } from '../../checkers/group-by.ts';
-import type { RunContext } from '../../checkers/serial/outcome.ts';
-import type { RecordedRequest, Recording, SequenceValues, Statement, TrialReport } from '../../harness/races/trial.ts';
+import type { Reply, RunContext } from '../../checkers/serial/outcome.ts';
+import { deviationFromTest } from '../../harness/harvest/deviation.ts';
+import type { HarvestedRequest } from '../../harness/harvest/harvest.ts';
+import { resourcesOf } from '../../harness/races/access.ts';
+import type {
+  RecordedRequest,
+  Recording,
+  RequestOrigin,
+  SequenceValues,
+  Statement,
+  TrialReport,
+} from '../../harness/races/trial.ts';
 import { valuesOf } from '../../harness/races/values.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { Application, decompressed } from '../user-tests/application.ts';
@@ -32,6 +42,12 @@ const noEffects = { changes: [], sequences: {} };
 
 const hasWrite = (statements: readonly Statement[]): boolean => statements.some(({ writes }) => writes.length > 0);
 
+const originOf = (expected: HarvestedRequest, { status }: Reply, statements: readonly Statement[]): RequestOrigin => ({
+  test: expected.test,
+  route: expected.route,
+  deviation: deviationFromTest(expected, { status, writes: resourcesOf(statements).writes }),
+});
+
 export class Recorder {
   readonly #setting: TrialSetting;
   readonly #data: DataWatch;
@@ -41,6 +57,9 @@ export class Recorder {
   readonly #startMs = Date.now();
   #directStatements = 0;
   #hasReset = false;
+  /** The next request as its suite has seen it, if it is harvested. */
+  #expected: HarvestedRequest | undefined;
+  readonly #unsent: RequestOrigin[] = [];
   /** Undefined if the data may have changed since it was marked. */
   #markedSequences: SequenceValues | undefined;
 
@@ -56,11 +75,17 @@ export class Recorder {
     await this.#watch.start();
     const outside = this.#setting.trial.watchesIdle ? new UncomparedDataWatch(this.#setting) : undefined;
     const test = new UserTest(this.#setting, this.#record);
-    const failure = await test.run();
+    const failure = await test.run({
+      reset: () => (this.#hasReset = true),
+      expect: (request) => (this.#expected = request),
+      skip: ({ test, route }, reason) =>
+        this.#unsent.push({ test, route, deviation: `it could not be set up: ${reason}` }),
+    });
     const watchesIdle = this.#setting.trial.watchesIdle && this.#requests.length > 0;
     const recording = {
       streams: [...test.streams],
       requests: await withStoredReads(this.#requests, this.#data, (statement) => this.#watch.sqlOf(statement)),
+      unsent: this.#unsent,
       idColumns: this.#data.idColumns,
       omitted: (await this.#data.omitted()).map(({ name, reason }) => `${name} (${reason.replace('-', ' ')})`),
       directStatements: this.#directStatements,
@@ -85,7 +110,7 @@ export class Recorder {
   readonly #record: RequestHandler = async (request, position, client) => {
     if (this.#requests.length === requestsMax)
       throw new Error(`the test sends more than ${requestsMax} requests, which is the limit`);
-    const [watch, followsReset] = [this.#watch, this.#hasReset];
+    const [watch, followsReset, expected] = [this.#watch, this.#hasReset, this.#expected];
     this.#hasReset = false;
     let sequences = this.#markedSequences;
     if (sequences === undefined || followsReset || hasWrite(watch.statements)) {
@@ -104,12 +129,14 @@ export class Recorder {
     const effects = mayWrite && !truncates(statements) ? await this.#effects(sequences) : noEffects;
     const isReset = truncates(statements) || deletesAllData(request, statements, effects.changes);
     this.#hasReset ||= isReset;
-    const exclusion = isReset ? 'reset' : result === 'open' ? 'stream' : undefined;
     const { body, ...reply } = this.#application.replyOf(request, response);
+    const origin = expected && originOf(expected, reply, statements);
+    const exclusion = origin?.deviation ? 'not-replayed' : isReset ? 'reset' : result === 'open' ? 'stream' : undefined;
     const isKept = mayWrite && response !== undefined && response.body.length <= keptBodyBytesMax;
     this.#requests.push({
       position,
       request,
+      origin,
       reply: isKept && body !== undefined ? { ...reply, body } : reply,
       ...(isKept && { response }),
       values: valuesOf(request, response && decompressed(response)),

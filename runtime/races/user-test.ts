@@ -5,12 +5,14 @@ import { type RequestHandler, TestProxy } from '../user-tests/test-proxy.ts';
 import { listenForTest } from '../user-tests/test-urls.ts';
 import type { TrialSetting } from './setting.ts';
 import { runCommand } from './sources/command.ts';
+import { sendHarvest } from './sources/harvest.ts';
 import { runScenario } from './sources/scenario.ts';
-import type { Sender } from './sources/sender.ts';
+import type { Sender, SourceObserver } from './sources/sender.ts';
 
 const senders: { readonly [Kind in RequestSource['kind']]: Sender<Kind> } = {
   scenario: runScenario,
   command: runCommand,
+  harvest: sendHarvest,
 };
 
 export class UserTest {
@@ -28,11 +30,20 @@ export class UserTest {
   }
 
   /** Resolves with the reason why the test failed, or with undefined if it passed. */
-  async run(): Promise<string | undefined> {
+  async run(listener: Partial<SourceObserver> = {}): Promise<string | undefined> {
     const urls = await listenForTest(this.#proxy, this.#setting);
     const { source } = this.#setting.trial;
     const send = senders[source.kind] as Sender<RequestSource['kind']>;
-    const ended = send(source, { ...this.#setting, urls, stopped: this.#stopped.signal });
+    const observer: SourceObserver = {
+      expect() {},
+      skip() {},
+      ...listener,
+      reset: (position) => {
+        this.#proxy.continueFrom(position);
+        listener.reset?.(position);
+      },
+    };
+    const ended = send(source, { ...this.#setting, urls, observer, stopped: this.#stopped.signal });
     const failure = await Promise.race([ended, this.#proxy.failure]);
     await this.#proxy.drain();
     return failure;

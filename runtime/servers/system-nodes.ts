@@ -38,6 +38,7 @@ import type { Op } from '../../history/op.ts';
 import type { NamedNode } from '../cluster/addresses.ts';
 import { machineNs } from '../cluster/observer.ts';
 import { settledOf } from '../cluster/settle.ts';
+import { withReplayAdapters } from '../harvest/adapter-files.ts';
 import { Holds } from '../holds/holds.ts';
 import { settleAll, unlessAborted } from '../interruption.ts';
 import type { MembershipFault } from '../operator.ts';
@@ -416,7 +417,9 @@ export class SystemNodes implements Hosting {
     registerSecretsOf(planned);
     // The options that select a release apply to the target's own nodes, not to its databases.
     const isOwn = databaseOf(this.#system, placement.role) === undefined;
-    const plan = isOwn ? withProgramDir(planned, fullSetting.programDir) : planned;
+    const source = spec.trial?.source;
+    const adapted = source?.kind === 'harvest' && isOwn ? withReplayAdapters(planned, source.folder) : planned;
+    const plan = isOwn ? withProgramDir(adapted, fullSetting.programDir) : adapted;
     const image = isOwn && namedImage(spec);
     const files = credentials && { ...plan.files, ...credentialFilesOf(tls, credentials) };
     const environment = { ...plan.environment, ...assertionsToStderr };

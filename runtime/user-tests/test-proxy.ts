@@ -58,6 +58,11 @@ export class TestProxy {
     });
   }
 
+  /** Makes the next request follow this position. */
+  continueFrom(position: Position): void {
+    this.#position = position;
+  }
+
   /** Notes that the test has ended, and resolves once its requests have been handled. */
   drain(): Promise<void> {
     this.#moveOn();

@@ -8,6 +8,7 @@ import { inStandardNotation, parameterCountOf } from '../../../harness/sql/mysql
 import type { SqlRequest, TransactionState } from '../../../harness/statements/decoded-request.ts';
 import { exactValueOf, type WireValue, wireText } from '../decoder.ts';
 import { matchedSql } from '../matched-text.ts';
+import type { MysqlQueryFormat } from '../side-query.ts';
 import { type Payload, PayloadReader } from './packets.ts';
 import { Parameters, queryIn } from './parameters.ts';
 import { type Description, headers, Response, type ResponseFormat, type Stage, statusFlags } from './response.ts';
@@ -92,6 +93,18 @@ export class MysqlSession {
     this.#listener = listener;
   }
 
+  /** Undefined while the server owes any response. */
+  get idleState(): TransactionState | undefined {
+    return this.phase === 'commands' && this.#pending.length === 0 ? this.#state : undefined;
+  }
+
+  get queryFormat(): MysqlQueryFormat {
+    return {
+      hasAttributes: (this.#capabilities & capabilities.queryAttributes) !== 0,
+      omitsEof: this.#format.omitsEof,
+    };
+  }
+
   get #format(): ResponseFormat {
     return {
       omitsEof: (this.#capabilities & capabilities.deprecateEof) !== 0,
@@ -115,7 +128,7 @@ export class MysqlSession {
 
   #handleCommand(bytes: Buffer): void {
     const code = bytes[0]!;
-    const hasAttributes = (this.#capabilities & capabilities.queryAttributes) !== 0;
+    const { hasAttributes } = this.queryFormat;
     const id = bytes.length > 4 ? bytes.readUInt32LE(1) : 0;
     const prepared = this.#prepared.get(id);
     switch (code) {

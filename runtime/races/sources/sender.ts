@@ -1,6 +1,17 @@
+import type { HarvestedRequest } from '../../../harness/harvest/harvest.ts';
 import type { RequestSource } from '../../../harness/races/request-source.ts';
+import type { Position } from '../../../harness/races/trial.ts';
 import type { TestUrls } from '../../user-tests/test-urls.ts';
 import type { TrialSetting } from '../setting.ts';
+
+/** Takes what only a source knows about its requests. */
+export interface SourceObserver {
+  /** Notes that the source has replaced all data, and that its next request follows this position. */
+  reset(position: Position): void;
+  /** Notes how the next request has behaved in its test. */
+  expect(request: HarvestedRequest): void;
+  skip(request: HarvestedRequest, reason: string): void;
+}
 
 /** The means with which a source reaches the application. */
 export interface SenderSetting extends TrialSetting {
@@ -8,6 +19,7 @@ export interface SenderSetting extends TrialSetting {
   readonly urls: TestUrls;
   /** Aborts when the trial needs no more requests. The source must then leave the data alone. */
   readonly stopped: AbortSignal;
+  readonly observer: SourceObserver;
 }
 
 /**

@@ -1,12 +1,14 @@
 /** Executes a test of ordinary Node.js programs on this thread. */
 
 import { specOptions } from '../../../harness/options/spec-options.ts';
+import type { Trial } from '../../../harness/races/trial.ts';
 import type { Execution, Session } from '../../../harness/run/interfaces.ts';
 import { loadSqlParser } from '../../../harness/sql/sql-parser.ts';
 import { withImageFolder } from '../linux/checkpoint/image-folder.ts';
 import type { SharedBoot } from '../linux/checkpoint/shared-boot.ts';
 import { kernelsOf } from '../linux/kernel.ts';
 import { runAs } from '../machine/running.ts';
+import { startMs } from '../machine/wall-clock.ts';
 import { runMaelstromProgram } from './maelstrom/run.ts';
 import { fromCheckpoint } from './servers/checkpoints.ts';
 import { freshTarget } from './servers/fresh-target.ts';
@@ -47,6 +49,9 @@ function executeFromBoot(session: Session, options: ExecuteOptions): Promise<Exe
   return options.imageFolder === undefined ? withImageFolder(executeIn) : executeIn(options.imageFolder);
 }
 
+const clockShiftOf = ({ source, clockShiftMs = 0 }: Trial): number =>
+  clockShiftMs + (source.kind === 'harvest' ? source.endedAtMs - startMs : 0);
+
 function executeOnce(outer: Session, options: ExecuteOptions, sharedBoot?: SharedBoot): Promise<Execution> {
   const { ftest, announce, imageFolder, ...supervision } = options;
   return simulateSession(
@@ -55,7 +60,9 @@ function executeOnce(outer: Session, options: ExecuteOptions, sharedBoot?: Share
       const { system, spec } = session.test;
       Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
       if (spec.trial !== undefined) world.seedClients(spec.trial.testSeed);
-      world.shiftClocks(spec.trial?.clockShiftMs ?? 0);
+      world.shiftClocks(spec.trial === undefined ? 0 : clockShiftOf(spec.trial));
+      // A harvested request lacks its test's mocks, and must only fail by itself.
+      world.allowsUnknownNames = spec.trial?.source.kind === 'harvest';
       if (system.kind === 'program') {
         return runMaelstromProgram(session, world, announce && ((line) => runAs(undefined, () => announce(line))));
       }

@@ -38,6 +38,8 @@ export class World {
   now = 0;
   /** The time by which all wall clocks start later than usual. */
   clockShiftMs = 0;
+  /** Whether a name outside the cluster simply does not exist. Otherwise a Node.js program that looks it up ends the run. */
+  allowsUnknownNames = false;
   readonly incarnations = new Set<Incarnation>();
   /** The incarnations that have ended but still hold resources. */
   readonly ended: Incarnation[] = [];

@@ -11,6 +11,12 @@ import { schemaFilesOf } from './migrations/layouts.ts';
 const sourceFile =
   /\.(?:sql|prisma|[cm]?[jt]s|py|rb|go|rs|java|kt|cs|php|exs?|hcl|xml|toml|ini|lock|json|ya?ml|env|sh|[ct]sv|mod|sum|txt)$|^(?:Make|Rake|Gem|just)file$/i;
 
+/** Those files and templates, without the reports that ftest and test runners write. */
+const projectFile = new RegExp(
+  `^(?!ftest\\.races\\.|junit|coverage).*(?:${sourceFile.source}|\\.(?:[jt]sx|erb|haml|slim|jinja2?|graphql|cfg)$)`,
+  'i',
+);
+
 /** A new version of a library may bring other tables. */
 const lockFiles = ['package-lock.json', 'pnpm-lock.yaml', 'yarn.lock', 'bun.lock'];
 
@@ -61,6 +67,10 @@ function likelyInputsOf(command: readonly string[], values: readonly string[], h
     ...paths.filter(isRelevant).flatMap((path) => orUndefined(() => filesAt(path, sourceFile)) ?? []),
   ];
 }
+
+/** Changes with the code, the fixtures, and the dependencies of the project in the working directory. */
+export const projectHash = (): string =>
+  createHash('sha1').update(filesAt('.', projectFile).map(hashOf).join('\n')).digest('hex');
 
 /** @param seesReads Whether the runtime itself tracks the files that `migrate` reads. */
 export function inputsHashOf(

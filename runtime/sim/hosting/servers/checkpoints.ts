@@ -20,7 +20,8 @@ function keysOf({ test, journal }: Session): readonly string[] {
   const { bootSeed, bootPrepare, bootRequests, targetOption, tls, audit, warmUpMs } = specOptions(spec);
   const system = [spec.target, test.nodeIds, targetOption, tls, isSupervised(spec), warmUpMs, needsDiskModel(test)];
   const scenario = bootPrepare || bootRequests !== undefined ? [spec.workload, bootRequests, audit] : [];
-  const first = [bootSeed, system, scenario, journal.programSteps !== undefined, spec.trial?.testSeed];
+  const harvest = spec.trial?.source.kind === 'harvest' && spec.trial.source.folder;
+  const first = [bootSeed, system, scenario, journal.programSteps !== undefined, spec.trial?.testSeed, harvest];
   const positions = spec.trial === undefined ? [] : checkpointsOf(spec.trial);
   const later = positions.map((position) => [first, spec.trial?.source, specOptions(spec).test, position]);
   return [first, ...later].map((key) => createHash('sha1').update(JSON.stringify(key)).digest('hex'));

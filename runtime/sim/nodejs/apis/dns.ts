@@ -17,7 +17,8 @@ function addressOf(incarnation: Incarnation, name: string): string | undefined {
   if (isIP(name) !== 0) return name;
   if (isLoopback(name.toLowerCase())) return '127.0.0.1';
   const machine = incarnation.world.stateOf(linksOf).resolve(incarnation.machine, name);
-  if (machine !== undefined || reservedDomains.test(name)) return machine?.address;
+  if (machine !== undefined || reservedDomains.test(name) || incarnation.world.allowsUnknownNames)
+    return machine?.address;
   return refuseHost(incarnation, 'looked up', name);
 }
 

@@ -1,0 +1,110 @@
+/** Turns `--harvest COMMAND` into a source of requests. It runs the command unless its inputs are those of an earlier harvest. */
+
+import { type Harvest, omissions, routesOf } from '../../harness/harvest/harvest.ts';
+import type { RequestSource } from '../../harness/races/request-source.ts';
+import { maskCredentials, registerCommand, registerEnvironment } from '../../harness/secrets/secrets.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import type { Test } from '../../harness/spec/resolved-test.ts';
+import { SpecError } from '../../harness/spec/spec.ts';
+import { type ContainerSystem, identityPorts } from '../../harness/systems/container-system.ts';
+import { databasePorts, descriptorOf, protocolOfUrl, urlsOf } from '../../harness/systems/databases.ts';
+import { displayText, plural } from '../../history/display.ts';
+import { findHarvest, readHarvest, saveHarvest } from '../../runtime/harvest/stored-harvest.ts';
+import { type HarvestedSuite, harvestSuite } from '../../runtime/real/harvest/harvest-suite.ts';
+import { projectHash } from '../../targets/real/databases/inputs.ts';
+import type { Session } from '../progress.ts';
+import { build, version } from '../version.ts';
+
+const host = '127.0.0.1';
+
+/** A test runner sets these itself, but only if they are not set. */
+const modeVariable = /^(?:RAILS|RACK|NODE|APP)_ENV$/;
+
+/** Returns the variables of the application's first node, as if everything ran on localhost at its usual port. */
+function variablesOf({ roles = [], nodeIds, targetOptions }: Test, system: ContainerSystem): Record<string, string> {
+  const ports = identityPorts(system);
+  const members = roles.flatMap(({ role, nodes }) => nodes.map((id) => ({ id, role, address: host, ports })));
+  const first = members.find(({ role }) => roles.some((each) => each.role === role && each.hasClients));
+  const urls = urlsOf(system, members);
+  const plan = system.plan({
+    id: nodeIds[0]!,
+    ...first,
+    address: host,
+    ports,
+    folder: '/tmp',
+    members,
+    urls,
+    options: targetOptions,
+  });
+  registerEnvironment(plan.environment);
+  const usual = Object.values(urls).map((url) => [descriptorOf(protocolOfUrl(url))!.urlVariable, url]);
+  const own = Object.entries(plan.environment ?? {}).filter(([name]) => !modeVariable.test(name));
+  return Object.fromEntries([...usual.reverse(), ...own]);
+}
+
+function checkTarget({ spec }: Test, { databases = {} }: ContainerSystem): void {
+  if (!capabilitiesOf(spec.runtime).deterministic)
+    throw SpecError.unsupported(
+      `--harvest needs the simulator, because a request without its test's mocks could call a real service: remove --runtime ${spec.runtime}`,
+    );
+  const ports = Object.values(databases).map(({ kind }) => databasePorts[kind]);
+  if (new Set(ports).size < ports.length)
+    throw SpecError.unsupported(`--harvest supports one database of each kind, but ${spec.target} has several of one`);
+}
+
+function explainEmpty({ harvest, advice, exitCode, output }: HarvestedSuite): string {
+  const [omission] = Object.values(harvest.omitted);
+  const reason =
+    harvest.requests === 0
+      ? 'sent no request to an application in its own process. If its tests call a running server, use --test.'
+      : omission === undefined
+        ? `sent ${plural(harvest.requests, 'request')}, but none wrote to the target's databases. The suite must connect to localhost, as the target's variables say.`
+        : `has no request that can be replayed: ${omissions[omission]}.`;
+  const end = exitCode === 0 ? [] : [`The command exited with code ${exitCode}:`, ...output.map((line) => `  ${line}`)];
+  return [`the command of --harvest ${reason}`, ...advice, ...end]
+    .map((line) => displayText(maskCredentials(line)))
+    .join('\n');
+}
+
+const describe = (harvest: Harvest<unknown>): string =>
+  `${plural(harvest.requests, 'request')} and ${plural(routesOf(harvest).length, 'writing route')}`;
+
+/** Throws a SpecError if the target cannot be harvested, or if the command yields no case. */
+export async function harvestSourceOf(command: string, test: Test, { emit, signal }: Session): Promise<RequestSource> {
+  if (command.trim() === '') throw SpecError.missingValue('--harvest needs a command');
+  const system = test.system as ContainerSystem;
+  checkTarget(test, system);
+  registerCommand(command);
+  const notify = (message: string): void => void emit({ type: 'runtime', message });
+  const variables = variablesOf(test, system);
+  const inputs = JSON.stringify([version, build, process.cwd(), command, variables, system.databases, projectHash()]);
+
+  let folder = await findHarvest(inputs);
+  if (folder === undefined) {
+    notify('harvesting: running the command once, with temporary databases and without a network');
+    const suite = await harvestSuite({
+      command,
+      variables,
+      test,
+      system,
+      signal,
+      announce: (message) => notify(message.trimEnd()),
+      onProgress: (requests, routes) =>
+        notify(`harvesting: ${plural(requests, 'request')} and ${plural(routes, 'writing route')} so far`),
+    });
+    if (suite.harvest.cases.length === 0) throw SpecError.invalidValue(explainEmpty(suite));
+    const remark = suite.exitCode === 0 ? '' : `, although the command exited with code ${suite.exitCode}`;
+    notify(`harvested ${describe(suite.harvest)}${remark}`);
+    folder = await saveHarvest(inputs, suite.harvest);
+  } else {
+    notify(`reusing the harvest of ${describe(readHarvest(folder))}, because the project has not changed`);
+  }
+  const harvest = readHarvest(folder);
+  return {
+    kind: 'harvest',
+    folder,
+    endedAtMs: harvest.endedAtMs,
+    routes: routesOf(harvest).length,
+    omitted: harvest.omitted,
+  };
+}

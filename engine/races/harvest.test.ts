@@ -1,0 +1,137 @@
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { errorWith } from '../../dev/testing/error-with.ts';
+import { defineTarget, races, replay } from '../../index.ts';
+import { findProgram } from '../../runtime/installed.ts';
+import { canSimulate, folderWith } from '../../targets/real/databases/testing/target.ts';
+
+const fixture = (name) => fileURLToPath(new URL(`testing/harvest/${name}`, import.meta.url));
+
+/** A Python with the packages in requirements.txt. */
+const python = process.env.FTEST_PYTHON;
+const hasRails = spawnSync('ruby', ['-e', '%w[railties activerecord pg puma].each { gem _1 }']).status === 0;
+
+const postgres = { db: { kind: 'postgres', schema: fixture('schema.sql') } };
+
+const targetOf = (command, databases = postgres, environment = {}) =>
+  defineTarget({
+    name: 'harvested',
+    roles: { app: { nodes: 1 } },
+    databases,
+    clientPorts: [3000],
+    plan: ({ urls }) => ({
+      command,
+      environment: {
+        PORT: '3000',
+        DATABASE_URL: urls.db,
+        ...(urls.cache && { REDIS_URL: urls.cache }),
+        ...environment,
+      },
+    }),
+  });
+
+/** Each store gives the command another text, so no earlier harvest is reused. */
+async function search(target, command, options) {
+  const store = folderWith({});
+  const messages = [];
+  const onProgress = ({ type, message }) => type === 'runtime' && messages.push(message);
+  const harvest = `${command} # ${store}`;
+  return {
+    ...(await races({ target, harvest, seed: 1, store, report: false, onProgress, ...options })),
+    harvest,
+    messages,
+  };
+}
+
+const onlyRecording = { forMs: 1 };
+const subjectsOf = ({ gaps }, wanted) => gaps.flatMap(({ code, subjects }) => (code === wanted ? subjects : []));
+
+describe.skipIf(!canSimulate)('a harvest', () => {
+  const nodeServer = ['node', fixture('node/server.mjs')];
+  const nodeSuite = `node --test ${fixture('node/suite.mjs')}`;
+
+  test('of Node.js finds a race in uncommitted fixtures, pairs different tests, and is replayed', async () => {
+    const target = targetOf(nodeServer, { ...postgres, cache: { kind: 'redis' } });
+    const results = await search(target, nodeSuite);
+    const { findings, pairs, counts, harvest } = results;
+    expect(counts).toMatchObject({ routesHarvested: 3, routesReplayed: 2 });
+    expect(subjectsOf(results, 'not-replayed')).toEqual(['POST /announce (got 500 instead of 200)']);
+    expect(findings[0]).toMatchObject({ kind: 'state', places: ['counters.total'], tests: ['adds'] });
+    expect(pairs).toContainEqual(
+      expect.objectContaining({ tests: ['adds', 'deletes'], orders: expect.toSatisfy(Boolean) }),
+    );
+    expect(results.runsAsProcesses).toBe(false);
+
+    const { file: run } = findings[0];
+    expect(readFileSync(run, 'utf8')).not.toContain('Zoë');
+    expect((await replay({ run, target })).findings).toMatchObject([{ error: expect.stringContaining('--harvest') }]);
+    const messages = [];
+    const replayed = await replay({ run, target, harvest, onProgress: ({ message }) => messages.push(message) });
+    expect(replayed.valid).toBe(false);
+    expect(messages).toContainEqual(expect.stringContaining('reusing the harvest'));
+  });
+
+  test.skipIf(!findProgram('mariadbd'))('reads uncommitted fixtures from MySQL', async () => {
+    const target = targetOf(nodeServer, { db: { kind: 'mariadb', schema: fixture('schema.sql') } });
+    expect((await search(target, nodeSuite, onlyRecording)).counts).toMatchObject({
+      routesHarvested: 3,
+      routesReplayed: 2,
+    });
+  });
+
+  test("reaches none of the machine's servers, and says why it has no case", async () => {
+    const path = join(folderWith({}), 'database.sock');
+    let connections = 0;
+    const servers = [[path], [0, '127.0.0.1']].map((address) => createServer(() => connections++).listen(...address));
+    onTestFinished(() => servers.forEach((server) => void server.close()));
+    await Promise.all(servers.map((server) => once(server, 'listening')));
+    const addresses = JSON.stringify([{ path }, { host: '127.0.0.1', port: servers[1].address().port }]);
+    const script = `for (const each of ${addresses}) require("net").connect(each).on("error", () => console.log("refused")).unref(); setTimeout(process.exit, 500, 3)`;
+    await expect(search(targetOf(nodeServer), `node -e '${script}'`)).rejects.toThrow(
+      /sent no request.*exited with code 3:\s+refused\s+refused/s,
+    );
+    expect(connections).toBe(0);
+  });
+
+  test('never runs with an open network', () =>
+    expect(search(targetOf(nodeServer), 'true', { runtime: 'process' })).rejects.toEqual(errorWith('unsupported')));
+
+  test.skipIf(!python)("of Django restores a test's settings and forced user, and names a mock", async () => {
+    const manage = [python, '-B', fixture('django/project.py')];
+    const target = targetOf([...manage, 'runserver', '--noreload', '0.0.0.0:3000'], {
+      db: { kind: 'postgres', migrate: [...manage, 'migrate'], inputs: [fixture('django')] },
+    });
+    const results = await search(target, `${manage.join(' ')} test __main__`, onlyRecording);
+    expect(results.counts).toMatchObject({ routesHarvested: 3, routesReplayed: 2 });
+    expect(subjectsOf(results, 'not-replayed')).toEqual([
+      'POST /upgrade (got 402 instead of 200, and its test mocks is_licensed)',
+    ]);
+    expect(results.pairs.flatMap(({ tests }) => tests)).toContain('__main__.Tests.test_name');
+  });
+
+  test.skipIf(!python).each([
+    ['flask', ['flask', '--app', 'project', 'run']],
+    ['fastapi', ['uvicorn', 'project:app']],
+  ])('of %s replays its route', async (name, start) => {
+    const target = targetOf([python, '-B', '-m', ...start, '--host', '0.0.0.0', '--port', '3000'], postgres, {
+      PYTHONPATH: fixture(name),
+    });
+    const command = `${python} -B -m pytest -p no:cacheprovider ${fixture(`${name}/project.py`)}`;
+    const { counts, pairs } = await search(target, command, onlyRecording);
+    expect(counts).toMatchObject({ routesHarvested: 1, routesReplayed: 1 });
+    expect(pairs[0].tests).toEqual([expect.stringContaining('project.py::test_add')]);
+  });
+
+  test.skipIf(!hasRails)("of Rails restores a controller test's session", async () => {
+    const server = ['puma', '--port', '3000', fixture('rails/config.ru')];
+    const target = targetOf(server, postgres, { RAILS_ENV: 'production' });
+    const { counts, pairs } = await search(target, `ruby ${fixture('rails/suite.rb')}`, onlyRecording);
+    expect(counts).toMatchObject({ routesHarvested: 2, routesReplayed: 2 });
+    expect(pairs.flatMap(({ tests }) => tests)).toContain('CountersControllerTest#test_update');
+  });
+});

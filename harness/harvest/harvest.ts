@@ -1,0 +1,74 @@
+/**
+ * A harvest is the requests that a test suite has sent to the application in its own process, with the data before them. It holds
+ * that data unmasked, so it is never shown.
+ */
+
+import type { HttpRequest } from '../races/http-messages.ts';
+
+/** The rows of a table, or the keys of one database of Redis. Each kind of database has its own spelling of values. */
+export interface TableCopy {
+  readonly name: string;
+  readonly columns: readonly string[];
+  readonly rows: readonly (readonly (string | null)[])[];
+}
+
+export interface DatabaseCopy {
+  /** Includes the empty ones. */
+  readonly tables: readonly TableCopy[];
+  /** The last value of each sequence that has been used. */
+  readonly sequences: Readonly<Record<string, string>>;
+}
+
+/** The content of a target's databases, by their names. */
+export type DataCopy = Readonly<Record<string, DatabaseCopy>>;
+
+/** The state of a test that an adapter restores in the server, such as its forced user. Only `settings` has a meaning for ftest. */
+export interface RequestContext {
+  /** These apply to a whole process, so only requests with equal ones can be raced. */
+  readonly settings?: unknown;
+  readonly [field: string]: unknown;
+}
+
+export interface HarvestedRequest extends Omit<HttpRequest, 'role' | 'port'> {
+  readonly test: string;
+  /** The method and the framework's pattern of the path, such as `POST /orders/<id>`. */
+  readonly route: string;
+  readonly context: RequestContext;
+  /** The names of the mocks that were active. */
+  readonly mocks: readonly string[];
+  readonly status: number;
+  /** The SQL tables that it wrote. */
+  readonly writes: readonly string[];
+}
+
+/** Requests that are sent in order, after the databases have got the data. */
+export interface HarvestedCase<Data = DataCopy> {
+  readonly data: Data;
+  readonly requests: readonly HarvestedRequest[];
+}
+
+/** The reasons why a request that writes has no case. */
+export const omissions = {
+  overlap: 'another request of the same process was in progress, so its writes could not be told apart',
+  size: 'its body or the data before it is larger than the limit',
+  unreadable: 'the data before it could not be read',
+} as const;
+
+export type Omission = keyof typeof omissions;
+
+export interface Harvest<Data = DataCopy> {
+  /** The wall time at which the suite ended. */
+  readonly endedAtMs: number;
+  /** The number of requests that the suite sent. */
+  readonly requests: number;
+  readonly cases: readonly HarvestedCase<Data>[];
+  /** The routes that write, but have no case. */
+  readonly omitted: Readonly<Record<string, Omission>>;
+}
+
+export const harvestLimits = { bodyBytes: 2 ** 20, rowsOfTable: 20_000, caseBytes: 8 * 2 ** 20, totalBytes: 2 ** 28 };
+
+/** Returns all routes that have written. */
+export const routesOf = ({ cases, omitted }: Harvest<unknown>): readonly string[] => [
+  ...new Set([...cases.flatMap(({ requests }) => requests.map(({ route }) => route)), ...Object.keys(omitted)]),
+];

@@ -1,0 +1,69 @@
+/** Loads the adapters into programs through the variables of their interpreters. docs/reference/harvest.md has their protocol. */
+
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { getOrInsert } from '../../checkers/group-by.ts';
+import type { ContainerPlan } from '../../harness/systems/container-system.ts';
+import { keyOfContext, readHarvest } from './stored-harvest.ts';
+
+type Variables = Readonly<Record<string, string | undefined>>;
+
+/** The header that names a request's context. */
+export const contextHeader = 'X-Ftest-Context';
+
+const folderOnNodes = '/etc/ftest-harvest';
+
+let sources: ReadonlyMap<string, string> | undefined;
+
+/** Returns the text of each file, by its relative path. */
+export function adapterFiles(): ReadonlyMap<string, string> {
+  const folder = fileURLToPath(new URL('adapters/', import.meta.url));
+  sources ??= new Map(
+    readdirSync(folder, { recursive: true, encoding: 'utf8' })
+      .filter((path) => /\.(?:py|rb|cjs)$/.test(path))
+      .sort()
+      .map((path) => [path, readFileSync(join(folder, path), 'utf8')]),
+  );
+  return sources;
+}
+
+const joined = (separator: string, ...parts: readonly (string | undefined)[]): string =>
+  parts.filter(Boolean).join(separator);
+
+/** Returns the variables for the languages whose adapters both record and replay. */
+function interpreterVariables(folder: string, { PYTHONPATH, RUBYOPT }: Variables): Record<string, string> {
+  return {
+    PYTHONPATH: joined(':', `${folder}/python`, PYTHONPATH),
+    RUBYOPT: joined(' ', RUBYOPT, `-r${folder}/rails.rb`),
+  };
+}
+
+/** @param folder A folder with a copy of the adapters. Its path must have no spaces, because Ruby cannot quote them. */
+export const recordingVariables = (folder: string, logFolder: string, given: Variables): Record<string, string> => ({
+  ...interpreterVariables(folder, given),
+  NODE_OPTIONS: joined(' ', given.NODE_OPTIONS, `--require ${folder}/node.cjs`),
+  FTEST_HARVEST_LOGS: logFolder,
+});
+
+const replayFiles = new Map<string, Readonly<Record<string, string>>>();
+
+function replayFilesOf(harvestFolder: string): Readonly<Record<string, string>> {
+  const contexts = readHarvest(harvestFolder).cases.flatMap(({ requests }) => requests.map(({ context }) => context));
+  const files = [
+    ...adapterFiles(),
+    ...contexts.map((each) => [`contexts/${keyOfContext(each)}`, JSON.stringify(each)] as const),
+  ];
+  return Object.fromEntries(files.map(([path, text]) => [`${folderOnNodes}/${path}`, text]));
+}
+
+/** Lets a simulated server restore the contexts of a harvest. No file of the project changes, so production never has this code. */
+export const withReplayAdapters = (plan: ContainerPlan, harvestFolder: string): ContainerPlan => ({
+  ...plan,
+  files: { ...plan.files, ...getOrInsert(replayFiles, harvestFolder, () => replayFilesOf(harvestFolder)) },
+  environment: {
+    ...plan.environment,
+    ...interpreterVariables(folderOnNodes, plan.environment ?? {}),
+    FTEST_HARVEST_CONTEXTS: `${folderOnNodes}/contexts`,
+  },
+});

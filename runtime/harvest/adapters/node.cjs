@@ -1,0 +1,132 @@
+// The adapter for Node.js. It records the requests to any HTTP server in the test's process, and those of Fastify's `inject`.
+// docs/reference/harvest.md has the protocol.
+
+const { createHook } = require('node:async_hooks');
+const { subscribe } = require('node:diagnostics_channel');
+const { appendFileSync } = require('node:fs');
+const http = require('node:http');
+const https = require('node:https');
+const Module = require('node:module');
+const { relative } = require('node:path');
+const vm = require('node:vm');
+const { threadId } = require('node:worker_threads');
+
+const log = `${process.env.FTEST_HARVEST_LOGS}/${process.pid}.jsonl`;
+const write = (event) => appendFileSync(log, `${JSON.stringify({ version: 1, ...event })}\n`, { mode: 0o600 });
+
+/** The threads of a process share its file. */
+let lastId = threadId * 1e9;
+
+/** The test that Mocha or node:test has started last. */
+let startedTest;
+/** Jest runs each file in a new context. */
+const jestGlobals = [];
+
+function testName() {
+  const task = globalThis.__vitest_worker__?.current;
+  if (task) return `${task.file?.name}: ${task.name}`;
+  const state = jestGlobals
+    .findLast((each) => each.deref()?.expect)
+    ?.deref()
+    .expect.getState?.();
+  if (state?.testPath) return `${relative('', state.testPath)}: ${state.currentTestName ?? 'a hook'}`;
+  return startedTest;
+}
+
+function followTestNames() {
+  const { createContext } = vm;
+  vm.createContext = function (...args) {
+    const context = createContext.apply(this, args);
+    if (process.env.JEST_WORKER_ID) jestGlobals.push(new WeakRef(context));
+    return context;
+  };
+  const { load } = Module.prototype;
+  Module.prototype.load = function (file) {
+    load.call(this, file);
+    if (/\/mocha\/lib\/runnable\.c?js$/.test(file)) followMocha(this.exports.Runnable ?? this.exports);
+  };
+  if (process.env.NODE_TEST_CONTEXT) followNodeTest();
+}
+
+function followMocha({ prototype }) {
+  const { run } = prototype;
+  prototype.run = function (...args) {
+    startedTest = this.fullTitle();
+    return run.apply(this, args);
+  };
+}
+
+/** Each test of node:test is an async resource. */
+function followNodeTest() {
+  const tests = new Map();
+  createHook({
+    init: (id, type, _, resource) => type === 'Test' && tests.set(id, new WeakRef(resource)),
+    before(id) {
+      const name = tests.get(id)?.deref()?.name;
+      if (name !== undefined && !name.startsWith('<')) startedTest = name;
+    },
+  }).enable();
+}
+
+/** @param describe Returns the route and the body when the response has ended. */
+function record({ method, url, headers }, response, describe) {
+  const id = ++lastId;
+  const pairs = Object.entries(headers).flatMap(([name, values]) =>
+    [values].flat().map((each) => [name, String(each)]),
+  );
+  write({ event: 'begin', id, test: testName(), method, path: url, headers: pairs });
+  let hasEnded = false;
+  const finish = () => {
+    if (hasEnded) return;
+    hasEnded = true;
+    const { route, body } = describe();
+    write({ event: 'end', id, status: response.statusCode, route, body: body.toString('base64') });
+  };
+  response.prependListener('finish', finish).prependListener('close', finish);
+}
+
+/** Fastify's routes, by the raw request. */
+const routes = new WeakMap();
+
+/** The prefix of an Express router has the values of its parameters, so those with a digit are taken for ids. */
+function routeOf(request) {
+  const pattern = request.route?.path;
+  if (typeof pattern !== 'string') return routes.get(request);
+  return (
+    (request.baseUrl ?? '').replace(/\/[^/]*\d[^/]*/g, (part) => (/^\/v\d+$/.test(part) ? part : '/:id')) + pattern
+  );
+}
+
+/** Keeps the pieces of a body as its stream gets them, without consuming it. */
+function keepBody(request) {
+  const pieces = [];
+  const { push } = request;
+  request.push = function (piece, ...rest) {
+    if (piece) pieces.push(Buffer.from(piece));
+    return push.call(this, piece, ...rest);
+  };
+  return () => ({ route: routeOf(request), body: Buffer.concat(pieces) });
+}
+
+function followServers({ prototype }) {
+  const { emit } = prototype;
+  prototype.emit = function (event, ...args) {
+    if (event === 'request') record(args[0], args[1], keepBody(args[0]));
+    return emit.call(this, event, ...args);
+  };
+}
+
+function followFastify({ fastify }) {
+  fastify.addHook('onRequest', ({ raw, routeOptions }, reply, done) => {
+    routes.set(raw, routeOptions?.url);
+    if (raw._lightMyRequest) record(raw, reply.raw, keepBody(raw));
+    done();
+  });
+}
+
+if (process.env.FTEST_HARVEST_LOGS) {
+  followTestNames();
+  followServers(http.Server);
+  followServers(https.Server);
+  subscribe('fastify.initialization', followFastify);
+}

@@ -1,0 +1,133 @@
+"""The adapter for Django, including the forced users of Django REST framework and django-webtest."""
+
+import io
+import threading
+
+from . import protocol
+
+# The server keeps its own databases, with their transaction mode, and everything that is read only at its start.
+SERVER_SETTINGS = (
+    r"^(DATABASES|DATABASE_ROUTERS|CACHES|INSTALLED_APPS|MIGRATION_MODULES|TEMPLATES|SETTINGS_MODULE|DEBUG"
+    r"|DEBUG_PROPAGATE_EXCEPTIONS|LOGGING.*|STATIC.*|STORAGES)$|BROKER|REDIS"
+)
+
+# The variables of a request that no header carries.
+FORCED_VARIABLES = ("REMOTE_USER", "REMOTE_ADDR", "WEBTEST_USER", "wsgi.url_scheme")
+
+
+def _around_requests(module, before, after):
+    """`after` gets the request, the result of `before`, and the status."""
+    handler = module.BaseHandler
+    get_response, get_response_async = handler.get_response, handler.get_response_async
+
+    def wrapped(self, request):
+        state, status = before(self, request), 500
+        try:
+            response = get_response(self, request)
+            status = response.status_code
+            return response
+        finally:
+            after(request, state, status)
+
+    async def wrapped_async(self, request):
+        state, status = before(self, request), 500
+        try:
+            response = await get_response_async(self, request)
+            status = response.status_code
+            return response
+        finally:
+            after(request, state, status)
+
+    handler.get_response, handler.get_response_async = wrapped, wrapped_async
+
+
+def _reference_to(instance):
+    return [instance._meta.label, str(instance.pk)] if hasattr(instance, "_meta") else None
+
+
+def _context_of(request):
+    from django.conf import settings
+
+    # Reading the wrapped object avoids the warnings about deprecated settings.
+    values = {name: getattr(settings._wrapped, name, None) for name in dir(settings._wrapped) if name.isupper()}
+    return {
+        "settings": protocol.portable_settings(values, SERVER_SETTINGS),
+        "variables": {name: str(request.META[name]) for name in FORCED_VARIABLES if name in request.META},
+        "skipsCsrf": bool(getattr(request, "_dont_enforce_csrf_checks", False)),
+        "user": _reference_to(getattr(request, "_force_auth_user", None)),
+        "token": _reference_to(getattr(request, "_force_auth_token", None)),
+    }
+
+
+def _begin(_handler, request):
+    from django.conf import settings
+
+    if "sqlite" in settings.DATABASES.get("default", {}).get("ENGINE", ""):
+        protocol.advise(
+            f"The suite uses SQLite. In the module {settings.SETTINGS_MODULE or 'of its settings'},"
+            " make DATABASES['default'] use the target's variables."
+        )
+    body = request._stream.read()
+    request._stream = io.BytesIO(body)
+    headers = {"Host": request.META.get("SERVER_NAME"), **request.headers}
+    return protocol.begin(request.method, request.get_full_path(), headers.items(), _context_of(request)), body
+
+
+def _end(request, state, status):
+    request_id, body = state
+    match = request.resolver_match
+    protocol.end(request_id, status, match and f"/{match.route.lstrip('^')}", body)
+
+
+def record(module):
+    _around_requests(module, _begin, _end)
+
+
+class Settings:
+    """Overrides the settings of the whole process, until a request needs others."""
+
+    def __init__(self):
+        self.lock = threading.Lock()
+        self.wanted = None
+        self.override = None
+
+    def apply(self, wanted, handler, is_async):
+        from django.conf import settings
+        from django.test.utils import override_settings
+
+        with self.lock:
+            if wanted == self.wanted:
+                return
+            middleware = list(settings.MIDDLEWARE)
+            if self.override:
+                self.override.disable()
+            differing = protocol.differing_settings(wanted, lambda name: getattr(settings._wrapped, name, ...))
+            self.wanted, self.override = wanted, override_settings(**differing)
+            self.override.enable()
+            if list(settings.MIDDLEWARE) != middleware:
+                handler.load_middleware(is_async=is_async)
+
+
+def _lazy_instance(reference):
+    from django.apps import apps
+    from django.utils.functional import SimpleLazyObject
+
+    label, key = reference
+    return SimpleLazyObject(lambda: apps.get_model(label)._default_manager.get(pk=key))
+
+
+def replay(module):
+    overridden = Settings()
+
+    def restore(handler, request):
+        context = protocol.context_named(request.META.get("HTTP_X_FTEST_CONTEXT"))
+        if not context:
+            return
+        overridden.apply(context["settings"], handler, hasattr(request, "scope"))
+        request.META.update(context["variables"])
+        request._dont_enforce_csrf_checks = context["skipsCsrf"]
+        for name in ("user", "token"):
+            if context[name]:
+                setattr(request, f"_force_auth_{name}", _lazy_instance(context[name]))
+
+    _around_requests(module, restore, lambda *_: None)

@@ -1,0 +1,91 @@
+"""Writes the events of a suite, and reads the contexts in a server, as docs/reference/harvest.md describes."""
+
+import base64
+import itertools
+import json
+import os
+import re
+import urllib.parse
+
+_ids = itertools.count(1)
+_advice = set()
+
+# The adapters for unittest keep these up to date.
+running = {"test": None}
+mocks = {}
+
+
+def _write(event):
+    path = os.path.join(os.environ["FTEST_HARVEST_LOGS"], f"{os.getpid()}.jsonl")
+    descriptor = os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
+    try:
+        os.write(descriptor, (json.dumps({"version": 1, **event}) + "\n").encode())
+    finally:
+        os.close(descriptor)
+
+
+def begin(method, path, headers, context=None, more_mocks=()):
+    """Returns the request's id."""
+    request_id = next(_ids)
+    test = os.environ.get("PYTEST_CURRENT_TEST", "").rsplit(" ", 1)[0] or running["test"]
+    _write(
+        {
+            "event": "begin",
+            "id": request_id,
+            "test": test,
+            "method": method,
+            "path": urllib.parse.quote(path, safe="%/?&=:;,+@!$'()*[]~"),
+            "headers": [[name, str(value)] for name, value in headers if value not in ("", None)],
+            "context": context or {},
+            "mocks": sorted({*mocks.values(), *more_mocks}),
+        }
+    )
+    return request_id
+
+
+def end(request_id, status, route, body):
+    _write({"event": "end", "id": request_id, "status": status, "route": route, "body": base64.b64encode(body).decode()})
+
+
+def advise(text):
+    if text not in _advice:
+        _advice.add(text)
+        _write({"event": "advice", "text": text})
+
+
+def context_named(key):
+    """Returns the context that the header X-Ftest-Context names, or None."""
+    if not re.fullmatch(r"[0-9a-f]+", key or ""):
+        return None
+    with open(os.path.join(os.environ["FTEST_HARVEST_CONTEXTS"], key), encoding="utf-8") as file:
+        return json.load(file)
+
+
+def is_plain(value):
+    """Whether JSON keeps a value, apart from turning tuples into lists."""
+    if isinstance(value, dict):
+        return all(isinstance(name, str) and is_plain(each) for name, each in value.items())
+    if isinstance(value, (list, tuple)):
+        return all(is_plain(each) for each in value)
+    return value is None or type(value) in (bool, int, str) or (type(value) is float and abs(value) < float("inf"))
+
+
+def portable_settings(settings, excluded):
+    """Returns the settings that can apply to a server. A temporary folder of a test does not exist there."""
+    return {
+        name: value
+        for name, value in sorted(settings.items())
+        if name.isupper()
+        and not re.search(excluded, name)
+        and is_plain(value)
+        and not (re.search(r"(ROOT|DIR|FOLDER|PATH)$", name) and str(value).startswith("/"))
+    }
+
+
+def differing_settings(wanted, current):
+    """Takes a function that returns the current value of a setting."""
+
+    def is_current(name, value):
+        return is_plain(current(name)) and json.loads(json.dumps(current(name))) == value
+
+    return {name: value for name, value in wanted.items() if not is_current(name, value)}

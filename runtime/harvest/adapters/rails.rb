@@ -1,0 +1,116 @@
+# frozen_string_literal: true
+
+# The adapter for Rails. docs/reference/harvest.md has the protocol. It watches the dispatch to a controller, which integration
+# tests and controller tests have in common. A test's cookies are encrypted with another secret, so the session itself is kept.
+module FtestHarvest
+  class << self
+    attr_accessor :test_name
+
+    def write(event)
+      path = File.join(ENV.fetch('FTEST_HARVEST_LOGS'), "#{Process.pid}.jsonl")
+      File.write(path, "#{JSON.generate(event.merge(version: 1))}\n", mode: 'a', perm: 0o600)
+    end
+
+    def next_id
+      @last_id = (@last_id || 0) + 1
+    end
+
+    def current_test
+      example = RSpec.current_example if defined?(RSpec.current_example)
+      example ? example.full_description : test_name
+    end
+
+    def headers_of(request)
+      request.env.filter_map do |name, value|
+        next unless name == 'CONTENT_TYPE' || (name.start_with?('HTTP_') && name != 'HTTP_VERSION')
+
+        [name.delete_prefix('HTTP_').tr('_', '-').downcase, value.to_s] unless value.to_s.empty?
+      end
+    end
+
+    # Returns the switches that the application has added to its configuration, such as one that a test environment turns off.
+    def switches
+      options = Rails::Railtie::Configuration.class_variable_get(:@@options)
+      options.select { |_, value| [true, false].include?(value) }
+    end
+
+    def context_of(request, controller)
+      {
+        settings: switches,
+        session: [Marshal.dump(request.session.to_hash.except('session_id', 'flash'))].pack('m0'),
+        skipsCsrf: controller.respond_to?(:allow_forgery_protection) && !controller.allow_forgery_protection
+      }
+    end
+
+    def advise_against_sqlite
+      return if @has_advised || !defined?(ActiveRecord::ConnectionAdapters::SQLite3Adapter)
+
+      @has_advised = true
+      write(event: 'advice', text: 'The suite uses SQLite. Set the adapter for test in config/database.yml to that of production.')
+    end
+
+    # Takes the name of a class or a module, and yields it once its definition begins.
+    def on_definition(name)
+      name_of = Module.instance_method(:name)
+      trace = TracePoint.new(:class) do |point|
+        next unless name_of.bind_call(point.self) == name
+
+        trace.disable
+        yield point.self
+      end
+      trace.enable
+    end
+  end
+
+  # Records the requests of a suite.
+  module Recording
+    def dispatch(name, request, response)
+      return super if request.env['ftest.is_recording']
+
+      FtestHarvest.advise_against_sqlite
+      id = FtestHarvest.next_id
+      body = request.raw_post.to_s
+      FtestHarvest.write(
+        event: 'begin', id: id, test: FtestHarvest.current_test, method: request.method, path: request.original_fullpath,
+        headers: FtestHarvest.headers_of(request), context: FtestHarvest.context_of(request, self)
+      )
+      status = 500
+      begin
+        request.env['ftest.is_recording'] = true
+        super.tap { status = self.response.status }
+      ensure
+        request.env.delete('ftest.is_recording')
+        FtestHarvest.write(event: 'end', id: id, status: status, route: "#{controller_path}##{name}", body: [body].pack('m0'))
+      end
+    end
+  end
+
+  # Restores a request's context in a server.
+  module Replaying
+    def dispatch(name, request, response)
+      key = request.env['HTTP_X_FTEST_CONTEXT']
+      return super unless key&.match?(/\A\h+\z/)
+
+      context = JSON.parse(File.read(File.join(ENV.fetch('FTEST_HARVEST_CONTEXTS'), key)))
+      context['settings'].each { |switch, value| Rails.application.config.public_send("#{switch}=", value) }
+      Marshal.load(context['session'].unpack1('m0')).each { |field, value| request.session[field] = value }
+      define_singleton_method(:protect_against_forgery?) { false } if context['skipsCsrf']
+      super
+    end
+  end
+
+  # Notes the name of the running test of Minitest.
+  module TestNames
+    def run(*)
+      FtestHarvest.test_name = "#{self.class}##{name}"
+      super
+    end
+  end
+
+  if ENV['FTEST_HARVEST_LOGS']
+    on_definition('ActionController::Metal') { |controller| controller.prepend(Recording) }
+    on_definition('Minitest::Test') { |test| test.prepend(TestNames) }
+  elsif ENV['FTEST_HARVEST_CONTEXTS']
+    on_definition('ActionController::Metal') { |controller| controller.prepend(Replaying) }
+  end
+end

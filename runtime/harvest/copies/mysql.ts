@@ -1,0 +1,105 @@
+/** Copies the rows of MySQL's current database. Values travel in hexadecimal, which no character set of a connection can change. */
+
+import { isUtf8 } from 'node:buffer';
+import { groupBy } from '../../../checkers/group-by.ts';
+import type { DatabaseCopy, TableCopy } from '../../../harness/harvest/harvest.ts';
+import { type MysqlClient, usingMysql } from '../../../harness/sql/mysql-client.ts';
+import { quotedName } from '../../../harness/sql/mysql-syntax.ts';
+import { ownStatementTag } from '../../races/data/store.ts';
+import { type Copier, rowsReadMax, type TextQuery } from './copier.ts';
+
+interface Column {
+  readonly table: string;
+  readonly name: string;
+  readonly isBinary: boolean;
+}
+
+const columnsQuery = `SELECT CONCAT_WS(',', HEX(c.table_name), HEX(column_name), data_type)
+  FROM information_schema.columns c JOIN information_schema.tables t ON t.table_name = c.table_name
+  WHERE c.table_schema = DATABASE() AND t.table_schema = DATABASE() AND table_type = 'BASE TABLE'
+    AND extra NOT LIKE '%VIRTUAL%' AND extra NOT LIKE '%STORED%'
+  ORDER BY c.table_name, ordinal_position`;
+
+const binaryType = /binary|blob|^bit$|geom|point|linestring|polygon/i;
+
+const nullMark = '-';
+
+const textOfHex = (hex: string): string => Buffer.from(hex, 'hex').toString();
+
+const queryOn =
+  (client: MysqlClient): TextQuery =>
+  async (sql) =>
+    (await client.rowsOf(`/* ${ownStatementTag} */ ${sql}`)).map((row) => String(Object.values(row)[0]));
+
+async function tablesOf(query: TextQuery): Promise<ReadonlyMap<string, readonly Column[]>> {
+  const columns = (await query(columnsQuery)).map((line): Column => {
+    const [table = '', name = '', type = ''] = line.split(',');
+    return { table: textOfHex(table), name: textOfHex(name), isBinary: binaryType.test(type) };
+  });
+  return groupBy(columns, ({ table }) => table);
+}
+
+function hexExpressionOf({ name, isBinary }: Column): string {
+  const bytes = isBinary ? `CAST(${quotedName(name)} AS BINARY)` : `CONVERT(${quotedName(name)} USING utf8mb4)`;
+  return `IFNULL(HEX(${bytes}), '${nullMark}')`;
+}
+
+/** A copy has text as it is, and bytes in hexadecimal. */
+function valueOfHex(hex: string, { table, name, isBinary }: Column): string | null {
+  if (hex === nullMark) return null;
+  if (!isBinary && !isUtf8(Buffer.from(hex, 'hex'))) throw new Error(`${table}.${name} has text that is not UTF-8`);
+  return isBinary ? hex : textOfHex(hex);
+}
+
+async function read(query: TextQuery): Promise<DatabaseCopy> {
+  const tables = [...(await tablesOf(query))];
+  const selects = tables.map(([name, columns], index) => {
+    const line = `CAST(CONCAT_WS(',', ${index}, ${columns.map(hexExpressionOf)}) AS BINARY)`;
+    return `(SELECT ${line} FROM ${quotedName(name)} LIMIT ${rowsReadMax})`;
+  });
+  const lines = selects.length === 0 ? [] : await query(selects.join(' UNION ALL '));
+  const byIndex = groupBy(
+    lines.map((line) => line.split(',')),
+    ([index]) => Number(index),
+  );
+  const copyOf = ([name, columns]: (typeof tables)[number], index: number): TableCopy => ({
+    name,
+    columns: columns.map((column) => column.name),
+    rows: (byIndex.get(index) ?? []).map(([, ...cells]) => cells.map((hex, at) => valueOfHex(hex, columns[at]!))),
+  });
+  return { tables: tables.map(copyOf), sequences: {} };
+}
+
+function literalOf(value: string | null, { isBinary }: Column): string {
+  if (value === null) return 'NULL';
+  return isBinary ? `UNHEX('${value}')` : `CONVERT(UNHEX('${Buffer.from(value).toString('hex')}') USING utf8mb4)`;
+}
+
+function insertionOf({ name, columns, rows }: TableCopy, targets: readonly Column[]): readonly string[] {
+  const shared = targets.filter((target) => columns.includes(target.name));
+  if (rows.length === 0 || shared.length === 0) return [];
+  const indexes = shared.map((column) => columns.indexOf(column.name));
+  const tuples = rows.map((row) => `(${shared.map((column, at) => literalOf(row[indexes[at]!] ?? null, column))})`);
+  return [`INSERT INTO ${quotedName(name)} (${shared.map((column) => quotedName(column.name))}) VALUES ${tuples}`];
+}
+
+/** MySQL cannot turn triggers off. Their tables come first, so that the rows that they add elsewhere are replaced. */
+async function load(client: MysqlClient, { tables }: DatabaseCopy): Promise<void> {
+  const query = queryOn(client);
+  const targets = await tablesOf(query);
+  const withTriggers = await query(
+    'SELECT event_object_table FROM information_schema.triggers WHERE event_object_schema = DATABASE()',
+  );
+  const hasTriggers = ({ name }: TableCopy): number => Number(withTriggers.includes(name));
+  const replacements = tables
+    .filter(({ name }) => targets.has(name))
+    .sort((a, b) => hasTriggers(b) - hasTriggers(a))
+    .flatMap((table) => [`DELETE FROM ${quotedName(table.name)}`, ...insertionOf(table, targets.get(table.name)!)]);
+  const settings = "SET foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO'";
+  await query([settings, 'BEGIN', ...replacements, 'COMMIT'].join(';\n'));
+}
+
+export const mysqlCopier: Copier = {
+  read: (url, query) => (query === undefined ? usingMysql(url, (client) => read(queryOn(client))) : read(query)),
+  load: (url, copy, signal) => usingMysql(url, (client) => load(client, copy), signal),
+};

@@ -1,0 +1,119 @@
+/** Copies PostgreSQL's rows in their text form, which is exact for every type. */
+
+import { getOrInsert } from '../../../checkers/group-by.ts';
+import type { DatabaseCopy, TableCopy } from '../../../harness/harvest/harvest.ts';
+import { type PostgresClient, usingPostgres } from '../../../harness/sql/postgres-client.ts';
+import { ownStatementTag } from '../../races/data/store.ts';
+import { type Admit, type Copier, rowsReadMax, type TextQuery } from './copier.ts';
+
+/** All names are quoted. */
+interface Table {
+  readonly name: string;
+  readonly columns: readonly string[];
+  readonly types: readonly string[];
+  readonly hasPages: boolean;
+}
+
+/** An error would abort the test's transaction, so this leaves out the tables that its role may not read. */
+const tablesQuery = `SELECT json_build_object('name', c.oid::regclass::text, 'hasPages', pg_relation_size(c.oid) > 0,
+    'columns', json_agg(quote_ident(attname) ORDER BY attnum),
+    'types', json_agg(format_type(atttypid, atttypmod) ORDER BY attnum))::text
+  FROM pg_class c JOIN pg_attribute ON attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = ''
+  WHERE relkind = 'r' AND relpersistence <> 't' AND c.oid >= 16384
+    AND has_table_privilege(c.oid, 'SELECT') AND has_schema_privilege(relnamespace, 'USAGE')
+    AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
+  GROUP BY c.oid ORDER BY c.oid::regclass::text`;
+
+const sequencesQuery = `SELECT coalesce(json_object_agg(format('%I.%I', schemaname, sequencename), last_value::text), '{}')::text
+  FROM pg_sequences WHERE last_value IS NOT NULL`;
+
+const queryOn =
+  (client: PostgresClient): TextQuery =>
+  async (sql) =>
+    (await client.query({ text: `/* ${ownStatementTag} */ ${sql}`, rowMode: 'array' })).rows.map(([value]) => value);
+
+const tablesOf = async (query: TextQuery): Promise<readonly Table[]> =>
+  (await query(tablesQuery)).map((text) => JSON.parse(text));
+
+async function read(query: TextQuery): Promise<DatabaseCopy> {
+  const tables = await tablesOf(query);
+  const selects = tables.flatMap(({ name, columns, hasPages }, index) => {
+    const values = `ARRAY[${columns.map((column) => `${column}::text`)}]`;
+    const rows = `SELECT ${values} AS cells FROM ONLY ${name} LIMIT ${rowsReadMax}`;
+    return hasPages ? `SELECT json_build_array(${index}, json_agg(cells))::text FROM (${rows}) AS copied` : [];
+  });
+  const found = selects.length === 0 ? [] : await query(selects.join(' UNION ALL '));
+  const rowsByIndex = new Map<number, TableCopy['rows'] | null>(found.map((text) => JSON.parse(text)));
+  const [sequences = '{}'] = await query(sequencesQuery);
+  return {
+    tables: tables.map(({ name, columns }, index) => ({ name, columns, rows: rowsByIndex.get(index) ?? [] })),
+    sequences: JSON.parse(sequences),
+  };
+}
+
+function insertionOf({ name, columns, rows }: TableCopy, target: Table, client: PostgresClient): readonly string[] {
+  const shared = columns.filter((column) => target.columns.includes(column));
+  if (rows.length === 0 || shared.length === 0) return [];
+  const values = shared.map(
+    (column) => `(cells->>${columns.indexOf(column)})::${target.types[target.columns.indexOf(column)]}`,
+  );
+  const source = `json_array_elements(${client.escapeLiteral(JSON.stringify(rows))}) AS cells`;
+  return [`INSERT INTO ${name} (${shared}) OVERRIDING SYSTEM VALUE SELECT ${values} FROM ${source}`];
+}
+
+/** The role `replica` turns off triggers and foreign keys, so the order of the tables does not matter. */
+async function load(client: PostgresClient, { tables, sequences }: DatabaseCopy): Promise<void> {
+  const targets = new Map((await tablesOf(queryOn(client))).map((table) => [table.name, table]));
+  const replacements = tables.flatMap((table) => {
+    const target = targets.get(table.name);
+    if (target === undefined) return [];
+    return [...(target.hasPages ? [`DELETE FROM ONLY ${table.name}`] : []), ...insertionOf(table, target, client)];
+  });
+  const statements = [
+    `/* ${ownStatementTag} */ SET session_replication_role = replica`,
+    ...replacements,
+    `SELECT setval(to_regclass(key), value::int8) FROM json_each_text(${client.escapeLiteral(JSON.stringify(sequences))})`,
+  ];
+  await client.query(statements.join(';\n'));
+}
+
+const protocolVersion = 3;
+const migratedTemplate = 'ftest_migrated';
+
+/** Returns the parameters of a StartupMessage, or undefined for other bytes. */
+function startupParametersOf(bytes: Buffer): ReadonlyMap<string, string> | undefined {
+  if (bytes.length < 8 || bytes.readInt32BE() !== bytes.length || bytes.readInt16BE(4) !== protocolVersion)
+    return undefined;
+  return new Map(
+    [...bytes.toString('utf8', 8).matchAll(/([^\0]+)\0([^\0]*)\0/g)].map(([, name, value]) => [name!, value!]),
+  );
+}
+
+/** A suite often names its own user and database, which its developers have created once by hand. */
+async function admitter(url: string): Promise<Admit> {
+  const inTemplate = Object.assign(new URL(url), { pathname: '/template1' }).href;
+  await usingPostgres(inTemplate, (client) => client.query(`CREATE DATABASE ${migratedTemplate} TEMPLATE postgres`));
+  const admitted = new Map<string, Promise<void>>();
+  const create = (user: string, database: string): Promise<void> =>
+    usingPostgres(url, async (client) => {
+      const [role, name] = [user, database].map(client.escapeIdentifier);
+      // Either usually exists already.
+      await client.query(`CREATE ROLE ${role} LOGIN SUPERUSER`).catch(() => {});
+      await client.query(`ALTER ROLE ${role} CREATEDB`).catch(() => {});
+      await client.query(`CREATE DATABASE ${name} TEMPLATE ${migratedTemplate}`).catch(() => {});
+    });
+  return async (bytes) => {
+    const parameters = startupParametersOf(bytes);
+    const user = parameters?.get('user');
+    if (user === undefined) return undefined;
+    const database = parameters?.get('database') || user;
+    await getOrInsert(admitted, `${user}\0${database}`, () => create(user, database));
+    return Object.assign(new URL(url), { pathname: `/${encodeURIComponent(database)}` }).href;
+  };
+}
+
+export const postgresCopier: Copier = {
+  read: (url, query) => (query === undefined ? usingPostgres(url, (client) => read(queryOn(client))) : read(query)),
+  load: (url, copy, signal) => usingPostgres(url, (client) => load(client, copy), signal),
+  admitter,
+};

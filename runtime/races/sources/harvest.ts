@@ -1,0 +1,61 @@
+/** Sends the cases of a harvest. Each brings its own data, so an experiment needs only its own case. */
+
+import { request as startRequest } from 'node:http';
+import type { DataCopy, HarvestedRequest } from '../../../harness/harvest/harvest.ts';
+import { protocolOfUrl } from '../../../harness/systems/databases.ts';
+import { contextHeader } from '../../harvest/adapter-files.ts';
+import { copiers } from '../../harvest/copies/copiers.ts';
+import { keyOfContext, readCaseData, readHarvest } from '../../harvest/stored-harvest.ts';
+import type { Sender, SenderSetting } from './sender.ts';
+
+/** The positions of a case do not depend on the cases before it. No case has this many requests. */
+const positionsPerCase = 100;
+
+async function load(data: DataCopy, { nodes, context }: SenderSetting): Promise<void> {
+  for (const { node, role = node, superuserUrl: url } of nodes) {
+    const protocol = protocolOfUrl(url);
+    if (protocol !== undefined && Object.hasOwn(data, role))
+      await copiers[protocol].load(url!, data[role]!, context.signal);
+  }
+}
+
+/** Resolves once the response begins, or the connection fails. The recording has the outcome. */
+function send(url: string, { method, path, headers, body, context }: HarvestedRequest): Promise<void> {
+  const hasHost = headers.some(([name]) => name.toLowerCase() === 'host');
+  const added = [
+    ...(hasHost ? [] : [['Host', 'localhost']]),
+    ...(Object.keys(context).length === 0 ? [] : [[contextHeader, keyOfContext(context)]]),
+    ['Content-Length', String(body.length)],
+  ];
+  return new Promise((resolve) => {
+    const outgoing = startRequest(url, { method, path, headers: [...headers, ...added].flat(), agent: false });
+    outgoing.on('error', () => resolve());
+    outgoing.on('response', (incoming) => {
+      incoming.on('error', () => {}).resume();
+      resolve();
+    });
+    outgoing.end(Buffer.from(body, 'latin1'));
+  });
+}
+
+export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
+  const { trial, urls, stopped, observer } = setting;
+  const [url = ''] = urls.values();
+  const wanted = trial.experiment && Math.floor(trial.experiment.position[0] / positionsPerCase);
+  for (const [index, { data, requests }] of readHarvest(folder).cases.entries()) {
+    if (index !== (wanted ?? index)) continue;
+    try {
+      await load(readCaseData(folder, data), setting);
+      observer.reset([index * positionsPerCase, 0]);
+      for (const request of requests) {
+        observer.expect(request);
+        await send(url, request);
+      }
+    } catch (error) {
+      if (stopped.aborted) return undefined;
+      if (wanted !== undefined) return `its case could not be set up: ${(error as Error).message}`;
+      observer.skip(requests[0]!, (error as Error).message);
+    }
+  }
+  return undefined;
+};

@@ -1,0 +1,166 @@
+/**
+ * Joins the adapters' events with the statements of their processes. The data before a request's first write is the data before
+ * the request, so a request that only reads costs nothing.
+ */
+
+import { getOrInsert } from '../../../checkers/group-by.ts';
+import { CaseChooser } from '../../../harness/harvest/case-chooser.ts';
+import { isOfSessions } from '../../../harness/harvest/deviation.ts';
+import { type DataCopy, harvestLimits, type Omission } from '../../../harness/harvest/harvest.ts';
+import { AccessReader } from '../../../harness/races/access.ts';
+import type { HttpRequest } from '../../../harness/races/http-messages.ts';
+import { requestNameOf } from '../../../harness/races/names.ts';
+import type { Footprint, Verb } from '../../../harness/statements/footprint.ts';
+import { isSqlProtocol } from '../../../harness/systems/databases.ts';
+import { copiers } from '../../harvest/copies/copiers.ts';
+import type { GatedRequest } from '../../holds/gates.ts';
+import type { AdapterLogs, BeginEvent, EndEvent } from './adapter-logs.ts';
+import type { SuiteConnection } from './suite-connection.ts';
+import type { TemporaryDatabase } from './temporary-databases.ts';
+
+interface OpenRequest {
+  readonly begin: BeginEvent;
+  /** Its SQL statements that use data. */
+  readonly accesses: Footprint[];
+  /** Present from its first write. */
+  copied?: Promise<void>;
+  data?: DataCopy | Omission;
+}
+
+interface SuiteProcess {
+  readonly requests: Map<number, OpenRequest>;
+  /** The connection to each database that its requests have used last. */
+  readonly connections: Map<string, SuiteConnection>;
+}
+
+/** These describe the test's connection, or a body that is now sent whole. */
+const transportHeader = /^(?:connection|keep-alive|transfer-encoding|content-length|expect|upgrade)$/i;
+
+const tablesWritten = (accesses: readonly Footprint[], wanted?: Verb): readonly string[] =>
+  [...new Set(accesses.flatMap(({ verb, writes }) => (verb === (wanted ?? verb) ? writes : [])))].sort();
+
+const countCheckedInserts = (accesses: readonly Footprint[]): number =>
+  tablesWritten(accesses, 'insert').filter(
+    (table) =>
+      !isOfSessions(table) &&
+      accesses.find(({ reads, writes }) => [...reads, ...writes].includes(table))?.verb === 'select',
+  ).length;
+
+export class RequestCollector {
+  readonly chooser = new CaseChooser();
+  readonly advice = new Set<string>();
+  requestCount = 0;
+  readonly #logs: AdapterLogs;
+  readonly #databases: readonly TemporaryDatabase[];
+  readonly #processes = new Map<number, SuiteProcess>();
+  readonly #reader = new AccessReader();
+  readonly #concluding = new Set<Promise<void>>();
+
+  constructor(logs: AdapterLogs, databases: readonly TemporaryDatabase[]) {
+    this.#logs = logs;
+    this.#databases = databases;
+  }
+
+  /** Resolves once the statement may pass. */
+  async noteStatement(connection: SuiteConnection, statement: GatedRequest): Promise<void> {
+    this.#catchUp();
+    const [, sender] =
+      [...this.#processes].find(([id, { requests }]) => requests.size > 0 && connection.belongsTo(id)) ?? [];
+    if (sender === undefined) return;
+    const { name, protocol } = connection.database;
+    sender.connections.set(name, connection);
+    // Each statement is read alone, because the test's transaction is not that of the request.
+    const access = this.#reader.readAlone(name, statement);
+    const requests = [...sender.requests.values()];
+    for (const request of isSqlProtocol(protocol) ? requests : []) request.accesses.push(access);
+    if (access.writes.length === 0) return;
+    for (const request of requests) {
+      if (requests.length > 1) request.data = 'overlap';
+      request.copied ??= requests.length > 1 ? Promise.resolve() : this.#copyData(request, sender);
+    }
+    await Promise.all(requests.map(({ copied }) => copied));
+  }
+
+  /** Reads the remaining events. */
+  async finish(): Promise<void> {
+    this.#catchUp();
+    await Promise.all(this.#concluding);
+  }
+
+  #catchUp(): void {
+    for (const [processId, event] of this.#logs.read()) {
+      const { requests } = getOrInsert(this.#processes, processId, () => ({
+        requests: new Map(),
+        connections: new Map(),
+      }));
+      if (event.event === 'advice') this.advice.add(event.text);
+      else if (event.event === 'begin') this.#begin(event, requests);
+      else this.#end(event, processId, requests);
+    }
+  }
+
+  #begin(begin: BeginEvent, requests: SuiteProcess['requests']): void {
+    this.requestCount++;
+    // A request that an earlier test has abandoned would otherwise overlap all later ones.
+    for (const [id, other] of requests) if (other.begin.test !== begin.test) requests.delete(id);
+    requests.set(begin.id, { begin, accesses: [] });
+  }
+
+  #end(end: EndEvent, processId: number, requests: SuiteProcess['requests']): void {
+    const request = requests.get(end.id);
+    requests.delete(end.id);
+    if (request?.copied === undefined) return;
+    const concluded = request.copied.then(() => {
+      this.#conclude(request, end, processId);
+      this.#concluding.delete(concluded);
+    });
+    this.#concluding.add(concluded);
+  }
+
+  async #copyData(request: OpenRequest, { connections }: SuiteProcess): Promise<void> {
+    const copies = this.#databases.map(async ({ name, protocol, url }) => {
+      const connection = connections.get(name);
+      const { read } = copiers[protocol];
+      return [name, await (connection?.lend((query) => read(connection.url, query)) ?? read(url))] as const;
+    });
+    const results = await Promise.allSettled(copies);
+    const entries = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+    request.data ??= entries.length === copies.length ? Object.fromEntries(entries) : 'unreadable';
+  }
+
+  #conclude({ begin, accesses, data = 'unreadable' }: OpenRequest, end: EndEvent, processId: number): void {
+    const { method, path, test, context = {}, mocks = [] } = begin;
+    const headers = begin.headers.filter(([name]) => !transportHeader.test(name));
+    const message = { method, path, headers, body: Buffer.from(end.body ?? '', 'base64').toString('latin1') };
+    const route = routeOf(message, end.route);
+    const sizeBytes = JSON.stringify(data).length + message.body.length;
+    if (typeof data === 'string') this.chooser.omit(route, data);
+    else if (
+      sizeBytes > harvestLimits.caseBytes ||
+      message.body.length > harvestLimits.bodyBytes ||
+      hasLargeTable(data)
+    )
+      this.chooser.omit(route, 'size');
+    else {
+      const writes = tablesWritten(accesses);
+      this.chooser.add(processId, {
+        request: { ...message, test: test ?? '', route, context, mocks, status: end.status, writes },
+        data,
+        sizeBytes,
+        updates: tablesWritten(accesses, 'update'),
+        deletes: tablesWritten(accesses, 'delete'),
+        checkedInserts: countCheckedInserts(accesses),
+      });
+    }
+  }
+}
+
+const hasLargeTable = (data: DataCopy): boolean =>
+  Object.values(data).some(({ tables }) => tables.some(({ rows }) => rows.length > harvestLimits.rowsOfTable));
+
+/** One pattern may serve several GraphQL operations or actions, and each of those counts as a route. */
+function routeOf(message: Omit<HttpRequest, 'role' | 'port'>, pattern: EndEvent['route']): string {
+  const name = requestNameOf({ ...message, role: '', port: 0 });
+  const [first, , ...actions] = name.split(' ');
+  return !pattern || first !== message.method ? name : [first, pattern, ...actions].join(' ');
+}

@@ -1,0 +1,84 @@
+/** Starts only a target's databases, as local processes with their schema and migration. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import type { Test } from '../../../harness/spec/resolved-test.ts';
+import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
+import type { DatabaseProtocol } from '../../../harness/systems/database-protocol.ts';
+import { type Database, databasePorts, protocolOfUrl, superuserUrlOf } from '../../../harness/systems/databases.ts';
+import type { Reaper } from '../../os/reaper.ts';
+import { LoopbackMachine } from '../loopback/machine.ts';
+
+export interface TemporaryDatabase {
+  readonly name: string;
+  readonly protocol: DatabaseProtocol;
+  /** The superuser's URL. */
+  readonly url: string;
+  /** The port at which the suite expects it. */
+  readonly usualPort: number;
+}
+
+export interface DatabasesSetting {
+  readonly test: Test;
+  readonly system: ContainerSystem;
+  readonly folder: string;
+  readonly reaper: Reaper;
+  readonly signal: AbortSignal;
+  announce(message: string): void;
+}
+
+const host = '127.0.0.1';
+const start = { attemptsMax: 1200, pauseMs: 50, logLinesMax: 20 };
+
+export async function withTemporaryDatabases<Result>(
+  setting: DatabasesSetting,
+  work: (databases: readonly TemporaryDatabase[]) => Promise<Result>,
+): Promise<Result> {
+  const { system, folder, reaper } = setting;
+  const entries = Object.entries(system.databases ?? {});
+  const nodeIds = entries.map(([name]) => `${name}1`);
+  // No traffic passes through the machine's proxies, so they cannot fail.
+  const machine = new LoopbackMachine({ system, nodeIds, folder, reaper, fail() {} });
+  try {
+    await machine.makeNetwork();
+    const databases: TemporaryDatabase[] = [];
+    for (const [name, database] of entries) databases.push(await startDatabase(name, database, machine, setting));
+    return await work(databases);
+  } finally {
+    await machine.close();
+  }
+}
+
+async function startDatabase(
+  name: string,
+  database: Database,
+  machine: LoopbackMachine,
+  { test, system, signal, announce }: DatabasesSetting,
+): Promise<TemporaryDatabase> {
+  const id = `${name}1`;
+  const place = machine.placeOf(id, []);
+  const usualPort = databasePorts[database.kind];
+  const endpoint: Endpoint = {
+    node: id,
+    role: name,
+    host,
+    ports: place.ports,
+    address: `${host}:${place.ports[usualPort]}`,
+  };
+  const plan = system.plan({ ...place, id, role: name, address: host, options: test.targetOptions, urls: {} });
+  const { sandbox, initialize } = await machine.sandboxOf(id, plan);
+  const log: string[] = [];
+  await sandbox.create();
+  await initialize?.(endpoint, announce);
+  await sandbox.attach((line) => log.push(line) > start.logLinesMax && log.shift());
+  await sandbox.start();
+  const isReady = (): Promise<unknown> =>
+    Promise.resolve(system.watcherOf!(name)!.ready!(endpoint, signal)).catch(() => false);
+  for (let attempts = 1; !(await isReady()); attempts++) {
+    if (attempts === start.attemptsMax)
+      throw new RuntimeFailed(`the database ${name} did not start:\n${log.join('\n')}`);
+    await sleep(start.pauseMs, undefined, { signal });
+  }
+  const url = superuserUrlOf(database, host, place.ports);
+  return { name, protocol: protocolOfUrl(url)!, url, usualPort };
+}
