@@ -22,7 +22,7 @@ const native = [
   ...testsOf('targets/real/databases'),
   'cli/checkpoints.test.ts',
   'engine/explore/{application-cause,worker-requests}.test.ts',
-  'cli/commands/races.test.ts',
+  'cli/commands/{races,record}.test.ts',
   'cli/holds.test.ts',
   'cli/commands/init/check-app.test.ts',
   'cli/rules.test.ts',

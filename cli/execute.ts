@@ -24,6 +24,7 @@ const commands: Commands = {
   bin: async (...call) => (await import('./commands/run.ts')).runProgramCommand(...call),
   explore: async (...call) => (await import('./commands/explore.ts')).exploreCommand(...call),
   races: async ([target], options) => (await import('./commands/races.ts')).racesCommand(target!, options),
+  record: async ([target], options) => (await import('./commands/record.ts')).recordCommand(target!, options),
   shrink: async ([run], options) => (await import('./commands/shrink.ts')).shrinkCommand(run!, options),
   replay: async ([run], options) => (await import('./commands/replay.ts')).replayCommand(run!, options),
   merge: async (...call) => (await import('./commands/merge.ts')).mergeCommand(...call),
@@ -96,7 +97,8 @@ export async function execute(args: readonly string[], onError?: (error: unknown
     return reportFailure(error);
   };
   let code: ExitCode = exitCodes.valid;
-  const isTarget = args[0] === 'races' && (await (await import('./commands/races.ts')).meansTarget(args.slice(1)));
+  const isTarget =
+    (args[0] === 'races' || args[0] === 'record') && (await (await import('./commands/races.ts')).meansTarget(args));
   const words = isTarget ? ['test', ...args] : expandShortForm(args);
   const dispatch: Dispatch = async (command, commandArguments, options) => {
     code = await commands[command](commandArguments, options);

@@ -2,6 +2,7 @@ const commands = [
   'test',
   'explore',
   'races',
+  'record',
   'worker',
   'shrink',
   'check',

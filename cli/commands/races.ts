@@ -23,14 +23,14 @@ export async function racesCommand(target: string, options: GivenOptions<'races'
 }
 
 /**
- * Whether `ftest races WORDS` is the short form of `ftest test races WORDS`, as it was before the command existed. That
- * requires a target of this name, and no target after the word.
+ * Whether `ftest COMMAND WORDS` is the short form of `ftest test COMMAND WORDS`, as it was before `races` or `record` existed.
+ * That requires a target of this name, and no target after the word.
  */
-export async function meansTarget(words: readonly string[]): Promise<boolean> {
+export async function meansTarget([command, ...words]: readonly string[]): Promise<boolean> {
   if (words[0]?.startsWith('-') === false) return false;
   const { values } = parseArgs({ args: [...words], options: { config: { type: 'string' } }, strict: false });
   if (values.help || values.h) return false;
   // The command itself reports a config file that cannot be loaded.
   const config = await findConfig(typeof values.config === 'string' ? values.config : undefined).catch(() => undefined);
-  return config?.targets.some(({ name }) => name === 'races') === true;
+  return config?.targets.some(({ name }) => name === command) === true;
 }

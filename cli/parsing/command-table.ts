@@ -34,8 +34,15 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
     examples: [
       ['ftest races shop', "race the requests of the target's scenarios"],
       ["ftest races shop --test 'pytest tests/api'", 'race the requests of existing tests, in any language'],
+      ['ftest races shop --har checkout.har', 'race the requests that a browser has sent'],
       ['ftest races shop --accept', 'accept the current findings, so that only new ones fail'],
     ],
+  },
+  record: {
+    summary: 'record a visit to an application, for races',
+    description:
+      'Starts an application with fresh databases as real processes, and prints a local address. Saves the requests that a person or a browser suite sends there as a HAR file for races --har, on Ctrl-C or when the command of --test ends. Exits with 2 if there was no request, or if the command or the application failed.',
+    arguments: [['<target>', 'an application from the config file']],
   },
   test: {
     summary: 'run a scenario or a workload; the word test is optional',

@@ -59,6 +59,7 @@ export const commonOptions: { readonly [Command in CommandName]?: CommonOptions<
     config,
     harvest: 'the command that runs your unchanged test suite',
     test: 'the command that runs your tests against FTEST_URL',
+    har: 'race the requests in this recording of a browser',
     workload: 'race the requests of only this scenario',
     forMs: 'the time limit after the recording (default: 10m)',
     accept: 'accept the findings, so that only new ones fail',

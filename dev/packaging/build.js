@@ -39,7 +39,7 @@ const bundles = [
     ...['node', 'proxy', 'disks'].map((name) => `cli/${name}.ts`),
     'cli/commands/init/init.ts',
     'cli/commands/check/check.ts',
-    ...'run explore races shrink replay merge report scorecard open playground serve worker list doctor clean'
+    ...'run explore races record shrink replay merge report scorecard open playground serve worker list doctor clean'
       .split(' ')
       .map((name) => `cli/commands/${name}.ts`),
     'engine/runs/run-worker.ts',

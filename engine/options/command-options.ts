@@ -47,6 +47,23 @@ export const commandOptions = {
       replay: { help: "the suite's command, if the finding was harvested; the stored command is never run" },
     },
   },
+  har: {
+    flags: '--har <file>',
+    type: types.text,
+    group: 'Workload',
+    help: 'race the requests in this recording, from a browser, Playwright, or ftest record',
+    commands: ['races', 'record'],
+    variants: {
+      record: { group: 'Output', help: 'the file to write (default: TARGET.har, with a number if that exists)' },
+    },
+  },
+  harOrigin: {
+    flags: '--har-origin <origins>',
+    type: types.names,
+    group: 'Workload',
+    help: "the application's origins in the recording, each as ORIGIN or ROLE=ORIGIN (default: the one with the most writes)",
+    commands: ['races'],
+  },
   accept: {
     flags: '--accept',
     type: types.flag,
@@ -296,8 +313,9 @@ export const commandOptions = {
     type: types.integer('a port', 1, 65_535),
     group: 'Target',
     help: 'the port on which clients reach a node (default: 8080)',
-    commands: ['init', 'serve', 'replay'],
+    commands: ['init', 'serve', 'replay', 'record'],
     variants: {
+      record: { help: 'the port on 127.0.0.1 at which the application is recorded (default: a free one)' },
       replay: {
         type: types.integer('a port', 0, 65_535),
         group: 'Debugging',

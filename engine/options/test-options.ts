@@ -90,6 +90,7 @@ const rows = {
       'list',
       'doctor',
       'races',
+      'record',
     ],
     variants: {
       check: { group: 'History', help: 'the config file with custom workloads and models (default: ftest.config.ts)' },
@@ -151,8 +152,9 @@ const rows = {
     flags: '--test <command>',
     group: 'Workload',
     help: 'run this shell command as the scenario, against the address in FTEST_URL; its exit code is the verdict',
-    commands: ['test', 'explore', 'races', 'shrink', 'replay', 'worker'],
+    commands: ['test', 'explore', 'races', 'shrink', 'replay', 'worker', 'record'],
     variants: {
+      record: { help: 'record this shell command, such as a browser suite, which must use the address in FTEST_URL' },
       races: {
         help: "a shell command that runs your tests against the address in FTEST_URL (default: the target's scenarios)",
       },
@@ -298,7 +300,7 @@ const rows = {
     flags: '--target-option <pairs>',
     group: 'Target',
     help: `options and tuning parameters of the target, as name=value pairs separated by commas; see ${asTyped('ftest list targets TARGET')}`,
-    commands: ['test', 'explore', 'scorecard', 'races'],
+    commands: ['test', 'explore', 'scorecard', 'races', 'record'],
   },
   programDir: {
     flags: '--program-dir <dir>',

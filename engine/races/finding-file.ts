@@ -19,6 +19,8 @@ const testFields = [
   'workload',
   'test',
   'harvest',
+  'har',
+  'harOrigin',
   'runtime',
   'supervised',
   'nodes',
@@ -41,6 +43,7 @@ export function testOptionsIn(options: Readonly<Record<string, unknown>>): reado
   return testOptions().flatMap(({ name, field }) => {
     const value = options[field];
     if (value === undefined || value === false) return [];
+    if (Array.isArray(value)) return [[name, value.join(',')] as const];
     return [[name, ['test', 'harvest', 'targetOption'].includes(field) ? maskSecrets(String(value)) : value] as const];
   });
 }
@@ -63,12 +66,14 @@ export function fileNamesOf(findings: readonly RaceIdentity[]): readonly string[
 
 /** Selects the source of a finding's requests, among those of its search. */
 export const sourceOptionsOf = (
-  { test, harvest }: GivenOptions<'races'>,
-  { scenario, tests }: RaceFinding,
+  { test, harvest, harOrigin }: GivenOptions<'races'>,
+  { scenario, recording, tests }: RaceFinding,
 ): GivenOptions<'races'> => ({
   workload: scenario,
-  test: (scenario ?? tests) === undefined ? test : undefined,
+  test: (scenario ?? recording ?? tests) === undefined ? test : undefined,
   harvest: tests === undefined ? undefined : harvest,
+  har: recording,
+  harOrigin: recording === undefined ? undefined : harOrigin,
 });
 
 export function formatFindingFile(target: string, options: GivenOptions<'races'>, finding: RaceFinding): string {

@@ -7,6 +7,7 @@ import { resolveTest } from '../../harness/spec/resolved-test.ts';
 import { SpecError, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
 import type { Session } from '../progress.ts';
 import { type PreparedTest, prepareTest } from '../spec/prepare-test.ts';
+import { withRecording } from './har-source.ts';
 
 type Prepared = PreparedTest<'races'>;
 
@@ -14,13 +15,15 @@ export interface PreparedRaces extends Prepared {
   readonly tests: readonly RacedTest[];
   /** The scenarios that choose their own order or faults. */
   readonly skippedScenarios: readonly string[];
+  /** Says which requests of a recording are used. */
+  readonly notice?: string | undefined;
 }
 
 /** A whole test is one step of a scenario. */
 const testMsMax = 3_600_000;
 
 /** Most orders need only one copy of the application, which halves the cost of a boot and of a restore. */
-function racedTestOf({ spec: given, registry }: Prepared): RacedTest {
+export function racedTestOf({ spec: given, registry }: Prepared): RacedTest {
   const spec = { ...given, opTimeoutMs: testMsMax };
   const { nodeNames: _, roles, ...unnamed } = spec;
   const withCopies = (nodes: number): TestSpec =>
@@ -50,25 +53,29 @@ function scenariosOf({ registry, test: { system } }: Prepared): readonly string[
 interface SourceOptions {
   readonly workload?: unknown;
   readonly test?: unknown;
+  readonly har?: unknown;
   readonly harvest?: unknown;
 }
 
-const noSources: SourceOptions = { workload: commandWorkload, test: undefined, harvest: undefined };
+const noSources: SourceOptions = { workload: commandWorkload, test: undefined, har: undefined, harvest: undefined };
 
 /** Throws a SpecError unless the input names an application with a database, and at least one test. */
 export async function prepareRaces(
   input: SourceOptions & { readonly runtime?: unknown },
   session: Session,
 ): Promise<PreparedRaces> {
-  const { workload, test: command, harvest, runtime = 'sim' } = input;
+  const { workload, test: command, har, harvest, runtime = 'sim' } = input;
   const prepare = async (source: SourceOptions): Promise<Prepared> =>
     checked(await prepareTest('races', { ...input, runtime, ...noSources, ...source }));
+  const recorded = har === undefined ? undefined : withRecording(await prepare({ har }));
   const named = [
     ...(workload === undefined || workload === commandWorkload ? [] : [await prepare({ workload })]),
     ...(command === undefined ? [] : [await prepare({ test: command })]),
+    ...(recorded === undefined ? [] : [recorded]),
     ...(harvest === undefined ? [] : [await withHarvest(await prepare({ harvest }), session)]),
   ];
-  if (named[0] !== undefined) return { ...named[0], tests: named.map(racedTestOf), skippedScenarios: [] };
+  if (named[0] !== undefined)
+    return { ...named[0], tests: named.map(racedTestOf), skippedScenarios: [], notice: recorded?.notice };
 
   const prepared = await prepare({});
   const names = scenariosOf(prepared);
@@ -79,7 +86,7 @@ export async function prepareRaces(
   const all = await Promise.all(usable.map((name) => prepare({ workload: name })));
   if (all[0] === undefined)
     throw SpecError.missingValue(
-      `${prepared.spec.target} has no scenario${ordered.length > 0 ? ' without hold and inject' : ''}: add one to the config's workloads, or name your tests with --test 'COMMAND'`,
+      `${prepared.spec.target} has no scenario${ordered.length > 0 ? ' without hold and inject' : ''}: add one to the config's workloads, name your tests with --test 'COMMAND', or a recording with --har FILE`,
     );
   return { ...all[0], tests: all.map(racedTestOf), skippedScenarios: ordered };
 }

@@ -72,7 +72,9 @@ export async function races(input: RacesOptions): Promise<RaceResults> {
   }
 }
 
-function checkOptions({ junit, accept, acceptedFile, queue, runtime = 'sim' }: GivenOptions<'races'>): void {
+function checkOptions(given: GivenOptions<'races'>): void {
+  const { junit, accept, acceptedFile, queue, runtime = 'sim' } = given;
+  if (given.harOrigin !== undefined && given.har === undefined) throw SpecError.conflict('--har-origin needs --har');
   if (junit !== undefined) checkWritable('--junit', junit);
   if (accept) checkWritable('--accepted-file', acceptedFile ?? defaultAcceptedFile);
   if (queue !== undefined && runtime !== 'sim')

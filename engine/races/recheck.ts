@@ -34,7 +34,8 @@ export function recheckSettings({ race, options }: KeptFinding, { ignore, entrie
 export function verdictOfRecheck({ race }: KeptFinding, search: RaceSearchResults): Recheck {
   const finding = search.findings.find(({ kind }) => kind === race.kind) ?? search.findings[0];
   if (finding !== undefined) {
-    const sharesPlace = race.places.length === 0 || race.places.some((stored) => finding.places.some((place) => isWithin(place, stored)));
+    const sharesPlace =
+      race.places.length === 0 || race.places.some((stored) => finding.places.some((place) => isWithin(place, stored)));
     const reason = finding.kind === race.kind && sharesPlace ? 'reproduced' : 'the pair has another finding';
     return { valid: false, reason, race: finding };
   }
@@ -43,6 +44,10 @@ export function verdictOfRecheck({ race }: KeptFinding, search: RaceSearchResult
   // A fix that breaks the request would otherwise pass.
   const failure = search.gaps.find(({ code }) => code === 'test-failed');
   if (failure !== undefined) return unknown(`a test failed: ${displayList(failure.subjects)}`);
+  const changed = search.gaps
+    .flatMap(({ code, subjects }) => (code === 'recorded-status' ? subjects : []))
+    .find((subject) => race.requests.some((name) => subject.startsWith(`${name} `)));
+  if (changed !== undefined) return unknown(changed);
   const hidden = race.places.find((place) =>
     search.backgroundPlaces.some((each) => `${place}.`.startsWith(`${each}.`)),
   );

@@ -53,6 +53,7 @@ async function searchOnce(
   const { trial: _, ...spec } = prepared.spec;
   const { emit, signal } = session;
   await emit({ type: 'start', spec });
+  if (prepared.notice !== undefined) emit({ type: 'notice', message: prepared.notice });
   await loadSqlParser();
   return withCheckpoints(spec, registry, async () => {
     const [pool, width] = await startPool(prepared, session);

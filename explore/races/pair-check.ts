@@ -63,6 +63,7 @@ export class PairCheck {
       form,
       ...(source.kind === 'scenario' && { scenario: source.name }),
       ...(first.origin && { tests: [...new Set(requests.map(({ origin }) => origin!.test))] }),
+      ...(source.kind === 'har' && { recording: source.file }),
       requestNumbers: requests.map(({ index }) => index + 1),
     };
     this.#test = test;

@@ -181,6 +181,7 @@ export class RaceSearch {
     const { only } = this.#options;
     const ofSingleRequests = new Map<TestRequest, SerialRuns>();
     this.#tests.push(test);
+    if (test.problem !== undefined) this.#problems.push(test.problem);
     for (const place of test.attemptCounters) this.#findings.attemptCounters.add(place);
     for (const pair of this.#chooser.pairsOf(test)) {
       const create = (): SerialRuns => new SerialRuns(test, pair);

@@ -26,6 +26,8 @@ export interface RecordedTest {
   /** Whether the requests with each signature behave the same with moved sequences, as far as that is known. */
   readonly toleratesMove: Map<string, boolean>;
   readonly gaps: Gaps;
+  /** A message if so little of the test has worked that the search cannot be valid. */
+  readonly problem?: string | undefined;
 }
 
 /** The simulator prepares seed data with its clocks set back by an hour. */
@@ -77,10 +79,10 @@ function rulesOf(
 }
 
 function gapsOf(
-  { streams, omitted, uncompared, unreadableLinks, idle }: Recording,
+  { streams, omitted, uncompared, unreadableLinks, idle, sourceGaps }: Recording,
   requests: readonly TestRequest[],
 ): Gaps {
-  const gaps = new Gaps()
+  const gaps = new Gaps(sourceGaps)
     .add('stream', streams)
     .add('omitted-data', omitted)
     .add('unreadable-traffic', unreadableLinks)
@@ -128,7 +130,9 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
   noteBlindSpots(gaps, rules);
   noteLostRoutes(gaps, trials.source, first);
   const anyFailure = failure ?? laterFailure;
-  if (anyFailure !== undefined) gaps.add('test-failed', [`${name} (${abridgeFailure(anyFailure)})`]);
+  const problem = trials.source.kind === 'har' && anyFailure ? `${subject} failed: ${anyFailure}` : undefined;
+  if (anyFailure !== undefined && problem === undefined)
+    gaps.add('test-failed', [`${name} (${abridgeFailure(anyFailure)})`]);
   return {
     trials,
     requests,
@@ -139,5 +143,6 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
     backgroundPlaces: new Set(),
     toleratesMove: new Map(),
     gaps,
+    problem,
   };
 }

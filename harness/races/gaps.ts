@@ -24,6 +24,14 @@ export const gapKinds = {
     reason: 'these routes did not behave in the simulator as in their tests, so they were not raced',
     remedy: "Add a stand-in for the mocked service, or give the target the test's configuration.",
   },
+  'recorded-status': {
+    reason: 'requests of a HAR file did not get their recorded status',
+    remedy: 'Record from the log-in on, with the data that the target starts with, as ftest record does.',
+  },
+  'other-origins': {
+    reason: 'the HAR file also has writing requests to these origins, which were not sent',
+    remedy: 'If one of them is the application, name it with --har-origin.',
+  },
   'time-limit': { reason: 'the search ended before all orders of these pairs were tested', remedy: 'Raise --for.' },
   'replies-unconfirmed': {
     reason: 'there was no time to confirm a difference in the replies of these pairs',
@@ -175,6 +183,7 @@ const warningCodes: readonly GapCode[] = [
   'scenario-skipped',
   'not-harvested',
   'not-replayed',
+  'recorded-status',
   'replies-unconfirmed',
   'hold-missed',
   'inside-statement',

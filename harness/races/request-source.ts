@@ -6,6 +6,7 @@ import type { Omission } from '../harvest/harvest.ts';
 export type RequestSource =
   | { readonly kind: 'scenario'; readonly name: string }
   | { readonly kind: 'command' }
+  | HarSource
   | HarvestSource;
 
 export interface HarvestSource {
@@ -18,6 +19,15 @@ export interface HarvestSource {
   readonly omitted: Readonly<Record<string, Omission>>;
 }
 
+export interface HarSource {
+  readonly kind: 'har';
+  readonly file: string;
+  /** Identifies the file's content, so that all workers replay the same requests. */
+  readonly digest: string;
+  /** The recorded origins of the application, each with its role. An empty role stands for the first one with clients. */
+  readonly origins: Readonly<Record<string, string>>;
+}
+
 /** Returns a noun phrase such as `the scenario checkout`. */
 export function describeSource(source: RequestSource): string {
   switch (source.kind) {
@@ -27,5 +37,7 @@ export function describeSource(source: RequestSource): string {
       return 'the test command';
     case 'harvest':
       return 'the harvested suite';
+    case 'har':
+      return `the recording ${source.file}`;
   }
 }

@@ -48,10 +48,12 @@ export interface RaceOrder {
 export interface RaceFinding extends RaceIdentity {
   /** How the requests ran. */
   readonly form: RaceForm;
-  /** The scenario that has the requests. Absent for a test command. */
+  /** The scenario that has the requests. Absent for other sources of requests. */
   readonly scenario?: string;
   /** The harvested tests that have sent the requests. Absent for other sources. */
   readonly tests?: readonly string[];
+  /** The HAR file that has the requests. */
+  readonly recording?: string;
   /** The number of each request in the test, from 1. */
   readonly requestNumbers: readonly number[];
   /** The interleaving that shows the difference. */
@@ -77,7 +79,8 @@ export interface RaceFinding extends RaceIdentity {
 }
 
 /** The result of testing two requests against each other, or one against its job or a fault. */
-export interface RacePair extends Pick<RaceFinding, 'requests' | 'form' | 'scenario' | 'tests' | 'requestNumbers'> {
+export interface RacePair
+  extends Pick<RaceFinding, 'requests' | 'form' | 'scenario' | 'tests' | 'recording' | 'requestNumbers'> {
   /** `left-out` means that the time was over before its first order, and `not-tested` has a `reason`. */
   readonly status: 'passed' | 'finding' | 'accepted' | 'not-tested' | 'left-out';
   /** A clause that says why it was not tested. */

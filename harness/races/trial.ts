@@ -8,6 +8,7 @@ import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import type { Change, Outcome, Reply, RunContext } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep } from '../causes/application-trace.ts';
 import type { Access, Protocol } from './access.ts';
+import type { RaceGap } from './gaps.ts';
 import type { HttpRequest, HttpResponse } from './http-messages.ts';
 import type { RequestSource } from './request-source.ts';
 import type { HoldPoint } from './results.ts';
@@ -172,6 +173,8 @@ export interface Recording extends Pick<DataRules, 'idColumns'> {
   /** Names the WebSockets and event streams that are not among the requests. */
   readonly streams: readonly string[];
   readonly requests: readonly RecordedRequest[];
+  /** The gaps that the source of the requests has reported. */
+  readonly sourceGaps?: readonly RaceGap[];
   /** The number of statements that the test sent to a database itself. */
   readonly directStatements: number;
   /** The harvested requests that could not be sent. */

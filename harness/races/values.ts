@@ -1,81 +1,114 @@
 /** Finds the values that a later request may take from an exchange, and replaces them with those of another run. */
 
-import { groupBy } from '../../checkers/group-by.ts';
+import { getOrInsert } from '../../checkers/group-by.ts';
 import type { Json } from '../../checkers/serial/outcome.ts';
 import { orUndefined } from '../support/or-undefined.ts';
+import { decoded, type Field } from './fields.ts';
 import { type HttpMessage, type HttpRequest, type HttpResponse, headerOf, jsonOf } from './http-messages.ts';
+import { keyPatternOf } from './names.ts';
+import { inputsOf, linksOf, otherFieldsOf } from './page-values.ts';
 
 /** A shorter value could appear in a request by chance. */
 const lengths = { min: 6, max: 8192 };
 const valuesMax = 2000;
+const foundValuesMax = 20_000;
 const depthMax = 32;
 
-const decoded = (text: string): string => orUndefined(() => decodeURIComponent(text)) ?? text;
+export interface FoundValue extends Field {
+  /** Its place, such as `reply body.user.id`. A page may have several values at one path. */
+  readonly path: string;
+}
 
-class ValueCollector {
-  readonly values = new Map<string, string>();
+type Label = Omit<Field, 'value'>;
+
+const pairOf = (field: string): Field => ({
+  name: String(field.split('=', 1)),
+  value: field.slice(field.indexOf('=') + 1),
+});
+
+class ValueFinder {
+  readonly #onValue: (found: FoundValue) => void;
+
+  constructor(onValue: (found: FoundValue) => void) {
+    this.#onValue = onValue;
+  }
 
   addMessage(side: 'request' | 'reply', message: HttpMessage): void {
     for (const [name, value] of message.headers) {
-      if (/^cookie$/i.test(name)) this.#addFields(`${side} cookie`, value.split(/; */));
-      else if (/^set-cookie$/i.test(name)) this.#addFields(`${side} cookie`, value.split(';', 1));
+      if (/^cookie$/i.test(name)) this.addFields(`${side} cookie`, value.split(/; */).map(pairOf));
+      else if (/^set-cookie$/i.test(name)) this.addFields(`${side} cookie`, value.split(';', 1).map(pairOf));
       else if (!/^(?:date|content-length)$/i.test(name))
-        this.addText(`${side} header ${name.toLowerCase()}`, value.replace(/^(?:bearer|token) /i, ''));
+        this.addText(`${side} header ${name.toLowerCase()}`, value.replace(/^(?:bearer|token) /i, ''), { name });
     }
     const type = headerOf(message, 'content-type') ?? '';
-    if (type.includes('html')) this.#addHtml(`${side} page`, message.body);
-    else if (type.includes('urlencoded')) this.#addFields(`${side} form`, message.body.split('&').map(decoded));
-    else this.addJson(`${side} body`, jsonOf(message.body) ?? message.body.trim(), 0);
+    if (type.includes('html')) this.addFields(`${side} page`, inputsOf(message.body));
+    else if (type.includes('urlencoded')) this.#addQuery(`${side} form`, message.body);
+    else this.addJson(`${side} body`, jsonOf(message.body) ?? message.body.trim());
   }
 
   /** A URL contributes its parts instead of itself. */
-  addText(path: string, text: string): void {
-    const [, location, query = ''] = /^(?:https?:\/\/[^/]*)?(\/[^?\s]*)(?:\?(\S*))?$/.exec(text) ?? [];
-    if (!path.endsWith(' url')) this.#add(path, text);
-    for (const [index, segment] of location?.split('/').entries() ?? [])
-      this.#add(`${path}/${index}`, decoded(segment));
-    this.#addFields(`${path}?`, query.split('&').map(decoded));
+  addText(path: string, text: string, label: Label = { name: '' }): void {
+    const [, location, query] = /^(?:https?:\/\/[^/]*)?(\/[^?\s]*)(?:\?(\S*))?$/.exec(text) ?? [];
+    if (!path.endsWith(' url')) this.#onValue({ path, ...label, value: text });
+    const segments = location?.split('/') ?? [];
+    for (const [index, segment] of segments.entries())
+      this.#onValue({ path: `${path}/${index}`, name: '', owner: segments[index - 1], value: decoded(segment) });
+    if (query !== undefined) this.#addQuery(`${path}?`, query);
   }
 
-  #add(path: string, value: string): void {
-    if (value.length >= lengths.min && value.length <= lengths.max && this.values.size < valuesMax)
-      this.values.set(path, value);
+  addFields(path: string, fields: readonly Field[]): void {
+    for (const field of fields) this.#onValue({ path: `${path} ${field.name}`, ...field });
   }
 
-  #addFields(path: string, fields: readonly string[]): void {
-    for (const field of fields) this.#add(`${path} ${field.split('=', 1)}`, field.slice(field.indexOf('=') + 1));
+  #addQuery(path: string, query: string): void {
+    this.addFields(path, query.split('&').map(decoded).map(pairOf));
   }
 
-  #addHtml(path: string, page: string): void {
-    for (const [tag] of page.matchAll(/<(?:input|meta)\s[^<>]*>/gi)) {
-      const [name, value] = [/\sname=["']([^"']*)/i, /\s(?:value|content)=["']([^"']*)/i].map(
-        (each) => each.exec(tag)?.[1],
-      );
-      if (name !== undefined && value !== undefined) this.#add(`${path} ${name}`, value);
+  addJson(path: string, value: Json, label: Label = { name: 'id' }, depth = 0): void {
+    if (typeof value !== 'object') this.addText(path, String(value), label);
+    else if (depth < depthMax) {
+      const owner = label.name === 'id' ? undefined : label.name;
+      for (const [name, field] of Object.entries(value ?? {}))
+        this.addJson(`${path}.${name}`, field, Array.isArray(value) ? label : { name, owner }, depth + 1);
     }
   }
+}
 
-  addJson(path: string, value: Json, depth: number): void {
-    if (typeof value !== 'object') this.addText(path, String(value));
-    else if (depth < depthMax)
-      for (const [name, field] of Object.entries(value ?? {})) this.addJson(`${path}.${name}`, field, depth + 1);
-  }
+function longValuesOf(find: (finder: ValueFinder) => void): Readonly<Record<string, string>> {
+  const values = new Map<string, string>();
+  const keep = ({ path, value }: FoundValue): void => {
+    if (value.length >= lengths.min && value.length <= lengths.max && values.size < valuesMax) values.set(path, value);
+  };
+  find(new ValueFinder(keep));
+  return Object.fromEntries(values);
 }
 
 /** Returns the values by paths such as `reply body.user.id` and `request cookie session`. */
-export function valuesOf(request: HttpRequest, response: HttpResponse | undefined): Readonly<Record<string, string>> {
-  const collector = new ValueCollector();
-  collector.addText('request url', request.path);
-  collector.addMessage('request', request);
-  if (response !== undefined) collector.addMessage('reply', response);
-  return Object.fromEntries(collector.values);
-}
+export const valuesOf = (request: HttpRequest, response: HttpResponse | undefined): Readonly<Record<string, string>> =>
+  longValuesOf((finder) => {
+    finder.addText('request url', request.path);
+    finder.addMessage('request', request);
+    if (response !== undefined) finder.addMessage('reply', response);
+  });
 
 /** Like `valuesOf`, for the parsed body of a reply. */
-export function valuesOfBody(body: Json): Readonly<Record<string, string>> {
-  const collector = new ValueCollector();
-  collector.addJson('reply body', body, 0);
-  return Object.fromEntries(collector.values);
+export const valuesOfBody = (body: Json): Readonly<Record<string, string>> =>
+  longValuesOf((finder) => finder.addJson('reply body', body));
+
+/** Like `valuesOf`, but includes short values, and those in the links, choices, and scripts of a page. */
+export function allValuesOf(response: HttpMessage): readonly FoundValue[] {
+  const values: FoundValue[] = [];
+  const finder = new ValueFinder((found) => {
+    if (found.value !== '' && found.value.length <= lengths.max && values.length < foundValuesMax) values.push(found);
+  });
+  finder.addMessage('reply', response);
+  if (!headerOf(response, 'content-type')?.includes('html')) return values;
+  finder.addFields('reply page', otherFieldsOf(response.body));
+  for (const link of linksOf(response.body)) {
+    const pattern = link.split(/[?&=]/).map(keyPatternOf).join(' ');
+    finder.addText(`reply link ${pattern} url`, link);
+  }
+  return values;
 }
 
 const spellingsOf = (value: string): readonly string[] => [
@@ -87,13 +120,15 @@ const spellingsOf = (value: string): readonly string[] => [
 /** Finds which of many values a request contains, in time that is linear in its size. */
 export class ValueIndex {
   /** Values often share their start, as times and sortable ids do, so they are indexed by their end. */
-  readonly #byEnd: ReadonlyMap<string, readonly { readonly value: string; readonly spelling: string }[]>;
+  readonly #byEnd = new Map<string, { readonly value: string; readonly spelling: string }[]>();
 
-  constructor(values: Iterable<string>) {
-    const entries = [...values].flatMap((value) =>
-      [...new Set(spellingsOf(value))].map((spelling) => ({ value, spelling })),
-    );
-    this.#byEnd = groupBy(entries, ({ spelling }) => spelling.slice(-lengths.min));
+  constructor(values: Iterable<string> = []) {
+    for (const value of values) this.add(value);
+  }
+
+  add(value: string): void {
+    for (const spelling of new Set(spellingsOf(value)))
+      getOrInsert(this.#byEnd, spelling.slice(-lengths.min), () => []).push({ value, spelling });
   }
 
   valuesIn({ path, headers, body }: HttpRequest): readonly string[] {

@@ -137,7 +137,7 @@ function pairsView({ pairs, findings }: RaceResults): Part {
     .map((pair) => [
       displayText(describePair(pair)),
       resultView(pair, findings),
-      displayText(`${pair.scenario ?? ''} #${[...new Set(pair.requestNumbers)].join(', #')}`),
+      displayText(`${pair.scenario ?? pair.recording ?? ''} #${[...new Set(pair.requestNumbers)].join(', #')}`),
       pair.ordersLeftOut === 0 ? pair.orders : `${pair.orders} of ${pair.orders + pair.ordersLeftOut}`,
     ]);
   const content = table('Pairs', ['Requests', 'Result', 'Position in the test', 'Orders'], rows, 3);

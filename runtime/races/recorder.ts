@@ -84,6 +84,7 @@ export class Recorder {
     const watchesIdle = this.#setting.trial.watchesIdle && this.#requests.length > 0;
     const recording = {
       streams: [...test.streams],
+      sourceGaps: test.gaps.all,
       requests: await withStoredReads(this.#requests, this.#data, (statement) => this.#watch.sqlOf(statement)),
       unsent: this.#unsent,
       idColumns: this.#data.idColumns,

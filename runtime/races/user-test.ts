@@ -1,10 +1,12 @@
 /** Runs a trial's source of requests against a proxy. */
 
+import { Gaps } from '../../harness/races/gaps.ts';
 import type { RequestSource } from '../../harness/races/request-source.ts';
 import { type RequestHandler, TestProxy } from '../user-tests/test-proxy.ts';
 import { listenForTest } from '../user-tests/test-urls.ts';
 import type { TrialSetting } from './setting.ts';
 import { runCommand } from './sources/command.ts';
+import { replayHar } from './sources/har.ts';
 import { sendHarvest } from './sources/harvest.ts';
 import { runScenario } from './sources/scenario.ts';
 import type { Sender, SourceObserver } from './sources/sender.ts';
@@ -13,11 +15,13 @@ const senders: { readonly [Kind in RequestSource['kind']]: Sender<Kind> } = {
   scenario: runScenario,
   command: runCommand,
   harvest: sendHarvest,
+  har: replayHar,
 };
 
 export class UserTest {
   /** Names the WebSockets and event streams that have passed unseen. */
   readonly streams = new Set<string>();
+  readonly gaps = new Gaps();
   readonly #setting: TrialSetting;
   readonly #proxy: TestProxy;
   readonly #stopped = new AbortController();
@@ -43,7 +47,7 @@ export class UserTest {
         listener.reset?.(position);
       },
     };
-    const ended = send(source, { ...this.#setting, urls, observer, stopped: this.#stopped.signal });
+    const ended = send(source, { ...this.#setting, urls, observer, stopped: this.#stopped.signal, gaps: this.gaps });
     const failure = await Promise.race([ended, this.#proxy.failure]);
     await this.#proxy.drain();
     return failure;

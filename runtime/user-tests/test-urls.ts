@@ -2,6 +2,7 @@
 
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import { allDescriptors, descriptorOf, protocolOfUrl } from '../../harness/systems/databases.ts';
 import { defaultRole, type NamedNode } from '../cluster/addresses.ts';
@@ -14,6 +15,17 @@ export interface RunningSystem {
   readonly test: Test;
   readonly system: ContainerSystem;
   readonly nodes: readonly NamedNode[];
+}
+
+export const clientRolesOf = ({ roles }: TestSpec): readonly string[] =>
+  roles?.flatMap(({ role, hasClients }) => (hasClients ? role : [])) ?? [defaultRole];
+
+/** Returns an endpoint that has the URL's port in place of a declared one. */
+export function endpointAt(url: string, declaredPort: number): NamedNode {
+  const { host: address, hostname, port } = new URL(url);
+  // A proxy listens only on IPv4.
+  const host = hostname === 'localhost' ? '127.0.0.1' : hostname;
+  return { node: address, host, address, ports: { [declaredPort]: Number(port || 80) } };
 }
 
 /** Makes the proxy listen for each role. The usual ports are free only in the simulator, in which the test has a machine of its own. */

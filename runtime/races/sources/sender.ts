@@ -1,4 +1,5 @@
 import type { HarvestedRequest } from '../../../harness/harvest/harvest.ts';
+import type { Gaps } from '../../../harness/races/gaps.ts';
 import type { RequestSource } from '../../../harness/races/request-source.ts';
 import type { Position } from '../../../harness/races/trial.ts';
 import type { TestUrls } from '../../user-tests/test-urls.ts';
@@ -20,6 +21,8 @@ export interface SenderSetting extends TrialSetting {
   /** Aborts when the trial needs no more requests. The source must then leave the data alone. */
   readonly stopped: AbortSignal;
   readonly observer: SourceObserver;
+  /** Collects what the source has left out. */
+  readonly gaps: Gaps;
 }
 
 /**

@@ -4,6 +4,7 @@ import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Trial } from '../../../harness/races/trial.ts';
 import type { Execution, Session } from '../../../harness/run/interfaces.ts';
 import { loadSqlParser } from '../../../harness/sql/sql-parser.ts';
+import { recordingOf } from '../../races/sources/har.ts';
 import { withImageFolder } from '../linux/checkpoint/image-folder.ts';
 import type { SharedBoot } from '../linux/checkpoint/shared-boot.ts';
 import { kernelsOf } from '../linux/kernel.ts';
@@ -28,6 +29,7 @@ export interface ExecuteOptions extends Supervision {
 export async function executePrograms(session: Session, options: ExecuteOptions = {}): Promise<Execution> {
   // Loading takes real time, so it cannot happen during the simulation.
   if (session.test.spec.trial !== undefined) await loadSqlParser();
+  if (session.test.spec.trial?.source.kind === 'har') recordingOf(session.test.spec.trial.source);
   checkSnapshotsAgain();
   for (;;) {
     try {

@@ -1,0 +1,1 @@
+CREATE TABLE wallets (id serial PRIMARY KEY, balance int NOT NULL DEFAULT 0);

@@ -1,0 +1,33 @@
+/** Turns `--har` into a source of requests, and checks the file before anything starts. */
+
+import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import { originsOf, select } from '../../harness/races/har/selection.ts';
+import type { HarSource } from '../../harness/races/request-source.ts';
+import { SpecError } from '../../harness/spec/spec.ts';
+import { displayList, displayText, plural } from '../../history/display.ts';
+import { loadHar } from '../../runtime/races/sources/har-file.ts';
+import { clientRolesOf } from '../../runtime/user-tests/test-urls.ts';
+import type { PreparedTest } from '../spec/prepare-test.ts';
+
+type Prepared = PreparedTest<'races'>;
+
+/** Replaces the test's source with its recording. The notice says which requests are used. Throws a BadInput. */
+export function withRecording(prepared: Prepared): Prepared & { readonly notice: string } {
+  const { spec, options } = prepared;
+  const file = options.har!;
+  const { entries, digest } = loadHar(file);
+  const origins = originsOf(entries, file, options.harOrigin);
+  const roles = clientRolesOf(spec);
+  const unknownRole = Object.values(origins).find((role) => role !== '' && !roles.includes(role));
+  if (unknownRole !== undefined) {
+    const problem = unknownName('role with clients', unknownRole, roles);
+    throw SpecError.unknownName(`${file}: ${problem} (--har-origin ROLE=ORIGIN chooses the role)`);
+  }
+  const source: HarSource = { kind: 'har', file, digest, origins };
+  const used = `${select(entries, origins).entries.length} of the ${plural(entries.length, 'request')} in ${file}`;
+  return {
+    ...prepared,
+    spec: { ...spec, trial: { ...spec.trial!, source } },
+    notice: displayText(`using ${used}, which were recorded at ${displayList(Object.keys(origins))}`),
+  };
+}
