@@ -1,5 +1,5 @@
 // Sends the requests that a browser would send.
-const origin = process.env.FTEST_URL;
+const { origin } = new URL(process.env.FTEST_URL);
 const page = await fetch(origin);
 await fetch(`${origin}/logo.png`);
 const csrf = /value="(\w+)"/.exec(await page.text())[1];
