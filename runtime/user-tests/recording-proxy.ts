@@ -77,7 +77,7 @@ export class RecordingProxy {
       : received.headers.filter(([name]) => !droppedHeader.test(name));
     const request = { ...received, headers };
     this.#entries.push(entry);
-    const startedAt = new Date();
+    const startMs = Date.now();
     const abandoned = entry.mayWrite ? undefined : client.abandoned;
     const response = await this.#application.send(request, endpointAt(node, 0), abandoned, client);
     // The browser may have used 127.0.0.1 or another name, which is then in its Origin headers too.
@@ -85,8 +85,8 @@ export class RecordingProxy {
     const url = new URL(
       (headerOf(request, 'host') && URL.canParse(typed) ? new URL(typed).origin : proxy) + request.path,
     );
-    const durationMs = Date.now() - startedAt.getTime();
-    this.#keep(entry, { url, request, response: response && decompressed(response), startedAt, durationMs });
+    const times = { startedAt: new Date(startMs).toISOString(), durationMs: Date.now() - startMs };
+    this.#keep(entry, { url, request, response: response && decompressed(response), ...times });
     client.respond(response);
   }
 

@@ -49,12 +49,6 @@ describe('reading', () => {
     expect([parts.get('title'), parts.get('file').name]).toEqual(['é', 'a.txt']);
   });
 
-  test('accepts a byte order mark, and orders entries by their start', () => {
-    const at = (line, startedDateTime) => entry(line, {}, {}, { startedDateTime });
-    const text = harText([at('GET /b', '2026-01-01T10:00:01Z'), at('GET /a', '2026-01-01T11:00:00+01:00')]);
-    expect(readHar(`\ufeff${text}`, 'a.har').entries.map(({ url }) => url.pathname)).toEqual(['/a', '/b']);
-  });
-
   test('restores what ftest has written', () => {
     const message = { headers: [['content-type', 'application/octet-stream']], body: '\xff\x00' };
     const [request, response] = [
@@ -65,7 +59,7 @@ describe('reading', () => {
       url: new URL('http://localhost/a'),
       request,
       response,
-      startedAt: new Date(0),
+      startedAt: '',
       durationMs: 1,
     });
     expect(readHar(formatHar([line], '1'), 'a.har').entries).toMatchObject([

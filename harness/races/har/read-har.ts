@@ -16,6 +16,8 @@ export interface HarEntry {
   readonly lacksResponseBody: boolean;
   /** The browser's name for its purpose, such as `document`, `xhr`, or `image`. Firefox gives none. */
   readonly resourceType: string | undefined;
+  /** A time in ISO 8601. */
+  readonly startedAt: string;
   readonly durationMs: number;
   /** The role that got the request, if `ftest record` wrote the file. */
   readonly role: string | undefined;
@@ -23,7 +25,6 @@ export interface HarEntry {
 
 export interface Har {
   readonly isFromChrome: boolean;
-  /** In the order in which they started. */
   readonly entries: readonly HarEntry[];
 }
 
@@ -93,6 +94,7 @@ function entryOf(entry: HarValue, isFromChrome: boolean, readAttachment: ReadAtt
     lacksResponseBody:
       body === '' && status >= 200 && status < 300 && status !== 204 && content.field('size').optionalNumber() !== 0,
     resourceType: entry.field('_resourceType').optionalText()?.toLowerCase(),
+    startedAt: entry.field('startedDateTime').optionalText() ?? '',
     durationMs: entry.field('time').optionalNumber() ?? 0,
     role: entry.field('_role').optionalText(),
   };
@@ -128,20 +130,10 @@ function logOf(json: unknown, file: string): HarValue {
   );
 }
 
-/** Keeps the order of the file unless every entry has a time. */
-function inStartOrder(entries: readonly HarValue[]): readonly HarValue[] {
-  const timed = entries.map((entry) => ({
-    entry,
-    startMs: Date.parse(entry.field('startedDateTime').optionalText() ?? ''),
-  }));
-  if (timed.some(({ startMs }) => Number.isNaN(startMs))) return entries;
-  return timed.sort((a, b) => a.startMs - b.startMs).map(({ entry }) => entry);
-}
-
 /** Throws a BadInput that names the file and the place. */
 export function readHar(text: string, file: string, readAttachment: ReadAttachment = () => undefined): Har {
-  const log = logOf(parse(text.replace(/^\ufeff/, ''), file), file);
+  const log = logOf(parse(text, file), file);
   const isFromChrome = log.field('creator').field('name').optionalText() === 'WebInspector';
-  const entries = inStartOrder(log.field('entries').items());
+  const entries = log.field('entries').items();
   return { isFromChrome, entries: entries.map((entry) => entryOf(entry, isFromChrome, readAttachment)) };
 }

@@ -8,7 +8,8 @@ export interface Exchange {
   readonly request: HttpRequest;
   /** Not compressed. Undefined if there was none. */
   readonly response: HttpResponse | undefined;
-  readonly startedAt: Date;
+  /** A time in ISO 8601. */
+  readonly startedAt: string;
   readonly durationMs: number;
 }
 
@@ -31,7 +32,7 @@ const commonFieldsOf = ({ headers, body }: HttpMessage): object => ({
 /** Returns one entry as a line of JSON. */
 export function formatEntry({ url, request, response = noResponse, startedAt, durationMs }: Exchange): string {
   return JSON.stringify({
-    startedDateTime: startedAt.toISOString(),
+    startedDateTime: startedAt,
     time: durationMs,
     _role: request.role,
     request: {

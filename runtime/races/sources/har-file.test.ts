@@ -2,7 +2,7 @@ import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deflateRawSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { harText } from '../../../harness/races/har/testing/entries.ts';
+import { entry, harText } from '../../../harness/races/har/testing/entries.ts';
 import { folderWith } from '../../../targets/real/databases/testing/target.ts';
 import { harBytesMax, loadHar } from './har-file.ts';
 
@@ -42,6 +42,12 @@ test.for([
   ['in an archive', archive],
 ])('an attached body is found %s', ([, content]) => {
   expect(loadHar(fileWith(content)).entries[0].request.body).toBe('{}');
+});
+
+test('a byte order mark is skipped, and entries are ordered by their start', () => {
+  const at = (line, startedDateTime) => entry(line, {}, {}, { startedDateTime });
+  const text = harText([at('GET /b', '2026-01-01T10:00:01Z'), at('GET /a', '2026-01-01T11:00:00+01:00')]);
+  expect(loadHar(fileWith(`\ufeff${text}`)).entries.map(({ url }) => url.pathname)).toEqual(['/a', '/b']);
 });
 
 test('a recording cannot make ftest read other files', () => {

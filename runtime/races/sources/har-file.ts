@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
-import { type Har, readHar } from '../../../harness/races/har/read-har.ts';
+import { type Har, type HarEntry, readHar } from '../../../harness/races/har/read-har.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { filesOfZip, isZipArchive, type ZippedFile } from './zip-archive.ts';
 
@@ -25,6 +25,12 @@ function decode(bytes: Buffer): string {
 function fileAt(path: string): ZippedFile | undefined {
   const stats = orUndefined(() => statSync(path));
   return stats?.isFile() ? { size: stats.size, read: () => readFileSync(path) } : undefined;
+}
+
+/** Keeps the order of the file unless every entry has a time. */
+function inStartOrder(entries: readonly HarEntry[]): readonly HarEntry[] {
+  const startMsOf = ({ startedAt }: HarEntry): number => Date.parse(startedAt);
+  return entries.map(startMsOf).some(Number.isNaN) ? entries : entries.toSorted((a, b) => startMsOf(a) - startMsOf(b));
 }
 
 /** Reads the parts of one recording, up to the limit. */
@@ -71,7 +77,7 @@ class HarReader {
 }
 
 /**
- * Throws a BadInput if the file is missing, too large, or malformed.
+ * Returns the entries in the order in which they started. Throws a BadInput if the file is missing, too large, or malformed.
  *
  * @param expectedDigest The digest that the file had when the search began.
  */
@@ -87,5 +93,5 @@ export function loadHar(path: string, expectedDigest?: string): HarFile {
   const har = isZipArchive(bytes)
     ? reader.parseArchive(bytes)
     : reader.parse(bytes, (name) => fileAt(join(dirname(path), name)));
-  return { ...har, digest };
+  return { ...har, entries: inStartOrder(har.entries), digest };
 }
