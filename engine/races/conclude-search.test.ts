@@ -83,7 +83,7 @@ test('each finding has a file with its test and its order, but no seed', async (
 });
 
 test('replay does not run a stored test command', async () => {
-  await conclude({ findings }, { test: 'pytest tests' });
+  await conclude({ findings: [{ ...sampleFinding, scenario: undefined }] }, { test: 'pytest tests' });
   const { code, stdout } = await ftestHere(['replay', 'store/latest'], { cwd });
   expect([code, stdout]).toEqual([254, expect.stringContaining("--test 'pytest tests'")]);
 });

@@ -38,14 +38,13 @@ const targetOf = (command, databases = postgres, environment = {}) =>
 /** Each store gives the command another text, so no earlier harvest is reused. */
 async function search(target, command, options) {
   const store = folderWith({});
-  const messages = [];
-  const onProgress = ({ type, message }) => type === 'runtime' && messages.push(message);
   const harvest = `${command} # ${store}`;
-  return {
-    ...(await races({ target, harvest, seed: 1, store, report: false, onProgress, ...options })),
-    harvest,
-    messages,
-  };
+  return { ...(await races({ target, harvest, seed: 1, store, report: false, ...options })), harvest };
+}
+
+function untilFinding() {
+  const found = new AbortController();
+  return { signal: found.signal, onProgress: ({ type }) => type === 'race' && found.abort() };
 }
 
 const onlyRecording = { forMs: 1 };
@@ -101,18 +100,25 @@ describe.skipIf(!canSimulate)('a harvest', () => {
   test('never runs with an open network', () =>
     expect(search(targetOf(nodeServer), 'true', { runtime: 'process' })).rejects.toEqual(errorWith('unsupported')));
 
-  test.skipIf(!python)("of Django restores a test's settings and forced user, and names a mock", async () => {
-    const manage = [python, '-B', fixture('django/project.py')];
-    const target = targetOf([...manage, 'runserver', '--noreload', '0.0.0.0:3000'], {
-      db: { kind: 'postgres', migrate: [...manage, 'migrate'], inputs: [fixture('django')] },
-    });
-    const results = await search(target, `${manage.join(' ')} test __main__`, onlyRecording);
-    expect(results.counts).toMatchObject({ routesHarvested: 3, routesReplayed: 2 });
-    expect(subjectsOf(results, 'not-replayed')).toEqual([
-      'POST /upgrade (got 402 instead of 200, and its test mocks is_licensed)',
-    ]);
-    expect(results.pairs.flatMap(({ tests }) => tests)).toContain('__main__.Tests.test_name');
-  });
+  test.skipIf(!python)(
+    "of Django restores a test's settings and forced user, names a mock, and gives source lines",
+    async () => {
+      const manage = [python, '-B', fixture('django/project.py')];
+      const target = targetOf([...manage, 'runserver', '--noreload', '0.0.0.0:3000'], {
+        db: { kind: 'postgres', migrate: [...manage, 'migrate'], inputs: [fixture('django')] },
+      });
+      const results = await search(target, `${manage.join(' ')} test __main__`, untilFinding());
+      expect(results.counts).toMatchObject({ routesHarvested: 3, routesReplayed: 2 });
+      expect(subjectsOf(results, 'not-replayed')).toEqual([
+        'POST /upgrade (got 402 instead of 200, and its test mocks is_licensed)',
+      ]);
+      expect(results.findings[0]).toMatchObject({
+        places: ['auth_user.last_name'],
+        tests: ['__main__.Tests.test_name'],
+      });
+      expect(results.findings[0].explanation.join(' ')).toMatch(/django\/project\.py:\d+/);
+    },
+  );
 
   test.skipIf(!python).each([
     ['flask', ['flask', '--app', 'project', 'run']],
@@ -127,11 +133,12 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     expect(pairs[0].tests).toEqual([expect.stringContaining('project.py::test_add')]);
   });
 
-  test.skipIf(!hasRails)("of Rails restores a controller test's session", async () => {
+  test.skipIf(!hasRails)("of Rails restores a controller test's session, and gives source lines", async () => {
     const server = ['puma', '--port', '3000', fixture('rails/config.ru')];
     const target = targetOf(server, postgres, { RAILS_ENV: 'production' });
-    const { counts, pairs } = await search(target, `ruby ${fixture('rails/suite.rb')}`, onlyRecording);
+    const { counts, findings } = await search(target, `ruby ${fixture('rails/suite.rb')}`, untilFinding());
     expect(counts).toMatchObject({ routesHarvested: 2, routesReplayed: 2 });
-    expect(pairs.flatMap(({ tests }) => tests)).toContain('CountersControllerTest#test_update');
+    expect(findings[0]).toMatchObject({ places: ['counters.total'], tests: ['CountersControllerTest#test_update'] });
+    expect(findings[0].explanation.join(' ')).toMatch(/rails\/project\.rb:\d+/);
   });
 });

@@ -32,8 +32,7 @@ export function racedTestOf({ spec: given, registry }: Prepared): RacedTest {
   return { spec: withCopies(1), withTwoCopies: hasCopies ? withCopies(Math.min(2, spec.nodes)) : undefined };
 }
 
-export const runsAsProcesses = ({ spec, registry, tests }: PreparedRaces): boolean =>
-  tests.every((test) => test.spec.trial?.source.kind !== 'harvest') &&
+export const runsAsProcesses = ({ spec, registry }: Prepared): boolean =>
   unlessRejected(() =>
     resolveTest(withOptions({ ...spec, runtime: 'process' }, { supervised: undefined }), registry),
   ) !== undefined;

@@ -88,6 +88,7 @@ async function searchOnce(
       stopReceiving();
       await pool.close();
     }
-    return { ...withOutputMasked(search.results), spec, runsAsProcesses: runsAsProcesses(prepared) };
+    const hasHarvest = tests.some((test) => test.spec.trial?.source.kind === 'harvest');
+    return { ...withOutputMasked(search.results), spec, runsAsProcesses: !hasHarvest && runsAsProcesses(prepared) };
   });
 }

@@ -38,7 +38,7 @@ const failureLengthMax = 300;
 function explainNoRequests(isCommand: boolean, { directStatements }: Recording): string {
   if (!isCommand) return "sent no request to the application. Take the address of each request from url('app', PATH).";
   const remedy =
-    "Tests that call the application in-process, as with Django's test client or supertest(app), cannot be raced: send HTTP requests to the address in FTEST_URL.";
+    "Tests that call the application in-process, as with Django's test client or supertest(app), need --harvest in place of --test.";
   return directStatements > 0
     ? `sent ${plural(directStatements, 'statement')} to a database itself, but no request to the application. ${remedy}`
     : `sent no request to the application. ${remedy}`;

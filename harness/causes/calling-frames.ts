@@ -20,14 +20,14 @@ const knownFiles = new Map<string, boolean>();
 export const isDataAccessFile = (file: string): boolean =>
   getOrInsert(knownFiles, file, () => dataAccessFile.test(file));
 
-/** Describes a frame of Node.js. A very short name is left out, because a bundler has probably chosen it. */
+/** Describes a frame. A very short name is left out, because a bundler has probably chosen it. */
 export const frameAt = (location: string, name: string | null): CallingFrame => ({
   location,
   ...(name !== null && name.length > 2 && { name }),
-  ...(location.includes('node_modules') && { isLibrary: true }),
+  ...(/node_modules|(?:site|dist)-packages/.test(location) && { isLibrary: true }),
 });
 
-/** The comment in which a supervised Node.js program reports the frames of a statement. */
+/** The comment in which a supervised program reports the frames of a statement. */
 export const stackTag = / \/\*ftest-stack ([\da-f]*)\*\//;
 
 /** Returns the application's innermost line, or else the framework's. */

@@ -45,7 +45,7 @@ export interface RaceResults extends RaceSearchResults {
   readonly hasExplicitLimit: boolean;
   /** The percentage of the pairs that must be tested, if one was given. */
   readonly minTested?: number;
-  /** Whether a finding can be replayed with real processes. A target with stand-ins cannot. */
+  /** Whether a finding can be replayed with real processes. A target with stand-ins cannot, and nor can a harvest. */
   readonly runsAsProcesses: boolean;
   /** The path of the accepted file, which need not exist. */
   readonly acceptedFile: string;

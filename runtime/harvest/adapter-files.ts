@@ -12,7 +12,7 @@ type Variables = Readonly<Record<string, string | undefined>>;
 /** The header that names a request's context. */
 export const contextHeader = 'X-Ftest-Context';
 
-const folderOnNodes = '/etc/ftest-harvest';
+const folderOnNodes = '/etc/ftest-adapters';
 
 let sources: ReadonlyMap<string, string> | undefined;
 
@@ -46,24 +46,33 @@ export const recordingVariables = (folder: string, logFolder: string, given: Var
   FTEST_HARVEST_LOGS: logFolder,
 });
 
-const replayFiles = new Map<string, Readonly<Record<string, string>>>();
+type Files = readonly (readonly [path: string, text: string])[];
 
-function replayFilesOf(harvestFolder: string): Readonly<Record<string, string>> {
+/** Loads the adapters into a simulated node. No file of the project changes, so production never has this code. */
+export const withAdapters = (
+  plan: ContainerPlan,
+  variables: Record<string, string>,
+  files: Files = [],
+): ContainerPlan => ({
+  ...plan,
+  files: {
+    ...plan.files,
+    ...Object.fromEntries([...adapterFiles(), ...files].map(([path, text]) => [`${folderOnNodes}/${path}`, text])),
+  },
+  environment: { ...plan.environment, ...interpreterVariables(folderOnNodes, plan.environment ?? {}), ...variables },
+});
+
+const contextFiles = new Map<string, Files>();
+
+function contextFilesOf(harvestFolder: string): Files {
   const contexts = readHarvest(harvestFolder).cases.flatMap(({ requests }) => requests.map(({ context }) => context));
-  const files = [
-    ...adapterFiles(),
-    ...contexts.map((each) => [`contexts/${keyOfContext(each)}`, JSON.stringify(each)] as const),
-  ];
-  return Object.fromEntries(files.map(([path, text]) => [`${folderOnNodes}/${path}`, text]));
+  return [...new Map(contexts.map((each) => [`contexts/${keyOfContext(each)}`, JSON.stringify(each)]))];
 }
 
-/** Lets a simulated server restore the contexts of a harvest. No file of the project changes, so production never has this code. */
-export const withReplayAdapters = (plan: ContainerPlan, harvestFolder: string): ContainerPlan => ({
-  ...plan,
-  files: { ...plan.files, ...getOrInsert(replayFiles, harvestFolder, () => replayFilesOf(harvestFolder)) },
-  environment: {
-    ...plan.environment,
-    ...interpreterVariables(folderOnNodes, plan.environment ?? {}),
-    FTEST_HARVEST_CONTEXTS: `${folderOnNodes}/contexts`,
-  },
-});
+/** Lets a simulated server restore the contexts of a harvest. */
+export const withReplayAdapters = (plan: ContainerPlan, harvestFolder: string): ContainerPlan =>
+  withAdapters(
+    plan,
+    { FTEST_HARVEST_CONTEXTS: `${folderOnNodes}/contexts` },
+    getOrInsert(contextFiles, harvestFolder, () => contextFilesOf(harvestFolder)),
+  );

@@ -2,11 +2,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AccessReader } from '../../harness/races/access.ts';
+import { ownStatementTag } from '../../harness/races/own-statements.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 import { scenarioSender } from '../../harness/scenarios/hold.ts';
 import { isSqlProtocol, protocolOfUrl } from '../../harness/systems/databases.ts';
 import type { Decision, GatedRequest } from '../holds/gates.ts';
-import { ownStatementTag } from './data/store.ts';
 import type { TrialSetting } from './setting.ts';
 
 export interface SeenStatement {

@@ -53,7 +53,7 @@ module FtestHarvest
     def on_definition(name)
       name_of = Module.instance_method(:name)
       trace = TracePoint.new(:class) do |point|
-        next unless name_of.bind_call(point.self) == name
+        next unless name_of.bind(point.self).call == name
 
         trace.disable
         yield point.self
@@ -105,6 +105,34 @@ module FtestHarvest
       FtestHarvest.test_name = "#{self.class}##{name}"
       super
     end
+  end
+
+  # Appends the calling frames to each SQL statement, as a comment from which a finding gets its source lines. A SELECT gets it
+  # behind the query cache, which would otherwise take equal statements for different ones.
+  module StackTags
+    FRAMES_MAX = 8
+
+    def self.tagged(sql)
+      own = caller_locations.select { |frame| frame.absolute_path&.start_with?("#{Dir.pwd}/") }
+      frames = own.reject { |frame| frame.absolute_path.include?('/gems/') }.first(FRAMES_MAX)
+      described = frames.map { |frame| [frame.absolute_path, frame.lineno, 1, frame.base_label] }
+      "#{sql} /*ftest-stack #{JSON.generate(described).unpack1('H*')}*/"
+    end
+
+    private
+
+    def select(sql, *rest, **keywords)
+      super(sql.is_a?(String) ? StackTags.tagged(sql) : sql, *rest, **keywords)
+    end
+
+    def to_sql_and_binds(*)
+      sql, *rest = super
+      [sql.match?(/\A(?:INSERT|UPDATE|DELETE)\b/) ? StackTags.tagged(sql) : sql, *rest]
+    end
+  end
+
+  if ENV['FTEST_STACK_TAGS']
+    on_definition('ActiveRecord::ConnectionAdapters::AbstractAdapter') { |adapter| adapter.prepend(StackTags) }
   end
 
   if ENV['FTEST_HARVEST_LOGS']

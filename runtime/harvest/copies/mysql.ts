@@ -3,9 +3,9 @@
 import { isUtf8 } from 'node:buffer';
 import { groupBy } from '../../../checkers/group-by.ts';
 import type { DatabaseCopy, TableCopy } from '../../../harness/harvest/harvest.ts';
+import { ownStatementTag } from '../../../harness/races/own-statements.ts';
 import { type MysqlClient, usingMysql } from '../../../harness/sql/mysql-client.ts';
 import { quotedName } from '../../../harness/sql/mysql-syntax.ts';
-import { ownStatementTag } from '../../races/data/store.ts';
 import { type Copier, rowsReadMax, type TextQuery } from './copier.ts';
 
 interface Column {

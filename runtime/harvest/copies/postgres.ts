@@ -2,8 +2,8 @@
 
 import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { DatabaseCopy, TableCopy } from '../../../harness/harvest/harvest.ts';
+import { ownStatementTag } from '../../../harness/races/own-statements.ts';
 import { type PostgresClient, usingPostgres } from '../../../harness/sql/postgres-client.ts';
-import { ownStatementTag } from '../../races/data/store.ts';
 import { type Admit, type Copier, rowsReadMax, type TextQuery } from './copier.ts';
 
 /** All names are quoted. */

@@ -3,7 +3,7 @@
 import { connect } from 'node:net';
 import { groupBy } from '../../../checkers/group-by.ts';
 import type { DatabaseCopy } from '../../../harness/harvest/harvest.ts';
-import { ownStatementTag } from '../../races/data/store.ts';
+import { ownStatementTag } from '../../../harness/races/own-statements.ts';
 import { type Copier, rowsReadMax } from './copier.ts';
 
 const columns = ['key', 'lifetimeMs', 'dump'];

@@ -5,11 +5,12 @@
 
 import { groupBy } from '../../../checkers/group-by.ts';
 import type { Change, Row } from '../../../checkers/serial/outcome.ts';
+import { ownStatementTag } from '../../../harness/races/own-statements.ts';
 import { connectMysql, exactValues, type MysqlClient, mysqlErrorNumberOf } from '../../../harness/sql/mysql-client.ts';
 import { MysqlBarrier } from './mysql-barrier.ts';
 import { MysqlCounters } from './mysql-counters.ts';
 import { type Query, readSchema, type Schema, type Table } from './mysql-schema.ts';
-import { ownStatementTag, type Store } from './store.ts';
+import type { Store } from './store.ts';
 
 /** ER_TABLE_DEF_CHANGED: the table was created, emptied, or rebuilt after the snapshot. */
 const newerThanSnapshot = 1412;

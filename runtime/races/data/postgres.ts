@@ -5,11 +5,12 @@
 
 import { parseJson } from '../../../checkers/serial/exact-json.ts';
 import type { Change, Row } from '../../../checkers/serial/outcome.ts';
+import { ownStatementTag } from '../../../harness/races/own-statements.ts';
 import { connectPostgres, type PostgresClient } from '../../../harness/sql/postgres-client.ts';
 import { PostgresBarrier } from './postgres-barrier.ts';
 import { type Query, readOmitted, readSchema, type Schema, type Table } from './postgres-schema.ts';
 import { PostgresSequences } from './postgres-sequences.ts';
-import { type OmittedData, ownStatementTag, type Store } from './store.ts';
+import type { OmittedData, Store } from './store.ts';
 
 interface RowVersion {
   readonly table: number;

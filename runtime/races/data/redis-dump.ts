@@ -2,7 +2,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { connect } from 'node:net';
-import { ownStatementTag } from './store.ts';
+import { ownStatementTag } from '../../../harness/races/own-statements.ts';
 
 const rowsMax = 200_000;
 

@@ -56,6 +56,3 @@ export interface Sequences {
   /** Moves all sequences into `sequenceRange`, with this offset in each part. */
   moveToRange(offset: number): Promise<void>;
 }
-
-/** Appears near the start of each of ftest's own statements, which tells them from those of the test. */
-export const ownStatementTag = 'ftest-races';

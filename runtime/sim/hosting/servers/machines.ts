@@ -5,6 +5,7 @@ import type { Test } from '../../../../harness/spec/resolved-test.ts';
 import type { ContainerPlan, ContainerSystem } from '../../../../harness/systems/container-system.ts';
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
+import { withAdapters } from '../../../harvest/adapter-files.ts';
 import { LineSplitter } from '../../../host/wire.ts';
 import type { StartClient } from '../../../os/start-client.ts';
 import type { Pod, PodMaker, PodSpec } from '../../../pods/pod.ts';
@@ -107,7 +108,9 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     disk.disk.model = diskModelOf(this.#test.spec);
     const { spec } = this.#test;
     const confirmsRace = spec.trial?.experiment?.isTraced && specOptions(spec).bootSeed === undefined;
-    let latest = sandboxFor(isNative && confirmsRace ? withStackTags(plan) : plan);
+    let latest = sandboxFor(
+      isNative && confirmsRace ? withAdapters(withStackTags(plan), { FTEST_STACK_TAGS: '1' }) : plan,
+    );
     return {
       sandbox: latest.sandbox,
       async upgraded(next) {

@@ -20,7 +20,8 @@ class CountersController < ActionController::Base
   protect_from_forgery with: :exception
 
   def update
-    Counter.find_by!(id: params[:id], owner: session[:user]).increment!(:total, params.require(:amount).to_i)
+    counter = Counter.find_by!(id: params[:id], owner: session[:user])
+    counter.update!(total: counter.total + params.require(:amount).to_i)
     head :ok
   end
 

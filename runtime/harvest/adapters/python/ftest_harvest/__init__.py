@@ -5,32 +5,48 @@ import importlib.util
 import os
 import sys
 
-# The adapter for each module. It has the functions `record` and `replay`, or only the first.
-ADAPTERS = {
-    "django.core.handlers.base": "for_django",
-    "flask.app": "for_flask",
-    "starlette.applications": "for_starlette",
-    "unittest.case": "for_unittest",
-    "unittest.mock": "for_mock",
+# For each of ftest's variables, the modules to patch, and the functions of this package that do so.
+PATCHES = {
+    "FTEST_HARVEST_LOGS": {
+        "django.core.handlers.base": "for_django.record",
+        "flask.app": "for_flask.record",
+        "starlette.applications": "for_starlette.record",
+        "unittest.case": "for_unittest.record",
+        "unittest.mock": "for_mock.record",
+    },
+    "FTEST_HARVEST_CONTEXTS": {
+        "django.core.handlers.base": "for_django.replay",
+        "flask.app": "for_flask.replay",
+    },
+    "FTEST_STACK_TAGS": {
+        "django.db.backends.utils": "stack_tags.for_django",
+        "sqlalchemy.engine.default": "stack_tags.for_sqlalchemy",
+    },
 }
 
 
 class PatchingFinder:
-    def __init__(self, mode):
-        self.mode = mode
-        self.waiting = dict(ADAPTERS)
+    def __init__(self, patches):
+        self.patches = patches
+        self.is_searching = False
 
     def find_spec(self, name, path=None, target=None):
-        adapter = self.waiting.pop(name, None)
-        spec = adapter and importlib.util.find_spec(name)
-        if not spec:
+        if name not in self.patches or self.is_searching:
             return None
-        patch = getattr(importlib.import_module(f"{__name__}.{adapter}"), self.mode, None)
+        self.is_searching = True
+        try:
+            spec = importlib.util.find_spec(name)
+        finally:
+            self.is_searching = False
+        if spec is None:
+            return None
+        adapter, function = self.patches[name].split(".")
+        patch = getattr(importlib.import_module(f"{__name__}.{adapter}"), function)
         execute = spec.loader.exec_module
 
         def exec_module(module):
             execute(module)
-            if patch and module.__name__ == name:
+            if module.__name__ == name:
                 patch(module)
 
         spec.loader.exec_module = exec_module
@@ -38,7 +54,6 @@ class PatchingFinder:
 
 
 def install():
-    if "FTEST_HARVEST_LOGS" in os.environ:
-        sys.meta_path.insert(0, PatchingFinder("record"))
-    elif "FTEST_HARVEST_CONTEXTS" in os.environ:
-        sys.meta_path.insert(0, PatchingFinder("replay"))
+    for variable, patches in PATCHES.items():
+        if variable in os.environ:
+            sys.meta_path.insert(0, PatchingFinder(patches))

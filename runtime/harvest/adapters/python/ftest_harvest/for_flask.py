@@ -61,7 +61,9 @@ def replay(module):
     def wsgi_app(self, environ, start_response):
         context = protocol.context_named(environ.get("HTTP_X_FTEST_CONTEXT"))
         if context:
-            self.config.update(protocol.differing_settings(context["settings"], lambda name: self.config.get(name, ...)))
+            self.config.update(
+                protocol.differing_settings(context["settings"], lambda name: self.config.get(name, ...))
+            )
         return original(self, environ, start_response)
 
     module.Flask.wsgi_app = wsgi_app

@@ -16,7 +16,9 @@ def record(module):
         if scope["type"] != "http" or "app" in scope:
             return await original(self, scope, receive, send)
         headers = [(name.decode("latin-1"), value.decode("latin-1")) for name, value in scope["headers"]]
-        overrides = [getattr(each, "__name__", type(each).__name__) for each in getattr(self, "dependency_overrides", ())]
+        overrides = [
+            getattr(each, "__name__", type(each).__name__) for each in getattr(self, "dependency_overrides", ())
+        ]
         request_id = protocol.begin(scope["method"], _path_of(scope), headers, more_mocks=overrides)
         pieces, statuses = [], [500]
 

@@ -44,7 +44,9 @@ def begin(method, path, headers, context=None, more_mocks=()):
 
 
 def end(request_id, status, route, body):
-    _write({"event": "end", "id": request_id, "status": status, "route": route, "body": base64.b64encode(body).decode()})
+    _write(
+        {"event": "end", "id": request_id, "status": status, "route": route, "body": base64.b64encode(body).decode()}
+    )
 
 
 def advise(text):
