@@ -109,7 +109,8 @@ export class RequestCollector {
   #end(end: EndEvent, processId: number, requests: SuiteProcess['requests']): void {
     const request = requests.get(end.id);
     requests.delete(end.id);
-    if (request?.copied === undefined) return;
+    // A request that has failed in its test has usually written only to a log of errors.
+    if (request?.copied === undefined || end.status >= 500) return;
     const concluded = request.copied.then(() => {
       this.#conclude(request, end, processId);
       this.#concluding.delete(concluded);
