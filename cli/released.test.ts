@@ -86,3 +86,11 @@ describe.each(['valid', 'invalid'])('a stored %s run of format 1', (name) => {
     expect(versions.recorded).toBe('0.1.0');
   });
 });
+
+test('a search for races of version 1 gets its reports', async () => {
+  const search = join(cwd, 'search');
+  cpSync(fileURLToPath(new URL('./testdata/search-of-version-1', import.meta.url)), search, { recursive: true });
+  expect((await ftestHere(['report', search], { cwd })).code).toBe(0);
+  for (const name of ['index.html', 'junit.xml'])
+    expect(readFileSync(join(search, name), 'utf8')).toContain('POST /seats, sent twice');
+});

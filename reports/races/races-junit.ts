@@ -36,7 +36,8 @@ export function renderRacesJunit(results: RaceResults): string {
 }
 
 function caseOfSearch(results: RaceResults): TestCase {
-  const message = whyInconclusive(results);
+  // A stored search keeps the verdict that its version has given.
+  const message = results.valid === true ? undefined : whyInconclusive(results);
   const search = { name: 'search', ms: results.wallMs, text: renderRacesSummary(results, plain) };
   return message === undefined ? search : { ...search, problem: { element: 'error', message } };
 }

@@ -23,7 +23,7 @@ import { figures } from '../html/summary.ts';
 import type { StoredSearch } from '../store/stored-search.ts';
 import { commandView, detailsView, findingView, kindBadge } from './finding-view.ts';
 import { traceOf } from './race-trace.ts';
-import { describeLeftOut, describeRequests, describeStale } from './races-text.ts';
+import { describeLeftOut, describeRequests, describeRoutes, describeStale, formerLimitsOf } from './races-text.ts';
 
 const pairsShownMax = 2000;
 const subjectsShownMax = 30;
@@ -96,24 +96,12 @@ function summaryView(results: RaceResults): Part {
   ];
 }
 
-/** Returns the limits of a search that was stored without its gaps. */
-const formerLimitsOf = ({
-  warnings,
-  backgroundPlaces,
-  ignored,
-  acceptedFile,
-}: RaceResults): readonly (string | false)[] => [
-  backgroundPlaces.length > 0 &&
-    `Not compared, because it also changes without a request: ${backgroundPlaces.join(', ')}.`,
-  ignored.length > 0 && `Ignored by ${acceptedFile}: ${ignored.join(', ')}.`,
-  ...warnings,
-];
-
 function limitsView(results: RaceResults): Part {
   const { gaps, interrupted }: Partial<RaceResults> = results;
-  const leftOut = describeLeftOut(results);
+  const [leftOut, routes] = [describeLeftOut(results), describeRoutes(results.counts)];
   const sentences = [
     interrupted && 'The search was interrupted.',
+    routes !== undefined && `Harvest: ${routes}.`,
     leftOut !== undefined && `Left out: ${leftOut}.`,
     ...(gaps === undefined ? formerLimitsOf(results) : []),
   ];
@@ -137,7 +125,10 @@ function pairsView({ pairs, findings }: RaceResults): Part {
     .map((pair) => [
       displayText(describePair(pair)),
       resultView(pair, findings),
-      displayText(`${pair.scenario ?? pair.recording ?? ''} #${[...new Set(pair.requestNumbers)].join(', #')}`),
+      displayText(
+        pair.tests?.join(', ') ??
+          `${pair.scenario ?? pair.recording ?? ''} #${[...new Set(pair.requestNumbers)].join(', #')}`,
+      ),
       pair.ordersLeftOut === 0 ? pair.orders : `${pair.orders} of ${pair.orders + pair.ordersLeftOut}`,
     ]);
   const content = table('Pairs', ['Requests', 'Result', 'Position in the test', 'Orders'], rows, 3);

@@ -16,6 +16,7 @@ import {
   describeRoutes,
   describeStale,
   describeTested,
+  formerLimitsOf,
 } from './races-text.ts';
 
 const detailLinesMin = 3;
@@ -86,7 +87,7 @@ function writeFindings(writer: SummaryWriter, { findings, newlyAccepted }: RaceR
 }
 
 function writeExtent(writer: SummaryWriter, results: RaceResults): void {
-  const { counts, gaps, wallMs, interrupted } = results;
+  const { counts, gaps = [], wallMs, interrupted } = results;
   const routes = describeRoutes(counts);
   if (routes !== undefined) writer.field('harvest', routes);
   writer.field('requests', describeRequestCounts(counts));
@@ -94,6 +95,7 @@ function writeExtent(writer: SummaryWriter, results: RaceResults): void {
   writer.field('tested', `${describeTested(counts)}; ${cost}`);
   const leftOut = describeLeftOut(results);
   if (leftOut !== undefined) writer.field('left out', leftOut);
+  if (results.gaps === undefined) for (const limit of formerLimitsOf(results)) writer.field('warning', limit);
   for (const gap of gaps.slice(0, gapsListedMax))
     writer.field(isWarning(gap) ? 'warning' : 'gap', `[${gap.code}] ${describeGap(gap)} ${gap.remedy}`);
   if (gaps.length > gapsListedMax)
@@ -118,7 +120,7 @@ function writeCommands(writer: SummaryWriter, results: RaceResults): void {
     return;
   }
   writer.unwrappedField('replay', asTyped(replay));
-  if (runtime === 'sim' && results.runsAsProcesses)
+  if (runtime === 'sim' && results.runsAsProcesses !== false)
     writer.field('confirm', 'add --runtime process to that command, to use real processes');
   writer.field('keep', 'each finding has such a file: copy it into your repository, and replay it after the fix');
   writer.unwrappedField('accept', asTyped(`${reproduce} --accept`));

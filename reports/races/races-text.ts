@@ -31,3 +31,17 @@ export function describeLeftOut({ counts }: RaceResults): string | undefined {
 
 export const describeStale = (file: string, { line, kind, requests, reason }: StaleRace): string =>
   `${file}:${line} (${kind}, ${describeRequests(requests)}): ${reason}`;
+
+/** Returns the limits of a search that ftest 0.4.0 has stored, which has no gaps. */
+export const formerLimitsOf = ({
+  warnings,
+  backgroundPlaces,
+  ignored,
+  acceptedFile,
+}: RaceResults): readonly string[] => [
+  ...(backgroundPlaces.length > 0
+    ? [`Not compared, because it also changes without a request: ${backgroundPlaces.join(', ')}.`]
+    : []),
+  ...(ignored.length > 0 ? [`Ignored by ${acceptedFile}: ${ignored.join(', ')}.`] : []),
+  ...warnings,
+];
