@@ -7,6 +7,9 @@ inputs:
   test:
     description: The test command for races or replay, such as pytest tests/api. It is passed as --test, and may contain spaces and quotes.
     default: ""
+  harvest:
+    description: The test suite's command for races or replay, such as python manage.py test. It is passed as --harvest.
+    default: ""
   working-directory:
     description: The project folder that contains ftest.config.ts.
     default: .
@@ -26,10 +29,12 @@ runs:
       env:
         FTEST_RUN: ${{ inputs.run }}
         FTEST_TEST: ${{ inputs.test }}
+        FTEST_HARVEST: ${{ inputs.harvest }}
         FTEST_ACTION: ${{ github.action_path }}
       run: |
         read -r -d '' -a words <<< "$FTEST_RUN" || true
         [ -z "$FTEST_TEST" ] || words+=(--test "$FTEST_TEST")
+        [ -z "$FTEST_HARVEST" ] || words+=(--harvest "$FTEST_HARVEST")
         finish() {
           echo "exit-code=$1" >> "$GITHUB_OUTPUT"
           exit "$1"

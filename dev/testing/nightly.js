@@ -149,7 +149,11 @@ const parts = {
     run: () => script('dev/devcontainer/main.js'),
   },
   races: {
-    what: '`races` on 200 generated services that have none',
+    what: '`races` on 200 generated services, of which half have a race',
+    run: () => bench('main', 'races', `--seed=${Math.floor(Date.now() / 1000)}`),
+  },
+  noise: {
+    what: '`races` on 200 correct services with background work',
     run() {
       const environment = { FTEST_GENERATED_SERVICES: '200' };
       const { status } = run('npx', ['vitest', 'run', 'engine/races/generated-services.test.ts'], { environment });
