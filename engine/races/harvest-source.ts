@@ -52,15 +52,18 @@ function checkTarget({ spec }: Test, { databases = {} }: ContainerSystem): void 
     throw SpecError.unsupported(`--harvest supports one database of each kind, but ${spec.target} has several of one`);
 }
 
+const describeEnd = (exitCode: number | null): string =>
+  exitCode === null ? 'did not exit' : `exited with code ${exitCode}`;
+
 function explainEmpty({ harvest, advice, exitCode, output }: HarvestedSuite): string {
   const [omission] = Object.values(harvest.omitted);
   const reason =
     harvest.requests === 0
-      ? 'sent no request to an application in its own process. If its tests call a running server, use --test.'
+      ? 'sent no request to an application in its own process. If the command or its scripts set PYTHONPATH, NODE_OPTIONS, or RUBYOPT, keep the old value too, as in PYTHONPATH=src:$PYTHONPATH. If its tests call a running server, use --test.'
       : omission === undefined
         ? `sent ${plural(harvest.requests, 'request')}, but none wrote to the target's databases. The suite must connect to localhost, as the target's variables say.`
         : `has no request that can be replayed: ${omissions[omission]}.`;
-  const end = exitCode === 0 ? [] : [`The command exited with code ${exitCode}:`, ...output.map((line) => `  ${line}`)];
+  const end = exitCode === 0 ? [] : [`The command ${describeEnd(exitCode)}:`, ...output.map((line) => `  ${line}`)];
   return [`the command of --harvest ${reason}`, ...advice, ...end]
     .map((line) => displayText(maskCredentials(line)))
     .join('\n');
@@ -93,7 +96,7 @@ export async function harvestSourceOf(command: string, test: Test, { emit, signa
         notify(`harvesting: ${plural(requests, 'request')} and ${plural(routes, 'writing route')} so far`),
     });
     if (suite.harvest.cases.length === 0) throw SpecError.invalidValue(explainEmpty(suite));
-    const remark = suite.exitCode === 0 ? '' : `, although the command exited with code ${suite.exitCode}`;
+    const remark = suite.exitCode === 0 ? '' : `, although the command ${describeEnd(suite.exitCode)}`;
     notify(`harvested ${describe(suite.harvest)}${remark}`);
     folder = await saveHarvest(inputs, suite.harvest);
   } else {

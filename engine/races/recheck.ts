@@ -45,7 +45,7 @@ export function verdictOfRecheck({ race }: KeptFinding, search: RaceSearchResult
   const failure = search.gaps.find(({ code }) => code === 'test-failed');
   if (failure !== undefined) return unknown(`a test failed: ${displayList(failure.subjects)}`);
   const changed = search.gaps
-    .flatMap(({ code, subjects }) => (code === 'recorded-status' ? subjects : []))
+    .flatMap(({ code, subjects }) => (code === 'recorded-status' || code === 'not-replayed' ? subjects : []))
     .find((subject) => race.requests.some((name) => subject.startsWith(`${name} `)));
   if (changed !== undefined) return unknown(changed);
   const hidden = race.places.find((place) =>

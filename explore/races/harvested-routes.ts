@@ -1,22 +1,28 @@
 /** Accounts for the routes of a harvest: each either has a request that replays, or a gap. */
 
-import { groupBy } from '../../checkers/group-by.ts';
 import { omissions } from '../../harness/harvest/harvest.ts';
 import { type Gaps, gapKinds } from '../../harness/races/gaps.ts';
 import type { RequestSource } from '../../harness/races/request-source.ts';
 import type { RaceCounts } from '../../harness/races/results.ts';
-import type { Recording, RequestOrigin } from '../../harness/races/trial.ts';
+import type { RequestOrigin } from '../../harness/races/trial.ts';
 import type { RecordedTest } from './recorded-test.ts';
+import type { TestRequest } from './test-requests.ts';
 
 const replays = ({ deviation }: RequestOrigin): boolean => deviation === undefined;
 
-export function noteLostRoutes(gaps: Gaps, source: RequestSource, { requests, unsent = [] }: Recording): void {
+export function noteLostRoutes(
+  gaps: Gaps,
+  source: RequestSource,
+  requests: readonly TestRequest[],
+  unsent: readonly RequestOrigin[] = [],
+): void {
   if (source.kind !== 'harvest') return;
   for (const [route, omission] of Object.entries(source.omitted))
     gaps.add('not-harvested', [route], `${gapKinds['not-harvested'].reason}: ${omissions[omission]}`);
-  const origins = [...requests.flatMap(({ origin }) => origin ?? []), ...unsent];
-  for (const [route, all] of groupBy(origins, ({ route }) => route))
-    if (!all.some(replays)) gaps.add('not-replayed', [`${route} (${all[0]!.deviation})`]);
+  for (const { route, deviation } of unsent) gaps.add('not-replayed', [`${route} (${deviation})`]);
+  // A later request of a case meets other data than in its test, and its route has a case of its own.
+  for (const { name, origin, followsReset } of requests)
+    if (followsReset && origin?.deviation) gaps.add('not-replayed', [`${name} (${origin.deviation})`]);
 }
 
 export function routeCountsOf(tests: readonly RecordedTest[]): Pick<RaceCounts, 'routesHarvested' | 'routesReplayed'> {

@@ -128,7 +128,7 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
   const requests = testRequestsOf(recorded, rules);
   const gaps = gapsOf(first, requests);
   noteBlindSpots(gaps, rules);
-  noteLostRoutes(gaps, trials.source, first);
+  noteLostRoutes(gaps, trials.source, requests, first.unsent);
   const anyFailure = failure ?? laterFailure;
   const problem = trials.source.kind === 'har' && anyFailure ? `${subject} failed: ${anyFailure}` : undefined;
   if (anyFailure !== undefined && problem === undefined)

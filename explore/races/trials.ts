@@ -111,10 +111,22 @@ export class Trials {
 
   /** Throws an Untestable if the run does not get as far as the experiment's end. */
   async perform(experiment: Experiment, boot: Boot): Promise<Run> {
-    const { observation, failure, ...violations } = reportOf(await this.#run(this.#specOf(boot, { experiment })));
+    const { observation, failure, ...violations } = reportOf(await this.#runExperiment(experiment, boot));
     if (observation === undefined || failure !== undefined)
       throw new Untestable('test-varies', failure?.split('\n')[0]);
     return { ...observation, ...violations };
+  }
+
+  /** Source lines need variables such as PYTHONPATH, and an application may start only if it can set those itself. */
+  async #runExperiment(experiment: Experiment, boot: Boot): Promise<Results> {
+    if (boot !== 'cold' || !experiment.isTraced) return this.#run(this.#specOf(boot, { experiment }));
+    const attempt = (avoidsStackTags: boolean): Promise<Results> =>
+      this.#run(this.#specOf(boot, { experiment: { ...experiment, avoidsStackTags } }));
+    const results = await attempt(false).catch(() => undefined);
+    const { observation } = results?.trial ?? {};
+    const hasReachedHold =
+      observation !== undefined && (observation.holdsReached > 0 || !('holds' in experiment.script));
+    return hasReachedHold ? results! : attempt(true);
   }
 
   #specOf(boot: Boot, fields: Partial<Trial>): TestSpec {

@@ -93,7 +93,9 @@ export class CaseChooser {
         ...[...this.#sequences.values()].map(caseOf),
         ...fixtureCasesOf(best.filter(hasSucceeded)),
       ],
-      omitted: Object.fromEntries([...this.#omitted].filter(([route]) => !this.#byRoute.has(route))),
+      omitted: Object.fromEntries(
+        [...this.#omitted].filter(([route]) => !this.#byRoute.get(route)?.some(hasSucceeded)),
+      ),
     };
   }
 

@@ -18,10 +18,10 @@ export const gapKinds = {
   },
   'not-harvested': {
     reason: 'no request of these routes could be harvested',
-    remedy: 'Add a test that sends one request at a time, with little data.',
+    remedy: 'Run the tests in processes instead of threads, or add one that sends a single request with little data.',
   },
   'not-replayed': {
-    reason: 'these routes did not behave in the simulator as in their tests, so they were not raced',
+    reason: 'these requests did not behave in the simulator as in their tests, so they were not raced',
     remedy: "Add a stand-in for the mocked service, or give the target the test's configuration.",
   },
   'recorded-status': {

@@ -119,6 +119,8 @@ export interface Experiment {
   readonly isPatient?: boolean;
   /** Whether to record responses and source lines. */
   readonly isTraced?: boolean;
+  /** Set if a supervised program must run without the code that reports its source lines. */
+  readonly avoidsStackTags?: boolean;
 }
 
 /** A SQL statement, a Redis command, or an HTTP request that one node has sent to another. */

@@ -75,8 +75,10 @@ export function explainMismatch(
   if (step.entry.lacksRequestBody) return `the file lacks the body of ${name}`;
   const isDenied = status !== undefined && ([401, 403, 419].includes(status) || (status >= 300 && status < 400));
   const sendsPassword = fields.some((field) => /pass(?:word|wd)/i.test(field.name));
-  if (sendsPassword && !earlier.some(({ request }) => /pass(?:word|wd)/i.test(request.body)))
-    return `${name} sends a password, so the target's fresh databases need that user`;
+  // A sign-up may conflict, and a missing CSRF token gets 403 or 419.
+  const mayBeUnknownUser = status !== undefined && status < 500 && ![403, 409, 419].includes(status);
+  if (sendsPassword && mayBeUnknownUser && !earlier.some(({ request }) => /pass(?:word|wd)/i.test(request.body)))
+    return `${name} sends a password; if it logs in, the target's fresh databases need that user`;
   if (isDenied && !steps.some(hasCredentials)) return explainSanitizing(isFromChrome);
   const withoutBody = earlier.findLast(({ entry }) => entry.lacksResponseBody);
   const credential = isDenied ? unissuedCredentialOf(step, earlier) : undefined;

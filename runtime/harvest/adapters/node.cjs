@@ -85,16 +85,23 @@ function record({ method, url, headers }, response, describe) {
   response.prependListener('finish', finish).prependListener('close', finish);
 }
 
-/** Fastify's routes, by the raw request. */
+/** The pattern of each raw request's route. */
 const routes = new WeakMap();
 
-/** The prefix of an Express router has the values of its parameters, so those with a digit are taken for ids. */
-function routeOf(request) {
-  const pattern = request.route?.path;
-  if (typeof pattern !== 'string') return routes.get(request);
-  return (
-    (request.baseUrl ?? '').replace(/\/[^/]*\d[^/]*/g, (part) => (/^\/v\d+$/.test(part) ? part : '/:id')) + pattern
-  );
+const idSegment = /\/(?:\d+|(?=[\w-]*\d)[\w-]{12,})(?=\/|$)/g;
+
+/** Express restores `baseUrl` when a request leaves its router. That prefix has the values of its parameters. */
+function followExpress(request) {
+  let route;
+  Object.defineProperty(request, 'route', {
+    configurable: true,
+    get: () => route,
+    set(value) {
+      route = value;
+      if (typeof value?.path === 'string')
+        routes.set(request, (request.baseUrl ?? '').replace(idSegment, '/:id') + value.path);
+    },
+  });
 }
 
 /** Keeps the pieces of a body as its stream gets them, without consuming it. */
@@ -105,13 +112,16 @@ function keepBody(request) {
     if (piece) pieces.push(Buffer.from(piece));
     return push.call(this, piece, ...rest);
   };
-  return () => ({ route: routeOf(request), body: Buffer.concat(pieces) });
+  return () => ({ route: routes.get(request), body: Buffer.concat(pieces) });
 }
 
 function followServers({ prototype }) {
   const { emit } = prototype;
   prototype.emit = function (event, ...args) {
-    if (event === 'request') record(args[0], args[1], keepBody(args[0]));
+    if (event === 'request') {
+      followExpress(args[0]);
+      record(args[0], args[1], keepBody(args[0]));
+    }
     return emit.call(this, event, ...args);
   };
 }

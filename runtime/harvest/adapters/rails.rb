@@ -3,11 +3,15 @@
 # The adapter for Rails. docs/reference/harvest.md has the protocol. It watches the dispatch to a controller, which integration
 # tests and controller tests have in common. A test's cookies are encrypted with another secret, so the session itself is kept.
 module FtestHarvest
+  # A test may clear the environment.
+  LOGS = ENV['FTEST_HARVEST_LOGS']
+  CONTEXTS = ENV['FTEST_HARVEST_CONTEXTS']
+
   class << self
     attr_accessor :test_name
 
     def write(event)
-      path = File.join(ENV.fetch('FTEST_HARVEST_LOGS'), "#{Process.pid}.jsonl")
+      path = File.join(LOGS, "#{Process.pid}.jsonl")
       File.write(path, "#{JSON.generate(event.merge(version: 1))}\n", mode: 'a', perm: 0o600)
     end
 
@@ -91,7 +95,7 @@ module FtestHarvest
       key = request.env['HTTP_X_FTEST_CONTEXT']
       return super unless key&.match?(/\A\h+\z/)
 
-      context = JSON.parse(File.read(File.join(ENV.fetch('FTEST_HARVEST_CONTEXTS'), key)))
+      context = JSON.parse(File.read(File.join(CONTEXTS, key)))
       context['settings'].each { |switch, value| Rails.application.config.public_send("#{switch}=", value) }
       Marshal.load(context['session'].unpack1('m0')).each { |field, value| request.session[field] = value }
       define_singleton_method(:protect_against_forgery?) { false } if context['skipsCsrf']
@@ -112,11 +116,14 @@ module FtestHarvest
   module StackTags
     FRAMES_MAX = 8
 
+    # MySQL takes a comment after the last semicolon for another statement.
     def self.tagged(sql)
+      return sql if sql.include?('/*ftest-stack ')
+
       own = caller_locations.select { |frame| frame.absolute_path&.start_with?("#{Dir.pwd}/") }
       frames = own.reject { |frame| frame.absolute_path.include?('/gems/') }.first(FRAMES_MAX)
       described = frames.map { |frame| [frame.absolute_path, frame.lineno, 1, frame.base_label] }
-      "#{sql} /*ftest-stack #{JSON.generate(described).unpack1('H*')}*/"
+      "#{sql.rstrip.chomp(';')} /*ftest-stack #{JSON.generate(described).unpack1('H*')}*/"
     end
 
     private
@@ -135,10 +142,10 @@ module FtestHarvest
     on_definition('ActiveRecord::ConnectionAdapters::AbstractAdapter') { |adapter| adapter.prepend(StackTags) }
   end
 
-  if ENV['FTEST_HARVEST_LOGS']
+  if LOGS
     on_definition('ActionController::Metal') { |controller| controller.prepend(Recording) }
     on_definition('Minitest::Test') { |test| test.prepend(TestNames) }
-  elsif ENV['FTEST_HARVEST_CONTEXTS']
+  elsif CONTEXTS
     on_definition('ActionController::Metal') { |controller| controller.prepend(Replaying) }
   end
 end

@@ -70,6 +70,12 @@ async function read(query: TextQuery): Promise<DatabaseCopy> {
   return { tables: tables.map(copyOf), sequences: {} };
 }
 
+/** The test's session may hold a lock, and waits for this copy. */
+async function readCommitted(client: MysqlClient): Promise<DatabaseCopy> {
+  await client.rowsOf('SET lock_wait_timeout = 1');
+  return read(queryOn(client));
+}
+
 function literalOf(value: string | null, { isBinary }: Column): string {
   if (value === null) return 'NULL';
   return isBinary ? `UNHEX('${value}')` : `CONVERT(UNHEX('${Buffer.from(value).toString('hex')}') USING utf8mb4)`;
@@ -100,6 +106,6 @@ async function load(client: MysqlClient, { tables }: DatabaseCopy): Promise<void
 }
 
 export const mysqlCopier: Copier = {
-  read: (url, query) => (query === undefined ? usingMysql(url, (client) => read(queryOn(client))) : read(query)),
+  read: (url, query) => (query === undefined ? usingMysql(url, readCommitted) : read(query)),
   load: (url, copy, signal) => usingMysql(url, (client) => load(client, copy), signal),
 };

@@ -51,6 +51,12 @@ async function read(query: TextQuery): Promise<DatabaseCopy> {
   };
 }
 
+/** The test's transaction may hold a lock, and waits for this copy. */
+async function readCommitted(client: PostgresClient): Promise<DatabaseCopy> {
+  await client.query('SET lock_timeout = 1000');
+  return read(queryOn(client));
+}
+
 function insertionOf({ name, columns, rows }: TableCopy, target: Table, client: PostgresClient): readonly string[] {
   const shared = columns.filter((column) => target.columns.includes(column));
   if (rows.length === 0 || shared.length === 0) return [];
@@ -113,7 +119,7 @@ async function admitter(url: string): Promise<Admit> {
 }
 
 export const postgresCopier: Copier = {
-  read: (url, query) => (query === undefined ? usingPostgres(url, (client) => read(queryOn(client))) : read(query)),
+  read: (url, query) => (query === undefined ? usingPostgres(url, readCommitted) : read(query)),
   load: (url, copy, signal) => usingPostgres(url, (client) => load(client, copy), signal),
   admitter,
 };

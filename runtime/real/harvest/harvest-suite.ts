@@ -30,6 +30,9 @@ export interface HarvestedSuite extends EndedSuite {
 
 const progressEveryMs = 15_000;
 
+/** A test runner may fail to exit after its last test, because a pool is still open. */
+const idleMsMax = 180_000;
+
 export async function harvestSuite(setting: HarvestSetting): Promise<HarvestedSuite> {
   await loadSqlParser();
   const folder = await mkdtemp(join(tmpdir(), 'ftest-'));
@@ -60,6 +63,13 @@ async function runSuite(
   const admitters = await Promise.all(databases.map(({ protocol, url }) => copiers[protocol].admitter?.(url)));
   const collector = new RequestCollector(new AdapterLogs(logs), databases);
   const failed = new AbortController();
+  const givenUp = new AbortController();
+  const idle = setTimeout(() => {
+    setting.announce(
+      `the command has printed nothing and sent no statement for ${idleMsMax / 1000} s, so ftest ends it`,
+    );
+    givenUp.abort();
+  }, idleMsMax);
   const open = new Set<{ close(): unknown }>();
 
   function onListening(port: number, server: Server, networkOwner: number): void {
@@ -70,15 +80,18 @@ async function runSuite(
         database: databases[index]!,
         admit: admitters[index],
         networkOwner,
-        onStatement: (each, statement) =>
-          collector.noteStatement(each, statement).catch((error) => failed.abort(error)),
+        onStatement(each, statement) {
+          idle.refresh();
+          return collector.noteStatement(each, statement).catch((error) => failed.abort(error));
+        },
       });
       open.add(connection);
       socket.on('close', () => open.delete(connection));
     });
   }
 
-  const given = { ...process.env, ...setting.variables };
+  // A server of Rails' preloader would have neither the adapter nor this network.
+  const given = { ...process.env, DISABLE_SPRING: '1', ...setting.variables };
   const timer = setInterval(
     () => setting.onProgress(collector.requestCount, collector.chooser.routeCount),
     progressEveryMs,
@@ -90,6 +103,8 @@ async function runSuite(
       ports: databases.map(({ usualPort }) => usualPort),
       reaper: setting.reaper,
       signal: AbortSignal.any([setting.signal, failed.signal]),
+      givenUp: givenUp.signal,
+      onOutput: () => idle.refresh(),
       onListening,
     });
     await collector.finish();
@@ -97,6 +112,7 @@ async function runSuite(
     return { ...ended, harvest, advice: [...collector.advice] };
   } finally {
     clearInterval(timer);
+    clearTimeout(idle);
     for (const each of open) each.close();
   }
 }

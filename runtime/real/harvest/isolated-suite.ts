@@ -5,14 +5,16 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readlinkSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { createInterface } from 'node:readline';
 import { stripVTControlCharacters } from 'node:util';
 import { SpecError } from '../../../harness/spec/spec.ts';
+import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { truncate } from '../../../history/display.ts';
 import type { Reaper } from '../../os/reaper.ts';
 import { isRoot } from '../../os/root.ts';
+import { hostSockets } from './host-sockets.ts';
 
 export interface IsolatedSuite {
   readonly command: string;
@@ -20,6 +22,9 @@ export interface IsolatedSuite {
   readonly ports: readonly number[];
   readonly reaper: Reaper;
   readonly signal: AbortSignal;
+  /** Ends the command as if it had exited. */
+  readonly givenUp: AbortSignal;
+  onOutput(): void;
   /** Gets the listener for each port before the command starts. `processId` is that of a process in the network. */
   onListening(port: number, server: Server, processId: number): void;
 }
@@ -48,53 +53,53 @@ process.send('ready');
 process.on('message', ({ command, variables }) =>
   process.exit(spawnSync('/bin/sh', ['-c', command], { env: variables, stdio: 'inherit' }).status ?? 1));`;
 
-/** The name service's sockets stay, because programs look up their user through them. */
-function socketPaths(): readonly string[] {
-  const paths = [...readFileSync('/proc/net/unix', 'utf8').matchAll(/ (\/.*)$/gm)].map(([, path]) => path!);
-  return [...new Set(paths)].filter((path) => !/\/(?:nscd|sss|userdb)\//.test(path));
+const networkOf = (processId: number | string): string | undefined =>
+  orUndefined(() => readlinkSync(`/proc/${processId}/ns/net`));
+
+/** A daemon leaves the process group, but not the network, which ftest's listeners keep in existence. */
+function killSuite(group: number | undefined, network: string | undefined): void {
+  const isSeparate = network !== undefined && network !== networkOf('self');
+  const inNetwork = isSeparate
+    ? readdirSync('/proc').filter((name) => /^\d+$/.test(name) && networkOf(name) === network)
+    : [];
+  for (const id of [...(group === undefined ? [] : [-group]), ...inNetwork.map(Number)])
+    orUndefined(() => process.kill(id, 'SIGKILL'));
 }
 
 /** Throws a SpecError if the machine cannot isolate the command, which then does not run. */
 export async function runIsolated(suite: IsolatedSuite): Promise<EndedSuite> {
   const { command, variables, ports, reaper, signal } = suite;
+  signal.throwIfAborted();
   const namespaces = [...(isRoot() ? [] : ['--user', '--map-root-user']), '--net', '--mount'];
   const program = [process.execPath, '--eval', launcher, ...ports.map(String)];
-  const child = spawn('unshare', [...namespaces, 'sh', '-c', isolate, 'sh', ...socketPaths(), '--', ...program], {
+  const child = spawn('unshare', [...namespaces, 'sh', '-c', isolate, 'sh', ...hostSockets(), '--', ...program], {
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
   });
   const output: string[] = [];
   const onLine = (line: string): void => {
+    suite.onOutput();
     if (line.trim() !== '') output.push(truncate(stripVTControlCharacters(line), kept.lineLengthMax));
     if (output.length > kept.linesMax) output.shift();
   };
   for (const input of [child.stdout!, child.stderr!]) createInterface({ input }).on('line', onLine);
 
   let messagesLeft = ports.length + 1;
+  let network: string | undefined;
   child.on('message', (port, server) => {
-    if (server !== undefined) suite.onListening(port as number, server as Server, child.pid!);
+    if (server !== undefined) {
+      network = networkOf(child.pid!);
+      suite.onListening(port as number, server as Server, child.pid!);
+    }
     if (--messagesLeft === 0) child.send({ command, variables });
   });
-  const killAll = (): void => {
-    try {
-      process.kill(-child.pid!, 'SIGKILL');
-    } catch {
-      // All have exited.
-    }
-  };
+  const killAll = (): void => killSuite(child.pid, network);
+  const stopped = AbortSignal.any([signal, suite.givenUp]);
   if (child.pid !== undefined) reaper.watch(child.pid);
   child.on('exit', killAll);
-  signal.addEventListener('abort', killAll);
-  const closed = once(child, 'close').catch((error: Error) => onLine(error.message));
-  // A daemon that the suite has started may keep the output open.
-  await Promise.race([
-    closed,
-    once(child, 'exit').then(
-      () => Promise.race([closed, once(AbortSignal.timeout(1000), 'abort')]),
-      () => closed,
-    ),
-  ]);
-  signal.removeEventListener('abort', killAll);
+  stopped.addEventListener('abort', killAll);
+  await once(child, 'close').catch((error: Error) => onLine(error.message));
+  stopped.removeEventListener('abort', killAll);
   signal.throwIfAborted();
   if (messagesLeft === 0) return { exitCode: child.exitCode, output };
   throw SpecError.unsupported(

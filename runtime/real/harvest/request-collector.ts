@@ -20,6 +20,7 @@ import type { TemporaryDatabase } from './temporary-databases.ts';
 
 interface OpenRequest {
   readonly begin: BeginEvent;
+  readonly seenAtMs: number;
   /** Its SQL statements that use data. */
   readonly accesses: Footprint[];
   /** Present from its first write. */
@@ -27,11 +28,12 @@ interface OpenRequest {
   data?: DataCopy | Omission;
 }
 
-interface SuiteProcess {
-  readonly requests: Map<number, OpenRequest>;
-  /** The connection to each database that its requests have used last. */
-  readonly connections: Map<string, SuiteConnection>;
-}
+/** The requests that one process has in progress, by their ids. */
+type OpenRequests = Map<number, OpenRequest>;
+
+/** A request that an earlier test has left open for this long no longer overlaps later ones. */
+const abandonedAfterMs = 10_000;
+const recentConnectionsMax = 200;
 
 /** These describe the test's connection, or a body that is now sent whole. */
 const transportHeader = /^(?:connection|keep-alive|transfer-encoding|content-length|expect|upgrade)$/i;
@@ -52,7 +54,9 @@ export class RequestCollector {
   requestCount = 0;
   readonly #logs: AdapterLogs;
   readonly #databases: readonly TemporaryDatabase[];
-  readonly #processes = new Map<number, SuiteProcess>();
+  readonly #processes = new Map<number, OpenRequests>();
+  /** The connection that was used last comes last. */
+  readonly #recent = new Set<SuiteConnection>();
   readonly #reader = new AccessReader();
   readonly #concluding = new Set<Promise<void>>();
 
@@ -64,19 +68,21 @@ export class RequestCollector {
   /** Resolves once the statement may pass. */
   async noteStatement(connection: SuiteConnection, statement: GatedRequest): Promise<void> {
     this.#catchUp();
-    const [, sender] =
-      [...this.#processes].find(([id, { requests }]) => requests.size > 0 && connection.belongsTo(id)) ?? [];
+    this.#recent.delete(connection);
+    this.#recent.add(connection);
+    if (this.#recent.size > recentConnectionsMax) this.#recent.delete([...this.#recent][0]!);
+    const sender = [...this.#processes].find(([id, { size }]) => size > 0 && connection.belongsTo(id));
     if (sender === undefined) return;
+    const [processId, open] = sender;
     const { name, protocol } = connection.database;
-    sender.connections.set(name, connection);
     // Each statement is read alone, because the test's transaction is not that of the request.
     const access = this.#reader.readAlone(name, statement);
-    const requests = [...sender.requests.values()];
+    const requests = [...open.values()];
     for (const request of isSqlProtocol(protocol) ? requests : []) request.accesses.push(access);
     if (access.writes.length === 0) return;
     for (const request of requests) {
       if (requests.length > 1) request.data = 'overlap';
-      request.copied ??= requests.length > 1 ? Promise.resolve() : this.#copyData(request, sender);
+      request.copied ??= requests.length > 1 ? Promise.resolve() : this.#copyData(request, processId);
     }
     await Promise.all(requests.map(({ copied }) => copied));
   }
@@ -89,24 +95,22 @@ export class RequestCollector {
 
   #catchUp(): void {
     for (const [processId, event] of this.#logs.read()) {
-      const { requests } = getOrInsert(this.#processes, processId, () => ({
-        requests: new Map(),
-        connections: new Map(),
-      }));
+      const requests = getOrInsert(this.#processes, processId, (): OpenRequests => new Map());
       if (event.event === 'advice') this.advice.add(event.text);
       else if (event.event === 'begin') this.#begin(event, requests);
       else this.#end(event, processId, requests);
     }
   }
 
-  #begin(begin: BeginEvent, requests: SuiteProcess['requests']): void {
+  #begin(begin: BeginEvent, requests: OpenRequests): void {
     this.requestCount++;
-    // A request that an earlier test has abandoned would otherwise overlap all later ones.
-    for (const [id, other] of requests) if (other.begin.test !== begin.test) requests.delete(id);
-    requests.set(begin.id, { begin, accesses: [] });
+    const seenAtMs = performance.now();
+    for (const [id, other] of requests)
+      if (other.begin.test !== begin.test && seenAtMs - other.seenAtMs > abandonedAfterMs) requests.delete(id);
+    requests.set(begin.id, { begin, seenAtMs, accesses: [] });
   }
 
-  #end(end: EndEvent, processId: number, requests: SuiteProcess['requests']): void {
+  #end(end: EndEvent, processId: number, requests: OpenRequests): void {
     const request = requests.get(end.id);
     requests.delete(end.id);
     // A request that has failed in its test has usually written only to a log of errors.
@@ -118,9 +122,9 @@ export class RequestCollector {
     this.#concluding.add(concluded);
   }
 
-  async #copyData(request: OpenRequest, { connections }: SuiteProcess): Promise<void> {
+  async #copyData(request: OpenRequest, processId: number): Promise<void> {
     const copies = this.#databases.map(async ({ name, protocol, url }) => {
-      const connection = connections.get(name);
+      const connection = [...this.#recent].findLast((each) => each.database.name === name && each.belongsTo(processId));
       const { read } = copiers[protocol];
       return [name, await (connection?.lend((query) => read(connection.url, query)) ?? read(url))] as const;
     });

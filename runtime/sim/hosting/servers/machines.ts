@@ -107,7 +107,8 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
       sandboxForPlan(each, (programPlan) => new SimulatedSandbox(disk, programPlan));
     disk.disk.model = diskModelOf(this.#test.spec);
     const { spec } = this.#test;
-    const confirmsRace = spec.trial?.experiment?.isTraced && specOptions(spec).bootSeed === undefined;
+    const { isTraced, avoidsStackTags } = spec.trial?.experiment ?? {};
+    const confirmsRace = isTraced && !avoidsStackTags && specOptions(spec).bootSeed === undefined;
     let latest = sandboxFor(
       isNative && confirmsRace ? withAdapters(withStackTags(plan), { FTEST_STACK_TAGS: '1' }) : plan,
     );

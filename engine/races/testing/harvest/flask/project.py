@@ -7,10 +7,11 @@ from flask import Flask, request, session
 
 app = Flask(__name__)
 app.secret_key = "of-the-server"
+app.config["STORE"] = os.environ["DATABASE_URL"]
 
 
 def execute(sql, *values):
-    with psycopg.connect(os.environ["DATABASE_URL"]) as connection:
+    with psycopg.connect(app.config["STORE"]) as connection:
         return connection.execute(sql, values).rowcount
 
 

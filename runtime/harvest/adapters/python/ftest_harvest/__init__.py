@@ -5,6 +5,9 @@ import importlib.util
 import os
 import sys
 
+# It must read its variables before a test can change them.
+from . import protocol  # noqa: F401
+
 # For each of ftest's variables, the modules to patch, and the functions of this package that do so.
 PATCHES = {
     "FTEST_HARVEST_LOGS": {

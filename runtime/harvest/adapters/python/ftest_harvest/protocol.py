@@ -7,6 +7,14 @@ import os
 import re
 import urllib.parse
 
+# A test may clear the environment.
+_LOGS = os.environ.get("FTEST_HARVEST_LOGS")
+_CONTEXTS = os.environ.get("FTEST_HARVEST_CONTEXTS")
+
+# A setting with the address of one of the suite's databases would be wrong in a server.
+_ADDRESS = re.compile(r"\b(postgres|mysql|mariadb|redis|valkey)[\w+]*://|127\.0\.0\.1")
+_OF_CLIENTS = ("ALLOWED_HOSTS", "CSRF_TRUSTED_ORIGINS", "INTERNAL_IPS")
+
 _ids = itertools.count(1)
 _advice = set()
 
@@ -16,7 +24,7 @@ mocks = {}
 
 
 def _write(event):
-    path = os.path.join(os.environ["FTEST_HARVEST_LOGS"], f"{os.getpid()}.jsonl")
+    path = os.path.join(_LOGS, f"{os.getpid()}.jsonl")
     descriptor = os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
     try:
         os.write(descriptor, (json.dumps({"version": 1, **event}) + "\n").encode())
@@ -59,7 +67,7 @@ def context_named(key):
     """Returns the context that the header X-Ftest-Context names, or None."""
     if not re.fullmatch(r"[0-9a-f]+", key or ""):
         return None
-    with open(os.path.join(os.environ["FTEST_HARVEST_CONTEXTS"], key), encoding="utf-8") as file:
+    with open(os.path.join(_CONTEXTS, key), encoding="utf-8") as file:
         return json.load(file)
 
 
@@ -80,6 +88,7 @@ def portable_settings(settings, excluded):
         if name.isupper()
         and not re.search(excluded, name)
         and is_plain(value)
+        and (name in _OF_CLIENTS or not _ADDRESS.search(json.dumps(value)))
         and not (re.search(r"(ROOT|DIR|FOLDER|PATH)$", name) and str(value).startswith("/"))
     }
 
