@@ -32,6 +32,7 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
       'Records the HTTP requests of a sequential test. Then sends the requests that touch the same data concurrently, and crashes the application between their writes. Reports data and replies that no serial order of the requests gives.',
     arguments: [['<target>', 'an application from the config file']],
     examples: [
+      ["ftest races shop --harvest 'pytest'", 'race the requests of an unchanged test suite'],
       ['ftest races shop', "race the requests of the target's scenarios"],
       ["ftest races shop --test 'pytest tests/api'", 'race the requests of existing tests, in any language'],
       ['ftest races shop --har checkout.har', 'race the requests that a browser has sent'],
