@@ -18,6 +18,7 @@ type Label = Pick<RaceFinding, 'requests' | 'form' | 'tests'>;
 type Description = Omit<RaceFinding, keyof Label | 'requestNumbers' | 'places' | 'alsoWith'>;
 
 const rowsMax = 20;
+const testLengthMax = 60;
 const errorLengthMax = 200;
 const locationLengthMax = 80;
 
@@ -139,6 +140,10 @@ function maskedTable(difference: TableDifference): TableDifference {
   return withCredentialsMasked({ ...difference, rows }) as TableDifference;
 }
 
+/** A terminal cuts off a long word, and the end of a test's name matters most. */
+const withBreaks = (test: string): string =>
+  test.length > testLengthMax ? test.replace(/::|[.#](?=test)/g, (separator) => `${separator} `) : test;
+
 export function describeFinding(label: Label, suspect: Suspect): Description {
   const { kind, run, nearest, cause } = suspect;
   const { first, holds, copies } = suspect.order;
@@ -162,7 +167,7 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
       text: replies === serialReplies || !isComplete ? replies : `${replies}; ${contrast}, ${serialReplies}`,
     },
     ...suspect.notes,
-    ...(label.tests ?? []).filter(Boolean).map((text) => ({ subject: 'test', text })),
+    ...(label.tests ?? []).filter(Boolean).map((test) => ({ subject: 'test', text: withBreaks(test) })),
   ];
   return {
     kind,

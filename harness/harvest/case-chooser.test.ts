@@ -6,7 +6,7 @@ const dataOf = (...rows) => ({ db: { tables: [{ name: 'notes', columns: ['id', '
 
 function candidate(
   line,
-  { data = dataOf(), sizeBytes = 1, updates = [], deletes = [], checkedInserts = 0, ...fields } = {},
+  { data = dataOf(), sizeBytes = 1, updates = [], deletes = [], checkedInserts = [], ...fields } = {},
 ) {
   const [method, path] = line.split(' ');
   const usual = {
@@ -44,9 +44,15 @@ test('starts with the routes that check before they insert, and ends with those 
   const chosen = chosenFrom(
     candidate('GET /a', { writes: ['web_session'] }),
     candidate('POST /b'),
-    candidate('POST /c', { checkedInserts: 1 }),
+    candidate('POST /c', { checkedInserts: ['notes'] }),
   );
   expect(listOf('route', chosen)).toEqual(['POST /c', 'POST /b', 'GET /a']);
+});
+
+test('does not prefer routes for a row that most of them create', () => {
+  const others = [...'abcd'].map((name) => candidate(`GET /${name}`, { checkedInserts: ['settings'] }));
+  const chosen = chosenFrom(...others, candidate('POST /z', { checkedInserts: ['settings', 'notes'] }));
+  expect(listOf('route', chosen)[0]).toBe('POST /z');
 });
 
 test.each([

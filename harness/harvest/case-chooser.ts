@@ -20,11 +20,12 @@ export interface Candidate {
   /** The tables in which it has updated rows, and deleted rows. */
   readonly updates: readonly string[];
   readonly deletes: readonly string[];
-  /** The number of tables that it has read before it inserted into them, which is the usual form of a duplicate. */
-  readonly checkedInserts: number;
+  /** The tables that it has read before it inserted into them, which is the usual form of a duplicate. */
+  readonly checkedInserts: readonly string[];
 }
 
 const variantsOfRouteMax = 2;
+const usualCreatorsMax = 3;
 const sequencesMax = 100;
 
 const hasSucceeded = ({ request }: Candidate): boolean => request.status < 400;
@@ -34,14 +35,15 @@ function byPromise(a: Candidate, b: Candidate): number {
   return (
     Number(hasSucceeded(b)) - Number(hasSucceeded(a)) ||
     Math.sign(a.request.mocks.length) - Math.sign(b.request.mocks.length) ||
-    b.checkedInserts - a.checkedInserts ||
+    b.checkedInserts.length - a.checkedInserts.length ||
     b.request.writes.length - a.request.writes.length
   );
 }
 
-function likelihoodOf({ request, checkedInserts }: Candidate): number {
+/** @param isCommon Whether many routes create a table's rows, as they do if a middleware creates a missing one. */
+function likelihoodOf({ request, checkedInserts }: Candidate, isCommon: (table: string) => boolean): number {
   if (request.writes.every(isOfSessions)) return 0;
-  return checkedInserts > 0 ? 2 : 1;
+  return checkedInserts.every(isCommon) ? 1 : 2;
 }
 
 const variantOf = ({ request }: Candidate): string => `${request.status} ${request.writes}`;
@@ -81,7 +83,13 @@ export class CaseChooser {
   /** Every route gets its first case before any gets a second, because a search takes them in this order. */
   conclude(): Pick<Harvest, 'cases' | 'omitted'> {
     const routes = [...this.#byRoute].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, candidates]) => candidates);
-    const likelyFirst = routes.sort(([a], [b]) => likelihoodOf(b!) - likelihoodOf(a!));
+    const creators = groupBy(
+      routes.flatMap(([first]) => first!.checkedInserts),
+      (table) => table,
+    );
+    const isCommon = (table: string): boolean =>
+      creators.get(table)!.length > Math.max(usualCreatorsMax, routes.length / 2);
+    const likelyFirst = routes.sort(([a], [b]) => likelihoodOf(b!, isCommon) - likelihoodOf(a!, isCommon));
     const best = likelyFirst.map(([first]) => first!);
     const caseOf = (candidates: readonly Candidate[]): HarvestedCase => ({
       data: candidates[0]!.data,

@@ -94,13 +94,16 @@ function repliesView({ form, replies, serialReplies }: ReportedRace, runName: st
   return markup`<h4>Replies</h4><div class="race-replies">${table('Replies', head, rows)}</div>`;
 }
 
+function describePosition({ scenario, recording, tests, requestNumbers }: ReportedRace): string {
+  if (tests !== undefined) return `harvested from ${tests.filter(Boolean).join(' and ') || 'the suite'}`;
+  const source = recording ? `the recording ${recording}` : scenario ? `the scenario ${scenario}` : 'the test command';
+  return `request ${[...new Set(requestNumbers)].join(' and ')} of ${source}`;
+}
+
 function originView(finding: ReportedRace, isSimulated: boolean): Markup {
-  const { scenario, requestNumbers, order, alsoWith, file, replay } = finding;
+  const { order, alsoWith, file, replay } = finding;
   const rows: (readonly [string, Part])[] = [
-    [
-      'position',
-      `request ${[...new Set(requestNumbers)].join(' and ')} of ${scenario === undefined ? 'the test command' : `the scenario ${scenario}`}`,
-    ],
+    ['position', describePosition(finding)],
     ['copies of the application', order.copies],
   ];
   if (alsoWith.length > 0) rows.push(['also seen, unconfirmed', alsoWith.map(describeRequests).join('; ')]);

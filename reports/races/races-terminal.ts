@@ -105,8 +105,12 @@ function writeExtent(writer: SummaryWriter, results: RaceResults): void {
 function writeAccepted(writer: SummaryWriter, results: RaceResults): void {
   const { acceptedFile, accepted, newlyAccepted, stale } = results;
   if (accepted.length > 0) writer.field('accepted', `${plural(accepted.length, 'difference')}, by ${acceptedFile}`);
+  const caveat = describeLeftOut(results) === undefined ? '' : '. A search that gets further may have more findings';
   if (newlyAccepted > 0)
-    writer.field('added', `${plural(newlyAccepted, 'finding')} to ${acceptedFile}; review and commit that file`);
+    writer.field(
+      'added',
+      `${plural(newlyAccepted, 'finding')} to ${acceptedFile}; review and commit that file${caveat}`,
+    );
   for (const entry of stale) writer.field('stale', describeStale(acceptedFile, entry));
 }
 

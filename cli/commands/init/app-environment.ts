@@ -102,7 +102,7 @@ function driverOf(
   if (name === 'DB_CONNECTION' && language.name === 'PHP') return server.drivers.php;
   if (!/^DB$|_(?:CLIENT|DIALECT|TYPE|DRIVER|ENGINE)$/.test(name)) return undefined;
   if (new RegExp(server.names, 'i').test(example) || example.startsWith(server.drivers.node)) return example;
-  if (name.endsWith('ENGINE') && frameworkNames.includes('Django'))
+  if (name.endsWith('ENGINE') && frameworkNames.includes('Django') && !/^\w+$/.test(example))
     return `django.db.backends.${server.drivers.django}`;
   return name.endsWith('CLIENT') ? server.drivers.node : server.scheme;
 }

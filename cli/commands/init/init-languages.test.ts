@@ -325,3 +325,12 @@ test('says that it does not recognize a project, and then writes nothing with --
   expect(readdirSync(cwd)).toEqual(['Cargo.toml']);
   expect(await ftestHere(['init'], { cwd })).toMatchObject({ code: 0, stderr: mentioning('did not recognize') });
 });
+
+test.each([
+  ['sqlite', 'postgres'],
+  ['django.db.backends.sqlite3', 'django.db.backends.postgresql'],
+])('an engine whose default is %s becomes %s', async (given, expected) => {
+  const settings = `os.environ['DB_HOST']; os.getenv('SHOP_DB_ENGINE', '${given}')`;
+  const { environment } = await initialized({ ...django, 'shop/settings.py': settings });
+  expect(environment.SHOP_DB_ENGINE).toBe(expected);
+});

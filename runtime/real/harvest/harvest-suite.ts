@@ -5,7 +5,9 @@ import type { Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Harvest } from '../../../harness/harvest/harvest.ts';
+import { maskCredentials } from '../../../harness/secrets/secrets.ts';
 import { loadSqlParser } from '../../../harness/sql/sql-parser.ts';
+import { displayText } from '../../../history/display.ts';
 import { adapterFiles, recordingVariables } from '../../harvest/adapter-files.ts';
 import { copiers } from '../../harvest/copies/copiers.ts';
 import { Reaper } from '../../os/reaper.ts';
@@ -92,10 +94,17 @@ async function runSuite(
 
   // A server of Rails' preloader would have neither the adapter nor this network.
   const given = { ...process.env, DISABLE_SPRING: '1', ...setting.variables };
-  const timer = setInterval(
-    () => setting.onProgress(collector.requestCount, collector.chooser.routeCount),
-    progressEveryMs,
-  );
+  let adviceShown = 0;
+  const timer = setInterval(() => {
+    try {
+      collector.catchUp();
+    } catch (error) {
+      failed.abort(error);
+    }
+    setting.onProgress(collector.requestCount, collector.chooser.routeCount);
+    for (const text of [...collector.advice].slice(adviceShown)) setting.announce(displayText(maskCredentials(text)));
+    adviceShown = collector.advice.size;
+  }, progressEveryMs);
   try {
     const ended = await runIsolated({
       command: setting.command,

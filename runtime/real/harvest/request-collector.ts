@@ -41,12 +41,12 @@ const transportHeader = /^(?:connection|keep-alive|transfer-encoding|content-len
 const tablesWritten = (accesses: readonly Footprint[], wanted?: Verb): readonly string[] =>
   [...new Set(accesses.flatMap(({ verb, writes }) => (verb === (wanted ?? verb) ? writes : [])))].sort();
 
-const countCheckedInserts = (accesses: readonly Footprint[]): number =>
+const checkedInsertsOf = (accesses: readonly Footprint[]): readonly string[] =>
   tablesWritten(accesses, 'insert').filter(
     (table) =>
       !isOfSessions(table) &&
       accesses.find(({ reads, writes }) => [...reads, ...writes].includes(table))?.verb === 'select',
-  ).length;
+  );
 
 export class RequestCollector {
   readonly chooser = new CaseChooser();
@@ -67,7 +67,7 @@ export class RequestCollector {
 
   /** Resolves once the statement may pass. */
   async noteStatement(connection: SuiteConnection, statement: GatedRequest): Promise<void> {
-    this.#catchUp();
+    this.catchUp();
     this.#recent.delete(connection);
     this.#recent.add(connection);
     if (this.#recent.size > recentConnectionsMax) this.#recent.delete([...this.#recent][0]!);
@@ -89,11 +89,12 @@ export class RequestCollector {
 
   /** Reads the remaining events. */
   async finish(): Promise<void> {
-    this.#catchUp();
+    this.catchUp();
     await Promise.all(this.#concluding);
   }
 
-  #catchUp(): void {
+  /** Reads the events so far. */
+  catchUp(): void {
     for (const [processId, event] of this.#logs.read()) {
       const requests = getOrInsert(this.#processes, processId, (): OpenRequests => new Map());
       if (event.event === 'advice') this.advice.add(event.text);
@@ -154,7 +155,7 @@ export class RequestCollector {
         sizeBytes,
         updates: tablesWritten(accesses, 'update'),
         deletes: tablesWritten(accesses, 'delete'),
-        checkedInserts: countCheckedInserts(accesses),
+        checkedInserts: checkedInsertsOf(accesses),
       });
     }
   }

@@ -35,6 +35,9 @@ const defaultUrl = new RegExp(
   'g',
 );
 
+/** A default such as `getenv('DB_ENGINE', 'sqlite')` shows how a variable spells the kind of database. */
+const defaultEngine = /\b(\w*ENGINE)['"]\s*,\s*(?:default=)?['"]([\w.]+)['"]/g;
+
 /** A real `.env` file is never read, because its secrets must not reach the config. */
 const examplePath = /^(?=.*\benv\b).*\b(?:example|sample|template|dist)\b[\w.-]*(?<![jt]s)$/;
 
@@ -42,7 +45,7 @@ export function variablesOf(files: ProjectFiles, { sourcePath }: Language, decla
   const sources = files.matching(sourcePath).filter((path) => !path.startsWith('ftest.config.'));
   const names = new Set(sources.flatMap((path) => namesIn(path, files.text(path))));
   const schemes = sources
-    .flatMap((path) => [...files.text(path).matchAll(defaultUrl)])
+    .flatMap((path) => [defaultUrl, defaultEngine].flatMap((pattern) => [...files.text(path).matchAll(pattern)]))
     .map(([, name, scheme]): Entry => [name!, scheme!]);
   const example = files.find(examplePath, /postgres|5432/) ?? files.find(examplePath);
   const entries = [

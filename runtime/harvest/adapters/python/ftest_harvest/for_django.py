@@ -64,8 +64,8 @@ def _begin(_handler, request):
 
     if "sqlite" in settings.DATABASES.get("default", {}).get("ENGINE", ""):
         protocol.advise(
-            f"The suite uses SQLite. In the module {settings.SETTINGS_MODULE or 'of its settings'},"
-            " make DATABASES['default'] use the target's variables."
+            f"The suite uses SQLite. See how the module {settings.SETTINGS_MODULE or 'of its settings'} chooses"
+            " DATABASES['default'], and set that variable in the target, or change the module."
         )
     body = request._stream.read()
     request._stream = io.BytesIO(body)
