@@ -93,6 +93,11 @@ describe.skipIf(!canSimulate)('a search finds', () => {
     expect(findings).toMatchObject([{ requests: ['POST /add', 'GET /view'], places: ['accounts.balance'] }]);
   });
 
+  test('a read that writes back in a script', async () => {
+    const { findings } = await search(sending('/count', 'GET /refresh', '/count'), { hasRedis: true });
+    expect(findings).toMatchObject([{ form: 'pair', places: ['cache visits.value'] }]);
+  });
+
   test('a race in a request that replaces whole tables, and names a reset', async () => {
     const results = await search(sending('/navigation', ['PUT /navigation', { name: 'main' }]));
     expect([findingsOf(results), subjectsOf(results, 'reset')]).toEqual([['state menus'], ['POST /navigation']]);

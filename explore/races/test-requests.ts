@@ -108,7 +108,8 @@ function effectsOf(
     changes,
     places: changedPlacesOf(facts),
     touches: tablesOf(recorded.changes).filter((table) => !changed.includes(table)),
-    rewrites: writes.filter((table) => reads.includes(table) && !overlaps([table], changed)),
+    // A script may write any key, so the reads say which.
+    rewrites: reads.filter((table) => overlaps([table], writes) && !overlaps([table], changed)),
   };
 }
 

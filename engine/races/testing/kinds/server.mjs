@@ -94,6 +94,8 @@ const routes = {
   rpc: async ({ body }) => ((await redeem(body.method)) ? 200 : 409),
   form: async (_, response) => ((await depositIfUnchanged()) ? response.redirect('/') : response.send('<form></form>')),
   quota: async () => redis.set('quota', Number(await redis.get('quota')) + 1, 'EX', 10),
+  count: () => redis.incr('visits').then(() => 200),
+  refresh: async () => redis.eval("return redis.call('SET', KEYS[1], ARGV[1])", 1, 'visits', await redis.get('visits')),
   limited: () => countAttempt().then(async () => ((await depositIfUnchanged()) ? 200 : 409)),
   'limited-deposit': () => countAttempt().then(() => deposit(1)),
   async once() {
