@@ -14,16 +14,16 @@ const cwd = temporaryFolder();
 const output = join(cwd, 'output');
 
 /** Expands the expressions that the action uses. */
-const inputs = (text: string, run: string, command: string): string =>
+const inputs = (text: string, run: string, commands: Record<string, string>): string =>
   text
-    .replace(/\$\{\{ inputs\.test \}\}/, command)
+    .replace(/\$\{\{ inputs\.(test|harvest) \}\}/, (_, name) => commands[name] ?? '')
     .replace(/\$\{\{ inputs\.run \}\}/, run)
     .replace(/\$\{\{ github\.action_path \}\}/, root);
 
-function runStep(run: string, folder = cwd, path = process.env.PATH, command = '') {
+function runStep(run: string, folder = cwd, path = process.env.PATH, commands = {}) {
   rmSync(output, { force: true });
   const env = Object.fromEntries(
-    Object.entries(script.env as Record<string, string>).map(([k, v]) => [k, inputs(v, run, command)]),
+    Object.entries(script.env as Record<string, string>).map(([k, v]) => [k, inputs(v, run, commands)]),
   );
   // GitHub starts bash with these flags.
   const { status, stdout, stderr } = spawnSync('bash', ['--noprofile', '--norc', '-eo', 'pipefail', '-c', script.run], {
@@ -71,9 +71,10 @@ test('runs the ftest that npm installed', () => {
   expect(runStep('a *  b', projectWith('npm', { [bin]: invalid }))).toMatchObject(judged);
 });
 
-test('passes a test command as one argument', () => {
-  const { stdout } = runStep('races shop', projectWith('races', { [bin]: invalid }), undefined, 'pytest -k "a b"');
-  expect(stdout).toBe(`[ 'races', 'shop', '--test', 'pytest -k "a b"' ]\n`);
+test.for(['test', 'harvest'])('passes the command of %s as one argument', (name) => {
+  const folder = projectWith(name, { [bin]: invalid });
+  const { stdout } = runStep('races shop', folder, undefined, { [name]: 'pytest -k "a b"' });
+  expect(stdout).toBe(`[ 'races', 'shop', '--${name}', 'pytest -k "a b"' ]\n`);
 });
 
 test("runs pnpm's shell script, even from a package of a workspace", () => {
