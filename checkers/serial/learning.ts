@@ -135,7 +135,7 @@ function differingArraysOf(runs: Repetition, rules: DataRules): readonly string[
 }
 
 /**
- * Adds only the arrays whose order is needed to explain a difference. Fewer differences alone are no evidence, because an
+ * Adds only the arrays whose order is needed to explain a difference. Fewer differences alone are not evidence, because an
  * update that reorders an array would no longer count at all.
  */
 function withVaryingOrders(rules: DataRules, runs: Repetition): DataRules {

@@ -49,7 +49,7 @@ export interface HarvestedCase<Data = DataCopy> {
 
 /** The reasons why a request that writes has no case. */
 export const omissions = {
-  overlap: 'another request of the same process was in progress, so its writes could not be told apart',
+  overlap: 'another request of the same process was in progress, so their writes could not be separated',
   size: 'its body or the data before it is larger than the limit',
   unreadable: 'the data before it could not be read',
 } as const;
