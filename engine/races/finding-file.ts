@@ -35,7 +35,7 @@ const testOptions = (): readonly Option[] => optionsOf('races').filter(({ field 
 export interface KeptFinding {
   readonly target: string;
   readonly options: GivenOptions<'races'>;
-  readonly race: RaceIdentity & Pick<RaceFinding, 'form' | 'order'>;
+  readonly race: RaceIdentity & Pick<RaceFinding, 'form' | 'order' | 'tests'>;
 }
 
 /** Returns the flag names and the values of the options that decide what is tested, without secrets. */
@@ -77,9 +77,14 @@ export const sourceOptionsOf = (
 });
 
 export function formatFindingFile(target: string, options: GivenOptions<'races'>, finding: RaceFinding): string {
-  const { kind, requests, places, form, order, headline } = finding;
+  const { kind, requests, places, form, order, headline, tests } = finding;
   const test = Object.fromEntries(testOptionsIn({ ...options, ...sourceOptionsOf(options, finding) }));
-  const content = { version: formatVersion, target, ...test, race: { kind, requests, places, form, order } };
+  const content = {
+    version: formatVersion,
+    target,
+    ...test,
+    race: { kind, requests, places, form, order, ...(tests?.every(Boolean) && { tests }) },
+  };
   const document = new Document(content, { aliasDuplicateObjects: false });
   document.commentBefore = ` ${displayText(headline)}\n ftest replay checks whether this still happens.`;
   return document.toString({ lineWidth: 0 });
@@ -97,7 +102,7 @@ export function readFindingFile(path: string): KeptFinding {
     version.refuse(`the file has version ${version.count()}, which needs a newer ftest`);
   const fields = root.fields(['version', 'target', 'race', ...testOptions().map(({ name }) => name)]);
   const given = testOptions().filter(({ name }) => !fields[name]!.isAbsent);
-  const race = fields.race!.fields(['kind', 'requests', 'places', 'form', 'order']);
+  const race = fields.race!.fields(['kind', 'requests', 'places', 'form', 'order', 'tests']);
   return {
     target: fields.target!.text(),
     options: Object.fromEntries(given.map((option) => [option.field, readOption(option, fields[option.name]!)])),
@@ -105,6 +110,7 @@ export function readFindingFile(path: string): KeptFinding {
       ...readIdentity(race),
       form: race.form.oneOf(['twice', 'pair', 'job', 'crash', 'lost-response']),
       order: readOrder(race.order),
+      ...(!race.tests.isAbsent && { tests: race.tests.items().map((name) => name.text()) }),
     },
   };
 }

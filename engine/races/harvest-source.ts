@@ -8,12 +8,12 @@ import type { Test } from '../../harness/spec/resolved-test.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import { type ContainerSystem, identityPorts } from '../../harness/systems/container-system.ts';
 import { databasePorts, descriptorOf, protocolOfUrl, urlsOf } from '../../harness/systems/databases.ts';
-import { displayText, plural } from '../../history/display.ts';
+import { displayList, displayText, plural } from '../../history/display.ts';
 import { findHarvest, readHarvest, saveHarvest } from '../../runtime/harvest/stored-harvest.ts';
-import { type HarvestedSuite, harvestSuite } from '../../runtime/real/harvest/harvest-suite.ts';
+import { type HarvestedSuite, type HarvestSetting, harvestSuite } from '../../runtime/real/harvest/harvest-suite.ts';
 import { projectHash } from '../../targets/real/databases/inputs.ts';
 import type { Session } from '../progress.ts';
-import { build, version } from '../version.ts';
+import { version } from '../version.ts';
 
 const host = '127.0.0.1';
 
@@ -55,7 +55,8 @@ function checkTarget({ spec }: Test, { databases = {} }: ContainerSystem): void 
 const describeEnd = (exitCode: number | null): string =>
   exitCode === null ? 'did not exit' : `exited with code ${exitCode}`;
 
-function explainEmpty({ harvest, advice, exitCode, output }: HarvestedSuite): string {
+function explainEmpty(suite: HarvestedSuite): string {
+  const { harvest } = suite;
   const [omission] = Object.values(harvest.omitted);
   const reason =
     harvest.requests === 0
@@ -63,6 +64,10 @@ function explainEmpty({ harvest, advice, exitCode, output }: HarvestedSuite): st
       : omission === undefined
         ? `sent ${plural(harvest.requests, 'request')}, but none wrote to the target's databases. The suite must connect to localhost, as the target's variables say.`
         : `has no request that can be replayed: ${omissions[omission]}.`;
+  return explain(suite, reason);
+}
+
+function explain({ advice, exitCode, output }: HarvestedSuite, reason: string): string {
   const end = exitCode === 0 ? [] : [`The command ${describeEnd(exitCode)}:`, ...output.map((line) => `  ${line}`)];
   return [`the command of --harvest ${reason}`, ...advice, ...end]
     .map((line) => displayText(maskCredentials(line)))
@@ -72,20 +77,54 @@ function explainEmpty({ harvest, advice, exitCode, output }: HarvestedSuite): st
 const describe = (harvest: Harvest<unknown>): string =>
   `${plural(harvest.requests, 'request')} and ${plural(routesOf(harvest).length, 'writing route')}`;
 
-/** Throws a SpecError if the target cannot be harvested, or if the command yields no case. */
-export async function harvestSourceOf(command: string, test: Test, { emit, signal }: Session): Promise<RequestSource> {
+async function harvestAll(setting: HarvestSetting): Promise<Harvest> {
+  setting.announce('harvesting: running the command once, with temporary databases and without a network');
+  const suite = await harvestSuite(setting);
+  if (suite.harvest.cases.length === 0) throw SpecError.invalidValue(explainEmpty(suite));
+  const remark = suite.exitCode === 0 ? '' : `, although the command ${describeEnd(suite.exitCode)}`;
+  setting.announce(`harvested ${describe(suite.harvest)}${remark}`);
+  return suite.harvest;
+}
+
+const missingIn = ({ cases }: Harvest, tests: readonly string[]): readonly string[] =>
+  tests.filter((name) => !cases.some(({ requests }) => requests.some(({ test }) => test === name)));
+
+/** The adapters first skip all other tests. If the wanted ones then fail, they may depend on those before them. */
+async function harvestOnly(tests: readonly string[], setting: HarvestSetting): Promise<Harvest> {
+  setting.announce(displayText(`harvesting ${displayList(tests)}`));
+  const variables = { ...setting.variables, FTEST_HARVEST_TESTS: JSON.stringify(tests) };
+  const alone = await harvestSuite({ ...setting, tests, variables });
+  if (!alone.exitCode && missingIn(alone.harvest, tests).length === 0) return alone.harvest;
+  setting.announce('harvesting again, without skipping the other tests');
+  const suite = await harvestSuite({ ...setting, tests });
+  const missing = missingIn(suite.harvest, tests);
+  if (missing.length === 0) return suite.harvest;
+  const reason = `has no writing request from ${displayList(missing)}. If a test was renamed, change "tests" in the finding's file.`;
+  throw SpecError.invalidValue(explain(suite, reason));
+}
+
+/**
+ * Throws a SpecError if the target cannot be harvested, or if the command yields no case.
+ *
+ * @param tests The names of the tests to harvest. Default: all.
+ */
+export async function harvestSourceOf(
+  command: string,
+  test: Test,
+  { emit, signal }: Session,
+  tests?: readonly string[],
+): Promise<RequestSource> {
   if (command.trim() === '') throw SpecError.missingValue('--harvest needs a command');
   const system = test.system as ContainerSystem;
   checkTarget(test, system);
   registerCommand(command);
   const notify = (message: string): void => void emit({ type: 'runtime', message });
   const variables = variablesOf(test, system);
-  const inputs = JSON.stringify([version, build, process.cwd(), command, variables, system.databases, projectHash()]);
+  const inputs = JSON.stringify([version, process.cwd(), command, tests, variables, system.databases, projectHash()]);
 
   let folder = await findHarvest(inputs);
   if (folder === undefined) {
-    notify('harvesting: running the command once, with temporary databases and without a network');
-    const suite = await harvestSuite({
+    const setting: HarvestSetting = {
       command,
       variables,
       test,
@@ -94,11 +133,8 @@ export async function harvestSourceOf(command: string, test: Test, { emit, signa
       announce: (message) => notify(message.trimEnd()),
       onProgress: (requests, routes) =>
         notify(`harvesting: ${plural(requests, 'request')} and ${plural(routes, 'writing route')} so far`),
-    });
-    if (suite.harvest.cases.length === 0) throw SpecError.invalidValue(explainEmpty(suite));
-    const remark = suite.exitCode === 0 ? '' : `, although the command ${describeEnd(suite.exitCode)}`;
-    notify(`harvested ${describe(suite.harvest)}${remark}`);
-    folder = await saveHarvest(inputs, suite.harvest);
+    };
+    folder = await saveHarvest(inputs, await (tests === undefined ? harvestAll(setting) : harvestOnly(tests, setting)));
   } else {
     notify(`reusing the harvest of ${describe(readHarvest(folder))}, because the project has not changed`);
   }

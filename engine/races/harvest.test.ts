@@ -72,6 +72,14 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     const messages = [];
     const replayed = await replay({ run, target, harvest, onProgress: ({ message }) => messages.push(message) });
     expect(replayed.valid).toBe(false);
+    expect(messages).toContain('harvesting adds');
+    await races({
+      target,
+      harvest,
+      ...onlyRecording,
+      store: folderWith({}),
+      onProgress: ({ message }) => messages.push(message),
+    });
     expect(messages).toContainEqual(expect.stringContaining('reusing the harvest'));
   });
 

@@ -62,6 +62,7 @@ const noSources: SourceOptions = { workload: commandWorkload, test: undefined, h
 export async function prepareRaces(
   input: SourceOptions & { readonly runtime?: unknown },
   session: Session,
+  harvestedTests?: readonly string[],
 ): Promise<PreparedRaces> {
   const { workload, test: command, har, harvest, runtime = 'sim' } = input;
   const prepare = async (source: SourceOptions): Promise<Prepared> =>
@@ -71,7 +72,7 @@ export async function prepareRaces(
     ...(workload === undefined || workload === commandWorkload ? [] : [await prepare({ workload })]),
     ...(command === undefined ? [] : [await prepare({ test: command })]),
     ...(recorded === undefined ? [] : [recorded]),
-    ...(harvest === undefined ? [] : [await withHarvest(await prepare({ harvest }), session)]),
+    ...(harvest === undefined ? [] : [await withHarvest(await prepare({ harvest }), session, harvestedTests)]),
   ];
   if (named[0] !== undefined)
     return { ...named[0], tests: named.map(racedTestOf), skippedScenarios: [], notice: recorded?.notice };
@@ -90,12 +91,12 @@ export async function prepareRaces(
   return { ...all[0], tests: all.map(racedTestOf), skippedScenarios: ordered };
 }
 
-async function withHarvest(prepared: Prepared, session: Session): Promise<Prepared> {
+async function withHarvest(prepared: Prepared, session: Session, tests?: readonly string[]): Promise<Prepared> {
   const { spec, test, options } = prepared;
   if (options.queue !== undefined)
     throw SpecError.conflict('--harvest and --queue cannot be combined, because harvested data stays on this machine');
   const { harvestSourceOf } = await import('./harvest-source.ts');
-  const source = await harvestSourceOf(options.harvest!, test, session);
+  const source = await harvestSourceOf(options.harvest!, test, session, tests);
   return { ...prepared, spec: { ...spec, trial: { ...spec.trial!, source } } };
 }
 

@@ -10,6 +10,7 @@ import {
   type HarvestedRequest,
   harvestLimits,
   type Omission,
+  type ReadingRequest,
 } from './harvest.ts';
 
 /** A request that has written, with the data before it. */
@@ -22,6 +23,8 @@ export interface Candidate {
   readonly deletes: readonly string[];
   /** The tables that it has read before it inserted into them, which is the usual form of a duplicate. */
   readonly checkedInserts: readonly string[];
+  /** Whether it has searched one of those for a value that it was given, such as a name that must be unique. */
+  readonly checksGivenValue: boolean;
 }
 
 const variantsOfRouteMax = 2;
@@ -35,15 +38,20 @@ function byPromise(a: Candidate, b: Candidate): number {
   return (
     Number(hasSucceeded(b)) - Number(hasSucceeded(a)) ||
     Math.sign(a.request.mocks.length) - Math.sign(b.request.mocks.length) ||
+    Number(b.checksGivenValue) - Number(a.checksGivenValue) ||
     b.checkedInserts.length - a.checkedInserts.length ||
     b.request.writes.length - a.request.writes.length
   );
 }
 
 /** @param isCommon Whether many routes create a table's rows, as they do if a middleware creates a missing one. */
-function likelihoodOf({ request, checkedInserts }: Candidate, isCommon: (table: string) => boolean): number {
+function likelihoodOf(
+  { request, checkedInserts, checksGivenValue }: Candidate,
+  isCommon: (table: string) => boolean,
+): number {
   if (request.writes.every(isOfSessions)) return 0;
-  return checkedInserts.every(isCommon) ? 1 : 2;
+  if (checkedInserts.every(isCommon)) return 1;
+  return checksGivenValue ? 3 : 2;
 }
 
 const variantOf = ({ request }: Candidate): string => `${request.status} ${request.writes}`;
@@ -56,6 +64,7 @@ export class CaseChooser {
   /** The latest candidate of each process. */
   readonly #latest = new Map<number, Candidate>();
   readonly #omitted = new Map<string, Omission>();
+  readonly #readers = new Map<string, ReadingRequest>();
 
   get routeCount(): number {
     return new Set([...this.#byRoute.keys(), ...this.#omitted.keys()]).size;
@@ -76,12 +85,20 @@ export class CaseChooser {
     this.#latest.set(processId, candidate);
   }
 
+  wantsReader(route: string): boolean {
+    return !this.#readers.has(route) && this.#readers.size < harvestLimits.readers;
+  }
+
+  addReader(route: string, reader: ReadingRequest): void {
+    this.#readers.set(route, reader);
+  }
+
   omit(route: string, reason: Omission): void {
     this.#omitted.set(route, reason);
   }
 
   /** Every route gets its first case before any gets a second, because a search takes them in this order. */
-  conclude(): Pick<Harvest, 'cases' | 'omitted'> {
+  conclude(): Pick<Harvest, 'cases' | 'readers' | 'omitted'> {
     const routes = [...this.#byRoute].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, candidates]) => candidates);
     const creators = groupBy(
       routes.flatMap(([first]) => first!.checkedInserts),
@@ -101,6 +118,7 @@ export class CaseChooser {
         ...[...this.#sequences.values()].map(caseOf),
         ...fixtureCasesOf(best.filter(hasSucceeded)),
       ],
+      readers: [...this.#readers.values()],
       omitted: Object.fromEntries(
         [...this.#omitted].filter(([route]) => !this.#byRoute.get(route)?.some(hasSucceeded)),
       ),

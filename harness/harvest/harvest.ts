@@ -4,6 +4,7 @@
  */
 
 import type { HttpRequest } from '../races/http-messages.ts';
+import type { Lookup } from '../races/lookups.ts';
 
 /** The rows of a table, or the keys of one database of Redis. Each kind of database has its own spelling of values. */
 export interface TableCopy {
@@ -41,6 +42,13 @@ export interface HarvestedRequest extends Omit<HttpRequest, 'role' | 'port'> {
   readonly writes: readonly string[];
 }
 
+/** A request that has only read. It is never raced, but may be sent after a race. */
+export interface ReadingRequest {
+  readonly request: Omit<HttpRequest, 'role' | 'port'>;
+  readonly reads: readonly string[];
+  readonly lookups: readonly Lookup[];
+}
+
 /** Requests that are sent in order, after the databases have got the data. */
 export interface HarvestedCase<Data = DataCopy> {
   readonly data: Data;
@@ -62,11 +70,20 @@ export interface Harvest<Data = DataCopy> {
   /** The number of requests that the suite sent. */
   readonly requests: number;
   readonly cases: readonly HarvestedCase<Data>[];
+  /** One successful request for each route that reads. */
+  readonly readers: readonly ReadingRequest[];
   /** The routes that write, but have no case. */
   readonly omitted: Readonly<Record<string, Omission>>;
 }
 
-export const harvestLimits = { bodyBytes: 2 ** 20, rowsOfTable: 20_000, caseBytes: 8 * 2 ** 20, totalBytes: 2 ** 28 };
+export const harvestLimits = {
+  readers: 2000,
+  readerBodyBytes: 2 ** 14,
+  bodyBytes: 2 ** 20,
+  rowsOfTable: 20_000,
+  caseBytes: 8 * 2 ** 20,
+  totalBytes: 2 ** 28,
+};
 
 /** Returns all routes that have written. */
 export const routesOf = ({ cases, omitted }: Harvest<unknown>): readonly string[] => [

@@ -161,5 +161,5 @@ export interface RaceSettings {
   /** Whether the findings of this search will be accepted. */
   readonly isAccepting?: boolean | undefined;
   /** If present, only the pairs of these findings are tested. Each starts with the finding's order, and ends at a finding. */
-  readonly only?: readonly Pick<RaceFinding, 'kind' | 'requests' | 'form' | 'order'>[] | undefined;
+  readonly only?: readonly Pick<RaceFinding, 'kind' | 'requests' | 'form' | 'order' | 'tests'>[] | undefined;
 }

@@ -14,6 +14,8 @@ const { threadId } = require('node:worker_threads');
 const log = `${process.env.FTEST_HARVEST_LOGS}/${process.pid}.jsonl`;
 const write = (event) => appendFileSync(log, `${JSON.stringify({ version: 1, ...event })}\n`, { mode: 0o600 });
 
+const wantedTests = JSON.parse(process.env.FTEST_HARVEST_TESTS ?? 'null');
+
 /** The threads of a process share its file. */
 let lastId = threadId * 1e9;
 
@@ -44,6 +46,7 @@ function followTestNames() {
   Module.prototype.load = function (file) {
     load.call(this, file);
     if (/\/mocha\/lib\/runnable\.c?js$/.test(file)) followMocha(this.exports.Runnable ?? this.exports);
+    if (wantedTests && /\/mocha\/lib\/suite\.c?js$/.test(file)) selectInMocha(this.exports.Suite ?? this.exports);
   };
   if (process.env.NODE_TEST_CONTEXT) followNodeTest();
 }
@@ -53,6 +56,15 @@ function followMocha({ prototype }) {
   prototype.run = function (...args) {
     startedTest = this.fullTitle();
     return run.apply(this, args);
+  };
+}
+
+function selectInMocha({ prototype }) {
+  const { addTest } = prototype;
+  prototype.addTest = function (test) {
+    addTest.call(this, test);
+    if (!wantedTests.includes(test.fullTitle())) this.tests.pop();
+    return this;
   };
 }
 

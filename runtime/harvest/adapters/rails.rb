@@ -6,6 +6,7 @@ module FtestHarvest
   # A test may clear the environment.
   LOGS = ENV['FTEST_HARVEST_LOGS']
   CONTEXTS = ENV['FTEST_HARVEST_CONTEXTS']
+  TESTS = ENV['FTEST_HARVEST_TESTS']
 
   class << self
     attr_accessor :test_name
@@ -111,6 +112,13 @@ module FtestHarvest
     end
   end
 
+  # Leaves out the tests of Minitest that ftest has not asked for.
+  module Selection
+    def runnable_methods
+      super.select { |method| JSON.parse(TESTS).include?("#{self}##{method}") }
+    end
+  end
+
   # Appends the calling frames to each SQL statement, as a comment from which a finding gets its source lines. A SELECT gets it
   # behind the query cache, which would otherwise take equal statements for different ones.
   module StackTags
@@ -145,6 +153,7 @@ module FtestHarvest
   if LOGS
     on_definition('ActionController::Metal') { |controller| controller.prepend(Recording) }
     on_definition('Minitest::Test') { |test| test.prepend(TestNames) }
+    on_definition('Minitest::Test') { |test| test.singleton_class.prepend(Selection) } if TESTS
   elsif CONTEXTS
     on_definition('ActionController::Metal') { |controller| controller.prepend(Replaying) }
   end

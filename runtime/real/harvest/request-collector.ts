@@ -7,8 +7,9 @@ import { getOrInsert } from '../../../checkers/group-by.ts';
 import { CaseChooser } from '../../../harness/harvest/case-chooser.ts';
 import { isOfSessions } from '../../../harness/harvest/deviation.ts';
 import { type DataCopy, harvestLimits, type Omission } from '../../../harness/harvest/harvest.ts';
-import { AccessReader } from '../../../harness/races/access.ts';
+import { AccessReader, resourcesOf } from '../../../harness/races/access.ts';
 import type { HttpRequest } from '../../../harness/races/http-messages.ts';
+import { lookupsOf, type SentStatement } from '../../../harness/races/lookups.ts';
 import { requestNameOf } from '../../../harness/races/names.ts';
 import type { Footprint, Verb } from '../../../harness/statements/footprint.ts';
 import { isSqlProtocol } from '../../../harness/systems/databases.ts';
@@ -17,12 +18,15 @@ import type { GatedRequest } from '../../holds/gates.ts';
 import type { AdapterLogs, BeginEvent, EndEvent } from './adapter-logs.ts';
 import type { SuiteConnection } from './suite-connection.ts';
 import type { TemporaryDatabase } from './temporary-databases.ts';
+import type { TestSelection } from './test-selection.ts';
+
+type Message = Omit<HttpRequest, 'role' | 'port'>;
 
 interface OpenRequest {
   readonly begin: BeginEvent;
   readonly seenAtMs: number;
   /** Its SQL statements that use data. */
-  readonly accesses: Footprint[];
+  readonly accesses: (Footprint & SentStatement)[];
   /** Present from its first write. */
   copied?: Promise<void>;
   data?: DataCopy | Omission;
@@ -54,13 +58,15 @@ export class RequestCollector {
   requestCount = 0;
   readonly #logs: AdapterLogs;
   readonly #databases: readonly TemporaryDatabase[];
+  readonly #selection: TestSelection | undefined;
   readonly #processes = new Map<number, OpenRequests>();
   /** The connection that was used last comes last. */
   readonly #recent = new Set<SuiteConnection>();
   readonly #reader = new AccessReader();
   readonly #concluding = new Set<Promise<void>>();
 
-  constructor(logs: AdapterLogs, databases: readonly TemporaryDatabase[]) {
+  constructor(logs: AdapterLogs, databases: readonly TemporaryDatabase[], selection?: TestSelection) {
+    this.#selection = selection;
     this.#logs = logs;
     this.#databases = databases;
   }
@@ -76,7 +82,7 @@ export class RequestCollector {
     const [processId, open] = sender;
     const { name, protocol } = connection.database;
     // Each statement is read alone, because the test's transaction is not that of the request.
-    const access = this.#reader.readAlone(name, statement);
+    const access = { ...this.#reader.readAlone(name, statement), decoded: statement.decoded };
     const requests = [...open.values()];
     for (const request of isSqlProtocol(protocol) ? requests : []) request.accesses.push(access);
     if (access.writes.length === 0) return;
@@ -98,8 +104,8 @@ export class RequestCollector {
     for (const [processId, event] of this.#logs.read()) {
       const requests = getOrInsert(this.#processes, processId, (): OpenRequests => new Map());
       if (event.event === 'advice') this.advice.add(event.text);
-      else if (event.event === 'begin') this.#begin(event, requests);
-      else this.#end(event, processId, requests);
+      else if (event.event === 'end') this.#end(event, processId, requests);
+      else if (this.#selection?.admits(processId, event.test ?? '') ?? true) this.#begin(event, requests);
     }
   }
 
@@ -114,6 +120,7 @@ export class RequestCollector {
   #end(end: EndEvent, processId: number, requests: OpenRequests): void {
     const request = requests.get(end.id);
     requests.delete(end.id);
+    if (request !== undefined && tablesWritten(request.accesses).every(isOfSessions)) this.#noteReader(request, end);
     // A request that has failed in its test has usually written only to a log of errors.
     if (request?.copied === undefined || end.status >= 500) return;
     const concluded = request.copied.then(() => {
@@ -121,6 +128,15 @@ export class RequestCollector {
       this.#concluding.delete(concluded);
     });
     this.#concluding.add(concluded);
+  }
+
+  #noteReader({ begin, accesses }: OpenRequest, end: EndEvent): void {
+    const request = messageOf(begin, end);
+    const route = routeOf(request, end.route);
+    const { reads } = resourcesOf(accesses);
+    const isUseful = end.status < 300 && reads.length > 0 && request.body.length <= harvestLimits.readerBodyBytes;
+    if (isUseful && this.chooser.wantsReader(route))
+      this.chooser.addReader(route, { request, reads, lookups: lookupsOf(request, accesses) });
   }
 
   async #copyData(request: OpenRequest, processId: number): Promise<void> {
@@ -135,9 +151,8 @@ export class RequestCollector {
   }
 
   #conclude({ begin, accesses, data = 'unreadable' }: OpenRequest, end: EndEvent, processId: number): void {
-    const { method, path, test, context = {}, mocks = [] } = begin;
-    const headers = begin.headers.filter(([name]) => !transportHeader.test(name));
-    const message = { method, path, headers, body: Buffer.from(end.body ?? '', 'base64').toString('latin1') };
+    const { test, context = {}, mocks = [] } = begin;
+    const message = messageOf(begin, end);
     const route = routeOf(message, end.route);
     const sizeBytes = JSON.stringify(data).length + message.body.length;
     if (typeof data === 'string') this.chooser.omit(route, data);
@@ -149,23 +164,32 @@ export class RequestCollector {
       this.chooser.omit(route, 'size');
     else {
       const writes = tablesWritten(accesses);
+      const checkedInserts = checkedInsertsOf(accesses);
       this.chooser.add(processId, {
         request: { ...message, test: test ?? '', route, context, mocks, status: end.status, writes },
         data,
         sizeBytes,
         updates: tablesWritten(accesses, 'update'),
         deletes: tablesWritten(accesses, 'delete'),
-        checkedInserts: checkedInsertsOf(accesses),
+        checkedInserts,
+        checksGivenValue: lookupsOf(message, accesses).some(({ table }) => checkedInserts.includes(table)),
       });
     }
   }
 }
 
+const messageOf = ({ method, path, headers }: BeginEvent, { body }: EndEvent): Message => ({
+  method,
+  path,
+  headers: headers.filter(([name]) => !transportHeader.test(name)),
+  body: Buffer.from(body ?? '', 'base64').toString('latin1'),
+});
+
 const hasLargeTable = (data: DataCopy): boolean =>
   Object.values(data).some(({ tables }) => tables.some(({ rows }) => rows.length > harvestLimits.rowsOfTable));
 
 /** One pattern may serve several GraphQL operations or actions, and each of those counts as a route. */
-function routeOf(message: Omit<HttpRequest, 'role' | 'port'>, pattern: EndEvent['route']): string {
+function routeOf(message: Message, pattern: EndEvent['route']): string {
   const name = requestNameOf({ ...message, role: '', port: 0 });
   const [first, , ...actions] = name.split(' ');
   return !pattern || first !== message.method ? name : [first, pattern, ...actions].join(' ');

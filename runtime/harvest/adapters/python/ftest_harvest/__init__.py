@@ -17,6 +17,10 @@ PATCHES = {
         "unittest.case": "for_unittest.record",
         "unittest.mock": "for_mock.record",
     },
+    "FTEST_HARVEST_TESTS": {
+        "_pytest.main": "for_pytest.select",
+        "unittest.suite": "for_unittest.select",
+    },
     "FTEST_HARVEST_CONTEXTS": {
         "django.core.handlers.base": "for_django.replay",
         "flask.app": "for_flask.replay",

@@ -1,6 +1,8 @@
 """The adapter for Django, including the forced users of Django REST framework and django-webtest."""
 
 import io
+import os
+import re
 import threading
 
 from . import protocol
@@ -11,8 +13,10 @@ SERVER_SETTINGS = (
     r"|DEBUG_PROPAGATE_EXCEPTIONS|LOGGING.*|STATIC.*|STORAGES)$|BROKER|REDIS"
 )
 
-# The variables of a request that no header carries.
-FORCED_VARIABLES = ("REMOTE_USER", "REMOTE_ADDR", "WEBTEST_USER", "wsgi.url_scheme")
+# A server derives these variables from the request. A test may set any other, such as REMOTE_USER.
+DERIVED_VARIABLES = re.compile(
+    r"(HTTP|CONTENT|SERVER|REQUEST|PATH|QUERY|SCRIPT|RAW)_|REMOTE_PORT|(?!wsgi\.url_scheme).*\."
+)
 
 
 def _around_requests(module, before, after):
@@ -45,6 +49,14 @@ def _reference_to(instance):
     return [instance._meta.label, str(instance.pk)] if hasattr(instance, "_meta") else None
 
 
+def _forced_variables_of(request):
+    return {
+        name: value
+        for name, value in request.META.items()
+        if isinstance(value, str) and not DERIVED_VARIABLES.match(name) and name not in os.environ
+    }
+
+
 def _context_of(request):
     from django.conf import settings
 
@@ -52,7 +64,7 @@ def _context_of(request):
     values = {name: getattr(settings._wrapped, name, None) for name in dir(settings._wrapped) if name.isupper()}
     return {
         "settings": protocol.portable_settings(values, SERVER_SETTINGS),
-        "variables": {name: str(request.META[name]) for name in FORCED_VARIABLES if name in request.META},
+        "variables": _forced_variables_of(request),
         "skipsCsrf": bool(getattr(request, "_dont_enforce_csrf_checks", False)),
         "user": _reference_to(getattr(request, "_force_auth_user", None)),
         "token": _reference_to(getattr(request, "_force_auth_token", None)),

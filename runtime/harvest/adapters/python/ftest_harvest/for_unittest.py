@@ -1,4 +1,4 @@
-"""Notes the name of the running test. pytest has a variable for that."""
+"""Notes the name of the running test, and leaves out the tests that ftest has not asked for."""
 
 from . import protocol
 
@@ -11,3 +11,13 @@ def record(module):
         return original(self, *args, **keywords)
 
     module.TestCase.__call__ = call
+
+
+def select(module):
+    original = module.BaseTestSuite.addTest
+
+    def add_test(self, test):
+        if not hasattr(test, "id") or test.id() in protocol.WANTED_TESTS:
+            original(self, test)
+
+    module.BaseTestSuite.addTest = add_test

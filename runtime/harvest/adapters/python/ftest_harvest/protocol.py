@@ -10,6 +10,7 @@ import urllib.parse
 # A test may clear the environment.
 _LOGS = os.environ.get("FTEST_HARVEST_LOGS")
 _CONTEXTS = os.environ.get("FTEST_HARVEST_CONTEXTS")
+WANTED_TESTS = json.loads(os.environ.get("FTEST_HARVEST_TESTS", "[]"))
 
 # A setting with the address of one of the suite's databases would be wrong in a server.
 _ADDRESS = re.compile(r"\b(postgres|mysql|mariadb|redis|valkey)[\w+]*://|127\.0\.0\.1")
