@@ -50,7 +50,9 @@ export async function fromCheckpoint(
     try {
       const execution = await attempt(new SharedBoot(await routeAlong(chain), refusals));
       for (const [id, reason] of refusals)
-        journal.announce?.(`${id} has no checkpoint, and boots in each run: ${reason}`);
+        journal.announce?.(
+          `${id} has no checkpoint, and boots in each run: ${reason}. The results stay correct, but runs are slower. See Limits in docs/reference/checkpoints.md.`,
+        );
       return execution;
     } catch (error) {
       if (!(error instanceof BootAgain)) throw error;

@@ -92,8 +92,9 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
   });
 
   test("keeps the changes to the project's folder", async () => {
-    const project = folderWith({ 'real/replaced': 'old', 'real/kept': 'old' });
-    const command = withStates('project_files', 'locks', 'memory');
+    const changed = ['log', 'touched', 'linked', 'folder/inner'].map((name) => [`changed/${name}`, 'old']);
+    const project = folderWith({ 'real/replaced': 'old', 'real/kept': 'old', ...Object.fromEntries(changed) });
+    const command = withStates('project_files', 'changed_project_files', 'locks', 'memory');
     const restored = await withImageFolder(async (imageFolder) => {
       await branch(command, { imageFolder, project });
       return branch(command, { imageFolder, project, names: ['test', 'second'] });
@@ -103,26 +104,29 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
 
   test.for([
     ['a descriptor that is being passed through a socket', 'passed_descriptor'],
-    ['a Unix socket in the project folder', 'listeners'],
+    ['a Unix socket in the project folder', 'listeners', /move \S+ to \/tmp/],
     ['a process that has asked for SIGIO', 'io_signals'],
-  ])('is refused for %s, and the machine then boots', async ([reason, state]) => {
+  ])('is refused for %s, and the machine then boots', async ([reason, state, remedy = '']) => {
     const [command, project] = [withStates(state), folderWith({})];
     await withImageFolder(async (imageFolder) => {
       const refusals = new Map();
       await expect(branch(command, { imageFolder, project, refusals })).rejects.toThrow(BootAgain);
       expect(refusals.get('n1')).toContain(`could not save ${reason}`);
+      expect(refusals.get('n1')).toMatch(remedy);
       expect(await branch(command, { imageFolder, project })).toEqual(await branch(command, { project }));
     });
   });
 
-  test('does not hide mapped files from the disk model', async () => {
-    const project = folderWith({});
+  test('does not hide mapped or changed files from the disk model', async () => {
+    const project = folderWith({ real: '1' });
     const syncsLater = `import mmap, os, time
 planned = os.open('planned', os.O_RDWR); first = mmap.mmap(planned, 0)
 second = mmap.mmap(os.open('/data/draft', os.O_RDWR), 0)
+real = os.open('real', os.O_WRONLY | os.O_APPEND); os.write(real, b'2')
 os.link('/data/draft', '/data/final'); os.unlink('/data/draft'); os.sync()
 time.sleep(10)
-first[:] = second[:] = b'new'; os.fsync(planned); second.flush()`;
+first[:] = second[:] = b'new'; os.fsync(planned); second.flush()
+os.write(real, b'3'); os.fsync(real)`;
     const { result } = await withImageFolder(async (imageFolder) => {
       const checkpoint = new Checkpoint(imageFolder, 'test');
       const sharedBoot = new SharedBoot(await routeAlong([checkpoint]), new Map());
@@ -135,10 +139,10 @@ first[:] = second[:] = b'new'; os.fsync(planned); second.flush()`;
         runAs(undefined, () => branchKernels(world, 2));
         await ended;
         await node.disk.failPower();
-        return node.sh('cat planned /data/final').ended;
+        return node.sh('cat planned /data/final real').ended;
       });
     });
-    expect(result.output).toBe('newnew');
+    expect(result.output).toBe('newnew123');
   });
 
   test('is not used for a boot with other inputs', () =>

@@ -46,7 +46,6 @@ static void touch_folder_of(const struct named_file *file) {
 static void touch_existing(const struct named_file *before, const struct named_file *after, enum file_time which) {
   struct stat status;
   if (!before->exists || !read_status(after, &status)) return;
-  has_copied_real_file |= has_real_origin(&status) && !S_ISDIR(status.st_mode);
   keep_times(&before->status, &status);
   touch_file(&status, which);
 }

@@ -8,7 +8,7 @@
 #include <sys/xattr.h>
 
 static struct project {
-  char path[PATH_MAX];
+  char path[PATH_MAX], layers[48];
   /* The overlay's device, or 0 if the folder has stayed read-only. */
   dev_t device;
   int mount_error;
@@ -17,10 +17,10 @@ static struct project {
 } *projects;
 static size_t project_count;
 
-/* A checkpoint is refused once this is set, so it need not save the links below. */
-bool has_copied_real_file;
-
-/* The overlay gives a new hard link to a real file the inode number of its copy, whereas the old name keeps the real one. */
+/*
+ * The overlay gives a new hard link to a real file the inode number of its copy, whereas the old name keeps the real one.
+ * After a restore has mounted the overlay again, all names of a changed file have the number of the copy.
+ */
 static struct joined_link {
   uint64_t copy, real;
 } *joined_links;
@@ -37,6 +37,7 @@ long mount_project(const char *path, const char *layers) {
   struct project *project = &projects[project_count++];
   *project = (struct project){.has_attributes = getxattr(layers, "user.absent", NULL, 0) < 0 && errno == ENODATA};
   snprintf(project->path, sizeof project->path, "%s/", strcmp(path, "/") == 0 ? "" : path);
+  snprintf(project->layers, sizeof project->layers, "%s", layers);
   snprintf(real, sizeof real, "/.host%s", path);
   snprintf(merged, sizeof merged, "%s/merged", layers);
   // The real path is not among the options, because it may contain their separators.
@@ -69,12 +70,32 @@ uint64_t project_inode(const struct stat *status) {
   return status->st_ino;
 }
 
+static void join(uint64_t copy, const struct stat *real) {
+  uint64_t inode = project_inode(real);
+  joined_links = resize(joined_links, (joined_link_count + 1) * sizeof *joined_links);
+  joined_links[joined_link_count++] = (struct joined_link){copy, inode};
+}
+
 /* Called with the status of a file before it got a new name. A file with several real names is separated from them. */
 void join_link(const struct stat *source, const struct stat *link) {
   if (!has_real_origin(source) || source->st_nlink > 1) return;
-  has_copied_real_file = true;
-  joined_links = resize(joined_links, (joined_link_count + 1) * sizeof *joined_links);
-  joined_links[joined_link_count++] = (struct joined_link){link->st_ino, project_inode(source)};
+  join(link->st_ino, source);
+}
+
+/* Called for each of the machine's own files before it is saved, so that a copy of a real file keeps its visible number. */
+void join_copy(const char *path, uint64_t copy) {
+  for (size_t i = 0; i < project_count; i++) {
+    char upper[64], merged[PLACE_BYTES];
+    struct stat status;
+    int length = snprintf(upper, sizeof upper, "%s/upper/", projects[i].layers);
+    if (strncmp(path, upper, length) != 0) continue;
+    snprintf(merged, sizeof merged, "%s/merged/%s", projects[i].layers, path + length);
+    if (lstat(merged, &status) == 0 && has_real_origin(&status)) join(copy, &status);
+  }
+}
+
+void transfer_joined_links(void) {
+  TRANSFER_ARRAY(joined_links, joined_link_count);
 }
 
 static int is_child(const struct dirent *entry) {
@@ -108,7 +129,6 @@ bool detach_folder(const char *place) {
   if (lstat(place, &before) < 0 || !S_ISDIR(before.st_mode) || !has_real_origin(&before)) return false;
   snprintf(copy, sizeof copy, "%s.ftest-copy", place);
   if (mkdir(copy, 0) < 0) return false;
-  has_copied_real_file = true;
   if (chmod(copy, before.st_mode) == 0 && move_entries(place, copy) && rename(copy, place) == 0) {
     if (lstat(place, &after) == 0) keep_times(&before, &after);
     return true;

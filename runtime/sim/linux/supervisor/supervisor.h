@@ -369,12 +369,13 @@ handler handle_exit, handle_wait4, handle_waitid;
 /* Set in the `private_inode` of a project's real files. */
 #define REAL_INODE_BIT (1UL << 48)
 #define WHITEOUT "/.ftest/whiteout"
-extern bool has_copied_real_file;
 long mount_project(const char *path, const char *layers);
 bool is_in_project(const struct stat *status);
 bool has_real_origin(const struct stat *status);
 uint64_t project_inode(const struct stat *status);
 void join_link(const struct stat *source, const struct stat *link);
+void join_copy(const char *path, uint64_t copy);
+void transfer_joined_links(void);
 bool detach_folder(const char *place);
 void explain_failed_change(const struct thread *thread, const char *folder, const char *place, int error);
 

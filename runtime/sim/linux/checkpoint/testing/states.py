@@ -317,6 +317,20 @@ def project_files():
     yield listing, os.pread(replaced, 9, 0), os.read(kept, 9)
 
 
+def changed_project_files():
+    log = os.open('changed/log', os.O_RDWR | os.O_APPEND)
+    os.write(log, b' before')
+    os.utime('changed/touched')
+    os.link('changed/linked', 'changed/link')
+    os.rename('changed/folder', 'changed/moved')
+    paths = [f'changed/{name}' for name in ('log', 'touched', 'linked', 'link', 'moved/inner')]
+    numbers = [os.stat(path).st_ino for path in paths]
+    yield
+    os.write(log, b' after')
+    assert numbers == [os.stat(path).st_ino for path in paths]
+    yield [(tuple(os.stat(path)), open(path).read()) for path in paths], tuple(os.fstat(log))
+
+
 states = {name: globals()[name]() for name in sys.argv[1:]}
 for state in states.values():
     next(state)

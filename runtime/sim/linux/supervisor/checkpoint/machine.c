@@ -22,6 +22,7 @@ static void transfer_kernel(void) {
   transfer_sockets();
   transfer_tree();
   transfer_mounts();
+  transfer_joined_links();
   transfer_shared_memory();
   transfer_open_files();
   transfer_memory();

@@ -12,7 +12,7 @@ struct open_file {
   int fd, flags;
   mode_t mode;
   dev_t device;
-  ino_t inode, new_inode;
+  ino_t inode, new_inode, lasting_inode;
   off_t position;
   struct timespec modified;
   /* Empty for an unnamed pipe. */
@@ -36,6 +36,11 @@ TRANSIENT static LIST(struct open_file) files;
 
 static char *path_of_descriptor(int fd) {
   return format_text("/proc/self/fd/%d", fd);
+}
+
+/* A restore changes the kernel's number for a changed file of the project, but not the one that programs see. */
+static ino_t lasting_inode_of(const struct stat *status) {
+  return is_in_project(status) ? project_inode(status) : status->st_ino;
 }
 
 /* The first open file of a pipe takes its data. */
@@ -88,7 +93,7 @@ static void save_anonymous_file(struct open_file *file, const char *name, const 
     if (file->process <= 0) refuse_state("a descriptor of a process that has gone");
   } else if (strstr(name, "inotify") != NULL) {
     file->kind = INOTIFY;
-    if (strstr(info, "wd:") != NULL) refuse_state("an inotify watch");
+    if (strstr(info, "wd:") != NULL) refuse_state("an inotify watch (turn off the program's file watcher)");
   } else {
     refuse_state(format_text("a descriptor of %s", name));
   }
@@ -100,6 +105,7 @@ static void save_state(struct open_file *file) {
   CHECKED(fstat(file->fd, &status));
   const char *name = read_link_at(AT_FDCWD, path_of_descriptor(file->fd));
   const char *info = read_whole_file(format_text("/proc/self/fdinfo/%d", file->fd));
+  file->lasting_inode = lasting_inode_of(&status);
   file->modified = status.st_mtim;
   file->flags = CHECKED(fcntl(file->fd, F_GETFL));
   file->position = number_after(info, "pos:", 10);
@@ -137,7 +143,8 @@ static void adopt(struct open_file *file, int fd) {
   CHECKED(fstat(fd, &status));
   file->new_inode = status.st_ino;
   // SQLite, for one, stops writing to a file whose number has changed.
-  bool is_same = status.st_ino == file->inode && memcmp(&status.st_mtim, &file->modified, sizeof file->modified) == 0;
+  bool is_same = lasting_inode_of(&status) == file->lasting_inode &&
+                 memcmp(&status.st_mtim, &file->modified, sizeof file->modified) == 0;
   if (file->kind == FILE_WITH_PATH && S_ISREG(file->mode) && !is_same) {
     refuse_state(format_text("the open file %s, which has changed", bytes_of(file->path)));
   }

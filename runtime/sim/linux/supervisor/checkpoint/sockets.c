@@ -42,10 +42,10 @@ struct unread_message {
 TRANSIENT static LIST(struct unread_message) messages;
 
 /* A restore binds sockets before it mounts the overlays, and a path through an overlay would not lead to them. */
-static ino_t bound_inode(const struct unix_diag_vfs *file) {
+static ino_t bound_inode(const struct unix_diag_vfs *file, const char *name) {
   enum { MINOR_NUMBERS = 1 << 20 };
   struct stat status = {.st_dev = makedev(file->udiag_vfs_dev / MINOR_NUMBERS, file->udiag_vfs_dev % MINOR_NUMBERS)};
-  if (is_in_project(&status)) refuse_state("a Unix socket in the project folder");
+  if (is_in_project(&status)) refuse_state(format_text("a Unix socket in the project folder (move %.108s to /tmp)", name));
   return file->udiag_vfs_ino;
 }
 
@@ -75,7 +75,7 @@ static void diagnose(struct unix_socket *saved) {
       saved->is_connected = true;
       saved->peer = *(uint32_t *)RTA_DATA(each);
     } else if (each->rta_type == UNIX_DIAG_VFS) {
-      saved->file = bound_inode(RTA_DATA(each));
+      saved->file = bound_inode(RTA_DATA(each), saved->name.sun_path);
     } else if (each->rta_type == UNIX_DIAG_SHUTDOWN) {
       saved->closed_directions = *(uint8_t *)RTA_DATA(each);
     } else if (each->rta_type == UNIX_DIAG_RQLEN && saved->state == TCP_LISTEN) {
@@ -104,8 +104,8 @@ int save_socket(int fd) {
   CHECKED(fstat(fd, &status));
   struct unix_socket *saved = APPEND(sockets);
   *saved = (struct unix_socket){.inode = status.st_ino, .name_length = sizeof saved->name, .fd = -1};
-  diagnose(saved);
   CHECKED(getsockname(fd, (struct sockaddr *)&saved->name, &saved->name_length));
+  diagnose(saved);
   CHECKED(getsockopt(fd, SOL_SOCKET, SO_ERROR, &saved->error, &(socklen_t){sizeof saved->error}));
   for (size_t i = 0; i < COUNT(kept_options); i++) {
     struct option_value *value = &saved->options[i];

@@ -102,7 +102,9 @@ const char *save_deleted_file(int fd) {
   struct stat status;
   const char *link = format_text("/proc/self/fd/%d", fd);
   CHECKED(fstat(fd, &status));
-  if (status.st_dev != own_device) refuse_state(format_text("the open file %s", read_link_at(AT_FDCWD, link)));
+  if (status.st_dev != own_device) {
+    refuse_state(format_text("the open file %s (keep temporary files in /tmp)", read_link_at(AT_FDCWD, link)));
+  }
   save_inode(link, &status)->stays_staged = true;
   return staging_path_of(status.st_ino);
 }
@@ -152,12 +154,11 @@ static void save_folder(const char *folder, ino_t previous, bool is_newest_first
       inode->place = store_text(path);
     }
     if (S_ISDIR(status.st_mode)) save_folder(path, previous, is_newest_first);
+    else join_copy(path + strlen("."), status.st_ino);
   }
 }
 
 void save_tree(void) {
-  // The overlay would give it another inode number when it is mounted again.
-  if (has_copied_real_file) refuse_state("a changed file of the project");
   save_folder(".", 0, lists_newest_first());
   for (ino_t next = skip_inode(); inodes.count < next;) (void)APPEND(inodes);
 }
