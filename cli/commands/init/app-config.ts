@@ -1,6 +1,6 @@
 /** Fills in the template of an application's ftest.config.ts. */
 import { environmentOf } from './app-environment.ts';
-import { quoted, withConstant } from './init-files.ts';
+import { keyOf, quoted, withConstant } from './init-files.ts';
 import type { Language } from './project/language.ts';
 import { Nodejs } from './project/languages/nodejs.ts';
 import type { Project } from './project/project.ts';
@@ -10,8 +10,6 @@ import { type Command, shellLineOf } from './project/shell-commands.ts';
 type Replacements = Readonly<Record<string, readonly string[] | undefined>>;
 
 const packagePrograms = 'node_modules/.bin/';
-
-const keyOf = (name: string): string => (/^[a-z_]\w*$/i.test(name) ? name : quoted(name));
 
 function wordOf(word: string): string {
   if (!word.includes('$PORT')) return quoted(word);

@@ -1,5 +1,7 @@
 /** Chooses the variables of a generated target. Values are TypeScript expressions over `db`, `redis`, and `ownPort`. */
-import { quoted } from './init-files.ts';
+import { groupBy } from '../../../checkers/group-by.ts';
+import { keyOf, quoted } from './init-files.ts';
+import type { Setting } from './project/node-config.ts';
 import type { Project } from './project/project.ts';
 import { anyServerName, type SqlServer } from './project/sql-servers.ts';
 
@@ -49,7 +51,38 @@ export function environmentOf(project: Project): ReadonlyMap<string, string> {
     ...(usesRedis && !has(/^redis\.h/) ? ['REDIS_URL'] : []),
   ];
   const entries = [...implied, ...names].map((name) => [name, expressionOf(name, project)] as const);
-  return new Map(entries.filter((entry): entry is [string, string] => entry[1] !== undefined));
+  return new Map([
+    ...entries.filter((entry): entry is [string, string] => entry[1] !== undefined),
+    ...nodeConfigVariablesOf(project),
+  ]);
+}
+
+function nodeConfigVariablesOf(project: Project): readonly (readonly [string, string])[] {
+  const overrides = project.nodeConfig.flatMap((setting) => {
+    const value = overrideOf(setting, project);
+    return value === undefined ? [] : { ...setting, value };
+  });
+  if (overrides.length === 0) return [];
+  return [
+    ['NODE_CONFIG', `JSON.stringify(${literalOf(overrides, 0)})`],
+    // A migration tool such as Knex changes its working directory.
+    ['NODE_CONFIG_DIR', `\`\${process.cwd()}/config\``],
+  ];
+}
+
+/** Treats a setting like a variable that is named after its path. Only addresses are replaced, and no value is copied. */
+function overrideOf({ path, value }: Setting, project: Project): string | undefined {
+  const name = inCapitals(path.filter((key) => key !== 'default').join('_'));
+  const expression = addressExpressionOf(name, value, project);
+  if (expression === 'String(ownPort)') return 'ownPort';
+  return expression?.endsWith('.port') ? `Number(${expression})` : expression;
+}
+
+/** Nests the expressions of settings whose paths are equal up to `depth`. */
+function literalOf(settings: readonly Setting[], depth: number): string {
+  if (settings[0]!.path.length === depth) return settings[0]!.value;
+  const groups = groupBy(settings, ({ path }) => path[depth]!);
+  return `{ ${[...groups].map(([key, inner]) => `${keyOf(key)}: ${literalOf(inner, depth + 1)}`).join(', ')} }`;
 }
 
 /** Rewrites names such as `SHOP_db__host`, `db.host`, and `dbHost` in the usual style, for which the patterns are written. */
@@ -64,15 +97,17 @@ function expressionOf(variable: string, project: Project): string | undefined {
   const name = inCapitals(variable);
   // An example that already allows every host has the syntax that the application expects.
   if (/^(?:DJANGO_)?ALLOWED_HOSTS$/.test(name)) return quoted(/['"]\*['"]/.test(example) ? example : '*');
-  const address =
-    lookUp(fixedValues, name) ??
-    (project.usesRedis ? redisExpressionOf(name, example) : undefined) ??
-    (project.sqlServer ? sqlExpressionOf(name, example, project.sqlServer, project) : undefined);
+  const address = addressExpressionOf(name, example, project);
   if (address !== undefined || example.endsWith('://')) return address;
   const logLevel = project.language.name === 'Node.js' && name.endsWith('LOG_LEVEL') ? 'info' : undefined;
   const value = example || (logLevel ?? lookUp(placeholders, name));
   return value && quoted(value);
 }
+
+const addressExpressionOf = (name: string, example: string, project: Project): string | undefined =>
+  lookUp(fixedValues, name) ??
+  (project.usesRedis ? redisExpressionOf(name, example) : undefined) ??
+  (project.sqlServer ? sqlExpressionOf(name, example, project.sqlServer, project) : undefined);
 
 function redisExpressionOf(name: string, example: string): string | undefined {
   if (/^rediss?:\/\//.test(example) || (name.endsWith('BROKER_URL') && example === '')) return 'redis.href';

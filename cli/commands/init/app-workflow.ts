@@ -19,7 +19,7 @@ export function appWorkflowOf(project: Project): string {
     '- run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0',
     ...setUp.map(yamlOf),
     ...[install, build, project.postmanTests?.install].flatMap((run) => (run === undefined ? [] : yamlOf({ run }))),
-    ...(project.hasSupportedDatabase && project.tests === undefined
+    ...(project.hasSupportedDatabase && sourceOf(project) === undefined
       ? ['# Edit: once the scenario sends requests that write, run races as well as explore.']
       : []),
     ...testStepsOf(project),
@@ -37,19 +37,31 @@ ${steps.join('\n').replace(/^/gm, '      ')}
 `;
 }
 
+/** Returns the option of `races` that takes the project's tests, and their command. The action's input has the same name. */
+function sourceOf({
+  inProcessTests,
+  tests,
+  hasSupportedDatabase,
+}: Project): readonly ['harvest' | 'test', string] | undefined {
+  if (!hasSupportedDatabase) return undefined;
+  if (inProcessTests !== undefined) return ['harvest', inProcessTests];
+  return tests === undefined ? undefined : ['test', tests];
+}
+
 /** Without tests, the job explores the scenario, because `races` has no verdict until the scenario writes something. */
-function testStepsOf({ language, tests, hasSupportedDatabase }: Project): readonly string[] {
-  const test = hasSupportedDatabase ? tests : undefined;
-  const run = [test === undefined ? 'explore' : 'races', 'my-app', '--for', '300', ...storeOption()].join(' ');
+function testStepsOf(project: Project): readonly string[] {
+  const { language } = project;
+  const source = sourceOf(project);
+  const run = [source === undefined ? 'explore' : 'races', 'my-app', '--for', '300', ...storeOption()].join(' ');
   if (language instanceof Nodejs) {
     const commands = [
       'vitest run faults.test.ts',
-      `ftest ${run}${test === undefined ? '' : ` --test ${shellWord(test)}`}`,
+      `ftest ${run}${source === undefined ? '' : ` --${source[0]} ${shellWord(source[1])}`}`,
     ];
     return commands.map((command) => yamlOf({ run: `${language.executor} ${command}` }));
   }
   return [
     "# Edit: the owner and the commit of your copy of ftest's repository.",
-    yamlOf({ uses: 'OWNER/ftest@COMMIT', with: { run, ...(test && { test }), artifact: '' } }),
+    yamlOf({ uses: 'OWNER/ftest@COMMIT', with: { run, ...(source && { [source[0]]: source[1] }), artifact: '' } }),
   ];
 }

@@ -78,3 +78,6 @@ export const quoted = (text: string): string => {
   const literal = JSON.stringify(text);
   return /['\\]/.test(literal) ? literal : `'${text}'`;
 };
+
+/** Returns a name as the key of an object literal. */
+export const keyOf = (name: string): string => (/^[a-z_]\w*$/i.test(name) ? name : quoted(name));

@@ -6,6 +6,7 @@ import { posix } from 'node:path';
 import type { ProjectFiles } from './files.ts';
 import type { LanguageName } from './language.ts';
 import { pythonObjectOf } from './languages/python.ts';
+import { canRunAsProduction } from './rails-environment.ts';
 import type { Command } from './shell-commands.ts';
 import { springProfilesFor } from './spring-profiles.ts';
 import { type SqlServer, sqlServers } from './sql-servers.ts';
@@ -235,7 +236,11 @@ export const frameworks: Readonly<Record<LanguageName, readonly Framework[]>> = 
       listen: [/\brails s(?:erver)?\b/, '--binding', '0.0.0.0', '--port', '$PORT'],
       migration: () => ({ command: ['rails', 'db:migrate'] }),
       seed: commandIf(/^db\/seeds\.rb$/, 'rails', 'db:seed'),
-      variables: () => ({ DATABASE_URL: '', SECRET_KEY_BASE: '' }),
+      variables: (files) => ({
+        DATABASE_URL: '',
+        SECRET_KEY_BASE: '',
+        ...(canRunAsProduction(files) && { RAILS_ENV: 'production' }),
+      }),
     },
     { dependency: /^puma$/, listen: [/\bexec puma\b/, '--bind', `tcp://${anyAddress}`] },
     { dependency: always, listen: [/\brackup\b/, ...hostAndPort] },

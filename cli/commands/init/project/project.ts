@@ -17,6 +17,7 @@ import { Nodejs, readNodejs, runsCompiledOutput } from './languages/nodejs.ts';
 import { readPhp } from './languages/php.ts';
 import { readPython } from './languages/python.ts';
 import { readRuby } from './languages/ruby.ts';
+import { nodeConfigOf, type Setting } from './node-config.ts';
 import { type PostmanTests, postmanTestsOf } from './postman.ts';
 import { type Command, withoutOptions } from './shell-commands.ts';
 import { type SqlServer, sqlServerFor, sqlServers } from './sql-servers.ts';
@@ -160,6 +161,13 @@ export class Project {
       ...this.#frameworks.flatMap(({ variables }) => Object.entries(variables?.(this.#files, this.sqlServer) ?? {})),
     ]);
     return this.#variables;
+  }
+
+  /** The settings that the variable NODE_CONFIG can override. */
+  get nodeConfig(): readonly Setting[] {
+    return this.language instanceof Nodejs && this.language.dependencies.includes('config')
+      ? nodeConfigOf(this.#files)
+      : [];
   }
 
   get uncopiedSamples(): readonly SampleConfig[] {

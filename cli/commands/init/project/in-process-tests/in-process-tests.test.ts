@@ -33,8 +33,11 @@ test.for([
     'venv/bin/python -m unittest discover -s tests',
     python('flask', { 'tests/test_a.py': "app.test_client().post('/')" }),
   ],
-  ['bin/rails test', { ...rails, 'test/integration/a_test.rb': "  post '/a'", 'spec/models/a_spec.rb': '' }],
-  ['bundle exec rspec', { ...rails, 'spec/requests/a_spec.rb': '  post(orders_path)' }],
+  [
+    'bin/rails test test/integration',
+    { ...rails, 'test/integration/a_test.rb': "  post '/a'", 'test/models/a_test.rb': '  post = Post.new' },
+  ],
+  ['bundle exec rspec spec/requests', { ...rails, 'spec/requests/a_spec.rb': '  post(orders_path)' }],
   ['npm test', node({ 'test:watch': 'jest --watch', 'test:e2e': 'jest', test: 'jest' }, { 'a.test.js': supertest })],
   ['npm run test:e2e', node({ test: 'jest', 'test:e2e': 'jest' }, { 'test/a.e2e-spec.ts': 'app.getHttpServer()' })],
   [
@@ -71,4 +74,11 @@ test('init prints the harvest as the first step, and then the other tests', asyn
     "races my-app --test 'venv/bin/python -m pytest e2e/test_a.py'",
     'init --check',
   ]);
+});
+
+test.for([
+  ['run,races my-app --for 300 harvest,venv/bin/python manage.py test', django],
+  ["ftest races my-app --for 300 --harvest 'npm test'", node({ test: 'jest' }, { 'a.test.js': supertest })],
+])('the workflow has %s', async ([step, files]) => {
+  expect((await initialized(files)).workflow).toContain(step);
 });

@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest';
+import { initialized, packageJson, urls } from './testing/initialized.js';
+
+const local = { host: 'localhost', user: 'own', password: 'private', database: 'own' };
+
+test.for([
+  [
+    'default.json',
+    JSON.stringify({
+      default: { database: local, server: { port: 1 }, converter: { host: 'localhost', port: 2 } },
+      test: { database: local },
+    }),
+    {
+      default: {
+        database: { host: 'db', port: 5432, user: 'user', password: 'secret', database: 'shop' },
+        server: { port: 99 },
+      },
+    },
+  ],
+  [
+    'default.yml',
+    'port: 1\npostgresql: { connection: "postgres://localhost/own" }\napiKey: private',
+    { port: 99, postgresql: { connection: urls.db } },
+  ],
+  ['default.json', '{ "broken', null],
+])('overrides only the addresses in config/%s', async ([name, text, expected]) => {
+  const { environment } = await initialized({
+    ...packageJson({}, 'pg', 'config'),
+    'app.js': '',
+    [`config/${name}`]: text,
+  });
+  expect(JSON.parse(environment.NODE_CONFIG ?? null)).toEqual(expected);
+});
+
+const production = 'config/environments/production.rb';
+
+test.for([
+  ['production', { [production]: '  # config.force_ssl = true' }],
+  [undefined, { [production]: '  config.force_ssl = true' }],
+  [undefined, { [production]: '  config.assets.compile = false' }],
+  [undefined, { [production]: '', 'config/credentials.yml.enc': '' }],
+  [undefined, { [production]: '', 'config/database.yml': 'production:\n  url: postgres://db.example.com' }],
+])('sets RAILS_ENV to %s for %j', async ([expected, files]) => {
+  const { environment } = await initialized({ Gemfile: "gem 'rails'\ngem 'pg'", ...files });
+  expect(environment.RAILS_ENV).toBe(expected);
+});
