@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { inputsHashOf } from './inputs.ts';
+import { inputsHashOf, projectHash } from './inputs.ts';
 import { folderWith } from './testing/target.ts';
 
 test.each([
@@ -15,6 +15,18 @@ test.each([
   try {
     expect(hashAfter({})).toBe(hashAfter({ 'other/1.sql': '' }));
     expect(hashAfter({})).not.toBe(hashAfter({ 'db/2.sql': '' }));
+  } finally {
+    process.chdir(home);
+  }
+});
+
+test("a suite's temporary files do not change the project's hash", () => {
+  const [home, folder] = [process.cwd(), folderWith({ 'app.rb': '' })];
+  const hashAfter = (added) => folderWith(added, folder) && projectHash();
+  process.chdir(folder);
+  try {
+    expect(hashAfter({})).toBe(hashAfter({ 'tmp/uploads/1.txt': '' }));
+    expect(hashAfter({})).not.toBe(hashAfter({ 'test/fixtures/1.txt': '' }));
   } finally {
     process.chdir(home);
   }

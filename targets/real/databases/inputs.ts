@@ -17,6 +17,9 @@ const projectFile = new RegExp(
   'i',
 );
 
+/** A suite writes to these folders, so its own run would otherwise make its harvest stale. */
+const suiteOutput = /^(?:tmp|coverage|htmlcov)\//;
+
 /** A new version of a library may bring other tables. */
 const lockFiles = ['package-lock.json', 'pnpm-lock.yaml', 'yarn.lock', 'bun.lock'];
 
@@ -70,7 +73,14 @@ function likelyInputsOf(command: readonly string[], values: readonly string[], h
 
 /** Changes with the code, the fixtures, and the dependencies of the project in the working directory. */
 export const projectHash = (): string =>
-  createHash('sha1').update(filesAt('.', projectFile).map(hashOf).join('\n')).digest('hex');
+  createHash('sha1')
+    .update(
+      filesAt('.', projectFile)
+        .filter((file) => !suiteOutput.test(file))
+        .map(hashOf)
+        .join('\n'),
+    )
+    .digest('hex');
 
 /** @param seesReads Whether the runtime itself tracks the files that `migrate` reads. */
 export function inputsHashOf(
