@@ -91,6 +91,19 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     });
   });
 
+  test('of a parallel runner keeps the data of each process, whose user owns its database', async () => {
+    const meeting = folderWith({});
+    const fileOf = (...args) => `import { testInParallel } from ${JSON.stringify(fixture('node/parallel-suite.mjs'))};
+      testInParallel(...${JSON.stringify([meeting, ...args])});`;
+    const folder = folderWith({
+      'a.mjs': fileOf(1, 'post', '/counters/1/add'),
+      'b.mjs': fileOf(2, 'delete', '/counters/2'),
+    });
+    const command = `node --test --test-concurrency=2 ${folder}/*.mjs`;
+    const { counts } = await search(targetOf(nodeServer), command, onlyRecording);
+    expect(counts).toMatchObject({ routesHarvested: 2, routesReplayed: 2 });
+  });
+
   test("reaches none of the machine's servers, and says why it has no case", async () => {
     const path = join(folderWith({}), 'database.sock');
     let connections = 0;

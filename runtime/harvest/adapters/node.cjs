@@ -51,10 +51,14 @@ function followTestNames() {
   if (process.env.NODE_TEST_CONTEXT) followNodeTest();
 }
 
+/** Copying the data slows a test down. One that exceeds Mocha's usual 2 s keeps running, and its requests overlap those of the next. */
+const mochaTimeoutMsMin = 20_000;
+
 function followMocha({ prototype }) {
   const { run } = prototype;
   prototype.run = function (...args) {
     startedTest = this.fullTitle();
+    if (this.timeout() > 0) this.timeout(Math.max(this.timeout(), mochaTimeoutMsMin));
     return run.apply(this, args);
   };
 }

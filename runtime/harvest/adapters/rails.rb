@@ -104,6 +104,13 @@ module FtestHarvest
     end
   end
 
+  # Lets a replayed request skip a middleware that rejects it, because tests use plain HTTP and hosts such as test.host.
+  module Skipping
+    def call(env)
+      env.key?('HTTP_X_FTEST_CONTEXT') ? @app.call(env) : super
+    end
+  end
+
   # Notes the name of the running test of Minitest.
   module TestNames
     def run(*)
@@ -156,5 +163,7 @@ module FtestHarvest
     on_definition('Minitest::Test') { |test| test.singleton_class.prepend(Selection) } if TESTS
   elsif CONTEXTS
     on_definition('ActionController::Metal') { |controller| controller.prepend(Replaying) }
+    on_definition('ActionDispatch::HostAuthorization') { |middleware| middleware.prepend(Skipping) }
+    on_definition('ActionDispatch::SSL') { |middleware| middleware.prepend(Skipping) }
   end
 end

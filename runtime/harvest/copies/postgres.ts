@@ -95,10 +95,28 @@ function startupParametersOf(bytes: Buffer): ReadonlyMap<string, string> | undef
   );
 }
 
+/**
+ * Gives the migrated objects to the current user, because a suite may reset its database with DROP OWNED. REASSIGN OWNED
+ * rejects the first superuser. An object that is a part of another one, such as a table's sequence, follows that one.
+ */
+const takeOwnership = `DO $$ DECLARE command text; BEGIN
+  FOR command IN SELECT format('ALTER %s %s OWNER TO CURRENT_USER', type, identity)
+    FROM (SELECT tableoid AS catalog, oid AS id FROM pg_class WHERE relkind IN ('r', 'p', 'v', 'm', 'S', 'f')
+      UNION ALL SELECT tableoid, oid FROM pg_proc UNION ALL SELECT tableoid, oid FROM pg_type
+      UNION ALL SELECT tableoid, oid FROM pg_namespace WHERE nspname !~ '^(pg_|public$)') AS objects, pg_identify_object(catalog, id, 0)
+    WHERE id >= 16384 AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = catalog AND objid = id AND objsubid = 0
+      AND (deptype IN ('e', 'i') OR deptype = 'a' AND type = 'sequence'))
+  LOOP EXECUTE command; END LOOP;
+END $$`;
+
+const inDatabase = (url: string, database: string): string =>
+  Object.assign(new URL(url), { pathname: `/${encodeURIComponent(database)}` }).href;
+
 /** A suite often names its own user and database, which its developers have created once by hand. */
 async function admitter(url: string): Promise<Admit> {
-  const inTemplate = Object.assign(new URL(url), { pathname: '/template1' }).href;
-  await usingPostgres(inTemplate, (client) => client.query(`CREATE DATABASE ${migratedTemplate} TEMPLATE postgres`));
+  await usingPostgres(inDatabase(url, 'template1'), (client) =>
+    client.query(`CREATE DATABASE ${migratedTemplate} TEMPLATE postgres`),
+  );
   const admitted = new Map<string, Promise<void>>();
   const create = (user: string, database: string): Promise<void> =>
     usingPostgres(url, async (client) => {
@@ -106,7 +124,12 @@ async function admitter(url: string): Promise<Admit> {
       // Either usually exists already.
       await client.query(`CREATE ROLE ${role} LOGIN SUPERUSER`).catch(() => {});
       await client.query(`ALTER ROLE ${role} CREATEDB`).catch(() => {});
-      await client.query(`CREATE DATABASE ${name} TEMPLATE ${migratedTemplate}`).catch(() => {});
+      await client
+        .query(`CREATE DATABASE ${name} TEMPLATE ${migratedTemplate}`)
+        .then(() =>
+          usingPostgres(inDatabase(url, database), (copy) => copy.query(`SET ROLE ${role}; ${takeOwnership}`)),
+        )
+        .catch(() => {});
     });
   return async (bytes) => {
     const parameters = startupParametersOf(bytes);
@@ -114,7 +137,7 @@ async function admitter(url: string): Promise<Admit> {
     if (user === undefined) return undefined;
     const database = parameters?.get('database') || user;
     await getOrInsert(admitted, `${user}\0${database}`, () => create(user, database));
-    return Object.assign(new URL(url), { pathname: `/${encodeURIComponent(database)}` }).href;
+    return inDatabase(url, database);
   };
 }
 

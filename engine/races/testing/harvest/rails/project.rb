@@ -5,7 +5,8 @@ require 'action_controller/railtie'
 
 class Project < Rails::Application
   config.eager_load = false
-  config.hosts.clear
+  config.hosts = Rails.env.test? ? [] : ['shop.example.com']
+  config.force_ssl = !Rails.env.test?
   config.logger = Logger.new(nil)
   config.secret_key_base = "only-for-#{Rails.env}"
   config.action_controller.allow_forgery_protection = !Rails.env.test?

@@ -1,0 +1,80 @@
+/** Runs the adapter for Node.js under real test runners. FTEST_RUNNERS is a node_modules folder with jest, mocha, and fastify. */
+import { createRequire } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { expect, test } from 'vitest';
+import { folderWith } from '../../../targets/real/databases/testing/target.ts';
+import { recordingVariables } from '../../harvest/adapter-files.ts';
+import { AdapterLogs } from './adapter-logs.ts';
+
+const runners = process.env.FTEST_RUNNERS;
+const pathOf = (relative) => fileURLToPath(new URL(relative, import.meta.url));
+const required = (name) => `require(${JSON.stringify(createRequire(import.meta.url).resolve(name))})`;
+
+const jest = [`${runners}/jest/bin/jest.js`, '--cacheDirectory=cache', '--no-watchman'];
+const mocha = [`${runners}/mocha/bin/mocha.js`, '*.test.js'];
+const vitest = [pathOf('../../../node_modules/vitest/vitest.mjs'), 'run', '--globals'];
+
+const suiteOf = (delayMs = 0) => `
+const express = ${required('express')};
+const supertest = ${required('supertest')};
+const fastify = ${required(`${runners}/fastify`)};
+const created = (_, response) => void setTimeout(() => response.status(201).send(), ${delayMs});
+describe('orders', () => {
+  it('supertest', async () => {
+    await supertest(express().use(express.json()).post('/orders/:id', created)).post('/orders/7?tip=1').send({ a: 1 });
+  });
+  it('inject', async () => {
+    await fastify().post('/orders/:id', created).inject({ method: 'POST', url: '/orders/7?tip=1', payload: { a: 1 } });
+  });
+});`;
+
+/** Returns each request's two events as one object. */
+async function requestsOf(args, files, variables = {}) {
+  const cwd = folderWith({ 'package.json': '{ "jest": { "transform": {}, "testTimeout": 100000 } }', ...files });
+  const logs = folderWith({});
+  const env = {
+    PATH: process.env.PATH,
+    ...recordingVariables(pathOf('../../harvest/adapters'), logs, {}),
+    ...variables,
+  };
+  await execa(process.execPath, args, { cwd, env, extendEnv: false });
+  const requests = {};
+  for (const [processId, event] of new AdapterLogs(logs).read()) {
+    const key = `${processId} ${event.id}`;
+    requests[key] = { ...requests[key], ...event };
+  }
+  return Object.values(requests).sort((a, b) => (a.test < b.test ? -1 : 1));
+}
+
+const requestOf = (name) => ({
+  test: name,
+  method: 'POST',
+  path: '/orders/7?tip=1',
+  headers: expect.arrayContaining([['content-type', 'application/json']]),
+  route: '/orders/:id',
+  status: 201,
+  body: btoa('{"a":1}'),
+});
+
+test.skipIf(!runners).for([
+  ['Jest', [...jest, '--runInBand'], 'FILE: orders'],
+  ["Jest's workers", [...jest, '--maxWorkers=2'], 'FILE: orders'],
+  ['Vitest', [...vitest, '--testTimeout=0'], 'FILE:'],
+  ["Vitest's threads", [...vitest, '--testTimeout=0', '--pool=threads'], 'FILE:'],
+  ['Mocha', mocha, 'orders'],
+  ["Mocha's workers", [...mocha, '--parallel', '--jobs=2'], 'orders'],
+])("records supertest and Fastify's inject under %s", async ([, args, prefix]) => {
+  const files = { 'a.test.js': suiteOf(), 'b.test.js': suiteOf() };
+  const names = Object.keys(files).flatMap((file) =>
+    ['inject', 'supertest'].map((name) => `${prefix.replace('FILE', file)} ${name}`),
+  );
+  expect(await requestsOf(args, files)).toMatchObject(names.sort().map(requestOf));
+});
+
+test.skipIf(!runners)("extends Mocha's timeout, and runs only the wanted tests", async () => {
+  const variables = { FTEST_HARVEST_TESTS: '["orders inject"]' };
+  expect(await requestsOf([...mocha, '--timeout=1'], { 'a.test.js': suiteOf(50) }, variables)).toMatchObject([
+    requestOf('orders inject'),
+  ]);
+});
