@@ -16,13 +16,15 @@ export interface Template {
 const sequenceNumber = /73\d{7}(?!\d)/;
 /** Two of these are equal if they are issued within one second, so they cannot be renamed. */
 const jsonWebToken = /(?<![\w-])eyJ[\w-]+\.[\w-]+\.[\w-]*/;
+/** The second and the signature that Django appends to a session. The content before them is still compared. */
+const timedSignature = /:[\da-zA-Z]{6}:[\w-]{43}$/;
 
 const token = new RegExp(
-  `(${uuidPattern.source})|(${timePattern})|(${sequenceNumber.source})|${jsonWebToken.source}`,
+  `(${uuidPattern.source})|(${timePattern})|(${sequenceNumber.source})|${jsonWebToken.source}|${timedSignature.source}`,
   'gi',
 );
 
-/** Returns the parts of a value that have the form of a UUID, a time, or a JSON web token. */
+/** Returns the parts of a value that have the form of a UUID, a time, a JSON web token, or a timed signature. */
 export const tokensIn = (value: string): readonly string[] =>
   [...value.matchAll(token)].flatMap(([text, , , number]) => (number === undefined ? text : []));
 
@@ -72,7 +74,7 @@ export function withoutGenerated(template: Template, value: string, generated: G
   const { isByWord, areIds } = generated;
   if (!isByWord)
     return isGenerated(template.text, generated)
-      ? { text: '<generated>', symbols: areIds ? [value] : [], offsets: [] }
+      ? { text: '<generated>', symbols: areIds ? [value.replace(timedSignature, '')] : [], offsets: [] }
       : template;
   const symbols = [...template.symbols];
   const text = template.text.replace(wordPattern, (word) => {

@@ -1,4 +1,4 @@
-/** Prints a search for races: its progress, each finding as soon as it is confirmed, and the summary. */
+/** Prints a search for races: its progress, each finding with strong evidence as soon as it is confirmed, and the summary. */
 
 import type { GivenOptions } from '../../engine/options/table.ts';
 import type { ProgressEvent } from '../../engine/progress.ts';
@@ -6,6 +6,7 @@ import { describePair } from '../../harness/races/names.ts';
 import type { RaceCounts, RaceFinding } from '../../harness/races/results.ts';
 import type { RaceResults } from '../../harness/races/verdict.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { hasStrongEvidence, prominentFindingsMax, prominentOf } from '../../reports/races/finding-groups.ts';
 import { type RacesSnapshot, startRacesDisplay } from '../../reports/races/races-progress.ts';
 import { renderRace, renderRacesSummary } from '../../reports/races/races-terminal.ts';
 import { withoutWorkflowCommands } from './annotations.ts';
@@ -33,7 +34,8 @@ export class RacesOutput {
     if (event.type === 'start') await this.#start(event.spec);
     else if (event.type === 'races') this.#counts = event.counts;
     else if (event.type === 'runtime') this.#display.print(event.message);
-    else if (event.type === 'race') this.#printFinding(event.finding, this.#options.json || isInteractive());
+    else if (event.type === 'race' && hasStrongEvidence(event.finding) && this.#printed.size < prominentFindingsMax)
+      this.#printFinding(event.finding, this.#options.json || isInteractive());
   }
 
   async stop(): Promise<void> {
@@ -46,7 +48,7 @@ export class RacesOutput {
       printJson(results);
       return;
     }
-    for (const finding of results.findings) this.#printFinding(finding, false);
+    for (const finding of prominentOf(results.findings)) this.#printFinding(finding, false);
     process.stdout.write(withoutWorkflowCommands(`\n${renderRacesSummary(results, terminal())}`));
   }
 
@@ -75,7 +77,7 @@ export function githubReportOf(results: RaceResults): GithubReport {
     .map((finding) => ({ title: describePair(finding), message: textOf(finding) }));
   return {
     valid,
-    results: [renderRacesSummary(results, plainTerminal), ...findings.map(textOf)],
+    results: [renderRacesSummary(results, plainTerminal), ...prominentOf(findings).map(textOf)],
     problems: valid === 'unknown' ? [{ message: `unknown ? ${reason}` }] : failures,
   };
 }

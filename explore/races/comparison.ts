@@ -10,14 +10,16 @@ import { withoutOrder } from '../../checkers/serial/learning.ts';
 import { isAboutData, placesOf, replyTable } from '../../checkers/serial/outcome.ts';
 import type { Cause } from '../../harness/causes/application-trace.ts';
 import { type ChangedRun, inconclusive } from '../../harness/causes/intervention.ts';
-import type { HoldPoint, RaceOrder } from '../../harness/races/results.ts';
+import type { HoldPoint, LaterFailure, RaceOrder } from '../../harness/races/results.ts';
 import type { Script } from '../../harness/races/trial.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { withoutBlindSpots } from './blind-spots.ts';
+import { laterFailureOf, type ProbedRun } from './later-failure.ts';
 import type { Pair } from './pairs.ts';
+import { probesOf } from './probes.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import { type Deviation, ignoring, type Question, SerialCheck } from './serial-check.ts';
-import type { SerialRuns, Variation } from './serial-runs.ts';
+import { hasWorkAfterReply, type SerialRuns, type Variation } from './serial-runs.ts';
 import { type Boot, type Run, Untestable } from './trials.ts';
 
 /** A run that no serial run explains. */
@@ -30,6 +32,7 @@ export interface Suspect extends Deviation {
   readonly excused: readonly string[];
   /** Absent until the difference is confirmed. */
   readonly cause?: Cause | undefined;
+  readonly laterFailure?: LaterFailure | undefined;
 }
 
 /** The run of each test that shows what the application writes whenever it starts. */
@@ -78,16 +81,16 @@ export class Comparison {
   }
 
   /**
-   * Repeats the order from a cold start with another seed, and waits for slow background work. Resolves with undefined if the
+   * Repeats the order after another boot with another seed, and waits for slow background work. Resolves with undefined if the
    * result then equals a serial one. Throws an Untestable if it differs in another way.
    */
   async confirm(suspect: Suspect): Promise<Suspect | undefined> {
     const { order, kind, differences, excused } = suspect;
-    const run = await this.#perform(order, 'cold', { isPatient: true, isTraced: true });
+    const run = await this.#perform(order, 'confirming', { isPatient: true, isTraced: true });
     if (order.holds.length > 0 && run.holdsReached === 0)
       throw new Untestable(
         'runs-differ',
-        'a difference appeared, but the request sent other statements after a cold start',
+        'a difference appeared, but the request sent other statements after another boot',
       );
     const mayChangeLate = run.hasLateWork || this.#test.background.sites.length > 0;
     const check = () =>
@@ -122,6 +125,26 @@ export class Comparison {
       if (error instanceof Untestable) return inconclusive;
       throw error;
     }
+  }
+
+  /** Repeats a suspect's order, and then sends the recorded requests that use the data that differs. */
+  laterFailureOf({ run, order, kind, differences, excused }: Suspect): Promise<LaterFailure | undefined> {
+    const { copies } = order;
+    const variation = { copies, isPatient: run.hasLateWork || kind === 'crash' };
+    const race: ProbedRun = async (probes) => {
+      const again = await this.#perform(order, 'main', { ...variation, probes });
+      return (await this.#suspectOf(again, order, excused))?.kind === kind ? again.probeResults! : [];
+    };
+    const isSymmetric = this.#pair.form === 'twice' && copies === 1;
+    const all = this.#check.ordersFor(run).flat();
+    const orders = isSymmetric ? all.filter((each, i) => each.length !== all[i - 1]?.length) : all;
+    const serialOrders = orders.map(
+      (each): ProbedRun =>
+        async (probes) =>
+          (await this.#serial.perform({ type: 'serial', order: each }, 'main', { ...variation, probes })).probeResults!,
+    );
+    const tables = differences.map(({ table }) => table);
+    return laterFailureOf(probesOf(this.#test, this.#pair, tables), race, serialOrders);
   }
 
   #scriptOf({ first, holds }: RaceOrder): Script {
@@ -179,9 +202,7 @@ export class Comparison {
   /** Each copy may have its own cache, and a job may run before or after the next request. */
   #questionOf(run: Run, order: RaceOrder, excused: readonly string[] = []): Question {
     const { copies } = order;
-    const hasJobs = run.statements.some(
-      (each) => each.during !== undefined && (each.isAfterReply || each.isFromWorker),
-    );
+    const hasJobs = this.#serial.hasJobs && hasWorkAfterReply(run);
     const variations = [
       {},
       { copies },

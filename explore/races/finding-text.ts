@@ -4,7 +4,7 @@ import { type Reply, type Row, replyTable, type TableDifference } from '../../ch
 import { sentencesOfCause } from '../../harness/causes/cause-draft.ts';
 import { shownStep } from '../../harness/causes/step-details.ts';
 import { keyPatternOf } from '../../harness/races/names.ts';
-import type { RaceFinding } from '../../harness/races/results.ts';
+import type { LaterFailure, RaceFinding } from '../../harness/races/results.ts';
 import { CredentialFinder } from '../../harness/secrets/credential-finder.ts';
 import { secrecyOf } from '../../harness/secrets/credential-names.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
@@ -12,6 +12,7 @@ import { couldBeSecret, maskCredentials, secretMask, withCredentialsMasked } fro
 import { truncate } from '../../history/display.ts';
 import type { Suspect } from './comparison.ts';
 import { describeTable } from './difference-text.ts';
+import { symptomOf } from './symptom-of.ts';
 import type { Run } from './trials.ts';
 
 type Label = Pick<RaceFinding, 'requests' | 'form' | 'tests'>;
@@ -61,6 +62,9 @@ function describeReply({ kind, status }: Reply): string {
     ? String(status)
     : `${status} with ${kind === 'error' ? 'an error' : 'a refusal'}`;
 }
+
+const describeLaterFailure = ({ request, reply, serialReply }: LaterFailure, contrast: string): string =>
+  `${request} gets ${describeReply(reply)}; ${contrast}, ${describeReply(serialReply)}`;
 
 function describeReplies(replies: readonly (Reply | null)[], showsLocation: boolean): string {
   const targetOf = ({ location }: Reply): string =>
@@ -142,10 +146,10 @@ function maskedTable(difference: TableDifference): TableDifference {
 
 /** A terminal cuts off a long word, and the end of a test's name matters most. */
 const withBreaks = (test: string): string =>
-  test.length > testLengthMax ? test.replace(/::|[.#](?=test)/g, (separator) => `${separator} `) : test;
+  test.length > testLengthMax ? test.replace(/::|[.#](?=test\w*$)/g, (separator) => `${separator} `) : test;
 
 export function describeFinding(label: Label, suspect: Suspect): Description {
-  const { kind, run, nearest, cause } = suspect;
+  const { kind, run, nearest, cause, laterFailure } = suspect;
   const { first, holds, copies } = suspect.order;
   const contrast = contrastOf(label, suspect);
   registerCredentialsIn(suspect.differences);
@@ -155,6 +159,9 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
   const serialReplies = describeReplies(nearest.replies, showsLocation);
   const isComplete = contrast === contrasts[label.form];
   const details = [
+    ...(laterFailure
+      ? [{ subject: 'afterwards', text: describeLaterFailure(laterFailure, contrasts[label.form]) }]
+      : []),
     ...masked.map((each) => ({
       subject: each.table === replyTable ? 'bodies' : each.table,
       text: describeTable(each, contrast),
@@ -172,6 +179,8 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
   return {
     kind,
     order: { first, holds, copies },
+    symptom: symptomOf(label.form, label.requests[0]!, suspect),
+    ...(laterFailure && { laterFailure }),
     headline: headlineOf(label, suspect),
     details: details.map(({ subject, text }) => ({ subject, text: maskCredentials(text) })),
     explanation: cause === undefined ? [] : sentencesOfCause(cause),

@@ -1,8 +1,9 @@
-/** Keeps one finding for each cause. Only a difference with a new cause is confirmed, which costs a cold start. */
+/** Keeps one finding for each cause. Only a difference with a new cause is confirmed and explained. */
 
 import { isAboutData, raceKinds } from '../../checkers/serial/outcome.ts';
 import { overlaps, resourcesOf } from '../../harness/races/access.ts';
 import type { RaceFinding, RaceIdentity, RacePair, RaceSettings } from '../../harness/races/results.ts';
+import { rankOfSymptom } from '../../harness/races/symptoms.ts';
 import { areSameRequests } from '../../harness/races/verdict.ts';
 import type { Suspect } from './comparison.ts';
 import { describeFinding } from './finding-text.ts';
@@ -78,9 +79,10 @@ export class Findings {
     return this.#settings.isAccepting === true;
   }
 
-  /** Sorted by kind, and then by the number of tables that differ. */
+  /** Sorted by symptom, by kind, and then by the number of tables that differ. */
   get all(): readonly RaceFinding[] {
-    const rankOf = ({ kind }: RaceFinding): number => raceKinds.indexOf(kind);
+    const rankOf = ({ symptom, kind }: RaceFinding): number =>
+      rankOfSymptom(symptom!) * raceKinds.length + raceKinds.indexOf(kind);
     const startOf = ({ requestNumbers: [first = 0] }: RaceFinding): number => first;
     return this.#causes
       .map(({ finding }) => finding)

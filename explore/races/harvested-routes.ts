@@ -10,16 +10,10 @@ import type { TestRequest } from './test-requests.ts';
 
 const replays = ({ deviation }: RequestOrigin): boolean => deviation === undefined;
 
-export function noteLostRoutes(
-  gaps: Gaps,
-  source: RequestSource,
-  requests: readonly TestRequest[],
-  unsent: readonly RequestOrigin[] = [],
-): void {
+export function noteLostRoutes(gaps: Gaps, source: RequestSource, requests: readonly TestRequest[]): void {
   if (source.kind !== 'harvest') return;
   for (const [route, omission] of Object.entries(source.omitted))
     gaps.add('not-harvested', [route], `${gapKinds['not-harvested'].reason}: ${omissions[omission]}`);
-  for (const { route, deviation } of unsent) gaps.add('not-replayed', [`${route} (${deviation})`]);
   // A later request of a case meets other data than in its test, and its route has a case of its own.
   for (const { name, origin, followsReset } of requests)
     if (followsReset && origin?.deviation) gaps.add('not-replayed', [`${name} (${origin.deviation})`]);

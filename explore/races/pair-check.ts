@@ -2,8 +2,10 @@
 
 import { isAboutData } from '../../checkers/serial/outcome.ts';
 import type { Cause } from '../../harness/causes/application-trace.ts';
+import { inconclusive } from '../../harness/causes/intervention.ts';
 import { gapKinds } from '../../harness/races/gaps.ts';
 import type { HoldPoint, RaceFinding, RacePair } from '../../harness/races/results.ts';
+import { symptoms, type Weight } from '../../harness/races/symptoms.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import { displayList } from '../../history/display.ts';
 import { Comparison, type Suspect } from './comparison.ts';
@@ -23,16 +25,19 @@ import type { Pair } from './pairs.ts';
 import { RaceCause } from './race-cause.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { SerialRuns } from './serial-runs.ts';
+import { symptomOf } from './symptom-of.ts';
 import { Untestable } from './trials.ts';
 
-const keyOf = ({ kind, places }: Suspect): string => `${kind} ${places}`;
+/** An accepted difference in the data may hide one in the replies, so its orders with other replies are distinct. */
+const keyOf = ({ kind, places, run }: Suspect): string =>
+  `${kind} ${places} ${isAboutData({ kind }) ? run.replies.map((reply) => reply?.kind) : ''}`;
 
 export class PairCheck {
   readonly pair: Pair;
   readonly label: PairLabel;
   /** The earlier finding that is being checked again. Its order comes first, and the check ends if it recurs. */
   earlier: Pick<RaceFinding, 'kind' | 'order'> | undefined;
-  /** Whether a difference was gone at the end of its cold run. */
+  /** Whether a difference was gone at the end of its confirming run. */
   hasVanishedDifference = false;
   /** The reasons why some of its orders could not be run. */
   readonly misses = new Set<'hold-missed' | 'inside-statement'>();
@@ -44,11 +49,14 @@ export class PairCheck {
   #orders: StagedOrder[] | undefined;
   #testedOrders = 0;
   #missedOrders = 0;
-  /** Differences in the replies wait, because a difference in the data usually has the same cause. */
+  /** Minor differences wait, because a more serious one often has the same cause, and other pairs have not been tried. */
   readonly #postponed: Suspect[] = [];
   readonly #reported = new Set<string>();
   /** An accepted difference does not count, because nobody will fix its cause. */
   #hasDataFinding = false;
+  /** Whether it has a finding beside which the other orders of the first stage can wait. */
+  #hasMainFinding = false;
+  #explains = true;
   #status: 'finding' | 'accepted' | undefined;
   #obstacle: Untestable | undefined;
   #work: Promise<void> = Promise.resolve();
@@ -73,7 +81,11 @@ export class PairCheck {
   }
 
   get hasPostponed(): boolean {
-    return this.#postponed.some((suspect) => this.#isDistinct(suspect)) && this.#obstacle === undefined;
+    return this.#postponed.some((suspect) => this.#isDistinct(suspect));
+  }
+
+  get hasPostponedData(): boolean {
+    return this.#postponed.some(isAboutData);
   }
 
   /** Whether it has turned out that no client could send both requests at once. */
@@ -115,12 +127,12 @@ export class PairCheck {
   /** An order that has shown a difference is completed even if the time is over. */
   runStage(stage: Stage, isOver: () => boolean): Promise<void> {
     return this.#inTurn(async () => {
-      if (isOver()) return;
+      if (isOver() || this.#obstacle !== undefined) return;
       this.#orders ??= await this.#plan();
       const orders = this.#orders;
       for (const order of orders.filter((each) => stages.indexOf(each.stage) <= stages.indexOf(stage))) {
         // Other pairs are more likely to show a new cause.
-        if (stage === stages[0] && this.#hasDataFinding) return;
+        if (stage === stages[0] && this.#hasMainFinding) return;
         if (isOver() || !orders.includes(order)) return;
         const outcome = !this.#isNeeded(order) ? 'serial' : await this.#comparison.attempt(order);
         if (typeof outcome === 'object') await this.#handle(outcome);
@@ -135,8 +147,18 @@ export class PairCheck {
   reportPostponed(isOver: () => boolean): Promise<void> {
     return this.#inTurn(async () => {
       if (isOver()) return;
-      for (const suspect of this.#postponed.splice(0)) if (this.#isDistinct(suspect)) await this.#report(suspect);
+      this.#postponed.sort((a, b) => Number(isAboutData(b)) - Number(isAboutData(a)));
+      while (this.#postponed.length > 0) {
+        const suspect = this.#postponed.shift()!;
+        if (this.#isDistinct(suspect)) await this.#report(suspect);
+      }
     });
+  }
+
+  /** Confirms the postponed differences after the time limit. */
+  reportLate(explains: boolean): Promise<void> {
+    this.#explains = explains;
+    return this.reportPostponed(() => false);
   }
 
   #isNeeded({ needsSharedConnection }: StagedOrder): boolean {
@@ -149,16 +171,15 @@ export class PairCheck {
   }
 
   #isDistinct({ kind }: Suspect): boolean {
-    return kind === 'error' || !this.#hasDataFinding;
+    if (isAboutData({ kind })) return true;
+    return this.#obstacle === undefined && (kind === 'error' || !this.#hasDataFinding);
   }
 
   #inTurn(work: () => Promise<void>): Promise<void> {
-    this.#work = this.#work
-      .then(() => (this.#obstacle === undefined ? work() : undefined))
-      .catch((error) => {
-        if (!(error instanceof Untestable)) throw error;
-        this.#obstacle = error;
-      });
+    this.#work = this.#work.then(work).catch((error) => {
+      if (!(error instanceof Untestable)) throw error;
+      this.#obstacle ??= error;
+    });
     return this.#work;
   }
 
@@ -207,7 +228,7 @@ export class PairCheck {
   }
 
   async #handle(suspect: Suspect): Promise<void> {
-    if (isAboutData(suspect) || suspect.kind === this.earlier?.kind) await this.#report(suspect);
+    if (this.#weightOf(suspect) !== 'minor' || suspect.kind === this.earlier?.kind) await this.#report(suspect);
     else if (![...this.#postponed.map(keyOf), ...this.#reported].includes(keyOf(suspect)))
       this.#postponed.push(suspect);
   }
@@ -224,6 +245,7 @@ export class PairCheck {
     if (!isAboutData(suspect)) return;
     const isAccepted = status === 'accepted' || this.#findings.willBeAccepted;
     this.#hasDataFinding ||= !isAccepted;
+    this.#hasMainFinding ||= !isAccepted && (this.label.requests.length === 1 || this.#weightOf(suspect) === 'strong');
     const hidden = isAccepted ? await this.#comparison.behindAccepted(suspect) : undefined;
     if (hidden !== undefined && !isAboutData(hidden)) await this.#handle(hidden);
   }
@@ -235,14 +257,23 @@ export class PairCheck {
       const replies = [confirmed?.run, confirmed?.nearest].flatMap((run) => run?.replies[index] ?? []);
       registerCredentials(replies.flatMap((reply) => credentialsIn(reply, name, this.#test.requests)));
     }
+    if (confirmed === undefined) return undefined;
     // The finding must survive an interrupt during the experiments.
-    return confirmed && { ...confirmed, cause: await this.#causeOf(confirmed).catch(() => undefined) };
+    const cause = await this.#causeOf(confirmed).catch(() => undefined);
+    const isProbed = this.#weightOf(confirmed) !== 'minor' && confirmed.differences.length > 0;
+    const laterFailure = isProbed ? await this.#comparison.laterFailureOf(confirmed).catch(() => undefined) : undefined;
+    return { ...confirmed, cause, laterFailure };
+  }
+
+  #weightOf(suspect: Suspect): Weight {
+    return symptoms[symptomOf(this.pair.form, this.pair.first.name, suspect)].weight;
   }
 
   async #causeOf(confirmed: Suspect): Promise<Cause | undefined> {
     const backgroundSites = this.#test.background.sites;
     const commits = commitsOf(await this.#serial.statementsOf(0)).filter(({ site }) => !backgroundSites.includes(site));
-    const withHold = (hold: HoldPoint) => this.#comparison.withHold(confirmed, hold);
+    const withHold = async (hold: HoldPoint) =>
+      this.#explains ? this.#comparison.withHold(confirmed, hold) : inconclusive;
     return new RaceCause(this.label, confirmed, { withHold, commits, backgroundSites }).find();
   }
 }

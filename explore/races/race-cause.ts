@@ -140,7 +140,7 @@ export class RaceCause {
     if (first === undefined || second === undefined) return this.#unconfirmed(held);
     const { withHold } = this.#experiments;
     const isConfirmed = (await withHold({ ...hold, isResponse: true })).hasPassed && (await withHold(hold)).hasFailed;
-    const draft = new CauseDraft(failing, [first, second]);
+    const draft = new CauseDraft(failing, [first, second], { places: this.#suspect.places });
     const [a, b] = [draft.refer(first), draft.refer(second)];
     const overlap = `${b} starts while ${a} is still running in ${first.to}`;
     if (!isConfirmed)
@@ -168,7 +168,7 @@ export class RaceCause {
     const conflict = swapped?.hasPassed && this.#confirm(swapped, await withHold(hold), candidates, partnersOf);
     if (conflict) return causeOfConflict(conflict, this.#names);
     const shown = failing.all.filter((each) => touches(each, this.#tables));
-    return new CauseDraft(failing, shown.length > 0 ? shown : [held]).finish({
+    return new CauseDraft(failing, shown.length > 0 ? shown : [held], { places: this.#suspect.places }).finish({
       isConfirmed: false,
       summary: 'The difference appears if the two requests take turns with their statements.',
       evidence: noEvidence,
@@ -200,6 +200,7 @@ export class RaceCause {
         passesIfEarlier,
         passesIfLater,
         tables: this.#tables,
+        places: this.#suspect.places,
       },
       this.#names,
     );
@@ -231,6 +232,7 @@ export class RaceCause {
     const firstOfEach = [0, 1, undefined].map((index) => writes.find(({ request }) => request === index));
     const draft = new CauseDraft(failing, [held, crash, read, ...firstOfEach], {
       names: this.#names,
+      places: this.#suspect.places,
       ...(crash && { interruption: crash }),
     });
     const place = `${held.isResponse ? 'the response to ' : ''}${draft.refer(held)}`;

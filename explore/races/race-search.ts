@@ -51,18 +51,21 @@ async function inParallel(tasks: readonly Task[], width: number): Promise<void> 
 
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
-/** A crash costs a restart, so crashes come late. A short search still tries one after every so many pairs. */
-const pairsPerCrash = 6;
+/** A crash costs a restart, so crashes come late. A short search still tries one after each of these numbers of pairs. */
+const pairsBeforeCrashes = [6, 18, 54, 162];
 
 /** The number of pairs whose replies are still confirmed after the time limit. */
 const lateConfirmationsMax = 3;
+
+/** The number of pairs whose minor differences are still explained after the time limit. */
+const lateExplanationsMax = 3;
 
 function ranked(checks: readonly PairCheck[]): readonly PairCheck[] {
   const sorted = checks.toSorted((a, b) => ranks[a.pair.rank] - ranks[b.pair.rank]);
   const crashes = sorted.filter(({ pair }) => pair.form === 'crash');
   return [
     ...new Set(
-      sorted.flatMap((check, i) => ((i + 1) % pairsPerCrash === 0 ? [check, ...crashes.splice(0, 1)] : check)),
+      sorted.flatMap((check, i) => (pairsBeforeCrashes.includes(i + 1) ? [check, ...crashes.splice(0, 1)] : check)),
     ),
   ];
 }
@@ -145,11 +148,12 @@ export class RaceSearch {
     ];
     const tasks = stages.flatMap((stage) => groups.flatMap((group) => tasksOf(stage, group)));
     await inParallel(tasks, width);
-    const late = checks
-      .filter(({ hasPostponed }) => hasPostponed)
+    const ofData = checks.filter(({ hasPostponedData }) => hasPostponedData);
+    const ofReplies = checks
+      .filter(({ hasPostponed, hasPostponedData }) => hasPostponed && !hasPostponedData)
       .slice(0, isStrict || isAccepting ? undefined : lateConfirmationsMax);
     await inParallel(
-      late.map((check) => () => check.reportPostponed(() => false)),
+      [...ofReplies, ...ofData].map((check, index) => () => check.reportLate(index < lateExplanationsMax)),
       width,
     );
   }

@@ -17,6 +17,7 @@ import type { Trials } from './trials.ts';
 export interface RecordedTest {
   readonly trials: Trials;
   readonly requests: readonly TestRequest[];
+  readonly readers: Recording['readers'];
   readonly rules: DataRules;
   readonly background: Background;
   readonly attemptCounters: readonly string[];
@@ -115,9 +116,9 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
     const advice = isCommand && isEarly ? '\nThe application is at the address in FTEST_URL.' : '';
     return `${subject} failed without any concurrency or fault${isEarly ? ', before its first request' : ''}: ${obstacle}${advice}`;
   }
-  const [unsent] = first.unsent ?? [];
+  const [unsent] = first.sourceGaps?.find(({ code }) => code === 'not-replayed')?.subjects ?? [];
   if (first.idle === undefined && unsent !== undefined)
-    return `${subject} has no request that can be sent. For ${unsent.route}, ${unsent.deviation}`;
+    return `${subject} has no request that can be sent, starting with ${unsent}.`;
   if (first.idle === undefined) return `${subject} ${explainNoRequests(isCommand, first)}`;
   const { recording: second, failure: laterFailure } = await trials.recordAgain(report);
   if (second === undefined || second.requests.length === 0)
@@ -128,7 +129,7 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
   const requests = testRequestsOf(recorded, rules);
   const gaps = gapsOf(first, requests);
   noteBlindSpots(gaps, rules);
-  noteLostRoutes(gaps, trials.source, requests, first.unsent);
+  noteLostRoutes(gaps, trials.source, requests);
   const anyFailure = failure ?? laterFailure;
   const problem = trials.source.kind === 'har' && anyFailure ? `${subject} failed: ${anyFailure}` : undefined;
   if (anyFailure !== undefined && problem === undefined)
@@ -136,6 +137,7 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
   return {
     trials,
     requests,
+    readers: first.readers,
     rules,
     background: first.idle.background,
     attemptCounters: attemptCountersOf(requests),

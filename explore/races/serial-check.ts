@@ -68,7 +68,7 @@ export class SerialCheck {
     const serial = new Set<Run>();
     let anomaly: Anomaly | undefined;
     for (const variation of variations) {
-      for (const group of this.#ordersFor(run)) {
+      for (const group of this.ordersFor(run)) {
         for (const each of group) serial.add(await this.#serial.inOrder(each, variation));
         anomaly = this.#anomalyOf(run, order, [...serial], rules);
         if (anomaly === undefined) return undefined;
@@ -151,7 +151,7 @@ export class SerialCheck {
   }
 
   /** Returns the serial orders that may explain a run, in groups that are run only as far as needed. */
-  #ordersFor({ replies }: Run): readonly (readonly number[])[][] {
+  ordersFor({ replies }: Run): readonly (readonly number[])[][] {
     if (this.#pair.form === 'job' || this.#pair.form === 'lost-response') return [[[0]]];
     if (this.#pair.form === 'crash') return [[[0], [0, 1]]];
     const alone = [0, 1].filter((index) => replies[1 - index]?.kind !== 'ok');

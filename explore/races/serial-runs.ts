@@ -20,7 +20,7 @@ import type { RecordedTest } from './recorded-test.ts';
 import { tablesOf } from './test-requests.ts';
 import { type Boot, type Run, Untestable } from './trials.ts';
 
-export type Variation = Partial<Pick<Experiment, 'copies' | 'isPatient' | 'isTraced' | 'sequenceMove'>> &
+export type Variation = Partial<Pick<Experiment, 'copies' | 'isPatient' | 'isTraced' | 'sequenceMove' | 'probes'>> &
   Pick<SerialScript, 'jobs'>;
 
 const stallMsMin = 200;
@@ -39,7 +39,13 @@ interface SerialRun {
   repeated?: Promise<Run>;
 }
 
+/** In a race, the rest of the held request also follows a reply. */
+export const hasWorkAfterReply = ({ statements }: Run): boolean =>
+  statements.some((each) => each.during !== undefined && (each.isAfterReply || each.isFromWorker));
+
 export class SerialRuns {
+  /** Whether a serial run has had background work, whose timing may matter. */
+  hasJobs = false;
   #rules: DataRules;
   readonly #test: RecordedTest;
   readonly #pair: Pair;
@@ -101,6 +107,7 @@ export class SerialRuns {
     const variation = { copies, isPatient };
     return getOrInsert(this.#runs, JSON.stringify([script, variation, this.#approach.sequenceMove]), async () => {
       const run = await this.perform(script, 'main', variation);
+      this.hasJobs ||= hasWorkAfterReply(run);
       this.#origins.set(run, { run, script, variation });
       return run;
     });

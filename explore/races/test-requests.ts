@@ -117,7 +117,9 @@ export function testRequestsOf(requests: readonly RecordedTwice[], rules: DataRu
   const rowNames = rowNamesOf(requests);
   return requests.map(([recorded, again], index) => {
     const { request, position, reply } = recorded;
-    const name = requestNameOf(request, again.request, rowNames);
+    // A harvested request must keep its name if only its own test is harvested.
+    const ids = recorded.origin === undefined ? rowNames : new Set(recorded.lookups.map(({ value }) => value));
+    const name = requestNameOf(request, again.request, ids);
     const effects = effectsOf(recorded, rules);
     const statements = recorded.statements.map((each) => withoutWritesTo(each, effects.touches));
     const { reads, writes } = resourcesOf([...statements, { reads: [], writes: tablesOf(effects.changes) }]);

@@ -21,10 +21,10 @@ export type RunSpec = (spec: TestSpec) => Promise<Results>;
 
 /**
  * Branches of one boot share the state of the application's random generators, so only `other` can show what is generated.
- * A `cold` run has a third seed, and no checkpoint. Nor has a run with an extra seed.
+ * All findings are confirmed in a third boot. A run with an extra seed has no checkpoint.
  */
 export type Boot = keyof typeof seedOffsets | { readonly extraSeed: number };
-const seedOffsets = { main: 0, other: 1, cold: 2 };
+const seedOffsets = { main: 0, other: 1, confirming: 2 };
 
 /** The clocks of `other` differ in their minutes and seconds. Webhooks commonly refuse a signature that is five minutes off. */
 const clockShiftMs = 197_300;
@@ -119,29 +119,29 @@ export class Trials {
 
   /** Source lines need variables such as PYTHONPATH, and an application may start only if it can set those itself. */
   async #runExperiment(experiment: Experiment, boot: Boot): Promise<Results> {
-    if (boot !== 'cold' || !experiment.isTraced) return this.#run(this.#specOf(boot, { experiment }));
-    const attempt = (avoidsStackTags: boolean): Promise<Results> =>
-      this.#run(this.#specOf(boot, { experiment: { ...experiment, avoidsStackTags } }));
-    const results = await attempt(false).catch(() => undefined);
+    if (boot !== 'confirming' || !experiment.isTraced) return this.#run(this.#specOf(boot, { experiment }));
+    const attempt = (hasStackTags: boolean): Promise<Results> =>
+      this.#run(this.#specOf(boot, { experiment: { ...experiment, hasStackTags } }));
+    const results = await attempt(true).catch(() => undefined);
     const { observation } = results?.trial ?? {};
     const hasReachedHold =
       observation !== undefined && (observation.holdsReached > 0 || !('holds' in experiment.script));
-    return hasReachedHold ? results! : attempt(true);
+    return hasReachedHold ? results! : attempt(false);
   }
 
   #specOf(boot: Boot, fields: Partial<Trial>): TestSpec {
     const base = (fields.experiment?.copies === 2 && this.test.withTwoCopies) || this.test.spec;
     const seed =
-      (base.seed + (typeof boot === 'string' ? seedOffsets[boot] : seedOffsets.cold + 1 + boot.extraSeed)) >>> 0;
+      (base.seed + (typeof boot === 'string' ? seedOffsets[boot] : seedOffsets.confirming + 1 + boot.extraSeed)) >>> 0;
     const spec = {
       ...base,
       seed,
       trial: { source: this.source, testSeed: base.seed, ...(boot === 'other' && { clockShiftMs }), ...fields },
     };
-    const isShared = capabilitiesOf(spec.runtime).deterministic && (boot === 'main' || boot === 'other');
+    const isShared = capabilitiesOf(spec.runtime).deterministic && typeof boot === 'string';
     return withOptions(spec, {
       warmUpMs: this.#warmUpMs,
-      ...(isShared && { bootSeed: seed, bootSupervised: this.#bootSupervised }),
+      ...(isShared && { bootSeed: seed, bootSupervised: this.#bootSupervised && boot !== 'confirming' }),
     });
   }
 }

@@ -22,6 +22,8 @@ export interface DraftOptions {
   readonly change?: ResultChange | undefined;
   /** The column that statements keep if they are shortened. */
   readonly column?: string | undefined;
+  /** The places that differ, such as `order.total`. A statement without `column` keeps one of these. */
+  readonly places?: readonly string[];
   /** The step that is followed by those which only another run has. */
   readonly interruption?: Step;
 }
@@ -109,10 +111,18 @@ export class CauseDraft {
     return {
       ...(index >= 0 && { index }),
       actor: kind === 'crash' || kind === 'fault' ? '' : this.senderOf(step) + suffix,
-      text: prefix + shortRequest(step.text, textLength, this.#options.column),
+      text: prefix + shortRequest(step.text, textLength, this.#keptColumnsOf(step)),
       ...(result && { result }),
       frames: isFirstWithStack ? notableFrames(frames, otherStacks) : [],
     };
+  }
+
+  #keptColumnsOf({ writes = [] }: Step): readonly string[] {
+    const { column, places = [] } = this.#options;
+    const differing = writes.flatMap((table) =>
+      places.flatMap((place) => (place.startsWith(`${table}.`) ? place.slice(table.length + 1) : [])),
+    );
+    return column === undefined ? differing : [column, ...differing];
   }
 
   #resultOf(step: Step): string {

@@ -79,11 +79,16 @@ function describeWithoutPattern(conflict: Conflict, trigger: Step | undefined, d
 
 /** @param names The names of the requests. */
 export function causeOfConflict(conflict: Conflict, names?: readonly string[]): Cause {
-  const { failing, early, late, change } = conflict;
+  const { failing, early, late, change, places } = conflict;
   const proof = proofOf(conflict);
   const { steps, otherRead, trigger } = proof ? contextOfPattern(conflict, proof) : contextWithoutPattern(conflict);
   const commit = isWrite(late) && failing.commitOf(late);
-  const draft = new CauseDraft(failing, [early, late, commit, ...steps], { names, change, column: proof?.column });
+  const draft = new CauseDraft(failing, [early, late, commit, ...steps], {
+    names,
+    change,
+    places,
+    column: proof?.column,
+  });
   const summary = proof
     ? describePattern(conflict, proof, otherRead, draft)
     : describeWithoutPattern(conflict, trigger, draft);

@@ -35,6 +35,8 @@ export interface Interruption {
   readonly passesIfLater: boolean;
   /** The tables in the failed check. */
   readonly tables: readonly string[];
+  /** Its columns that differ, if they are known. */
+  readonly places?: readonly string[];
 }
 
 /** Returns the write that stands for a commit's transaction. */
@@ -59,6 +61,7 @@ export function causeOfInterruption(interruption: Interruption, names?: readonly
   const found = later.find((each) => each.reads?.[0] === first.writes?.[0]);
   const draft = new CauseDraft(failing, [first, done, crash, second, missing, repeated ?? found], {
     names,
+    places: interruption.places ?? [],
     interruption: crash,
   });
   const [before, after] = [draft.refer(first, done), draft.refer(second, missing)];

@@ -65,7 +65,7 @@ export const gapKinds = {
     remedy: 'Check that data with an audit, and add it to ignore in the accepted file.',
   },
   'not-confirmed': {
-    reason: 'a difference appeared, but not after a cold start and a longer wait for background work',
+    reason: 'a difference appeared, but not after another boot and a longer wait for background work',
     remedy: 'If a temporary difference matters, add an audit.',
   },
   reset: {

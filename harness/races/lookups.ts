@@ -1,5 +1,6 @@
 /** Finds the values by which a request names its rows. These are guesses, which only choose and address other requests. */
 
+import type { Change } from '../../checkers/serial/outcome.ts';
 import { contentOf, isString, tokensOf } from '../sql/sql-tokens.ts';
 import type { DecodedRequest, SqlRequest } from '../statements/decoded-request.ts';
 import type { Resources } from '../statements/footprint.ts';
@@ -95,4 +96,16 @@ export function readdressed<Request extends Addressed>(
   }
   const path = request.path.replace(segment, (each) => (short.has(each) ? encodeURIComponent(short.get(each)!) : each));
   return withValues({ ...request, path }, embedded);
+}
+
+/** Returns the value with which a lookup finds a changed row of its table, if there is one. Its own value is preferred. */
+export function changedRowOf(
+  { table, column, value }: Lookup,
+  changes: readonly Change[],
+): { readonly value?: string; readonly isNew?: boolean } {
+  const rows = changes.flatMap(({ table: name, before, after }) => {
+    const cell = name === table ? (before ?? after)?.[column] : undefined;
+    return typeof cell === 'string' || typeof cell === 'number' ? { value: String(cell), isNew: !before } : [];
+  });
+  return rows.find((row) => row.value === value) ?? rows[0] ?? {};
 }

@@ -3,6 +3,7 @@
 import type { RaceKind, Reply, TableDifference } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep, Cause } from '../causes/application-trace.ts';
 import type { GapCode, RaceGap } from './gaps.ts';
+import type { RaceSymptom } from './symptoms.ts';
 
 /** The parts of a finding that depend neither on a seed, nor on source lines, nor on positions in the test. */
 export interface RaceIdentity {
@@ -44,7 +45,17 @@ export interface RaceOrder {
   readonly copies: 1 | 2;
 }
 
-/** A difference from all serial orders that has appeared again in a cold start with another seed. */
+/** A recorded request that fails after a race, but not after any serial order. */
+export interface LaterFailure {
+  /** Its name. */
+  readonly request: string;
+  /** Its reply after the race, without the body. */
+  readonly reply: Reply;
+  /** Its reply after the requests have run one after the other. */
+  readonly serialReply: Reply;
+}
+
+/** A difference from all serial orders that has appeared again after another boot with another seed. */
 export interface RaceFinding extends RaceIdentity {
   /** How the requests ran. */
   readonly form: RaceForm;
@@ -58,6 +69,10 @@ export interface RaceFinding extends RaceIdentity {
   readonly requestNumbers: readonly number[];
   /** The interleaving that shows the difference. */
   readonly order: RaceOrder;
+  /** The evidence by which it is ranked. Searches that were stored by version 0.4 lack it. */
+  readonly symptom?: RaceSymptom;
+  /** Present if the data that it leaves breaks another request. */
+  readonly laterFailure?: LaterFailure;
   /** The finding in one sentence. */
   readonly headline: string;
   /** One line for each table that differs, and for the replies. */
@@ -72,7 +87,7 @@ export interface RaceFinding extends RaceIdentity {
   readonly replies: readonly (Reply | null)[];
   /** The replies in that serial run. Null stands for a request that it leaves out. */
   readonly serialReplies: readonly (Reply | null)[];
-  /** Other requests that gave the same difference. They have not been repeated from a cold start. */
+  /** Other requests that gave the same difference. They have not been repeated after another boot. */
   readonly alsoWith: readonly (readonly string[])[];
   /** The events of the confirming run. */
   readonly steps: readonly ApplicationStep[];

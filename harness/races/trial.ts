@@ -7,9 +7,11 @@
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import type { Change, Outcome, Reply, RunContext } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep } from '../causes/application-trace.ts';
+import type { ReadingRequest } from '../harvest/harvest.ts';
 import type { Access, Protocol } from './access.ts';
 import type { RaceGap } from './gaps.ts';
 import type { HttpRequest, HttpResponse } from './http-messages.ts';
+import type { Lookup } from './lookups.ts';
 import type { RequestSource } from './request-source.ts';
 import type { HoldPoint } from './results.ts';
 import type { StatementInterior, WrittenTable } from './statement-interior.ts';
@@ -56,6 +58,22 @@ export type SequenceValues = Readonly<Record<string, Readonly<Record<string, str
 /** A later request of the test, which ftest sends itself. */
 export interface Replay extends Pick<RecordedRequest, 'position' | 'request' | 'sequences'> {
   readonly bindings: readonly Binding[];
+}
+
+/** A request that is sent after an experiment, to see whether it still works. */
+export interface Probe {
+  /** Default: the experiment's first request. */
+  readonly request?: HttpRequest;
+  readonly bindings: readonly Binding[];
+  /** These get the values of the rows that the experiment has changed. */
+  readonly lookups: readonly Lookup[];
+}
+
+export interface ProbeResult {
+  /** Without its body. */
+  readonly reply: Reply;
+  /** Describes the rows that the probe has named. Two results can be compared only if this is equal. */
+  readonly address: string;
 }
 
 /** A later request that the test must make itself, because it is signed. */
@@ -119,8 +137,9 @@ export interface Experiment {
   readonly isPatient?: boolean;
   /** Whether to record responses and source lines. */
   readonly isTraced?: boolean;
-  /** Set if a supervised program must run without the code that reports its source lines. */
-  readonly avoidsStackTags?: boolean;
+  /** Whether supervised programs get the code that reports their source lines. */
+  readonly hasStackTags?: boolean;
+  readonly probes?: readonly Probe[];
 }
 
 /** A SQL statement, a Redis command, or an HTTP request that one node has sent to another. */
@@ -156,6 +175,7 @@ export interface RecordedRequest {
   readonly exclusion?: 'reset' | 'stream' | 'not-replayed' | undefined;
   /** The texts in the request and the reply that a later request may repeat, by their paths. */
   readonly values: Readonly<Record<string, string>>;
+  readonly lookups: readonly Lookup[];
   readonly durationMs: number;
   readonly statements: readonly Statement[];
   readonly changes: readonly Change[];
@@ -179,8 +199,8 @@ export interface Recording extends Pick<DataRules, 'idColumns'> {
   readonly sourceGaps?: readonly RaceGap[];
   /** The number of statements that the test sent to a database itself. */
   readonly directStatements: number;
-  /** The harvested requests that could not be sent. */
-  readonly unsent?: readonly RequestOrigin[];
+  /** Further requests that the source knows, but has not sent. */
+  readonly readers: readonly ReadingRequest[];
   /** The parts of the databases that are not compared. */
   readonly omitted: readonly string[];
   /** The links whose traffic ftest cannot read. */
@@ -214,6 +234,7 @@ export interface Observation extends Outcome {
   readonly steps: readonly ApplicationStep[];
   /** The last line about an error that a node has logged during a traced experiment. */
   readonly loggedError?: string | undefined;
+  readonly probeResults?: readonly ProbeResult[];
 }
 
 export interface TrialReport {

@@ -47,9 +47,9 @@ function cut(outline: SqlOutline, lengthMax: number): string {
  * Masks a request and puts it on one line. SQL gets its parameters filled in, and is shortened by its structure if
  * `loadSqlParser` has been called. It may then be about twice as long as desired.
  *
- * @param keptColumn A column whose assignment is never left out.
+ * @param keptColumns The first of these columns that the statement assigns is never left out.
  */
-export function shortRequest(text: string, desiredLength: number, keptColumn?: string): string {
+export function shortRequest(text: string, desiredLength: number, keptColumns: readonly string[] = []): string {
   if (text.length > parsedLengthMax || !isSql(text)) return shortened(text, desiredLength);
   // Masking comes first, because it needs the names that may be left out.
   const { sql, literals, unassigned } = boundStatementOf(maskCredentials(text));
@@ -58,7 +58,7 @@ export function shortRequest(text: string, desiredLength: number, keptColumn?: s
   if (outline.textOf().length > desiredLength) {
     outline.rewrite(shortToken);
     const tree = syntaxTreeOf(sql);
-    if (tree !== undefined) new SqlOmissions(outline, tree).shortenTo(desiredLength, keptColumn);
+    if (tree !== undefined) new SqlOmissions(outline, tree).shortenTo(desiredLength, keptColumns);
   }
   const [whole, lengthMax] = [outline.textOf(), overflow * desiredLength];
   const statement = whole.length <= lengthMax ? whole : cut(outline, lengthMax);

@@ -48,14 +48,14 @@ export class SqlOmissions {
   }
 
   /** Leaves out the least important parts first. The main table, the condition, and locks stay even if it never fits. */
-  shortenTo(length: number, keptColumn?: string): void {
+  shortenTo(length: number, keptColumns: readonly string[]): void {
     const stages = [
       () => this.#dropNotation(),
       () => this.#omitResultColumns(),
       () => this.#omitEndsOfLists(),
       () => this.#omitOrder(),
       () => this.#omitJoins(),
-      () => this.#omitAssignments(assignmentsOverflow * length, keptColumn),
+      () => this.#omitAssignments(assignmentsOverflow * length, keptColumns),
     ];
     for (const stage of stages) if (this.#outline.textOf().length > length) stage();
   }
@@ -171,7 +171,7 @@ export class SqlOmissions {
   }
 
   /** Leaves out routine values, and then the last ones. Each list keeps at least one. */
-  #omitAssignments(lengthMax: number, keptColumn: string | undefined): void {
+  #omitAssignments(lengthMax: number, keptColumns: readonly string[]): void {
     const outline = this.#outline;
     const lists = [
       ...this.#all<object>('UpdateStmt', 'onConflictClause').map((node) => this.#updatedColumns(node)),
@@ -182,7 +182,8 @@ export class SqlOmissions {
       for (const range of ranges) outline.omit(range);
     };
     const optional = lists.flatMap((list) => {
-      const wanted = list.find(({ ranges }) => outline.textOf(ranges[0]).split(/[ =]/)[0] === keptColumn);
+      const byColumn = new Map(list.map((each) => [outline.textOf(each.ranges[0]).split(/[ =]/)[0], each]));
+      const [wanted] = keptColumns.flatMap((column) => byColumn.get(column) ?? []);
       const kept = wanted ?? list.find((each) => !isRoutine(each)) ?? list[0];
       return list.filter((each) => each !== kept);
     });

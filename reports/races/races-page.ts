@@ -1,10 +1,10 @@
 /** Renders the report of a search for races as one self-contained file. */
 
 import type { Validity } from '../../checkers/checker.ts';
-import { describeGap } from '../../harness/races/gaps.ts';
+import { abridged, describeGap } from '../../harness/races/gaps.ts';
 import { describePair } from '../../harness/races/names.ts';
 import type { RaceFinding, RacePair } from '../../harness/races/results.ts';
-import { areSameRequests, type RaceResults } from '../../harness/races/verdict.ts';
+import { areSameRequests, type RaceResults, type ReportedRace } from '../../harness/races/verdict.ts';
 import { capitalize, displayCount, displayMs, displayText, plural } from '../../history/display.ts';
 import { laneView, laneViewKeys } from '../html/lane-view.ts';
 import { type Markup, markup, type Part } from '../html/markup.ts';
@@ -21,11 +21,13 @@ import {
 import { facts, panes, renderShell, withCount } from '../html/shell.ts';
 import { figures } from '../html/summary.ts';
 import type { StoredSearch } from '../store/stored-search.ts';
+import { groupsOf, prominentOf } from './finding-groups.ts';
 import { commandView, detailsView, findingView, kindBadge } from './finding-view.ts';
 import { traceOf } from './race-trace.ts';
 import { describeLeftOut, describeRequests, describeRoutes, describeStale, formerLimitsOf } from './races-text.ts';
 
 const pairsShownMax = 2000;
+const placesShownMax = 3;
 const subjectsShownMax = 30;
 
 /** In the order of the table of pairs. */
@@ -68,15 +70,11 @@ export function renderRacesPage(search: StoredSearch, assets: PageAssets = built
 
 function summaryView(results: RaceResults): Part {
   const { reason, problems, findings, counts, wallMs } = results;
-  const items = findings.map(
-    (finding, index) =>
-      markup`<li>${kindBadge(finding)} <a href="#finding-${index + 1}">${displayText(finding.headline)}</a>${detailsView(finding)}</li>`,
-  );
   return [
     markup`<h2 class="headline">${capitalize(displayText(reason))}</h2>`,
     markup`<p class="context">A finding is an outcome that the application did not produce when it got the same requests one after the other. Whether it is harmful depends on your application.</p>`,
     problems.map((problem) => markup`<pre class="race-problem">${problem}</pre>`),
-    items.length === 0 ? null : markup`<ol class="race-list">${items}</ol>`,
+    findingListView(findings),
     figures([
       [
         displayCount(counts.requests),
@@ -94,6 +92,21 @@ function summaryView(results: RaceResults): Part {
     pairsView(results),
     acceptedView(results),
   ];
+}
+
+function findingListView(all: readonly ReportedRace[]): Part {
+  const prominent = prominentOf(all);
+  const itemOf = (finding: ReportedRace, number: number): Markup => {
+    const linkOf = (text: string): Markup =>
+      markup`${kindBadge(finding)} <a href="#finding-${number}">${displayText(text)}</a>`;
+    return prominent.includes(finding)
+      ? markup`<li>${linkOf(finding.headline)}${detailsView(finding)}</li>`
+      : markup`<li class="brief">${linkOf(describePair(finding))} ${displayText(abridged(finding.places, placesShownMax))}</li>`;
+  };
+  return groupsOf(all).map(({ title, start, findings }) => [
+    title === undefined ? null : markup`<h3>${title}</h3>`,
+    markup`<ol class="race-list" start="${start}">${findings.map((each, index) => itemOf(each, start + index))}</ol>`,
+  ]);
 }
 
 function limitsView(results: RaceResults): Part {

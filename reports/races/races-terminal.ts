@@ -4,11 +4,12 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { abridged, describeGap, isWarning } from '../../harness/races/gaps.ts';
 import { describePair } from '../../harness/races/names.ts';
 import type { RaceFinding } from '../../harness/races/results.ts';
-import type { RaceResults } from '../../harness/races/verdict.ts';
+import type { RaceResults, ReportedRace } from '../../harness/races/verdict.ts';
 import { displayMs, displayText, plural, truncate, wrap } from '../../history/display.ts';
 import { causeLines, screenLines } from '../application/cause-text.ts';
 import { verdictSign, verdictWord } from '../explain/verdict.ts';
 import { limited, SummaryWriter, styleOf, type Terminal } from '../terminal/summary-writer.ts';
+import { groupsOf, prominentOf } from './finding-groups.ts';
 import {
   describeLeftOut,
   describeRequestCounts,
@@ -25,6 +26,7 @@ const explanationLinesMax = 15;
 const subjectWidthMax = 24;
 const pairsListedMax = 3;
 const placesListedMax = 8;
+const numberWidth = 7;
 const gapsListedMax = 20;
 
 /** Renders a finding with a trailing newline, on one screen unless the steps of its cause need more. */
@@ -64,7 +66,7 @@ export function renderRacesSummary(results: RaceResults, terminal: Terminal): st
   }
   const verdict = `${verdictWord(valid)} ${verdictSign(valid)} `;
   writer.hanging(writer.styled(styleOf(valid), verdict), verdict.length, reason);
-  writeFindings(writer, results);
+  writeFindings(writer, results, terminal);
   writer.line();
   writeExtent(writer, results);
   writeAccepted(writer, results);
@@ -73,17 +75,26 @@ export function renderRacesSummary(results: RaceResults, terminal: Terminal): st
   return writer.toString();
 }
 
-function writeFindings(writer: SummaryWriter, { findings, newlyAccepted }: RaceResults): void {
-  writer.numbered(
-    findings.map((finding) => {
-      const { kind, places, alsoWith, fails } = finding;
-      const location = places.length === 0 ? '' : `: ${abridged(places, placesListedMax)}`;
-      const others =
-        alsoWith.length === 0 ? '' : ` (also with ${abridged(alsoWith.map(describeRequests), pairsListedMax, '; ')})`;
-      const effect = fails || newlyAccepted > 0 ? '' : ' (fails only with --strict)';
-      return `${kind}  ${describePair(finding)}${location}${others}${effect}`;
-    }),
-  );
+function describeInList(finding: ReportedRace, { newlyAccepted }: RaceResults): string {
+  const { kind, places, alsoWith, fails } = finding;
+  const location = places.length === 0 ? '' : `: ${abridged(places, placesListedMax)}`;
+  const others =
+    alsoWith.length === 0 ? '' : ` (also with ${abridged(alsoWith.map(describeRequests), pairsListedMax, '; ')})`;
+  const effect = fails || newlyAccepted > 0 ? '' : ' (fails only with --strict)';
+  return `${kind}  ${describePair(finding)}${location}${others}${effect}`;
+}
+
+function writeFindings(writer: SummaryWriter, results: RaceResults, { columns }: Terminal): void {
+  const prominent = prominentOf(results.findings);
+  const lineOf = (finding: ReportedRace): string => {
+    const text = describeInList(finding, results);
+    return prominent.includes(finding) ? text : truncate(text, columns - numberWidth);
+  };
+  for (const { title, start, findings } of groupsOf(results.findings)) {
+    if (title !== undefined) writer.line(writer.styled('bold', `  ${title}`));
+    writer.numbered(findings.map(lineOf), start);
+  }
+  if (prominent.length < results.findings.length) writer.line('  The report and --json explain every finding.');
 }
 
 function writeExtent(writer: SummaryWriter, results: RaceResults): void {
@@ -130,8 +141,9 @@ function writeCommands(writer: SummaryWriter, results: RaceResults): void {
   writer.unwrappedField('accept', asTyped(`${reproduce} --accept`));
 }
 
-/** Renders every finding, and then the summary. */
+/** Renders the prominent findings, and then the summary. */
 export const renderRaces = (results: RaceResults, terminal: Terminal): string =>
-  [...results.findings.map((finding) => renderRace(finding, terminal)), renderRacesSummary(results, terminal)].join(
-    '\n',
-  );
+  [
+    ...prominentOf(results.findings).map((finding) => renderRace(finding, terminal)),
+    renderRacesSummary(results, terminal),
+  ].join('\n');

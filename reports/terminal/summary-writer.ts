@@ -75,8 +75,8 @@ export class SummaryWriter {
     this.#lines.push('', `  ${this.styled('bold', displayText(title))}`);
   }
 
-  numbered(sentences: readonly string[]): void {
-    for (const [i, sentence] of sentences.entries()) this.hanging(`  ${String(i + 1).padStart(2)}. `, 6, sentence);
+  numbered(sentences: readonly string[], start = 1): void {
+    for (const [i, sentence] of sentences.entries()) this.hanging(`  ${String(i + start).padStart(2)}. `, 6, sentence);
   }
 
   toString(): string {

@@ -4,13 +4,16 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Change } from '../../checkers/serial/outcome.ts';
 import type { HttpRequest, HttpResponse } from '../../harness/races/http-messages.ts';
+import { changedRowOf, readdressed } from '../../harness/races/lookups.ts';
 import { hasName } from '../../harness/races/names.ts';
 import {
   checkpointsOf,
   type Experiment,
   type Observation,
   type Position,
+  type ProbeResult,
   type Replay,
   type TrialReport,
 } from '../../harness/races/trial.ts';
@@ -61,7 +64,22 @@ export class ExperimentRun {
       await this.#note(replay.position, { request, response: await this.#application.send(request) });
     }
     const requests = [first, second !== undefined && 'request' in second ? this.#requestOf(second) : last];
-    return { observation: await this.#observe(requests) };
+    const observation = await this.#observe(requests);
+    return { observation: { ...observation, probeResults: await this.#probe(first, observation.changes) } };
+  }
+
+  async #probe(first: HttpRequest, changes: readonly Change[]): Promise<readonly ProbeResult[]> {
+    const results: ProbeResult[] = [];
+    for (const { request: recorded = first, bindings, lookups } of this.#experiment.probes ?? []) {
+      const addressed = readdressed(recorded, lookups, (lookup) => changedRowOf(lookup, changes).value);
+      const request = this.#requestOf({ request: addressed, bindings });
+      const { kind, status } = this.#application.replyOf(request, await this.#application.send(request));
+      const rows = lookups.map((lookup) => changedRowOf(lookup, changes));
+      const address = JSON.stringify(rows.map(({ value, isNew }) => isNew || value));
+      results.push({ reply: { kind, ...(status !== undefined && { status }) }, address });
+      await sleep(followUpMs.quiet);
+    }
+    return results;
   }
 
   async #observe(requests: readonly HttpRequest[]): Promise<Observation> {
@@ -120,7 +138,7 @@ export class ExperimentRun {
     await sleep(followUpMs.quiet);
   }
 
-  #requestOf({ request, bindings }: Replay): HttpRequest {
+  #requestOf({ request, bindings }: Pick<Replay, 'request' | 'bindings'>): HttpRequest {
     const replacements = bindings.map(({ value, sources }) => {
       const [current = value] = sources.flatMap(({ position, path }) => {
         const exchange = this.#exchanges.get(String(position));

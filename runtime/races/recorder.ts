@@ -4,8 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { groupBy } from '../../checkers/group-by.ts';
 import type { Reply, RunContext } from '../../checkers/serial/outcome.ts';
 import { deviationFromTest } from '../../harness/harvest/deviation.ts';
-import type { HarvestedRequest } from '../../harness/harvest/harvest.ts';
+import type { HarvestedRequest, ReadingRequest } from '../../harness/harvest/harvest.ts';
 import { resourcesOf } from '../../harness/races/access.ts';
+import { lookupsOf } from '../../harness/races/lookups.ts';
 import type {
   RecordedRequest,
   Recording,
@@ -59,7 +60,7 @@ export class Recorder {
   #hasReset = false;
   /** The next request as its suite has seen it, if it is harvested. */
   #expected: HarvestedRequest | undefined;
-  readonly #unsent: RequestOrigin[] = [];
+  #readers: readonly ReadingRequest[] = [];
   /** Undefined if the data may have changed since it was marked. */
   #markedSequences: SequenceValues | undefined;
 
@@ -78,15 +79,14 @@ export class Recorder {
     const failure = await test.run({
       reset: () => (this.#hasReset = true),
       expect: (request) => (this.#expected = request),
-      skip: ({ test, route }, reason) =>
-        this.#unsent.push({ test, route, deviation: `it could not be set up: ${reason}` }),
+      offer: (readers) => (this.#readers = readers),
     });
     const watchesIdle = this.#setting.trial.watchesIdle && this.#requests.length > 0;
     const recording = {
       streams: [...test.streams],
       sourceGaps: test.gaps.all,
-      requests: await withStoredReads(this.#requests, this.#data, (statement) => this.#watch.sqlOf(statement)),
-      unsent: this.#unsent,
+      requests: await withStoredReads(this.#requests, this.#data, (statement) => this.#watch.sqlOf(statement)?.sql),
+      readers: this.#readers,
       idColumns: this.#data.idColumns,
       omitted: (await this.#data.omitted()).map(({ name, reason }) => `${name} (${reason.replace('-', ' ')})`),
       directStatements: this.#directStatements,
@@ -141,6 +141,10 @@ export class Recorder {
       reply: isKept && body !== undefined ? { ...reply, body } : reply,
       ...(isKept && { response }),
       values: valuesOf(request, response && decompressed(response)),
+      lookups: lookupsOf(
+        request,
+        statements.map((each) => ({ ...each, decoded: watch.sqlOf(each) })),
+      ),
       context: this.#context,
       durationMs,
       followsReset,

@@ -5,6 +5,7 @@ import { AccessReader } from '../../harness/races/access.ts';
 import { ownStatementTag } from '../../harness/races/own-statements.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 import { scenarioSender } from '../../harness/scenarios/hold.ts';
+import type { SqlRequest } from '../../harness/statements/decoded-request.ts';
 import { isSqlProtocol, protocolOfUrl } from '../../harness/systems/databases.ts';
 import type { Decision, GatedRequest } from '../holds/gates.ts';
 import type { TrialSetting } from './setting.ts';
@@ -36,7 +37,7 @@ export class StatementWatch {
   readonly #reader = new AccessReader();
   readonly #workers: Set<string>;
   readonly #sites = new Set<string>();
-  readonly #sql = new WeakMap<Statement, string>();
+  readonly #sql = new WeakMap<Statement, SqlRequest>();
   #during: number | undefined;
   #isAfterReply = true;
   /** The workers' statements that wait. Undefined while workers may run. */
@@ -51,7 +52,7 @@ export class StatementWatch {
     return this.#setting.holds.takeOver((gated) => this.#receive(gated));
   }
 
-  sqlOf(statement: Statement): string | undefined {
+  sqlOf(statement: Statement): SqlRequest | undefined {
     return this.#sql.get(statement);
   }
 
@@ -114,7 +115,7 @@ export class StatementWatch {
     const statement = describe();
     const seen = { statement, gated };
     this.statements.push(statement);
-    if (isSqlProtocol(protocol) && decoded !== undefined && 'sql' in decoded) this.#sql.set(statement, decoded.sql);
+    if (isSqlProtocol(protocol) && decoded !== undefined && 'sql' in decoded) this.#sql.set(statement, decoded);
     if (!this.#sites.has(statement.site)) this.progressMs = performance.now();
     this.#sites.add(statement.site);
     if (this.listener.arrived?.(seen)) return;

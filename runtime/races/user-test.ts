@@ -40,7 +40,7 @@ export class UserTest {
     const send = senders[source.kind] as Sender<RequestSource['kind']>;
     const observer: SourceObserver = {
       expect() {},
-      skip() {},
+      offer() {},
       ...listener,
       reset: (position) => {
         this.#proxy.continueFrom(position);

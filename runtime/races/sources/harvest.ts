@@ -38,11 +38,24 @@ function send(url: string, { method, path, headers, body, context }: HarvestedRe
   });
 }
 
+/** Returns a clause. A database's message may quote a value, so only its code and the names of its place are used. */
+function describeSetUpError(error: unknown): string {
+  const { code, table, column } = error as Partial<Record<'code' | 'table' | 'column', string>>;
+  const place = table === undefined ? '' : ` in ${[table, column].filter(Boolean).join('.')}`;
+  return `its case could not be set up: error ${code ?? 'without a code'}${place}`;
+}
+
+/** The errors of databases, of connections, and of invalid requests have a code, or are plain. */
+const isOwnDefect = (error: unknown): boolean =>
+  (error instanceof TypeError || error instanceof RangeError || error instanceof SyntaxError) && !('code' in error);
+
 export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
-  const { trial, urls, stopped, observer } = setting;
+  const { trial, urls, stopped, observer, gaps } = setting;
   const [url = ''] = urls.values();
+  const { cases, readers } = readHarvest(folder);
   const wanted = trial.experiment && Math.floor(trial.experiment.position[0] / positionsPerCase);
-  for (const [index, { data, requests }] of readHarvest(folder).cases.entries()) {
+  observer.offer(readers);
+  for (const [index, { data, requests }] of cases.entries()) {
     if (index !== (wanted ?? index)) continue;
     try {
       await load(readCaseData(folder, data), setting);
@@ -53,8 +66,9 @@ export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
       }
     } catch (error) {
       if (stopped.aborted) return undefined;
-      if (wanted !== undefined) return `its case could not be set up: ${(error as Error).message}`;
-      observer.skip(requests[0]!, (error as Error).message);
+      if (isOwnDefect(error)) throw error;
+      if (wanted !== undefined) return describeSetUpError(error);
+      gaps.add('not-replayed', [`${requests[0]!.route} (${describeSetUpError(error)})`]);
     }
   }
   return undefined;

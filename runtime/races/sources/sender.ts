@@ -1,4 +1,4 @@
-import type { HarvestedRequest } from '../../../harness/harvest/harvest.ts';
+import type { HarvestedRequest, ReadingRequest } from '../../../harness/harvest/harvest.ts';
 import type { Gaps } from '../../../harness/races/gaps.ts';
 import type { RequestSource } from '../../../harness/races/request-source.ts';
 import type { Position } from '../../../harness/races/trial.ts';
@@ -11,7 +11,8 @@ export interface SourceObserver {
   reset(position: Position): void;
   /** Notes how the next request has behaved in its test. */
   expect(request: HarvestedRequest): void;
-  skip(request: HarvestedRequest, reason: string): void;
+  /** Notes requests that the source does not send. */
+  offer(readers: readonly ReadingRequest[]): void;
 }
 
 /** The means with which a source reaches the application. */

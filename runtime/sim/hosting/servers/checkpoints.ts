@@ -21,7 +21,8 @@ function keysOf({ test, journal }: Session): readonly string[] {
   const system = [spec.target, test.nodeIds, targetOption, tls, isSupervised(spec), warmUpMs, needsDiskModel(test)];
   const scenario = bootPrepare || bootRequests !== undefined ? [spec.workload, bootRequests, audit] : [];
   const harvest = spec.trial?.source.kind === 'harvest' && spec.trial.source.folder;
-  const first = [bootSeed, system, scenario, journal.programSteps !== undefined, spec.trial?.testSeed, harvest];
+  const trial = [spec.trial?.testSeed, harvest, spec.trial?.experiment?.hasStackTags === true];
+  const first = [bootSeed, system, scenario, journal.programSteps !== undefined, trial];
   const positions = spec.trial === undefined ? [] : checkpointsOf(spec.trial);
   const later = positions.map((position) => [first, spec.trial?.source, specOptions(spec).test, position]);
   return [first, ...later].map((key) => createHash('sha1').update(JSON.stringify(key)).digest('hex'));

@@ -1,6 +1,6 @@
 /** Provides simulated machines in place of pods, so that the cluster code of the real runtimes runs unchanged. */
 
-import { diskModelOf, isSupervised, specOptions } from '../../../../harness/options/spec-options.ts';
+import { diskModelOf, isSupervised } from '../../../../harness/options/spec-options.ts';
 import type { Test } from '../../../../harness/spec/resolved-test.ts';
 import type { ContainerPlan, ContainerSystem } from '../../../../harness/systems/container-system.ts';
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
@@ -106,11 +106,9 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     const sandboxFor = (each: ContainerPlan) =>
       sandboxForPlan(each, (programPlan) => new SimulatedSandbox(disk, programPlan));
     disk.disk.model = diskModelOf(this.#test.spec);
-    const { spec } = this.#test;
-    const { isTraced, avoidsStackTags } = spec.trial?.experiment ?? {};
-    const confirmsRace = isTraced && !avoidsStackTags && specOptions(spec).bootSeed === undefined;
+    const { hasStackTags } = this.#test.spec.trial?.experiment ?? {};
     let latest = sandboxFor(
-      isNative && confirmsRace ? withAdapters(withStackTags(plan), { FTEST_STACK_TAGS: '1' }) : plan,
+      isNative && hasStackTags ? withAdapters(withStackTags(plan), { FTEST_STACK_TAGS: '1' }) : plan,
     );
     return {
       sandbox: latest.sandbox,

@@ -35,7 +35,8 @@ const runningIn = ({ unanswered }: Conversation): OpenStep | undefined =>
 /** PostgreSQL shows a wait in the title of the session's process. Returns false once the session has ended. */
 function checkProcessTitle(processes: ProcessTable, conversation: Conversation, nowNs: () => number): boolean {
   const [step, { serverProcess }] = [runningIn(conversation), conversation];
-  if (serverProcess === undefined || step === undefined || step.lockWaitNs !== undefined) return true;
+  // A step before the trace has no text. Reading a title for it would make the boot differ from one without a trace.
+  if (serverProcess === undefined || step?.text === undefined || step.lockWaitNs !== undefined) return true;
   try {
     if (/^postgres: .* waiting[ \0]*$/.test(processes.titleOf(serverProcess))) step.lockWaitNs = nowNs();
     return true;

@@ -1,0 +1,41 @@
+/** Finds the strongest evidence that a difference is harmful. */
+
+import { isAboutData, type Outcome, type TableDifference } from '../../checkers/serial/outcome.ts';
+import { resourcesOf } from '../../harness/races/access.ts';
+import type { RaceForm } from '../../harness/races/results.ts';
+import type { RaceSymptom } from '../../harness/races/symptoms.ts';
+import type { Suspect } from './comparison.ts';
+
+const historyWord = /^(?:(?:audit|change)?logs?|logentry|audits?|history|histories|journals?|activity|activities)$/;
+
+const isHistory = (table: string): boolean =>
+  table.split(/[^a-zA-Z]|(?<=[a-z])(?=[A-Z])/).some((word) => historyWord.test(word.toLowerCase()));
+
+const successesOf = ({ replies }: Outcome): number => replies.filter((reply) => reply?.kind === 'ok').length;
+
+const hasExtraRows = ({ inserted }: TableDifference): boolean => inserted.actual > inserted.serial;
+
+function isDeletion({ changes }: Outcome, name: string): boolean {
+  const ofData = changes.filter(({ table }) => !isHistory(table));
+  // A DELETE may only mark its row. A request that consumes a token also deletes one, but does more.
+  return name.startsWith('DELETE ') || (ofData.length > 0 && ofData.every(({ after }) => after === undefined));
+}
+
+/** Before the difference is confirmed, this lacks the symptoms that need further runs. */
+export function symptomOf(form: RaceForm, firstName: string, suspect: Suspect): RaceSymptom {
+  const { kind, run, nearest, differences, cause, laterFailure } = suspect;
+  if (run.brokenRules !== undefined) return 'broken-rule';
+  if (laterFailure !== undefined) return 'later-failure';
+  if (kind === 'error') return 'error';
+  const deletesTwice = form === 'twice' && isDeletion(run, firstName);
+  if (!isAboutData(suspect)) return deletesTwice ? 'double-deletion' : 'replies';
+
+  const services = resourcesOf(run.statements.filter(({ protocol }) => protocol === 'http')).writes;
+  if (differences.some((each) => hasExtraRows(each) && services.includes(each.table))) return 'repeated-effect';
+  const ofData = differences.filter(({ table }) => !isHistory(table));
+  if (ofData.length === 0) return deletesTwice ? 'double-deletion' : 'history';
+  if (kind === 'crash') return 'half-done';
+  if (ofData.some((each) => hasExtraRows(each) && each.inserted.serial > 0)) return 'duplicate';
+  if (successesOf(run) > successesOf(nearest)) return 'missed-refusal';
+  return cause?.pattern === 'lost-update' ? 'lost-update' : 'other-data';
+}
