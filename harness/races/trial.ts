@@ -7,6 +7,7 @@
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import type { Change, Outcome, Reply, RunContext } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep } from '../causes/application-trace.ts';
+import { isWarm, warmPosition } from '../harvest/case-positions.ts';
 import type { ReadingRequest } from '../harvest/harvest.ts';
 import type { Access, Protocol } from './access.ts';
 import type { RaceGap } from './gaps.ts';
@@ -39,8 +40,11 @@ const requestsPerCheckpoint = 50;
 /** Returns the positions at which a trial has a checkpoint, apart from the one before the test. */
 export function checkpointsOf({ experiment, source }: Trial): readonly Position[] {
   if (experiment === undefined) return [];
-  // An experiment skips the other cases of a harvest.
-  if (source.kind === 'harvest') return [experiment.position];
+  if (source.kind === 'harvest') {
+    // A case is quickly loaded, so its own checkpoint pays only if many runs use it.
+    const own = experiment.isRare ? [] : [experiment.position];
+    return isWarm(experiment.position) ? [warmPosition, ...own] : own;
+  }
   const length = Math.floor((experiment.position[0] - 1) / requestsPerCheckpoint);
   return [...Array.from({ length }, (_, i): Position => [(i + 1) * requestsPerCheckpoint, 0]), experiment.position];
 }
@@ -139,6 +143,8 @@ export interface Experiment {
   readonly isTraced?: boolean;
   /** Whether supervised programs get the code that reports their source lines. */
   readonly hasStackTags?: boolean;
+  /** Set if few experiments with this boot have the same position. */
+  readonly isRare?: boolean;
   readonly probes?: readonly Probe[];
 }
 

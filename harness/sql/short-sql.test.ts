@@ -67,3 +67,10 @@ test('gives one line of bounded length for any text', () => {
     }),
   );
 });
+
+test('keeps the first wanted column that a long statement assigns', () => {
+  const assignments = Array.from({ length: 30 }, (_, i) => `"column${i}" = ${i === 25 ? 'NULL' : i}`);
+  const text = `UPDATE "checks" SET ${assignments.join(', ')} WHERE id = 1`;
+  expect(shortRequest(text, 60)).not.toContain('column25');
+  expect(shortRequest(text, 60, ['absent', 'column25'])).toContain('column25 = NULL');
+});

@@ -28,3 +28,11 @@ test('JUnit fails a finding, skips an incomplete pair, and has an error for an i
   expect(xml).toContain('twice (2)"');
   expect(xml).not.toContain('<test>');
 });
+
+test('of many findings, only those with strong evidence are shown in full, and each other has one line', () => {
+  const findingOf = (symptom) => ({ ...results.findings[0], symptom, places: ['a_table_with_a_long_name'.repeat(4)] });
+  const findings = ['later-failure', 'duplicate', ...Array(40).fill('history'), 'double-deletion'].map(findingOf);
+  const text = renderRaces({ ...results, findings }, terminal);
+  expect(text.match(/sent twice at once/g)).toHaveLength(2);
+  expect(text).toMatch(/a log differs\n(?: +\d+\. state .*\n){40} {2}The same rows are deleted twice\n {2}43\. /);
+});

@@ -1,15 +1,13 @@
-/** Sends the cases of a harvest. Each brings its own data, so an experiment needs only its own case. */
+/** Sends the cases of a harvest. Each brings its own data, so an experiment can skip the others. */
 
 import { request as startRequest } from 'node:http';
+import { caseAt, isWarm, startOfCase, warmUpCases } from '../../../harness/harvest/case-positions.ts';
 import type { DataCopy, HarvestedRequest } from '../../../harness/harvest/harvest.ts';
 import { protocolOfUrl } from '../../../harness/systems/databases.ts';
 import { contextHeader } from '../../harvest/adapter-files.ts';
 import { copiers } from '../../harvest/copies/copiers.ts';
 import { keyOfContext, readCaseData, readHarvest } from '../../harvest/stored-harvest.ts';
 import type { Sender, SenderSetting } from './sender.ts';
-
-/** The positions of a case do not depend on the cases before it. No case has this many requests. */
-const positionsPerCase = 100;
 
 async function load(data: DataCopy, { nodes, context }: SenderSetting): Promise<void> {
   for (const { node, role = node, superuserUrl: url } of nodes) {
@@ -50,16 +48,18 @@ const isOwnDefect = (error: unknown): boolean =>
   (error instanceof TypeError || error instanceof RangeError || error instanceof SyntaxError) && !('code' in error);
 
 export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
-  const { trial, urls, stopped, observer, gaps } = setting;
+  const { trial, urls, stopped, observer, gaps, scope } = setting;
   const [url = ''] = urls.values();
   const { cases, readers } = readHarvest(folder);
-  const wanted = trial.experiment && Math.floor(trial.experiment.position[0] / positionsPerCase);
+  const wanted = trial.experiment && caseAt(trial.experiment.position);
+  const warmsUp = trial.experiment !== undefined && isWarm(trial.experiment.position);
   observer.offer(readers);
   for (const [index, { data, requests }] of cases.entries()) {
-    if (index !== (wanted ?? index)) continue;
+    if (warmsUp && index === warmUpCases) scope.checkpoint?.();
+    if (index !== (wanted ?? index) && !(warmsUp && index < warmUpCases)) continue;
     try {
       await load(readCaseData(folder, data), setting);
-      observer.reset([index * positionsPerCase, 0]);
+      observer.reset(startOfCase(index));
       for (const request of requests) {
         observer.expect(request);
         await send(url, request);
@@ -67,7 +67,7 @@ export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
     } catch (error) {
       if (stopped.aborted) return undefined;
       if (isOwnDefect(error)) throw error;
-      if (wanted !== undefined) return describeSetUpError(error);
+      if (index === wanted) return describeSetUpError(error);
       gaps.add('not-replayed', [`${requests[0]!.route} (${describeSetUpError(error)})`]);
     }
   }
