@@ -203,3 +203,11 @@ describe('background work', () => {
     expect(placesWith([[update(2, 1)], [update(2, 1)]], [], [upgrade])).toEqual(['a.plan']);
   });
 });
+
+test("compares the content of Django's sessions, but not the second in which they were signed", () => {
+  const signed = (content, second) => `.eJxVjDs${content}:1vXyz${second}:${`Qk${second}-`.repeat(11).slice(1)}`;
+  const serial = rowsOf(signed('A', 1), signed('A', 1));
+  const rules = learnedFrom(serial, rowsOf(signed('A', 2), signed('A', 3)));
+  expect(differ(rowsOf(signed('A', 4), signed('A', 5)), serial, rules)).toBe(false);
+  expect(differ(rowsOf(signed('A', 4), signed('B', 5)), serial, rules)).toBe(true);
+});
