@@ -193,7 +193,11 @@ export function ordersOf(
   others: readonly Statement[],
 ): readonly StagedOrder[] {
   const [points, otherPoints] = [conflictingPoints(own, others), conflictingPoints(others, own)];
-  const likely = [...readBeforeUpdate(points), ...points.filter(isFirstWriteOrCommit)];
+  // A held COMMIT keeps its locks, and both requests then go on at once. A race that this shows by chance is hard to explain.
+  const writesFirst = points
+    .filter(isFirstWriteOrCommit)
+    .sort((a, b) => Number(a.verb === 'commit') - Number(b.verb === 'commit'));
+  const likely = [...readBeforeUpdate(points), ...writesFirst];
   const rest = points.filter((point) => !likely.includes(point));
   const otherWrites = otherPoints.filter(({ writes }) => writes.length > 0);
   const doubles = likely.flatMap((point) => otherWrites.map((other) => [point, other]));

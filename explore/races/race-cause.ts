@@ -1,5 +1,6 @@
 /** Finds the cause of a difference by moving the hold or the crash that shows it. */
 
+import { isAboutData } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep, Cause } from '../../harness/causes/application-trace.ts';
 import { CauseDraft } from '../../harness/causes/cause-draft.ts';
 import { type Conflict, confirmedConflict } from '../../harness/causes/conflict.ts';
@@ -59,7 +60,14 @@ export class RaceCause {
     const earlier = this.#label.form === 'job' ? undefined : await this.#moveHoldBack(held);
     const conflict =
       earlier && isRead(earlier.early) ? earlier : ((await this.#moveHoldForward(held, hold)) ?? earlier);
-    return conflict === undefined ? this.#unconfirmed(held) : causeOfConflict(conflict, this.#names);
+    if (conflict === undefined || this.#mayOnlyAlign(conflict)) return this.#unconfirmed(held);
+    return causeOfConflict(conflict, this.#names);
+  }
+
+  /** A wait for a lock on other data lets both requests go on at the same moment. Their race may then be at any later statement. */
+  #mayOnlyAlign({ early, late }: Conflict): boolean {
+    const isAboutOtherData = isAboutData(this.#suspect) && ![early, late].some((each) => touches(each, this.#tables));
+    return isAboutOtherData && !isRead(early) && this.#failing.all.some(({ waitedForLock }) => waitedForLock);
   }
 
   get #names(): readonly string[] | undefined {

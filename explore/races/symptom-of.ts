@@ -1,6 +1,7 @@
 /** Finds the strongest evidence that a difference is harmful. */
 
 import { isAboutData, type Outcome, type TableDifference } from '../../checkers/serial/outcome.ts';
+import { isOfSessions } from '../../harness/harvest/deviation.ts';
 import { resourcesOf } from '../../harness/races/access.ts';
 import type { RaceForm } from '../../harness/races/results.ts';
 import type { RaceSymptom } from '../../harness/races/symptoms.ts';
@@ -12,6 +13,11 @@ const isHistory = (table: string): boolean =>
   table.split(/[^a-zA-Z]|(?<=[a-z])(?=[A-Z])/).some((word) => historyWord.test(word.toLowerCase()));
 
 const successesOf = ({ replies }: Outcome): number => replies.filter((reply) => reply?.kind === 'ok').length;
+
+const hasRefusal = ({ replies }: Outcome): boolean => replies.some((reply) => reply?.kind === 'refused');
+
+const isContentOfSession = ({ table, inserted }: TableDifference): boolean =>
+  isOfSessions(table) && inserted.actual === inserted.serial;
 
 const hasExtraRows = ({ inserted }: TableDifference): boolean => inserted.actual > inserted.serial;
 
@@ -36,6 +42,7 @@ export function symptomOf(form: RaceForm, firstName: string, suspect: Suspect): 
   if (ofData.length === 0) return deletesTwice ? 'double-deletion' : 'history';
   if (kind === 'crash') return 'half-done';
   if (ofData.some((each) => hasExtraRows(each) && each.inserted.serial > 0)) return 'duplicate';
-  if (successesOf(run) > successesOf(nearest)) return 'missed-refusal';
+  if (hasRefusal(nearest) && successesOf(run) > successesOf(nearest)) return 'missed-refusal';
+  if (form === 'twice' && ofData.every(isContentOfSession)) return 'session';
   return cause?.pattern === 'lost-update' ? 'lost-update' : 'other-data';
 }

@@ -6,7 +6,7 @@ import { factsOf } from '../../checkers/serial/facts.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import type { Repetition } from '../../checkers/serial/learning.ts';
 import type { Change, Effects } from '../../checkers/serial/outcome.ts';
-import { overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
+import { conflicts, overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
 import type { HttpRequest } from '../../harness/races/http-messages.ts';
 import { requestNameOf, withoutAction } from '../../harness/races/names.ts';
 import type { Background, RecordedRequest, Recording, Statement } from '../../harness/races/trial.ts';
@@ -113,6 +113,14 @@ function effectsOf(
   };
 }
 
+/** Many routes of a suite share their writing code, such as that of a middleware or of an older version of the API. */
+function codePathOf({ origin, reply, statements }: RecordedRequest, name: string, writes: readonly string[]): string {
+  const sitesOf = (some: readonly Statement[]): readonly string[] => [...new Set(some.map(({ site }) => site))].sort();
+  if (origin === undefined) return JSON.stringify([name, reply.kind, sitesOf(statements)]);
+  const untilLastWrite = statements.slice(0, statements.findLastIndex((each) => each.writes.length > 0) + 1);
+  return JSON.stringify([reply.kind, sitesOf(untilLastWrite.filter((each) => conflicts(each, { reads: [], writes })))]);
+}
+
 export function testRequestsOf(requests: readonly RecordedTwice[], rules: DataRules): readonly TestRequest[] {
   const rowNames = rowNamesOf(requests);
   return requests.map(([recorded, again], index) => {
@@ -133,7 +141,7 @@ export function testRequestsOf(requests: readonly RecordedTwice[], rules: DataRu
       index,
       name,
       signature: JSON.stringify([name, reply.kind, reads.toSorted(), writes.toSorted(), effects.places]),
-      codePath: JSON.stringify([name, reply.kind, [...new Set(statements.map(({ site }) => site))].sort()]),
+      codePath: codePathOf({ ...recorded, statements }, name, writes),
       user: String(request.headers.filter(([header]) => credentialHeader.test(header))),
       reads,
       writes,

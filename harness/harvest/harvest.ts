@@ -59,6 +59,7 @@ export interface HarvestedCase<Data = DataCopy> {
 export const omissions = {
   overlap: 'another request of the same process was in progress, so their writes could not be separated',
   size: 'its body or the data before it is larger than the limit',
+  failed: 'they got a server error in their tests',
   unreadable: 'the data before it could not be read',
 } as const;
 

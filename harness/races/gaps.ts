@@ -18,7 +18,7 @@ export const gapKinds = {
   },
   'not-harvested': {
     reason: 'no request of these routes could be harvested',
-    remedy: 'Run the tests in processes instead of threads, or add one that sends a single request with little data.',
+    remedy: 'Make their tests pass with the variables of the target, without threads, and with little data.',
   },
   'not-replayed': {
     reason: 'these requests did not behave in the simulator as in their tests, so they were not raced',

@@ -10,6 +10,7 @@ export type RaceSymptom =
   | 'lost-update'
   | 'other-data'
   | 'half-done'
+  | 'session'
   | 'history'
   | 'double-deletion'
   | 'replies'
@@ -34,6 +35,7 @@ export const symptoms: Readonly<Record<RaceSymptom, Symptom>> = {
   'lost-update': { title: 'A lost update', weight: 'strong' },
   'other-data': { title: 'Other data differs', weight: 'open' },
   'half-done': { title: 'A crash leaves work half done', weight: 'open' },
+  session: { title: 'Only the content of a session differs', weight: 'minor' },
   history: { title: 'Only a history or a log differs', weight: 'minor' },
   'double-deletion': { title: 'The same rows are deleted twice', weight: 'minor' },
   replies: { title: 'Only the replies differ', weight: 'minor' },

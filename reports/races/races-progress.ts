@@ -13,10 +13,15 @@ export interface RacesSnapshot {
 
 const lineEveryMs = 10_000;
 
+const describeSource = ({ requests, routesHarvested, routesReplayed }: RaceCounts): string =>
+  routesHarvested === undefined
+    ? plural(requests, 'request')
+    : `${routesReplayed} of ${plural(routesHarvested, 'route')} replayed`;
+
 export const describeProgress = ({ counts }: RacesSnapshot): string =>
   counts === undefined || counts.requests === 0
     ? 'starting the application and recording the tests'
-    : `${plural(counts.requests, 'request')}; tested ${describeTested(counts)}`;
+    : `${describeSource(counts)}; tested ${describeTested(counts)}`;
 
 export async function startRacesDisplay(
   stream: NodeJS.WriteStream,

@@ -121,8 +121,8 @@ export class RequestCollector {
     const request = requests.get(end.id);
     requests.delete(end.id);
     if (request !== undefined && tablesWritten(request.accesses).every(isOfSessions)) this.#noteReader(request, end);
-    // A request that has failed in its test has usually written only to a log of errors.
-    if (request?.copied === undefined || end.status >= 500) return;
+    // A GET that has failed in its test has usually written only to a log of errors.
+    if (request?.copied === undefined || (end.status >= 500 && request.begin.method === 'GET')) return;
     const concluded = request.copied.then(() => {
       this.#conclude(request, end, processId);
       this.#concluding.delete(concluded);
@@ -155,7 +155,8 @@ export class RequestCollector {
     const message = messageOf(begin, end);
     const route = routeOf(message, end.route);
     const sizeBytes = JSON.stringify(data).length + message.body.length;
-    if (typeof data === 'string') this.chooser.omit(route, data);
+    if (end.status >= 500) this.chooser.omit(route, 'failed');
+    else if (typeof data === 'string') this.chooser.omit(route, data);
     else if (
       sizeBytes > harvestLimits.caseBytes ||
       message.body.length > harvestLimits.bodyBytes ||
