@@ -71,6 +71,7 @@ const manage = (files: ProjectFiles, ...args: Command): Command | undefined =>
 const anyAddress = '0.0.0.0:$PORT';
 const hostAndPort = ['--host', '0.0.0.0', '--port', '$PORT'];
 const always = /^/;
+const debugByDefault = /^DEBUG *=.*['"]DEBUG['"], *(?:default=)?['"]?True\b/m;
 
 export const frameworks: Readonly<Record<LanguageName, readonly Framework[]>> = {
   'Node.js': [
@@ -164,6 +165,11 @@ export const frameworks: Readonly<Record<LanguageName, readonly Framework[]>> = 
         ifFound(files.capture('manage.py', /DJANGO_SETTINGS_MODULE['"],\s*['"]([\w.]+)/), (module) => ({
           DJANGO_SETTINGS_MODULE: module,
         })),
+    },
+    {
+      // An example file is often for production, whose pages need assets that a checkout has not built.
+      dependency: /^django$/,
+      variables: (files) => ifFound(files.find(/settings\b.*\.py$/, debugByDefault), () => ({ DEBUG: 'True' })),
     },
     {
       dependency: /^fastapi$/,
