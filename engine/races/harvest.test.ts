@@ -115,6 +115,10 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     await expect(search(targetOf(nodeServer), `node -e '${script}'`)).rejects.toThrow(
       /sent no request.*exited with code 3:\s+refused\s+refused/s,
     );
+    const migrating = targetOf(nodeServer, {
+      db: { kind: 'postgres', migrate: ['node', '-e', script], inputs: [fixture('node')] },
+    });
+    await expect(search(migrating, 'true')).rejects.toThrow(/exited with code 3:\s+refused\s+refused/);
     expect(connections).toBe(0);
   });
 

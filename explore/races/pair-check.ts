@@ -234,7 +234,11 @@ export class PairCheck {
   }
 
   async #report(suspect: Suspect): Promise<void> {
-    const status = await this.#findings.add(this.label, suspect, () => this.#confirm(suspect));
+    let isNew = false;
+    const status = await this.#findings.add(this.label, suspect, () => {
+      isNew = true;
+      return this.#confirm(suspect);
+    });
     if (status === undefined) {
       this.hasVanishedDifference = true;
       return;
@@ -245,7 +249,9 @@ export class PairCheck {
     if (!isAboutData(suspect)) return;
     const isAccepted = status === 'accepted' || this.#findings.willBeAccepted;
     this.#hasDataFinding ||= !isAccepted;
-    this.#hasMainFinding ||= !isAccepted && (this.label.requests.length === 1 || this.#weightOf(suspect) === 'strong');
+    // A known cause, such as one in a middleware, says nothing about this route's own code.
+    this.#hasMainFinding ||=
+      isNew && !isAccepted && (this.label.requests.length === 1 || this.#weightOf(suspect) === 'strong');
     const hidden = isAccepted ? await this.#comparison.behindAccepted(suspect) : undefined;
     if (hidden !== undefined && !isAboutData(hidden)) await this.#handle(hidden);
   }

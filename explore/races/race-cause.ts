@@ -67,7 +67,8 @@ export class RaceCause {
   /** A wait for a lock on other data lets both requests go on at the same moment. Their race may then be at any later statement. */
   #mayOnlyAlign({ early, late }: Conflict): boolean {
     const isAboutOtherData = isAboutData(this.#suspect) && ![early, late].some((each) => touches(each, this.#tables));
-    return isAboutOtherData && !isRead(early) && this.#failing.all.some(({ waitedForLock }) => waitedForLock);
+    const isBisected = isRead(early) && early.request === this.#suspect.order.first;
+    return isAboutOtherData && !isBisected && this.#failing.all.some(({ waitedForLock }) => waitedForLock);
   }
 
   get #names(): readonly string[] | undefined {

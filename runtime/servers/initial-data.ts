@@ -38,6 +38,8 @@ export interface NewVolumes {
   /** Identifies the programs, and changes whenever they do. */
   readonly installation: string;
   readonly announce?: Announce | undefined;
+  /** Runs a migration. Default: as an ordinary process of this machine. */
+  readonly execute?: Execute | undefined;
   /** Returns another sandbox with the same volumes. */
   sandboxFor(plan: ContainerPlan): Sandbox;
   /** Returns an archive of a volume. */
@@ -71,7 +73,7 @@ export async function fillVolumes(
     return cached.prepared;
   }
   if (plan.preparation?.activity) access.announce?.(preparingNotice(plan));
-  const prepared = await runInitializer(plan, access.sandboxFor, endpoint, executeHere);
+  const prepared = await runInitializer(plan, access.sandboxFor, endpoint, access.execute ?? executeHere);
   const packed = Promise.all(volumes.map((folder) => access.pack(folder)));
   await saveInitialData(
     key,
@@ -94,7 +96,7 @@ export const initialDataKey = (plan: ContainerPlan, installation: string, seesRe
     .update(JSON.stringify([entryFormat, installation, plan.preparation?.key(seesReads) ?? initializerOf(plan)]))
     .digest('hex');
 
-type Execute = Parameters<Preparation['run']>[1];
+export type Execute = Parameters<Preparation['run']>[1];
 
 /** The log of a command that fails is stored with the entries, so that it is removed like them. */
 export const newCommandOutput = (): CommandOutput => new CommandOutput(entryFolder());

@@ -24,7 +24,7 @@ export interface IsolatedSuite {
   readonly signal: AbortSignal;
   /** Ends the command as if it had exited. */
   readonly givenUp: AbortSignal;
-  onOutput(): void;
+  onOutput(line: string, isError: boolean): void;
   /** Gets the listener for each port before the command starts. `processId` is that of a process in the network. */
   onListening(port: number, server: Server, processId: number): void;
 }
@@ -77,12 +77,13 @@ export async function runIsolated(suite: IsolatedSuite): Promise<EndedSuite> {
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
   });
   const output: string[] = [];
-  const onLine = (line: string): void => {
-    suite.onOutput();
+  const onLine = (line: string, isError = true): void => {
+    suite.onOutput(line, isError);
     if (line.trim() !== '') output.push(truncate(stripVTControlCharacters(line), kept.lineLengthMax));
     if (output.length > kept.linesMax) output.shift();
   };
-  for (const input of [child.stdout!, child.stderr!]) createInterface({ input }).on('line', onLine);
+  for (const input of [child.stdout!, child.stderr!])
+    createInterface({ input }).on('line', (line) => onLine(line, input === child.stderr));
 
   let messagesLeft = ports.length + 1;
   let network: string | undefined;

@@ -8,6 +8,7 @@ import type { DatabaseProtocol } from '../../../harness/systems/database-protoco
 import { type Database, databasePorts, protocolOfUrl, superuserUrlOf } from '../../../harness/systems/databases.ts';
 import type { Reaper } from '../../os/reaper.ts';
 import { LoopbackMachine } from '../loopback/machine.ts';
+import { isolatedMigrationOf } from './isolated-migration.ts';
 
 export interface TemporaryDatabase {
   readonly name: string;
@@ -34,11 +35,12 @@ export async function withTemporaryDatabases<Result>(
   setting: DatabasesSetting,
   work: (databases: readonly TemporaryDatabase[]) => Promise<Result>,
 ): Promise<Result> {
-  const { system, folder, reaper } = setting;
+  const { system, folder, reaper, signal } = setting;
   const entries = Object.entries(system.databases ?? {});
   const nodeIds = entries.map(([name]) => `${name}1`);
+  const migrationOf = (server: Endpoint) => isolatedMigrationOf(server, reaper, signal);
   // No traffic passes through the machine's proxies, so they cannot fail.
-  const machine = new LoopbackMachine({ system, nodeIds, folder, reaper, fail() {} });
+  const machine = new LoopbackMachine({ system, nodeIds, folder, reaper, migrationOf, fail() {} });
   try {
     await machine.makeNetwork();
     const databases: TemporaryDatabase[] = [];

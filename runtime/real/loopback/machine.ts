@@ -8,6 +8,7 @@ import { SpecError } from '../../../harness/spec/spec.ts';
 import {
   type ContainerPlan,
   type ContainerSystem,
+  type Endpoint,
   type Member,
   type Placement,
   type Ports,
@@ -19,7 +20,7 @@ import { checkPrograms, fingerprintOf } from '../../installed.ts';
 import type { Reaper } from '../../os/reaper.ts';
 import type { Pod, PodMaker, PodSpec } from '../../pods/pod.ts';
 import type { Sandbox } from '../../pods/sandbox.ts';
-import { fillVolumes } from '../../servers/initial-data.ts';
+import { type Execute, fillVolumes } from '../../servers/initial-data.ts';
 import { sandboxForPlan } from '../../servers/several-programs.ts';
 import type { SystemSandbox } from '../../servers/system-node.ts';
 import type { SystemMaker } from '../../servers/system-nodes.ts';
@@ -47,6 +48,8 @@ export interface LoopbackMachineOptions {
   /** The parent of the nodes' folders. */
   readonly folder: string;
   readonly reaper: Reaper;
+  /** Returns the way in which a server's migration runs, if that is not the default. */
+  migrationOf?(server: Endpoint): Execute;
   /** Called if the run cannot continue. */
   fail(error: Error): void;
 }
@@ -126,6 +129,7 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
         if (plan.preparation === undefined) return;
         return fillVolumes(plan, endpoint, {
           announce,
+          execute: this.#options.migrationOf?.(endpoint),
           installation: `process ${fingerprintOf(plan)}`,
           sandboxFor,
           pack: async (folder) => serialize(readTree(folder)),
