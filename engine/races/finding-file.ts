@@ -3,7 +3,7 @@
 import { Document } from 'yaml';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { RaceFinding, RaceIdentity, RaceOrder } from '../../harness/races/results.ts';
-import { maskSecrets } from '../../harness/secrets/secrets.ts';
+import { maskSecrets, secretMask } from '../../harness/secrets/secrets.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
 import { displayText } from '../../history/display.ts';
 import { type GivenOptions, type Option, optionsOf } from '../options/table.ts';
@@ -76,6 +76,9 @@ export const sourceOptionsOf = (
   harOrigin: recording === undefined ? undefined : harOrigin,
 });
 
+/** A test may have no name, or a name with a masked credential. A replay then harvests the whole suite. */
+const canSelect = (test: string): boolean => test !== '' && !test.includes(secretMask);
+
 export function formatFindingFile(target: string, options: GivenOptions<'races'>, finding: RaceFinding): string {
   const { kind, requests, places, form, order, headline, tests } = finding;
   const test = Object.fromEntries(testOptionsIn({ ...options, ...sourceOptionsOf(options, finding) }));
@@ -83,7 +86,7 @@ export function formatFindingFile(target: string, options: GivenOptions<'races'>
     version: formatVersion,
     target,
     ...test,
-    race: { kind, requests, places, form, order, ...(tests?.every(Boolean) && { tests }) },
+    race: { kind, requests, places, form, order, ...(tests?.every(canSelect) && { tests }) },
   };
   const document = new Document(content, { aliasDuplicateObjects: false });
   document.commentBefore = ` ${displayText(headline)}\n ftest replay checks whether this still happens.`;

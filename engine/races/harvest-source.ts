@@ -1,6 +1,6 @@
 /** Turns `--harvest COMMAND` into a source of requests. It runs the command unless its inputs are those of an earlier harvest. */
 
-import { type Harvest, omissions, routesOf } from '../../harness/harvest/harvest.ts';
+import { type Harvest, omissions, routesOf, type TestSelection } from '../../harness/harvest/harvest.ts';
 import type { RequestSource } from '../../harness/races/request-source.ts';
 import { maskCredentials, registerCommand, registerEnvironment } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
@@ -14,6 +14,9 @@ import { type HarvestedSuite, type HarvestSetting, harvestSuite } from '../../ru
 import { projectHash } from '../../targets/real/databases/inputs.ts';
 import type { Session } from '../progress.ts';
 import { version } from '../version.ts';
+
+/** The end of a runner's output says how many tests have failed. */
+const summaryLinesMax = 4;
 
 const host = '127.0.0.1';
 
@@ -83,19 +86,24 @@ async function harvestAll(setting: HarvestSetting): Promise<Harvest> {
   if (suite.harvest.cases.length === 0) throw SpecError.invalidValue(explainEmpty(suite));
   const remark = suite.exitCode === 0 ? '' : `, although the command ${describeEnd(suite.exitCode)}`;
   setting.announce(`harvested ${describe(suite.harvest)}${remark}`);
+  if (suite.exitCode !== 0)
+    for (const line of suite.output.slice(-summaryLinesMax))
+      setting.announce(`  ${displayText(maskCredentials(line))}`);
   return suite.harvest;
 }
 
 const missingIn = ({ cases }: Harvest, tests: readonly string[]): readonly string[] =>
   tests.filter((name) => !cases.some(({ requests }) => requests.some(({ test }) => test === name)));
 
-/** The adapters first skip all other tests. If the wanted ones then fail, they may depend on those before them. */
-async function harvestOnly(tests: readonly string[], setting: HarvestSetting): Promise<Harvest> {
-  setting.announce(displayText(`harvesting ${displayList(tests)}`));
-  const variables = { ...setting.variables, FTEST_HARVEST_TESTS: JSON.stringify(tests) };
-  const alone = await harvestSuite({ ...setting, tests, variables });
-  if (!alone.exitCode && missingIn(alone.harvest, tests).length === 0) return alone.harvest;
-  setting.announce('harvesting again, without skipping the other tests');
+async function harvestOnly({ tests, skipsOthers }: TestSelection, setting: HarvestSetting): Promise<Harvest> {
+  const notice = displayText(`harvesting ${displayList(tests)}`);
+  if (skipsOthers) {
+    setting.announce(notice);
+    const variables = { ...setting.variables, FTEST_HARVEST_TESTS: JSON.stringify(tests) };
+    const alone = await harvestSuite({ ...setting, tests, variables });
+    if (alone.exitCode === 0 && missingIn(alone.harvest, tests).length === 0) return alone.harvest;
+  }
+  setting.announce(`${notice}, without skipping the other tests`);
   const suite = await harvestSuite({ ...setting, tests });
   const missing = missingIn(suite.harvest, tests);
   if (missing.length === 0) return suite.harvest;
@@ -106,13 +114,13 @@ async function harvestOnly(tests: readonly string[], setting: HarvestSetting): P
 /**
  * Throws a SpecError if the target cannot be harvested, or if the command yields no case.
  *
- * @param tests The names of the tests to harvest. Default: all.
+ * @param selection Default: all tests.
  */
 export async function harvestSourceOf(
   command: string,
   test: Test,
   { emit, signal }: Session,
-  tests?: readonly string[],
+  selection?: TestSelection,
 ): Promise<RequestSource> {
   if (command.trim() === '') throw SpecError.missingValue('--harvest needs a command');
   const system = test.system as ContainerSystem;
@@ -120,7 +128,15 @@ export async function harvestSourceOf(
   registerCommand(command);
   const notify = (message: string): void => void emit({ type: 'runtime', message });
   const variables = variablesOf(test, system);
-  const inputs = JSON.stringify([version, process.cwd(), command, tests, variables, system.databases, projectHash()]);
+  const inputs = JSON.stringify([
+    version,
+    process.cwd(),
+    command,
+    selection,
+    variables,
+    system.databases,
+    projectHash(),
+  ]);
 
   let folder = await findHarvest(inputs);
   if (folder === undefined) {
@@ -134,7 +150,10 @@ export async function harvestSourceOf(
       onProgress: (requests, routes) =>
         notify(`harvesting: ${plural(requests, 'request')} and ${plural(routes, 'writing route')} so far`),
     };
-    folder = await saveHarvest(inputs, await (tests === undefined ? harvestAll(setting) : harvestOnly(tests, setting)));
+    folder = await saveHarvest(
+      inputs,
+      await (selection === undefined ? harvestAll(setting) : harvestOnly(selection, setting)),
+    );
   } else {
     notify(`reusing the harvest of ${describe(readHarvest(folder))}, because the project has not changed`);
   }

@@ -18,6 +18,8 @@ const hasRails = spawnSync('ruby', ['-e', '%w[railties activerecord pg puma].eac
 
 const postgres = { db: { kind: 'postgres', schema: fixture('schema.sql') } };
 
+const schemaText = readFileSync(fixture('schema.sql'), 'utf8');
+
 const targetOf = (command, databases = postgres, environment = {}) =>
   defineTarget({
     name: 'harvested',
@@ -81,6 +83,24 @@ describe.skipIf(!canSimulate)('a harvest', () => {
       onProgress: ({ message }) => messages.push(message),
     });
     expect(messages).toContainEqual(expect.stringContaining('reusing the harvest'));
+
+    const migrations = folderWith({
+      '1.sql': schemaText,
+      '2.sql': 'ALTER TABLE counters ADD version int NOT NULL DEFAULT 0',
+    });
+    const fixed = targetOf(nodeServer, { db: { kind: 'postgres', schema: migrations } }, { IS_FIXED: '1' });
+    expect((await replay({ run, target: fixed, harvest })).valid).toBe(true);
+    await expect(replay({ run, target, harvest: 'true' })).resolves.toMatchObject({
+      findings: [{ error: expect.stringContaining('no writing request from adds') }],
+    });
+  });
+
+  test("names a case whose rows do not fit the target's schema, without their values", async () => {
+    const schema = folderWith({ '1.sql': schemaText, '2.sql': 'ALTER TABLE counters ALTER owner TYPE int USING 0' });
+    const command = `psql "$DATABASE_URL" -c 'ALTER TABLE counters ALTER owner TYPE text' && ${nodeSuite}`;
+    const results = await search(targetOf(nodeServer, { db: { kind: 'postgres', schema } }), command);
+    expect(results).toMatchObject({ valid: 'unknown', problems: [expect.stringContaining('error 22P02')] });
+    expect(JSON.stringify(results)).not.toContain('Zoë');
   });
 
   test.skipIf(!findProgram('mariadbd'))('reads uncommitted fixtures from MySQL', async () => {

@@ -1,6 +1,7 @@
 /** Turns the input of `races` into a spec for each of its tests. */
 
 import type { RacedTest } from '../../explore/races/trials.ts';
+import type { TestSelection } from '../../harness/harvest/harvest.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
 import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { resolveTest } from '../../harness/spec/resolved-test.ts';
@@ -62,7 +63,7 @@ const noSources: SourceOptions = { workload: commandWorkload, test: undefined, h
 export async function prepareRaces(
   input: SourceOptions & { readonly runtime?: unknown },
   session: Session,
-  harvestedTests?: readonly string[],
+  selection?: TestSelection,
 ): Promise<PreparedRaces> {
   const { workload, test: command, har, harvest, runtime = 'sim' } = input;
   const prepare = async (source: SourceOptions): Promise<Prepared> =>
@@ -72,7 +73,7 @@ export async function prepareRaces(
     ...(workload === undefined || workload === commandWorkload ? [] : [await prepare({ workload })]),
     ...(command === undefined ? [] : [await prepare({ test: command })]),
     ...(recorded === undefined ? [] : [recorded]),
-    ...(harvest === undefined ? [] : [await withHarvest(await prepare({ harvest }), session, harvestedTests)]),
+    ...(harvest === undefined ? [] : [await withHarvest(await prepare({ harvest }), session, selection)]),
   ];
   if (named[0] !== undefined)
     return { ...named[0], tests: named.map(racedTestOf), skippedScenarios: [], notice: recorded?.notice };
@@ -91,12 +92,12 @@ export async function prepareRaces(
   return { ...all[0], tests: all.map(racedTestOf), skippedScenarios: ordered };
 }
 
-async function withHarvest(prepared: Prepared, session: Session, tests?: readonly string[]): Promise<Prepared> {
+async function withHarvest(prepared: Prepared, session: Session, selection?: TestSelection): Promise<Prepared> {
   const { spec, test, options } = prepared;
   if (options.queue !== undefined)
     throw SpecError.conflict('--harvest and --queue cannot be combined, because harvested data stays on this machine');
   const { harvestSourceOf } = await import('./harvest-source.ts');
-  const source = await harvestSourceOf(options.harvest!, test, session, tests);
+  const source = await harvestSourceOf(options.harvest!, test, session, selection);
   return { ...prepared, spec: { ...spec, trial: { ...spec.trial!, source } } };
 }
 

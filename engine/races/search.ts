@@ -43,18 +43,12 @@ async function startPool(
 export const searchRaces = (input: object, settings: RaceSettings, session: Session): ReturnType<typeof searchOnce> =>
   withSupervisorIfNeeded(session, input, (each, options) => searchOnce(options, settings, each));
 
-/** Returns undefined if the whole suite is needed, as it is for a finding whose test has no name. */
-function harvestedTestsOf({ only }: RaceSettings): readonly string[] | undefined {
-  const names = only?.flatMap(({ tests = [''] }) => tests);
-  return names?.every(Boolean) ? names : undefined;
-}
-
 async function searchOnce(
   input: object,
   settings: RaceSettings,
   session: Session,
 ): Promise<RaceSearchResults & { readonly spec: TestSpec; readonly runsAsProcesses: boolean }> {
-  const prepared = await prepareRaces(input, session, harvestedTestsOf(settings));
+  const prepared = await prepareRaces(input, session, settings.selection);
   const { tests, registry, options, skippedScenarios } = prepared;
   const { trial: _, ...spec } = prepared.spec;
   const { emit, signal } = session;

@@ -39,7 +39,13 @@ export async function replayRace(
     forMs,
   };
   session.emit({ type: 'notice', message: displayText(`recording the test of ${file} again`) });
-  const search = await searchRaces(input, recheckSettings(kept, accepted), session);
+  const { tests } = kept.race;
+  const searchWith = (skipsOthers: boolean) =>
+    searchRaces(input, { ...recheckSettings(kept, accepted), selection: tests && { tests, skipsOthers } }, session);
+  let search = await searchWith(true);
+  // Without the tests before it, a request may take another path, on which it passes without any fix.
+  const mayTakeOtherPath = search.findings.length === 0 && !search.pairs.some(({ hasStoredHold }) => hasStoredHold);
+  if (tests !== undefined && mayTakeOtherPath && !session.signal.aborted) search = await searchWith(false);
   for (const message of search.warnings) session.emit({ type: 'warning', message });
   const recheck = verdictOfRecheck(kept, search);
   const { race } = recheck;

@@ -128,12 +128,14 @@ export class Comparison {
   }
 
   /** Repeats a suspect's order, and then sends the recorded requests that use the data that differs. */
-  laterFailureOf({ run, order, kind, differences, excused }: Suspect): Promise<LaterFailure | undefined> {
+  laterFailureOf({ run, order, kind, differences, places, excused }: Suspect): Promise<LaterFailure | undefined> {
     const { copies } = order;
     const variation = { copies, isPatient: run.hasLateWork || kind === 'crash' };
     const race: ProbedRun = async (probes) => {
       const again = await this.#perform(order, 'main', { ...variation, probes });
-      return (await this.#suspectOf(again, order, excused))?.kind === kind ? again.probeResults! : [];
+      const suspect = await this.#suspectOf(again, order, excused);
+      const isSame = suspect?.kind === kind && suspect.places.every((place) => places.includes(place));
+      return isSame ? again.probeResults! : [];
     };
     const isSymmetric = this.#pair.form === 'twice' && copies === 1;
     const all = this.#check.ordersFor(run).flat();
@@ -202,7 +204,7 @@ export class Comparison {
   /** Each copy may have its own cache, and a job may run before or after the next request. */
   #questionOf(run: Run, order: RaceOrder, excused: readonly string[] = []): Question {
     const { copies } = order;
-    const hasJobs = this.#serial.hasJobs && hasWorkAfterReply(run);
+    const hasJobs = (this.#serial.hasJobs || run.hasLateWork) && hasWorkAfterReply(run);
     const variations = [
       {},
       { copies },

@@ -47,7 +47,7 @@ export async function laterFailureOf(
   const isRepetition = ({ probe }: Failure): number => Number(probe.request === undefined);
   const failures = (await failuresOf(probes, race, serialOrders)).toSorted((a, b) => isRepetition(a) - isRepetition(b));
   for (const failure of failures.slice(0, verificationsMax)) {
-    const [alone] = failure.probe === probes[0] ? [failure] : await failuresOf([failure.probe], race, serialOrders);
+    const [alone] = await failuresOf([failure.probe], race, serialOrders);
     if (alone === undefined) continue;
     const [reply, serialReply] = [alone.reply, alone.serialReply!];
     return { request: alone.probe.name, reply, serialReply };

@@ -28,9 +28,9 @@ import type { SerialRuns } from './serial-runs.ts';
 import { symptomOf } from './symptom-of.ts';
 import { Untestable } from './trials.ts';
 
-/** An accepted difference in the data may hide one in the replies, so its orders with other replies are distinct. */
-const keyOf = ({ kind, places, run }: Suspect): string =>
-  `${kind} ${places} ${isAboutData({ kind }) ? run.replies.map((reply) => reply?.kind) : ''}`;
+const noTimeForCause = 'The time limit left no experiment for its cause. Replay the finding to get one.';
+
+const keyOf = ({ kind, places }: Suspect): string => `${kind} ${places}`;
 
 export class PairCheck {
   readonly pair: Pair;
@@ -56,6 +56,7 @@ export class PairCheck {
   #hasDataFinding = false;
   /** Whether it has a finding beside which the other orders of the first stage can wait. */
   #hasMainFinding = false;
+  #hasStoredHold = false;
   #explains = true;
   #status: 'finding' | 'accepted' | undefined;
   #obstacle: Untestable | undefined;
@@ -110,7 +111,8 @@ export class PairCheck {
 
   get result(): RacePair {
     const { code, message: reason } = this.#obstacle ?? this.#doubt ?? {};
-    const status = this.#status ?? (reason ? 'not-tested' : this.#testedOrders > 0 ? 'passed' : 'left-out');
+    const hasPassed = this.#testedOrders > 0 && !this.hasPostponedData;
+    const status = this.#status ?? (reason ? 'not-tested' : hasPassed ? 'passed' : 'left-out');
     const ordersLeftOut = reason
       ? 0
       : (this.#orders?.filter((order) => this.#isNeeded(order)).length ?? 0) + this.#postponed.length;
@@ -121,6 +123,7 @@ export class PairCheck {
       orders: this.#testedOrders,
       ordersLeftOut,
       ...(this.#missedOrders > 0 && { ordersMissed: this.#missedOrders }),
+      ...(this.#hasStoredHold && { hasStoredHold: true }),
     };
   }
 
@@ -135,6 +138,7 @@ export class PairCheck {
         if (stage === stages[0] && this.#hasMainFinding) return;
         if (isOver() || !orders.includes(order)) return;
         const outcome = !this.#isNeeded(order) ? 'serial' : await this.#comparison.attempt(order);
+        this.#hasStoredHold ||= order.holds === this.earlier?.order.holds && outcome !== 'missed';
         if (typeof outcome === 'object') await this.#handle(outcome);
         if (outcome !== 'missed' && outcome !== 'serial') this.#testedOrders++;
         // A fix may well have removed the statement of the earlier finding.
@@ -150,7 +154,7 @@ export class PairCheck {
       this.#postponed.sort((a, b) => Number(isAboutData(b)) - Number(isAboutData(a)));
       while (this.#postponed.length > 0) {
         const suspect = this.#postponed.shift()!;
-        if (this.#isDistinct(suspect)) await this.#report(suspect);
+        if (this.#isDistinct(suspect)) await this.#report(suspect).catch((error) => this.#noteObstacle(error));
       }
     });
   }
@@ -176,11 +180,13 @@ export class PairCheck {
   }
 
   #inTurn(work: () => Promise<void>): Promise<void> {
-    this.#work = this.#work.then(work).catch((error) => {
-      if (!(error instanceof Untestable)) throw error;
-      this.#obstacle ??= error;
-    });
+    this.#work = this.#work.then(work).catch((error) => this.#noteObstacle(error));
     return this.#work;
+  }
+
+  #noteObstacle(error: unknown): void {
+    if (!(error instanceof Untestable)) throw error;
+    this.#obstacle ??= error;
   }
 
   async #plan(): Promise<StagedOrder[]> {
@@ -229,7 +235,8 @@ export class PairCheck {
 
   async #handle(suspect: Suspect): Promise<void> {
     if (this.#weightOf(suspect) !== 'minor' || suspect.kind === this.earlier?.kind) await this.#report(suspect);
-    else if (![...this.#postponed.map(keyOf), ...this.#reported].includes(keyOf(suspect)))
+    // Of several equal differences in the data, only a later one may be confirmed.
+    else if (isAboutData(suspect) || ![...this.#postponed.map(keyOf), ...this.#reported].includes(keyOf(suspect)))
       this.#postponed.push(suspect);
   }
 
@@ -280,6 +287,7 @@ export class PairCheck {
     const commits = commitsOf(await this.#serial.statementsOf(0)).filter(({ site }) => !backgroundSites.includes(site));
     const withHold = async (hold: HoldPoint) =>
       this.#explains ? this.#comparison.withHold(confirmed, hold) : inconclusive;
-    return new RaceCause(this.label, confirmed, { withHold, commits, backgroundSites }).find();
+    const cause = await new RaceCause(this.label, confirmed, { withHold, commits, backgroundSites }).find();
+    return cause && (this.#explains || cause.isConfirmed ? cause : { ...cause, evidence: noTimeForCause });
   }
 }

@@ -153,7 +153,7 @@ export class RaceSearch {
       .filter(({ hasPostponed, hasPostponedData }) => hasPostponed && !hasPostponedData)
       .slice(0, isStrict || isAccepting ? undefined : lateConfirmationsMax);
     await inParallel(
-      [...ofReplies, ...ofData].map((check, index) => () => check.reportLate(index < lateExplanationsMax)),
+      [...ofData, ...ofReplies].map((check, index) => () => check.reportLate(index < lateExplanationsMax)),
       width,
     );
   }
@@ -214,13 +214,19 @@ export class RaceSearch {
       )
         gaps.add('no-change', [name]);
     }
-    for (const { result, misses, hasVanishedDifference, hasPostponed } of this.#checks) {
+    for (const { result, misses, hasVanishedDifference, hasPostponed, hasPostponedData } of this.#checks) {
       const { code, reason, status, ordersLeftOut } = result;
       const subjects = [describePair(result)];
       if (code !== undefined) gaps.add(code, subjects, reason);
       for (const miss of misses) gaps.add(miss, subjects);
       if (status === 'left-out' || ordersLeftOut > 0) gaps.add('time-limit', subjects);
-      if (hasPostponed) gaps.add('replies-unconfirmed', subjects);
+      if (hasPostponedData)
+        gaps.add(
+          'time-limit',
+          subjects,
+          'the search ended before a difference in the data of these pairs was confirmed',
+        );
+      else if (hasPostponed) gaps.add('replies-unconfirmed', subjects);
       if (hasVanishedDifference && status === 'passed') gaps.add('not-confirmed', subjects);
     }
     return gaps.all;

@@ -1,13 +1,14 @@
 /** Finds the strongest evidence that a difference is harmful. */
 
 import { isAboutData, type Outcome, type TableDifference } from '../../checkers/serial/outcome.ts';
-import { isOfSessions } from '../../harness/harvest/deviation.ts';
 import { resourcesOf } from '../../harness/races/access.ts';
 import type { RaceForm } from '../../harness/races/results.ts';
 import type { RaceSymptom } from '../../harness/races/symptoms.ts';
 import type { Suspect } from './comparison.ts';
 
-const historyWord = /^(?:(?:audit|change)?logs?|logentry|audits?|history|histories|journals?|activity|activities)$/;
+const historyWord = /^(?:(?:audit|change)?logs?|logentry|audits?|history|histories|journals|activity|activities)$/;
+
+const sessionTable = /^(?:(?:django|flask|spring|http|user)_)?sessions?$/i;
 
 const isHistory = (table: string): boolean =>
   table.split(/[^a-zA-Z]|(?<=[a-z])(?=[A-Z])/).some((word) => historyWord.test(word.toLowerCase()));
@@ -17,9 +18,10 @@ const successesOf = ({ replies }: Outcome): number => replies.filter((reply) => 
 const hasRefusal = ({ replies }: Outcome): boolean => replies.some((reply) => reply?.kind === 'refused');
 
 const isContentOfSession = ({ table, inserted }: TableDifference): boolean =>
-  isOfSessions(table) && inserted.actual === inserted.serial;
+  sessionTable.test(table) && inserted.actual === inserted.serial;
 
-const hasExtraRows = ({ inserted }: TableDifference): boolean => inserted.actual > inserted.serial;
+const hasRepeatedRows = ({ inserted }: TableDifference): boolean =>
+  inserted.actual > inserted.serial && inserted.serial > 0;
 
 function isDeletion({ changes }: Outcome, name: string): boolean {
   const ofData = changes.filter(({ table }) => !isHistory(table));
@@ -37,12 +39,14 @@ export function symptomOf(form: RaceForm, firstName: string, suspect: Suspect): 
   if (!isAboutData(suspect)) return deletesTwice ? 'double-deletion' : 'replies';
 
   const services = resourcesOf(run.statements.filter(({ protocol }) => protocol === 'http')).writes;
-  if (differences.some((each) => hasExtraRows(each) && services.includes(each.table))) return 'repeated-effect';
+  if (differences.some((each) => hasRepeatedRows(each) && services.includes(each.table))) return 'repeated-effect';
   const ofData = differences.filter(({ table }) => !isHistory(table));
-  if (ofData.length === 0) return deletesTwice ? 'double-deletion' : 'history';
+  if (ofData.length === 0 && deletesTwice) return 'double-deletion';
+  const missesRefusal = kind === 'state' && hasRefusal(nearest) && successesOf(run) > successesOf(nearest);
+  if (ofData.length === 0 && !missesRefusal) return 'history';
   if (kind === 'crash') return 'half-done';
-  if (ofData.some((each) => hasExtraRows(each) && each.inserted.serial > 0)) return 'duplicate';
-  if (hasRefusal(nearest) && successesOf(run) > successesOf(nearest)) return 'missed-refusal';
+  if (ofData.some(hasRepeatedRows)) return 'duplicate';
+  if (missesRefusal) return 'missed-refusal';
   if (form === 'twice' && ofData.every(isContentOfSession)) return 'session';
   return cause?.pattern === 'lost-update' ? 'lost-update' : 'other-data';
 }

@@ -126,7 +126,10 @@ export function testRequestsOf(requests: readonly RecordedTwice[], rules: DataRu
   return requests.map(([recorded, again], index) => {
     const { request, position, reply } = recorded;
     // A harvested request must keep its name if only its own test is harvested.
-    const ids = recorded.origin === undefined ? rowNames : new Set(recorded.lookups.map(({ value }) => value));
+    const ids =
+      recorded.origin === undefined
+        ? rowNames
+        : new Set([...rowNamesOf([[recorded, again]]), ...recorded.lookups.map(({ value }) => value)]);
     const name = requestNameOf(request, again.request, ids);
     const effects = effectsOf(recorded, rules);
     const statements = recorded.statements.map((each) => withoutWritesTo(each, effects.touches));

@@ -15,7 +15,8 @@ export const startOfCase = (index: number): Position => [index * positionsPerCas
 
 export const caseAt = ([unsafe]: Position): number => Math.floor(unsafe / positionsPerCase);
 
-export const isWarm = (position: Position): boolean => caseAt(position) >= warmUpCases;
+export const isWarm = ({ position, isCold }: { readonly position: Position; readonly isCold?: boolean }): boolean =>
+  !isCold && caseAt(position) >= warmUpCases;
 
 /** Names the shared checkpoint. No request has this position. */
 export const warmPosition = startOfCase(warmUpCases);

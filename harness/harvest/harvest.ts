@@ -77,6 +77,13 @@ export interface Harvest<Data = DataCopy> {
   readonly omitted: Readonly<Record<string, Omission>>;
 }
 
+/** The tests of a suite that a replay needs. */
+export interface TestSelection {
+  readonly tests: readonly string[];
+  /** Whether the others may be skipped. They may have prepared the data of the wanted ones. */
+  readonly skipsOthers: boolean;
+}
+
 export const harvestLimits = {
   readers: 2000,
   readerBodyBytes: 2 ** 14,

@@ -98,7 +98,7 @@ export function readdressed<Request extends Addressed>(
   return withValues({ ...request, path }, embedded);
 }
 
-/** Returns the value with which a lookup finds a changed row of its table, if there is one. Its own value is preferred. */
+/** Returns the value with which a lookup finds a changed row of its table, if that is its own value or the only one. */
 export function changedRowOf(
   { table, column, value }: Lookup,
   changes: readonly Change[],
@@ -107,5 +107,6 @@ export function changedRowOf(
     const cell = name === table ? (before ?? after)?.[column] : undefined;
     return typeof cell === 'string' || typeof cell === 'number' ? { value: String(cell), isNew: !before } : [];
   });
-  return rows.find((row) => row.value === value) ?? rows[0] ?? {};
+  const isUnambiguous = rows.every((row) => row.value === rows[0]!.value);
+  return rows.find((row) => row.value === value) ?? (isUnambiguous ? rows[0] : undefined) ?? {};
 }

@@ -2,6 +2,7 @@
 
 import type { RaceKind, Reply, TableDifference } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep, Cause } from '../causes/application-trace.ts';
+import type { TestSelection } from '../harvest/harvest.ts';
 import type { GapCode, RaceGap } from './gaps.ts';
 import type { RaceSymptom } from './symptoms.ts';
 
@@ -108,6 +109,8 @@ export interface RacePair
   readonly ordersLeftOut: number;
   /** The number of its orders that were not compared, because the request did not send the statement to hold. Absent if 0. */
   readonly ordersMissed?: number;
+  /** Set in a replay if the request still sends the statement at which the finding holds it. @internal */
+  readonly hasStoredHold?: true;
 }
 
 /** The progress of a search for races. Pairs include requests that are tested against a job or a fault. */
@@ -176,5 +179,7 @@ export interface RaceSettings {
   /** Whether the findings of this search will be accepted. */
   readonly isAccepting?: boolean | undefined;
   /** If present, only the pairs of these findings are tested. Each starts with the finding's order, and ends at a finding. */
-  readonly only?: readonly Pick<RaceFinding, 'kind' | 'requests' | 'form' | 'order' | 'tests'>[] | undefined;
+  readonly only?: readonly Pick<RaceFinding, 'kind' | 'requests' | 'form' | 'order'>[] | undefined;
+  /** If present, a harvest has only these tests. */
+  readonly selection?: TestSelection | undefined;
 }

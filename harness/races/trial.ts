@@ -43,7 +43,7 @@ export function checkpointsOf({ experiment, source }: Trial): readonly Position[
   if (source.kind === 'harvest') {
     // A case is quickly loaded, so its own checkpoint pays only if many runs use it.
     const own = experiment.isRare ? [] : [experiment.position];
-    return isWarm(experiment.position) ? [warmPosition, ...own] : own;
+    return isWarm(experiment) ? [warmPosition, ...own] : own;
   }
   const length = Math.floor((experiment.position[0] - 1) / requestsPerCheckpoint);
   return [...Array.from({ length }, (_, i): Position => [(i + 1) * requestsPerCheckpoint, 0]), experiment.position];
@@ -145,6 +145,8 @@ export interface Experiment {
   readonly hasStackTags?: boolean;
   /** Set if few experiments with this boot have the same position. */
   readonly isRare?: boolean;
+  /** Set if no other harvested case may come first, as none does in a replay. */
+  readonly isCold?: boolean;
   readonly probes?: readonly Probe[];
 }
 

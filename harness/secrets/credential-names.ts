@@ -22,9 +22,9 @@ const dataKeyName =
 /** Names such as `token_balance` and `password_changed_at` hold a quantity, a time, or a state, which is often the evidence. */
 const factName =
   /_(?:balance|count|counter|amount|total|limit|quota|usage|used|spent|cost|price|budget|credits|remaining|left|attempts|version|at|date|time|expires|expiry|status|enabled|required)$/;
-/** Second factors, and the data of payment cards. */
+/** Second factors, the data of payment cards, and the encoded content of sessions. */
 const sensitiveName =
-  /(?:^|_)(?:[th]?otp|(?:[th]?otp|mfa|2fa|two_factor)_?(?:seed|code)|(?:recovery|backup)_codes?|seed_phrase|(?:card|cc)_?(?:number|num|no)|credit_card|cv[vc]2?|ssn|jwt|[cx]srf)$/;
+  /(?:^|_)(?:[th]?otp|(?:[th]?otp|mfa|2fa|two_factor)_?(?:seed|code)|(?:recovery|backup)_codes?|seed_phrase|(?:card|cc)_?(?:number|num|no)|credit_card|cv[vc]2?|session_data|ssn|jwt|[cx]srf)$/;
 /** Unlike `auth_provider`, `product_key`, and `season_pass`, these leave no doubt. */
 const certainName =
   /(?:password(?:_(?:new|old|current|again|repeat|confirm(?:ation)?))?|passwd|passphrase|secret|token|authorization|(?:api|access|auth|private|secret)_?key|(?:^|_)pwd?|(?:^|(?:db|smtp|mail|ftp|ldap|proxy|user|admin|auth|login|new|old)_)pass)\d?$/;

@@ -1,6 +1,7 @@
 /** Sends the cases of a harvest. Each brings its own data, so an experiment can skip the others. */
 
 import { request as startRequest } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { caseAt, isWarm, startOfCase, warmUpCases } from '../../../harness/harvest/case-positions.ts';
 import type { DataCopy, HarvestedRequest } from '../../../harness/harvest/harvest.ts';
 import { protocolOfUrl } from '../../../harness/systems/databases.ts';
@@ -8,6 +9,9 @@ import { contextHeader } from '../../harvest/adapter-files.ts';
 import { copiers } from '../../harvest/copies/copiers.ts';
 import { keyOfContext, readCaseData, readHarvest } from '../../harvest/stored-harvest.ts';
 import type { Sender, SenderSetting } from './sender.ts';
+
+/** The time for the background work of the first cases, which must not write into the data of the next. */
+const warmUpJobsMs = 1000;
 
 async function load(data: DataCopy, { nodes, context }: SenderSetting): Promise<void> {
   for (const { node, role = node, superuserUrl: url } of nodes) {
@@ -52,10 +56,13 @@ export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
   const [url = ''] = urls.values();
   const { cases, readers } = readHarvest(folder);
   const wanted = trial.experiment && caseAt(trial.experiment.position);
-  const warmsUp = trial.experiment !== undefined && isWarm(trial.experiment.position);
+  const warmsUp = trial.experiment !== undefined && isWarm(trial.experiment);
   observer.offer(readers);
   for (const [index, { data, requests }] of cases.entries()) {
-    if (warmsUp && index === warmUpCases) scope.checkpoint?.();
+    if (warmsUp && index === warmUpCases) {
+      await sleep(warmUpJobsMs);
+      scope.checkpoint?.();
+    }
     if (index !== (wanted ?? index) && !(warmsUp && index < warmUpCases)) continue;
     try {
       await load(readCaseData(folder, data), setting);

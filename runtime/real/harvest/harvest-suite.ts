@@ -16,13 +16,12 @@ import { type EndedSuite, runIsolated } from './isolated-suite.ts';
 import { RequestCollector } from './request-collector.ts';
 import { SuiteConnection } from './suite-connection.ts';
 import { type DatabasesSetting, type TemporaryDatabase, withTemporaryDatabases } from './temporary-databases.ts';
-import { TestSelection } from './test-selection.ts';
 
 export interface HarvestSetting extends Omit<DatabasesSetting, 'folder' | 'reaper'> {
   readonly command: string;
   /** These replace the variables of ftest's own process. */
   readonly variables: Readonly<Record<string, string>>;
-  /** If present, only the requests of these tests are kept, and the command is ended after them. */
+  /** If present, only the requests of these tests are kept. */
   readonly tests?: readonly string[] | undefined;
   onProgress(requests: number, routes: number): void;
 }
@@ -68,8 +67,7 @@ async function runSuite(
   const admitters = await Promise.all(databases.map(({ protocol, url }) => copiers[protocol].admitter?.(url)));
   const failed = new AbortController();
   const givenUp = new AbortController();
-  const selection = setting.tests && new TestSelection(setting.tests, () => givenUp.abort());
-  const collector = new RequestCollector(new AdapterLogs(logs), databases, selection);
+  const collector = new RequestCollector(new AdapterLogs(logs), databases, setting.tests);
   const idle = setTimeout(() => {
     setting.announce(
       `the command has printed nothing and sent no statement for ${idleMsMax / 1000} s, so ftest ends it`,

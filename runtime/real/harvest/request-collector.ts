@@ -18,7 +18,6 @@ import type { GatedRequest } from '../../holds/gates.ts';
 import type { AdapterLogs, BeginEvent, EndEvent } from './adapter-logs.ts';
 import type { SuiteConnection } from './suite-connection.ts';
 import type { TemporaryDatabase } from './temporary-databases.ts';
-import type { TestSelection } from './test-selection.ts';
 
 type Message = Omit<HttpRequest, 'role' | 'port'>;
 
@@ -58,15 +57,16 @@ export class RequestCollector {
   requestCount = 0;
   readonly #logs: AdapterLogs;
   readonly #databases: readonly TemporaryDatabase[];
-  readonly #selection: TestSelection | undefined;
+  /** The only tests whose requests are kept. Default: all. */
+  readonly #tests: readonly string[] | undefined;
   readonly #processes = new Map<number, OpenRequests>();
   /** The connection that was used last comes last. */
   readonly #recent = new Set<SuiteConnection>();
   readonly #reader = new AccessReader();
   readonly #concluding = new Set<Promise<void>>();
 
-  constructor(logs: AdapterLogs, databases: readonly TemporaryDatabase[], selection?: TestSelection) {
-    this.#selection = selection;
+  constructor(logs: AdapterLogs, databases: readonly TemporaryDatabase[], tests?: readonly string[]) {
+    this.#tests = tests;
     this.#logs = logs;
     this.#databases = databases;
   }
@@ -105,7 +105,7 @@ export class RequestCollector {
       const requests = getOrInsert(this.#processes, processId, (): OpenRequests => new Map());
       if (event.event === 'advice') this.advice.add(event.text);
       else if (event.event === 'end') this.#end(event, processId, requests);
-      else if (this.#selection?.admits(processId, event.test ?? '') ?? true) this.#begin(event, requests);
+      else if (this.#tests?.includes(event.test ?? '') ?? true) this.#begin(event, requests);
     }
   }
 

@@ -22,7 +22,7 @@ settings.configure(
         }
     },
     INSTALLED_APPS=["django.contrib.auth", "django.contrib.contenttypes"],
-    MIDDLEWARE=["django.middleware.csrf.CsrfViewMiddleware"],
+    MIDDLEWARE=["django.middleware.csrf.CsrfViewMiddleware", f"{__name__}.teams_middleware"],
     ROOT_URLCONF=__name__,
     SECRET_KEY="only-for-tests",
     TEAMS_ENABLED=False,
@@ -51,8 +51,18 @@ def is_licensed():
     return False
 
 
+def teams_middleware(get_response):
+    has_teams = settings.TEAMS_ENABLED
+
+    def handle(request):
+        request.has_teams = has_teams
+        return get_response(request)
+
+    return handle
+
+
 def create_team(request, name):
-    if not settings.TEAMS_ENABLED:
+    if not request.has_teams:
         return HttpResponse(status=404)
     Group.objects.create(name=name)
     return HttpResponse(status=201)

@@ -28,9 +28,9 @@ export const app = express()
   .post('/counters/:id/add', async ({ params, body }, response) => {
     const [counter] = await db.query(`SELECT total FROM counters WHERE id = ${Number(params.id)}`);
     if (!counter) return response.sendStatus(404);
-    await db.query(
-      `UPDATE counters SET total = ${counter.total + Number(body.amount)} WHERE id = ${Number(params.id)}`,
-    );
+    const amount = Number(body.amount);
+    const total = process.env.IS_FIXED ? `total + ${amount}, version = version + 1` : counter.total + amount;
+    await db.query(`UPDATE counters SET total = ${total} WHERE id = ${Number(params.id)}`);
     response.sendStatus(200);
   })
   .delete('/counters/:id', async ({ params }, response) => {

@@ -110,14 +110,13 @@ class Settings:
         with self.lock:
             if wanted == self.wanted:
                 return
-            middleware = list(settings.MIDDLEWARE)
             if self.override:
                 self.override.disable()
             differing = protocol.differing_settings(wanted, lambda name: getattr(settings._wrapped, name, ...))
             self.wanted, self.override = wanted, override_settings(**differing)
             self.override.enable()
-            if list(settings.MIDDLEWARE) != middleware:
-                handler.load_middleware(is_async=is_async)
+            # A middleware may read the settings once, or turn itself off.
+            handler.load_middleware(is_async=is_async)
 
 
 def _lazy_instance(reference):
