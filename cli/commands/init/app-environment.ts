@@ -25,6 +25,7 @@ const fixedValues: readonly (readonly [RegExp, string])[] = [
   [/^(?:(?:APP|API|(?:QUARKUS_)?HTTP|SERVER|LISTEN)_)?PORT$/, 'String(ownPort)'],
   [/^(?:(?:APP|API|HTTP|SERVER|LISTEN)_)?HOST$/, "'0.0.0.0'"],
   [/^(?:(?:APP|API|HTTP|SERVER|LISTEN|BIND)_)*ADDR(?:ESS)?$/, `\`0.0.0.0:\${ownPort}\``],
+  [/(?:^|_)(?:BIND|LISTEN)_(?:IP|HOST)$/, "'0.0.0.0'"],
   // Mail clients often connect at start-up.
   [/(?:SMTP|MAIL)_(?:HOST|SERVER)$/, "'mail.invalid'"],
 ];
@@ -99,6 +100,9 @@ function expressionOf(variable: string, project: Project): string | undefined {
   if (/^(?:DJANGO_)?ALLOWED_HOSTS$/.test(name)) return quoted(/['"]\*['"]/.test(example) ? example : '*');
   const address = addressExpressionOf(name, example, project);
   if (address !== undefined || example.endsWith('://')) return address;
+  // A client's secret without its id half enables an optional integration.
+  if (name.endsWith('CLIENT_SECRET') && !example && !project.variables.get(variable.replace(/SECRET$/, 'ID')))
+    return undefined;
   const logLevel = project.language.name === 'Node.js' && name.endsWith('LOG_LEVEL') ? 'info' : undefined;
   const value = example || (logLevel ?? lookUp(placeholders, name));
   return value && quoted(value);

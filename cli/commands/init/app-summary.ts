@@ -104,7 +104,7 @@ function harvestStep(target: string, project: Project, tests: string, build?: st
     ...(build === undefined ? [] : [`  ${build}`]),
     `  ${races} --harvest ${shellWord(tests)}`,
   ];
-  if (project.tests !== undefined && project.tests !== tests)
+  if (project.tests !== undefined && ![tests, tests.replace('npm test', 'npm run test')].includes(project.tests))
     lines.push(`You can also ${httpTestsStep(project, `${races} --test ${shellWord(project.tests)}`)}`);
   return lines.join('\n');
 }

@@ -6,6 +6,7 @@ import type { Options } from '../../../engine/options/table.ts';
 import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
+import { findCompose } from '../../../runtime/real/compose/command.ts';
 import { type ExitCode, exitCodes } from '../../exit.ts';
 import { whyUnrecognized } from './app-summary.ts';
 import { initApp } from './init-app.ts';
@@ -34,7 +35,7 @@ export async function initCommand(options: Options<'init'>): Promise<ExitCode> {
     process.stdout.write(await initDevcontainer(project ?? blankProject('.'), options));
     return exitCodes.valid;
   }
-  const kind = kindOf(options, project);
+  const kind = await kindOf(options, project);
   const prompts = !options.yes && process.stdin.isTTY && process.stderr.isTTY;
   const streams = { input: process.stdin, output: process.stderr };
   if (kind === 'stack') {
@@ -79,11 +80,11 @@ const kindsByFlag = {
 } as const;
 
 /** Infers the kind from the other flags, or from the folder. */
-function kindOf(options: Options<'init'>, project: Project | undefined): Options<'init'>['kind'] {
+async function kindOf(options: Options<'init'>, project: Project | undefined): Promise<Options<'init'>['kind']> {
   const givenFlags = Object.entries(kindsByFlag).filter(
     ([flag]) => options[flag as keyof typeof kindsByFlag] !== undefined,
   );
-  const kind = options.kind ?? givenFlags[0]?.[1] ?? kindOfFolder(project);
+  const kind = options.kind ?? givenFlags[0]?.[1] ?? (await kindOfFolder(project));
   const [flag, requiredKind] = givenFlags.find(([, each]) => each !== kind) ?? [];
   if (flag === undefined) return kind;
   throw BadInput.conflict(
@@ -91,11 +92,17 @@ function kindOf(options: Options<'init'>, project: Project | undefined): Options
   );
 }
 
-function kindOfFolder(project: Project | undefined): 'app' | 'stack' | undefined {
+const hasCompose = (): Promise<boolean> =>
+  findCompose().then(
+    () => true,
+    () => false,
+  );
+
+async function kindOfFolder(project: Project | undefined): Promise<'app' | 'stack' | undefined> {
   const compose = findComposeFiles();
   // A Compose file that builds nothing usually provides only the databases of the project.
-  if (compose === '.' || (compose !== undefined && /\bbuild:/.test(readFileSync(compose, 'utf8')))) return 'stack';
-  if (project?.start && project.hasSupportedDatabase) return 'app';
+  const builds = compose === '.' || (compose !== undefined && /\bbuild:/.test(readFileSync(compose, 'utf8')));
+  if (project?.start && project.hasSupportedDatabase) return builds && (await hasCompose()) ? 'stack' : 'app';
   if (compose !== undefined) return 'stack';
   return project?.start && project.databases.length + project.frameworkNames.length > 0 ? 'app' : undefined;
 }

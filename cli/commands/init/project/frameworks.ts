@@ -3,6 +3,7 @@
  * entries answer the same question, the first one is used.
  */
 import { posix } from 'node:path';
+import { serverSettingsOf } from './django-settings.ts';
 import type { ProjectFiles } from './files.ts';
 import type { LanguageName } from './language.ts';
 import { pythonObjectOf } from './languages/python.ts';
@@ -68,6 +69,12 @@ export function sqlMigrationsOf(files: ProjectFiles, { names, rivals } = sqlServ
 const manage = (files: ProjectFiles, ...args: Command): Command | undefined =>
   ifFound(files.find(/(?:^|\/)manage\.py$/), (path) => ['python', path, ...args]);
 
+/** A file that can select only SQLite would migrate the developer's own database instead of the target's. */
+function knexfileOf(files: ProjectFiles): string | undefined {
+  const isOnlySqlite = (text: string): boolean => /sqlite/.test(text) && !/\b(?:pg|env)\b|postgres|mysql/.test(text);
+  return files.matching(/\bknexfile\.[cm]?[jt]s$/).find((path) => !isOnlySqlite(files.text(path)));
+}
+
 const anyAddress = '0.0.0.0:$PORT';
 const hostAndPort = ['--host', '0.0.0.0', '--port', '$PORT'];
 const always = /^/;
@@ -106,10 +113,15 @@ export const frameworks: Readonly<Record<LanguageName, readonly Framework[]>> = 
     {
       dependency: always,
       migration: (files) =>
-        ifFound(files.find(/\bknexfile\.[cm]?[jt]s$/), (path) => ({
+        ifFound(knexfileOf(files), (path) => ({
           command: ['knex', 'migrate:latest', '--cwd', dirname(path), '--knexfile', basename(path)],
         })),
       prefersDeclared: false,
+    },
+    {
+      dependency: /^knex$/,
+      migration: (files) =>
+        ifFound(files.find(/^src\/.*\.[jt]s$/, /\.migrate\.(?:latest|up)\(/), () => 'at start' as const),
     },
     {
       dependency: /^typeorm$/,
@@ -162,7 +174,7 @@ export const frameworks: Readonly<Record<LanguageName, readonly Framework[]>> = 
       migration: (files) => ifFound(manage(files, 'migrate'), (command) => ({ command })),
       // Other servers and workers do not run manage.py, which sets this variable.
       variables: (files) =>
-        ifFound(files.capture('manage.py', /DJANGO_SETTINGS_MODULE['"],\s*['"]([\w.]+)/), (module) => ({
+        ifFound(serverSettingsOf(files), (module) => ({
           DJANGO_SETTINGS_MODULE: module,
         })),
     },

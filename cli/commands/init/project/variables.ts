@@ -72,7 +72,7 @@ function namesIn(path: string, source: string): readonly string[] {
 
 /** Pydantic reads each field of a settings class from a variable. */
 function settingsFieldsIn(source: string): readonly string[] {
-  if (!/^class \w+\(\w*Settings\)/m.test(source)) return [];
+  if (!/^class \w+\([^)]*Settings[,)]/m.test(source)) return [];
   const prefix = /env_prefix *= *['"](\w+)/.exec(source)?.[1] ?? '';
   return capturesOf(source, /^ {4}(\w+): \w/gm).map((field) => `${prefix}${field}`.toUpperCase());
 }

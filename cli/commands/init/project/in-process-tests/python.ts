@@ -1,5 +1,6 @@
 /** Finds the tests that use the test client of Django, Flask, FastAPI, or Starlette, and their runner. */
 import { posix } from 'node:path';
+import { testSettingsOf } from '../django-settings.ts';
 import type { ProjectFiles } from '../files.ts';
 import type { Language } from '../language.ts';
 import { type Command, shellLineOf } from '../shell-commands.ts';
@@ -29,7 +30,8 @@ export function pythonTestsOf(files: ProjectFiles, language: Language): string |
   if (manage !== undefined && !needsPytest) {
     // Django looks for tests in the working folder, and not in the folder of manage.py.
     const folder = posix.dirname(manage);
-    return python(manage, 'test', ...(folder === '.' ? [] : [folder]));
+    const settings = testSettingsOf(files, manage);
+    return python(manage, 'test', ...(settings ? [`--settings=${settings}`] : []), ...(folder === '.' ? [] : [folder]));
   }
   if (!needsPytest && !language.dependencies.includes('pytest')) return python('-m', 'unittest', ...discoveryOf(files));
 

@@ -8,6 +8,7 @@ import { indirectPackagesOf } from './nodejs-dependencies.ts';
 
 interface Manifest {
   readonly main: string;
+  readonly type: string;
   readonly scripts: Readonly<Record<string, string>>;
   readonly dependencies: object;
   readonly devDependencies: object;
@@ -99,6 +100,13 @@ export class Nodejs implements Language {
     const commands = [String(this.#manifest.main ?? ''), ...usualEntryPoints]
       .map((path) => this.#reduce([...runner, path], '.'))
       .filter((command) => command !== undefined);
+    // ts-node's hook for require cannot load an ES module.
+    if (
+      this.#manifest.type === 'module' &&
+      this.startScripts.length > 0 &&
+      commands.flat().includes('ts-node/register')
+    )
+      return undefined;
     return commands.find((command) => !runsCompiledOutput(command)) ?? commands[0] ?? this.#startInMakefile();
   }
 
@@ -117,7 +125,11 @@ export class Nodejs implements Language {
 
   get migrate(): Command | undefined {
     const name = /^(?:db[:-])?migrat(?:e|ions?)(?:[:-](?:up|run|latest|deploy))?$/;
-    return this.#run(this.#scriptNamed(name, /(?:node-pg-migrate|:make|create|generate)\s*$|docker|prisma|env-cmd/));
+    const script = this.#scriptNamed(name, /(?:node-pg-migrate|:make|create|generate)\s*$|docker|prisma|env-cmd/);
+    if (script === undefined) return undefined;
+    // Some scripts only give the tool its options.
+    const needsAction = /\b(?:db|node-pg)-migrate\b(?!.*\bup\b)[^&;|]*$/.test(this.#scripts.get(script)!);
+    return [...this.#run(script)!, ...(needsAction ? ['up'] : [])];
   }
 
   get seed(): Command | undefined {

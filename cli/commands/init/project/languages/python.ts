@@ -10,13 +10,22 @@ const manifests = ['pyproject.toml', 'Pipfile', 'setup.py', 'setup.cfg'];
 /** A name at the start of a line or of a string, as in `flask>=3`, `"flask[async]"`, and `flask = "*"`. */
 const requirement = /(?:^[ \t]*|["'])([a-z][\w.-]*)(?=[ \t]*(?:[[(<>=~!;@"']|$))/gim;
 
+const manifestsIn = (files: ProjectFiles, folder: string): readonly string[] =>
+  files
+    .namesIn(folder)
+    .flatMap((name) =>
+      name === 'requirements' ? files.namesIn(`${folder}/${name}`).map((each) => `${name}/${each}`) : name,
+    )
+    .filter((path) => manifests.includes(path) || /^requirements.*\.txt$/.test(path))
+    .map((path) => posix.join(folder, path));
+
 export const readPython: LanguageReader = (files) => {
-  const requirementFiles = files
-    .namesIn('.')
-    .flatMap((name) => (name === 'requirements' ? files.namesIn(name).map((each) => `${name}/${each}`) : name))
-    .filter((path) => /^requirements.*\.txt$/.test(path));
-  if (files.firstOf(...manifests, ...requirementFiles, 'manage.py') === undefined) return undefined;
-  const dependencies = [...manifests, ...requirementFiles].flatMap((path) => dependenciesIn(files.text(path)));
+  // Django's manage.py is often one folder below the manifests.
+  const isNested = files.has('manage.py') && manifestsIn(files, '.').length === 0 && files.foldersAbove.length > 0;
+  const paths = manifestsIn(files, isNested ? '..' : '.');
+  if (paths.length === 0 && !files.has('manage.py')) return undefined;
+  const requirementFiles = paths.filter((path) => path.endsWith('.txt'));
+  const dependencies = paths.flatMap((path) => dependenciesIn(files.text(path)));
   const found = pythonEnvironmentOf(files);
   const environment = found.path;
   // The path of an environment outside the project would not work on another machine.
@@ -88,7 +97,9 @@ function toolchainOf(files: ProjectFiles, found: PythonEnvironment, requirementF
     { name: 'poetry', file: 'poetry.lock', install: `${activate} && poetry install` },
     { name: 'pipenv', file: 'Pipfile', install: `${activate} && pipenv install --dev` },
   ].find(({ file }) => files.has(file));
-  const preferred = requirementFiles.filter((path) => /^requirements(?:.(?:base|dev|local|tests?))?\.txt$/.test(path));
+  const preferred = requirementFiles.filter((path) =>
+    /^(?:\.\.\/)?requirements(?:.(?:base|dev|local|tests?))?\.txt$/.test(path),
+  );
   const packages = (preferred.length > 0 ? preferred : requirementFiles).map((path) => `-r ${path}`).join(' ');
   return {
     setUp: [
@@ -100,6 +111,9 @@ function toolchainOf(files: ProjectFiles, found: PythonEnvironment, requirementF
   };
 }
 
+/** Maintenance scripts create the application too, and do their work when they are imported. */
+const usualEntryPoint = /^(?:src\/)?(?:[aw]sgi|app|application|main|server)\.py$/;
+
 /** Finds the object that a call such as `Flask(…)` creates. `name` is undefined if a function creates it. */
 export function pythonObjectOf(
   files: ProjectFiles,
@@ -109,7 +123,7 @@ export function pythonObjectOf(
   const fromFactory = /^(app|application)(?:: *\w+)? = \w+_app\w*\(/m;
   const patterns = className === 'Celery' ? [assignment] : [assignment, fromFactory];
   for (const pattern of [...patterns, new RegExp(`= (?:\\w+\\.)?${className}\\(`)]) {
-    const path = files.find(/\.py$/, pattern);
+    const path = files.find(usualEntryPoint, pattern) ?? files.find(/\.py$/, pattern);
     if (path === undefined) continue;
     return {
       module: path.replace(/(?:\/__init__)?\.py$/, '').replaceAll('/', '.'),
