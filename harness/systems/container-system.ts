@@ -232,9 +232,21 @@ export interface Preparation {
   /** @param execute Runs a command that can reach the server, with further variables. Rejects if it fails. */
   run(
     server: Pick<Endpoint, 'host' | 'ports'> & { readonly isSimulated?: boolean },
-    execute: (command: readonly string[], environment: Readonly<Record<string, string>>) => Promise<void>,
+    execute: (
+      command: readonly string[],
+      environment: Readonly<Record<string, string>>,
+      scratchServers: readonly ScratchServer[],
+    ) => Promise<void>,
     signal: AbortSignal,
   ): Promise<PreparedData>;
+}
+
+/** A server that listens on 127.0.0.1 while a migration runs, and whose data is discarded. @internal */
+export interface ScratchServer {
+  readonly command: readonly string[];
+  readonly port: number;
+  /** Matches the line that it prints when it accepts connections. */
+  readonly readyLine: RegExp;
 }
 
 /** The address at which ftest and its clients reach a node. */

@@ -19,8 +19,11 @@ interface SqlDatabaseSettings extends DatabaseSettings {
   readonly schema?: string | readonly string[];
   /** A command that runs once, after `schema`, with `DATABASE_URL` and the variables of the server's own clients set. */
   readonly migrate?: readonly string[];
-  /** Returns more variables for `migrate`, given the database's URL. */
-  readonly migrateEnvironment?: (url: string) => Readonly<Record<string, string>>;
+  /** Returns more variables for `migrate`, given the database's URL. `urls` has a temporary server for each Redis of the target. */
+  readonly migrateEnvironment?: (
+    url: string,
+    urls: Readonly<Record<string, string>>,
+  ) => Readonly<Record<string, string>>;
   /** Files and folders on which the result of `migrate` depends. The simulator also sees which files it reads. */
   readonly inputs?: readonly string[];
 }

@@ -25,6 +25,7 @@ import type { Sandbox } from '../pods/sandbox.ts';
 import { withTimeout } from '../with-timeout.ts';
 import { CommandOutput } from './command-output.ts';
 import { filesOutsideVolumes } from './planned-files.ts';
+import { withScratchServers } from './scratch-servers.ts';
 
 const cachedArchivesMax = 32;
 export const initializeTimeoutMs = 120_000;
@@ -73,7 +74,9 @@ export async function fillVolumes(
     return cached.prepared;
   }
   if (plan.preparation?.activity) access.announce?.(preparingNotice(plan));
-  const prepared = await runInitializer(plan, access.sandboxFor, endpoint, access.execute ?? executeHere);
+  const execute: Execute = (command, environment, servers) =>
+    withScratchServers(servers, () => (access.execute ?? executeHere)(command, environment, servers));
+  const prepared = await runInitializer(plan, access.sandboxFor, endpoint, execute);
   const packed = Promise.all(volumes.map((folder) => access.pack(folder)));
   await saveInitialData(
     key,

@@ -73,7 +73,7 @@ function commandLinesOf({ start, workers, language }: Project): Replacements {
   };
 }
 
-function sqlLinesOf(kind: string, { migration, seed, language }: Project): readonly string[] {
+function sqlLinesOf(kind: string, { migration, seed, language, usesRedis }: Project): readonly string[] {
   const schemas: string[] = [];
   const commands: Command[] = [];
   if (typeof migration === 'object') {
@@ -88,7 +88,7 @@ function sqlLinesOf(kind: string, { migration, seed, language }: Project): reado
   if (commands.length === 0) return [`db: { ${fields.join(', ')} },`];
   fields.push(
     `migrate: ${listOf(asOneCommand(commands, language))}`,
-    'migrateEnvironment: (db) => environmentOf({ db })',
+    `migrateEnvironment: ${usesRedis ? '(db, urls) => environmentOf({ ...urls, db })' : '(db) => environmentOf({ db })'}`,
   );
   return ['db: {', ...fields.map((field) => `  ${field},`), '},'];
 }

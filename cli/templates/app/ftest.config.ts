@@ -8,7 +8,7 @@ const port = 3000;
 /** Edit: the application's environment. It inherits nothing from your shell. */
 function environmentOf(urls: Record<string, string>, ownPort = port) {
   const db = new URL(urls.db!);
-  const redis = new URL(urls.redis ?? 'redis://localhost:6379');
+  const redis = new URL(urls.redis!);
   return {
     PORT: String(ownPort),
     DATABASE_URL: db.href,

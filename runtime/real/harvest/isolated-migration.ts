@@ -18,27 +18,30 @@ const localProgramFolders = (folder: string): readonly string[] => [
   ...(dirname(folder) === folder ? [] : localProgramFolders(dirname(folder))),
 ];
 
-/** Returns a function that runs a command which can reach only this server. */
+/** Returns a function that runs a command which can reach only this server and its scratch servers. */
 export function isolatedMigrationOf({ host, address }: Endpoint, reaper: Reaper, signal: AbortSignal): Execute {
-  return async (command, own) => {
+  return async (command, own, scratchServers) => {
     const variables = { ...process.env, DISABLE_SPRING: '1', ...own } as NodeJS.ProcessEnv;
     const output = newCommandOutput();
     const givenUp = AbortSignal.timeout(minutesMax * 60_000);
-    let relay: Server | undefined;
+    const relays: Server[] = [];
     const { exitCode } = await runIsolated({
       command: command.map(shellWord).join(' '),
       variables: { ...variables, PATH: [...localProgramFolders(process.cwd()), variables.PATH].join(delimiter) },
-      ports: [Number(address.split(':').at(-1))],
+      ports: [Number(address.split(':').at(-1)), ...scratchServers.map(({ port }) => port)],
       reaper,
       signal,
       givenUp,
       onOutput: (line, isError) => output.add(line, isError),
       onListening(port, server) {
-        relay = server.on('connection', (socket) =>
+        relays.push(server);
+        server.on('connection', (socket) =>
           pipeline(socket.setNoDelay(), connect({ host, port, noDelay: true }), socket, () => {}),
         );
       },
-    }).finally(() => relay?.close());
+    }).finally(() => {
+      for (const relay of relays) relay.close();
+    });
     if (givenUp.aborted) throw output.failure(command, `did not end within ${minutesMax} minutes`);
     if (exitCode !== 0) throw output.failure(command, `exited with code ${exitCode}`);
   };

@@ -13,7 +13,7 @@ import { databasePorts, type PostgresDatabase, unprivilegedUser, urlOf } from '.
 import { addToPath, machineImage } from '../postgres/installation.ts';
 import { embeddedInstallation, serverIn } from './installations.ts';
 import { preparePostgres } from './postgres-preparation.ts';
-import { preparationFields, preparationOf } from './preparation.ts';
+import { preparationFields, preparationOf, type ScratchDatabase } from './preparation.ts';
 import type { DatabaseKind } from './with-databases.ts';
 
 const defaults = {
@@ -85,7 +85,11 @@ function installationOf({ programDir, locale }: PostgresDatabase) {
   return installations.get(key)!;
 }
 
-function plan(database: PostgresDatabase, { ports, folder }: Placement): ContainerPlan {
+function plan(
+  database: PostgresDatabase,
+  { ports, folder }: Placement,
+  scratch: readonly ScratchDatabase[] = [],
+): ContainerPlan {
   const { image, path } = installationOf(database);
   const data = shellWord(`${folder}/postgres`);
   const settings = { ...defaults, ...database.settings };
@@ -105,7 +109,7 @@ function plan(database: PostgresDatabase, { ports, folder }: Placement): Contain
     }),
     workingFolder: '/',
     initialize: ['sh', '-c', `${path}\n${create} && ${serve} -c fsync=off`],
-    preparation: preparationOf(database, JSON.stringify([initdb, settings]), (server) =>
+    preparation: preparationOf(database, scratch, JSON.stringify([initdb, settings]), (server) =>
       preparePostgres(database, server),
     ),
     entrypoint: ['sh', '-c', `${path}\n${serve}`],

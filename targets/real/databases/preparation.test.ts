@@ -44,6 +44,18 @@ describe.for(['sim', 'process'])('in the runtime %s', (runtime) => {
       );
     });
 
+    test('is migrated with a temporary Redis', async () => {
+      const script = `psql "$DATABASE_URL" -c "CREATE TABLE t AS SELECT $(redis-cli -u "$CACHE" INCRBY a 7)::text"`;
+      process.chdir(folderWith({}));
+      const db = {
+        kind: 'postgres',
+        migrate: ['sh', '-c', script],
+        migrateEnvironment: (_, urls) => ({ CACHE: urls.cache }),
+      };
+      const read = async (probe) => [await probe('sql', 'TABLE t'), await probe('command', ['GET', 'a'])];
+      expect(await probed({ ...both, db }, { runtime }, read)).toEqual([[['7']], null]);
+    });
+
     test.runIf(isThorough || runtime === 'sim')('is migrated again only if an input has changed', async () => {
       const script = (name) => `psql "$DATABASE_URL" -c "CREATE TABLE t AS SELECT '${name}', clock_timestamp()"`;
       const folder = folderWith({ 'migrations/run.sh': script('first') });

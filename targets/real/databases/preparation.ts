@@ -1,7 +1,9 @@
 /** The parts of a preparation that all SQL databases share. */
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import type { Preparation } from '../../../harness/systems/container-system.ts';
+import type { Preparation, ScratchServer } from '../../../harness/systems/container-system.ts';
 import {
   databasePorts,
   type PreparedData,
@@ -12,6 +14,7 @@ import { inputsHashOf } from './inputs.ts';
 import type { SchemaFile } from './migrations/layouts.ts';
 import type { DatabaseKind } from './with-databases.ts';
 
+const firstScratchPort = 16_379;
 const connectEveryMs = 50;
 const connectAttemptsMax = 2400;
 
@@ -35,12 +38,20 @@ export interface NewServer {
   migrate(variables: Readonly<Record<string, string>>): Promise<void>;
 }
 
+/** Another database of the target. A migration that loads the application often connects to its cache. */
+export interface ScratchDatabase {
+  readonly name: string;
+  urlAt(port: number): string;
+  serverAt(port: number): ScratchServer;
+}
+
 /**
  * @param settings Identifies the options with which the data folder is created and served.
  * @param prepare Loads the data, and shuts the server down.
  */
 export function preparationOf(
   database: SqlDatabase,
+  scratch: readonly ScratchDatabase[],
   settings: string,
   prepare: (server: NewServer) => Promise<PreparedData>,
 ): Preparation {
@@ -49,11 +60,14 @@ export function preparationOf(
     ...(schema.length === 0 ? [] : [`applying the schema ${typeof schema === 'string' ? schema : 'files'}`]),
     ...(migrate === undefined ? [] : [`running the migration ${migrate.map(shellWord).join(' ')}`]),
   ];
+  const fixedPorts = scratch.map((_, i) => firstScratchPort + i);
+  const variablesFor = (url: string, scratchPorts: readonly number[]): Readonly<Record<string, string>> | undefined =>
+    migrateEnvironment?.(url, Object.fromEntries(scratch.map(({ name, urlAt }, i) => [name, urlAt(scratchPorts[i]!)])));
   return {
     activity: steps.join(', and '),
     key(seesReads) {
       const anyUrl = superuserUrlOf(database, 'db', { [databasePorts[kind]]: databasePorts[kind] });
-      const variables = migrateEnvironment?.(anyUrl);
+      const variables = variablesFor(anyUrl, fixedPorts);
       const inputs = inputsHashOf(database, variables, seesReads);
       return JSON.stringify([settings, database, migrate && process.cwd(), variables, inputs]);
     },
@@ -63,11 +77,26 @@ export function preparationOf(
         url,
         isSimulated,
         signal,
-        migrate: async (variables) =>
-          migrate && execute(migrate, { DATABASE_URL: url, ...variables, ...migrateEnvironment?.(url) }),
+        async migrate(variables) {
+          if (migrate === undefined) return;
+          const scratchPorts = isSimulated ? fixedPorts : await Promise.all(scratch.map(freePort));
+          const environment = { DATABASE_URL: url, ...variables, ...variablesFor(url, scratchPorts) };
+          const scratchServers = scratch
+            .map(({ serverAt }, i) => serverAt(scratchPorts[i]!))
+            .filter(({ port }) => JSON.stringify(environment).includes(String(port)));
+          await execute(migrate, environment, scratchServers);
+        },
       });
     },
   };
+}
+
+async function freePort(): Promise<number> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), 'close');
+  return port;
 }
 
 /** Retries while the server starts. */

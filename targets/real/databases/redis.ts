@@ -11,6 +11,9 @@ const defaults = { appendonly: 'yes', appendfsync: 'always', save: '', 'protecte
 const wordsOf = (value: string | number | boolean): readonly string[] =>
   typeof value === 'boolean' ? [value ? 'yes' : 'no'] : String(value).split(' ');
 
+const serverOf = (programDir: string | undefined): string =>
+  programDir ? serverIn(programDir, 'valkey-server', 'redis-server') : 'redis-server';
+
 export const redisKind: DatabaseKind<RedisDatabase> = {
   fields: {},
   refusalOf(setting, value) {
@@ -21,7 +24,7 @@ export const redisKind: DatabaseKind<RedisDatabase> = {
       : undefined;
   },
   plan({ settings, programDir }, { ports, folder }) {
-    const server = programDir ? serverIn(programDir, 'valkey-server', 'redis-server') : 'redis-server';
+    const server = serverOf(programDir);
     // On the machine's own network, a server without a password must not be reachable from outside.
     const bind = folder === defaultDataFolder ? '0.0.0.0' : '127.0.0.1';
     const all = { ...defaults, ...settings, bind, port: ports[databasePorts.redis] as number };
@@ -44,6 +47,22 @@ export const redisKind: DatabaseKind<RedisDatabase> = {
       volumes: [folder],
     };
   },
+  scratchServer: ({ programDir }, port) => ({
+    // Redis would load a dump.rdb from the project's folder.
+    command: [
+      serverOf(programDir),
+      '--bind',
+      '127.0.0.1',
+      '--port',
+      String(port),
+      '--save',
+      '',
+      '--dbfilename',
+      'ftest-unused.rdb',
+    ],
+    port,
+    readyLine: /ready to accept/i,
+  }),
   async version({ host, ports }, signal) {
     const socket = connect({ host, port: ports[databasePorts.redis] as number });
     try {

@@ -9,12 +9,14 @@ import type {
   Endpoint,
   Placement,
   Roles,
+  ScratchServer,
 } from '../../../harness/systems/container-system.ts';
-import { type Database, databaseOf, databaseOfNode, databasePorts } from '../../../harness/systems/databases.ts';
+import { type Database, databaseOf, databaseOfNode, databasePorts, urlOf } from '../../../harness/systems/databases.ts';
 import { checkStandIns, hostOfNode, refusalOperations, roleOfHost } from '../../../harness/systems/stand-ins.ts';
 import { displayList } from '../../../history/display.ts';
 import { mysqlKind } from './mysql/kind.ts';
 import { postgresKind } from './postgres.ts';
+import type { ScratchDatabase } from './preparation.ts';
 import { redisKind } from './redis.ts';
 
 /** How ftest runs one kind of database. */
@@ -23,7 +25,9 @@ export interface DatabaseKind<Definition> {
   readonly fields: Readonly<Record<string, readonly [type: string, isValid: (value: unknown) => boolean]>>;
   /** Returns the reason why a setting is not allowed, if it is not. */
   refusalOf(setting: string, value: string): string | undefined;
-  plan(database: Definition, placement: Placement): ContainerPlan;
+  plan(database: Definition, placement: Placement, scratch?: readonly ScratchDatabase[]): ContainerPlan;
+  /** Present if the migration of another database may use an empty server of this kind. */
+  scratchServer?(database: Definition, port: number): ScratchServer;
   /** Resolves with the server's version once it serves requests. */
   version(endpoint: Endpoint, signal: AbortSignal): Promise<string | undefined>;
 }
@@ -74,6 +78,15 @@ function checkDatabase(name: string, database: Database): void {
   }
 }
 
+const scratchDatabasesOf = (databases: Readonly<Record<string, Database>>): readonly ScratchDatabase[] =>
+  Object.entries(databases)
+    .filter(([, database]) => kindOf(database).scratchServer !== undefined)
+    .map(([name, database]) => ({
+      name,
+      urlAt: (port) => urlOf(database, '127.0.0.1', { [databasePorts[database.kind]]: port }),
+      serverAt: (port) => kindOf(database).scratchServer!(database, port),
+    }));
+
 /** Expanding a target twice, as `extendTarget` does, has the same result as expanding it once. */
 export function withDatabases<System extends ContainerSystem>(system: System): System {
   const { databases = {}, standIns = {}, roles, clientPorts, peerPorts, operations = [] } = system;
@@ -120,7 +133,9 @@ export function withDatabases<System extends ContainerSystem>(system: System): S
       // The simulator serves a stand-in itself.
       if (hostOfNode(system, placement.id) !== undefined) return { command: ['node', 'stand-in'] };
       const database = databaseOf(system, placement.role);
-      return database === undefined ? system.plan(placement) : kindOf(database).plan(database, placement);
+      return database === undefined
+        ? system.plan(placement)
+        : kindOf(database).plan(database, placement, scratchDatabasesOf(databases));
     },
     watcherOf(role) {
       if (standInRoles.includes(role ?? '')) return { clientPorts: ownPorts };

@@ -4,12 +4,13 @@
  */
 
 import type { Announce } from '../../../../harness/run/interfaces.ts';
-import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import type { ContainerPlan, ScratchServer } from '../../../../harness/systems/container-system.ts';
 import { databasePorts, type PreparedData } from '../../../../harness/systems/databases.ts';
 import manifest from '../../../../package.json' with { type: 'json' };
 import { statOf, type TreeEntry } from '../../../disk/file-tree.ts';
 import { findProgram, fingerprintOf } from '../../../installed.ts';
 import {
+  type Execute,
   initialDataKey,
   initializeTimeoutMs,
   loadInitialData,
@@ -113,6 +114,18 @@ export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan): Prepared
   return { ...prepared, origin: { ...prepared.origin, migrateFiles: readSet.openedFiles } };
 }
 
+/** The server ends with the simulation. */
+async function startScratchServer(disk: NativeDisk, { command, readyLine }: ScratchServer): Promise<void> {
+  const sandbox = new SimulatedSandbox(disk, { command });
+  let onReady: () => void;
+  const ready = new Promise<void>((resolve) => {
+    onReady = resolve;
+  });
+  const { ended } = await sandbox.attach((line) => readyLine.test(line) && onReady());
+  await sandbox.start();
+  await withTimeout(initializeTimeoutMs, () => Promise.race([ready, ended]));
+}
+
 async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> {
   const recorder = runAs(undefined, () => new ReadRecorder());
   const diskFor = (id: string, address: string): NativeDisk => {
@@ -122,9 +135,10 @@ async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> 
     return new NativeDisk(machine, false);
   };
   const disk = diskFor('initialize', '10.0.0.1');
-  const execute = async (command: readonly string[], environment: ContainerPlan['environment'] = {}): Promise<void> => {
+  const execute: Execute = async (command, environment, scratchServers) => {
     const output = runAs(undefined, newCommandOutput);
     const commandDisk = diskFor('migrate', '10.0.0.2');
+    for (const server of scratchServers) await startScratchServer(commandDisk, server);
     commandDisk.kernel.watchPaths((path, use) => recorder.add(path, use));
     const sandbox = new SimulatedSandbox(commandDisk, { command, environment });
     await sandbox.attachToStreams((line, isStderr) => output.add(line, isStderr));

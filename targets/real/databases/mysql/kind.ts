@@ -4,7 +4,7 @@ import { usingMysql } from '../../../../harness/sql/mysql-client.ts';
 import { type ContainerPlan, defaultDataFolder, type Placement } from '../../../../harness/systems/container-system.ts';
 import { databasePorts, type MysqlDatabase, unprivilegedUser, urlOf } from '../../../../harness/systems/databases.ts';
 import { flagsOf } from '../../sql/flags.ts';
-import { preparationFields, preparationOf } from '../preparation.ts';
+import { preparationFields, preparationOf, type ScratchDatabase } from '../preparation.ts';
 import type { DatabaseKind } from '../with-databases.ts';
 import { installationOf } from './installation.ts';
 import { prepareMysql } from './preparation.ts';
@@ -83,7 +83,11 @@ export const mysqlKind: DatabaseKind<MysqlDatabase> = {
     ),
 };
 
-function plan(database: MysqlDatabase, { ports, folder }: Placement): ContainerPlan {
+function plan(
+  database: MysqlDatabase,
+  { ports, folder }: Placement,
+  scratch: readonly ScratchDatabase[] = [],
+): ContainerPlan {
   const { product, image, server, createData } = installationOf(database);
   const given = Object.entries(database.settings ?? {}).map(([name, value]) => [withDashes(name), value]);
   const settings = { ...defaults[product], ...Object.fromEntries(given) };
@@ -102,7 +106,7 @@ function plan(database: MysqlDatabase, { ports, folder }: Placement): ContainerP
     user: unprivilegedUser,
     workingFolder: '/',
     initialize: ['sh', '-c', `${createData(flags, shellWord(folder))} && ${serve} --innodb-flush-log-at-trx-commit=0`],
-    preparation: preparationOf(database, JSON.stringify([server, settings]), (started) =>
+    preparation: preparationOf(database, scratch, JSON.stringify([server, settings]), (started) =>
       prepareMysql(database, product, started),
     ),
     entrypoint: ['sh', '-c', serve],
