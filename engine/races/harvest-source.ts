@@ -60,10 +60,12 @@ const describeEnd = (exitCode: number | null): string =>
 
 function explainEmpty(suite: HarvestedSuite): string {
   const { harvest } = suite;
+  const failure =
+    suite.exitCode === 0 ? '' : " If the error below is new, check the target's variables, which the command gets too.";
   const [omission] = Object.values(harvest.omitted);
   const reason =
     harvest.requests === 0
-      ? 'sent no request to an application in its own process. If the command or its scripts set PYTHONPATH, NODE_OPTIONS, or RUBYOPT, keep the old value too, as in PYTHONPATH=src:$PYTHONPATH. If its tests call a running server, use --test.'
+      ? `sent no request to an application in its own process.${failure} If the command or its scripts set PYTHONPATH, NODE_OPTIONS, or RUBYOPT, keep the old value too, as in PYTHONPATH=src:$PYTHONPATH. If its tests call a running server, use --test.`
       : omission === undefined
         ? `sent ${plural(harvest.requests, 'request')}, but none wrote to the target's databases. The suite must connect to localhost, as the target's variables say.`
         : `has no request that can be replayed: ${omissions[omission]}.`;

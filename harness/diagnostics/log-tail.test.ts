@@ -30,3 +30,7 @@ test('otherwise quotes the last lines, and calls only an empty log empty', () =>
   expect(quoted(['    at main (a.js:1)'])).toMatch(/: at main \(a\.js:1\)$/);
   expect(quoted([])).toContain('empty');
 });
+
+test('leaves out color codes', () => {
+  expect(quoted(['\u001b[1;33m[WARN]\u001b[39m late'])).toMatch(/: \[WARN\] late$/);
+});

@@ -14,6 +14,8 @@ const continuation = /^(?:\s|$|[}\]…]$|Node\.js v\d)/;
 
 export const isInformative = (line: string): boolean => !stackLine.test(line) && !isAssertionLine(line);
 
+const colorCode = /\p{Cc}\[[\d;]*m/gu;
+
 const tailLinesMax = 20;
 const quotedLinesMax = 5;
 const quotedLengthMax = 500;
@@ -29,7 +31,7 @@ export class LogTail {
   push(rawLine: string): void {
     if (isAssertionLine(rawLine) || /^ {2}\w+: undefined,?$/.test(rawLine)) return;
     // A quote may cut a line in the middle of a secret, which could not be masked afterwards.
-    const line = maskSecrets(rawLine);
+    const line = maskSecrets(rawLine.replace(colorCode, ''));
     if (this.#tail.push(line) > tailLinesMax) this.#tail.shift();
     if (!continuation.test(line)) this.#heading = line;
     if (crashLine.test(line)) [this.#crash, this.#linesSinceCrash] = [[], 0];
