@@ -24,6 +24,13 @@ async function readSetOf(command, workingFolder) {
 }
 
 describe.skipIf(!hasSupervisor)('the reads of a command', () => {
+  test('do not include a log', async () => {
+    const folder = folderWith({ 'app.log': 'a' });
+    const reads = await readSetOf(['cat', 'app.log'], folder);
+    folderWith({ 'app.log': 'ab' }, folder);
+    expect(reads.changedPath()).toBeUndefined();
+  });
+
   test.each([
     [['sh', '-c', 'cd db && cat ../db/1.sql'], 'db/1.sql', 'db/1.sql'],
     [['sh', '-c', 'ls db > /tmp/list; ls /tmp'], 'db/2.sql', 'db'],

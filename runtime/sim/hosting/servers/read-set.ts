@@ -55,6 +55,8 @@ export class ReadRecorder {
   }
 
   add(path: string, use: PathUse): void {
+    // An application opens its logs when it loads, and each run of its tests changes them.
+    if (path.endsWith('.log')) return;
     const known = this.#reads.get(path)?.use;
     const isNew = known === undefined || (known !== use && known !== 'listed' && use !== 'tested');
     if (!isNew || this.#store.has(normalize(path))) return;
