@@ -17,6 +17,8 @@ def execute(sql, *values):
 
 @app.post("/counters/<int:counter>")
 def add(counter):
+    if request.remote_addr != "127.0.0.1":
+        return "", 403
     sql = "UPDATE counters SET total = total + %s WHERE id = %s AND owner = %s"
     return "", 200 if execute(sql, int(request.form["amount"]), counter, session.get("user")) else 403
 

@@ -39,7 +39,10 @@ def record(module):
         if environ.get("CONTENT_LENGTH"):
             body = environ["wsgi.input"].read(int(environ["CONTENT_LENGTH"]))
             environ["wsgi.input"] = io.BytesIO(body)
-        context = {"settings": protocol.portable_settings(self.config, SERVER_SETTINGS)}
+        context = {
+            "settings": protocol.portable_settings(self.config, SERVER_SETTINGS),
+            "variables": {name: environ[name] for name in ("REMOTE_ADDR", "REMOTE_USER") if name in environ},
+        }
         request_id = protocol.begin(environ["REQUEST_METHOD"], _path_of(environ), _headers_of(environ), context)
         statuses = [500]
 
@@ -61,6 +64,7 @@ def replay(module):
     def wsgi_app(self, environ, start_response):
         context = protocol.context_named(environ.get("HTTP_X_FTEST_CONTEXT"))
         if context:
+            environ.update(context.get("variables", {}))
             self.config.update(
                 protocol.differing_settings(context["settings"], lambda name: self.config.get(name, ...))
             )
