@@ -142,6 +142,16 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     expect(connections).toBe(0);
   });
 
+  test('loads data between background jobs, and keeps the history of migrations', async () => {
+    const history = folderWith({ '1.sql': "CREATE TABLE knex_migrations AS SELECT '1.js' AS name" });
+    const target = targetOf(['node', fixture('node/job.mjs')], {
+      db: { kind: 'postgres', schema: [fixture('schema.sql'), history] },
+    });
+    const command = `psql "$DATABASE_URL" -c 'DELETE FROM knex_migrations' && ${nodeSuite}`;
+    const { counts } = await search(target, command, onlyRecording);
+    expect(counts).toMatchObject({ routesHarvested: 3, routesReplayed: 2 });
+  });
+
   test('never runs with an open network', () =>
     expect(search(targetOf(nodeServer), 'true', { runtime: 'process' })).rejects.toEqual(errorWith('unsupported')));
 

@@ -7,7 +7,7 @@ export type TextQuery = (sql: string) => Promise<readonly string[]>;
 export interface Copier {
   /** @param query Runs on the test's own connection, which also sees what its transaction has not committed. */
   read(url: string, query?: TextQuery): Promise<DatabaseCopy>;
-  /** Replaces the rows of the tables that both the copy and the server have. */
+  /** Replaces the rows of the tables that both the copy and the server have, except for the history of migrations. */
   load(url: string, copy: DatabaseCopy, signal: AbortSignal): Promise<void>;
   /** Prepares a temporary server for a suite, and resolves with a function that gets the first bytes of each connection. */
   admitter?(url: string): Promise<Admit>;
@@ -18,3 +18,12 @@ export type Admit = (bytes: Buffer) => Promise<string | undefined>;
 
 /** One more row than the limit shows that a table is too large. */
 export const rowsReadMax = harvestLimits.rowsOfTable + 1;
+
+/**
+ * Whether a table lists the applied migrations. The server keeps its own, because it may check them when it restarts, and a
+ * suite may skip its migrations or run them from other files.
+ */
+export const isMigrationHistory = (table: string): boolean =>
+  /(?:^|\.)"?(?:(?:knex|django|schema|_prisma|__drizzle|mikro_orm)_migrations|pgmigrations|alembic_version|SequelizeMeta)"?$/.test(
+    table,
+  );

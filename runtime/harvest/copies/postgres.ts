@@ -4,7 +4,7 @@ import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { DatabaseCopy, TableCopy } from '../../../harness/harvest/harvest.ts';
 import { ownStatementTag } from '../../../harness/races/own-statements.ts';
 import { type PostgresClient, usingPostgres } from '../../../harness/sql/postgres-client.ts';
-import { type Admit, type Copier, rowsReadMax, type TextQuery } from './copier.ts';
+import { type Admit, type Copier, isMigrationHistory, rowsReadMax, type TextQuery } from './copier.ts';
 
 /** All names are quoted. */
 interface Table {
@@ -67,12 +67,20 @@ function insertionOf({ name, columns, rows }: TableCopy, target: Table, client: 
   return [`INSERT INTO ${name} (${shared}) OVERRIDING SYSTEM VALUE SELECT ${values} FROM ${source}`];
 }
 
+/** Waits up to half a second for a pause in the application's statements. A background job may crash if its rows vanish midway. */
+const awaitPause = `DO $$ BEGIN FOR attempt IN 1..50 LOOP
+  EXIT WHEN NOT EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend'
+    AND strpos(query, '${ownStatementTag}') = 0 AND (state = 'active' OR state_change > clock_timestamp() - interval '20 ms'));
+  PERFORM pg_sleep(0.01), pg_stat_clear_snapshot();
+END LOOP; END $$`;
+
 /** The role `replica` turns off triggers and foreign keys, so the order of the tables does not matter. */
 async function load(client: PostgresClient, { tables, sequences }: DatabaseCopy): Promise<void> {
+  await queryOn(client)(awaitPause);
   const targets = new Map((await tablesOf(queryOn(client))).map((table) => [table.name, table]));
   const replacements = tables.flatMap((table) => {
     const target = targets.get(table.name);
-    if (target === undefined) return [];
+    if (target === undefined || isMigrationHistory(table.name)) return [];
     return [...(target.hasPages ? [`DELETE FROM ONLY ${table.name}`] : []), ...insertionOf(table, target, client)];
   });
   const statements = [
