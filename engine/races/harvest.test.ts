@@ -95,6 +95,17 @@ describe.skipIf(!canSimulate)('a harvest', () => {
     });
   });
 
+  test('goes on after a case has ended the server', async () => {
+    const results = await search(
+      targetOf(nodeServer, postgres, { EXITS_WITHOUT_MOCK: '1' }),
+      nodeSuite,
+      untilFinding(),
+    );
+    expect(results).toMatchObject({ counts: { routesReplayed: 2 }, findings: [{ places: ['counters.total'] }] });
+    expect(subjectsOf(results, 'not-replayed')).toEqual(['POST /announce (got no reply instead of 200)']);
+    expect(subjectsOf(results, 'test-failed')).toEqual([expect.stringContaining('code 7')]);
+  });
+
   test("names a case whose rows do not fit the target's schema, without their values", async () => {
     const schema = folderWith({ '1.sql': schemaText, '2.sql': 'ALTER TABLE counters ALTER owner TYPE int USING 0' });
     const command = `psql "$DATABASE_URL" -c 'ALTER TABLE counters ALTER owner TYPE text' && ${nodeSuite}`;

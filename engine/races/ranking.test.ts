@@ -41,3 +41,15 @@ test.skipIf(!canSimulate)('a search ranks its findings by evidence, and reports 
   expect(findings.every(({ fails }) => fails)).toBe(true);
   expect(reported.slice(0, 4)).toEqual(['lost-update', 'duplicate', 'later-failure', 'double-deletion']);
 });
+
+test.skipIf(!canSimulate)(
+  'a cause names the insert that a trigger checks, and not the first of its transaction',
+  async () => {
+    const owner = defineScenario('owner', ({ url }) => fetch(url('app', '/owners'), { method: 'POST' }));
+    const { findings } = await races({ target, workload: owner, seed: 1, store: folderWith({}), report: false });
+    expect(findings[0].cause).toMatchObject({
+      isConfirmed: true,
+      summary: expect.stringContaining('writes to owners'),
+    });
+  },
+);

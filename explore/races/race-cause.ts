@@ -8,6 +8,7 @@ import { causeOfConflict } from '../../harness/causes/conflict-cause.ts';
 import { causeOfInterruption } from '../../harness/causes/fault-cause.ts';
 import type { ChangedRun } from '../../harness/causes/intervention.ts';
 import {
+  hasFailed,
   haveSameSender,
   isCommit,
   isRead,
@@ -134,7 +135,13 @@ export class RaceCause {
       control: new Statements(control.steps),
       places: this.#suspect.places,
     };
-    return candidates.flatMap((early) => confirmedConflict(experiment, early, partnersOf(early)) ?? [])[0];
+    const conflicts = candidates.flatMap((early) => confirmedConflict(experiment, early, partnersOf(early)) ?? []);
+    const isRefusedIfLater = ({ early }: Conflict): boolean =>
+      !hasFailed(early) && hasFailed(experiment.swapped.counterpartOf(early, this.#failing)!);
+    // The experiment moves a whole transaction, in which many inserts succeed in either order.
+    const [first] = conflicts;
+    if (first === undefined || isRead(first.early)) return first;
+    return conflicts.find((each) => isRead(each.early) || isRefusedIfLater(each)) ?? first;
   }
 
   /** The experiment has the same order, except that the first statement ends before the second begins. */

@@ -110,7 +110,9 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
   const report = await trials.record();
   const { recording: first, exit, failure, brokenRules, isFatal } = report;
   const hasChanges = first?.requests.some(({ changes }) => changes.length > 0);
-  const obstacle = exit ?? (hasChanges && !isFatal ? undefined : failure) ?? brokenRules?.reason;
+  const survivesExit = trials.source.kind === 'harvest' && hasChanges;
+  const obstacle =
+    (survivesExit ? undefined : exit) ?? (hasChanges && !isFatal ? undefined : failure) ?? brokenRules?.reason;
   if (obstacle !== undefined || first === undefined) {
     const isEarly = first?.requests.length === 0;
     const advice = isCommand && isEarly ? '\nThe application is at the address in FTEST_URL.' : '';
@@ -130,7 +132,7 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
   const gaps = gapsOf(first, requests);
   noteBlindSpots(gaps, rules);
   noteLostRoutes(gaps, trials.source, requests);
-  const anyFailure = failure ?? laterFailure;
+  const anyFailure = failure ?? laterFailure ?? exit;
   const problem = trials.source.kind === 'har' && anyFailure ? `${subject} failed: ${anyFailure}` : undefined;
   if (anyFailure !== undefined && problem === undefined)
     gaps.add('test-failed', [`${name} (${abridgeFailure(anyFailure)})`]);

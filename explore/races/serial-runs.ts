@@ -8,6 +8,7 @@ import { differencesOf } from '../../checkers/serial/differences.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import { withLearnedValues } from '../../checkers/serial/learning.ts';
 import { type Outcome, placesOf, replyTable } from '../../checkers/serial/outcome.ts';
+import { isWarm } from '../../harness/harvest/case-positions.ts';
 import { overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
 import { writtenTablesOf } from '../../harness/races/statement-interior.ts';
 import type { Experiment, Script, SerialScript, Statement } from '../../harness/races/trial.ts';
@@ -139,6 +140,8 @@ export class SerialRuns {
       background: this.#test.background,
       stallMs: Math.round(stallMsMin + 2 * Math.max(first.durationMs, second.durationMs)),
       hasFollowUps: [...first.statements, ...second.statements].some((each) => each.isAfterReply && !each.isFromWorker),
+      // A case that ends the server cannot warm it up.
+      isCold: this.#test.requests.some(({ position, reply }) => !isWarm({ position }) && reply.status === undefined),
       ...variation,
     };
     return this.#test.trials.perform(experiment, boot);

@@ -22,6 +22,7 @@ test.each([
   ['missed-refusal', 'POST', 'audits', [2, 1], refused],
   ['other-data', 'POST', 'orders', [0, 0], error],
   ['other-data', 'POST', 'training_sessions', [0, 0], ok],
+  ['other-data', 'POST', 'orders', [2, 1], null],
   ['session', 'POST', 'django_session', [0, 0], ok],
   ['history', 'POST', 'OrderHistory', [2, 1], ok],
   ['double-deletion', 'DELETE', 'audits', [2, 1], refused],

@@ -45,7 +45,9 @@ export function symptomOf(form: RaceForm, firstName: string, suspect: Suspect): 
   const missesRefusal = kind === 'state' && hasRefusal(nearest) && successesOf(run) > successesOf(nearest);
   if (ofData.length === 0 && !missesRefusal) return 'history';
   if (kind === 'crash') return 'half-done';
-  if (ofData.some(hasRepeatedRows)) return 'duplicate';
+  // Beside a run of only one request, the further rows are the remains of one that has failed.
+  const hasBoth = form === 'job' || !nearest.replies.includes(null);
+  if (hasBoth && ofData.some(hasRepeatedRows)) return 'duplicate';
   if (missesRefusal) return 'missed-refusal';
   if (form === 'twice' && ofData.every(isContentOfSession)) return 'session';
   return cause?.pattern === 'lost-update' ? 'lost-update' : 'other-data';

@@ -112,7 +112,10 @@ export class Trials {
   /** Throws an Untestable if the run does not get as far as the experiment's end. */
   async perform(experiment: Experiment, boot: Boot): Promise<Run> {
     const { observation, failure, ...violations } = reportOf(
-      await this.#runExperiment({ ...experiment, isRare: boot !== 'main', isCold: boot === 'confirming' }, boot),
+      await this.#runExperiment(
+        { ...experiment, isRare: boot !== 'main', isCold: experiment.isCold || boot === 'confirming' },
+        boot,
+      ),
     );
     if (observation === undefined || failure !== undefined)
       throw new Untestable('test-varies', failure?.split('\n')[0]);

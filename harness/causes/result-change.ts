@@ -26,7 +26,7 @@ const shortName = (column: string): string => column.replace(/^.*__/, '');
 
 /** Whether the name of a result's column may be an alias of this column of a table. */
 export const isAliasOf = (alias: string, column: string): boolean =>
-  alias === column || alias.endsWith(`_${column}`) || alias.endsWith(`.${column}`);
+  alias === column || [...'_.!'].some((separator) => alias.endsWith(separator + column));
 
 function cellsOf({ rows }: ApplicationStep, { columns, row }: Omit<ResultChange, 'text'>): readonly string[] {
   return columns.slice(0, shown.columnsMax).flatMap((column) => {

@@ -22,6 +22,7 @@ test.each([
   ['SELECT 1 FROM api_token WHERE $1 = t.token AND api_token.name = $2', ['hid', 'visible']],
   ["SELECT 1 FROM t WHERE token LIKE 'hid' || '%' OR lower(api_key) = ANY($1) OR a = 'visible'", ['{hid}']],
   ["SELECT 1 FROM t WHERE a = 'visible' AND data->>'secret' IS NOT DISTINCT FROM 'hid'", []],
+  ['UPDATE django_session SET expire_date = $1, session_data = $2', ['visible', 'hid']],
   ["UPDATE t SET token_balance = $1, otp_seed = coalesce($2, 'hid'), \"cardNumber\" = 'hid", ['visible', 'hid']],
 ])('masks %s', (sql, parameters) => {
   expect(statementText(sql, parameters)).toContain('visible');

@@ -30,6 +30,7 @@ import { UncomparedDataWatch } from './uncompared-data.ts';
 import { UserTest } from './user-test.ts';
 
 const requestsMax = 20_000;
+const restartsMax = 20;
 
 /** The watch covers jobs that run once a minute. It ends sooner in real time, and if the application is busy. */
 const idle = { simulatedMs: 65_000, msMin: 6000, statementsMax: 1000, stepMs: 500 };
@@ -57,6 +58,7 @@ export class Recorder {
   readonly #requests: RecordedRequest[] = [];
   readonly #startMs = Date.now();
   #directStatements = 0;
+  #restarts = 0;
   #hasReset = false;
   /** The next request as its suite has seen it, if it is harvested. */
   #expected: HarvestedRequest | undefined;
@@ -150,8 +152,16 @@ export class Recorder {
       followsReset,
       ...(exclusion === undefined ? { statements, ...effects } : { exclusion, statements: [], ...noEffects }),
     });
+    if (expected !== undefined && result === undefined) await this.#restart(this.#application.nodeFor(request).node);
     if (result !== 'open') client.respond(response);
   };
+
+  /** A harvested request may end or block a server that lacks its test's mocks. The other cases do not depend on it. */
+  async #restart(node: string): Promise<void> {
+    if (this.#restarts++ >= restartsMax) return;
+    await this.#setting.context.inject(`kill ${node}`);
+    await this.#setting.context.inject(`start ${node}`);
+  }
 
   async #effects(before: SequenceValues): Promise<Pick<RecordedRequest, 'changes' | 'sequences'>> {
     this.#markedSequences = undefined;

@@ -13,6 +13,8 @@ export interface ScenarioScope {
   readonly random?: Random;
   /** Called before each request of the scenario is sent. */
   requested?(): void;
+  /** Shows a line of progress. */
+  announce?(message: string): void;
   /** Called at each checkpoint of a trial. */
   checkpoint?(): void;
   /** Records the steps of programs until the returned function is called. */

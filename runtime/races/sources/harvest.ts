@@ -13,6 +13,8 @@ import type { Sender, SenderSetting } from './sender.ts';
 /** The time for the background work of the first cases, which must not write into the data of the next. */
 const warmUpJobsMs = 1000;
 
+const casesPerNotice = 50;
+
 async function load(data: DataCopy, { nodes, context }: SenderSetting): Promise<void> {
   for (const { node, role = node, superuserUrl: url } of nodes) {
     const protocol = protocolOfUrl(url);
@@ -64,6 +66,8 @@ export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
       scope.checkpoint?.();
     }
     if (index !== (wanted ?? index) && !(warmsUp && index < warmUpCases)) continue;
+    if (wanted === undefined && index > 0 && index % casesPerNotice === 0)
+      scope.announce?.(`recorded ${index} of ${cases.length} cases with seed ${setting.test.spec.seed}`);
     try {
       await load(readCaseData(folder, data), setting);
       observer.reset(startOfCase(index));

@@ -20,6 +20,15 @@ const routes = {
   },
   // This fails after a serial order too.
   'GET first-steps': async () => ((await rowsOf('SELECT id FROM groups')).length === 0 ? 200 : 410),
+  async 'POST owners'() {
+    const client = await pool.connect();
+    await client.query('BEGIN');
+    await client.query('INSERT INTO actors DEFAULT VALUES');
+    const added = await client.query("INSERT INTO owners VALUES ('ann')").catch(() => undefined);
+    await client.query(added ? 'COMMIT' : 'ROLLBACK');
+    client.release();
+    return added ? 200 : 409;
+  },
   async 'POST visits'() {
     const [{ total }] = await rowsOf('SELECT total FROM visits');
     await rowsOf('UPDATE visits SET total = $1', total + 1);

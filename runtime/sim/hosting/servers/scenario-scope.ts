@@ -2,10 +2,12 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { BadInput } from '../../../../harness/diagnostics/bad-input.ts';
+import { broadcast } from '../../../../harness/support/broadcast.ts';
 import type { TestedSystem } from '../../../../harness/systems/target-kind.ts';
 import type { ScenarioScope } from '../../../scenarios/scope.ts';
 import { disksByNode } from '../../machine/files/simulated-disk.ts';
 import { trafficOf } from '../../machine/network/traffic.ts';
+import { runAs } from '../../machine/running.ts';
 import type { World } from '../../machine/world.ts';
 import type { Boot } from './boot.ts';
 
@@ -18,6 +20,7 @@ export function simulatedScope(world: World, system: TestedSystem, boot: Boot): 
     isCurrent,
     random: world.randomStream('scenario'),
     requested: () => boot.requested(),
+    announce: (message) => runAs(undefined, () => broadcast('notice', message)),
     checkpoint: () => boot.passCheckpoint(),
     fileVersionsOf: (node) => world.stateOf(disksByNode).get(node)?.fileVersions(),
     beginTrace() {

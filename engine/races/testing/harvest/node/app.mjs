@@ -38,6 +38,7 @@ export const app = express()
     response.sendStatus(204);
   })
   .post('/announce', async (_, response) => {
+    if (process.env.EXITS_WITHOUT_MOCK && !services.notify.mock) process.exit(7);
     await services.notify();
     await db.query("UPDATE counters SET owner = 'announced'");
     response.sendStatus(200);
