@@ -115,11 +115,12 @@ const executeHere: Execute = async ([program = '', ...args], env) => {
   } as const;
   // Simulator threads import this module too, and execa takes a tenth of a second to load.
   const { execa } = await import('execa');
-  const { failed, exitCode, all, stderr, shortMessage } = await execa(program, args, options);
+  const { failed, timedOut, exitCode, all, stderr, shortMessage } = await execa(program, args, options);
   if (!failed) return;
   const output = newCommandOutput();
   const stderrLines = new Set(stderr?.split('\n'));
   for (const line of (all || `${shortMessage}`).split('\n')) output.add(line, stderrLines.has(line));
+  if (timedOut) throw output.failure([program, ...args], `did not end within ${initializeTimeoutMs / 1000} s`);
   throw output.failure([program, ...args], exitCode ? `exited with code ${exitCode}` : 'failed');
 };
 
