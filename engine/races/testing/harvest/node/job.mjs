@@ -9,7 +9,7 @@ const ids = async () => (await pool.query('SELECT id FROM counters')).rows.map((
 
 for (;;) {
   const before = await ids();
-  for (let step = 0; step < 50; step++) assert.ok((await ids()).every((id) => before.includes(id)));
+  for (let step = 0; step < 100; step++) assert.ok((await ids()).every((id) => before.includes(id)));
   assert.equal((await pool.query('TABLE knex_migrations')).rowCount, 1);
-  await sleep(100);
+  await sleep(50);
 }
