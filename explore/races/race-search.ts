@@ -62,10 +62,12 @@ const lateExplanationsMax = 3;
 
 function ranked(checks: readonly PairCheck[]): readonly PairCheck[] {
   const sorted = checks.toSorted((a, b) => ranks[a.pair.rank] - ranks[b.pair.rank]);
+  // Explaining one crash of a large application costs as much as racing many routes.
+  const turns = pairsBeforeCrashes.filter((count) => count >= sorted.length / 10);
   const crashes = sorted.filter(({ pair }) => pair.form === 'crash');
   return [
     ...new Set(
-      sorted.flatMap((check, i) => (pairsBeforeCrashes.includes(i + 1) ? [check, ...crashes.splice(0, 1)] : check)),
+      sorted.flatMap((check, i) => (turns.includes(i + 1) ? [check, ...crashes.splice(0, 1)] : check)),
     ),
   ];
 }
