@@ -13,7 +13,7 @@ import { findHarvest, readHarvest, saveHarvest } from '../../runtime/harvest/sto
 import { type HarvestedSuite, type HarvestSetting, harvestSuite } from '../../runtime/real/harvest/harvest-suite.ts';
 import { projectHash } from '../../targets/real/databases/inputs.ts';
 import type { Session } from '../progress.ts';
-import { version } from '../version.ts';
+import { build, version } from '../version.ts';
 
 /** The end of a runner's output says how many tests have failed. */
 const summaryLinesMax = 4;
@@ -132,6 +132,7 @@ export async function harvestSourceOf(
   const variables = variablesOf(test, system);
   const inputs = JSON.stringify([
     version,
+    build,
     process.cwd(),
     command,
     selection,

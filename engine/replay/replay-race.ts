@@ -40,8 +40,17 @@ export async function replayRace(
   };
   session.emit({ type: 'notice', message: displayText(`recording the test of ${file} again`) });
   const { tests } = kept.race;
+  // A harvest may take minutes, and `replay` shows only notices.
+  const emit: Session['emit'] = (event) =>
+    session.emit(
+      harvest !== undefined && event.type === 'runtime' ? { type: 'notice', message: event.message } : event,
+    );
   const searchWith = (skipsOthers: boolean) =>
-    searchRaces(input, { ...recheckSettings(kept, accepted), selection: tests && { tests, skipsOthers } }, session);
+    searchRaces(
+      input,
+      { ...recheckSettings(kept, accepted), selection: tests && { tests, skipsOthers } },
+      { ...session, emit },
+    );
   let search = await searchWith(true);
   // Without the tests before it, a request may take another path, on which it passes without any fix.
   const mayTakeOtherPath = search.findings.length === 0 && !search.pairs.some(({ hasStoredHold }) => hasStoredHold);

@@ -65,11 +65,7 @@ function ranked(checks: readonly PairCheck[]): readonly PairCheck[] {
   // Explaining one crash of a large application costs as much as racing many routes.
   const turns = pairsBeforeCrashes.filter((count) => count >= sorted.length / 10);
   const crashes = sorted.filter(({ pair }) => pair.form === 'crash');
-  return [
-    ...new Set(
-      sorted.flatMap((check, i) => (turns.includes(i + 1) ? [check, ...crashes.splice(0, 1)] : check)),
-    ),
-  ];
+  return [...new Set(sorted.flatMap((check, i) => (turns.includes(i + 1) ? [check, ...crashes.splice(0, 1)] : check)))];
 }
 
 export class RaceSearch {

@@ -22,7 +22,7 @@ interface SqlDatabaseSettings extends DatabaseSettings {
   /** Returns more variables for `migrate`, given the database's URL. `urls` has a temporary server for each Redis of the target. */
   readonly migrateEnvironment?: (
     url: string,
-    urls: Readonly<Record<string, string>>,
+    urls?: Readonly<Record<string, string>>,
   ) => Readonly<Record<string, string>>;
   /** Files and folders on which the result of `migrate` depends. The simulator also sees which files it reads. */
   readonly inputs?: readonly string[];

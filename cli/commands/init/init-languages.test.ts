@@ -335,7 +335,10 @@ test.each([
   expect(environment.SHOP_DB_ENGINE).toBe(expected);
 });
 
-test.each(['True', 'False'])("Django's DEBUG is %s if that is its default, and an example turns it off", async (value) => {
-  const files = { 'shop/settings.py': `DEBUG = envbool("DEBUG", "${value}")`, 'docker/.env.example': 'DEBUG=False' };
-  expect((await initialized({ ...django, ...files })).environment.DEBUG).toBe(value);
-});
+test.each(['True', 'False'])(
+  "Django's DEBUG is %s if that is its default, and an example turns it off",
+  async (value) => {
+    const files = { 'shop/settings.py': `DEBUG = envbool("DEBUG", "${value}")`, 'docker/.env.example': 'DEBUG=False' };
+    expect((await initialized({ ...django, ...files })).environment.DEBUG).toBe(value);
+  },
+);
