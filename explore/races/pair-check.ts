@@ -235,7 +235,7 @@ export class PairCheck {
 
   async #handle(suspect: Suspect): Promise<void> {
     if (this.#weightOf(suspect) !== 'minor' || suspect.kind === this.earlier?.kind) await this.#report(suspect);
-    // Of several equal differences in the data, only a later one may be confirmed.
+    // Equal differences in the data are all kept, because the first may not be confirmed.
     else if (isAboutData(suspect) || ![...this.#postponed.map(keyOf), ...this.#reported].includes(keyOf(suspect)))
       this.#postponed.push(suspect);
   }
