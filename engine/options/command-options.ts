@@ -162,6 +162,13 @@ export const commandOptions = {
     help: 'search for this many rounds instead of a fixed time, which makes the result reproducible in the simulator',
     commands: ['explore'],
   },
+  stages: {
+    flags: '--stages <n>',
+    type: types.integer('stages', 1, 4),
+    group: 'Search',
+    help: 'end when every pair has had this many stages of orders, from 1 to 4; the first has the likeliest (default: all)',
+    commands: ['races'],
+  },
   breadth: {
     flags: '--breadth <n>',
     type: types.integer('a multiplier', 1, 10_000),

@@ -110,9 +110,9 @@ const flagsOf = (options: GivenOptions<'races'>): readonly string[] =>
 function searchCommandOf({ spec, given }: SearchOrigin): string {
   const limit = given.forMs === undefined ? [] : [`--for ${given.forMs / 1000}`];
   const floor = given.minTested === undefined ? [] : [`--min-tested ${given.minTested}`];
-  return ['ftest races', shellWord(spec.target), ...flagsOf(given), ...limit, ...floor, `--seed ${spec.seed}`].join(
-    ' ',
-  );
+  const stages = given.stages === undefined ? [] : [`--stages ${given.stages}`];
+  const flags = [...flagsOf(given), ...limit, ...stages, ...floor, `--seed ${spec.seed}`];
+  return ['ftest races', shellWord(spec.target), ...flags].join(' ');
 }
 
 export const replayCommandOf = (file: string, options: GivenOptions<'races'>): string =>

@@ -51,6 +51,16 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     expect(findings).toMatchObject([{ kind: 'state', form: 'twice', order: { copies: 2 } }]);
   });
 
+  test('ends after the given stages, confirms their minor differences, and names the limit', async () => {
+    const { findings, gaps } = await search(
+      (post) => post('/take-with-mutex').then(() => post('/names')),
+      { roles: { app: { nodes: 2, quorum: false } } },
+      { stages: 1 },
+    );
+    expect(findings).toMatchObject([{ kind: 'error' }]);
+    expect(gaps.map(({ code }) => code).filter((code) => code.endsWith('-limit'))).toEqual(['stage-limit']);
+  });
+
   test('holds a request while its own job runs', async () => {
     const { findings } = await search((post) => post('/orders'), {
       roles: { app: { nodes: 1 }, worker: { nodes: 1, clients: false } },

@@ -65,6 +65,7 @@ async function searchOnce(
       skippedScenarios,
       width,
       forMs: options.forMs,
+      stagesMax: options.stages,
       isStrict: options.strict === true,
       isAccepting: options.accept,
       nowMs: () => performance.now(),

@@ -127,6 +127,20 @@ export class PairCheck {
     };
   }
 
+  /** Counts the known orders that remain for a search with this many stages. */
+  ordersLeftWithin(stageCount: number): number {
+    if (this.#obstacle !== undefined || (stageCount === 1 && this.#hasMainFinding)) return 0;
+    return this.#orders?.filter((each) => stages.indexOf(each.stage) < stageCount && this.#isNeeded(each)).length ?? 0;
+  }
+
+  /** Returns the limits that have left out some of its orders. */
+  limitsWithin(stageCount: number): readonly ('time-limit' | 'stage-limit')[] {
+    const { status, ordersLeftOut } = this.result;
+    if (ordersLeftOut === 0) return status === 'left-out' ? ['time-limit'] : [];
+    const due = this.ordersLeftWithin(stageCount) + this.#postponed.length;
+    return [...(due > 0 ? ['time-limit' as const] : []), ...(ordersLeftOut > due ? ['stage-limit' as const] : [])];
+  }
+
   /** An order that has shown a difference is completed even if the time is over. */
   runStage(stage: Stage, isOver: () => boolean): Promise<void> {
     return this.#inTurn(async () => {

@@ -33,6 +33,8 @@ export interface RaceSearchOptions extends RaceSettings {
   readonly width: number;
   /** The time after the recordings in which new orders are started. */
   readonly forMs: number;
+  /** The number of stages that each pair gets. Default: all. */
+  readonly stagesMax?: number | undefined;
   /** Whether differences in the replies decide the verdict, so that all must be confirmed even if the time is over. */
   readonly isStrict: boolean;
   nowMs(): number;
@@ -134,7 +136,7 @@ export class RaceSearch {
   }
 
   async run(): Promise<void> {
-    const { width, forMs, nowMs, isStrict, isAccepting } = this.#options;
+    const { width, forMs, nowMs, isStrict, isAccepting, stagesMax } = this.#options;
     await this.#record();
     const deadlineMs = nowMs() + forMs;
     const isOver = (): boolean => nowMs() >= deadlineMs;
@@ -144,7 +146,7 @@ export class RaceSearch {
       ...group.map((check) => () => check.runStage(stage, isOver)),
       ...group.map((check) => () => check.reportPostponed(isOver)),
     ];
-    const tasks = stages.flatMap((stage) => groups.flatMap((group) => tasksOf(stage, group)));
+    const tasks = stages.slice(0, stagesMax).flatMap((stage) => groups.flatMap((group) => tasksOf(stage, group)));
     await inParallel(tasks, width);
     const ofData = checks.filter(({ hasPostponedData }) => hasPostponedData);
     const ofReplies = checks
@@ -197,7 +199,7 @@ export class RaceSearch {
   }
 
   #gaps(): readonly RaceGap[] {
-    const { ignore, skippedScenarios } = this.#options;
+    const { ignore, skippedScenarios, stagesMax = stages.length } = this.#options;
     const gaps = new Gaps([this.#chooser, ...this.#tests].flatMap((each) => each.gaps.all));
     gaps.add('ignored', ignore).add('scenario-skipped', skippedScenarios);
     for (const { backgroundPlaces } of this.#tests) gaps.add('background-data', backgroundPlaces);
@@ -212,12 +214,13 @@ export class RaceSearch {
       )
         gaps.add('no-change', [name]);
     }
-    for (const { result, misses, hasVanishedDifference, hasPostponed, hasPostponedData } of this.#checks) {
-      const { code, reason, status, ordersLeftOut } = result;
+    for (const check of this.#checks) {
+      const { result, misses, hasVanishedDifference, hasPostponed, hasPostponedData } = check;
+      const { code, reason, status } = result;
       const subjects = [describePair(result)];
       if (code !== undefined) gaps.add(code, subjects, reason);
       for (const miss of misses) gaps.add(miss, subjects);
-      if (status === 'left-out' || ordersLeftOut > 0) gaps.add('time-limit', subjects);
+      for (const limit of check.limitsWithin(stagesMax)) gaps.add(limit, subjects);
       if (hasPostponedData)
         gaps.add(
           'time-limit',

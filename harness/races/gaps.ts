@@ -33,6 +33,10 @@ export const gapKinds = {
     remedy: 'If one of them is the application, name it with --har-origin.',
   },
   'time-limit': { reason: 'the search ended before all orders of these pairs were tested', remedy: 'Raise --for.' },
+  'stage-limit': {
+    reason: 'these pairs have further orders in the stages that --stages excludes',
+    remedy: 'Raise --stages, or remove it.',
+  },
   'replies-unconfirmed': {
     reason: 'there was no time to confirm a difference in the replies of these pairs',
     remedy: 'Raise --for, or add --strict.',

@@ -97,7 +97,7 @@ export interface RaceFinding extends RaceIdentity {
 /** The result of testing two requests against each other, or one against its job or a fault. */
 export interface RacePair
   extends Pick<RaceFinding, 'requests' | 'form' | 'scenario' | 'tests' | 'recording' | 'requestNumbers'> {
-  /** `left-out` means that the time was over before its first order, and `not-tested` has a `reason`. */
+  /** `left-out` means that the search ended before any of its orders was compared, and `not-tested` has a `reason`. */
   readonly status: 'passed' | 'finding' | 'accepted' | 'not-tested' | 'left-out';
   /** A clause that says why it was not tested. */
   readonly reason?: string;
@@ -105,7 +105,7 @@ export interface RacePair
   readonly code?: GapCode;
   /** The number of interleavings or crashes that were compared with the serial orders. */
   readonly orders: number;
-  /** The number of its known orders for which there was no time. */
+  /** The number of its known orders that the time limit or `stages` has left out. */
   readonly ordersLeftOut: number;
   /** The number of its orders that were not compared, because the request did not send the statement to hold. Absent if 0. */
   readonly ordersMissed?: number;

@@ -83,13 +83,18 @@ export const hasFullyPassed = ({ status, reason, ordersLeftOut }: RacePair): boo
 export const hasFailedTest = ({ gaps }: Pick<RaceResults, 'gaps'>): boolean =>
   gaps.some(({ code }) => code === 'test-failed');
 
-type Extent = Pick<RaceResults, 'counts' | 'problems' | 'interrupted' | 'hasExplicitLimit' | 'minTested'>;
+type Extent = Pick<RaceResults, 'counts' | 'problems' | 'interrupted' | 'hasExplicitLimit' | 'minTested' | 'gaps'>;
+
+/** Searches that were stored by version 0.4 have no gaps. */
+const hasOnlyStageLimit = ({ gaps = [] }: Extent): boolean =>
+  gaps.some(({ code }) => code === 'stage-limit') && !gaps.some(({ code }) => code === 'time-limit');
 
 const describeShare = ({ pairs, pairsTested }: RaceCounts): string =>
   `the search tested only ${pairsTested} of ${plural(pairs, 'pair')} (${Math.floor((100 * pairsTested) / pairs)}%)`;
 
 /** A team's own floor replaces the default ones. */
-function whyTooFew({ counts, hasExplicitLimit, minTested }: Extent): string | undefined {
+function whyTooFew(extent: Extent): string | undefined {
+  const { counts, hasExplicitLimit, minTested } = extent;
   const { pairs, pairsTested, pairsNotTested, pairsLeftOut, distinctRequests, requestsRaced } = counts;
   if (minTested !== undefined)
     return 100 * pairsTested < minTested * pairs
@@ -101,8 +106,9 @@ function whyTooFew({ counts, hasExplicitLimit, minTested }: Extent): string | un
   if (pairsNotTested > pairsTested)
     return `${pairsNotTested} of ${pairsTested + pairsNotTested} attempted pairs could not be tested`;
   const unraced = distinctRequests - requestsRaced;
+  const [limit, flag] = hasOnlyStageLimit(extent) ? ['stage', '--stages'] : ['time', '--for'];
   if (!hasExplicitLimit && pairsLeftOut > 0 && unraced > requestsRaced)
-    return `the time limit left ${unraced} of ${distinctRequests} writing requests without any race: raise --for`;
+    return `the ${limit} limit left ${unraced} of ${distinctRequests} writing requests without any race: raise ${flag}`;
   return undefined;
 }
 
@@ -112,11 +118,12 @@ export function whyInconclusive(extent: Extent): string | undefined {
   if (interrupted) return 'the search was interrupted';
   if (problems.length > 0) return problems[0]!.split('\n', 1)[0]!.replace(/[.:]$/, '');
   if (counts.pairsTested > 0) return whyTooFew(extent);
+  if (hasOnlyStageLimit(extent)) return 'no pair was tested within the stage limit: raise --stages';
   return counts.pairsLeftOut > 0 ? 'the time limit was reached before any pair was tested' : 'no pair could be tested';
 }
 
 export function verdictOfRaces(
-  search: Extent & Pick<RaceResults, 'findings' | 'accepted' | 'newlyAccepted' | 'gaps'>,
+  search: Extent & Pick<RaceResults, 'findings' | 'accepted' | 'newlyAccepted'>,
 ): Pick<RaceResults, 'valid' | 'reason'> {
   const { findings, accepted, newlyAccepted, counts } = search;
   const found = plural(findings.length, 'finding');
