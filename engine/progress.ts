@@ -59,8 +59,8 @@ export type ProgressEvent =
     }
   /** A violation has been shrunk and stored. `finding` is its entry in the results of `explore`. */
   | { readonly type: 'shrunk'; readonly shrunk: ShrunkFinding; readonly finding?: ExploreFinding }
-  /** The state of a search for races, about four times a second. */
-  | { readonly type: 'races'; readonly counts: RaceCounts }
+  /** The state of a search for races, about four times a second. `remainingMs` is an estimate: absent at first, and 0 if only confirmations remain. */
+  | { readonly type: 'races'; readonly counts: RaceCounts; readonly remainingMs?: number | undefined }
   /** A race has been confirmed. In the results it may have further places, or a wider finding may have replaced it. */
   | { readonly type: 'race'; readonly finding: RaceFinding }
   /** A history is being read. The first such event for a file has 0 bytes. */

@@ -3,7 +3,7 @@
 import type { GivenOptions } from '../../engine/options/table.ts';
 import type { ProgressEvent } from '../../engine/progress.ts';
 import { describePair } from '../../harness/races/names.ts';
-import type { RaceCounts, RaceFinding } from '../../harness/races/results.ts';
+import type { RaceFinding } from '../../harness/races/results.ts';
 import type { RaceResults } from '../../harness/races/verdict.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { hasStrongEvidence, prominentFindingsMax, prominentOf } from '../../reports/races/finding-groups.ts';
@@ -22,7 +22,7 @@ export class RacesOutput {
   readonly #display = new LiveDisplay<RacesSnapshot>();
   /** The text of the findings so far. A finding is printed again at the end only if its text has changed. */
   readonly #printed = new Set<string>();
-  #counts: RaceCounts | undefined;
+  #progress: Omit<RacesSnapshot, 'elapsedMs'> = { counts: undefined };
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: GivenOptions<'races'>) {
@@ -32,9 +32,9 @@ export class RacesOutput {
   async onEvent(event: ProgressEvent): Promise<void> {
     if (this.#options.quiet) return;
     if (event.type === 'start') await this.#start(event.spec);
-    else if (event.type === 'races') this.#counts = event.counts;
+    else if (event.type === 'races') this.#progress = event;
     else if (event.type === 'runtime') this.#display.print(event.message);
-    else if (event.type === 'race' && hasStrongEvidence(event.finding) && this.#printed.size < prominentFindingsMax)
+    else if (event.type === 'race' && this.#isShownAtOnce(event.finding))
       this.#printFinding(event.finding, this.#options.json || isInteractive());
   }
 
@@ -55,9 +55,14 @@ export class RacesOutput {
   async #start({ target, seed, runtime }: TestSpec): Promise<void> {
     printProgress(`searching ${target} for races, seed ${seed}${runtime === 'sim' ? '' : `, ${runtime} runtime`}`);
     const startMs = performance.now();
-    const update = (): void => this.#display.update({ counts: this.#counts, elapsedMs: performance.now() - startMs });
+    const update = (): void => this.#display.update({ ...this.#progress, elapsedMs: performance.now() - startMs });
     this.#timer ??= setInterval(update, updateEveryMs).unref();
     await this.#display.start(() => startRacesDisplay(process.stderr, isInteractive()));
+  }
+
+  #isShownAtOnce(finding: RaceFinding): boolean {
+    if (this.#printed.size === 0 && finding.changedRequests !== undefined) return true;
+    return hasStrongEvidence(finding) && this.#printed.size < prominentFindingsMax;
   }
 
   #printFinding(finding: RaceFinding, isProgress: boolean): void {

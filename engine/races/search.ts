@@ -4,17 +4,20 @@ import { availableParallelism } from 'node:os';
 import { RaceSearch } from '../../explore/races/race-search.ts';
 import type { RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
-import { withOutputMasked } from '../../harness/secrets/secrets.ts';
+import { maskSecrets, withOutputMasked } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
 import { receiveBroadcasts } from '../../harness/support/broadcast.ts';
 import { startLocalPool } from '../../harness/support/worker-pool.ts';
+import { describeOrder } from '../../reports/races/races-text.ts';
+import type { GivenOptions } from '../options/table.ts';
 import type { Session } from '../progress.ts';
 import { type RunPool, startRunPool } from '../runs/run-pool.ts';
 import { runUnstored } from '../runs/unstored-run.ts';
 import { withCheckpoints } from '../simulator/checkpoints.ts';
 import { withSupervisorIfNeeded } from '../simulator/move-to-supervisor.ts';
+import { OrderFile } from './order-file.ts';
 import { type PreparedRaces, prepareRaces, runsAsProcesses } from './raced-tests.ts';
 
 const progressEveryMs = 250;
@@ -44,7 +47,7 @@ export const searchRaces = (input: object, settings: RaceSettings, session: Sess
   withSupervisorIfNeeded(session, input, (each, options) => searchOnce(options, settings, each));
 
 async function searchOnce(
-  input: object,
+  input: object & Pick<GivenOptions<'races'>, 'test' | 'harvest'>,
   settings: RaceSettings,
   session: Session,
 ): Promise<RaceSearchResults & { readonly spec: TestSpec; readonly runsAsProcesses: boolean }> {
@@ -53,7 +56,11 @@ async function searchOnce(
   const { trial: _, ...spec } = prepared.spec;
   const { emit, signal } = session;
   await emit({ type: 'start', spec });
-  if (prepared.notice !== undefined) emit({ type: 'notice', message: prepared.notice });
+  const notify = (message: string): void => void emit({ type: 'notice', message });
+  if (prepared.notice !== undefined) notify(prepared.notice);
+  // A replay has other pairs than a search, and must not use up the change that the next search would start with.
+  const orderFile = settings.only === undefined ? new OrderFile(options.store, spec.target, notify) : undefined;
+  const orderState = orderFile?.read();
   await loadSqlParser();
   return withCheckpoints(spec, registry, async () => {
     const [pool, width] = await startPool(prepared, session);
@@ -68,6 +75,9 @@ async function searchOnce(
       stagesMax: options.stages,
       isStrict: options.strict === true,
       isAccepting: options.accept,
+      orderState,
+      commands: { command: maskSecrets(input.test ?? ''), harvest: maskSecrets(input.harvest ?? '') },
+      onOrder: (reasons) => options.quiet || notify(describeOrder(reasons)),
       nowMs: () => performance.now(),
       async run(trial) {
         stopped.throwIfAborted();
@@ -78,7 +88,10 @@ async function searchOnce(
       onFinding: (finding) => emit({ type: 'race', finding: withOutputMasked(finding) }),
     });
     const stopReceiving = receiveBroadcasts(['notice', 'warning'], emit);
-    const timer = setInterval(() => emit({ type: 'races', counts: search.counts }), progressEveryMs);
+    const timer = setInterval(
+      () => emit({ type: 'races', counts: search.counts, remainingMs: search.remainingMs }),
+      progressEveryMs,
+    );
     try {
       await search.run();
     } catch (error) {
@@ -89,6 +102,7 @@ async function searchOnce(
       stopReceiving();
       await pool.close();
     }
+    orderFile?.add(search.orderUpdate);
     const hasHarvest = tests.some((test) => test.spec.trial?.source.kind === 'harvest');
     return { ...withOutputMasked(search.results), spec, runsAsProcesses: !hasHarvest && runsAsProcesses(prepared) };
   });

@@ -1,4 +1,7 @@
-/** Keeps one finding for each cause. Only a difference with a new cause is confirmed and explained. */
+/**
+ * Keeps one finding for each cause. Only a difference with a new cause is confirmed and explained. Differences take effect in
+ * the order of the search's tasks, so several workers get the findings that one would.
+ */
 
 import { isAboutData, raceKinds } from '../../checkers/serial/outcome.ts';
 import { overlaps, resourcesOf } from '../../harness/races/access.ts';
@@ -7,8 +10,19 @@ import { rankOfSymptom } from '../../harness/races/symptoms.ts';
 import { areSameRequests } from '../../harness/races/verdict.ts';
 import type { Suspect } from './comparison.ts';
 import { describeFinding } from './finding-text.ts';
+import type { Turn } from './ordered-tasks.ts';
+import type { Pair } from './pairs.ts';
 
-export type PairLabel = Pick<RacePair, 'requests' | 'form' | 'scenario' | 'tests' | 'requestNumbers'>;
+export type PairLabel = Pick<
+  RacePair,
+  'requests' | 'form' | 'scenario' | 'tests' | 'requestNumbers' | 'changedRequests'
+>;
+
+interface Report {
+  readonly status: 'finding' | 'accepted';
+  /** Whether no earlier task had shown its cause. */
+  readonly isNew: boolean;
+}
 
 interface Cause {
   finding: RaceFinding;
@@ -16,6 +30,8 @@ interface Cause {
   readonly subjects: readonly string[];
   /** The tables that its run has written. */
   readonly writes: readonly string[];
+  /** The causes that it has replaced. It explains what they did, so a difference that is known stays known. */
+  readonly narrower: readonly Cause[];
 }
 
 const writesOf = ({ run }: Suspect): readonly string[] => resourcesOf(run.statements).writes;
@@ -37,7 +53,8 @@ const union = (a: readonly string[], b: readonly string[]): readonly string[] =>
  * Other orders of the same pair have the same cause unless they affect a further table. Another pair has it if the two share a
  * request or the held statement, and exactly the same tables differ in no further column. For replies, both requests must send the statement that is held.
  */
-function explains({ finding, subjects, writes }: Cause, label: PairLabel, suspect: Suspect): boolean {
+function explains({ finding, subjects, writes, narrower }: Cause, label: PairLabel, suspect: Suspect): boolean {
+  if (narrower.some((each) => explains(each, label, suspect))) return true;
   if (finding.kind !== suspect.kind || finding.requests.length !== label.requests.length) return false;
   const sharesRequest = finding.requests.some((name) => label.requests.includes(name));
   const hasSameHold = finding.order.holds[0]?.site === suspect.order.holds[0]?.site;
@@ -58,12 +75,22 @@ function explains({ finding, subjects, writes }: Cause, label: PairLabel, suspec
   );
 }
 
+/** Predicts from the recording whether a finding of a pair could explain a difference. A wrong guess costs only time. */
+function mayExplain({ form, first, second }: Pair, { requests }: PairLabel, { order }: Suspect): boolean {
+  if (requests.length !== (form === 'twice' || form === 'pair' ? 2 : 1)) return false;
+  return [first, second].some(
+    ({ name, statements }) => requests.includes(name) || statements.some(({ site }) => site === order.holds[0]?.site),
+  );
+}
+
 export class Findings {
   /** Those of all recorded tests. */
   readonly attemptCounters = new Set<string>();
   readonly #accepted = new Map<string, RaceIdentity>();
   readonly #settings: RaceSettings;
   readonly #onFinding: (finding: RaceFinding) => void;
+  /** The latest confirmation for each kind of difference and held statement. */
+  readonly #confirmations = new Map<string, Promise<unknown>>();
   #causes: Cause[] = [];
 
   constructor(settings: RaceSettings, onFinding: (finding: RaceFinding) => void) {
@@ -79,58 +106,94 @@ export class Findings {
     return this.#settings.isAccepting === true;
   }
 
-  /** Sorted by symptom, by kind, and then by the number of tables that differ. */
+  /** Those of changed routes come first. Each part is sorted by symptom, by kind, and then by the number of tables that differ. */
   get all(): readonly RaceFinding[] {
     const rankOf = ({ symptom, kind }: RaceFinding): number =>
       rankOfSymptom(symptom!) * raceKinds.length + raceKinds.indexOf(kind);
     const startOf = ({ requestNumbers: [first = 0] }: RaceFinding): number => first;
+    const partOf = ({ changedRequests }: RaceFinding): number => (changedRequests === undefined ? 1 : 0);
     return this.#causes
       .map(({ finding }) => finding)
-      .sort((a, b) => rankOf(a) - rankOf(b) || b.differences.length - a.differences.length || startOf(a) - startOf(b));
+      .sort(
+        (a, b) =>
+          partOf(a) - partOf(b) ||
+          rankOf(a) - rankOf(b) ||
+          b.differences.length - a.differences.length ||
+          startOf(a) - startOf(b),
+      );
   }
 
   /** Resolves with undefined if the difference is not confirmed. */
   async add(
     label: PairLabel,
     suspect: Suspect,
+    turn: Turn<Pair>,
     confirm: () => Promise<Suspect | undefined>,
-  ): Promise<'finding' | 'accepted' | undefined> {
-    const known = this.#recognize(label, suspect);
-    if (known !== undefined) return known;
-    const confirmed = await confirm();
-    // Another worker may have confirmed the same cause meanwhile.
-    return confirmed && (this.#recognize(label, confirmed) ?? this.#addCause(label, confirmed));
+  ): Promise<Report | undefined> {
+    const isKnown = (): boolean => this.#statusOf(label, suspect) !== undefined;
+    await turn.after((pair) => mayExplain(pair, label, suspect), isKnown);
+    if (isKnown()) return { status: this.#record(label, suspect, turn), isNew: false };
+    const confirmation = this.#confirmAlone(suspect, confirm);
+    await Promise.allSettled([confirmation]);
+    await turn.after(() => true, isKnown);
+    // A single worker would not have tried to confirm it, so even a failure does not count.
+    if (isKnown()) return { status: this.#record(label, suspect, turn), isNew: false };
+    const confirmed = await confirmation;
+    return confirmed && { status: this.#record(label, confirmed, turn), isNew: true };
   }
 
-  #recognize(label: PairLabel, suspect: Suspect): 'finding' | 'accepted' | undefined {
-    const { requests } = label;
+  /** Waits only if `mayExplain` was wrong, because a request is held at a statement that its recording lacks. */
+  #confirmAlone({ kind, order }: Suspect, confirm: () => Promise<Suspect | undefined>): Promise<Suspect | undefined> {
+    const key = `${kind} ${order.holds[0]?.site}`;
+    const confirmation = Promise.allSettled([this.#confirmations.get(key)]).then(confirm);
+    this.#confirmations.set(key, confirmation);
+    return confirmation;
+  }
+
+  #statusOf(label: PairLabel, suspect: Suspect): Report['status'] | undefined {
+    if (this.#acceptedAs(label, suspect) !== undefined) return 'accepted';
+    return this.#causes.some((each) => explains(each, label, suspect)) ? 'finding' : undefined;
+  }
+
+  /** Takes a difference that is known or confirmed. */
+  #record(label: PairLabel, suspect: Suspect, turn: Turn<Pair>): Report['status'] {
+    const accepted = this.#acceptedAs(label, suspect);
+    turn.inOrder(() =>
+      accepted ? this.#accepted.set(JSON.stringify(accepted), accepted) : this.#merge(label, suspect),
+    );
+    return accepted ? 'accepted' : 'finding';
+  }
+
+  #acceptedAs({ requests }: PairLabel, suspect: Suspect): RaceIdentity | undefined {
     const identity = { kind: suspect.kind, requests, places: suspect.places };
     const former =
       suspect.run.brokenRules === undefined
         ? { ...identity, places: suspect.closestPlaces ?? suspect.places }
         : identity;
-    const accepted = [identity, former].find((each) =>
+    return [identity, former].find((each) =>
       this.#settings.isAccepted(each, {
         attemptCounters: [...this.attemptCounters],
         hasFormerPlaces: each !== identity,
       }),
     );
-    if (accepted !== undefined) {
-      this.#accepted.set(JSON.stringify(accepted), accepted);
-      return 'accepted';
-    }
+  }
+
+  #merge(label: PairLabel, suspect: Suspect): void {
+    const { requests } = label;
     const causes = this.#causes.filter((each) => explains(each, label, suspect));
     const cause = causes.find((each) => isSamePair(each.finding, label)) ?? causes[0];
-    if (cause === undefined) return undefined;
+    if (cause === undefined) {
+      this.#addCause(label, suspect);
+      return;
+    }
     const { finding } = cause;
     const isListed = [finding.requests, ...finding.alsoWith].some((each) => areSameRequests(each, requests));
     const alsoWith = isListed ? finding.alsoWith : [...finding.alsoWith, requests];
     cause.finding = { ...finding, places: union(finding.places, suspect.places), alsoWith };
-    return 'finding';
   }
 
   /** A difference replaces those of the same pair that affect only some of its tables. */
-  #addCause(label: PairLabel, suspect: Suspect): 'finding' {
+  #addCause(label: PairLabel, suspect: Suspect): void {
     const subjects = subjectsOf(suspect);
     const narrower = this.#causes.filter(
       (each) =>
@@ -150,9 +213,8 @@ export class Findings {
     };
     this.#causes = [
       ...this.#causes.filter((each) => !narrower.includes(each)),
-      { finding, subjects, writes: writesOf(suspect) },
+      { finding, subjects, writes: writesOf(suspect), narrower },
     ];
     this.#onFinding(finding);
-    return 'finding';
   }
 }

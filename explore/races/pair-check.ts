@@ -1,4 +1,4 @@
-/** Works through the orders of one pair, and keeps its result. */
+/** Works through the orders of one pair, and keeps its result. Calls of its methods must not overlap. */
 
 import { isAboutData } from '../../checkers/serial/outcome.ts';
 import type { Cause } from '../../harness/causes/application-trace.ts';
@@ -11,6 +11,7 @@ import { displayList } from '../../history/display.ts';
 import { Comparison, type Suspect } from './comparison.ts';
 import type { Findings, PairLabel } from './findings.ts';
 import { credentialsIn } from './issued-credentials.ts';
+import type { Turn } from './ordered-tasks.ts';
 import {
   commitsOf,
   interruptionsOf,
@@ -41,6 +42,10 @@ export class PairCheck {
   hasVanishedDifference = false;
   /** The reasons why some of its orders could not be run. */
   readonly misses = new Set<'hold-missed' | 'inside-statement'>();
+  /** The number of stages that the time limit has not cut short. */
+  stagesDone = 0;
+  /** The number of orders that it has run, whatever their outcome. */
+  ordersDone = 0;
   readonly #test: RecordedTest;
   readonly #serial: SerialRuns;
   readonly #comparison: Comparison;
@@ -60,9 +65,14 @@ export class PairCheck {
   #explains = true;
   #status: 'finding' | 'accepted' | undefined;
   #obstacle: Untestable | undefined;
-  #work: Promise<void> = Promise.resolve();
 
-  constructor(test: RecordedTest, pair: Pair, serial: SerialRuns, findings: Findings) {
+  constructor(
+    test: RecordedTest,
+    pair: Pair,
+    serial: SerialRuns,
+    findings: Findings,
+    changedRequests: readonly string[] = [],
+  ) {
     const { form, first, second } = pair;
     const requests = form === 'twice' || form === 'pair' ? [first, second] : [first];
     const { source } = test.trials;
@@ -74,11 +84,25 @@ export class PairCheck {
       ...(first.origin && { tests: [...new Set(requests.map(({ origin }) => origin!.test))] }),
       ...(source.kind === 'har' && { recording: source.file }),
       requestNumbers: requests.map(({ index }) => index + 1),
+      ...(changedRequests.length > 0 && { changedRequests }),
     };
     this.#test = test;
     this.#serial = serial;
     this.#comparison = new Comparison(test, pair, serial);
     this.#findings = findings;
+  }
+
+  /** The checks of a single request share these, and with them what they learn about generated values. */
+  get serial(): SerialRuns {
+    return this.#serial;
+  }
+
+  get isPlanned(): boolean {
+    return this.#orders !== undefined || this.#obstacle !== undefined;
+  }
+
+  get hasDataFinding(): boolean {
+    return this.#hasDataFinding;
   }
 
   get hasPostponed(): boolean {
@@ -141,42 +165,57 @@ export class PairCheck {
     return [...(due > 0 ? ['time-limit' as const] : []), ...(ordersLeftOut > due ? ['stage-limit' as const] : [])];
   }
 
-  /** An order that has shown a difference is completed even if the time is over. */
-  runStage(stage: Stage, isOver: () => boolean): Promise<void> {
-    return this.#inTurn(async () => {
-      if (isOver() || this.#obstacle !== undefined) return;
-      this.#orders ??= await this.#plan();
-      const orders = this.#orders;
-      for (const order of orders.filter((each) => stages.indexOf(each.stage) <= stages.indexOf(stage))) {
-        // Other pairs are more likely to show a new cause.
-        if (stage === stages[0] && this.#hasMainFinding) return;
-        if (isOver() || !orders.includes(order)) return;
-        const outcome = !this.#isNeeded(order) ? 'serial' : await this.#comparison.attempt(order);
-        this.#hasStoredHold ||= order.holds === this.earlier?.order.holds && outcome !== 'missed';
-        if (typeof outcome === 'object') await this.#handle(outcome);
-        if (outcome !== 'missed' && outcome !== 'serial') this.#testedOrders++;
-        // A fix may well have removed the statement of the earlier finding.
-        else if (outcome === 'missed' && order.holds !== this.earlier?.order.holds) this.#noteMiss(order);
-        orders.splice(orders.indexOf(order), 1);
-      }
-    });
+  /** Runs the serial orders, and derives the other orders from their statements. */
+  async plan(): Promise<void> {
+    if (this.isPlanned) return;
+    try {
+      this.#orders = await this.#plan();
+    } catch (error) {
+      this.#noteObstacle(error);
+    }
   }
 
-  reportPostponed(isOver: () => boolean): Promise<void> {
-    return this.#inTurn(async () => {
-      if (isOver()) return;
-      this.#postponed.sort((a, b) => Number(isAboutData(b)) - Number(isAboutData(a)));
-      while (this.#postponed.length > 0) {
-        const suspect = this.#postponed.shift()!;
-        if (this.#isDistinct(suspect)) await this.#report(suspect).catch((error) => this.#noteObstacle(error));
-      }
-    });
+  /** An order that has shown a difference is completed even if the time is over. */
+  async runStage(stage: Stage, isOver: () => boolean, turn: Turn<Pair>): Promise<void> {
+    if (isOver()) return;
+    await this.plan();
+    if (this.#obstacle === undefined)
+      await this.#runOrders(stage, isOver, turn).catch((error) => this.#noteObstacle(error));
+    const stageCount = stages.indexOf(stage) + 1;
+    if (this.ordersLeftWithin(stageCount) === 0) this.stagesDone = stageCount;
+  }
+
+  async reportPostponed(isOver: () => boolean, turn: Turn<Pair>): Promise<void> {
+    if (isOver()) return;
+    this.#postponed.sort((a, b) => Number(isAboutData(b)) - Number(isAboutData(a)));
+    while (this.#postponed.length > 0) {
+      const suspect = this.#postponed.shift()!;
+      if (this.#isDistinct(suspect)) await this.#report(suspect, turn).catch((error) => this.#noteObstacle(error));
+    }
   }
 
   /** Confirms the postponed differences after the time limit. */
-  reportLate(explains: boolean): Promise<void> {
+  reportLate(explains: boolean, turn: Turn<Pair>): Promise<void> {
     this.#explains = explains;
-    return this.reportPostponed(() => false);
+    return this.reportPostponed(() => false, turn);
+  }
+
+  async #runOrders(stage: Stage, isOver: () => boolean, turn: Turn<Pair>): Promise<void> {
+    const orders = this.#orders!;
+    for (const order of orders.filter((each) => stages.indexOf(each.stage) <= stages.indexOf(stage))) {
+      // Other pairs are more likely to show a new cause.
+      if (stage === stages[0] && this.#hasMainFinding) return;
+      if (isOver() || !orders.includes(order)) return;
+      const isNeeded = this.#isNeeded(order);
+      const outcome = isNeeded ? await this.#comparison.attempt(order) : 'serial';
+      this.#hasStoredHold ||= order.holds === this.earlier?.order.holds && outcome !== 'missed';
+      if (typeof outcome === 'object') await this.#handle(outcome, turn);
+      if (isNeeded) this.ordersDone++;
+      if (outcome !== 'missed' && outcome !== 'serial') this.#testedOrders++;
+      // A fix may well have removed the statement of the earlier finding.
+      else if (outcome === 'missed' && order.holds !== this.earlier?.order.holds) this.#noteMiss(order);
+      orders.splice(orders.indexOf(order), 1);
+    }
   }
 
   #isNeeded({ needsSharedConnection }: StagedOrder): boolean {
@@ -191,11 +230,6 @@ export class PairCheck {
   #isDistinct({ kind }: Suspect): boolean {
     if (isAboutData({ kind })) return true;
     return this.#obstacle === undefined && (kind === 'error' || !this.#hasDataFinding);
-  }
-
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    this.#work = this.#work.then(work).catch((error) => this.#noteObstacle(error));
-    return this.#work;
   }
 
   #noteObstacle(error: unknown): void {
@@ -247,23 +281,20 @@ export class PairCheck {
     return orders;
   }
 
-  async #handle(suspect: Suspect): Promise<void> {
-    if (this.#weightOf(suspect) !== 'minor' || suspect.kind === this.earlier?.kind) await this.#report(suspect);
+  async #handle(suspect: Suspect, turn: Turn<Pair>): Promise<void> {
+    if (this.#weightOf(suspect) !== 'minor' || suspect.kind === this.earlier?.kind) await this.#report(suspect, turn);
     // Equal differences in the data are all kept, because the first may not be confirmed.
     else if (isAboutData(suspect) || ![...this.#postponed.map(keyOf), ...this.#reported].includes(keyOf(suspect)))
       this.#postponed.push(suspect);
   }
 
-  async #report(suspect: Suspect): Promise<void> {
-    let isNew = false;
-    const status = await this.#findings.add(this.label, suspect, () => {
-      isNew = true;
-      return this.#confirm(suspect);
-    });
-    if (status === undefined) {
+  async #report(suspect: Suspect, turn: Turn<Pair>): Promise<void> {
+    const report = await this.#findings.add(this.label, suspect, turn, () => this.#confirm(suspect));
+    if (report === undefined) {
       this.hasVanishedDifference = true;
       return;
     }
+    const { status, isNew } = report;
     this.#reported.add(keyOf(suspect));
     if (this.#status !== 'finding') this.#status = status;
     if (status === 'finding' && suspect.kind === this.earlier?.kind) this.#orders?.splice(0);
@@ -274,7 +305,7 @@ export class PairCheck {
     this.#hasMainFinding ||=
       isNew && !isAccepted && (this.label.requests.length === 1 || this.#weightOf(suspect) === 'strong');
     const hidden = isAccepted ? await this.#comparison.behindAccepted(suspect) : undefined;
-    if (hidden !== undefined && !isAboutData(hidden)) await this.#handle(hidden);
+    if (hidden !== undefined && !isAboutData(hidden)) await this.#handle(hidden, turn);
   }
 
   /** Also registers the credentials in the replies that the finding will show, and finds its cause. */

@@ -4,7 +4,8 @@ import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { isEveryRow, placesOfRows } from '../../checkers/serial/background-rows.ts';
 import { Gaps, type RaceGap, warningsOf } from '../../harness/races/gaps.ts';
 import { describePair } from '../../harness/races/names.ts';
-import { describeSource } from '../../harness/races/request-source.ts';
+import { emptyOrderState, type OrderReasons, type OrderState } from '../../harness/races/order-state.ts';
+import { describeSource, type RequestSource } from '../../harness/races/request-source.ts';
 import type {
   RaceCounts,
   RaceFinding,
@@ -14,12 +15,16 @@ import type {
 } from '../../harness/races/results.ts';
 import { namesRequests } from '../../harness/races/verdict.ts';
 import { capitalize, displayList, plural } from '../../history/display.ts';
+import { agendaOf, type Round } from './agenda.ts';
 import { Findings } from './findings.ts';
 import { routeCountsOf } from './harvested-routes.ts';
-import { type Stage, stages } from './orders.ts';
+import { runInOrder, type Task } from './ordered-tasks.ts';
+import { stages } from './orders.ts';
 import { PairCheck } from './pair-check.ts';
-import { PairChooser, ranks } from './pairs.ts';
+import { type Pair, PairChooser } from './pairs.ts';
 import { type RecordedTest, recordTest } from './recorded-test.ts';
+import { remainingMsOf } from './remaining-time.ts';
+import { SearchMemory } from './search-memory.ts';
 import { SerialRuns } from './serial-runs.ts';
 import type { TestRequest } from './test-requests.ts';
 import { type RacedTest, type RunSpec, Trials } from './trials.ts';
@@ -37,24 +42,17 @@ export interface RaceSearchOptions extends RaceSettings {
   readonly stagesMax?: number | undefined;
   /** Whether differences in the replies decide the verdict, so that all must be confirmed even if the time is over. */
   readonly isStrict: boolean;
+  /** Default: that of a first search. */
+  readonly orderState?: OrderState | undefined;
+  /** The commands that distinguish the sources of one kind. */
+  readonly commands?: { readonly [Kind in RequestSource['kind']]?: string | undefined };
+  /** Called after the recordings, if earlier searches set the order. */
+  onOrder?(reasons: OrderReasons): void;
   nowMs(): number;
   onFinding(finding: RaceFinding): void;
 }
 
-type Task = () => Promise<unknown>;
-
-async function inParallel(tasks: readonly Task[], width: number): Promise<void> {
-  const queue = tasks.values();
-  const work = async (): Promise<void> => {
-    for (const task of queue) await task();
-  };
-  await Promise.all(Array.from({ length: width }, work));
-}
-
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
-
-/** A crash costs a restart, so crashes come late. A short search still tries one after each of these numbers of pairs. */
-const pairsBeforeCrashes = [6, 18, 54, 162];
 
 /** The number of pairs whose replies are still confirmed after the time limit. */
 const lateConfirmationsMax = 3;
@@ -62,13 +60,11 @@ const lateConfirmationsMax = 3;
 /** The number of pairs whose minor differences are still explained after the time limit. */
 const lateExplanationsMax = 3;
 
-function ranked(checks: readonly PairCheck[]): readonly PairCheck[] {
-  const sorted = checks.toSorted((a, b) => ranks[a.pair.rank] - ranks[b.pair.rank]);
-  // Explaining one crash of a large application costs as much as racing many routes.
-  const turns = pairsBeforeCrashes.filter((count) => count >= sorted.length / 10);
-  const crashes = sorted.filter(({ pair }) => pair.form === 'crash');
-  return [...new Set(sorted.flatMap((check, i) => (turns.includes(i + 1) ? [check, ...crashes.splice(0, 1)] : check)))];
-}
+const taskOf = ({ pair, serial }: PairCheck, run: Task<Pair>['run']): Task<Pair> => ({
+  subject: pair,
+  writes: [serial],
+  run,
+});
 
 export class RaceSearch {
   readonly #options: RaceSearchOptions;
@@ -77,12 +73,21 @@ export class RaceSearch {
   readonly #tests: RecordedTest[] = [];
   readonly #checks: PairCheck[] = [];
   readonly #problems: string[] = [];
+  readonly #memory: SearchMemory;
+  readonly #stageCount: number;
+  #agenda: readonly Round<PairCheck>[] = [];
   #runs = 0;
+  /** The end of the recordings. */
+  #startMs: number | undefined;
+  /** The sum over all workers. */
+  #planningMs = 0;
 
   constructor(options: RaceSearchOptions) {
     this.#options = options;
     this.#chooser = new PairChooser(options.only !== undefined);
     this.#findings = new Findings(options, options.onFinding);
+    this.#memory = new SearchMemory(options.orderState ?? emptyOrderState, options.isAccepting);
+    this.#stageCount = options.stagesMax ?? stages.length;
   }
 
   get #pairs(): readonly RacePair[] {
@@ -135,37 +140,102 @@ export class RaceSearch {
     };
   }
 
+  /** An estimate. It is undefined at first, and 0 if only confirmations remain. */
+  get remainingMs(): number | undefined {
+    if (this.#startMs === undefined) return undefined;
+    const { nowMs, forMs, width } = this.#options;
+    const planned = this.#checks.filter(({ isPlanned }) => isPlanned);
+    return remainingMsOf({
+      elapsedMs: nowMs() - this.#startMs,
+      planningMs: this.#planningMs / width,
+      limitMs: forMs,
+      pairsPlanned: planned.length,
+      pairsUnplanned: this.#checks.length - planned.length,
+      ordersDone: sumOf(planned.map(({ ordersDone }) => ordersDone)),
+      ordersLeft: sumOf(planned.map((check) => check.ordersLeftWithin(this.#stageCount))),
+    });
+  }
+
+  /** The entries that this search adds to `orderState`. */
+  get orderUpdate(): OrderState {
+    const { isStrict, isAccepting } = this.#options;
+    const progress = this.#checks.map((check) => {
+      const { pair, result, hasDataFinding, ordersDone } = check;
+      const hasFinding = result.status === 'finding' && !isAccepting;
+      // A pair that needs more than the whole time limit would otherwise come first forever.
+      const hasLed = check === this.#agenda[0]?.checks[0] && ordersDone > 0;
+      const stagesDone = Math.max(check.stagesDone, Number(hasLed));
+      return { pair, stagesDone, hasFinding, fails: hasFinding && (isStrict || hasDataFinding) };
+    });
+    return this.#memory.updateFor(progress);
+  }
+
   async run(): Promise<void> {
-    const { width, forMs, nowMs, isStrict, isAccepting, stagesMax } = this.#options;
+    const { width, forMs, nowMs, onOrder } = this.#options;
     await this.#record();
-    const deadlineMs = nowMs() + forMs;
+    const { reasons } = this.#memory;
+    if (reasons !== undefined) onOrder?.(reasons);
+    this.#agenda = agendaOf(this.#checks, this.#stageCount, (pair) => this.#memory.priorityOf(pair));
+    this.#startMs = nowMs();
+    const deadlineMs = this.#startMs + forMs;
     const isOver = (): boolean => nowMs() >= deadlineMs;
-    const checks = ranked(this.#checks);
-    const groups = [...groupBy(checks, ({ pair }) => ranks[pair.rank] <= ranks.crash).values()];
-    const tasksOf = (stage: Stage, group: readonly PairCheck[]): readonly Task[] => [
-      ...group.map((check) => () => check.runStage(stage, isOver)),
-      ...group.map((check) => () => check.reportPostponed(isOver)),
-    ];
-    const tasks = stages.slice(0, stagesMax).flatMap((stage) => groups.flatMap((group) => tasksOf(stage, group)));
-    await inParallel(tasks, width);
+    await runInOrder(this.#tasks(isOver), width);
+    await runInOrder(this.#lateTasks(), width);
+  }
+
+  #tasks(isOver: () => boolean): readonly Task<Pair>[] {
+    const signatures = new Set<string>();
+    return this.#agenda.flatMap(({ stage, checks }) => [
+      ...checks.flatMap((check) => [
+        ...(stage === stages[0] ? [this.#planningTask(check, signatures, isOver)] : []),
+        taskOf(check, (turn) => check.runStage(stage, isOver, turn)),
+      ]),
+      ...checks.map((check) => taskOf(check, (turn) => check.reportPostponed(isOver, turn))),
+    ]);
+  }
+
+  /** The first single request with a signature decides for all later pairs whether it tolerates moved sequences. */
+  #planningTask(check: PairCheck, decided: Set<string>, isOver: () => boolean): Task<Pair> {
+    const { nowMs } = this.#options;
+    const { form, first, second } = check.pair;
+    const keyOf = ({ signature }: TestRequest): string => `${check.label.scenario} ${signature}`;
+    const task = taskOf(check, async () => {
+      if (isOver()) return;
+      const startMs = nowMs();
+      await check.plan();
+      this.#planningMs += nowMs() - startMs;
+    });
+    if (form === 'pair' || decided.has(keyOf(first))) return { ...task, reads: [first, second].map(keyOf) };
+    decided.add(keyOf(first));
+    return { ...task, writes: [...task.writes, keyOf(first)] };
+  }
+
+  #lateTasks(): readonly Task<Pair>[] {
+    const { isStrict, isAccepting } = this.#options;
+    const checks = [...new Set(this.#agenda.flatMap((round) => round.checks))];
     const ofData = checks.filter(({ hasPostponedData }) => hasPostponedData);
     const ofReplies = checks
       .filter(({ hasPostponed, hasPostponedData }) => hasPostponed && !hasPostponedData)
       .slice(0, isStrict || isAccepting ? undefined : lateConfirmationsMax);
-    await inParallel(
-      [...ofData, ...ofReplies].map((check, index) => () => check.reportLate(index < lateExplanationsMax)),
-      width,
+    return [...ofData, ...ofReplies].map((check, index) =>
+      taskOf(check, (turn) => check.reportLate(index < lateExplanationsMax, turn)),
     );
   }
 
   async #record(): Promise<void> {
-    const { tests, run, ignore, width } = this.#options;
+    const { tests, run, ignore, width, commands } = this.#options;
     const counted: RunSpec = (spec) => run(spec).finally(() => this.#runs++);
     const recorded: (RecordedTest | string)[] = [];
-    const tasks = tests.map((test, index) => async () => {
-      recorded[index] = await recordTest(new Trials(test, counted), ignore);
-    });
-    await inParallel(tasks, width);
+    const tasks = tests.map((test, index) => ({
+      subject: test,
+      writes: [],
+      async run() {
+        recorded[index] = await recordTest(new Trials(test, counted), ignore);
+      },
+    }));
+    await runInOrder(tasks, width);
+    for (const { trials, requests } of recorded.filter((test) => typeof test !== 'string'))
+      this.#memory.addRecording(`${describeSource(trials.source)} ${commands?.[trials.source.kind] ?? ''}`, requests);
     for (const test of recorded) {
       if (typeof test === 'string') this.#problems.push(test);
       else this.#addChecks(test);
@@ -190,7 +260,8 @@ export class RaceSearch {
     for (const pair of this.#chooser.pairsOf(test)) {
       const create = (): SerialRuns => new SerialRuns(test, pair);
       const serial = pair.form === 'pair' ? create() : getOrInsert(ofSingleRequests, pair.first, create);
-      const check = new PairCheck(test, pair, serial, this.#findings);
+      this.#memory.addPair(pair);
+      const check = new PairCheck(test, pair, serial, this.#findings, this.#memory.changedRequestsOf(pair));
       check.earlier = only?.find(
         ({ form, requests }) => form === pair.form && namesRequests(requests, check.label.requests),
       );
@@ -199,7 +270,7 @@ export class RaceSearch {
   }
 
   #gaps(): readonly RaceGap[] {
-    const { ignore, skippedScenarios, stagesMax = stages.length } = this.#options;
+    const { ignore, skippedScenarios } = this.#options;
     const gaps = new Gaps([this.#chooser, ...this.#tests].flatMap((each) => each.gaps.all));
     gaps.add('ignored', ignore).add('scenario-skipped', skippedScenarios);
     for (const { backgroundPlaces } of this.#tests) gaps.add('background-data', backgroundPlaces);
@@ -220,7 +291,7 @@ export class RaceSearch {
       const subjects = [describePair(result)];
       if (code !== undefined) gaps.add(code, subjects, reason);
       for (const miss of misses) gaps.add(miss, subjects);
-      for (const limit of check.limitsWithin(stagesMax)) gaps.add(limit, subjects);
+      for (const limit of check.limitsWithin(this.#stageCount)) gaps.add(limit, subjects);
       if (hasPostponedData)
         gaps.add(
           'time-limit',

@@ -68,6 +68,8 @@ export interface RaceFinding extends RaceIdentity {
   readonly recording?: string;
   /** The number of each request in the test, from 1. */
   readonly requestNumbers: readonly number[];
+  /** Those of its requests whose routes are new, or send other statements than in the previous search. Absent if there are none. */
+  readonly changedRequests?: readonly string[];
   /** The interleaving that shows the difference. */
   readonly order: RaceOrder;
   /** The evidence by which it is ranked. Searches that were stored by version 0.4 lack it. */
@@ -96,7 +98,10 @@ export interface RaceFinding extends RaceIdentity {
 
 /** The result of testing two requests against each other, or one against its job or a fault. */
 export interface RacePair
-  extends Pick<RaceFinding, 'requests' | 'form' | 'scenario' | 'tests' | 'recording' | 'requestNumbers'> {
+  extends Pick<
+    RaceFinding,
+    'requests' | 'form' | 'scenario' | 'tests' | 'recording' | 'requestNumbers' | 'changedRequests'
+  > {
   /** `left-out` means that the search ended before any of its orders was compared, and `not-tested` has a `reason`. */
   readonly status: 'passed' | 'finding' | 'accepted' | 'not-tested' | 'left-out';
   /** A clause that says why it was not tested. */
@@ -145,7 +150,7 @@ export interface RaceCounts {
 
 /** The results of a search, before it has a verdict. */
 export interface RaceSearchResults {
-  /** The findings that are not accepted, the most serious first. */
+  /** The findings that are not accepted: those with `changedRequests` first, and then by seriousness. */
   readonly findings: readonly RaceFinding[];
   /** The differences that appeared, but are accepted. */
   readonly accepted: readonly RaceIdentity[];

@@ -31,7 +31,7 @@ export interface RaceResults extends RaceSearchResults {
   readonly valid: Validity;
   /** The reason for the verdict, in one line. */
   readonly reason: string;
-  /** The findings that were not in the accepted file, the most serious first. */
+  /** The findings that were not in the accepted file: those with `changedRequests` first, and then by seriousness. */
   readonly findings: readonly ReportedRace[];
   /** The name of the target. */
   readonly target: string;

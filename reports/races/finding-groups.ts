@@ -11,7 +11,7 @@ export const prominentFindingsMax = 10;
 export const hasStrongEvidence = ({ symptom }: RaceFinding): boolean =>
   symptom === undefined || symptoms[symptom].weight === 'strong';
 
-/** Takes all findings of a search, the most serious first. */
+/** Takes all findings of a search, in the order of its results. */
 export const prominentOf = <Finding extends RaceFinding>(findings: readonly Finding[]): readonly Finding[] =>
   findings.length <= fewFindingsMax
     ? findings
@@ -25,10 +25,13 @@ export interface FindingGroup<Finding> {
   readonly findings: Finding[];
 }
 
+const titleOf = ({ symptom, changedRequests }: RaceFinding): string | undefined =>
+  symptom && `${symptoms[symptom].title}${changedRequests ? ' (new or changed routes)' : ''}`;
+
 export function groupsOf<Finding extends RaceFinding>(findings: readonly Finding[]): readonly FindingGroup<Finding>[] {
   const groups: FindingGroup<Finding>[] = [];
   for (const [index, finding] of findings.entries()) {
-    const title = findings.length > fewFindingsMax ? finding.symptom && symptoms[finding.symptom].title : undefined;
+    const title = findings.length > fewFindingsMax ? titleOf(finding) : undefined;
     if (index === 0 || groups.at(-1)!.title !== title) groups.push({ title, start: index + 1, findings: [] });
     groups.at(-1)!.findings.push(finding);
   }

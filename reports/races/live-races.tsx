@@ -2,18 +2,18 @@
 import { Box, Text } from 'ink';
 import { liveDisplay, progressBar, Row } from '../terminal/live.tsx';
 import type { Display } from '../terminal/progress.ts';
-import { describeProgress, type RacesSnapshot } from './races-progress.ts';
+import { describeProgress, describeTime, type RacesSnapshot } from './races-progress.ts';
 
 function RacesView({ snapshot, columns }: { readonly snapshot: RacesSnapshot; readonly columns: number }) {
-  const { elapsedMs, counts } = snapshot;
+  const { counts } = snapshot;
   const started = counts?.pairs ? 1 - counts.pairsLeftOut / counts.pairs : 0;
   const done = counts?.orders ? (started * counts.orders) / (counts.orders + counts.ordersLeftOut) : 0;
-  const bar = progressBar(done, Math.max(4, Math.min(50, columns - 36)));
+  const bar = progressBar(done, Math.max(4, Math.min(50, columns - 42)));
   return (
     <Box flexDirection="column">
       <Row label="search">
         <Text color="cyan">{bar}</Text>
-        <Text>{` ${Math.round(elapsedMs / 1000)} s`}</Text>
+        <Text>{` ${describeTime(snapshot)}`}</Text>
       </Row>
       <Row label="progress">
         <Text>{describeProgress(snapshot)}</Text>

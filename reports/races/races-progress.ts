@@ -9,6 +9,7 @@ export interface RacesSnapshot {
   /** Undefined until a test has been recorded. */
   readonly counts: RaceCounts | undefined;
   readonly elapsedMs: number;
+  readonly remainingMs?: number | undefined;
 }
 
 const lineEveryMs = 10_000;
@@ -23,6 +24,16 @@ export const describeProgress = ({ counts }: RacesSnapshot): string =>
     ? 'starting the application and recording the tests'
     : `${describeSource(counts)}; tested ${describeTested(counts)}`;
 
+/** Returns the elapsed time, and any estimate of the rest. That is rounded up, so that it does not flicker. */
+export function describeTime({ elapsedMs, remainingMs }: RacesSnapshot): string {
+  const elapsed = `${Math.round(elapsedMs / 1000)} s`;
+  if (remainingMs === undefined) return elapsed;
+  if (remainingMs === 0) return `${elapsed}, finishing`;
+  const rest =
+    remainingMs > 90_000 ? `${Math.ceil(remainingMs / 60_000)} min` : `${10 * Math.ceil(remainingMs / 10_000)} s`;
+  return `${elapsed}, about ${rest} left`;
+}
+
 export async function startRacesDisplay(
   stream: NodeJS.WriteStream,
   isInteractive: boolean,
@@ -33,7 +44,7 @@ export async function startRacesDisplay(
     update(snapshot) {
       if (snapshot.elapsedMs - printedAtMs < lineEveryMs) return;
       printedAtMs = snapshot.elapsedMs;
-      stream.write(`${Math.round(printedAtMs / 1000)} s: ${describeProgress(snapshot)}\n`);
+      stream.write(`${describeTime(snapshot)}: ${describeProgress(snapshot)}\n`);
     },
     print: (line) => stream.write(`${line}\n`),
     stop() {},

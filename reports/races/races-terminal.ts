@@ -81,7 +81,8 @@ function describeInList(finding: ReportedRace, { newlyAccepted }: RaceResults): 
   const others =
     alsoWith.length === 0 ? '' : ` (also with ${abridged(alsoWith.map(describeRequests), pairsListedMax, '; ')})`;
   const effect = fails || newlyAccepted > 0 ? '' : ' (fails only with --strict)';
-  return `${kind}  ${describePair(finding)}${location}${others}${effect}`;
+  const change = finding.changedRequests ? ' (new or changed)' : '';
+  return `${kind}  ${describePair(finding)}${change}${location}${others}${effect}`;
 }
 
 function writeFindings(writer: SummaryWriter, results: RaceResults, { columns }: Terminal): void {

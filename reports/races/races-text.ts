@@ -1,8 +1,10 @@
 /** The phrases that all reports of a search for races share. */
 
+import { abridged } from '../../harness/races/gaps.ts';
+import type { OrderReasons } from '../../harness/races/order-state.ts';
 import type { RaceCounts } from '../../harness/races/results.ts';
 import type { RaceResults, StaleRace } from '../../harness/races/verdict.ts';
-import { displayCount, displayList, plural } from '../../history/display.ts';
+import { displayCount, displayList, displayText, plural } from '../../history/display.ts';
 
 export const describeRequests = ([first = '', second]: readonly string[]): string =>
   second === undefined ? first : first === second ? `${first} twice` : `${first} and ${second}`;
@@ -27,6 +29,24 @@ export function describeLeftOut({ counts }: RaceResults): string | undefined {
   ];
   if (parts.length === 0) return undefined;
   return displayList(parts);
+}
+
+const routesListedMax = 3;
+
+/** Says in one line what a search starts with, and why. */
+export function describeOrder({ changedRoutes, newRoutes, pairsUnresolved, pairsLeftOut }: OrderReasons): string {
+  const listed = (routes: readonly string[], noun: string): string | false =>
+    routes.length > 0 && `${plural(routes.length, noun)} (${displayText(abridged(routes, routesListedMax))})`;
+  const changes = [listed(changedRoutes, 'changed route'), listed(newRoutes, 'new route')]
+    .filter(Boolean)
+    .join(' and ');
+  const parts = [
+    changes,
+    pairsUnresolved > 0 && `${plural(pairsUnresolved, 'pair')} with an earlier finding or an untested change`,
+    pairsLeftOut > 0 && `${plural(pairsLeftOut, 'pair')} that earlier searches left out`,
+  ].filter(Boolean);
+  const start = `starting with ${parts.join(', then ') || 'the pairs that were tested longest ago'}`;
+  return changes === '' ? `no route has changed since the previous search; ${start}` : start;
 }
 
 export const describeStale = (file: string, { line, kind, requests, reason }: StaleRace): string =>

@@ -157,7 +157,7 @@ function gzipFile(path: string): void {
   }
 }
 
-const fileName = (name: string): string => name.replace(/[^A-Za-z0-9._+-]/g, '_').replaceAll('..', '_');
+export const fileName = (name: string): string => name.replace(/[^A-Za-z0-9._+-]/g, '_').replaceAll('..', '_');
 
 /** Formats seconds since the start of the run to the nanosecond, as in `12.000345000`. */
 const logTime = (timeNs: number): string =>

@@ -62,7 +62,9 @@ const routes = {
     return { sha1: `c0ffee${randomBytes(17).toString('hex')}` };
   },
   reset: () => query('TRUNCATE notes'),
-  names: async () => (await query('SELECT 1 FROM names')) === undefined && query("INSERT INTO names VALUES ('a')"),
+  names: async () =>
+    (await query('SELECT 1 FROM names')) === undefined &&
+    query(`INSERT INTO names VALUES ('a')${process.env.IS_FIXED ? ' ON CONFLICT DO NOTHING' : ''}`),
   notes: () => query("INSERT INTO notes VALUES ('a')"),
   erratic: () => transaction((one) => takeItem(one).then(() => one('INSERT INTO notes VALUES ($1)', wordOfThisStart))),
 };
