@@ -16,6 +16,9 @@ inputs:
   artifact:
     description: The name of the artifact that stores the reports. Leave it empty to upload nothing.
     default: ftest
+  cache:
+    description: Whether races keeps the order of its next search and the migrated data in GitHub's cache.
+    default: "true"
 outputs:
   exit-code:
     description: "0 valid, 1 invalid, 2 unknown, 254 bad arguments or input, 255 ftest itself failed."
@@ -23,6 +26,39 @@ outputs:
 runs:
   using: composite
   steps:
+    - id: plan
+      if: ${{ inputs.cache == 'true' }}
+      continue-on-error: true
+      shell: bash
+      working-directory: ${{ inputs.working-directory }}
+      env:
+        FTEST_RUN: ${{ inputs.run }}
+        FTEST_VARIANT: ${{ toJSON(matrix) }} ${{ inputs.test }} ${{ inputs.harvest }}
+      run: bash "$GITHUB_ACTION_PATH/cli/action-cache.sh" plan
+    - if: ${{ steps.plan.outputs.key != '' }}
+      uses: actions/cache/restore@v5
+      with:
+        path: ${{ runner.temp }}/ftest-cache/order
+        key: ftest-order-${{ steps.plan.outputs.key }}
+        restore-keys: |
+          ftest-order-${{ steps.plan.outputs.job }}
+          ftest-order-${{ steps.plan.outputs.project }}
+    - if: ${{ steps.plan.outputs.key != '' }}
+      uses: actions/cache/restore@v5
+      with:
+        path: ${{ runner.temp }}/ftest-cache/data
+        key: ftest-data-${{ steps.plan.outputs.key }}
+        restore-keys: |
+          ftest-data-${{ steps.plan.outputs.job }}
+          ftest-data-${{ steps.plan.outputs.project }}
+    - id: install
+      if: ${{ steps.plan.outputs.key != '' }}
+      continue-on-error: true
+      shell: bash
+      working-directory: ${{ inputs.working-directory }}
+      env:
+        FTEST_RUN: ${{ inputs.run }}
+      run: bash "$GITHUB_ACTION_PATH/cli/action-cache.sh" install
     - id: ftest
       shell: bash
       working-directory: ${{ inputs.working-directory }}
@@ -66,6 +102,25 @@ runs:
           0 | 1 | 2 | 254 | 255) finish "$code" ;;
           *) fail "ftest ended with exit code $code before there was a verdict." ;;
         esac
+    # A search with a finding fails the job, and actions/cache itself saves only after a success.
+    - id: collect
+      if: ${{ always() && steps.plan.outputs.key != '' }}
+      continue-on-error: true
+      shell: bash
+      working-directory: ${{ inputs.working-directory }}
+      env:
+        FTEST_RUN: ${{ inputs.run }}
+      run: bash "$GITHUB_ACTION_PATH/cli/action-cache.sh" collect
+    - if: ${{ always() && steps.collect.outputs.order == 'true' }}
+      uses: actions/cache/save@v5
+      with:
+        path: ${{ runner.temp }}/ftest-cache/order
+        key: ftest-order-${{ steps.plan.outputs.key }}
+    - if: ${{ always() && steps.collect.outputs.data == 'true' }}
+      uses: actions/cache/save@v5
+      with:
+        path: ${{ runner.temp }}/ftest-cache/data
+        key: ftest-data-${{ steps.plan.outputs.key }}
     - if: ${{ always() && inputs.artifact != '' }}
       uses: actions/upload-artifact@v7
       with:

@@ -9,7 +9,8 @@ import { environmentOf, temporaryFolder } from './testing/ftest.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const action = parse(readFileSync(join(root, 'action.yml'), 'utf8'));
-const [script, upload] = action.runs.steps;
+const script = action.runs.steps.find(({ id }) => id === 'ftest');
+const upload = action.runs.steps.at(-1);
 const cwd = temporaryFolder();
 const output = join(cwd, 'output');
 

@@ -1,0 +1,75 @@
+#!/usr/bin/env bash
+# Moves files between ftest's folders and the folders that the GitHub action caches: `action-cache.sh plan|install|collect`.
+# Only what this script copies is cached. ftest's own cache folder also has harvests, logs, and the data of other projects.
+set -euo pipefail
+shopt -s nullglob
+
+read -r -d '' -a words <<< "$FTEST_RUN" || true
+[ "${words[0]:-}" = races ] || exit 0
+
+store=store
+for i in "${!words[@]}"; do
+  case ${words[i]} in
+    --store) store=${words[i + 1]:-store} ;;
+    --store=*) store=${words[i]#*=} ;;
+  esac
+done
+order=$store/race-order
+data=${XDG_CACHE_HOME:-$HOME/.cache}/ftest/initial-data
+staged=$RUNNER_TEMP/ftest-cache
+
+# A target has one entry for each database, and another for a harvest. Older entries are kept only up to this total.
+entries_max=4
+
+output() { echo "$1=$2" >> "$GITHUB_OUTPUT"; }
+digest() { printf '%s\n' "$@" | cksum | cut -d ' ' -f 1; }
+
+# An entry of GitHub's cache cannot be replaced, so each key is new, and a prefix finds the latest.
+plan() {
+  rm -rf "$staged"
+  mkdir -p "$staged/order" "$staged/data"
+  local project job
+  project=$RUNNER_OS-$RUNNER_ARCH-$(digest "${PWD#"$GITHUB_WORKSPACE"}" "${words[1]:-}")-
+  job=$project$(digest "$GITHUB_JOB" "$FTEST_RUN" "$FTEST_VARIANT")-
+  output project "$project"
+  output job "$job"
+  output key "$job$GITHUB_RUN_ID-$GITHUB_RUN_ATTEMPT-$RANDOM"
+}
+
+# A file that already exists comes from an earlier step, or from a runner that keeps its files.
+copy_missing() {
+  local file
+  for file in "$1"/*; do
+    mkdir -p "$2"
+    [ -e "$2/${file##*/}" ] || cp -p "$file" "$2/"
+  done
+}
+
+install() {
+  touch "$staged/started"
+  copy_missing "$staged/order" "$order"
+  umask 077
+  copy_missing "$staged/data" "$data"
+}
+
+collect() {
+  [ -e "$staged/started" ] || return 0
+  local file written=0
+  for file in "$order"/*.state; do
+    [ "$file" -nt "$staged/started" ] || continue
+    cp -p "$file" "$staged/order/"
+    output order true
+  done
+  for file in "$data"/*; do
+    [[ ${file##*/} =~ ^[0-9a-f]{64}$ && $file -nt $staged/started ]] || continue
+    cp -p "$file" "$staged/data/"
+    written=$((written + 1))
+  done
+  [ "$written" -gt 0 ] || return 0
+  ls -t "$staged/data" | tail -n "+$((1 + (written > entries_max ? written : entries_max)))" | while read -r file; do
+    rm "$staged/data/$file"
+  done
+  output data true
+}
+
+"$1"
