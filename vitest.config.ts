@@ -29,7 +29,7 @@ const native = [
   'engine/simulator/move-to-supervisor.test.ts',
   'runtime/user-tests/command-scenario.test.ts',
   'engine/races/{generated-services,harvest,inside-statements,ranking,search,search-order,kinds-search,shared-connection-search}.test.ts',
-  'runtime/races/data/contract.test.ts',
+  'runtime/races/data/{contract,mysql-candidates}.test.ts',
   'examples/native-programs.test.ts',
   'examples/ten-bugs.test.ts',
   'runtime/sim/linux/{call-sequences,probe-coverage,runtime-defaults}.test.ts',

@@ -3,7 +3,7 @@
 import { isUtf8 } from 'node:buffer';
 import { groupBy } from '../../../checkers/group-by.ts';
 import type { DatabaseCopy, TableCopy } from '../../../harness/harvest/harvest.ts';
-import { ownStatementTag } from '../../../harness/races/own-statements.ts';
+import { keyLogPrefix, ownStatementTag } from '../../../harness/races/own-statements.ts';
 import { type MysqlClient, usingMysql } from '../../../harness/sql/mysql-client.ts';
 import { quotedName } from '../../../harness/sql/mysql-syntax.ts';
 import { type Copier, isMigrationHistory, rowsReadMax, type TextQuery } from './copier.ts';
@@ -94,7 +94,8 @@ async function load(client: MysqlClient, { tables }: DatabaseCopy): Promise<void
   const query = queryOn(client);
   const targets = await tablesOf(query);
   const withTriggers = await query(
-    'SELECT event_object_table FROM information_schema.triggers WHERE event_object_schema = DATABASE()',
+    `SELECT event_object_table FROM information_schema.triggers
+    WHERE event_object_schema = DATABASE() AND trigger_name NOT LIKE '${keyLogPrefix}%'`,
   );
   const hasTriggers = ({ name }: TableCopy): number => Number(withTriggers.includes(name));
   const replacements = tables

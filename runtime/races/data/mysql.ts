@@ -1,6 +1,7 @@
 /**
- * Finds the changes in MySQL or MariaDB. One session keeps a snapshot, and another sees the present. The server hashes each
- * table in both, and only the parts with different hashes are read. A table without transactions, as with MyISAM, is copied.
+ * Finds the changes in MySQL or MariaDB. One session keeps a snapshot, and another sees the present. If it is known which rows
+ * of a table may have changed, both read those. Otherwise the server hashes the table in both, and only the parts with different
+ * hashes are read. A table without transactions, as with MyISAM, is copied.
  */
 
 import { groupBy } from '../../../checkers/group-by.ts';
@@ -8,21 +9,19 @@ import type { Change, Row } from '../../../checkers/serial/outcome.ts';
 import { ownStatementTag } from '../../../harness/races/own-statements.ts';
 import { connectMysql, exactValues, type MysqlClient, mysqlErrorNumberOf } from '../../../harness/sql/mysql-client.ts';
 import { MysqlBarrier } from './mysql-barrier.ts';
+import { CandidateWatch } from './mysql-candidates.ts';
 import { MysqlCounters } from './mysql-counters.ts';
-import { type Query, readSchema, type Schema, type Table } from './mysql-schema.ts';
+import { inBatches, type Query, readSchema, type Schema, type Table } from './mysql-schema.ts';
 import type { Store } from './store.ts';
 
 /** ER_TABLE_DEF_CHANGED: the table was created, emptied, or rebuilt after the snapshot. */
 const newerThanSnapshot = 1412;
 
-/** The lowest limit on the length of a UNION is that of the server's stack. */
-const tablesPerQuery = 50;
-
 /** MySQL 8 would otherwise report day-old counters. MariaDB ignores that comment. */
 const sessionSettings = `SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ;
   SET sql_mode = '', time_zone = '+00:00', lock_wait_timeout = 60, wait_timeout = 2000000, foreign_key_checks = 0,
     innodb_lock_wait_timeout = 1 /*!80003 , information_schema_stats_expiry = 0, max_execution_time = 0 */
-    /*M! , max_statement_time = 0, idle_transaction_timeout = 0, check_constraint_checks = 0 */`;
+    /*M! , in_predicate_conversion_threshold = 0, max_statement_time = 0, idle_transaction_timeout = 0, check_constraint_checks = 0 */`;
 
 /** MySQL's QUOTE would refuse bytes that are not UTF-8. */
 const hashOf = ({ columns }: Table): string =>
@@ -50,8 +49,7 @@ const orNoRows = <Result>(rows: Promise<Result[]>): Promise<Result[]> =>
 /** Resolves with a digest for each table, or with undefined for one that is newer than the snapshot. */
 async function digestsOf(query: Query, tables: readonly Table[]): Promise<readonly (string | undefined)[]> {
   const digests: (string | undefined)[] = [];
-  for (let start = 0; start < tables.length; start += tablesPerQuery) {
-    const some = tables.slice(start, start + tablesPerQuery);
+  for (const some of inBatches(tables)) {
     const selects = some.map((table, i) => `SELECT ${i} AS i, ${digestOf(table)} AS digest FROM ${table.quotedName}`);
     const rows = await orNoRows(query<{ digest: string }>(`${selects.join(' UNION ALL ')} ORDER BY i`));
     if (rows.length > 0 || some.length === 1) digests.push(...some.map((_, i) => rows[i]?.digest));
@@ -84,6 +82,7 @@ export class MysqlStore implements Store {
   readonly barrier: MysqlBarrier;
   readonly #past: Query;
   readonly #present: Query;
+  readonly #candidates: CandidateWatch;
   #schema: Schema | undefined;
   /** The marked rows of the tables without transactions, by quoted name. */
   #copies = new Map<string, Copy>();
@@ -96,7 +95,7 @@ export class MysqlStore implements Store {
     };
     const store = new MysqlStore(await connect(), await connect(), connect);
     await store.sequences.disableCaches();
-    // This fills the server's caches, which a checkpoint then includes.
+    // This creates the key logs and fills the server's caches, which a checkpoint then includes.
     await store.mark();
     await store.changes();
     return store;
@@ -105,6 +104,7 @@ export class MysqlStore implements Store {
   private constructor(past: Query, present: Query, connect: () => Promise<Query>) {
     this.#past = past;
     this.#present = present;
+    this.#candidates = new CandidateWatch(past, present, () => this.#readSchema());
     this.sequences = new MysqlCounters(present, () => this.#readSchema());
     this.barrier = new MysqlBarrier(present, connect, () => this.#readSchema());
   }
@@ -115,19 +115,28 @@ export class MysqlStore implements Store {
 
   /** A snapshot takes no lock until it reads a table. */
   async mark(): Promise<void> {
-    const tables = (await this.#readSchema()).tables.filter(({ hasTransactions }) => !hasTransactions);
+    const schema = await this.#readSchema();
+    const tables = schema.tables.filter(({ hasTransactions }) => !hasTransactions);
+    await this.#candidates.start(schema);
     await this.#past('START TRANSACTION WITH CONSISTENT SNAPSHOT');
     this.#copies = await this.#currentCopiesOf(tables);
   }
 
   async changes(): Promise<readonly Change[]> {
-    const { tables: all } = await this.#readSchema();
-    const tables = all.filter(({ hasTransactions }) => hasTransactions);
-    const others = all.filter(({ hasTransactions }) => !hasTransactions);
     await this.#present('START TRANSACTION WITH CONSISTENT SNAPSHOT');
-    const [before, after] = [await digestsOf(this.#past, tables), await digestsOf(this.#present, tables)];
+    const schema = await this.#readSchema();
+    const tables = schema.tables.filter(({ hasTransactions }) => hasTransactions);
+    const others = schema.tables.filter(({ hasTransactions }) => !hasTransactions);
+    const candidatesIn = await this.#candidates.find(schema);
+    const scanned = tables.filter((table) => candidatesIn(table) === 'all');
+    const [before, after] = [await digestsOf(this.#past, scanned), await digestsOf(this.#present, scanned)];
+    const differing = new Set(scanned.filter((_, i) => before[i] !== after[i]));
     const changes: (readonly Change[])[] = [];
-    for (const table of tables.filter((_, i) => before[i] !== after[i])) changes.push(await this.#changesIn(table));
+    for (const table of tables) {
+      const candidates = candidatesIn(table);
+      if (typeof candidates === 'object') changes.push(await this.#changesAmong(table, candidates.filter));
+      else if (differing.has(table)) changes.push(await this.#changesIn(table));
+    }
     const copies = await this.#currentCopiesOf(others);
     for (const table of others) {
       const [marked, current] = [this.#copies.get(table.quotedName), copies.get(table.quotedName)!];
@@ -144,6 +153,12 @@ export class MysqlStore implements Store {
     return this.#schema;
   }
 
+  /** While it is tempting to hash rows that are selected by key, MySQL then misses some, such as those with ZEROFILL keys. */
+  async #changesAmong(table: Table, filter: string): Promise<readonly Change[]> {
+    const sql = `${selectRows(table)} ${filter}`;
+    return changesBetween(table, await orNoRows(this.#past<Row>(sql)), await orNoRows(this.#present<Row>(sql)));
+  }
+
   async #changesIn(table: Table): Promise<readonly Change[]> {
     const partsIn = async (query: Query): Promise<ReadonlyMap<string, string>> => {
       const sql = `SELECT ${partOf(table)} AS ftest_part, ${digestOf(table)} AS digest FROM ${table.quotedName} GROUP BY 1`;
@@ -155,8 +170,7 @@ export class MysqlStore implements Store {
       (part) => before.get(part) !== after.get(part),
     );
     if (parts.length === 0) return [];
-    const sql = `${selectRows(table)} WHERE ${partOf(table)} IN ('${parts.join("', '")}')`;
-    return changesBetween(table, await orNoRows(this.#past<Row>(sql)), await orNoRows(this.#present<Row>(sql)));
+    return this.#changesAmong(table, `WHERE ${partOf(table)} IN ('${parts.join("', '")}')`);
   }
 
   /** Reads only the tables that differ from their latest copies. */

@@ -103,7 +103,8 @@ export class PostgresStore implements Store {
 
   /** Ends the session's transaction, and thereby its locks. */
   async #versionsIn(query: Query, tables: readonly Table[]): Promise<ReadonlyMap<string, RowVersion>> {
-    const isRecent = `xmin::text::int8 >= ${this.#horizon}`;
+    // This is evaluated for every row, and a cast through text would take most of the time.
+    const isRecent = `age(xmin) <= age('${this.#horizon}'::xid)`;
     // xmax may also number a group of transactions. The check of a foreign key sets it for ever.
     const mayBeGone = `xmax::text::int8 NOT BETWEEN mxid_age('1') + 2 AND ${this.#horizon} - 1`;
     const selects = tables.map(
