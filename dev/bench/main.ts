@@ -3,6 +3,7 @@
 import { benchCheckpoints } from './checkpoints.ts';
 import { benchCommands } from './commands.ts';
 import { benchPrograms } from './programs.ts';
+import { benchRaceScaling } from './race-scaling.ts';
 import { benchRaces, benchRaceTruth } from './race-services/measure.ts';
 import { benchScaling } from './scaling.ts';
 import { benchThroughput } from './throughput.ts';
@@ -16,6 +17,7 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   checkpoints: benchCheckpoints,
   viewer: benchViewer,
   races: benchRaces,
+  'race-scaling': benchRaceScaling,
   'race-truth': benchRaceTruth,
 };
 
