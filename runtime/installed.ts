@@ -1,5 +1,6 @@
 /** Finds programs and libraries that are installed on this machine. */
-import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
 import { RuntimeFailed } from '../harness/diagnostics/failures.ts';
 import { type ContainerPlan, type Installation, installInstructions } from '../harness/systems/container-system.ts';
@@ -42,23 +43,27 @@ export function findLibfaketime(): string | undefined {
   return candidates.map((each) => join(each, 'faketime', faketimeLibrary)).find((path) => existsSync(path));
 }
 
+/** Changes with the system's libraries. With dpkg, it is the same on all machines that have the same packages. */
+function librariesStamp(): string | number | undefined {
+  const [libraries, packages] = ['/etc/ld.so.cache', '/var/lib/dpkg/status'];
+  if (![libraries, packages].every(existsSync)) return statSync(libraries, { throwIfNoEntry: false })?.mtimeMs;
+  return createHash('sha1').update(readFileSync(libraries)).update(readFileSync(packages)).digest('hex');
+}
+
 /** Returns a text that changes with the plan's programs and files, or undefined if the plan does not list them. */
 export function fingerprintOf(plan: ContainerPlan): string | undefined {
   const { image } = plan;
   if (image === undefined || !('programs' in image)) return undefined;
-  const roots = [
-    serverOf(plan),
-    ...image.programs.map(({ name }) => findProgram(name)),
-    ...(image.files ?? []),
-    '/etc/ld.so.cache',
-  ];
+  const roots = [serverOf(plan), ...image.programs.map(({ name }) => findProgram(name)), ...(image.files ?? [])];
   const statOf = (path: string) => statSync(path, { throwIfNoEntry: false });
   const descendantsOf = (root: string): string[] =>
     statOf(root)?.isDirectory()
       ? readdirSync(root, { recursive: true, encoding: 'utf8' }).map((name) => join(root, name))
       : [];
   const paths = roots.flatMap((root) => (root === undefined ? [] : [root, ...descendantsOf(root)]));
-  return JSON.stringify(paths.map((path) => [path, statOf(path)?.size, statOf(path)?.mtimeMs]));
+  // A package's files keep their times when it is installed, but its folders do not.
+  const stampOf = (path: string) => statOf(path)?.isFile() && [statOf(path)?.size, statOf(path)?.mtimeMs];
+  return JSON.stringify([librariesStamp(), paths.map((path) => [path, stampOf(path)])]);
 }
 
 /** Throws if a program that the plan lists is not installed. */

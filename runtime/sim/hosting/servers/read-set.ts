@@ -18,6 +18,11 @@ export interface Read {
 
 /** A larger file is compared by its size and its time of modification. */
 const hashedBytesMax = 16 * 2 ** 20;
+/** A migration's files are hashed only after their metadata has changed, as it does in each new checkout. */
+const hashedReadBytesMax = 512 * 2 ** 20;
+
+/** Python's bytecode contains the time of its source file, which counts by itself. */
+const bytecode = /\.cpython-\d+[^/]*\.pyc$/;
 
 /** Installed packages have thousands of files and rarely change, so they are not checked before every run. */
 const installedCheckEveryMs = 10_000;
@@ -33,12 +38,18 @@ export const missing = 'missing';
 const stampOf = (stats: Stats | undefined): string => `${stats?.ino} ${stats?.size} ${stats?.ctimeMs}`;
 
 /** A file's content counts even if it was not opened, because Python and make decide by a source file's metadata. */
-export function contentOf(path: string, use: PathUse, stats: Stats | undefined, store: StoreEntries): string {
+export function contentOf(
+  path: string,
+  use: PathUse,
+  stats: Stats | undefined,
+  store: StoreEntries,
+  bytesMax = hashedBytesMax,
+): string {
   const hashOf = (read: () => string | Buffer): string =>
     orUndefined(() => createHash('sha1').update(read()).digest('base64')) ?? 'unreadable';
   if (stats === undefined) return missing;
   if (stats.isFile())
-    return stats.size > hashedBytesMax ? `${stats.size} ${stats.mtimeMs}` : hashOf(() => readFileSync(path));
+    return stats.size > bytesMax ? `${stats.size} ${stats.mtimeMs}` : hashOf(() => readFileSync(path));
   // A link may be changed to another folder, whose files the command has then read under their real paths.
   if (use !== 'listed') return orUndefined(() => readlinkSync(path)) ?? 'exists';
   return hashOf(() => store.visibleNamesIn(path).sort().join('/'));
@@ -56,7 +67,7 @@ export class ReadRecorder {
 
   add(path: string, use: PathUse): void {
     // An application opens its logs when it loads, and each run of its tests changes them.
-    if (path.endsWith('.log')) return;
+    if (path.endsWith('.log') || bytecode.test(path)) return;
     const known = this.#reads.get(path)?.use;
     const isNew = known === undefined || (known !== use && known !== 'listed' && use !== 'tested');
     if (!isNew || this.#store.has(normalize(path))) return;
@@ -65,7 +76,7 @@ export class ReadRecorder {
     const isUncertain = stats?.isFile() && stats.ctimeMs > this.#startedMs && stats.ctimeMs <= Date.now();
     const state = isUncertain
       ? { stamp: '', content: '' }
-      : { stamp: stampOf(stats), content: contentOf(path, use, stats, this.#store) };
+      : { stamp: stampOf(stats), content: contentOf(path, use, stats, this.#store, hashedReadBytesMax) };
     this.#reads.set(path, { path, use, ...state });
   }
 }
@@ -73,7 +84,7 @@ export class ReadRecorder {
 function hasChanged(read: Read): boolean {
   const stats = statOf(read.path);
   if (stampOf(stats) === read.stamp) return false;
-  if (contentOf(read.path, read.use, stats, new StoreEntries()) !== read.content) return true;
+  if (contentOf(read.path, read.use, stats, new StoreEntries(), hashedReadBytesMax) !== read.content) return true;
   read.stamp = stampOf(stats);
   return false;
 }

@@ -24,11 +24,13 @@ const lstatOf = (path: string): Stats | undefined => orUndefined(() => lstatSync
 const isLinkToRun = (path: string): boolean => runName.test(basename(orUndefined(() => readlinkSync(path)) ?? ''));
 
 const mayBeStore = (folder: string): boolean =>
-  basename(folder) === defaultStore || ['latest', 'shards'].some((name) => lstatOf(join(folder, name)) !== undefined);
+  basename(folder) === defaultStore ||
+  ['latest', 'shards', 'race-order'].some((name) => lstatOf(join(folder, name)) !== undefined);
 
 function isOutputIn(folder: string, entry: Dirent): boolean {
   const { name } = entry;
   if (basename(folder) === 'shards') return /-of-\d+\.shard$/.test(name);
+  if (basename(folder) === 'race-order') return /\.state(?:\.[\da-f-]{36})?$/.test(name);
   if (basename(folder) === 'schedules') return /-\d+\.yaml$/.test(name) && mayBeStore(dirname(folder));
   return entry.isDirectory() && runName.test(name);
 }
@@ -37,7 +39,7 @@ function isOutputIn(folder: string, entry: Dirent): boolean {
 function outputIn(folder: string, depth: number): readonly string[] {
   if (depth === depthMax - 1 && !mayBeStore(dirname(folder)) && !mayBeStore(folder)) return [];
   const entries = entriesOf(folder) ?? [];
-  if (entries.length === 0) return [];
+  if (entries.length === 0) return depth === 1 && basename(folder) === defaultStore ? [folder] : [];
   if (entries.every((entry) => isOutputIn(folder, entry))) return [folder];
   if (depth === depthMax) return [];
   const found = entries.flatMap((entry) => {
