@@ -112,7 +112,8 @@ static bool move_entries(const char *from, const char *to) {
     snprintf(source, sizeof source, "%s/%s", from, entries[i]->d_name);
     snprintf(target, sizeof target, "%s/%s", to, entries[i]->d_name);
     if (has_moved) detach_folder(source);
-    has_moved = has_moved && rename(source, target) == 0;
+    // The overlay copies a real file first, which a tick of the supervisor's timer can interrupt.
+    has_moved = has_moved && TEMP_FAILURE_RETRY(rename(source, target)) == 0;
     free(entries[i]);
   }
   free(entries);
