@@ -5,6 +5,7 @@ import { benchCommands } from './commands.ts';
 import { benchPrograms } from './programs.ts';
 import { benchRaceScaling } from './race-scaling.ts';
 import { benchRaces, benchRaceTruth } from './race-services/measure.ts';
+import { benchRaceSpeed } from './race-speed.ts';
 import { benchScaling } from './scaling.ts';
 import { benchThroughput } from './throughput.ts';
 import { benchViewer } from './viewer.ts';
@@ -18,6 +19,7 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   viewer: benchViewer,
   races: benchRaces,
   'race-scaling': benchRaceScaling,
+  'race-speed': benchRaceSpeed,
   'race-truth': benchRaceTruth,
 };
 

@@ -3,12 +3,12 @@
  * seed rows and with the routes of a generated application. It needs Linux.
  */
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import type { RaceResults } from '../../harness/races/verdict.ts';
-import { cpuSecondsBelow } from './cpu-time.ts';
+import { type CommandCost, costOf } from './command-cost.ts';
 import { root } from './measured.ts';
 
 interface Project {
@@ -19,16 +19,9 @@ interface Project {
   readonly rowsPerTable: number;
 }
 
-interface Cost {
+interface Cost extends CommandCost {
   readonly runs: number;
-  /** The time of the command and its descendants. */
-  readonly cpuS: number;
-  /** The time of the whole machine. If that is otherwise idle, a difference shows that some process was not counted. */
-  readonly machineCpuS: number;
 }
-
-/** The time is polled, because no process waits for the launchers of native programs. */
-const pollMs = 250;
 
 /** No search comes near this limit. */
 const completeSeconds = 7200;
@@ -100,22 +93,11 @@ function writeProject(project: Project, folder: string): void {
   writeFileSync(join(folder, 'ftest.config.mjs'), configOf(project));
 }
 
-/** Adds the ticks in user mode, in user mode with a low priority, and in the kernel. */
-function machineCpuSeconds(): number {
-  const ticks = readFileSync('/proc/stat', 'latin1').split(/\s+/).slice(1, 4);
-  return ticks.reduce((sum, each) => sum + Number(each), 0) / 100;
-}
-
 async function search(folder: string): Promise<Cost> {
-  const startS = machineCpuSeconds();
   const command = ftest(folder, `races app --workers 1 --for ${completeSeconds}`);
-  let cpuS = 0;
-  const poll = setInterval(() => {
-    cpuS = Math.max(cpuS, cpuSecondsBelow(command.pid!, true));
-  }, pollMs);
-  const { stdout } = await command.finally(() => clearInterval(poll));
-  const { counts }: RaceResults = JSON.parse(stdout);
-  return { runs: counts.runs, cpuS, machineCpuS: machineCpuSeconds() - startS };
+  const cost = await costOf(command);
+  const { counts }: RaceResults = JSON.parse((await command).stdout);
+  return { ...cost, runs: counts.runs };
 }
 
 /** Rejects unless the result is valid. */

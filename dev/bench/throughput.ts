@@ -6,11 +6,8 @@ import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
-import { cpuSecondsBelow } from './cpu-time.ts';
+import { costOf } from './command-cost.ts';
 import { root } from './measured.ts';
-
-/** The time is polled, because no process waits for the launchers of native programs. */
-const pollMs = 250;
 
 export async function benchThroughput([builds = root, ...args]: readonly string[]): Promise<void> {
   const cwd = process.env.INIT_CWD ?? '.';
@@ -24,12 +21,8 @@ export async function benchThroughput([builds = root, ...args]: readonly string[
     };
     const words = [resolve(cwd, build, 'dist/cli/main.js'), ...args, '--json'];
     const command = execa(process.execPath, words, { cwd, env, reject: false, stderr: 'inherit' });
-    let cpuS = 0;
-    const poll = setInterval(() => {
-      cpuS = Math.max(cpuS, cpuSecondsBelow(command.pid as number, true));
-    }, pollMs);
+    const { cpuS } = await costOf(command);
     const { stdout, exitCode } = await command;
-    clearInterval(poll);
     // Only `shrink` does not report its runs. The counter includes repeated runs too.
     const { longRuns, runs = longRuns ?? statSync(counter).size, unknown, faults } = JSON.parse(stdout || '{}');
     const rate = ((60 * runs) / cpuS).toFixed(1);
