@@ -7,6 +7,7 @@ import { imbalancesOf } from './balances.ts';
 import { differencesOf } from './differences.ts';
 import { type DataRules, matcherOf } from './generated-values.ts';
 import { type Effects, type Outcome, placesOf, type RaceKind, replyTable, type TableDifference } from './outcome.ts';
+import { withRecentResults } from './recent-results.ts';
 
 export interface Anomaly {
   readonly kind: RaceKind;
@@ -19,14 +20,14 @@ export interface Anomaly {
 }
 
 /** Returns the changes with a row for each successful reply, so that its ids are renamed together with those in the data. */
-export function withReplies({ changes, replies, context }: Outcome): Effects {
+export const withReplies = withRecentResults(({ changes, replies, context }: Outcome): Effects => {
   const rows = replies.flatMap((reply, request) => {
     if (reply?.kind !== 'ok') return [];
     const { status = null, body = null, location = null } = reply;
     return { table: replyTable, before: { request }, after: { request, status, body, location } };
   });
   return { changes: [...changes, ...rows], context };
-}
+});
 
 /** Amounts in the replies count only if every request has succeeded. */
 function wrongTotalsOf(actual: Outcome, rules: DataRules): readonly TableDifference[] {

@@ -5,6 +5,7 @@ import { briefTablesOf, withoutExpired } from './expiry.ts';
 import { type Cells, exactTextOf, type Fact, factsOf, type Shape, shapeOfRow, without } from './facts.ts';
 import type { DataRules } from './generated-values.ts';
 import type { Effects, RowDifference, TableDifference } from './outcome.ts';
+import { withRecentResults } from './recent-results.ts';
 import { type Colours, colouredTextOf, mismatchOf } from './renaming.ts';
 
 /** A fact with the colours of its run. */
@@ -85,7 +86,9 @@ function rowDifferences(actual: readonly Coloured[], serial: readonly Coloured[]
 }
 
 /** Returns no differences if the changes are equal up to a renaming of their generated values. */
-export function differencesOf(actualRun: Effects, serialRun: Effects, rules: DataRules): readonly TableDifference[] {
+export const differencesOf = withRecentResults(compare);
+
+function compare(actualRun: Effects, serialRun: Effects, rules: DataRules): readonly TableDifference[] {
   const [found = [], serial = []] = factsOf([actualRun, serialRun], rules);
   const [actual, expected] = withoutExpired(found, serial, briefTablesOf([actualRun, serialRun]));
   const mismatch = mismatchOf(actual, expected);

@@ -1,10 +1,11 @@
 /** Puts changes into a form that does not depend on generated values, or on the order of fields. */
 
-import { groupBy } from '../group-by.ts';
+import { getOrInsert, groupBy } from '../group-by.ts';
 import { includesRow } from './background-rows.ts';
 import { parseJson } from './exact-json.ts';
 import { type DataRules, matcherOf } from './generated-values.ts';
-import type { Change, Effects, Json, Row } from './outcome.ts';
+import type { Change, Effects, Json, Row, RunContext } from './outcome.ts';
+import { withRecentResults } from './recent-results.ts';
 import { type Template, templateOf, withoutGenerated } from './templates.ts';
 import { groupsOf } from './times.ts';
 
@@ -70,10 +71,14 @@ export function parsed(value: Json): Json {
 
 /** Reads the changes of one run. */
 class FactReader {
-  readonly facts: readonly Fact[];
+  /** The leaves with times that follow the clock. */
+  readonly times: readonly Leaf[];
   readonly leaves: Leaf[] = [];
   /** The paths of the arrays with several items. */
   readonly arrayPaths = new Set<string>();
+  readonly #facts: readonly Fact[];
+  /** The results of `factsWith`, by the groups of this run's times. */
+  readonly #grouped = new Map<string, readonly Fact[]>();
   readonly #run: Effects;
   readonly #rules: DataRules;
   readonly #timeGroups: TimeGroups | undefined;
@@ -91,7 +96,15 @@ class FactReader {
       for (const [column, value] of Object.entries(after))
         if (rules.idColumns[`${table}.${column}`]?.isPrimaryKey) this.#newKeys.add(`${table} ${value}`);
     }
-    this.facts = run.changes.flatMap((change) => this.#factOf(change) ?? []);
+    this.#facts = run.changes.flatMap((change) => this.#factOf(change) ?? []);
+    this.times = this.leaves.filter(({ template }) => template.offsets.length > 0);
+  }
+
+  factsWith(groups: TimeGroups): readonly Fact[] {
+    const own = this.times.map(({ path, template }) => template.offsets.map(([minMs]) => groups.get(path)?.get(minMs)));
+    return getOrInsert(this.#grouped, String(own), () =>
+      withoutUnchanged((own.length === 0 ? this : new FactReader(this.#run, this.#rules, groups)).#facts),
+    );
   }
 
   #factOf(change: Change): Fact | undefined {
@@ -167,11 +180,16 @@ class FactReader {
   }
 }
 
-export const leavesOf = (run: Effects, rules: DataRules): readonly Leaf[] => new FactReader(run, rules).leaves;
+const recentReaderOf = withRecentResults(
+  (changes: readonly Change[], context: RunContext, rules: DataRules) => new FactReader({ changes, context }, rules),
+);
 
-export const arrayPathsOf = (run: Effects, rules: DataRules): readonly string[] => [
-  ...new FactReader(run, rules).arrayPaths,
-];
+const readerOf = ({ changes, context }: Effects, rules: DataRules): FactReader =>
+  recentReaderOf(changes, context, rules);
+
+export const leavesOf = (run: Effects, rules: DataRules): readonly Leaf[] => readerOf(run, rules).leaves;
+
+export const arrayPathsOf = (run: Effects, rules: DataRules): readonly string[] => [...readerOf(run, rules).arrayPaths];
 
 /** Returns the items that are left if each of `others` cancels one with the same key. */
 export function without<Item>(items: readonly Item[], others: readonly Item[], keyOf: (item: Item) => string): Item[] {
@@ -203,14 +221,13 @@ function withoutUnchanged(facts: readonly Fact[]): readonly Fact[] {
  * one call can be compared, because their times are grouped together.
  */
 export function factsOf(runs: readonly Effects[], rules: DataRules): readonly (readonly Fact[])[] {
-  const readers = runs.map((run) => new FactReader(run, rules));
-  const times = readers.flatMap(({ leaves }) => leaves.filter(({ template }) => template.offsets.length > 0));
+  const readers = runs.map((run) => readerOf(run, rules));
+  const times = readers.flatMap((reader) => reader.times);
   const groups: TimeGroups = new Map(
     [...groupBy(times, ({ path }) => path)].map(([path, leaves]) => [
       path,
       groupsOf(leaves.flatMap(({ template }) => template.offsets)),
     ]),
   );
-  const final = groups.size === 0 ? readers : runs.map((run) => new FactReader(run, rules, groups));
-  return final.map(({ facts }) => withoutUnchanged(facts));
+  return readers.map((reader) => reader.factsWith(groups));
 }

@@ -1,46 +1,22 @@
 /** Connects the search for races to the options, the workers, and the progress events. */
 
-import { availableParallelism } from 'node:os';
 import { RaceSearch } from '../../explore/races/race-search.ts';
 import type { RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import { maskSecrets, withOutputMasked } from '../../harness/secrets/secrets.ts';
-import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { loadSqlParser } from '../../harness/sql/sql-parser.ts';
 import { receiveBroadcasts } from '../../harness/support/broadcast.ts';
-import { startLocalPool } from '../../harness/support/worker-pool.ts';
 import { describeOrder } from '../../reports/races/races-text.ts';
 import type { GivenOptions } from '../options/table.ts';
 import type { Session } from '../progress.ts';
-import { type RunPool, startRunPool } from '../runs/run-pool.ts';
-import { runUnstored } from '../runs/unstored-run.ts';
 import { withCheckpoints } from '../simulator/checkpoints.ts';
 import { withSupervisorIfNeeded } from '../simulator/move-to-supervisor.ts';
 import { OrderFile } from './order-file.ts';
-import { type PreparedRaces, prepareRaces, runsAsProcesses } from './raced-tests.ts';
+import { prepareRaces, runsAsProcesses } from './raced-tests.ts';
+import { startSearchPool } from './search-pool.ts';
 
 const progressEveryMs = 250;
-
-/** The number of pairs that are in progress at once on the workers of a queue. */
-const queueWidth = 32;
-
-async function startPool(
-  { options, registry, isLocal, spec }: PreparedRaces,
-  session: Session,
-): Promise<readonly [RunPool, width: number]> {
-  if (options.queue !== undefined) {
-    const { startQueuePool } = await import('../fleet/queue-pool.ts');
-    const onWarning = (message: string): void => void session.emit({ type: 'warning', message });
-    return [await startQueuePool({ url: options.queue, task: 'runs', perBlock: 1, onWarning }), queueWidth];
-  }
-  if (isLocal || !capabilitiesOf(spec.runtime).deterministic) {
-    const pool = startLocalPool((trial: TestSpec) => runUnstored(trial, registry, session.signal));
-    return [pool, 1];
-  }
-  const width = options.workers ?? availableParallelism();
-  return [startRunPool(width), width];
-}
 
 /** Resolves with the results so far if the session's signal aborts. Throws a SpecError for invalid input. */
 export const searchRaces = (input: object, settings: RaceSettings, session: Session): ReturnType<typeof searchOnce> =>
@@ -63,7 +39,7 @@ async function searchOnce(
   const orderState = orderFile?.read();
   await loadSqlParser();
   return withCheckpoints(spec, registry, async () => {
-    const [pool, width] = await startPool(prepared, session);
+    const [pool, width] = await startSearchPool(prepared, session);
     const ended = new AbortController();
     const stopped = AbortSignal.any([signal, ended.signal]);
     const search = new RaceSearch({

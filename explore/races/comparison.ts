@@ -1,6 +1,5 @@
 /** Runs the orders of one pair, and decides which of their differences from the serial runs are real. */
 
-import { getOrInsert } from '../../checkers/group-by.ts';
 import { withReplies } from '../../checkers/serial/compare.ts';
 import { changedPlacesOf, sharesDifference } from '../../checkers/serial/differences.ts';
 import { briefTablesOf } from '../../checkers/serial/expiry.ts';
@@ -35,9 +34,6 @@ export interface Suspect extends Deviation {
   readonly laterFailure?: LaterFailure | undefined;
 }
 
-/** The run of each test that shows what the application writes whenever it starts. */
-const restarts = new WeakMap<RecordedTest, Promise<Run>>();
-
 /** A key that a crash leaves behind, such as a lock, does no lasting harm if it expires within this time. */
 const healingMs = 65_000;
 
@@ -49,10 +45,16 @@ export class Comparison {
   readonly hiddenPlaces = new Set<string>();
   /** Whether a run has suggested that the requests share a connection. */
   hasShutOut = false;
+  /** The orders in which the second request has waited for a lock before it changed anything. */
+  readonly lockedOutIn = new Set<RaceOrder>();
+  /** Whether a second copy takes the place of the restart after a crash. Undefined until the first order. */
+  usesSpare: boolean | undefined;
   readonly #test: RecordedTest;
   readonly #pair: Pair;
   readonly #serial: SerialRuns;
   readonly #check: SerialCheck;
+  /** The run that shows what the application writes whenever it starts. */
+  #restart: Promise<Run> | undefined;
   #startUpPlaces: readonly string[] = [];
 
   constructor(test: RecordedTest, pair: Pair, serial: SerialRuns) {
@@ -64,9 +66,20 @@ export class Comparison {
 
   /** Resolves with `missed` if the request never came to the order's first hold, and with `serial` if two did not overlap. */
   async attempt(order: RaceOrder): Promise<Suspect | 'passed' | 'missed' | 'serial'> {
+    this.usesSpare ??= this.#pair.form === 'crash' && (await this.#test.restarts.canUseSpare(this.#pair.first));
+    if (this.usesSpare) {
+      const outcome = await this.#attempt(order).catch(() => 'missed' as const);
+      if (outcome !== 'missed') return outcome;
+      this.usesSpare = false;
+    }
+    return this.#attempt(order);
+  }
+
+  async #attempt(order: RaceOrder): ReturnType<Comparison['attempt']> {
     const run = await this.#perform(order, 'main');
     if (order.holds.length > 0 && run.holdsReached === 0) return 'missed';
     this.hasShutOut ||= run.wasShutOut;
+    if (run.wasLockedOut) this.lockedOutIn.add(order);
     this.#test.gaps.add('short-lived-keys', briefTablesOf([run]));
     const suspect = await this.#examine(run, order);
     if (this.#scriptOf(order).type !== 'race') return suspect ?? 'passed';
@@ -85,6 +98,16 @@ export class Comparison {
    * result then equals a serial one. Throws an Untestable if it differs in another way.
    */
   async confirm(suspect: Suspect): Promise<Suspect | undefined> {
+    if (!suspect.run.hasUsedSpare) return this.#confirm(suspect);
+    const confirmed = await this.#confirm(suspect).catch(() => undefined);
+    if (confirmed !== undefined) return confirmed;
+    // The second copy has not behaved like a restart.
+    this.usesSpare = false;
+    const again = await this.#attempt(suspect.order);
+    return typeof again === 'object' ? this.#confirm(again) : undefined;
+  }
+
+  async #confirm(suspect: Suspect): Promise<Suspect | undefined> {
     const { order, kind, differences, excused } = suspect;
     const run = await this.#perform(order, 'confirming', { isPatient: true, isTraced: true });
     if (order.holds.length > 0 && run.holdsReached === 0)
@@ -156,8 +179,13 @@ export class Comparison {
   }
 
   async #perform(order: RaceOrder, boot: Boot, variation: Variation = {}): Promise<Run> {
-    const run = await this.#serial.perform(this.#scriptOf(order), boot, { copies: order.copies, ...variation });
-    return this.#pair.form === 'crash' ? { ...run, context: { ...run.context, delayMs: healingMs } } : run;
+    // A later failure is verified with a single probe, and the spare may lack what earlier requests have left in memory.
+    const hasUsedSpare = this.usesSpare === true && boot === 'main' && variation.probes?.length !== 1;
+    const copies = hasUsedSpare ? 2 : order.copies;
+    const run = await this.#serial.perform(this.#scriptOf(order), boot, { ...variation, copies });
+    return this.#pair.form === 'crash'
+      ? { ...run, hasUsedSpare, context: { ...run.context, delayMs: healingMs } }
+      : run;
   }
 
   /** Gathers evidence about generated values only as long as a difference remains. */
@@ -177,9 +205,9 @@ export class Comparison {
   async #learnFromRestart(run: Run): Promise<void> {
     const isLoggedOut = ({ replies }: Run): boolean => replies.some((reply) => reply?.status === 401);
     if (isLoggedOut(run) && !isLoggedOut(await this.#serial.inOrder([0, 1]))) throw new Untestable('session-lost');
-    const restart = await getOrInsert(restarts, this.#test, () =>
-      this.#serial.perform({ type: 'restart' }, 'main', { isPatient: true }),
-    );
+    if (run.hasUsedSpare) return;
+    this.#restart ??= this.#serial.perform({ type: 'restart' }, 'main', { isPatient: true });
+    const restart = await this.#restart;
     this.#startUpPlaces = changedPlacesOf(factsOf([restart], this.#serial.rules)[0]!);
     this.#test.gaps.add('restart-data', this.#startUpPlaces);
   }

@@ -14,6 +14,8 @@ export interface StagedOrder extends RaceOrder {
   readonly stage: Stage;
   /** Set if other orders cover it unless the requests share a connection. */
   readonly needsSharedConnection?: true;
+  /** The transaction of its only hold, as the serial run numbers it. */
+  readonly transaction?: number | undefined;
 }
 
 type Point = Statement & HoldPoint;
@@ -80,6 +82,20 @@ export const standInResponsesOf = (
     .filter(({ protocol, commits, skip }) => protocol === 'http' && commits && skip < repeatsMax)
     .filter(({ writes }) => changes.some(({ table }) => writes.includes(table)))
     .map((point) => holdAt({ ...point, isResponse: true }));
+
+/**
+ * Moves the other likely holds of a transaction to a later stage, after the second request has waited for that transaction's lock.
+ * It would wait at the same statement again. The orders are still run, because the requests may also share memory.
+ */
+export function postponedBehindLock(order: StagedOrder, locked: StagedOrder): StagedOrder {
+  const isSameLock =
+    locked.transaction !== undefined &&
+    order.transaction === locked.transaction &&
+    order.first === locked.first &&
+    order.copies === locked.copies;
+  const isLikely = order.stage === 'first-writes' || order.stage === 'two-copies';
+  return isSameLock && isLikely ? { ...order, stage: 'other-statements' } : order;
+}
 
 /** Returns the points at which a job can overtake its request. */
 export const jobHoldsOf = (statements: readonly Statement[]): readonly HoldPoint[] =>
@@ -207,7 +223,13 @@ export function ordersOf(
   const fallback = likely.length + likelyMeetings.length === 0 ? anyOverlapOf(own, meetings) : undefined;
   const order =
     (stage: Stage, copies: 1 | 2) =>
-    (held: Point | readonly Point[]): StagedOrder => ({ stage, first, copies, holds: [held].flat().map(holdAt) });
+    (held: Point | readonly Point[]): StagedOrder => ({
+      stage,
+      first,
+      copies,
+      holds: [held].flat().map(holdAt),
+      ...('site' in held && { transaction: held.transaction }),
+    });
   return [
     ...(fallback === undefined ? [...likely, ...likelyMeetings] : [fallback]).map(order('first-writes', 1)),
     ...responsesBeforeSharedWrites(own).map(order('first-writes', 1)),

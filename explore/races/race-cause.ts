@@ -87,8 +87,24 @@ export class RaceCause {
     const partnersOf = (step: Step): readonly Step[] => others.filter((other) => mayConflict(step, other));
     const candidates = failing.before(held).filter((each) => each.request === first && partnersOf(each).length > 0);
     const holdAt = (step: Step): HoldPoint => ({ site: step.site!, skip: failing.repeatOf(step) });
+    const confirm = async (step: Step, before: ChangedRun): Promise<Conflict | undefined> =>
+      this.#confirm(
+        before,
+        await this.#experiments.withHold({ ...holdAt(step), isResponse: true }),
+        [step],
+        partnersOf,
+      );
     let swapped: ChangedRun | undefined;
     let [passes, fails] = [-1, candidates.length];
+    // The last read of the data that differs usually decides, and two runs then suffice.
+    const likely = candidates.findLast((each) => isRead(each) && touches(each, this.#tables));
+    if (likely !== undefined) {
+      const run = await this.#experiments.withHold(holdAt(likely));
+      const conflict = run.hasPassed && (await confirm(likely, run));
+      if (conflict) return conflict;
+      if (run.hasPassed) [passes, swapped] = [candidates.indexOf(likely), run];
+      else fails = candidates.indexOf(likely);
+    }
     while (fails - passes > 1) {
       const middle = (passes + fails) >> 1;
       const run = await this.#experiments.withHold(holdAt(candidates[middle]!));
@@ -96,9 +112,7 @@ export class RaceCause {
       else fails = middle;
     }
     const early = candidates[passes];
-    if (early === undefined || swapped === undefined) return undefined;
-    const control = await this.#experiments.withHold({ ...holdAt(early), isResponse: true });
-    return this.#confirm(swapped, control, [early], partnersOf);
+    return early === undefined || early === likely || swapped === undefined ? undefined : confirm(early, swapped);
   }
 
   /** Lets the held write take effect before the request waits, and looks for the statement whose result changes. */

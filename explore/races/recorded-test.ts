@@ -10,6 +10,7 @@ import { capitalize, plural, truncate } from '../../history/display.ts';
 import { attemptCountersOf } from './attempt-counters.ts';
 import { noteBlindSpots } from './blind-spots.ts';
 import { noteLostRoutes } from './harvested-routes.ts';
+import { Restarts } from './restarts.ts';
 import { sessionTablesOf } from './sessions.ts';
 import { mayBeOfJob, type RecordedTwice, recordedTwice, type TestRequest, testRequestsOf } from './test-requests.ts';
 import type { Trials } from './trials.ts';
@@ -20,9 +21,10 @@ export interface RecordedTest {
   readonly readers: Recording['readers'];
   readonly rules: DataRules;
   readonly background: Background;
+  readonly restarts: Restarts;
   readonly attemptCounters: readonly string[];
   readonly sessionTables: readonly string[];
-  /** The tables in which serial runs have revealed further background work. */
+  /** The tables in which the serial runs of some pair have revealed further background work. Only that pair ignores them. */
   readonly backgroundPlaces: Set<string>;
   /** Whether the requests with each signature behave the same with moved sequences, as far as that is known. */
   readonly toleratesMove: Map<string, boolean>;
@@ -142,6 +144,7 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
     readers: first.readers,
     rules,
     background: first.idle.background,
+    restarts: new Restarts(trials, requests, first),
     attemptCounters: attemptCountersOf(requests),
     sessionTables: sessionTablesOf(requests),
     backgroundPlaces: new Set(),

@@ -29,10 +29,9 @@ export interface Deviation extends Anomaly {
   readonly notes: RaceFinding['details'];
 }
 
-export const ignoring = (rules: DataRules, places: readonly string[]): DataRules => ({
-  ...rules,
-  ignored: [...rules.ignored, ...places],
-});
+/** Comparisons are cached by the identity of their rules. */
+export const ignoring = (rules: DataRules, places: readonly string[]): DataRules =>
+  places.length === 0 ? rules : { ...rules, ignored: [...rules.ignored, ...places] };
 
 const concernsData = (anomaly: Anomaly | undefined): boolean => anomaly !== undefined && isAboutData(anomaly);
 

@@ -8,7 +8,6 @@ import { differencesOf } from '../../checkers/serial/differences.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import { withLearnedValues } from '../../checkers/serial/learning.ts';
 import { type Outcome, placesOf, replyTable } from '../../checkers/serial/outcome.ts';
-import { isWarm } from '../../harness/harvest/case-positions.ts';
 import { overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
 import { writtenTablesOf } from '../../harness/races/statement-interior.ts';
 import type { Experiment, Script, SerialScript, Statement } from '../../harness/races/trial.ts';
@@ -18,7 +17,7 @@ import { mayUseNewId } from './new-ids.ts';
 import type { Pair } from './pairs.ts';
 import { deviationOf, hasSameReplyKinds, takeSameCourse } from './recorded-behaviour.ts';
 import type { RecordedTest } from './recorded-test.ts';
-import { tablesOf } from './test-requests.ts';
+import { needsColdRuns, tablesOf } from './test-requests.ts';
 import { type Boot, type Run, Untestable } from './trials.ts';
 
 export type Variation = Partial<Pick<Experiment, 'copies' | 'isPatient' | 'isTraced' | 'sequenceMove' | 'probes'>> &
@@ -65,7 +64,7 @@ export class SerialRuns {
 
   /** The test's rules, and what repeated runs have added. */
   get rules(): DataRules {
-    return { ...this.#rules, ignored: [...this.#rules.ignored, ...this.#test.backgroundPlaces] };
+    return this.#rules;
   }
 
   /** Throws an Untestable unless the requests behave as in the recording if they are sent in the test's order. */
@@ -140,8 +139,7 @@ export class SerialRuns {
       background: this.#test.background,
       stallMs: Math.round(stallMsMin + 2 * Math.max(first.durationMs, second.durationMs)),
       hasFollowUps: [...first.statements, ...second.statements].some((each) => each.isAfterReply && !each.isFromWorker),
-      // A case that ends the server cannot warm it up.
-      isCold: this.#test.requests.some(({ position, reply }) => !isWarm({ position }) && reply.status === undefined),
+      isCold: needsColdRuns(this.#test.requests),
       ...variation,
     };
     return this.#test.trials.perform(experiment, boot);
@@ -217,8 +215,11 @@ export class SerialRuns {
   /** A rare job may fall into only one of two equal runs. Its table is one that no request of the test has written. */
   #noteBackground(one: Run, other: Run): void {
     const { writes } = resourcesOf(this.#test.requests);
-    for (const { table } of differencesOf(one, other, this.rules))
-      if (!overlaps([table], writes)) this.#test.backgroundPlaces.add(table);
+    for (const { table } of differencesOf(one, other, this.rules)) {
+      if (overlaps([table], writes)) continue;
+      this.#rules = { ...this.#rules, ignored: [...this.#rules.ignored, table] };
+      this.#test.backgroundPlaces.add(table);
+    }
   }
 
   #repetitionOf(origin: SerialRun): Promise<Run> {

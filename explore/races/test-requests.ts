@@ -6,6 +6,7 @@ import { factsOf } from '../../checkers/serial/facts.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import type { Repetition } from '../../checkers/serial/learning.ts';
 import type { Change, Effects } from '../../checkers/serial/outcome.ts';
+import { isWarm } from '../../harness/harvest/case-positions.ts';
 import { conflicts, overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
 import type { HttpRequest } from '../../harness/races/http-messages.ts';
 import { requestNameOf, withoutAction } from '../../harness/races/names.ts';
@@ -157,3 +158,7 @@ export function testRequestsOf(requests: readonly RecordedTwice[], rules: DataRu
     };
   });
 }
+
+/** A harvested case that ends the server cannot warm it up. */
+export const needsColdRuns = (requests: readonly TestRequest[]): boolean =>
+  requests.some(({ position, reply }) => !isWarm({ position }) && reply.status === undefined);

@@ -6,7 +6,7 @@ import type { RequestSource } from '../../harness/races/request-source.ts';
 import type { Experiment, Observation, Trial, TrialReport } from '../../harness/races/trial.ts';
 import type { AssertionsVerdict } from '../../harness/results/assertions.ts';
 import type { Results } from '../../harness/results/results.ts';
-import { bootPlanOf } from '../../harness/run/boot-plan.ts';
+import { trialBootPlanOf } from '../../harness/run/boot-plan.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 
@@ -39,7 +39,10 @@ interface Violations {
   readonly isFatal?: true;
 }
 
-export type Run = Observation & Violations;
+export interface Run extends Observation, Violations {
+  /** Whether a second copy has taken the place of the restart after a crash. */
+  readonly hasUsedSpare?: boolean;
+}
 
 /** Thrown if a pair cannot be tested. The message is a clause. */
 export class Untestable extends Error {
@@ -70,6 +73,8 @@ function reportOf({ trial, checkers, warnings = [] }: Results): TrialReport & Vi
 
 export class Trials {
   readonly test: RacedTest;
+  /** Whether a start of the application costs several runs from a checkpoint. Known after `record`. */
+  hasCostlyStart = false;
   readonly #run: RunSpec;
   /** Whether runs that share a boot have Node.js programs under the supervisor. They have checkpoints there, but no source lines. */
   #bootSupervised = false;
@@ -88,7 +93,10 @@ export class Trials {
   /** The cost of this run decides whether Node.js programs get checkpoints too. */
   async record(): Promise<TrialReport & Violations> {
     const results = await this.#run(this.#specOf('other', { watchesIdle: true }));
-    this.#bootSupervised = bootPlanOf(results.cost)?.bootSupervised === true;
+    const servers = this.test.spec.roles?.flatMap(({ hasClients, nodes }) => (hasClients ? nodes : [])) ?? [];
+    const plan = trialBootPlanOf(results.cost, servers);
+    this.#bootSupervised = plan.bootSupervised;
+    this.hasCostlyStart = plan.hasCostlyStart;
     const { idle } = results.trial?.recording ?? {};
     if (idle?.hasDelayedStart) this.#warmUpMs = idle.background.watchedMs;
     return reportOf(results);

@@ -7,7 +7,6 @@
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
 import type { Change, Outcome, Reply, RunContext } from '../../checkers/serial/outcome.ts';
 import type { ApplicationStep } from '../causes/application-trace.ts';
-import { isWarm, warmPosition } from '../harvest/case-positions.ts';
 import type { ReadingRequest } from '../harvest/harvest.ts';
 import type { Access, Protocol } from './access.ts';
 import type { RaceGap } from './gaps.ts';
@@ -33,21 +32,6 @@ export interface Trial {
  * of those. It stays the same if an earlier part of the test polls more often.
  */
 export type Position = readonly [unsafe: number, safe: number];
-
-/** A long test can have a checkpoint after every so many requests that may write, from which later checkpoints are made. */
-const requestsPerCheckpoint = 50;
-
-/** Returns the positions at which a trial has a checkpoint, apart from the one before the test. */
-export function checkpointsOf({ experiment, source }: Trial): readonly Position[] {
-  if (experiment === undefined) return [];
-  if (source.kind === 'harvest') {
-    // A case is quickly loaded, so its own checkpoint pays only if many runs use it.
-    const own = experiment.isRare ? [] : [experiment.position];
-    return isWarm(experiment) ? [warmPosition, ...own] : own;
-  }
-  const length = Math.floor((experiment.position[0] - 1) / requestsPerCheckpoint);
-  return [...Array.from({ length }, (_, i): Position => [(i + 1) * requestsPerCheckpoint, 0]), experiment.position];
-}
 
 /** A generated value in a recorded request, and the places in earlier exchanges that have its counterpart in another run. */
 export interface Binding {
@@ -129,6 +113,7 @@ export interface Experiment {
   readonly second?: Replay | AwaitedRequest | undefined;
   readonly sequenceMove: SequenceMove;
   readonly script: Script;
+  /** With two, each request goes to its own copy. A crashed copy then stays down if the other can take the retry. */
   readonly copies: 1 | 2;
   /** The tables that the two requests changed in the recording. */
   readonly writtenTables: readonly WrittenTable[];
@@ -233,6 +218,8 @@ export interface Observation extends Outcome {
   readonly hasOverlapped: boolean;
   /** Whether the second request may have waited for the connection of the held statement. */
   readonly wasShutOut: boolean;
+  /** Whether the second request has only read, and then waited in PostgreSQL for a lock of the held transaction. */
+  readonly wasLockedOut?: boolean;
   /** The time from the start of the script until its last reply, and until the last work that it caused. */
   readonly repliedMs: number;
   readonly workedMs: number;

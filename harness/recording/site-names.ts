@@ -2,6 +2,7 @@
 
 import { maskSecrets } from '../secrets/secrets.ts';
 import { hashName } from '../support/random.ts';
+import { cachedByText } from '../support/text-cache.ts';
 import type { ProgramStep } from './program-steps.ts';
 
 /** A site's name, followed by its other spellings. A trigger fires if any of them begins with its text. */
@@ -33,9 +34,13 @@ export function siteNamesOf({ text }: Pick<ProgramStep, 'text'>): SiteNames {
   const [, called, sent] = script.exec(text) ?? [];
   const digest = called ?? sent;
   if (digest !== undefined) return [`lua ${digest.toLowerCase()}`, shortNameOf(text)];
-  const whole = withoutData(maskSecrets(text.slice(0, textLengthMax)));
-  return [abbreviated(withoutRepeats(whole)), whole, shortNameOf(text)];
+  return [...longNamesOf(maskSecrets(text.slice(0, textLengthMax))), shortNameOf(text)];
 }
+
+const longNamesOf = cachedByText((masked): SiteNames => {
+  const whole = withoutData(masked);
+  return [abbreviated(withoutRepeats(whole)), whole];
+});
 
 export const matchesSite = (names: SiteNames, triggerText: string): boolean =>
   names.some((name) => name.startsWith(triggerText));
@@ -63,9 +68,11 @@ function abbreviated(name: string): string {
 }
 
 /** Returns the name that earlier releases wrote into schedule files. It must not change. */
-function shortNameOf(text: string): string {
-  const [head = ''] = maskSecrets(text.slice(0, 10 * shortNameLength)).split(/ [[{]|: /);
+const shortNameOf = (text: string): string => shortNameOfStart(maskSecrets(text.slice(0, 10 * shortNameLength)));
+
+const shortNameOfStart = cachedByText((masked): string => {
+  const [head = ''] = masked.split(/ [[{]|: /);
   return onOneLine(head.replace(/'[^']*(?:'|$)|[\w-]+/g, withoutLiteral))
     .slice(0, shortNameLength)
     .trim();
-}
+});

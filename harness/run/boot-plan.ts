@@ -14,6 +14,8 @@ export interface RunCost {
   readonly nativeStarts: Readonly<Record<string, number>>;
   /** The corresponding estimate for each node with a Node.js program, from the number of files that it had loaded. */
   readonly nodejsStarts: Readonly<Record<string, number>>;
+  /** The size of the files that those programs had loaded. Present only for the recordings of `races`. */
+  readonly sourceBytes?: number;
   /** The work of all native programs in the whole run. */
   readonly nativeTotal: number;
   /** The part of that which precedes the run's checkpoint. Absent if it has no boot seed. */
@@ -48,6 +50,28 @@ export function bootPlanOf(cost: RunCost | undefined): BootPlan | undefined {
   const bootSupervised = sumOf(cost.nodejsStarts) >= nodejsStartMin;
   if (!bootSupervised && sumOf(cost.nativeStarts) < nativeStartMin) return undefined;
   return { ...(bootSupervised && { bootSupervised }), bootPrepare: cost.hasFixedPrepare };
+}
+
+/**
+ * A trial without a checkpoint also repeats the test's earlier requests, and only its confirmations need source lines. The supervisor
+ * therefore pays much sooner. The size of the code counts too, because a bundle is a single file.
+ */
+const trialNodejsMin = { start: 6000, sourceBytes: 4 * 2 ** 20 };
+
+/** About a second, or five trials. */
+const costlyStartMin = 10_000;
+
+/** Chooses how the trials of `races` start, from the cost of the first and the nodes that serve its requests. */
+export function trialBootPlanOf(
+  cost: RunCost | undefined,
+  servers: readonly string[],
+): { readonly bootSupervised: boolean; readonly hasCostlyStart: boolean } {
+  const { nativeStarts = {}, nodejsStarts = {}, sourceBytes = 0 } = cost ?? {};
+  const bootSupervised = sumOf(nodejsStarts) >= trialNodejsMin.start || sourceBytes >= trialNodejsMin.sourceBytes;
+  return {
+    bootSupervised,
+    hasCostlyStart: bootSupervised || servers.some((id) => (nativeStarts[id] ?? 0) >= costlyStartMin),
+  };
 }
 
 /** Whether the test leaves it to ftest to share boots. */

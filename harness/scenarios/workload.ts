@@ -201,7 +201,8 @@ function nextStep(spec: TestSpec, injected: readonly FaultName[], error: string 
     }
     return sequence(
       until((later) => !needsHeal(later), pending),
-      undoAll(inversesOf(injected), nodeIdsOf(spec)),
+      // A trial of `races` leaves a copy down to save its restart.
+      spec.trial === undefined ? undoAll(inversesOf(injected), nodeIdsOf(spec)) : nothing,
       step === 'heal' ? nextStep(spec, []) : nothing,
     );
   };

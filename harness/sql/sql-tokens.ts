@@ -1,5 +1,7 @@
 /** The lexical rules of PostgreSQL and psql, and MySQL's names in backticks. */
 
+import { cachedByText } from '../support/text-cache.ts';
+
 /** A line comment, a command of psql, the start of a quoted section, a parameter, a word, or any other character. */
 const tokenStart =
   /--[^\r\n]*|\\[^\r\n]*|\/\*|[eE]?'|"|`|\$(?:[\p{L}_][\p{L}\d_]*)?\$|\$?\d+|[\p{L}_][\p{L}\d_$]*|\s+|./suy;
@@ -35,7 +37,7 @@ export interface SqlToken {
 }
 
 /** Returns all tokens except white space. */
-export function tokensOf(sql: string): SqlToken[] {
+export const tokensOf = cachedByText((sql): readonly SqlToken[] => {
   const tokens: SqlToken[] = [];
   for (let index = 0; index < sql.length; ) {
     const text = tokenAt(sql, index) as string;
@@ -43,7 +45,7 @@ export function tokensOf(sql: string): SqlToken[] {
     index += text.length;
   }
   return tokens;
-}
+});
 
 export const isComment = (token: string): boolean => token.startsWith('--') || token.startsWith('/*');
 

@@ -29,6 +29,11 @@ export function optimizeLater(): void {
   setFlags(['interrupt-budget'], { 'interrupt-budget': 2_000_000 });
 }
 
+/** Shortens that wait for a simulation without Node.js programs that is one of hundreds. */
+export function optimizeSooner(): void {
+  setFlags(['interrupt-budget'], { 'interrupt-budget': 300_000 });
+}
+
 export function optimizeAsUsual(): void {
   setFlags(['interrupt-budget'], defaults);
 }

@@ -147,6 +147,8 @@ export interface Placement {
    * needs this only to find other files of the installation, such as jars.
    */
   readonly programDir?: string;
+  /** Set in the runs of `races`. They are short, and never crash a database. */
+  readonly isRaceSearch?: true;
   /** The connection URL of each of the target's `databases`, by name. ftest always sets it. */
   readonly urls?: Readonly<Record<string, string>>;
   /** The value of every target option and tuning parameter, including defaults. Numbers are given as text. */
@@ -223,6 +225,8 @@ export interface ContainerPlan {
 export interface Preparation {
   /** Describes the work for a notice, such as "running the migration knex migrate:latest". May be empty. */
   readonly activity: string;
+  /** The migration's command. */
+  readonly migrate?: readonly string[] | undefined;
   /**
    * Returns a text that changes whenever the result would.
    *

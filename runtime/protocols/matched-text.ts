@@ -7,6 +7,7 @@ import { isMaskedInMatches } from '../../harness/secrets/credential-names.ts';
 import { insertedTokensOf } from '../../harness/secrets/inserted-values.ts';
 import { couldBeSecret, secretMask } from '../../harness/secrets/secrets.ts';
 import { isString } from '../../harness/sql/sql-tokens.ts';
+import { cachedByText } from '../../harness/support/text-cache.ts';
 
 const comparison = /\b(\w+)["`]?\s*=\s*(?:\w+\(|binary\s+)?\$(\d+)/gi;
 
@@ -16,15 +17,16 @@ const wrappedString = /(\b(\w+)["`]?\s*=\s*(?:\w+\(\s*|(?:_\w+|binary)\s*|[enx])
 /** A column and the strings or parameters of its IN list. */
 const valueList = /\b(\w+)["`]?\s+(?:not\s+)?in\s*\(((?:'[^']*'|[\s,$\d])+)/gi;
 
-const maskWrappedStrings = (sql: string): string =>
+const maskWrappedStrings = cachedByText((sql): string =>
   sql
     .replace(wrappedString, (whole, start, column) => (isMaskedInMatches(column) ? `${start}'${secretMask}'` : whole))
     .replace(valueList, (whole, column) =>
       isMaskedInMatches(column) ? whole.replace(/(?:'[^']*')+/g, `'${secretMask}'`) : whole,
-    );
+    ),
+);
 
-/** Returns the statement and its parameters, without the values for columns such as `password`. */
-export function matchedSql(sql: string, parameters: readonly string[] = []): string {
+/** Returns the numbers of the parameters that are compared with, or assigned to, a column such as `password`. */
+const comparedSecretsOf = cachedByText((sql): ReadonlySet<number> => {
   const secretParameters = new Set<number>();
   for (const [, column = '', number] of sql.matchAll(comparison)) {
     if (isMaskedInMatches(column)) secretParameters.add(Number(number));
@@ -33,6 +35,12 @@ export function matchedSql(sql: string, parameters: readonly string[] = []): str
     if (!isMaskedInMatches(column)) continue;
     for (const [, number] of list.matchAll(/\$(\d+)/g)) secretParameters.add(Number(number));
   }
+  return secretParameters;
+});
+
+/** Returns the statement and its parameters, without the values for columns such as `password`. */
+export function matchedSql(sql: string, parameters: readonly string[] = []): string {
+  const secretParameters = new Set(comparedSecretsOf(sql));
   let masked = '';
   let copiedTo = 0;
   for (const { text, index, isSecret, hasColumnList } of insertedTokensOf(sql, isMaskedInMatches)) {

@@ -8,15 +8,8 @@ import type { Change } from '../../checkers/serial/outcome.ts';
 import type { HttpRequest, HttpResponse } from '../../harness/races/http-messages.ts';
 import { changedRowOf, readdressed } from '../../harness/races/lookups.ts';
 import { hasName } from '../../harness/races/names.ts';
-import {
-  checkpointsOf,
-  type Experiment,
-  type Observation,
-  type Position,
-  type ProbeResult,
-  type Replay,
-  type TrialReport,
-} from '../../harness/races/trial.ts';
+import type { Experiment, Observation, Position, ProbeResult, Replay, TrialReport } from '../../harness/races/trial.ts';
+import { afterSetUp, beforeRequest, checkpointsOf } from '../../harness/races/trial-checkpoints.ts';
 import { valuesOf, withValues } from '../../harness/races/values.ts';
 import { Application, decompressed } from '../user-tests/application.ts';
 import type { TestClient } from '../user-tests/test-client.ts';
@@ -42,12 +35,14 @@ export class ExperimentRun {
   readonly #data: DataWatch;
   readonly #application: Application;
   readonly #exchanges = new Map<string, Exchange>();
+  readonly #checkpoints: ReadonlySet<string>;
   readonly #startMs = Date.now();
 
   constructor(setting: TrialSetting, experiment: Experiment, data: DataWatch) {
     this.#setting = setting;
     this.#experiment = experiment;
     this.#data = data;
+    this.#checkpoints = new Set(checkpointsOf(setting.trial).map(({ name }) => name));
     this.#application = new Application(setting.system, setting.nodes, setting.credentials);
   }
 
@@ -57,15 +52,20 @@ export class ExperimentRun {
     if (typeof sent === 'string') return { failure: sent };
     const [first, last] = [sent[0]!, sent.at(-1)!];
     this.#exchanges.set(String(position), { request: first });
-    for (const replay of setUp) {
+    for (const [index, replay] of setUp.entries()) {
       // Some requests have been left out, but later ones have the ids of the recording.
       await this.#data.advanceSequences(replay.sequences);
       const request = this.#requestOf(replay);
       await this.#note(replay.position, { request, response: await this.#application.send(request) });
+      this.#reach(afterSetUp(this.#experiment, index + 1));
     }
     const requests = [first, second !== undefined && 'request' in second ? this.#requestOf(second) : last];
     const observation = await this.#observe(requests);
     return { observation: { ...observation, probeResults: await this.#probe(first, observation.changes) } };
+  }
+
+  #reach(point: string): void {
+    if (this.#checkpoints.has(point)) this.#setting.scope.checkpoint?.();
   }
 
   async #probe(first: HttpRequest, changes: readonly Change[]): Promise<readonly ProbeResult[]> {
@@ -101,11 +101,10 @@ export class ExperimentRun {
     const { second } = this.#experiment;
     const awaited = second !== undefined && 'firstResponse' in second ? second : undefined;
     const wanted = awaited === undefined ? [this.#experiment] : [this.#experiment, awaited];
-    const checkpoints = new Set(checkpointsOf(this.#setting.trial).map(String));
     const kept: HttpRequest[] = [];
     return new Promise((resolve, reject) => {
       const test = new UserTest(this.#setting, async (request, position, client) => {
-        if (checkpoints.has(String(position))) this.#setting.scope.checkpoint?.();
+        this.#reach(beforeRequest(position));
         if (String(position) !== String(wanted[kept.length]?.position)) return this.#pass(request, position, client);
         kept.push(request);
         if (kept.length < wanted.length) return client.respond(awaited?.firstResponse);
@@ -135,7 +134,18 @@ export class ExperimentRun {
 
   async #note(position: Position, exchange: Exchange): Promise<void> {
     this.#exchanges.set(String(position), exchange);
-    await sleep(followUpMs.quiet);
+    await this.#awaitFollowUps();
+  }
+
+  /** Work after a reply must precede the next checkpoint, or every run would repeat it. The gates cannot tell it from polls. */
+  async #awaitFollowUps(): Promise<void> {
+    const { holds } = this.#setting;
+    const limitMs = this.#experiment.background.sites.length === 0 ? followUpMs.limit : followUpMs.quiet;
+    for (let waitedMs = 0; waitedMs < limitMs; waitedMs += followUpMs.quiet) {
+      const { statements } = holds;
+      await sleep(followUpMs.quiet);
+      if (holds.statements === statements) return;
+    }
   }
 
   #requestOf({ request, bindings }: Pick<Replay, 'request' | 'bindings'>): HttpRequest {

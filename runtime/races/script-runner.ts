@@ -22,6 +22,7 @@ import type { TrialSetting } from './setting.ts';
 import { StatementOverlap } from './statement-overlap.ts';
 import { followUpMs, type SeenStatement, StatementWatch, untilQuiet } from './statement-watch.ts';
 import { Timeline } from './timeline.ts';
+import { versionOfFiles } from './uncompared-data.ts';
 
 /** A longer hold would run into the usual timeouts of applications. */
 const holdMsMax = 2500;
@@ -33,6 +34,7 @@ const settling = { quietMs: 300, limitMs: 30_000 };
 const serviceMs = 100;
 const restart = { attemptsMax: 60, pauseMs: 1000 };
 const bodyLengthMax = 2000;
+const lockingRead = /\bfor\s+(?:no\s+)?(?:key\s+)?(?:update|share)\b|\block\b|advisory/i;
 const errorLine = /error|exception|panic|\[E\]/i;
 
 /** A request that has been sent. */
@@ -74,6 +76,7 @@ export class ScriptRunner {
   /** Set if a race had the same order as a serial run, although a statement was held. */
   #wasSerial = false;
   #wasShutOut = false;
+  #wasLockedOut = false;
   #lockstep: Lockstep | undefined;
   #statementsToDelay = 0;
   /** The time of the last statement that the idle application does not send. */
@@ -131,6 +134,7 @@ export class ScriptRunner {
       holdsReached: this.#holdsReached,
       hasOverlapped: this.#holdsReached > 0 && !this.#wasSerial,
       wasShutOut: this.#wasShutOut,
+      wasLockedOut: this.#wasLockedOut,
       repliedMs,
       workedMs: Math.max(repliedMs, this.#workedMs - startMs),
       hasLateWork,
@@ -196,6 +200,7 @@ export class ScriptRunner {
     await (secondHold === undefined ? stopped : this.#holdAt(second, secondHold, stopped));
     const secondWaits = !second.hasReplied && second.held === undefined;
     this.#wasShutOut = first.held !== undefined && this.#mayShutOut(first.held.statement, second, sentBefore);
+    if (secondWaits && first.held !== undefined) this.#wasLockedOut = await this.#locksOut(first.held, sentBefore);
     const hasInterleaved = first.hasUsedData || secondWaits || (second.held !== undefined && second.hasUsedData);
     this.#wasSerial = !hasInterleaved;
     if (firstHold?.isInside && first.held !== undefined && second.held !== undefined) {
@@ -213,6 +218,15 @@ export class ScriptRunner {
     if (second.held !== undefined || (second.hasReplied && !isAfterReply)) return false;
     if (descriptorOf(protocol)?.sharesConnections) return true;
     return !this.#watch.statements.slice(sentBefore).some((each) => each.protocol === protocol && this.#isWork(each));
+  }
+
+  async #locksOut({ statement: held, gated }: SeenStatement, sentBefore: number): Promise<boolean> {
+    const since = this.#watch.statements.slice(sentBefore);
+    const isPlainRead = (statement: Statement): boolean =>
+      statement.writes.length === 0 && !lockingRead.test(this.#watch.sqlOf(statement)?.sql ?? '');
+    if (held.transaction === undefined || [held, ...since].some(({ protocol }) => protocol !== 'postgres'))
+      return false;
+    return since.slice(0, -1).every(isPlainRead) && (await this.#data.barriers.get(gated.to)?.waiters())?.count === 1;
   }
 
   async #inLockstep(first: Call, held: SeenStatement, second: Call): Promise<void> {
@@ -272,13 +286,19 @@ export class ScriptRunner {
 
   /** The caller is assumed not to have received the first reply, even if there was one. */
   async #crashAndRetry(hold: HoldPoint | undefined): Promise<void> {
-    const { isPatient, background } = this.#experiment;
+    const { isPatient, background, copies } = this.#experiment;
     const call = this.#send(0);
+    const filesOf = (node: string): string => versionOfFiles(this.#setting.scope.fileVersionsOf?.(node));
+    const filesBefore = copies === 2 && filesOf(call.node);
     await this.#watch.beforeWorkers(() => this.#holdAt(call, hold, this.#finished(call)));
     if (call.held === undefined) return;
-    await this.#restart(call.held.statement.from, call.held);
+    const { from } = call.held.statement;
+    const hasCopy = from === call.node && from !== this.#application.nodeFor(this.#requests[1]!, copies - 1).node;
+    // A spare copy would not see a file that the crash leaves, such as a lock.
+    const hasSpare = hasCopy && filesOf(from) === filesBefore;
+    await this.#restart(from, call.held, hasSpare);
     await call.replied;
-    const retry = (): Promise<Reply> => this.#watch.beforeWorkers(() => this.#send(1).replied);
+    const retry = (): Promise<Reply> => this.#watch.beforeWorkers(() => this.#send(1, 0).replied);
     let reply = await retry();
     // A server may listen before it can serve.
     for (let attempts = 1; attempts < restart.attemptsMax && this.#wasNotServed(reply); attempts++) {
@@ -300,19 +320,20 @@ export class ScriptRunner {
     );
   }
 
-  async #restart(node: string, lost?: SeenStatement): Promise<void> {
+  async #restart(node: string, lost?: SeenStatement, hasSpare = false): Promise<void> {
     const { inject } = this.#setting.context;
     this.#timeline?.add({ kind: 'crash', node, text: `${node} is killed` });
     await inject(`kill ${node}`);
     if (lost !== undefined) this.#watch.finish(lost, 'drop');
-    await inject(`start ${node}`);
+    if (hasSpare) this.#application.retire(node);
+    else await inject(`start ${node}`);
     await this.#settle();
     this.#timeline?.add({ kind: 'restart', node, text: `${node} has started again` });
   }
 
-  #send(index: number): Call {
+  #send(index: number, copy = index % this.#experiment.copies): Call {
     const request = this.#requests[index] as HttpRequest;
-    const endpoint = this.#application.nodeFor(request, index % this.#experiment.copies);
+    const endpoint = this.#application.nodeFor(request, copy);
     const place = { request: index, node: endpoint.node };
     this.#timeline?.add({
       kind: 'request',

@@ -56,6 +56,16 @@ interface Entry {
   readonly prepared: PreparedData | undefined;
 }
 
+/** An entry lacks the migration's command, because that may have a secret, and CI systems share their caches. */
+export function withCommand(
+  prepared: PreparedData | undefined,
+  migrate: readonly string[] | undefined,
+): PreparedData | undefined {
+  if (prepared === undefined) return undefined;
+  const { migrate: _, ...origin } = prepared.origin;
+  return { ...prepared, origin: { ...origin, ...(migrate && { migrate }) } };
+}
+
 /** Fills a node's volumes from the cache, or otherwise runs `initialize` and caches its result. */
 export async function fillVolumes(
   plan: ContainerPlan,
@@ -66,12 +76,12 @@ export async function fillVolumes(
   const key = initialDataKey(plan, access.installation);
   const cached = await loadInitialData<Entry>(key);
   if (cached !== undefined) {
-    if (cached.prepared?.origin.migrate !== undefined)
+    if (plan.preparation?.migrate !== undefined)
       access.announce?.(
         "reusing the result of an earlier migration; the database's inputs decide when it runs again\n",
       );
     for (const [i, folder] of volumes.entries()) await access.unpack(folder, cached.archives[i] as Buffer);
-    return cached.prepared;
+    return withCommand(cached.prepared, plan.preparation?.migrate);
   }
   if (plan.preparation?.activity) access.announce?.(preparingNotice(plan));
   const execute: Execute = (command, environment, servers) =>
@@ -80,7 +90,7 @@ export async function fillVolumes(
   const packed = Promise.all(volumes.map((folder) => access.pack(folder)));
   await saveInitialData(
     key,
-    packed.then((archives): Entry => ({ archives, prepared })),
+    packed.then((archives): Entry => ({ archives, prepared: withCommand(prepared, undefined) })),
   );
   return prepared;
 }

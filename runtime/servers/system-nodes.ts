@@ -409,6 +409,7 @@ export class SystemNodes implements Hosting {
       ...placement,
       ...(credentials && { tls }),
       ...absoluteProgramDirOf(spec),
+      ...(spec.trial && { isRaceSearch: true as const }),
       options: targetOptions,
       urls: urlsOf(this.#system, placement.members),
     };

@@ -5,7 +5,8 @@
 
 import type { WrittenTable } from '../../../harness/races/statement-interior.ts';
 import { sqlStateOf } from '../../../harness/sql/postgres-client.ts';
-import type { Query, Table } from './postgres-schema.ts';
+import type { Table } from './postgres-schema.ts';
+import type { Query } from './postgres-session.ts';
 import type { Waiters, WriteBarrier } from './store.ts';
 import { type Definition, StoredCode } from './stored-code.ts';
 
@@ -57,7 +58,7 @@ export class PostgresBarrier implements WriteBarrier {
   }
 
   async readCode(): Promise<StoredCode> {
-    return new StoredCode(await this.#query<Definition>(definitionsQuery));
+    return new StoredCode(await this.#query.prepared<Definition>(definitionsQuery));
   }
 
   async prepare(written: readonly WrittenTable[]): Promise<void> {

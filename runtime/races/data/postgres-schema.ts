@@ -1,10 +1,8 @@
 /** Reads the tables and keys of a PostgreSQL database. */
 
 import type { IdColumn } from '../../../checkers/serial/generated-values.ts';
+import type { Query } from './postgres-session.ts';
 import type { OmittedData } from './store.ts';
-
-/** Runs statements, and resolves with the rows of all. */
-export type Query = <Result>(sql: string, values?: unknown[]) => Promise<Result[]>;
 
 export interface Table {
   readonly name: string;
@@ -45,7 +43,7 @@ const omittedQuery = `SELECT ${nameOf('oid')} AS name, CASE relkind WHEN 'm' THE
 
 /** Resolves with `known` if that is still current. */
 export async function readSchema(query: Query, known: Schema | undefined): Promise<Schema> {
-  const [{ version } = {}] = await query<{ version?: string }>(versionQuery);
+  const [{ version } = {}] = await query.prepared<{ version?: string }>(versionQuery);
   if (known !== undefined && version === known.version) return known;
   const tables = await query<Table>(tablesQuery);
   const columns = await query<IdColumn & { place: string }>(idColumnsQuery);

@@ -1,5 +1,5 @@
 import { type Counter, Counters } from './counter.ts';
-import type { Query } from './postgres-schema.ts';
+import type { Query } from './postgres-session.ts';
 
 interface SequenceRow {
   readonly name: string;
@@ -21,11 +21,11 @@ export class PostgresSequences extends Counters {
   }
 
   protected async list(): Promise<readonly Counter[]> {
-    const sequences = await this.#query<SequenceRow>(sequencesQuery);
+    const sequences = await this.#query.prepared<SequenceRow>(sequencesQuery);
     // After RESTART WITH, only the sequence itself has its next value.
     const unused = sequences.filter(({ last }) => last === null);
     const selects = unused.map(({ name }) => `SELECT last_value::text AS next FROM ${name}`);
-    const starts = await this.#query<{ next: string }>(selects.join('; '));
+    const starts = unused.length === 0 ? [] : await this.#query<{ next: string }>(selects.join('; '));
     return sequences.map((sequence) => {
       const { name, last, step, limit } = sequence;
       const next = last === null ? BigInt(starts[unused.indexOf(sequence)]!.next) : BigInt(last) + BigInt(step);

@@ -5,11 +5,11 @@
 
 import { parseJson } from '../../../checkers/serial/exact-json.ts';
 import type { Change, Row } from '../../../checkers/serial/outcome.ts';
-import { ownStatementTag } from '../../../harness/races/own-statements.ts';
-import { connectPostgres, type PostgresClient } from '../../../harness/sql/postgres-client.ts';
+import { connectPostgres } from '../../../harness/sql/postgres-client.ts';
 import { PostgresBarrier } from './postgres-barrier.ts';
-import { type Query, readOmitted, readSchema, type Schema, type Table } from './postgres-schema.ts';
+import { readOmitted, readSchema, type Schema, type Table } from './postgres-schema.ts';
 import { PostgresSequences } from './postgres-sequences.ts';
+import { type Query, queryOf } from './postgres-session.ts';
 import type { OmittedData, Store } from './store.ts';
 
 interface RowVersion {
@@ -24,14 +24,23 @@ const tablesPerQuery = 50;
 
 /** Fewer `extra_float_digits` would round. */
 const sessionSettings = `SET idle_in_transaction_session_timeout = 0; SET statement_timeout = 0; SET lock_timeout = 60000;
-  SET extra_float_digits = 1`;
+  SET extra_float_digits = 1; SET plan_cache_mode = force_generic_plan`;
 
-const queryOf =
-  (client: PostgresClient): Query =>
-  async (sql, values = []) => {
-    const results = await client.query(`/* ${ownStatementTag} */ ${sql}`, values);
-    return [results].flat().flatMap(({ rows }) => rows);
-  };
+/** Returns the queries for the row versions that may have changed since the transaction `$1`. */
+function selectsOf(tables: readonly Table[]): readonly string[] {
+  // This is evaluated for every row, and a cast through text would take most of the time.
+  const isRecent = 'age(xmin) <= age($1::xid)';
+  // xmax may also number a group of transactions. The check of a foreign key sets it for ever.
+  const mayBeGone = "xmax::text::int8 NOT BETWEEN mxid_age('1') + 2 AND $1::xid::text::int8 - 1";
+  const selects = tables.map(
+    ({ quotedName }, index) =>
+      `SELECT ${index} AS table, ctid::text || xmin AS location, ${isRecent} AS "isRecent", to_json(ftest_row)::text AS json
+        FROM ONLY ${quotedName} AS ftest_row WHERE (NOT xmax = 0 AND ${mayBeGone}) OR ${isRecent}`,
+  );
+  return Array.from({ length: Math.ceil(selects.length / tablesPerQuery) }, (_, index) =>
+    selects.slice(index * tablesPerQuery, (index + 1) * tablesPerQuery).join(' UNION ALL '),
+  );
+}
 
 export class PostgresStore implements Store {
   readonly sequences: PostgresSequences;
@@ -50,6 +59,7 @@ export class PostgresStore implements Store {
     await store.mark();
     await store.changes();
     await store.barrier.readCode();
+    await store.sequences.read();
     return store;
   }
 
@@ -103,16 +113,11 @@ export class PostgresStore implements Store {
 
   /** Ends the session's transaction, and thereby its locks. */
   async #versionsIn(query: Query, tables: readonly Table[]): Promise<ReadonlyMap<string, RowVersion>> {
-    // This is evaluated for every row, and a cast through text would take most of the time.
-    const isRecent = `age(xmin) <= age('${this.#horizon}'::xid)`;
-    // xmax may also number a group of transactions. The check of a foreign key sets it for ever.
-    const mayBeGone = `xmax::text::int8 NOT BETWEEN mxid_age('1') + 2 AND ${this.#horizon} - 1`;
-    const selects = tables.map(
-      ({ quotedName }, index) => `${index % tablesPerQuery === 0 ? ';' : 'UNION ALL'}
-        SELECT ${index} AS table, ctid::text || xmin AS location, ${isRecent} AS "isRecent", to_json(ftest_row)::text AS json
-        FROM ONLY ${quotedName} AS ftest_row WHERE (NOT xmax = 0 AND ${mayBeGone}) OR ${isRecent}`,
-    );
-    const versions = await query<RowVersion>(`${selects.join(' ')}; ROLLBACK`);
+    const versions: RowVersion[] = [];
+    for (const select of selectsOf(tables)) {
+      for (const version of await query.prepared<RowVersion>(select, `'${this.#horizon}'`)) versions.push(version);
+    }
+    await query('ROLLBACK');
     return new Map(versions.map((version) => [`${version.table} ${version.location}`, version]));
   }
 }

@@ -30,7 +30,7 @@ export async function executePrograms(session: Session, options: ExecuteOptions 
   // Loading takes real time, so it cannot happen during the simulation.
   if (session.test.spec.trial !== undefined) await loadSqlParser();
   if (session.test.spec.trial?.source.kind === 'har') recordingOf(session.test.spec.trial.source);
-  checkSnapshotsAgain();
+  checkSnapshotsAgain(session.test.spec.trial && options.imageFolder);
   for (;;) {
     try {
       return await executeFromBoot(session, options);

@@ -89,6 +89,7 @@ export async function simulateSession(
   };
   const main = async (world: World): Promise<Execution> => {
     kernels = world.stateOf(kernelsOf);
+    world.stateOf(transcriptOf).isKept = session.test.spec.trial?.experiment === undefined;
     const controller = new AbortController();
     interrupt = () => {
       interrupt = undefined;

@@ -9,20 +9,22 @@ const stepsMax = 200_000;
 
 export class Transcript {
   leak: NativeTranscript['leak'];
+  /** False if no other run will be compared with this one. */
+  isKept = true;
   readonly #schedule = createHash('sha1');
   readonly #output = createHash('sha1');
   readonly #steps: NativeTranscript['steps'][number][] = [];
 
   /** @param calls The number and the thread of each system call of a step, in 16 bits each. */
   addCalls({ machine, now }: Incarnation, calls: Buffer): void {
-    if (calls.length === 0) return;
+    if (!this.isKept || calls.length === 0) return;
     const step = [machine.id, now, calls.toString('latin1')] as const;
     if (this.#steps.length < stepsMax) this.#steps.push(step);
     else this.#schedule.update(step.join(), 'latin1');
   }
 
   addOutput(bytes: Buffer): void {
-    this.#output.update(bytes);
+    if (this.isKept) this.#output.update(bytes);
   }
 
   /** Returns undefined if no native program ran. */

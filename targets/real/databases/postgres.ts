@@ -27,6 +27,16 @@ const defaults = {
   dynamic_shared_memory_type: 'mmap',
 };
 
+/** A search for races needs neither durability nor maintenance, and each of its runs restores every process. */
+const raceDefaults = {
+  fsync: 'off',
+  full_page_writes: 'off',
+  autovacuum: 'off',
+  max_logical_replication_workers: 0,
+  bgwriter_delay: '10s',
+  wal_writer_delay: '10s',
+};
+
 /** Small log segments keep the prepared data small. */
 const initdb = 'initdb --username=postgres --auth=trust --encoding=UTF8 --no-sync --wal-segsize=1';
 
@@ -87,7 +97,7 @@ function installationOf({ programDir, locale }: PostgresDatabase) {
 
 function plan(
   database: PostgresDatabase,
-  { ports, folder }: Placement,
+  { ports, folder, isRaceSearch }: Placement,
   scratch: readonly ScratchDatabase[] = [],
 ): ContainerPlan {
   const { image, path } = installationOf(database);
@@ -98,8 +108,10 @@ function plan(
     port: ports[databasePorts.postgres],
     ...(folder !== defaultDataFolder && { listen_addresses: '127.0.0.1' }),
   };
-  const flags = Object.entries({ ...settings, ...place }).map(([name, value]) => `-c ${shellWord(`${name}=${value}`)}`);
-  const serve = `exec postgres -D ${data} ${flags.join(' ')}`;
+  const serve = (chosen: object): string => {
+    const flags = Object.entries({ ...chosen, ...place }).map(([name, value]) => `-c ${shellWord(`${name}=${value}`)}`);
+    return `exec postgres -D ${data} ${flags.join(' ')}`;
+  };
   const create = `${initdb} ${localeFlagsOf(database)} ${data} && echo 'host all all all trust' >> ${data}/pg_hba.conf`;
   return {
     image,
@@ -108,11 +120,11 @@ function plan(
       files: { '/etc/passwd': `nobody:x:${unprivilegedUser}::/:/bin/sh\n` },
     }),
     workingFolder: '/',
-    initialize: ['sh', '-c', `${path}\n${create} && ${serve} -c fsync=off`],
+    initialize: ['sh', '-c', `${path}\n${create} && ${serve(settings)} -c fsync=off`],
     preparation: preparationOf(database, scratch, JSON.stringify([initdb, settings]), (server) =>
       preparePostgres(database, server),
     ),
-    entrypoint: ['sh', '-c', `${path}\n${serve}`],
+    entrypoint: ['sh', '-c', `${path}\n${serve({ ...(isRaceSearch && raceDefaults), ...settings })}`],
     volumes: [folder],
   };
 }

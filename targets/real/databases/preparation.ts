@@ -65,6 +65,7 @@ export function preparationOf(
     migrateEnvironment?.(url, Object.fromEntries(scratch.map(({ name, urlAt }, i) => [name, urlAt(scratchPorts[i]!)])));
   return {
     activity: steps.join(', and '),
+    migrate,
     key(seesReads) {
       const anyUrl = superuserUrlOf(database, 'db', { [databasePorts[kind]]: databasePorts[kind] });
       const variables = variablesFor(anyUrl, fixedPorts);

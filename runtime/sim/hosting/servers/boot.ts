@@ -4,13 +4,15 @@
  */
 
 import { type SpecOptions, specOptions } from '../../../../harness/options/spec-options.ts';
-import { checkpointsOf } from '../../../../harness/races/trial.ts';
+import { checkpointsOf } from '../../../../harness/races/trial-checkpoints.ts';
 import { type RunCost, sourceFileCost } from '../../../../harness/run/boot-plan.ts';
 import type { Completion } from '../../../../harness/run/interfaces.ts';
 import { isFaultOp } from '../../../../harness/spec/fault.ts';
 import type { TestSpec } from '../../../../harness/spec/spec.ts';
+import { optimizeSooner } from '../../../../harness/support/optimizer.ts';
 import type { Op } from '../../../../history/op.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
+import { statOf } from '../../../disk/file-tree.ts';
 import { branchKernels, type Kernels, kernelsOf, passCheckpoint } from '../../linux/kernel.ts';
 import { runAs } from '../../machine/running.ts';
 import { loadedFiles } from '../../machine/stack-traces.ts';
@@ -20,12 +22,17 @@ import { Program } from '../../nodejs/programs/program.ts';
 /** A machine has finished starting once a period adds at most this share to its work. */
 const settling = { periodNs: 100 * nsPerMs, periodsMax: 30, workShareMax: 1 / 20 };
 
+const sizeOfFiles = (files: ReadonlySet<string>): number =>
+  [...files].reduce((sum, file) => sum + (statOf(file)?.size ?? 0), 0);
+
 export class Boot {
   readonly #world: World;
   readonly #seed: number;
   readonly #options: SpecOptions;
   readonly #kernels: Kernels;
   readonly #includesScenario: boolean;
+  readonly #isRecording: boolean;
+  readonly #isExperiment: boolean;
   #isShared: boolean;
   /** The number of checkpoints that a trial has yet to pass. It is 0 for other runs. */
   #checkpointsLeft: number;
@@ -41,6 +48,8 @@ export class Boot {
     const { bootPrepare, bootRequests } = this.#options;
     this.#includesScenario = spec.isScenario === true && (bootPrepare === true || bootRequests !== undefined);
     this.#checkpointsLeft = spec.trial === undefined ? 0 : 1 + checkpointsOf(spec.trial).length;
+    this.#isExperiment = spec.trial?.experiment !== undefined;
+    this.#isRecording = spec.trial !== undefined && !this.#isExperiment;
     this.#isShared = this.#options.bootSeed !== undefined;
   }
 
@@ -66,13 +75,16 @@ export class Boot {
   /** Called after `setUp`. */
   ready(): void {
     const nodejsStarts: Record<string, number> = {};
+    let sourceBytes = 0;
     for (const each of this.#world.incarnations) {
       if (!(each instanceof Program)) continue;
       nodejsStarts[each.machine.id] =
         (nodejsStarts[each.machine.id] ?? 0) + sourceFileCost * each.stateOf(loadedFiles).size;
+      if (this.#isRecording) sourceBytes += runAs(undefined, () => sizeOfFiles(each.stateOf(loadedFiles)));
     }
+    if (this.#isExperiment && Object.keys(nodejsStarts).length === 0) optimizeSooner();
     const nativeStarts = Object.fromEntries(this.#kernels.all.map(({ machine, work }) => [machine.id, work]));
-    this.#startCosts = { nativeStarts, nodejsStarts };
+    this.#startCosts = { nativeStarts, nodejsStarts, ...(this.#isRecording && { sourceBytes }) };
     this.#kernels.takesShortSteps = this.#isShared;
     if (!this.#includesScenario) this.#branch();
   }

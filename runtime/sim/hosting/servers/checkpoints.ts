@@ -2,7 +2,7 @@
 
 import { createHash, randomUUID } from 'node:crypto';
 import { isSupervised, specOptions } from '../../../../harness/options/spec-options.ts';
-import { checkpointsOf } from '../../../../harness/races/trial.ts';
+import { checkpointsOf, type TrialCheckpoint } from '../../../../harness/races/trial-checkpoints.ts';
 import type { Execution, Session } from '../../../../harness/run/interfaces.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
 import { Checkpoint, keptChainsMax } from '../../linux/checkpoint/checkpoint.ts';
@@ -14,8 +14,10 @@ const variantsMax = 4;
 /** A chain needs up to three attempts, one more if a machine is refused, and one for each variant. */
 const chainAttemptsMax = 4 + variantsMax;
 
+const digestOf = (value: unknown): string => createHash('sha1').update(JSON.stringify(value)).digest('hex');
+
 /** Returns a key for each of the run's checkpoints, from what usually changes a boot. That need not be complete, because playback notices any difference. */
-function keysOf({ test, journal }: Session): readonly string[] {
+function keysOf({ test, journal }: Session, points: readonly TrialCheckpoint[]): readonly string[] {
   const { spec } = test;
   const { bootSeed, bootPrepare, bootRequests, targetOption, tls, audit, warmUpMs } = specOptions(spec);
   const system = [spec.target, test.nodeIds, targetOption, tls, isSupervised(spec), warmUpMs, needsDiskModel(test)];
@@ -23,9 +25,8 @@ function keysOf({ test, journal }: Session): readonly string[] {
   const harvest = spec.trial?.source.kind === 'harvest' && spec.trial.source.folder;
   const trial = [spec.trial?.testSeed, harvest, spec.trial?.experiment?.hasStackTags === true];
   const first = [bootSeed, system, scenario, journal.programSteps !== undefined, trial];
-  const positions = spec.trial === undefined ? [] : checkpointsOf(spec.trial);
-  const later = positions.map((position) => [first, spec.trial?.source, specOptions(spec).test, position]);
-  return [first, ...later].map((key) => createHash('sha1').update(JSON.stringify(key)).digest('hex'));
+  const ofTest = digestOf([first, spec.trial?.source, specOptions(spec).test]);
+  return [digestOf(first), ...points.map(({ name }) => digestOf([ofTest, name]))];
 }
 
 /** Repeats `attempt` until it does not throw a BootAgain. */
@@ -35,7 +36,9 @@ export async function fromCheckpoint(
   attempt: (boot: SharedBoot | undefined) => Promise<Execution>,
 ): Promise<Execution> {
   const { journal, test } = session;
-  const keys = keysOf(session);
+  const points = test.spec.trial === undefined ? [] : checkpointsOf(test.spec.trial);
+  const keys = keysOf(session, points);
+  const commonIndex = points.findLastIndex(({ isCommon }) => isCommon) + 1;
   const limits = test.spec.trial && keptChainsMax;
   const refusals = new Map<string, string>();
   for (let variant = 0, attempts = 0; ; attempts++) {
@@ -49,7 +52,7 @@ export async function fromCheckpoint(
     // A chain cannot be made without playing it back, or if it does not fit into the memory. A trial does not have to repeat exactly.
     if (chain.length > 1 && (!isShared || attempts >= chainAttemptsMax)) return attempt(undefined);
     try {
-      const execution = await attempt(new SharedBoot(await routeAlong(chain), refusals));
+      const execution = await attempt(new SharedBoot(await routeAlong(chain, commonIndex), refusals));
       for (const [id, reason] of refusals)
         journal.announce?.(
           `${id} has no checkpoint, and boots in each run: ${reason}. The results stay correct, but runs are slower. See Limits in docs/reference/checkpoints.md.`,

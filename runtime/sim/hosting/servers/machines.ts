@@ -3,6 +3,7 @@
 import { diskModelOf, isSupervised } from '../../../../harness/options/spec-options.ts';
 import type { Test } from '../../../../harness/spec/resolved-test.ts';
 import type { ContainerPlan, ContainerSystem } from '../../../../harness/systems/container-system.ts';
+import { databaseOfNode } from '../../../../harness/systems/databases.ts';
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
 import { withAdapters } from '../../../harvest/adapter-files.ts';
@@ -15,6 +16,7 @@ import { sandboxForPlan } from '../../../servers/several-programs.ts';
 import type { SystemClock, SystemSandbox } from '../../../servers/system-node.ts';
 import type { SystemMaker } from '../../../servers/system-nodes.ts';
 import { NativeDisk } from '../../linux/files/disk.ts';
+import { kernelsOf } from '../../linux/kernel.ts';
 import { nativeLaunchOf, needsSupervisor } from '../../linux/launch.ts';
 import { NativeProgram } from '../../linux/program.ts';
 import { Machine } from '../../machine/incarnation.ts';
@@ -110,6 +112,8 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     let latest = sandboxFor(
       isNative && hasStackTags ? withAdapters(withStackTags(plan), { FTEST_STACK_TAGS: '1' }) : plan,
     );
+    const sharesVolumes = this.#test.spec.trial !== undefined && databaseOfNode(this.#system, id)?.kind === 'postgres';
+    const imageFolder = sharesVolumes ? this.#world.stateOf(kernelsOf).imageFolder : undefined;
     return {
       sandbox: latest.sandbox,
       async upgraded(next) {
@@ -118,7 +122,9 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
       },
       source: () => latest.first.file,
       async initialize() {
-        return disk instanceof NativeDisk && plan.initialize !== undefined ? restoreSnapshot(disk, plan) : undefined;
+        return disk instanceof NativeDisk && plan.initialize !== undefined
+          ? restoreSnapshot(disk, plan, imageFolder)
+          : undefined;
       },
       clock: clockOf(machine),
       disk,

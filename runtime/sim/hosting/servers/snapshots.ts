@@ -18,6 +18,7 @@ import {
   preparingNotice,
   runInitializer,
   saveInitialData,
+  withCommand,
 } from '../../../servers/initial-data.ts';
 import { withTimeout } from '../../../with-timeout.ts';
 import { supervisorExecutable } from '../../linux/executable.ts';
@@ -29,6 +30,7 @@ import type { World } from '../../machine/world.ts';
 import { type Supervision, simulate } from '../simulate.ts';
 import { type Read, ReadRecorder, ReadSet } from './read-set.ts';
 import { SimulatedSandbox } from './sandbox.ts';
+import { sharedVolumeOf } from './shared-volumes.ts';
 
 interface Snapshot {
   /** The contents of each volume. */
@@ -40,7 +42,7 @@ interface Snapshot {
 
 interface LoadedSnapshot extends Snapshot {
   readonly readSet: ReadSet;
-  /** Whether it was loaded for the current run. Checking it again would never end if a file keeps changing. */
+  /** Whether it has been loaded or checked since `checkSnapshotsAgain`. Checking it again would never end if a file keeps changing. */
   isFresh: boolean;
 }
 
@@ -86,13 +88,25 @@ const loaded = (snapshot: Snapshot): LoadedSnapshot => ({
   isFresh: true,
 });
 
-/** Called before each run, because files may have changed since the previous one. */
-export function checkSnapshotsAgain(): void {
+let checkedSearch: string | undefined;
+
+/**
+ * Called before each run, because files may have changed since the previous one.
+ *
+ * @param search Identifies the search if the run is a trial of `races`. Its trials are compared, so they need the same data.
+ */
+export function checkSnapshotsAgain(search?: string): void {
+  if (search !== undefined && search === checkedSearch) return;
+  checkedSearch = search;
   for (const snapshot of snapshots.values()) snapshot.isFresh = false;
 }
 
-/** Throws a SnapshotMissing if this thread does not have a valid snapshot. */
-export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan): PreparedData | undefined {
+/**
+ * Throws a SnapshotMissing if this thread does not have a valid snapshot.
+ *
+ * @param imageFolder Given if the runs that use it are to share the files. Their inode numbers then differ between commands.
+ */
+export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan, imageFolder?: string): PreparedData | undefined {
   const key = runAs(undefined, () => {
     const image = JSON.stringify(plan.image);
     if (!installations.has(image)) installations.set(image, `sim ${fingerprintOf(plan)}`);
@@ -107,9 +121,14 @@ export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan): Prepared
   });
   const snapshot = snapshots.get(key);
   if (snapshot === undefined) throw new SnapshotMissing(plan, key);
-  const { volumes, prepared, readSet, isFresh } = snapshot;
+  const { volumes, readSet, isFresh } = snapshot;
+  const prepared = withCommand(snapshot.prepared, plan.preparation?.migrate);
   if (!isFresh && runAs(undefined, () => readSet.changedPath()) !== undefined) throw new SnapshotMissing(plan, key);
-  for (const [i, volume] of (plan.volumes ?? []).entries()) disk.unpack(volume, volumes[i] ?? []);
+  snapshot.isFresh = true;
+  for (const [i, volume] of (plan.volumes ?? []).entries()) {
+    const entries = volumes[i] ?? [];
+    disk.unpack(volume, entries, imageFolder && runAs(undefined, () => sharedVolumeOf(entries, imageFolder)));
+  }
   if (prepared?.origin.migrate === undefined) return prepared;
   return { ...prepared, origin: { ...prepared.origin, migrateFiles: readSet.openedFiles } };
 }
@@ -155,5 +174,9 @@ async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> 
     { host: disk.machine.address, ports, isSimulated: true },
     execute,
   );
-  return { volumes: (plan.volumes ?? []).map((volume) => disk.pack(volume)), prepared, reads: recorder.reads };
+  return {
+    volumes: (plan.volumes ?? []).map((volume) => disk.pack(volume)),
+    prepared: withCommand(prepared, undefined),
+    reads: recorder.reads,
+  };
 }

@@ -10,6 +10,7 @@ import {
   statSync,
   utimesSync,
 } from 'node:fs';
+import { release } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { folderWith } from '../../../../targets/real/databases/testing/target.ts';
@@ -17,21 +18,27 @@ import { runAs } from '../../machine/running.ts';
 import { branchKernels, kernelsOf, passCheckpoint } from '../kernel.ts';
 import { hasPython, onMachines, python } from '../testing/machines.ts';
 import { Checkpoint } from './checkpoint.ts';
-import { withImageFolder } from './image-folder.ts';
+import { volumeFolderOf, withImageFolder } from './image-folder.ts';
 import { BootAgain, routeAlong, SharedBoot } from './shared-boot.ts';
 
 const script = readFileSync(new URL('testing/states.py', import.meta.url), 'utf8');
 const withStates = (...names) => [python, '-Sc', script, ...names];
 
 /** Runs a command that changes its seed after five seconds. Without a folder, it is never saved or restored. */
-async function branch(command, { imageFolder, project, seed = 2, names = ['test'], refusals = new Map() } = {}) {
+async function branch(
+  command,
+  { imageFolder, project, seed = 2, names = ['test'], refusals = new Map(), pauseNs } = {},
+) {
   const chain = imageFolder && names.map((name) => new Checkpoint(imageFolder, name));
-  const sharedBoot = chain && new SharedBoot(await routeAlong(chain), refusals);
+  const sharedBoot = chain && new SharedBoot(await routeAlong(chain, Math.max(0, chain.length - 2)), refusals);
   const { result, transcript } = await onMachines(1, async (addMachine, world) => {
     Object.assign(world.stateOf(kernelsOf), { imageFolder, sharedBoot });
     const { ended } = addMachine('n1', { project }).start(...command);
     await new Promise((resolve) => world.harness.after(5e9, resolve));
-    for (const _ of names.slice(1)) runAs(undefined, () => passCheckpoint(world));
+    for (const _ of names.slice(1)) {
+      runAs(undefined, () => passCheckpoint(world));
+      if (pauseNs) await new Promise((resolve) => world.harness.after(pauseNs, resolve));
+    }
     runAs(undefined, () => branchKernels(world, seed));
     return ended;
   }).catch((error) => Promise.reject(Object.assign(error, { cause: [...refusals.values()].join() })));
@@ -83,6 +90,34 @@ describe.skipIf(!hasPython)('a checkpoint', () => {
       expect([await attempt(), await attempt()]).toEqual([uninterrupted, uninterrupted]);
       expect(names.filter((name) => new Checkpoint(imageFolder, name).touch())).toEqual(['a', 'g', 'h']);
     });
+  });
+
+  test('holds only the pages that have changed since an earlier one, and outlives that', async () => {
+    const changesMemory = `import hashlib, json, random, time
+random.seed(1); memory = bytearray(random.randbytes(32 << 20))
+for second in range(7):
+    for _ in range(9): memory[random.randrange(len(memory))] ^= 1
+    time.sleep(1)
+print(json.dumps(hashlib.sha1(memory).hexdigest()))`;
+    const command = [python, '-Sc', changesMemory];
+    const { observed } = await branch(command);
+    await withImageFolder(async (imageFolder) => {
+      const upTo = async (names) => (await branch(command, { imageFolder, names: [...names], pauseNs: 6e8 })).observed;
+      for (const names of ['a', 'ab', 'abc', 'abcd']) expect(await upTo(names)).toBe(observed);
+      for (const name of 'abc') new Checkpoint(imageFolder, name).remove();
+      expect(await upTo('abcd')).toBe(observed);
+      // An older kernel copies all pages at a restore.
+      if (release().localeCompare('6.11', 'en', { numeric: true }) >= 0)
+        expect(statSync(`${imageFolder}/d/n1.image`).size).toBeLessThan(16 << 20);
+    });
+  });
+
+  test('has a real folder for volumes, which ends with the command', async () => {
+    const volumes = await withImageFolder(async (imageFolder) => {
+      copyFileSync(python, `${mkdtempSync(`${volumeFolderOf(imageFolder)}/`)}/file`);
+      return volumeFolderOf(imageFolder);
+    });
+    expect(existsSync(volumes)).toBe(false);
   });
 
   test('is not visible in /proc/self/maps', async () => {
@@ -182,7 +217,7 @@ os.write(real, b'3'); os.fsync(real)`;
         await checkpoint.open();
         checkpoint.publish(new Map());
       }
-      expect(readdirSync(folder)).toHaveLength(8);
+      expect(readdirSync(folder).filter((name) => name !== 'volumes')).toHaveLength(8);
     }));
 
   test('is private, and does not survive a SIGKILL of ftest', async () => {

@@ -27,7 +27,7 @@ const keptMax = { count: 8, bytes: 2 * 2 ** 30 };
 /** The limits for a search that returns to many points of one boot. */
 export const keptChainsMax = {
   count: 200,
-  bytes: Math.min(8 * 2 ** 30, Math.min(totalmem(), process.constrainedMemory() || Infinity) / 4),
+  bytes: Math.min(4 * 2 ** 30, Math.min(totalmem(), process.constrainedMemory() || Infinity) / 4),
 };
 
 const pollMs = 25;
@@ -64,8 +64,9 @@ export class Checkpoint {
 
   /** Marks the checkpoint as recently used, and returns whether it is complete. */
   touch(): boolean {
-    orUndefined(() => utimesSync(this.#pathOf('index'), new Date(), new Date()));
-    return existsSync(this.#pathOf('index'));
+    const isComplete = existsSync(this.#pathOf('index'));
+    if (isComplete) orUndefined(() => utimesSync(this.#pathOf('index'), new Date(), new Date()));
+    return isComplete;
   }
 
   /** Returns the path of a machine's image, relative to the folder. */

@@ -4,7 +4,8 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, readlinkSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { supervisorExecutable } from '../executable.ts';
@@ -60,6 +61,10 @@ export function withImageFolder<Result>(work: (folder: string | undefined) => Pr
   });
 }
 
+/** Returns a real folder that lasts as long as the folder of images, unless the machine has no writable temporary folder. */
+export const volumeFolderOf = (imageFolder: string): string | undefined =>
+  orUndefined(() => readlinkSync(`${imageFolder}/volumes`));
+
 export interface ImageFolder {
   readonly path: string;
   /** The environment data with which a worker thread uses this folder. */
@@ -71,7 +76,11 @@ export interface ImageFolder {
 export async function createImageFolder(): Promise<ImageFolder | undefined> {
   const executable = orUndefined(supervisorExecutable);
   if (executable === undefined) return undefined;
-  const holder = spawn(executable, ['--image-folder', folderSize], { stdio: ['pipe', 'pipe', 'ignore'], env: {} });
+  const template = `${orUndefined(() => realpathSync(tmpdir())) ?? '/tmp'}/ftest-volumes-XXXXXX`;
+  const holder = spawn(executable, ['--image-folder', folderSize, template], {
+    stdio: ['pipe', 'pipe', 'ignore'],
+    env: {},
+  });
   const ended = once(holder, 'close').then(
     () => false,
     () => false,

@@ -39,16 +39,18 @@ interface BootRoute {
  * Finds the latest checkpoint of a chain, and claims the next that is needed. It waits if another thread is making that.
  *
  * Each new checkpoint costs a playback from the start, so making all would take quadratic time. Only three are made: the first,
- * which all chains share, the last, and the one before that, which chains of a similar length share.
+ * which all chains share, the last, and the one at `commonIndex`.
  */
-export async function routeAlong(chain: readonly Checkpoint[]): Promise<BootRoute> {
-  const latest = chain.map((checkpoint) => checkpoint.touch()).lastIndexOf(true);
+export async function routeAlong(chain: readonly Checkpoint[], commonIndex = 0): Promise<BootRoute> {
+  const wanted = [0, commonIndex, chain.length - 1];
+  for (const index of wanted) chain[index]!.touch();
+  const latest = chain.findLastIndex((checkpoint) => checkpoint.touch());
   let from: BootRoute['from'];
   for (const [index, checkpoint] of [...chain.entries()].slice(Math.max(0, latest))) {
-    if (index > Math.max(0, latest) && index < chain.length - 2) continue;
+    if (index !== latest && !wanted.includes(index)) continue;
     const contents = index === latest ? checkpoint.read() : await checkpoint.open();
     if (contents !== undefined) from = { checkpoint, contents, index };
-    else if (index === latest) return routeAlong(chain);
+    else if (index === latest) return routeAlong(chain, commonIndex);
     else return { from, makes: { checkpoint, index, isLast: index === chain.length - 1 } };
   }
   return { from };

@@ -101,9 +101,17 @@ export class NativeDisk extends SimulatedDisk {
     return runAs(undefined, () => this.kernel.root.privateFileVersions());
   }
 
-  /** Fills an empty volume before the first start. */
-  unpack(volume: string, entries: readonly TreeEntry[]): void {
-    runAs(undefined, () => writeTree(this.#placeOf(volume), entries));
+  /**
+   * Fills an empty volume before the first start.
+   *
+   * @param realFolder Has the same entries, which then need not be copied.
+   */
+  unpack(volume: string, entries: readonly TreeEntry[], realFolder?: string): void {
+    const { root } = this.kernel;
+    runAs(undefined, () => {
+      const isShown = realFolder !== undefined && root.addOverlay(realFolder, root.resolve(volume));
+      if (!isShown) writeTree(this.#placeOf(volume), entries);
+    });
   }
 
   override async reread(): Promise<void> {

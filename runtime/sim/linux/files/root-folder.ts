@@ -109,14 +109,18 @@ export class RootFolder {
     if (this.#projects.has(folder) || this.#isInOverlay(folder) || this.#isWritable(folder)) return;
     if (!lstatOf(this.path + folder)?.isDirectory()) return;
     const hidden = folder === process.cwd() ? store.all : [];
-    const layers = this.#createLayers(folder, hidden);
-    const hasOverlay = this.#request('mountProject', [folder, layers]) === 0;
-    this.#projects.set(folder, hasOverlay);
-    if (!hasOverlay) return;
-    this.#upperLayers.set(folder, `${layers}/upper`);
+    this.#projects.set(folder, this.addOverlay(folder, folder, hidden));
+  }
+
+  /** Shows a real folder at a resolved path, and keeps all changes in memory. Returns false if the kernel refuses. */
+  addOverlay(realFolder: string, path: string, hidden: readonly string[] = []): boolean {
+    const layers = this.#createLayers(realFolder, hidden);
+    if (this.#request('mountProject', [realFolder, layers]) !== 0) return false;
+    this.#upperLayers.set(path, `${layers}/upper`);
     this.#overlays.push(`${layers}/merged`);
     this.#readDevices();
-    this.#mount([[`${layers}/merged`, folder], ...this.#mountsBelow(folder)]);
+    this.#mount([[`${layers}/merged`, path], ...this.#mountsBelow(path)]);
+    return true;
   }
 
   /**

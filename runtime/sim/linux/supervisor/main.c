@@ -56,7 +56,7 @@ int main(int count, char **arguments) {
   setpgid(0, 0);
   signal(SIGPIPE, SIG_IGN);
   page_bytes = sysconf(_SC_PAGESIZE);
-  if (count == 3 && strcmp(arguments[1], "--image-folder") == 0) hold_image_folder(arguments[2]);
+  if (count == 4 && strcmp(arguments[1], "--image-folder") == 0) hold_image_folder(arguments[2], arguments[3]);
   int channel = open_channel();
   limit_descriptors();
   start_pinning_process();

@@ -187,7 +187,7 @@ ino_t restored_inode(ino_t saved);
 void save_machine(const char *path);
 void restore_machine(const char *path);
 handler detach_from_image;
-_Noreturn void hold_image_folder(const char *size);
+_Noreturn void hold_image_folder(const char *size, char *template);
 /* These are defined with the state that they transfer. */
 void transfer_file_identities(void);
 void transfer_final_times(void);

@@ -33,7 +33,13 @@ struct blob {
 struct extent {
   uint64_t position;
   struct blob pages;
+  /* The image that has the pages. Only the private memory of processes may be in an earlier one. */
+  int source;
 };
+enum { OWN_IMAGE = 0 };
+
+/* The launcher's standard input is the folder of the images. */
+enum { IMAGE_FOLDER = STDIN_FILENO };
 
 /* A range of `extents`. The pages that it omits are zero or, in a mapped file, unchanged. */
 struct content {
@@ -50,8 +56,15 @@ void transfer_descriptor_tables(void);
 void install_descriptors(pid_t process);
 void script_descriptors(pid_t process);
 
+/* earlier-images.c */
+int link_earlier_image(ino_t inode);
+void transfer_earlier_images(void);
+int descriptor_of_extent(const struct extent *extent);
+void close_earlier_images(void);
+
 /* image.c */
 extern int image;
+extern const char *image_path;
 extern struct extent *extents;
 long checked(long result, const char *action);
 void *grow_list(void *items, size_t count, size_t item_size);
@@ -64,6 +77,7 @@ struct blob store_text(const char *text);
 const char *bytes_of(struct blob blob);
 uint64_t round_up_to_page(uint64_t bytes);
 bool is_zero_page(const char *page);
+void add_extent(struct content *content, struct extent extent);
 void store_pages(struct content *content, int fd, uint64_t start, uint64_t end, uint64_t position, bool keeps_zeros);
 struct content store_file(int fd);
 off_t write_content(int fd, struct content content);

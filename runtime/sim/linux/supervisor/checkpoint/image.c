@@ -4,15 +4,13 @@
 
 enum { IMAGE_BYTES_MAX = 1 << 30, CHUNK_BYTES = 1 << 20 };
 
-/* The launcher's standard input is the folder of the images. */
-enum { IMAGE_FOLDER = STDIN_FILENO };
-
 struct header {
   struct blob records, extents;
 };
 
 bool is_saving;
 int image;
+const char *image_path;
 TRANSIENT struct extent *extents;
 
 TRANSIENT static size_t extent_count;
@@ -41,6 +39,7 @@ _Noreturn void refuse_state(const char *state) {
 
 void create_image(const char *path) {
   image_length = sizeof(struct header);
+  image_path = path;
   is_saving = true;
   // Processes may still map an earlier image of this name.
   unlinkat(IMAGE_FOLDER, path, 0);
@@ -48,6 +47,7 @@ void create_image(const char *path) {
 }
 
 void open_image(const char *path) {
+  image_path = path;
   image = checked(openat(IMAGE_FOLDER, path, O_RDONLY), "open an image");
   image_length = CHECKED(lseek(image, 0, SEEK_END));
   mapped_image = (char *)CHECKED(mmap(NULL, image_length, PROT_READ, MAP_SHARED, image, 0));
@@ -118,19 +118,18 @@ bool is_zero_page(const char *page) {
   return memcmp(page, zeros, page_bytes) == 0;
 }
 
-static void add_extent(struct content *content, uint64_t position, const char *bytes, size_t length) {
-  struct blob pages = store_aligned(bytes, length, page_bytes);
+void add_extent(struct content *content, struct extent extent) {
   if (content->count == 0) {
     content->first = extent_count;
   } else {
     struct extent *last = &extents[extent_count - 1];
-    if (last->position + last->pages.length == position) {
-      last->pages.length += length;
+    if (last->source == extent.source && last->position + last->pages.length == extent.position) {
+      last->pages.length += extent.pages.length;
       return;
     }
   }
   extents = grow_list(extents, extent_count, sizeof *extents);
-  extents[extent_count++] = (struct extent){position, pages};
+  extents[extent_count++] = extent;
   content->count++;
 }
 
@@ -149,7 +148,8 @@ void store_pages(struct content *content, int fd, uint64_t start, uint64_t end, 
     for (size_t first = 0, next; first < length; first = next + page_bytes) {
       next = first;
       while (next < length && (keeps_zeros || !is_zero_page(chunk + next))) next += page_bytes;
-      if (next > first) add_extent(content, position + first, chunk + first, next - first);
+      if (next == first) continue;
+      add_extent(content, (struct extent){position + first, store_aligned(chunk + first, next - first, page_bytes), OWN_IMAGE});
     }
     start += length;
     position += length;

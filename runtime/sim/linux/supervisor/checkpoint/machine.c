@@ -25,6 +25,7 @@ static void transfer_kernel(void) {
   transfer_joined_links();
   transfer_shared_memory();
   transfer_open_files();
+  transfer_earlier_images();
   transfer_memory();
   transfer_processes();
   transfer_file_identities();
@@ -55,6 +56,7 @@ void restore_machine(const char *path) {
   transfer_kernel();
   restore_own_descriptors();
   resume_streams();
+  close_earlier_images();
   close_mapped_files();
   close_open_files();
   finish_shared_memory();

@@ -5,6 +5,9 @@
 
 enum { MAPPED_PAGES_MIN = 3 };
 
+/* Fewer unchanged pages between changed ones are copied, because every restore pays for each extent. */
+enum { REUSED_PAGES_MIN = 24 };
+
 struct mapping {
   pid_t process;
   uint64_t start, end, offset;
@@ -87,6 +90,26 @@ static void save_own_pages(struct mapping *mapping, int memory, int page_map) {
   }
 }
 
+/* Stores a mapping of an earlier image, and refers to that image for the long ranges that have not changed. */
+static void save_changed_pages(struct mapping *mapping, int source, int memory, int page_map) {
+  size_t count = (mapping->end - mapping->start) / page_bytes;
+  uint64_t *entries = resize(NULL, count * sizeof *entries), saved_end = mapping->start;
+  long length = CHECKED(pread(page_map, entries, count * sizeof *entries, mapping->start / page_bytes * sizeof *entries));
+  if ((size_t)length != count * sizeof *entries) refuse_state("a process whose pages cannot be listed");
+  for (size_t first = 0, next; first < count; first = next + 1) {
+    next = first;
+    while (next < count && !is_own_page(entries[next])) next++;
+    if (next - first < REUSED_PAGES_MIN && next - first < count) continue;
+    uint64_t start = mapping->start + first * page_bytes;
+    struct blob pages = {mapping->offset + first * page_bytes, (next - first) * page_bytes};
+    store_pages(&mapping->content, memory, saved_end, start, saved_end, false);
+    add_extent(&mapping->content, (struct extent){start, pages, source});
+    saved_end = start + pages.length;
+  }
+  store_pages(&mapping->content, memory, saved_end, mapping->end, saved_end, false);
+  free(entries);
+}
+
 static struct mapping describe_mapping(pid_t process, const struct listed_mapping *listed) {
   struct mapping mapping = {.process = process, .start = listed->start, .end = listed->end, .offset = listed->offset};
   if (listed->permissions[0] == 'r') mapping.protection |= PROT_READ;
@@ -117,8 +140,10 @@ static void save_mapping(pid_t process, const struct listed_mapping *listed, int
     mapping.kind = SHARED_MEMORY;
     mapping.source = save_shared_mapping(listed->device, listed->inode, memory, mapping.start, mapping.end, mapping.offset);
   }
-  // A library that was deleted after it was loaded, as the JVM does, becomes anonymous memory. So does an earlier image.
-  if (mapping.kind == ANONYMOUS && has_no_path) store_pages(&mapping.content, memory, mapping.start, mapping.end, mapping.start, false);
+  int source = is_image_device(listed->device) ? link_earlier_image(listed->inode) : OWN_IMAGE;
+  // An earlier image becomes anonymous memory. So does a library that was deleted after it was loaded, as the JVM does.
+  if (source != OWN_IMAGE) save_changed_pages(&mapping, source, memory, page_map);
+  else if (mapping.kind == ANONYMOUS && has_no_path) store_pages(&mapping.content, memory, mapping.start, mapping.end, mapping.start, false);
   else if (!is_shared && listed->has_own_pages) save_own_pages(&mapping, memory, page_map);
   *APPEND(mappings) = mapping;
 }
@@ -170,13 +195,14 @@ static bool may_map_image(const struct mapping *mapping) {
 
 static void script_content(const struct mapping *mapping, int protection) {
   FOR_EACH_EXTENT(extent, mapping->content) {
+    int fd = descriptor_of_extent(extent);
     if (may_map_image(mapping) && extent->pages.length >= MAPPED_PAGES_MIN * page_bytes) {
-      SCRIPT(SYS_mmap, extent->position, extent->pages.length, protection, mapping->flags, image, extent->pages.offset);
+      SCRIPT(SYS_mmap, extent->position, extent->pages.length, protection, mapping->flags, fd, extent->pages.offset);
       continue;
     }
     // One call is cheaper than a fault for each page.
     if (extent->pages.length > 2 * page_bytes) SCRIPT(SYS_madvise, extent->position, extent->pages.length, MADV_POPULATE_WRITE);
-    SCRIPT(SYS_pread64, image, extent->position, extent->pages.length, extent->pages.offset);
+    SCRIPT(SYS_pread64, fd, extent->position, extent->pages.length, extent->pages.offset);
   }
 }
 
@@ -212,7 +238,7 @@ static void script_source_and_content(const struct mapping *mapping) {
 static void script_mapping(const struct mapping *mapping) {
   uint64_t start = mapping->start, length = mapping->end - start;
   const struct extent *whole = only_extent_of(mapping);
-  if (whole != NULL) SCRIPT(SYS_mmap, start, length, mapping->protection, mapping->flags, image, whole->pages.offset);
+  if (whole != NULL) SCRIPT(SYS_mmap, start, length, mapping->protection, mapping->flags, descriptor_of_extent(whole), whole->pages.offset);
   else script_source_and_content(mapping);
   if (mapping->is_not_forked) SCRIPT(SYS_madvise, start, length, MADV_DONTFORK);
   if (mapping->is_wiped_on_fork) SCRIPT(SYS_madvise, start, length, MADV_WIPEONFORK);

@@ -1,6 +1,10 @@
 /* Shared memory without a path: System V segments, anonymous mappings, memfds, and deleted files that are only mapped. */
 #include "checkpoint.h"
+#include <linux/mount.h>
 #include <sys/shm.h>
+
+/* The sizes of the mappings that get huge pages. A larger one is probably sparse. */
+enum { HUGE_BYTES_MIN = 8 << 20, HUGE_BYTES_MAX = 64 << 20 };
 
 struct segment {
   int id, mode;
@@ -111,6 +115,26 @@ static void create_segments(void) {
   }
 }
 
+/* Returns -1 if the kernel has no huge pages. The name is that of a memfd, because /proc/PID/maps shows it. */
+static int create_huge_file(void) {
+  int context = syscall(SYS_fsopen, "tmpfs", 0);
+  bool is_created = syscall(SYS_fsconfig, context, FSCONFIG_SET_STRING, "huge", "always", 0) == 0 &&
+                    syscall(SYS_fsconfig, context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0;
+  int folder = is_created ? syscall(SYS_fsmount, context, 0, 0) : -1;
+  int fd = openat(folder, "memfd:shared", O_CREAT | O_RDWR, 0600);
+  unlinkat(folder, "memfd:shared", 0);
+  close(folder);
+  close(context);
+  return fd;
+}
+
+/* Each of PostgreSQL's processes has page faults for its buffers. Without a descriptor, a program cannot tell the size of the pages. */
+static int create_memory_file(const struct memory_file *file) {
+  bool may_be_huge = !file->is_complete && file->size >= HUGE_BYTES_MIN && file->size <= HUGE_BYTES_MAX;
+  int fd = may_be_huge ? create_huge_file() : -1;
+  return fd >= 0 ? fd : CHECKED(memfd_create("shared", MFD_ALLOW_SEALING));
+}
+
 void transfer_shared_memory(void) {
   if (is_saving) save_segments();
   TRANSFER(next_segment_id);
@@ -119,7 +143,7 @@ void transfer_shared_memory(void) {
   TRANSFER_LIST(parts);
   if (is_saving) return;
   create_segments();
-  FOR_EACH(file, files) file->fd = move_to_spare(CHECKED(memfd_create("shared", MFD_ALLOW_SEALING)));
+  FOR_EACH(file, files) file->fd = move_to_spare(create_memory_file(file));
   FOR_EACH(part, parts) write_content(files.items[part->file].fd, part->content);
   FOR_EACH(file, files) CHECKED(ftruncate(file->fd, file->size));
 }
@@ -134,7 +158,7 @@ void finish_shared_memory(void) {
     if (segment->mode & SHM_DEST) CHECKED(shmctl(segment->id, IPC_RMID, NULL));
   }
   FOR_EACH(file, files) {
-    CHECKED(fcntl(file->fd, F_ADD_SEALS, file->seals));
+    if (file->is_complete) CHECKED(fcntl(file->fd, F_ADD_SEALS, file->seals));
     close(file->fd);
   }
 }

@@ -1,0 +1,47 @@
+/** Chooses where the trials of a search run. */
+
+import { setMaxListeners } from 'node:events';
+import { availableParallelism } from 'node:os';
+import type { Runtime } from '../../harness/run/interfaces.ts';
+import { undigested } from '../../harness/run/memory-journal.ts';
+import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
+import type { Registry } from '../../harness/spec/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec/spec.ts';
+import { startLocalPool } from '../../harness/support/worker-pool.ts';
+import type { Session } from '../progress.ts';
+import { performUnwatched } from '../runs/perform.ts';
+import type { RunPool } from '../runs/run-pool.ts';
+import { runUnstored } from '../runs/unstored-run.ts';
+import type { PreparedRaces } from './raced-tests.ts';
+
+/** The number of pairs that are in progress at once on the workers of a queue. */
+const queueWidth = 32;
+
+/** Each simulation has a thread of its own, so a pool of threads would only load and compile all code once more. */
+function startSimulations(width: number, registry: Registry, signal: AbortSignal): RunPool {
+  const closed = new AbortController();
+  const discardSignal = AbortSignal.any([signal, closed.signal]);
+  setMaxListeners(Infinity, discardSignal);
+  const discardable = (runtime: Runtime): Runtime => ({
+    ...runtime,
+    execute: (session) => runtime.execute({ ...session, discardSignal }),
+  });
+  const perform = async (spec: TestSpec) =>
+    (await performUnwatched(spec, registry, undigested, undefined, discardable)).results;
+  return { ...startLocalPool(perform, width), close: async () => closed.abort() };
+}
+
+export async function startSearchPool(
+  { options, registry, isLocal, spec }: PreparedRaces,
+  { emit, signal }: Session,
+): Promise<readonly [RunPool, width: number]> {
+  if (options.queue !== undefined) {
+    const { startQueuePool } = await import('../fleet/queue-pool.ts');
+    const onWarning = (message: string): void => void emit({ type: 'warning', message });
+    return [await startQueuePool({ url: options.queue, task: 'runs', perBlock: 1, onWarning }), queueWidth];
+  }
+  if (isLocal || !capabilitiesOf(spec.runtime).deterministic)
+    return [startLocalPool((trial: TestSpec) => runUnstored(trial, registry, signal)), 1];
+  const width = options.workers ?? availableParallelism();
+  return [startSimulations(width, registry, signal), width];
+}
