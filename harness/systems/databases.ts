@@ -71,7 +71,8 @@ export const isDatabaseProtocol = (name: string | undefined): name is DatabasePr
 export const descriptorOf = (protocol: string | undefined): Descriptor | undefined =>
   isDatabaseProtocol(protocol) ? descriptors[protocol] : undefined;
 
-const descriptorOfKind = ({ kind }: Database): Descriptor => allDescriptors.find(({ products }) => kind in products)!;
+export const descriptorOfKind = ({ kind }: Database): Descriptor =>
+  allDescriptors.find(({ products }) => kind in products)!;
 
 export const isSqlProtocol = (name: string | undefined): name is SqlProtocol => descriptorOf(name)?.isSql === true;
 

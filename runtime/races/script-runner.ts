@@ -224,8 +224,8 @@ export class ScriptRunner {
     const since = this.#watch.statements.slice(sentBefore);
     const isPlainRead = (statement: Statement): boolean =>
       statement.writes.length === 0 && !lockingRead.test(this.#watch.sqlOf(statement)?.sql ?? '');
-    if (held.transaction === undefined || [held, ...since].some(({ protocol }) => protocol !== 'postgres'))
-      return false;
+    const isIsolated = [held, ...since].every(({ protocol }) => descriptorOf(protocol)?.hidesUncommittedWrites);
+    if (held.transaction === undefined || !isIsolated) return false;
     return since.slice(0, -1).every(isPlainRead) && (await this.#data.barriers.get(gated.to)?.waiters())?.count === 1;
   }
 

@@ -11,6 +11,10 @@ export interface DatabaseDescriptor<Definition extends { readonly kind: string }
   readonly systemSchemas: readonly string[];
   /** Whether concurrent requests of an application usually share one connection. */
   readonly sharesConnections: boolean;
+  /** Set if no isolation level or storage engine lets a read see the writes of an open transaction. */
+  readonly hidesUncommittedWrites?: true;
+  /** Set if the server never opens most of the files in its data folder. */
+  readonly hasUnusedFiles?: true;
   /** The variable in which a test command gets its URL. */
   readonly urlVariable: string;
   /** The name that `init` gives it in a target's `databases`. */

@@ -14,6 +14,8 @@ export const postgres: DatabaseDescriptor<PostgresDatabase> = {
   isSql: true,
   systemSchemas: ['information_schema', 'pg_catalog'],
   sharesConnections: false,
+  hidesUncommittedWrites: true,
+  hasUnusedFiles: true,
   urlVariable: 'DATABASE_URL',
   usualName: 'db',
   debianServer: { name: 'PostgreSQL', debianPackage: 'postgresql' },

@@ -61,7 +61,9 @@ describe.runIf(hasSupervisor)('a supervised shell', () => {
 
   test('cannot change real files', async () => {
     const folder = temporaryFolder();
-    const { output } = await sh(`for root in '' /.host; do touch $root${folder}/new; done; touch /data/new /tmp/new`);
+    const { output } = await sh(
+      `for root in '' /.host; do touch $root${folder}/new; done; touch /data/new /tmp/only-in-the-machine`,
+    );
     expect(output.match(/Read-only file system/g)).toHaveLength(2);
     expect(readdirSync(folder)).toEqual([]);
   });

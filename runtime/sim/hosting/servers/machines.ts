@@ -3,7 +3,7 @@
 import { diskModelOf, isSupervised } from '../../../../harness/options/spec-options.ts';
 import type { Test } from '../../../../harness/spec/resolved-test.ts';
 import type { ContainerPlan, ContainerSystem } from '../../../../harness/systems/container-system.ts';
-import { databaseOfNode } from '../../../../harness/systems/databases.ts';
+import { databaseOfNode, descriptorOfKind } from '../../../../harness/systems/databases.ts';
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import { needsDiskModel } from '../../../disk/node-disk.ts';
 import { withAdapters } from '../../../harvest/adapter-files.ts';
@@ -112,7 +112,8 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     let latest = sandboxFor(
       isNative && hasStackTags ? withAdapters(withStackTags(plan), { FTEST_STACK_TAGS: '1' }) : plan,
     );
-    const sharesVolumes = this.#test.spec.trial !== undefined && databaseOfNode(this.#system, id)?.kind === 'postgres';
+    const database = databaseOfNode(this.#system, id);
+    const sharesVolumes = this.#test.spec.trial && database && descriptorOfKind(database).hasUnusedFiles;
     const imageFolder = sharesVolumes ? this.#world.stateOf(kernelsOf).imageFolder : undefined;
     return {
       sandbox: latest.sandbox,
