@@ -1,10 +1,9 @@
 /** The requests that `explore` and `shrink` send to a worker: run a job, or record a run as a schedule. */
 import { type Job, type JobReport, type Perform, runJob } from '../../explore/search/job.ts';
 import { type RecordedSchedule, ScheduleRecorder } from '../../explore/shrink/recorded-schedule.ts';
-import type { Runtime } from '../../harness/run/interfaces.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
-import { performUnwatched } from '../runs/perform.ts';
+import { discardedBy, performUnwatched } from '../runs/perform.ts';
 
 export type WorkerRequest = { readonly job: Job } | { readonly record: TestSpec };
 
@@ -36,15 +35,9 @@ export async function answer(
   registry: Registry,
   signal?: AbortSignal,
 ): Promise<JobReport | RecordedSchedule> {
-  // Each job has its own signal, because Node warns if one has more than ten listeners.
-  const discardSignal = signal && AbortSignal.any([signal]);
-  const discardable = (runtime: Runtime): Runtime => ({
-    ...runtime,
-    execute: (session) => runtime.execute({ ...session, discardSignal }),
-  });
   const perform: Perform = async (spec, journal) => {
     signal?.throwIfAborted();
-    return (await performUnwatched(spec, registry, journal, undefined, discardable)).results;
+    return (await performUnwatched(spec, registry, journal, undefined, discardedBy(signal))).results;
   };
   const reply = await ('job' in request ? reportOn(request.job, perform, registry) : record(request.record, perform));
   signal?.throwIfAborted();

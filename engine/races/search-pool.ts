@@ -1,15 +1,13 @@
 /** Chooses where the trials of a search run. */
 
-import { setMaxListeners } from 'node:events';
 import { availableParallelism } from 'node:os';
-import type { Runtime } from '../../harness/run/interfaces.ts';
 import { undigested } from '../../harness/run/memory-journal.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { startLocalPool } from '../../harness/support/worker-pool.ts';
 import type { Session } from '../progress.ts';
-import { performUnwatched } from '../runs/perform.ts';
+import { discardedBy, performUnwatched } from '../runs/perform.ts';
 import type { RunPool } from '../runs/run-pool.ts';
 import { runUnstored } from '../runs/unstored-run.ts';
 import type { PreparedRaces } from './raced-tests.ts';
@@ -21,13 +19,8 @@ const queueWidth = 32;
 function startSimulations(width: number, registry: Registry, signal: AbortSignal): RunPool {
   const closed = new AbortController();
   const discardSignal = AbortSignal.any([signal, closed.signal]);
-  setMaxListeners(Infinity, discardSignal);
-  const discardable = (runtime: Runtime): Runtime => ({
-    ...runtime,
-    execute: (session) => runtime.execute({ ...session, discardSignal }),
-  });
   const perform = async (spec: TestSpec) =>
-    (await performUnwatched(spec, registry, undigested, undefined, discardable)).results;
+    (await performUnwatched(spec, registry, undigested, undefined, discardedBy(discardSignal))).results;
   return { ...startLocalPool(perform, width), close: async () => closed.abort() };
 }
 

@@ -66,6 +66,13 @@ const watchedRuntime = (runtime: Runtime): Runtime => ({
   execute: (session) => withWatchdog(() => runtime.execute(session)),
 });
 
+/** Returns a wrapper for `performUnwatched`, with which a run of programs rejects as soon as the signal aborts. */
+export function discardedBy(signal: AbortSignal | undefined): (runtime: Runtime) => Runtime {
+  // Each run has its own signal, because Node warns if one has more than ten listeners.
+  const discardSignal = signal && AbortSignal.any([signal]);
+  return (runtime) => ({ ...runtime, execute: (session) => runtime.execute({ ...session, discardSignal }) });
+}
+
 /** Like `perform`, but without the watchdog, for callers that enforce their own time limit. */
 export async function performUnwatched(
   spec: TestSpec,
