@@ -73,6 +73,7 @@ export type {
   ClientSetting,
   ContainerPlan,
   ContainerSystem,
+  CronCommand,
   Endpoint,
   ImageSource,
   MachineProgram,

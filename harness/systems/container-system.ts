@@ -412,6 +412,16 @@ export interface SystemOperation {
   run(endpoint: Endpoint, signal: AbortSignal, endpoints: readonly Endpoint[]): unknown;
 }
 
+/** A command that runs periodically in production, and then exits. */
+export interface CronCommand {
+  /** The program and its arguments. It runs on a machine of its own, so it does not see the files that nodes have written. */
+  readonly command: readonly string[];
+  /** The role whose plan provides the environment variables, files, and working directory. Default: the first role. */
+  readonly role?: string;
+  /** Declares that two runs never overlap. Default: false. */
+  readonly single?: boolean;
+}
+
 /** The backend of one load balancer port. */
 export interface BalancedPort {
   /** The port on the nodes. Default: the load balancer's port. */
@@ -454,6 +464,13 @@ export interface ContainerSystem extends ThirdPartySystem {
    * refused may have had no effect.
    */
   isRefusal?(reply: ApplicationReply): boolean;
+  /**
+   * For `races`: the routes whose sender may deliver a request again, such as `POST /webhooks/stripe`. The method is optional.
+   * In the path, `:name` matches one segment, and `*` matches any text.
+   */
+  readonly webhooks?: readonly string[];
+  /** For `races`: the commands that cron would run, by name. They run only in the simulator, when the search starts them. */
+  readonly cron?: Readonly<Record<string, CronCommand>>;
   /**
    * Returns the system's own checksums of the given replicas, which are the nodes that are up at the end of the run.
    * Digests that differ at the same position, in three calls, violate `convergence`. Omit a node that has no digest.

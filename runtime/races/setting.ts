@@ -8,6 +8,22 @@ import type { Holds } from '../holds/holds.ts';
 import type { StartClient } from '../os/start-client.ts';
 import type { ScenarioScope } from '../scenarios/scope.ts';
 
+/** One run of a cron command. */
+export interface CronRun {
+  /** The sender of its statements, such as `sweep1`. It is not one of the setting's `nodes`. */
+  readonly node: string;
+  /** Resolves with undefined for exit code 0, and otherwise with a clause that has the code and the last line of output. */
+  readonly ended: Promise<string | undefined>;
+  /** Resolves once the run has ended. */
+  kill(): Promise<void>;
+}
+
+/** The commands in the target's `cron`. */
+export interface CronCommands {
+  /** Throws outside the simulator, and if that copy is still running. */
+  start(name: string, copy: 0 | 1): CronRun;
+}
+
 /** The parts of a running cluster that a trial uses. */
 export interface TrialSetting {
   readonly trial: Trial;
@@ -21,6 +37,7 @@ export interface TrialSetting {
   readonly holds: Holds;
   readonly scope: ScenarioScope;
   readonly startClient: StartClient;
+  readonly cron: CronCommands;
   /** Collects the credentials of this run, for the thread that prints the results. */
   readonly credentials: CredentialFinder;
 }

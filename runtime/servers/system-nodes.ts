@@ -57,6 +57,7 @@ import { withSharedSecrets } from '../user-tests/shared-secrets.ts';
 import { describeError } from '../with-timeout.ts';
 import { type Certificates, credentialFilesOf, makeCertificates } from './certificates.ts';
 import { ClientCommand, clientLog } from './client-command.ts';
+import { CronNodes, cronPlanOf } from './cron-nodes.ts';
 import { bypassClosedPorts, DelayProxies } from './delay-proxies.ts';
 import { collectDigests } from './digests.ts';
 import { haproxyPorts, makeHaproxy } from './haproxy.ts';
@@ -109,6 +110,7 @@ export class SystemNodes implements Hosting {
   /** For each node that has rejoined, the number of times and the members at its last join. */
   readonly #joined = new Map<string, { readonly times: number; readonly ids: readonly string[] }>();
   readonly #clockJumps = new ClockJumps();
+  readonly #cron = new CronNodes((id, line) => this.#callbacks?.log({ id }, line));
   /** The variables in each node's first plan. */
   readonly #environments = new Map<string, ContainerPlan['environment']>();
   #scenario: ScenarioRunner | undefined;
@@ -209,6 +211,7 @@ export class SystemNodes implements Hosting {
         }),
       ),
     );
+    if (this.#system.cron !== undefined) await this.#createCronNodes(parts);
     // The peers of a cluster mostly speak protocols of their own.
     if (this.#system.stack || this.#system.databases || this.holds.needsGates)
       await this.proxies?.logRequests?.((line) => parts.callbacks.log({ id: requestLog }, line));
@@ -241,6 +244,23 @@ export class SystemNodes implements Hosting {
     if (pod === undefined) return;
     const sandboxOf = (plan: ContainerPlan) => this.#maker.sandboxOf(haproxyId, plan, false, this.#closing.signal);
     this.balancer = await makeHaproxy({ system, test, members, pod, certificates, callbacks, sandboxOf });
+  }
+
+  async #createCronNodes({ auxiliaryPod }: ClusterParts): Promise<void> {
+    const { spec } = this.#test;
+    if (spec.trial === undefined || !capabilitiesOf(spec.runtime).virtualTime) return;
+    for (const [name, { command, role }] of Object.entries(this.#system.cron ?? {})) {
+      const placement = [...this.#placements.values()].find((each) => role === undefined || each.role === role);
+      if (placement === undefined)
+        throw SpecError.invalidDefinition(`the cron command ${name} needs the role ${role}, which this run lacks`);
+      const plan = cronPlanOf(this.#planOf(placement, this.#test), command);
+      registerCommand(command);
+      await this.#cron.add(name, async (id) => {
+        await auxiliaryPod(id, []);
+        const { sandbox } = await this.#maker.sandboxOf(id, plan, false, this.#closing.signal);
+        return sandbox;
+      });
+    }
   }
 
   async setUp(): Promise<void> {
@@ -316,7 +336,7 @@ export class SystemNodes implements Hosting {
     const { trial } = this.#test.spec;
     if (trial !== undefined) {
       const performTrial: Scenario = async (context) => {
-        this.#trialReport = await runTrial({ ...running, trial, context });
+        this.#trialReport = await runTrial({ ...running, trial, context, cron: this.#cron });
       };
       return new ScenarioRunner({ ...options, scenario: performTrial });
     }
