@@ -43,6 +43,7 @@ test.each([
   ['INSERT INTO delayed_jobs (handler) VALUES ($1)', ['--- !ruby/object:Credit {}'], 'delayed_job', 'Credit'],
   ['INSERT INTO "public"."oban_jobs" ("worker") VALUES ($1)', ['Credit'], 'Oban', 'Credit'],
   ['INSERT INTO good_job_executions (job_class) VALUES ($1)', ['Credit'], 'GoodJob', undefined],
+  ["SELECT pg_advisory_xact_lock(sha224('')); DELETE FROM pgboss.archive", [], 'pg-boss', undefined],
   ['LISTEN good_job', [], 'GoodJob', undefined],
 ])('%s with %j belongs to %s', (sql, parameters, library, task) => {
   expect(ofSql(sql, parameters)).toEqual({ library, task });
@@ -76,6 +77,11 @@ test.each([
 test('only the data of identified libraries is ignored', () => {
   const places = ['cache unacked', 'django_celery_results_taskresult', 'cache stat:processed', 'jobs'];
   expect(places.filter(matcherOf(queuePlacesOf(['Celery', 'Redis'])))).toEqual(places.slice(0, 2));
+});
+
+test("Sidekiq's heartbeats are named after their node", () => {
+  const isIgnored = matcherOf(queuePlacesOf(['Sidekiq'], ['worker1']));
+  expect(['cache worker1:*:*', 'cache cart:*:*'].map(isIgnored)).toEqual([true, false]);
 });
 
 test('Sidekiq loses the job of a killed worker', () => {

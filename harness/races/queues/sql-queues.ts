@@ -112,7 +112,7 @@ export const sqlQueues: readonly SqlQueue[] = [
 const owners = sqlQueues.map((queue) => ({ queue, owns: matcherOf(queue.names) }));
 
 /** PostgreSQL's own catalogs and functions, such as advisory locks, are nobody's data. */
-const isBuiltIn = (name: string): boolean => /^pg_|^information_schema\.|^to_regclass\(/.test(name);
+const isBuiltIn = (name: string): boolean => /^pg_|^information_schema\.|^(?:to_regclass|sha224)\(/.test(name);
 
 /** Returns the library that owns everything that the statement uses. */
 export function sqlQueueOf({ sql, parameters }: SqlRequest, { reads, writes }: Footprint): SqlQueue | undefined {
