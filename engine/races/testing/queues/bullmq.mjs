@@ -1,0 +1,13 @@
+import { Queue, Worker } from 'bullmq';
+import { credit, serve } from './shop.mjs';
+
+const connection = { url: process.env.REDIS_URL };
+
+if (process.argv[2] === 'worker') {
+  await new Worker('credit', (job) => credit(job.data), { connection }).waitUntilReady();
+  console.log('ready');
+} else {
+  const queue = new Queue('credit', { connection });
+  await queue.waitUntilReady();
+  serve((order) => queue.add('credit', order));
+}
