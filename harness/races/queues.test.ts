@@ -74,6 +74,16 @@ test.each([
   expect(ofSql(sql)).toBeUndefined();
 });
 
+test.each([
+  [['cache unacked_index', 'cache unacked'], 'Celery'],
+  [['cache processes', 'cache worker1:*:*'], 'Sidekiq'],
+  [['cache rq:job:*', 'cache balance'], undefined],
+  [[], undefined],
+])('an EXEC that writes %j belongs to %s', (writes, library) => {
+  const use = queueUseOf({ protocol: 'redis', command: 'EXEC', parameters: [] }, { verb: 'commit', reads: [], writes });
+  expect(use?.library).toBe(library);
+});
+
 test('only the data of identified libraries is ignored', () => {
   const places = ['cache unacked', 'django_celery_results_taskresult', 'cache stat:processed', 'jobs'];
   expect(places.filter(matcherOf(queuePlacesOf(['Celery', 'Redis'])))).toEqual(places.slice(0, 2));

@@ -7,7 +7,7 @@ import { isAmbiguousBookkeeping, redisQueues } from './queues/redis-queues.ts';
 import { sqlQueueOf, sqlQueues } from './queues/sql-queues.ts';
 
 export interface QueueUse {
-  /** The library's name, or `Redis` if the command does not identify it. */
+  /** The library's name, or `Redis` or `SQL` if the statement does not identify it. */
   readonly library: string;
   /** The name of the application's task, if the statement enqueues one. */
   readonly task?: string;
@@ -15,8 +15,18 @@ export interface QueueUse {
 
 const useOf = (library: string, task: string | undefined): QueueUse => (task ? { library, task } : { library });
 
-function redisUseOf(request: RedisRequest): QueueUse | undefined {
+function execUseOf({ writes }: Footprint): QueueUse | undefined {
+  if (writes.length === 0) return undefined;
+  const written = writes.map((place) => place.slice(place.indexOf(' ') + 1));
+  const queue = redisQueues.find(
+    ({ keys, transactions }) => written.every((key) => keys.test(key)) || transactions?.test(written.join(' ')),
+  );
+  return queue && { library: queue.library };
+}
+
+function redisUseOf(request: RedisRequest, footprint: Footprint): QueueUse | undefined {
   const command = redisCommandOf(request);
+  if (command.name === 'exec') return execUseOf(footprint);
   if (command.keys.length === 0) return undefined;
   for (const queue of redisQueues) {
     const task = queue.taskOf(command);
@@ -31,10 +41,14 @@ function sqlUseOf(request: SqlRequest, footprint: Footprint): QueueUse | undefin
   return queue && useOf(queue.library, queue.taskOf?.(request));
 }
 
-/** Returns undefined unless the statement is only the bookkeeping of a queue. `BEGIN`, `MULTI`, and their ends never are. */
+/**
+ * Returns undefined unless the statement is only the bookkeeping of a queue.
+ *
+ * @param footprint For a commit, it should list the writes of its transaction.
+ */
 export function queueUseOf(decoded: DecodedRequest | undefined, footprint: Footprint): QueueUse | undefined {
   if (decoded === undefined || decoded.protocol === 'http') return undefined;
-  return decoded.protocol === 'redis' ? redisUseOf(decoded) : sqlUseOf(decoded, footprint);
+  return decoded.protocol === 'redis' ? redisUseOf(decoded, footprint) : sqlUseOf(decoded, footprint);
 }
 
 /**

@@ -7,6 +7,8 @@ interface RedisQueue {
   readonly library: string;
   /** Matches the keys and channels whose name alone identifies the library. */
   readonly keys: RegExp;
+  /** Matches the key patterns that one of its transactions writes, joined by spaces, if `keys` does not cover them. */
+  readonly transactions?: RegExp;
   /** The patterns of all its keys. They apply only once the library has been identified. */
   readonly places: readonly string[];
   readonly losesJobOnKill?: true;
@@ -26,6 +28,7 @@ const isKombuMessage = (text: string): boolean => text.startsWith('{"body":') &&
 
 const celery: RedisQueue = {
   library: 'Celery',
+  transactions: /^unacked_index unacked(?: \S+)?$/,
   // Kombu separates a queue's name from its priority with two control characters.
   keys: /^(?:celery$|celery-task(?:set)?-meta-|chord-unlock-|_kombu\.|unacked_(?:index|mutex)$|redbeat:)|\cF\cV\d$|celery\.pidbox|\bceleryev\b/,
   places: [
@@ -104,6 +107,7 @@ const sidekiqProcess = /^[^:]+:\d+:[\da-f]{12}$/;
 
 const sidekiq: RedisQueue = {
   library: 'Sidekiq',
+  transactions: /^(?:processes \S+:\*:\*|(?:stat:\S+ )*\S+:\*:\*:work(?:ers)?)$/,
   // Since version 7, it also stores metrics for each minute.
   keys: /^[^:]+:\d+:[\da-f]{12}(?::work|:workers|-signals)$|^j\|\d{6,8}\b|^(?:h\|)?[A-Z][\w:]*-\d\d?-\d\d?:\d\d?$/,
   places: [

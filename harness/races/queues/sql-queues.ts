@@ -73,7 +73,7 @@ export const sqlQueues: readonly SqlQueue[] = [
   {
     library: 'Vendure',
     names: ['job_record', 'job_record_buffer', 'scheduled_task_record'],
-    evidence: /\b(?:queueName|settledAt|bufferId|taskId|lockedAt|JobRecord)\b|\bprogress\b.*\bupdatedAt\b/,
+    evidence: /\b(?:queueName|settledAt|bufferId|taskId|lockedAt|JobRecord)\b|\b(?:progress|attempts)\b.*\bupdatedAt\b/,
     taskOf: insertInto('job_record', 'queueName'),
   },
   {
@@ -109,13 +109,16 @@ export const sqlQueues: readonly SqlQueue[] = [
   },
 ];
 
+/** The owner of a commit whose tables need evidence, which its text cannot provide. No data is ignored because of it. */
+const unidentified: SqlQueue = { library: 'SQL', names: [] };
+
 const owners = sqlQueues.map((queue) => ({ queue, owns: matcherOf(queue.names) }));
 
 /** PostgreSQL's own catalogs and functions, such as advisory locks, are nobody's data. */
 const isBuiltIn = (name: string): boolean => /^pg_|^information_schema\.|^(?:to_regclass|sha224)\(/.test(name);
 
 /** Returns the library that owns everything that the statement uses. */
-export function sqlQueueOf({ sql, parameters }: SqlRequest, { reads, writes }: Footprint): SqlQueue | undefined {
+export function sqlQueueOf({ sql, parameters }: SqlRequest, { verb, reads, writes }: Footprint): SqlQueue | undefined {
   const names = [...reads, ...writes].filter((name) => !isBuiltIn(name));
   if (names.length === 0) {
     if (!/listen|notify|advisory|regclass/i.test(sql)) return undefined;
@@ -123,5 +126,6 @@ export function sqlQueueOf({ sql, parameters }: SqlRequest, { reads, writes }: F
     return sqlQueues.find(({ signals }) => signals?.test(text));
   }
   const queue = owners.find(({ owns }) => names.every(owns))?.queue;
-  return queue?.evidence?.test(sql) === false ? undefined : queue;
+  if (queue?.evidence === undefined || queue.evidence.test(sql)) return queue;
+  return verb === 'commit' ? unidentified : undefined;
 }
