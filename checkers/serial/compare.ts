@@ -119,6 +119,17 @@ export function checkRetried(actual: Outcome, serial: readonly Outcome[], rules:
   return isAsClose ? { kind: 'crash', ...once, closestPlaces: placesOf(closest.differences) } : closest;
 }
 
+/** Checks something that ran twice against the outcomes of running it once. The replies may differ, and all may be failures without effect. */
+export function checkOnce(actual: Outcome, once: readonly Outcome[], rules: DataRules): Anomaly | undefined {
+  const hasFailed = actual.replies.every((reply) => reply?.kind !== 'ok');
+  if (hasFailed && differencesOf(actual, { ...actual, changes: [] }, rules).length === 0) return undefined;
+  const closest = mostSimilar(
+    'state',
+    once.map((nearest) => ({ nearest, differences: differencesOf(actual, nearest, rules) })),
+  );
+  return closest.differences.length === 0 ? undefined : closest;
+}
+
 /**
  * Checks a request that has repeated a call after losing its response. It may fail, or record the failure, so only further rows
  * in the `tables` of that call count.

@@ -2,6 +2,7 @@
 
 import { Document } from 'yaml';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { formNames } from '../../harness/races/forms.ts';
 import type { RaceFinding, RaceIdentity, RaceOrder } from '../../harness/races/results.ts';
 import { maskSecrets, secretMask } from '../../harness/secrets/secrets.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
@@ -111,7 +112,7 @@ export function readFindingFile(path: string): KeptFinding {
     options: Object.fromEntries(given.map((option) => [option.field, readOption(option, fields[option.name]!)])),
     race: {
       ...readIdentity(race),
-      form: race.form.oneOf(['twice', 'pair', 'job', 'crash', 'lost-response']),
+      form: race.form.oneOf(formNames),
       order: readOrder(race.order),
       ...(!race.tests.isAbsent && { tests: race.tests.items().map((name) => name.text()) }),
     },

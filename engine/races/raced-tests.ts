@@ -6,6 +6,7 @@ import { withOptions } from '../../harness/options/spec-options.ts';
 import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { resolveTest } from '../../harness/spec/resolved-test.ts';
 import { SpecError, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
+import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import type { Session } from '../progress.ts';
 import { type PreparedTest, prepareTest } from '../spec/prepare-test.ts';
 import { withRecording } from './har-source.ts';
@@ -20,17 +21,26 @@ export interface PreparedRaces extends Prepared {
   readonly notice?: string | undefined;
 }
 
-/** A whole test is one step of a scenario. */
-const testMsMax = 3_600_000;
+/** A whole trial is one step of a scenario, and may skip several days. */
+const trialMsMax = 7 * 86_400_000;
 
 /** Most orders need only one copy of the application, which halves the cost of a boot and of a restore. */
-export function racedTestOf({ spec: given, registry }: Prepared): RacedTest {
-  const spec = { ...given, opTimeoutMs: testMsMax };
+export function racedTestOf({ spec: given, registry, test }: Prepared): RacedTest {
+  const spec = { ...given, opTimeoutMs: trialMsMax };
   const { nodeNames: _, roles, ...unnamed } = spec;
   const withCopies = (nodes: number): TestSpec =>
-    (!roles?.[0]?.hasQuorum && unlessRejected(() => resolveTest({ ...unnamed, nodes }, registry).spec)) || spec;
+    (!roles?.[0]?.hasQuorum &&
+      roles?.[0]?.hasClients !== false &&
+      unlessRejected(() => resolveTest({ ...unnamed, nodes }, registry).spec)) ||
+    spec;
   const hasCopies = roles?.some(({ hasClients, nodes }) => hasClients && nodes.length > 1);
-  return { spec: withCopies(1), withTwoCopies: hasCopies ? withCopies(Math.min(2, spec.nodes)) : undefined };
+  const { webhooks, cron } = test.system as ContainerSystem;
+  return {
+    webhooks,
+    cron,
+    spec: withCopies(1),
+    withTwoCopies: hasCopies ? withCopies(Math.min(2, spec.nodes)) : undefined,
+  };
 }
 
 export const runsAsProcesses = ({ spec, registry }: Prepared): boolean =>

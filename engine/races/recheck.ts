@@ -2,7 +2,7 @@
 
 import type { Validity } from '../../checkers/checker.ts';
 import { isWithin } from '../../checkers/serial/outcome.ts';
-import { describePair } from '../../harness/races/names.ts';
+import { describePair, isJobName } from '../../harness/races/names.ts';
 import type { RaceFinding, RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
 import { hasFullyPassed, isFailing, namesRequests } from '../../harness/races/verdict.ts';
 import { displayList, plural } from '../../history/display.ts';
@@ -51,7 +51,8 @@ export function verdictOfRecheck({ race }: KeptFinding, search: RaceSearchResult
   const hidden = race.places.find((place) =>
     search.backgroundPlaces.some((each) => `${place}.`.startsWith(`${each}.`)),
   );
-  if (hidden !== undefined) return unknown(`${hidden} now changes without a request, so it is not compared`);
+  const hasJob = race.requests.some(isJobName);
+  if (hidden !== undefined && !hasJob) return unknown(`${hidden} now changes without a request, so it is not compared`);
   const pairs = search.pairs.filter(
     ({ form, requests }) => form === race.form && namesRequests(race.requests, requests),
   );

@@ -1,6 +1,7 @@
 /** Replays a finding of `races`: records its test again, and tests only its pair of requests. */
 
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
+import { isJobName } from '../../harness/races/names.ts';
 import { registerCommand } from '../../harness/secrets/secrets.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
 import { displayText } from '../../history/display.ts';
@@ -23,6 +24,8 @@ export async function replayRace(
 ): Promise<ReplayedSchedule> {
   const kept = readFindingFile(file);
   const { options } = kept;
+  if (kept.race.requests.some(isJobName) && (runtime ?? 'sim') !== 'sim')
+    throw SpecError.unsupported(`a finding with a job needs the simulator's virtual time: remove --runtime ${runtime}`);
   const test = commandFor('test', options.test, givenTest);
   const harvest = commandFor('harvest', options.harvest, givenHarvest);
   const { acceptedFile } = options;

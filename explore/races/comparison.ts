@@ -64,9 +64,13 @@ export class Comparison {
     this.#check = new SerialCheck(test, pair, serial);
   }
 
+  get #crashesRequest(): boolean {
+    return this.#pair.form === 'crash' && this.#pair.fault === undefined;
+  }
+
   /** Resolves with `missed` if the request never came to the order's first hold, and with `serial` if two did not overlap. */
   async attempt(order: RaceOrder): Promise<Suspect | 'passed' | 'missed' | 'serial'> {
-    this.usesSpare ??= this.#pair.form === 'crash' && (await this.#test.restarts.canUseSpare(this.#pair.first));
+    this.usesSpare ??= this.#crashesRequest && (await this.#test.restarts.canUseSpare(this.#pair.first));
     if (this.usesSpare) {
       const outcome = await this.#attempt(order).catch(() => 'missed' as const);
       if (outcome !== 'missed') return outcome;
@@ -115,7 +119,7 @@ export class Comparison {
         'runs-differ',
         'a difference appeared, but the request sent other statements after another boot',
       );
-    const mayChangeLate = run.hasLateWork || this.#test.background.sites.length > 0;
+    const mayChangeLate = this.#pair.fault === undefined && (run.hasLateWork || this.#test.background.sites.length > 0);
     const check = () =>
       this.#suspectOf(run, order, excused, mayChangeLate ? [{ copies: order.copies, isPatient: true }] : []);
     let again = await check();
@@ -174,8 +178,9 @@ export class Comparison {
 
   #scriptOf({ first, holds }: RaceOrder): Script {
     const { form } = this.#pair;
-    if (holds.length === 0) return { type: 'serial', order: [first, 1 - first] };
-    return { type: form === 'twice' || form === 'pair' ? 'race' : form, first, holds };
+    if (form === 'late-webhook') return { type: 'serial', order: [1, 0], jobs: 'between' };
+    if (holds.length === 0) return { type: 'serial', order: [first, 1 - first], waits: form === 'webhook' };
+    return { type: form === 'twice' || form === 'pair' || form === 'webhook' ? 'race' : form, first, holds };
   }
 
   async #perform(order: RaceOrder, boot: Boot, variation: Variation = {}): Promise<Run> {
@@ -183,9 +188,7 @@ export class Comparison {
     const hasUsedSpare = this.usesSpare === true && boot === 'main' && variation.probes?.length !== 1;
     const copies = hasUsedSpare ? 2 : order.copies;
     const run = await this.#serial.perform(this.#scriptOf(order), boot, { ...variation, copies });
-    return this.#pair.form === 'crash'
-      ? { ...run, hasUsedSpare, context: { ...run.context, delayMs: healingMs } }
-      : run;
+    return this.#crashesRequest ? { ...run, hasUsedSpare, context: { ...run.context, delayMs: healingMs } } : run;
   }
 
   /** Gathers evidence about generated values only as long as a difference remains. */
@@ -197,7 +200,7 @@ export class Comparison {
     let suspect = await this.#suspectOf(run, order);
     while (suspect !== undefined && suspect.differences.length > 0 && (await this.#serial.learnFrom(suspect.nearest)))
       suspect = await this.#suspectOf(run, order);
-    if (suspect?.kind !== 'crash') return suspect;
+    if (suspect?.kind !== 'crash' || !this.#crashesRequest) return suspect;
     await this.#learnFromRestart(run);
     return this.#suspectOf(run, order);
   }
@@ -232,11 +235,14 @@ export class Comparison {
   /** Each copy may have its own cache, and a job may run before or after the next request. */
   #questionOf(run: Run, order: RaceOrder, excused: readonly string[] = []): Question {
     const { copies } = order;
+    // The runs of a pair with a job always wait for other jobs.
+    const timings = this.#pair.first.job ? (['last'] as const) : (['between', 'last'] as const);
     const hasJobs = (this.#serial.hasJobs || run.hasLateWork) && hasWorkAfterReply(run);
     const variations = [
       {},
       { copies },
-      ...(hasJobs ? (['between', 'last'] as const).map((jobs) => ({ copies, jobs })) : []),
+      ...(this.#pair.form === 'webhook' && order.holds.length === 0 ? [{ waits: true }] : []),
+      ...(hasJobs ? timings.map((jobs) => ({ copies, jobs })) : []),
     ];
     return { run, order, variations, rules: ignoring(this.#serial.rules, [...this.#startUpPlaces, ...excused]) };
   }

@@ -3,6 +3,7 @@
 import { type Reply, type Row, replyTable, type TableDifference } from '../../checkers/serial/outcome.ts';
 import { sentencesOfCause } from '../../harness/causes/cause-draft.ts';
 import { shownStep } from '../../harness/causes/step-details.ts';
+import { forms } from '../../harness/races/forms.ts';
 import { keyPatternOf } from '../../harness/races/names.ts';
 import type { LaterFailure, RaceFinding } from '../../harness/races/results.ts';
 import { CredentialFinder } from '../../harness/secrets/credential-finder.ts';
@@ -12,49 +13,17 @@ import { couldBeSecret, maskCredentials, secretMask, withCredentialsMasked } fro
 import { truncate } from '../../history/display.ts';
 import type { Suspect } from './comparison.ts';
 import { describeTable } from './difference-text.ts';
+import { headlineOf } from './headline.ts';
 import { symptomOf } from './symptom-of.ts';
 import type { Run } from './trials.ts';
 
-type Label = Pick<RaceFinding, 'requests' | 'form' | 'tests'>;
+type Label = Pick<RaceFinding, 'requests' | 'form' | 'jobs' | 'tests'>;
 type Description = Omit<RaceFinding, keyof Label | 'requestNumbers' | 'places' | 'alsoWith'>;
 
 const rowsMax = 20;
 const testLengthMax = 60;
 const errorLengthMax = 200;
 const locationLengthMax = 80;
-
-/** The phrase that introduces the serial run. */
-const contrasts = {
-  twice: 'one after the other',
-  pair: 'one after the other',
-  job: 'without the delay',
-  crash: 'without the crash',
-  'lost-response': 'without the loss',
-} as const;
-
-function headlineOf({ requests: [first, second], form }: Label, { kind, order, differences, run }: Suspect): string {
-  const timing =
-    order.holds.length === 0
-      ? 'one after the other'
-      : `at once${order.copies === 2 ? ' to two copies of the application' : ''}`;
-  const subject = {
-    twice: `${first}, sent twice ${timing},`,
-    pair: `${first === second ? `Two different calls of ${first}` : `${first} and ${second}`}, sent ${timing},`,
-    job: `${first}, delayed so that background work can overtake it,`,
-    crash: `${first}, interrupted by a crash and retried,`,
-    'lost-response': `${first}, after it loses the response of an outside service,`,
-  }[form];
-  const s = form === 'pair' ? '' : 's';
-  if (run.brokenRules !== undefined && differences.length === 0) return `${subject} break${s} a rule.`;
-  const serial = form === 'twice' || form === 'pair' ? 'no order of the two requests' : `no run ${contrasts[form]}`;
-  if (kind === 'reply' && differences.some(({ table }) => table !== replyTable))
-    return `${subject} get${s} the replies of one serial run, but leave${s} the data of another.`;
-  if (kind === 'reply' && differences.length > 0)
-    return `${subject} get${s} ${second ? 'replies' : 'a reply'} that ${serial} gives together with the same data.`;
-  if (kind === 'reply') return `${subject} get${s} ${second ? 'replies' : 'a reply'} that ${serial} gives.`;
-  if (kind === 'error') return `${subject} cause${s} an error that ${serial} causes.`;
-  return `${subject} leave${s} data that ${serial} leaves.`;
-}
 
 function describeReply({ kind, status }: Reply): string {
   if (status === undefined) return 'no reply';
@@ -90,12 +59,13 @@ const shownReplies = (replies: readonly (Reply | null)[]): RaceFinding['replies'
   });
 
 /** Names the serial run with which the rows are compared, which may leave out a request that has failed. */
-function contrastOf({ form, requests }: Label, { nearest }: Suspect): string {
+function contrastOf({ form, requests, jobs }: Label, { nearest }: Suspect): string {
+  if (form === 'webhook' || form === 'late-webhook') return forms[form].contrast;
   const sent = nearest.replies.flatMap((reply, index) => (reply === null ? [] : index));
   if (sent.length === 0) return 'without any request';
   if (form === 'crash' && sent.length === 2) return 'after two complete requests';
-  if (sent.length >= requests.length) return contrasts[form];
-  return `with only ${requests[0] === requests[1] ? 'one request' : requests[sent[0] as number]}`;
+  if (sent.length >= requests.length) return forms[form].contrast;
+  return `with only ${requests[0] === requests[1] ? `one ${jobs ? 'job' : 'request'}` : requests[sent[0] as number]}`;
 }
 
 /** Returns the last error of a database or a log, or else the body of the reply, if a request has failed with a server error. */
@@ -154,13 +124,15 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
   const contrast = contrastOf(label, suspect);
   registerCredentialsIn(suspect.differences);
   const masked = suspect.differences.map(maskedTable);
+  const { jobs = [] } = label;
+  const requestCount = label.requests.length - jobs.length;
   const showsLocation = differsInLocation(suspect);
-  const replies = describeReplies(run.replies, showsLocation);
-  const serialReplies = describeReplies(nearest.replies, showsLocation);
-  const isComplete = contrast === contrasts[label.form];
+  const replies = describeReplies(run.replies.slice(jobs.length), showsLocation);
+  const serialReplies = describeReplies(nearest.replies.slice(jobs.length), showsLocation);
+  const isComplete = contrast === forms[label.form].contrast;
   const details = [
     ...(laterFailure
-      ? [{ subject: 'afterwards', text: describeLaterFailure(laterFailure, contrasts[label.form]) }]
+      ? [{ subject: 'afterwards', text: describeLaterFailure(laterFailure, forms[label.form].contrast) }]
       : []),
     ...masked.map((each) => ({
       subject: each.table === replyTable ? 'bodies' : each.table,
@@ -169,10 +141,15 @@ export function describeFinding(label: Label, suspect: Suspect): Description {
     ...(run.brokenRules ? [{ subject: 'rule', text: run.brokenRules.reason }] : []),
     ...errorsOf(run).map((text) => ({ subject: 'error', text })),
     ...(run.exit ? [{ subject: 'exit', text: run.exit }] : []),
-    {
-      subject: label.form === 'crash' ? 'retry' : label.requests.length === 1 ? 'reply' : 'replies',
-      text: replies === serialReplies || !isComplete ? replies : `${replies}; ${contrast}, ${serialReplies}`,
-    },
+    ...(requestCount === 0
+      ? []
+      : [
+          {
+            subject: label.form === 'crash' ? 'retry' : requestCount === 1 ? 'reply' : 'replies',
+            text: replies === serialReplies || !isComplete ? replies : `${replies}; ${contrast}, ${serialReplies}`,
+          },
+        ]),
+    ...[...new Set(jobs.map(({ trigger }) => trigger))].map((text) => ({ subject: 'runs after', text })),
     ...suspect.notes,
     ...(label.tests ?? []).filter(Boolean).map((test) => ({ subject: 'test', text: withBreaks(test) })),
   ];

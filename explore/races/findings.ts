@@ -5,6 +5,7 @@
 
 import { isAboutData, raceKinds } from '../../checkers/serial/outcome.ts';
 import { overlaps, resourcesOf } from '../../harness/races/access.ts';
+import { forms } from '../../harness/races/forms.ts';
 import type { RaceFinding, RaceIdentity, RacePair, RaceSettings } from '../../harness/races/results.ts';
 import { rankOfSymptom } from '../../harness/races/symptoms.ts';
 import { areSameRequests } from '../../harness/races/verdict.ts';
@@ -15,7 +16,7 @@ import type { Pair } from './pairs.ts';
 
 export type PairLabel = Pick<
   RacePair,
-  'requests' | 'form' | 'scenario' | 'tests' | 'requestNumbers' | 'changedRequests'
+  'requests' | 'form' | 'jobs' | 'scenario' | 'tests' | 'requestNumbers' | 'changedRequests'
 >;
 
 interface Report {
@@ -56,8 +57,10 @@ const union = (a: readonly string[], b: readonly string[]): readonly string[] =>
 function explains({ finding, subjects, writes, narrower }: Cause, label: PairLabel, suspect: Suspect): boolean {
   if (narrower.some((each) => explains(each, label, suspect))) return true;
   if (finding.kind !== suspect.kind || finding.requests.length !== label.requests.length) return false;
+  if (finding.jobs?.[0]?.name !== label.jobs?.[0]?.name) return false;
   const sharesRequest = finding.requests.some((name) => label.requests.includes(name));
-  const hasSameHold = finding.order.holds[0]?.site === suspect.order.holds[0]?.site;
+  const isRepetition = suspect.order.holds.length === 0 && suspect.run.brokenRules === undefined;
+  const hasSameHold = !isRepetition && finding.order.holds[0]?.site === suspect.order.holds[0]?.site;
   const { first, holds } = suspect.order;
   const isSentByBoth = suspect.run.statements.some(({ site, during }) => site === holds[0]?.site && during !== first);
   if (!isAboutData(suspect)) {
@@ -77,7 +80,7 @@ function explains({ finding, subjects, writes, narrower }: Cause, label: PairLab
 
 /** Predicts from the recording whether a finding of a pair could explain a difference. A wrong guess costs only time. */
 function mayExplain({ form, first, second }: Pair, { requests }: PairLabel, { order }: Suspect): boolean {
-  if (requests.length !== (form === 'twice' || form === 'pair' ? 2 : 1)) return false;
+  if (requests.length !== forms[form].participants) return false;
   return [first, second].some(
     ({ name, statements }) => requests.includes(name) || statements.some(({ site }) => site === order.holds[0]?.site),
   );

@@ -5,6 +5,7 @@ import { conflicts, overlaps, resourcesOf } from '../../harness/races/access.ts'
 import type { HoldPoint, RaceOrder } from '../../harness/races/results.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 import { descriptorOf, isSqlProtocol } from '../../harness/systems/databases.ts';
+import type { TestJob } from './jobs/test-jobs.ts';
 
 /** The groups of a pair's orders. All pairs get one group before any gets the next. */
 export const stages = ['first-writes', 'two-copies', 'other-statements', 'two-holds'] as const;
@@ -71,6 +72,21 @@ export function interruptionsOf(statements: readonly Statement[]): readonly Hold
     .slice(1)
     .filter((point) => point.skip < repeatsMax && (!point.isAfterReply || point === followUp))
     .map(holdAt);
+}
+
+/**
+ * Returns the points between a job's lasting effects. A task's first is its delivery, and its last is its acknowledgement. A tick
+ * is interrupted before its first too, because it may have read something that is stale by then.
+ */
+export function jobInterruptionsOf({ statements, job }: Pick<TestJob, 'statements' | 'job'>): readonly HoldPoint[] {
+  const points = pointsOf(statements);
+  const commits = points.filter((point) => point.commits);
+  const inner = commits.slice(1).filter(({ skip }) => skip < repeatsMax);
+  if (job.kind === 'follow-up') return inner.map(holdAt);
+  const first = commits[0] ?? points[0]!;
+  if (job.kind === 'tick') return [...inner, first].map(holdAt);
+  const last = commits.slice(-1).map((point) => ({ ...point, isResponse: true as const }));
+  return [...inner, ...last, first].map(holdAt);
 }
 
 /** Returns the responses to the calls that are among a request's changes, which only those of stand-ins are. */

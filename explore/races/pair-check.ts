@@ -3,6 +3,7 @@
 import { isAboutData } from '../../checkers/serial/outcome.ts';
 import type { Cause } from '../../harness/causes/application-trace.ts';
 import { inconclusive } from '../../harness/causes/intervention.ts';
+import { forms } from '../../harness/races/forms.ts';
 import { gapKinds } from '../../harness/races/gaps.ts';
 import type { HoldPoint, RaceFinding, RacePair } from '../../harness/races/results.ts';
 import { symptoms, type Weight } from '../../harness/races/symptoms.ts';
@@ -11,19 +12,11 @@ import { displayList } from '../../history/display.ts';
 import { Comparison, type Suspect } from './comparison.ts';
 import type { Findings, PairLabel } from './findings.ts';
 import { credentialsIn } from './issued-credentials.ts';
+import { causeOfJobFault, causeOfRepetition } from './jobs/repetition-cause.ts';
 import type { Turn } from './ordered-tasks.ts';
-import {
-  commitsOf,
-  interruptionsOf,
-  jobHoldsOf,
-  ordersOf,
-  postponedBehindLock,
-  type Stage,
-  type StagedOrder,
-  stages,
-  standInResponsesOf,
-} from './orders.ts';
+import { commitsOf, postponedBehindLock, type Stage, type StagedOrder, stages } from './orders.ts';
 import type { Pair } from './pairs.ts';
+import { plannedOrdersOf } from './planned-orders.ts';
 import { RaceCause } from './race-cause.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { SerialRuns } from './serial-runs.ts';
@@ -76,12 +69,14 @@ export class PairCheck {
     changedRequests: readonly string[] = [],
   ) {
     const { form, first, second } = pair;
-    const requests = form === 'twice' || form === 'pair' ? [first, second] : [first];
+    const requests = [first, second].slice(0, forms[form].participants);
+    const jobs = requests.flatMap(({ name, job }) => (job ? { name, kind: job.kind, trigger: job.trigger.name } : []));
     const { source } = test.trials;
     this.pair = pair;
     this.label = {
       requests: requests.map(({ name }) => name),
       form,
+      ...(jobs.length > 0 && { jobs }),
       ...(source.kind === 'scenario' && { scenario: source.name }),
       ...(first.origin && { tests: [...new Set(requests.map(({ origin }) => origin!.test))] }),
       ...(source.kind === 'har' && { recording: source.file }),
@@ -115,9 +110,12 @@ export class PairCheck {
     return this.#postponed.some(isAboutData);
   }
 
-  /** Whether it has turned out that no client could send both requests at once. */
+  /** Whether it has turned out that no client could send both requests at once, or that a job never meets the other. */
   get isImpossible(): boolean {
-    return this.#obstacle?.code === 'dependent-requests';
+    return (
+      this.#obstacle?.code === 'dependent-requests' ||
+      (this.#obstacle?.code === 'job-apart' && this.#orders === undefined)
+    );
   }
 
   /** The reason why the orders that have passed do not count. */
@@ -253,48 +251,18 @@ export class PairCheck {
   }
 
   async #plan(): Promise<StagedOrder[]> {
-    const hasCopies = this.#test.trials.test.withTwoCopies !== undefined;
+    const hasCopies = this.#test.trials.test.withTwoCopies !== undefined && this.pair.copies === undefined;
     if (this.earlier?.order.copies === 2 && !hasCopies) throw new Untestable('one-copy');
     if (this.earlier !== undefined) this.#comparison.usesSpare = false;
     await this.#serial.prepare();
     const orders = [
       ...(this.earlier === undefined ? [] : [{ ...this.earlier.order, stage: 'first-writes' } as const]),
-      ...(await (this.label.requests.length === 1 ? this.#interruptions() : this.#interleavings())),
+      ...(await plannedOrdersOf(this.pair, this.#serial, this.#test.background)),
     ];
     // The other orders show whether the requests share a connection.
     return orders
       .filter(({ copies }) => copies === 1 || hasCopies)
       .sort((a, b) => Number(a.needsSharedConnection ?? false) - Number(b.needsSharedConnection ?? false));
-  }
-
-  async #interruptions(): Promise<readonly StagedOrder[]> {
-    const statements = (await this.#serial.statementsOf(0)).filter(
-      ({ site }) =>
-        !this.#test.background.sites.includes(site) || this.pair.first.statements.some((each) => each.site === site),
-    );
-    const { form, first } = this.pair;
-    const orderOf = (...holds: HoldPoint[]): StagedOrder => ({ stage: 'first-writes', first: 0, copies: 1, holds });
-    if (form === 'lost-response') {
-      // Stripe's client for Node.js hides one reset by a safe retry, so the application's own retry needs two.
-      return standInResponsesOf(statements, first.changes).flatMap((hold) => [
-        orderOf(hold),
-        orderOf(hold, { ...hold, skip: 0 }),
-      ]);
-    }
-    const points = form === 'job' ? jobHoldsOf(statements) : interruptionsOf(statements);
-    return (points.length > 0 ? points : commitsOf(statements).slice(0, 1)).map((hold) => orderOf(hold));
-  }
-
-  async #interleavings(): Promise<readonly StagedOrder[]> {
-    const orders: StagedOrder[] = [];
-    for (const first of this.pair.form === 'pair' ? [0, 1] : [0]) {
-      const { brokenRules } = await this.#serial.inOrder([first, 1 - first]);
-      if (brokenRules !== undefined) orders.unshift({ stage: 'first-writes', first, copies: 1, holds: [] });
-      orders.push(
-        ...ordersOf(first, await this.#serial.statementsOf(first), await this.#serial.statementsOf(1 - first)),
-      );
-    }
-    return orders;
   }
 
   async #handle(suspect: Suspect, turn: Turn<Pair>): Promise<void> {
@@ -334,7 +302,8 @@ export class PairCheck {
     if (confirmed === undefined) return undefined;
     // The finding must survive an interrupt during the experiments.
     const cause = await this.#causeOf(confirmed).catch(() => undefined);
-    const isProbed = this.#weightOf(confirmed) !== 'minor' && confirmed.differences.length > 0;
+    const isOfRequests = this.pair.first.job === undefined && !this.pair.expectsOnce;
+    const isProbed = isOfRequests && this.#weightOf(confirmed) !== 'minor' && confirmed.differences.length > 0;
     const laterFailure = isProbed ? await this.#comparison.laterFailureOf(confirmed).catch(() => undefined) : undefined;
     return { ...confirmed, cause, laterFailure };
   }
@@ -344,7 +313,11 @@ export class PairCheck {
   }
 
   async #causeOf(confirmed: Suspect): Promise<Cause | undefined> {
-    const backgroundSites = this.#test.background.sites;
+    const { first, second, fault, expectsOnce } = this.pair;
+    if (fault !== undefined) return causeOfJobFault(confirmed, fault);
+    if (expectsOnce && confirmed.order.holds.length === 0) return causeOfRepetition(confirmed, this.pair.form);
+    const ofJobs = [first, second].flatMap(({ job }) => job?.sites ?? []);
+    const backgroundSites = this.#test.background.sites.filter((site) => !ofJobs.includes(site));
     const commits = commitsOf(await this.#serial.statementsOf(0)).filter(({ site }) => !backgroundSites.includes(site));
     const withHold = async (hold: HoldPoint) =>
       this.#explains ? this.#comparison.withHold(confirmed, hold) : inconclusive;

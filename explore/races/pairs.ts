@@ -3,12 +3,16 @@
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { conflicts, overlaps } from '../../harness/races/access.ts';
 import { Gaps } from '../../harness/races/gaps.ts';
+import type { JobFault } from '../../harness/races/jobs.ts';
 import type { RaceForm } from '../../harness/races/results.ts';
 import type { Replay } from '../../harness/races/trial.ts';
+import { distanceMax, followersOf, mayWrite } from './followers.ts';
+import { jobPairsOf } from './jobs/job-pairs.ts';
 import { interruptionsOf, jobHoldsOf, standInResponsesOf } from './orders.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import { changeSameRow, createsRowOf, Replays } from './replays.ts';
 import type { TestRequest } from './test-requests.ts';
+import { withWebhooks } from './webhook-pairs.ts';
 
 /** The order in which pairs are tested. About half of all known races are those of one request with itself. */
 export const ranks = {
@@ -18,9 +22,13 @@ export const ranks = {
   rivals: 1,
   neighboursOnRow: 2,
   job: 3,
+  jobAndRequest: 3,
+  'late-webhook': 3,
   'lost-response': 3,
   crash: 4,
   neighbours: 5,
+  twoJobs: 5,
+  pause: 5,
   sameRow: 6,
   /** One request writes back what it has read, and the other changes that. */
   rewrite: 6,
@@ -34,42 +42,22 @@ export const ranks = {
 export interface Pair {
   readonly form: RaceForm;
   readonly first: TestRequest;
-  /** The same as `first` unless the form is `pair`. */
+  /** The same as `first` unless the form is `pair` or `late-webhook`. If only one is a job, that is `first`. */
   readonly second: TestRequest;
   readonly replay?: Replay;
   /** The choices of requests to send before the two. The first with which the second request works is used. */
   readonly setUps: readonly (readonly Replay[])[];
   readonly rank: keyof typeof ranks;
+  /** Whether running the first again must leave what running it once leaves. */
+  readonly expectsOnce?: boolean;
+  /** The number of copies of the application in all runs of a pair with a job. */
+  readonly copies?: 1 | 2;
+  readonly sharesTrigger?: boolean;
+  readonly fault?: JobFault;
 }
-
-/** A request is paired with at most this many of the following ones that may write. */
-const distanceMax = 40;
 
 /** At most this many requests with one name are sent twice because the next one is refused. */
 const limitsMax = 5;
-
-/** A request that was refused has written nothing, but it may succeed in a race. */
-const mayWrite = ({ isWriting, position }: TestRequest): boolean => isWriting || position[1] === 0;
-
-/** Returns the next requests that fit, up to a reset of a database. */
-function followersOf(
-  { index }: TestRequest,
-  requests: readonly TestRequest[],
-  fits: (request: TestRequest) => boolean,
-): readonly TestRequest[] {
-  const followers: TestRequest[] = [];
-  for (
-    let at = index + 1, distance = 0;
-    at < requests.length && Math.max(distance, followers.length) < distanceMax;
-    at++
-  ) {
-    const request = requests[at] as TestRequest;
-    if (request.followsReset) break;
-    if (mayWrite(request)) distance++;
-    if (request.exclusion === undefined && fits(request)) followers.push(request);
-  }
-  return followers;
-}
 
 const mayUndo = ({ rewrites }: TestRequest, { changes }: TestRequest): boolean =>
   rewrites.length > 0 && changes.some(({ table, before }) => before !== undefined && overlaps(rewrites, [table]));
@@ -152,7 +140,21 @@ export class PairChooser {
     const pairs = [...alone, ...further, ...this.#together(test)];
     for (const pair of pairs) this.#paired.add(namesOf(pair));
     this.#noteFarApart(writing);
-    return pairs.map((pair) => this.#postponeVariant(pair));
+    const ofJobs = jobPairsOf(test, this.#keepsAll).filter((pair) => this.#isNew(pair));
+    return [
+      ...withWebhooks(
+        pairs.map((pair) => this.#postponeVariant(pair)),
+        test,
+        this.#keepsAll,
+      ),
+      ...ofJobs,
+    ];
+  }
+
+  #isNew({ form, first, second }: Pair): boolean {
+    const isOwnTrigger = second === first.job?.trigger;
+    const key = JSON.stringify([form, [first.signature, second.signature].sort(), isOwnTrigger]);
+    return !this.#pairKeys.has(key) && Boolean(this.#pairKeys.add(key));
   }
 
   #noteFarApart(writing: readonly TestRequest[]): void {
@@ -182,7 +184,7 @@ export class PairChooser {
     const hasJobs =
       background.sites.length > 0 || requests.some(({ statements }) => statements.some((each) => each.isAfterReply));
     const mayHaveJob = this.#keepsAll || (hasJobs && jobHoldsOf(request.statements).length > 0);
-    const forms: Exclude<RaceForm, 'pair'>[] = ['twice'];
+    const forms: (RaceForm & Pair['rank'])[] = ['twice'];
     if (canBeInterrupted) forms.push('crash');
     if (canBeInterrupted && mayHaveJob) forms.push('job');
     if (standInResponsesOf(request.statements, request.changes).length > 0) forms.push('lost-response');

@@ -35,13 +35,13 @@ const earlierCrashesMax = 3;
 const noEvidence = 'No experiment confirmed which statements cause it.';
 
 export class RaceCause {
-  readonly #label: Pick<RaceFinding, 'form' | 'requests'>;
+  readonly #label: Pick<RaceFinding, 'form' | 'requests' | 'jobs'>;
   readonly #suspect: Suspect;
   readonly #experiments: RaceExperiments;
   readonly #failing: Statements;
   readonly #tables: readonly string[];
 
-  constructor(label: Pick<RaceFinding, 'form' | 'requests'>, suspect: Suspect, experiments: RaceExperiments) {
+  constructor(label: Pick<RaceFinding, 'form' | 'requests' | 'jobs'>, suspect: Suspect, experiments: RaceExperiments) {
     this.#label = label;
     this.#suspect = suspect;
     this.#experiments = experiments;
@@ -51,6 +51,14 @@ export class RaceCause {
 
   /** Resolves with undefined if the requests were not interleaved. */
   async find(): Promise<Cause | undefined> {
+    const cause = await this.#find();
+    const { form, jobs } = this.#label;
+    const ofJobs = jobs && (form === 'twice' ? 'job-on-two-workers' : 'job-with-stale-data');
+    const anchor = form === 'webhook' ? 'repeated-webhook' : ofJobs;
+    return cause && anchor ? { fixes: `docs/guides/fixes.md#${anchor}`, ...cause } : cause;
+  }
+
+  async #find(): Promise<Cause | undefined> {
     const held = this.#failing.steps.find(({ kind }) => kind === 'hold');
     const [hold] = this.#suspect.order.holds;
     if (held === undefined || hold === undefined) return undefined;
@@ -73,6 +81,8 @@ export class RaceCause {
   }
 
   get #names(): readonly string[] | undefined {
+    const { jobs } = this.#label;
+    if (jobs !== undefined) return jobs.length === 1 ? ['the job', 'the request'] : ['job 1', 'job 2'];
     return this.#label.requests.length === 1 ? ['the request', 'the retry'] : undefined;
   }
 
@@ -170,7 +180,7 @@ export class RaceCause {
     if (first === undefined || second === undefined) return this.#unconfirmed(held);
     const { withHold } = this.#experiments;
     const isConfirmed = (await withHold({ ...hold, isResponse: true })).hasPassed && (await withHold(hold)).hasFailed;
-    const draft = new CauseDraft(failing, [first, second], { places: this.#suspect.places });
+    const draft = new CauseDraft(failing, [first, second], { names: this.#names, places: this.#suspect.places });
     const [a, b] = [draft.refer(first), draft.refer(second)];
     const overlap = `${b} starts while ${a} is still running in ${first.to}`;
     if (!isConfirmed)
@@ -198,7 +208,10 @@ export class RaceCause {
     const conflict = swapped?.hasPassed && this.#confirm(swapped, await withHold(hold), candidates, partnersOf);
     if (conflict) return causeOfConflict(conflict, this.#names);
     const shown = failing.all.filter((each) => touches(each, this.#tables));
-    return new CauseDraft(failing, shown.length > 0 ? shown : [held], { places: this.#suspect.places }).finish({
+    return new CauseDraft(failing, shown.length > 0 ? shown : [held], {
+      names: this.#names,
+      places: this.#suspect.places,
+    }).finish({
       isConfirmed: false,
       summary: 'The difference appears if the two requests take turns with their statements.',
       evidence: noEvidence,

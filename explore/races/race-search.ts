@@ -3,7 +3,7 @@
 import { getOrInsert, groupBy } from '../../checkers/group-by.ts';
 import { isEveryRow, placesOfRows } from '../../checkers/serial/background-rows.ts';
 import { Gaps, type RaceGap, warningsOf } from '../../harness/races/gaps.ts';
-import { describePair } from '../../harness/races/names.ts';
+import { describePair, isJobName } from '../../harness/races/names.ts';
 import { emptyOrderState, type OrderReasons, type OrderState } from '../../harness/races/order-state.ts';
 import { describeSource, type RequestSource } from '../../harness/races/request-source.ts';
 import type {
@@ -18,6 +18,8 @@ import { capitalize, displayList, plural } from '../../history/display.ts';
 import { agendaOf, type Round } from './agenda.ts';
 import { Findings } from './findings.ts';
 import { routeCountsOf } from './harvested-routes.ts';
+import { withJobs } from './jobs/find-jobs.ts';
+import { jobCountsOf, noteUntestedJobs } from './jobs/job-counts.ts';
 import { runInOrder, type Task } from './ordered-tasks.ts';
 import { stages } from './orders.ts';
 import { PairCheck } from './pair-check.ts';
@@ -28,6 +30,7 @@ import { SearchMemory } from './search-memory.ts';
 import { SerialRuns } from './serial-runs.ts';
 import type { TestRequest } from './test-requests.ts';
 import { type RacedTest, type RunSpec, Trials } from './trials.ts';
+import { unusedWebhooksOf } from './webhook-pairs.ts';
 
 export interface RaceSearchOptions extends RaceSettings {
   readonly tests: readonly RacedTest[];
@@ -104,13 +107,15 @@ export class RaceSearch {
       .filter(
         ({ result: { status, requests } }) => requests.length === 2 && status !== 'not-tested' && status !== 'left-out',
       )
-      .flatMap(({ pair }) => [pair.first, pair.second]);
+      .flatMap(({ pair }) => [pair.first, pair.second])
+      .filter(({ job }) => job === undefined);
     return {
       requests: requests.length,
       writingRequests: requests.filter(({ isWriting }) => isWriting).length,
       distinctRequests: this.#chooser.distinctRequests,
       requestsRaced: new Set(raced.flatMap(({ isWriting, signature }) => (isWriting ? signature : []))).size,
       ...routeCountsOf(this.#tests),
+      ...jobCountsOf(this.#tests, pairs),
       pairs: pairs.length,
       pairsTested: pairs.length - pairsNotTested - pairsLeftOut,
       pairsNotTested,
@@ -197,7 +202,7 @@ export class RaceSearch {
   /** The first single request with a signature decides for all later pairs whether it tolerates moved sequences. */
   #planningTask(check: PairCheck, decided: Set<string>, isOver: () => boolean): Task<Pair> {
     const { nowMs } = this.#options;
-    const { form, first, second } = check.pair;
+    const { first, second } = check.pair;
     const keyOf = ({ signature }: TestRequest): string => `${check.label.scenario} ${signature}`;
     const task = taskOf(check, async () => {
       if (isOver()) return;
@@ -205,7 +210,7 @@ export class RaceSearch {
       await check.plan();
       this.#planningMs += nowMs() - startMs;
     });
-    if (form === 'pair' || decided.has(keyOf(first))) return { ...task, reads: [first, second].map(keyOf) };
+    if (first !== second || decided.has(keyOf(first))) return { ...task, reads: [first, second].map(keyOf) };
     decided.add(keyOf(first));
     return { ...task, writes: [...task.writes, keyOf(first)] };
   }
@@ -223,19 +228,28 @@ export class RaceSearch {
   }
 
   async #record(): Promise<void> {
-    const { tests, run, ignore, width, commands } = this.#options;
+    const { tests, run, ignore, width, commands, only } = this.#options;
+    const storedJobs = only?.flatMap(({ requests }) => requests.filter(isJobName)) ?? [];
+    const needsJobs =
+      only?.some(({ form }) => form === 'webhook' || form === 'late-webhook' || storedJobs.length > 0) ?? true;
     const counted: RunSpec = (spec) => run(spec).finally(() => this.#runs++);
     const recorded: (RecordedTest | string)[] = [];
     const tasks = tests.map((test, index) => ({
       subject: test,
       writes: [],
       async run() {
-        recorded[index] = await recordTest(new Trials(test, counted), ignore);
+        const trials = new Trials(test, counted);
+        const plain = await recordTest(trials, ignore);
+        const hasJobs = typeof plain !== 'string' && needsJobs && trials.canTestJobs;
+        recorded[index] = hasJobs ? await withJobs(plain, width, storedJobs) : plain;
       },
     }));
     await runInOrder(tasks, width);
-    for (const { trials, requests } of recorded.filter((test) => typeof test !== 'string'))
-      this.#memory.addRecording(`${describeSource(trials.source)} ${commands?.[trials.source.kind] ?? ''}`, requests);
+    for (const { trials, requests, jobs } of recorded.filter((test) => typeof test !== 'string'))
+      this.#memory.addRecording(`${describeSource(trials.source)} ${commands?.[trials.source.kind] ?? ''}`, [
+        ...requests,
+        ...jobs,
+      ]);
     for (const test of recorded) {
       if (typeof test === 'string') this.#problems.push(test);
       else this.#addChecks(test);
@@ -259,7 +273,8 @@ export class RaceSearch {
     for (const place of test.attemptCounters) this.#findings.attemptCounters.add(place);
     for (const pair of this.#chooser.pairsOf(test)) {
       const create = (): SerialRuns => new SerialRuns(test, pair);
-      const serial = pair.form === 'pair' ? create() : getOrInsert(ofSingleRequests, pair.first, create);
+      const hasOwnRuns = pair.form === 'pair' || pair.expectsOnce || pair.first.job !== undefined;
+      const serial = hasOwnRuns ? create() : getOrInsert(ofSingleRequests, pair.first, create);
       this.#memory.addPair(pair);
       const check = new PairCheck(test, pair, serial, this.#findings, this.#memory.changedRequestsOf(pair));
       check.earlier = only?.find(
@@ -272,7 +287,11 @@ export class RaceSearch {
   #gaps(): readonly RaceGap[] {
     const { ignore, skippedScenarios } = this.#options;
     const gaps = new Gaps([this.#chooser, ...this.#tests].flatMap((each) => each.gaps.all));
-    gaps.add('ignored', ignore).add('scenario-skipped', skippedScenarios);
+    gaps
+      .add('ignored', ignore)
+      .add('scenario-skipped', skippedScenarios)
+      .add('unused-webhooks', unusedWebhooksOf(this.#tests));
+    if (this.#options.only === undefined) noteUntestedJobs(gaps, this.#tests, this.#pairs);
     for (const { backgroundPlaces } of this.#tests) gaps.add('background-data', backgroundPlaces);
     for (const [name, similar] of groupBy(
       this.#tests.flatMap(({ requests }) => requests),

@@ -5,11 +5,12 @@ import { type DataRules, exactRules } from '../../checkers/serial/generated-valu
 import { withLearnedValues } from '../../checkers/serial/learning.ts';
 import { Gaps } from '../../harness/races/gaps.ts';
 import { describeSource } from '../../harness/races/request-source.ts';
-import type { Background, Recording } from '../../harness/races/trial.ts';
+import type { Background, Recording, Statement } from '../../harness/races/trial.ts';
 import { capitalize, plural, truncate } from '../../history/display.ts';
 import { attemptCountersOf } from './attempt-counters.ts';
 import { noteBlindSpots } from './blind-spots.ts';
 import { noteLostRoutes } from './harvested-routes.ts';
+import type { TestJob } from './jobs/test-jobs.ts';
 import { Restarts } from './restarts.ts';
 import { sessionTablesOf } from './sessions.ts';
 import { mayBeOfJob, type RecordedTwice, recordedTwice, type TestRequest, testRequestsOf } from './test-requests.ts';
@@ -18,6 +19,14 @@ import type { Trials } from './trials.ts';
 export interface RecordedTest {
   readonly trials: Trials;
   readonly requests: readonly TestRequest[];
+  /** Each job once for every request after which it has worked. Empty until `withJobs`. */
+  readonly jobs: readonly TestJob[];
+  /** The names of the jobs that have changed nothing. */
+  readonly idleJobs: readonly string[];
+  /** The well-known queue libraries that the application uses. */
+  readonly queues: readonly string[];
+  /** One statement for each site that was sent outside a request. */
+  readonly strayWork: readonly Statement[];
   readonly readers: Recording['readers'];
   readonly rules: DataRules;
   readonly background: Background;
@@ -82,20 +91,15 @@ function rulesOf(
 }
 
 function gapsOf(
-  { streams, omitted, uncompared, unreadableLinks, idle, sourceGaps }: Recording,
+  { streams, omitted, uncompared, unreadableLinks, sourceGaps }: Recording,
   requests: readonly TestRequest[],
 ): Gaps {
   const gaps = new Gaps(sourceGaps)
     .add('stream', streams)
     .add('omitted-data', omitted)
-    .add('unreadable-traffic', unreadableLinks)
-    .add('background-work', idle?.nodes ?? []);
-  for (const { name, exclusion, statements } of requests) {
+    .add('unreadable-traffic', unreadableLinks);
+  for (const { name, exclusion } of requests) {
     if (exclusion !== undefined && exclusion !== 'not-replayed') gaps.add(exclusion, [name]);
-    gaps.add(
-      'background-work',
-      statements.flatMap(({ from, isFromWorker }) => (isFromWorker ? from : [])),
-    );
   }
   for (const { role, file } of uncompared) {
     if (file === undefined) gaps.add('other-servers', [role]);
@@ -138,9 +142,20 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
   const problem = trials.source.kind === 'har' && anyFailure ? `${subject} failed: ${anyFailure}` : undefined;
   if (anyFailure !== undefined && problem === undefined)
     gaps.add('test-failed', [`${name} (${abridgeFailure(anyFailure)})`]);
+  const { strayWork } = first.idle;
+  const statements = [...strayWork, ...requests.flatMap((request) => request.statements)];
+  if (!trials.canTestJobs)
+    gaps.add('background-work', [
+      ...first.idle.nodes,
+      ...strayWork.flatMap(({ from, isFromWorker }) => (isFromWorker ? from : [])),
+    ]);
   return {
     trials,
     requests,
+    jobs: [],
+    idleJobs: [],
+    queues: [...new Set(statements.flatMap(({ queue }) => queue?.library ?? []))],
+    strayWork,
     readers: first.readers,
     rules,
     background: first.idle.background,

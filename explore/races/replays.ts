@@ -70,7 +70,23 @@ export class Replays {
       if (this.#valuesOf(request).some((value) => this.#sourcesOf(value).every(isMissing))) unavailable.add(request);
     if (unavailable.has(second) || addressesNewRow(first, second)) return [];
 
-    const between = later.filter((request) => request !== second && !unavailable.has(request));
+    return this.#choicesAmong(
+      later.filter((request) => request !== second && !unavailable.has(request)),
+      first,
+      second,
+    );
+  }
+
+  /** Like `setUpsFor`, if the first request has its reply before any of them is sent. */
+  setUpsAfter(first: TestRequest, second: TestRequest): readonly (readonly TestRequest[])[] {
+    return this.#choicesAmong(this.#requests.slice(first.index + 1, second.index), first, second);
+  }
+
+  #choicesAmong(
+    between: readonly TestRequest[],
+    first: TestRequest,
+    second: TestRequest,
+  ): readonly (readonly TestRequest[])[] {
     const needed = [second];
     for (const request of between.toReversed()) {
       const isOfOtherUser = request.isWriting && request.user === second.user && request.user !== first.user;

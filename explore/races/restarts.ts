@@ -5,11 +5,11 @@
 
 import { getOrInsert } from '../../checkers/group-by.ts';
 import { overlaps, resourcesOf } from '../../harness/races/access.ts';
-import type { Background, Experiment, Recording } from '../../harness/races/trial.ts';
+import type { Background, Recording } from '../../harness/races/trial.ts';
 import type { Resources } from '../../harness/statements/footprint.ts';
 import { interruptionsOf } from './orders.ts';
 import { needsColdRuns, type TestRequest } from './test-requests.ts';
-import { type Trials, Untestable } from './trials.ts';
+import { plainExperiment, type Trials, Untestable } from './trials.ts';
 
 /** The boot of two copies and the restart that shows whether they help cost as much as this many crashes. */
 const crashesMin = 3;
@@ -42,19 +42,13 @@ export class Restarts {
   /** Restarts before the role's last writing request, where a start has the most data to look at. */
   async #observeStart(role: string): Promise<Resources | undefined> {
     const { position, name } = this.#requests.findLast(({ isWriting, request }) => isWriting && request.role === role)!;
-    const experiment: Experiment = {
+    const experiment = plainExperiment({
       position,
       name,
       script: { type: 'restart' },
-      setUp: [],
-      sequenceMove: 'none',
-      copies: 1,
-      writtenTables: [],
       background: this.#background,
-      stallMs: 0,
-      hasFollowUps: false,
       isCold: needsColdRuns(this.#requests),
-    };
+    });
     try {
       const { statements } = await this.#trials.perform(experiment, 'main');
       return resourcesOf(statements.filter(({ isFromWorker }) => !isFromWorker));

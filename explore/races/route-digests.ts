@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { groupBy } from '../../checkers/group-by.ts';
+import { readsCatalog } from '../../harness/races/jobs.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 import { maskOutput } from '../../harness/secrets/secrets.ts';
 import type { TestRequest } from './test-requests.ts';
@@ -10,16 +11,15 @@ export const digestOf = (...parts: readonly unknown[]): string =>
   createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 12);
 
 /** The name of a harvested request may contain a value that differs in each run of the suite. */
-export const routeOf = ({ origin, name }: TestRequest): string => maskOutput(origin?.route ?? name);
+export const routeOf = ({ origin, name, job }: TestRequest): string => maskOutput((!job && origin?.route) || name);
 
-const catalog = /\b(?:pg_(?:catalog|type|attribute|class|index|namespace)|information_schema)\b|^show /i;
 const concurrencyControl = /^lock |_lock|^(?:begin|start|set transaction).* isolation /i;
 
 /** Timing decides which request opens a connection, loads a schema, or coincides with a job. */
 const isOfRoute = ({ isFromWorker, isAfterReply, site, reads, writes }: Statement): boolean =>
   !isFromWorker &&
   !isAfterReply &&
-  !catalog.test(site) &&
+  !readsCatalog(site) &&
   (reads.length + writes.length > 0 || concurrencyControl.test(site));
 
 const textOf = ({ site }: Statement): string => site.replace(/\b(?:true|false|null)\b/gi, '*');

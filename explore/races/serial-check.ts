@@ -1,13 +1,27 @@
 /** Checks one run against the serial runs of its pair. A run that equals any of them passes, so the cheapest come first. */
 
-import { type Anomaly, checkConcurrent, checkRepeated, checkRetried } from '../../checkers/serial/compare.ts';
+import {
+  type Anomaly,
+  checkConcurrent,
+  checkOnce,
+  checkRepeated,
+  checkRetried,
+} from '../../checkers/serial/compare.ts';
 import { differencesOf } from '../../checkers/serial/differences.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
-import { type Effects, isAboutData, isWithin, placesOf } from '../../checkers/serial/outcome.ts';
+import {
+  type Effects,
+  isAboutData,
+  isWithin,
+  placesOf,
+  type RowDifference,
+  type TableDifference,
+} from '../../checkers/serial/outcome.ts';
 import type { RaceFinding, RaceOrder } from '../../harness/races/results.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 import { siteNamesOf } from '../../harness/recording/site-names.ts';
 import { hiddenRefusalNote, withHiddenRefusals } from './hidden-refusals.ts';
+import { unavoidableCallsIn } from './jobs/outside-calls.ts';
 import type { Pair } from './pairs.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { SerialRuns, Variation } from './serial-runs.ts';
@@ -51,6 +65,15 @@ function repetitionIn(run: Run, serial: Run, site: string | undefined, rules: Da
   return isHarmless ? undefined : checkRepeated(run, serial, rules, repeated.writes);
 }
 
+/** A job that is repeated on the next day may store that day's date. */
+function withoutLaterDates(differences: readonly TableDifference[]): readonly TableDifference[] {
+  const isDate = (value: unknown): boolean => /^\d{4}-\d\d-\d\d$/.test(String(value));
+  const isLater = ({ columns, before, actual, serial }: RowDifference): boolean =>
+    columns.length > 0 &&
+    columns.every((column) => isDate(actual?.[column]) && isDate(serial?.[column]) && !isDate(before?.[column]));
+  return differences.filter(({ rows }) => !rows.every(isLater));
+}
+
 export class SerialCheck {
   readonly #test: RecordedTest;
   readonly #pair: Pair;
@@ -79,7 +102,8 @@ export class SerialCheck {
   /** Like `exactly`, but allows counted attempts and spare sessions. A refusal without such a status only differs in its reply. */
   async withAllowances(given: Question): Promise<Deviation | undefined> {
     const exact = await this.exactly(given);
-    if (!concernsData(exact) || this.#pair.form === 'job' || this.#pair.form === 'lost-response')
+    const { form, fault, expectsOnce } = this.#pair;
+    if (!concernsData(exact) || form === 'job' || form === 'lost-response' || fault || expectsOnce)
       return exact && { ...exact, counted: [], notes: [] };
     const refused = await this.#withHiddenRefusals(given.run);
     const counted = await this.#countedAttempts(refused ?? given.run, given.rules);
@@ -151,7 +175,11 @@ export class SerialCheck {
 
   /** Returns the serial orders that may explain a run, in groups that are run only as far as needed. */
   ordersFor({ replies }: Run): readonly (readonly number[])[][] {
-    if (this.#pair.form === 'job' || this.#pair.form === 'lost-response') return [[[0]]];
+    const { form, first, fault, expectsOnce } = this.#pair;
+    // A scheduler need not make up for a run that a fault has prevented.
+    if (fault !== undefined) return first.job!.isPeriodic ? [[[0]], [[]]] : [[[0]]];
+    if (form === 'late-webhook') return [[[1]]];
+    if (form === 'job' || form === 'lost-response' || expectsOnce) return [[[0]]];
     if (this.#pair.form === 'crash') return [[[0], [0, 1]]];
     const alone = [0, 1].filter((index) => replies[1 - index]?.kind !== 'ok');
     return [
@@ -163,14 +191,32 @@ export class SerialCheck {
     ];
   }
 
+  /** The run in which the job ends before the fault comes first, and names the difference. */
+  #checkInterruptedJob(run: Run, serial: readonly Run[], rules: DataRules): Anomaly | undefined {
+    const { first, fault } = this.#pair;
+    const anomalies = serial.map((nearest): Anomaly => {
+      const differences = withoutLaterDates(differencesOf(run, nearest, rules));
+      const calls = unavoidableCallsIn(differences, fault!, run.interruption!);
+      if (calls !== undefined)
+        this.#test.gaps.add(
+          calls.code,
+          calls.services.map((name) => `${first.name} (${name})`),
+        );
+      return { kind: 'crash', nearest, differences: calls?.rest ?? differences };
+    });
+    return anomalies.some(({ differences }) => differences.length === 0) ? undefined : anomalies[0];
+  }
+
   #anomalyOf(run: Run, { holds }: RaceOrder, serial: readonly Run[], rules: DataRules): Anomaly | undefined {
     if (this.#pair.form === 'lost-response') return repetitionIn(run, serial[0] as Run, holds[0]?.site, rules);
-    const isCrash = this.#pair.form === 'crash';
-    const anomaly = (isCrash ? checkRetried : checkConcurrent)(run, serial, rules);
+    const { form, fault, expectsOnce } = this.#pair;
+    const isCrash = form === 'crash' || form === 'pause';
+    const check = expectsOnce ? checkOnce : isCrash ? checkRetried : checkConcurrent;
+    const anomaly = fault === undefined ? check(run, serial, rules) : this.#checkInterruptedJob(run, serial, rules);
     if (anomaly?.kind === 'state' || anomaly?.kind === 'crash') return anomaly;
     const sameData = { nearest: serial[0] as Run, differences: [] };
     if (run.brokenRules !== undefined) return { kind: isCrash ? 'crash' : 'state', ...sameData };
-    const hasNewExit = run.exit !== undefined && serial.every(({ exit }) => exit === undefined);
+    const hasNewExit = fault === undefined && run.exit !== undefined && serial.every(({ exit }) => exit === undefined);
     return hasNewExit ? { kind: 'error', ...sameData } : anomaly;
   }
 }

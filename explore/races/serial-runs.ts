@@ -5,7 +5,7 @@ import { includesRow } from '../../checkers/serial/background-rows.ts';
 import { balancesOf } from '../../checkers/serial/balances.ts';
 import { withReplies } from '../../checkers/serial/compare.ts';
 import { differencesOf } from '../../checkers/serial/differences.ts';
-import type { DataRules } from '../../checkers/serial/generated-values.ts';
+import { type DataRules, matcherOf } from '../../checkers/serial/generated-values.ts';
 import { withLearnedValues } from '../../checkers/serial/learning.ts';
 import { type Outcome, placesOf, replyTable } from '../../checkers/serial/outcome.ts';
 import { overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
@@ -13,6 +13,7 @@ import { writtenTablesOf } from '../../harness/races/statement-interior.ts';
 import type { Experiment, Script, SerialScript, Statement } from '../../harness/races/trial.ts';
 import { displayList } from '../../history/display.ts';
 import { noteBlindSpots } from './blind-spots.ts';
+import { rulesFor } from './jobs/bookkeeping.ts';
 import { mayUseNewId } from './new-ids.ts';
 import type { Pair } from './pairs.ts';
 import { deviationOf, hasSameReplyKinds, takeSameCourse } from './recorded-behaviour.ts';
@@ -21,7 +22,7 @@ import { needsColdRuns, tablesOf } from './test-requests.ts';
 import { type Boot, type Run, Untestable } from './trials.ts';
 
 export type Variation = Partial<Pick<Experiment, 'copies' | 'isPatient' | 'isTraced' | 'sequenceMove' | 'probes'>> &
-  Pick<SerialScript, 'jobs'>;
+  Pick<SerialScript, 'jobs' | 'waits'>;
 
 const stallMsMin = 200;
 const placesShownMax = 3;
@@ -57,7 +58,7 @@ export class SerialRuns {
   #repeated: Promise<void> | undefined;
 
   constructor(test: RecordedTest, pair: Pair) {
-    this.#rules = test.rules;
+    this.#rules = rulesFor(test, pair);
     this.#test = test;
     this.#pair = pair;
   }
@@ -93,17 +94,21 @@ export class SerialRuns {
     return isNew;
   }
 
-  async inOrder(order: readonly number[], { copies = 1, isPatient = false, jobs }: Variation = {}): Promise<Run> {
-    if (this.#pair.form !== 'pair' && copies === 1 && order[0] === 1) {
+  async inOrder(
+    order: readonly number[],
+    { copies = 1, isPatient = false, jobs, waits }: Variation = {},
+  ): Promise<Run> {
+    const { first, second } = this.#pair;
+    if (first === second && first.job === undefined && copies === 1 && order[0] === 1) {
       const run = await this.inOrder(
         order.map((index) => 1 - index),
-        { isPatient, jobs },
+        { isPatient, jobs, waits },
       );
       const mirrored = { ...run, replies: run.replies.toReversed() };
       this.#origins.set(mirrored, this.#origins.get(run)!);
       return mirrored;
     }
-    const script = { type: 'serial', order, jobs: order.length > 1 ? jobs : undefined } as const;
+    const script = { type: 'serial', order, jobs: order.length > 1 ? jobs : undefined, waits } as const;
     const variation = { copies, isPatient };
     return getOrInsert(this.#runs, JSON.stringify([script, variation, this.#approach.sequenceMove]), async () => {
       const run = await this.perform(script, 'main', variation);
@@ -119,6 +124,7 @@ export class SerialRuns {
     const { statements } = await this.inOrder([first, 1 - first]);
     const { sites } = this.#test.background;
     const [own, other] = index === 0 ? [this.#pair.first, this.#pair.second] : [this.#pair.second, this.#pair.first];
+    if (own.job !== undefined) return statements.filter(({ during, isOfJob }) => isOfJob && during === first);
     // A write that changes nothing by itself can still undo that of the other request.
     const touches =
       own.changes.length === 0 ? [] : own.touches.filter((table) => !tablesOf(other.changes).includes(table));
@@ -127,11 +133,15 @@ export class SerialRuns {
       .map((statement) => withoutWritesTo(statement, touches));
   }
 
-  perform(script: Script, boot: Boot, variation: Variation = {}): Promise<Run> {
-    const { first, second } = this.#pair;
+  perform(script: Script, boot: Boot, variation: Omit<Variation, 'jobs' | 'waits'> = {}): Promise<Run> {
+    const { form, first, second, copies, fault, sharesTrigger } = this.#pair;
+    const { position, name } = form === 'late-webhook' ? second : (first.job?.trigger ?? first);
+    const jobs = (fault === undefined ? [first, second] : [first]).flatMap(({ job }) => job ?? []);
     const experiment: Experiment = {
-      position: first.position,
-      name: first.name,
+      position,
+      name,
+      ...(form === 'late-webhook' && { repeated: first.position }),
+      ...(jobs.length > 0 && { jobs: jobs.map(({ trigger: _, ...job }) => job), fault, sharesTrigger }),
       ...this.#approach,
       script,
       copies: 1,
@@ -141,8 +151,16 @@ export class SerialRuns {
       hasFollowUps: [...first.statements, ...second.statements].some((each) => each.isAfterReply && !each.isFromWorker),
       isCold: needsColdRuns(this.#test.requests),
       ...variation,
+      ...(copies && { copies }),
     };
     return this.#test.trials.perform(experiment, boot);
+  }
+
+  /** The serial order that shows whether the pair behaves as recorded. */
+  get #usualOrder(): readonly number[] {
+    const { form, fault } = this.#pair;
+    if (form === 'late-webhook') return [1];
+    return fault === undefined ? [0, 1] : [0];
   }
 
   async #chooseApproach(): Promise<void> {
@@ -153,6 +171,7 @@ export class SerialRuns {
       deviation = await this.#tryApproach({ setUp, second: replay });
       if (deviation === undefined) return;
     }
+    if (first.job !== undefined) throw new Untestable('job-apart');
     if (form === 'pair') {
       const { replies } = await this.inOrder([0, 1]);
       if (signatureStatuses.includes(replies[1]?.status ?? 0) && (await this.#letsTestMakeSecond())) return;
@@ -182,39 +201,53 @@ export class SerialRuns {
     this.#runs.clear();
     this.#approach = { ...approach, sequenceMove: 'far' };
     if (!(await this.#toleratesMovedSequences())) this.#approach = { ...approach, sequenceMove: 'none' };
-    const run = await this.inOrder([0, 1]);
-    const ofFirst = deviationOf(first, 0, run);
+    const run = await this.inOrder(this.#usualOrder);
+    if (first.job !== undefined) return this.#deviationBesideJob(run);
+    const ofFirst = form === 'late-webhook' ? deviationOf(second, 1, run) : deviationOf(first, 0, run);
     if (ofFirst !== undefined) return `the first request ${ofFirst} when the test was repeated`;
     const ofSecond = form === 'pair' ? deviationOf(second, 1, run) : undefined;
     return ofSecond && `the second request ${ofSecond} when it was moved up to the first`;
   }
 
+  /** The test may have sent the second request before the job ran, or after it. */
+  async #deviationBesideJob(run: Run): Promise<string | undefined> {
+    const { first, second, replay } = this.#pair;
+    const hasWorked = first !== second || overlaps(tablesOf(run.changes), first.writes);
+    if (!hasWorked || deviationOf(first, 0, run) !== undefined) throw new Untestable('job-varies');
+    if (replay === undefined) return undefined;
+    return deviationOf(second, 1, run) && deviationOf(second, 1, await this.inOrder([1, 0]));
+  }
+
   /** A large id may overflow a column, or be cut off. Each kind of request is compared once with a run that has the usual ids. */
   async #toleratesMovedSequences(): Promise<boolean> {
-    const { form, first, second } = this.#pair;
+    const { first, second } = this.#pair;
     const { toleratesMove } = this.#test;
     const known = [first, second]
       .filter(({ isWriting }) => isWriting)
       .map(({ signature }) => toleratesMove.get(signature));
     if (!known.includes(undefined)) return !known.includes(false);
-    const moved = await this.inOrder([0, 1]);
+    const moved = await this.inOrder(this.#usualOrder);
     const isTolerated =
       moved.context.issued.length === 0 ||
       this.#takeSameCourse(
         moved,
-        await this.perform({ type: 'serial', order: [0, 1] }, 'main', { sequenceMove: 'none' }),
+        await this.perform({ type: 'serial', order: this.#usualOrder }, 'main', { sequenceMove: 'none' }),
       );
-    if (form !== 'pair') toleratesMove.set(first.signature, isTolerated);
+    if (first === second) toleratesMove.set(first.signature, isTolerated);
     return isTolerated;
   }
 
   #takeSameCourse(one: Run, other: Run): boolean {
-    return takeSameCourse([one, other], (change) => !this.#rules.background.some((rows) => includesRow(rows, change)));
+    const isIgnored = matcherOf(this.#rules.ignored);
+    return takeSameCourse(
+      [one, other],
+      (change) => !isIgnored(change.table) && !this.#rules.background.some((rows) => includesRow(rows, change)),
+    );
   }
 
   /** A rare job may fall into only one of two equal runs. Its table is one that no request of the test has written. */
   #noteBackground(one: Run, other: Run): void {
-    const { writes } = resourcesOf(this.#test.requests);
+    const { writes } = resourcesOf([...this.#test.requests, this.#pair.first, this.#pair.second]);
     for (const { table } of differencesOf(one, other, this.rules)) {
       if (overlaps([table], writes)) continue;
       this.#rules = { ...this.#rules, ignored: [...this.#rules.ignored, table] };
@@ -244,8 +277,8 @@ export class SerialRuns {
 
   async #repeatWithOtherSeed(): Promise<void> {
     const { form, first, second } = this.#pair;
-    for (const start of form === 'pair' ? [0, 1] : [0]) {
-      const once = await this.inOrder([start, 1 - start]);
+    for (const order of [this.#usualOrder, ...(form === 'pair' ? [[1, 0]] : [])]) {
+      const once = await this.inOrder(order);
       const again = await this.#repetitionOf(this.#origins.get(once)!);
       if (!hasSameReplyKinds(once, again))
         throw new Untestable('runs-differ', 'the serial runs do not repeat: the replies differ');

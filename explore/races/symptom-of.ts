@@ -44,6 +44,9 @@ export function symptomOf(form: RaceForm, firstName: string, suspect: Suspect): 
   if (ofData.length === 0 && deletesTwice) return 'double-deletion';
   const missesRefusal = kind === 'state' && hasRefusal(nearest) && successesOf(run) > successesOf(nearest);
   if (ofData.length === 0 && !missesRefusal) return 'history';
+  const isRepetition = run.interruption !== undefined || form === 'webhook' || form === 'late-webhook';
+  if (isRepetition && ofData.some(hasRepeatedRows)) return 'duplicate';
+  if (form === 'pause') return 'other-data';
   if (kind === 'crash') return 'half-done';
   // Beside a run of only one request, the further rows are the remains of one that has failed.
   const hasBoth = form === 'job' || !nearest.replies.includes(null);

@@ -9,10 +9,14 @@ import type { Change, Effects } from '../../checkers/serial/outcome.ts';
 import { isWarm } from '../../harness/harvest/case-positions.ts';
 import { conflicts, overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
 import type { HttpRequest } from '../../harness/races/http-messages.ts';
+import type { AwaitedJob } from '../../harness/races/jobs.ts';
 import { requestNameOf, withoutAction } from '../../harness/races/names.ts';
+import type { RaceJob } from '../../harness/races/results.ts';
 import type { Background, RecordedRequest, Recording, Statement } from '../../harness/races/trial.ts';
 
 export interface TestRequest extends RecordedRequest {
+  /** Present if this is a job, which takes part in pairs as a request does. */
+  readonly job?: JobFacts;
   /** Its place in the test, from 0. */
   readonly index: number;
   readonly name: string;
@@ -36,6 +40,15 @@ export interface TestRequest extends RecordedRequest {
   readonly values: RecordedRequest['values'];
   /** Its replies in both recordings, as rows. */
   readonly replies: Repetition;
+}
+
+export interface JobFacts extends AwaitedJob, Pick<RaceJob, 'kind'> {
+  readonly trigger: TestRequest;
+  /** The queue library that has delivered it. */
+  readonly library: string | undefined;
+  readonly hasTaskName: boolean;
+  /** Whether its trigger causes another job that begins in the same way. */
+  readonly hasTwin: boolean;
 }
 
 /** A request in the first recording and in the second. If the second lacks it, both are the same. */

@@ -1,5 +1,7 @@
 /** Runs the trials of one test as ordinary specs, and decides which of them share a boot. */
 
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
 import { type GapCode, gapKinds } from '../../harness/races/gaps.ts';
 import type { RequestSource } from '../../harness/races/request-source.ts';
@@ -9,12 +11,15 @@ import type { Results } from '../../harness/results/results.ts';
 import { trialBootPlanOf } from '../../harness/run/boot-plan.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 
 /** One source of requests. */
 export interface RacedTest {
   readonly spec: TestSpec;
   /** The same test with two copies of the application. Absent if the target has only one. */
   readonly withTwoCopies?: TestSpec | undefined;
+  readonly webhooks?: ContainerSystem['webhooks'];
+  readonly cron?: ContainerSystem['cron'];
 }
 
 export type RunSpec = (spec: TestSpec) => Promise<Results>;
@@ -54,6 +59,13 @@ export class Untestable extends Error {
   }
 }
 
+/** Skipped time reaches code that the test does not, and that the simulator may refuse. That must not end the search. */
+function asUntestable(error: unknown): never {
+  if (error instanceof BadInput || error instanceof RuntimeFailed)
+    throw new Untestable('job-varies', error.message.split('\n')[0]);
+  throw error;
+}
+
 function reportOf({ trial, checkers, warnings = [] }: Results): TrialReport & Violations {
   const { nodes, audit } = checkers;
   const assertions = checkers.assertions as AssertionsVerdict | undefined;
@@ -70,6 +82,19 @@ function reportOf({ trial, checkers, warnings = [] }: Results): TrialReport & Vi
     }),
   };
 }
+
+type Outline = Pick<Experiment, 'position' | 'name' | 'script' | 'background' | 'isCold'>;
+
+/** Returns an experiment that holds nothing, and has no second request. */
+export const plainExperiment = (outline: Outline): Experiment => ({
+  ...outline,
+  setUp: [],
+  sequenceMove: 'none',
+  copies: 1,
+  writtenTables: [],
+  stallMs: 0,
+  hasFollowUps: false,
+});
 
 export class Trials {
   readonly test: RacedTest;
@@ -88,6 +113,11 @@ export class Trials {
 
   get source(): RequestSource {
     return this.test.spec.trial!.source;
+  }
+
+  /** Jobs need hours of waiting, and the responses to their statements. */
+  get canTestJobs(): boolean {
+    return capabilitiesOf(this.test.spec.runtime).virtualTime;
   }
 
   /** The cost of this run decides whether Node.js programs get checkpoints too. */
@@ -119,15 +149,24 @@ export class Trials {
 
   /** Throws an Untestable if the run does not get as far as the experiment's end. */
   async perform(experiment: Experiment, boot: Boot): Promise<Run> {
-    const { observation, failure, ...violations } = reportOf(
+    const { observation, failure, missingJob, ...violations } = reportOf(
       await this.#runExperiment(
         { ...experiment, isRare: boot !== 'main', isCold: experiment.isCold || boot === 'confirming' },
         boot,
-      ),
+      ).catch(experiment.jobs && asUntestable),
     );
+    if (missingJob !== undefined) throw new Untestable(missingJob === 0 ? 'job-varies' : 'job-apart');
     if (observation === undefined || failure !== undefined)
       throw new Untestable('test-varies', failure?.split('\n')[0]);
     return { ...observation, ...violations };
+  }
+
+  /** Runs the script `watch`. Throws an Untestable if the application cannot run for a day, as if a rare job needs an unknown host. */
+  async watch(outline: Outline): Promise<NonNullable<TrialReport['watched']>> {
+    const experiment = { ...plainExperiment(outline), isTraced: true };
+    const { watched, failure } = await this.#runExperiment(experiment, 'main').then(reportOf, asUntestable);
+    if (watched === undefined) throw new Untestable('test-varies', failure?.split('\n')[0]);
+    return watched;
   }
 
   /** Source lines need variables such as PYTHONPATH, and an application may start only if it can set those itself. */

@@ -96,7 +96,53 @@ export const gapKinds = {
   },
   'background-work': {
     reason: 'the background work of these nodes was neither held nor crashed',
-    remedy: 'To test it, add an audit and run ftest explore.',
+    remedy: 'Run the search in the simulator.',
+  },
+  'untested-jobs': {
+    reason: 'these jobs were neither raced nor interrupted',
+    remedy: 'See the gaps of their pairs, or add an audit and run ftest explore.',
+  },
+  'idle-jobs': {
+    reason: 'these jobs changed no data after any request, so they were not tested',
+    remedy: 'Give the target their worker, and add a test that gives them work.',
+  },
+  'unwatched-requests': {
+    reason: 'ftest did not look for the jobs that follow these requests',
+    remedy: 'Send them in a shorter test.',
+  },
+  'cron-failed': {
+    reason: "these commands of the target's cron failed",
+    remedy: "Make them work with their role's variables.",
+  },
+  'job-varies': { reason: 'a job did not start, or did not do its work, in every run', remedy: useScenario },
+  'job-apart': {
+    reason: 'the second request or job of these pairs did not run as recorded while the first job was pending',
+    remedy: 'If they can meet, give the target a second worker, or send the requests directly after each other.',
+  },
+  'one-worker': {
+    reason: 'the target has only one worker for these jobs, so no second one raced them or took them over',
+    remedy: 'If production has several, give the role two nodes.',
+  },
+  'constant-jobs': {
+    reason: 'these jobs change data in every run, so they were neither crashed nor paused',
+    remedy: 'To test that, add an audit and run ftest explore.',
+  },
+  'no-redelivery': {
+    reason: 'the queue of these jobs loses a job whose worker is killed, so their connections were reset instead',
+    remedy: 'If a job must survive a kill, use a queue that acknowledges it at its end.',
+  },
+  'repeated-call': {
+    reason: 'these jobs repeat a mail or a call if they are interrupted before they can record it',
+    remedy: 'Only the receiver can prevent that, with an idempotency key.',
+  },
+  'lost-call': {
+    reason: 'these jobs lose one mail or call if they crash between recording it and sending it',
+    remedy: 'If a repetition does less harm than a loss, send it first.',
+  },
+  'queue-data': { reason: 'the bookkeeping of these queues was not compared for jobs and webhooks', remedy: useAudit },
+  'unused-webhooks': {
+    reason: 'no request that changes data matches these webhooks of the target',
+    remedy: 'Correct the route, or add a test that delivers one.',
   },
   'background-data': { reason: 'this data also changes without a request, and was not compared', remedy: useAudit },
   'restart-data': { reason: 'a restart changes this data, so it was not compared after a crash', remedy: useAudit },
@@ -189,6 +235,9 @@ const warningCodes: readonly GapCode[] = [
   'not-replayed',
   'recorded-status',
   'replies-unconfirmed',
+  'untested-jobs',
+  'cron-failed',
+  'unused-webhooks',
   'hold-missed',
   'inside-statement',
   'hidden-difference',

@@ -4,6 +4,7 @@ import { uuidPattern } from '../../checkers/serial/generated-values.ts';
 import { truncate } from '../../history/display.ts';
 import { maskSecrets } from '../secrets/secrets.ts';
 import { actionsOf } from './actions.ts';
+import { forms } from './forms.ts';
 import { graphqlOperationOf } from './graphql.ts';
 import type { HttpRequest } from './http-messages.ts';
 import type { RacePair } from './results.ts';
@@ -73,13 +74,8 @@ export function hasName(request: HttpRequest, name: string): boolean {
   return own.length === given.length && given.every((each, i) => each === ':id' || each === own[i]);
 }
 
-export function describePair({ requests, form }: Pick<RacePair, 'requests' | 'form'>): string {
-  const endings = {
-    twice: 'twice',
-    pair: `and ${requests[1]}`,
-    job: 'and its background job',
-    crash: 'with a crash',
-    'lost-response': 'with a lost response',
-  };
-  return `${requests[0]} ${endings[form]}`;
-}
+export const describePair = ({ requests, form }: Pick<RacePair, 'requests' | 'form'>): string =>
+  `${requests[0]} ${forms[form].ending(requests[1])}`;
+
+/** Whether a name in a finding file is that of a job. The name of a request starts with a method or an operation's type. */
+export const isJobName = (name: string): boolean => /^(?:job|cron) /.test(name);

@@ -10,7 +10,7 @@ import type { RaceSymptom } from './symptoms.ts';
 export interface RaceIdentity {
   /** The kind of difference from the serial orders. */
   readonly kind: RaceKind;
-  /** The names of the requests, such as `POST /orders/:id/pay` or `mutation refundOrder`. A crash, a job, or a lost response has one. */
+  /** The names of the requests and jobs, such as `POST /orders/:id/pay`, `mutation refundOrder`, or `job send_receipt`. A fault has one. */
   readonly requests: readonly string[];
   /** The tables with an extra or a missing row, and the columns that differ, such as `payment` and `order.total`. */
   readonly places: readonly string[];
@@ -19,8 +19,10 @@ export interface RaceIdentity {
 /**
  * How the requests ran: one request sent `twice` at once, a `pair` of two requests of the test, a request beside its own
  * background `job`, a request with a `crash` and a retry, or a request whose call of a stand-in has a `lost-response`.
+ * A job can take the place of a request in `twice`, `pair`, and `crash`, and can have a long `pause`. A `webhook` is delivered
+ * twice, and a `late-webhook` again after another request.
  */
-export type RaceForm = 'twice' | 'pair' | 'job' | 'crash' | 'lost-response';
+export type RaceForm = 'twice' | 'pair' | 'job' | 'crash' | 'lost-response' | 'pause' | 'webhook' | 'late-webhook';
 
 /** A statement before which a request waits. */
 export interface HoldPoint {
@@ -56,17 +58,29 @@ export interface LaterFailure {
   readonly serialReply: Reply;
 }
 
+/** A unit of background work that takes part in a pair. */
+export interface RaceJob {
+  /** Its name in `requests`. */
+  readonly name: string;
+  /** A `task` has been handed to a worker, a `tick` looks for work itself, and a `follow-up` continues a request after its reply. */
+  readonly kind: 'task' | 'tick' | 'follow-up';
+  /** The name of the request after which it runs. */
+  readonly trigger: string;
+}
+
 /** A difference from all serial orders that has appeared again after another boot with another seed. */
 export interface RaceFinding extends RaceIdentity {
   /** How the requests ran. */
   readonly form: RaceForm;
+  /** The jobs among `requests`, which come first there. Absent if there are none. */
+  readonly jobs?: readonly RaceJob[];
   /** The scenario that has the requests. Absent for other sources of requests. */
   readonly scenario?: string;
   /** The harvested tests that have sent the requests. Absent for other sources. */
   readonly tests?: readonly string[];
   /** The HAR file that has the requests. */
   readonly recording?: string;
-  /** The number of each request in the test, from 1. */
+  /** The number of each request in the test, from 1. A job has that of its trigger. */
   readonly requestNumbers: readonly number[];
   /** Those of its requests whose routes are new, or send other statements than in the previous search. Absent if there are none. */
   readonly changedRequests?: readonly string[];
@@ -100,7 +114,7 @@ export interface RaceFinding extends RaceIdentity {
 export interface RacePair
   extends Pick<
     RaceFinding,
-    'requests' | 'form' | 'scenario' | 'tests' | 'recording' | 'requestNumbers' | 'changedRequests'
+    'requests' | 'form' | 'jobs' | 'scenario' | 'tests' | 'recording' | 'requestNumbers' | 'changedRequests'
   > {
   /** `left-out` means that the search ended before any of its orders was compared, and `not-tested` has a `reason`. */
   readonly status: 'passed' | 'finding' | 'accepted' | 'not-tested' | 'left-out';
@@ -132,6 +146,10 @@ export interface RaceCounts {
   readonly routesHarvested?: number;
   /** Those of them that behave in the simulator as in their tests. */
   readonly routesReplayed?: number;
+  /** The jobs with different names, including those that changed nothing. Absent if there are none. */
+  readonly jobs?: number;
+  /** Those of them that have been raced or interrupted. */
+  readonly jobsTested?: number;
   /** All pairs that touch the same data. */
   readonly pairs: number;
   /** The pairs with at least one order in which the requests overlapped. */

@@ -31,9 +31,10 @@ function earlierPointsOf([unsafe, safe]: Position): readonly TrialCheckpoint[] {
 
 export function checkpointsOf({ experiment, source }: Trial): readonly TrialCheckpoint[] {
   if (experiment === undefined) return [];
-  const { position, setUp, isRare } = experiment;
+  const { position, setUp, isRare, jobs } = experiment;
   const own = { name: beforeRequest(position), isCommon: false };
-  const ofSetUp = isRare ? [] : setUp.map((_, index) => ({ name: afterSetUp(experiment, index + 1), isCommon: false }));
+  const ofSetUp =
+    isRare || jobs ? [] : setUp.map((_, index) => ({ name: afterSetUp(experiment, index + 1), isCommon: false }));
   if (source.kind !== 'harvest') return [...earlierPointsOf(position), own, ...ofSetUp];
   const warm = isWarm(experiment) ? [{ name: beforeRequest(warmPosition), isCommon: true }] : [];
   // A case is quickly loaded, so its own checkpoint pays only if many runs use it.

@@ -11,7 +11,9 @@ import type { ReadingRequest } from '../harvest/harvest.ts';
 import type { Access, Protocol } from './access.ts';
 import type { RaceGap } from './gaps.ts';
 import type { HttpRequest, HttpResponse } from './http-messages.ts';
+import type { Activity, AwaitedJob, JobFault, JobInterruption } from './jobs.ts';
 import type { Lookup } from './lookups.ts';
+import type { QueueUse } from './queues.ts';
 import type { RequestSource } from './request-source.ts';
 import type { HoldPoint } from './results.ts';
 import type { StatementInterior, WrittenTable } from './statement-interior.ts';
@@ -83,16 +85,20 @@ export interface SerialScript {
   readonly jobs?: 'between' | 'last' | undefined;
   /** Whether statements are delayed, so that times and durations in the data show up as generated. */
   readonly isSlow?: boolean;
+  /** Whether the first request is followed by a wait that is as long as the idle watch. */
+  readonly waits?: boolean | undefined;
 }
 
 export type Script =
   | SerialScript
   | {
-      readonly type: 'race' | 'job' | 'crash' | 'lost-response';
+      readonly type: 'race' | 'job' | 'crash' | 'pause' | 'lost-response';
       readonly first: number;
       readonly holds: readonly HoldPoint[];
     }
-  | { readonly type: 'restart' };
+  | { readonly type: 'restart' }
+  /** Sends the request, and records the background work of the following day. Time is skipped after `watchMs`. */
+  | { readonly type: 'watch'; readonly watchMs: number };
 
 /** The activity of the application without requests. */
 export interface Background {
@@ -101,6 +107,10 @@ export interface Background {
   readonly pollMs: number;
   /** The time for which it was watched. */
   readonly watchedMs: number;
+  /** The roles that have any background work. */
+  readonly roles: readonly string[];
+  /** Whether some work is so rare that only a whole day shows it. */
+  readonly hasDistantJobs?: boolean;
 }
 
 export interface Experiment {
@@ -111,6 +121,14 @@ export interface Experiment {
   readonly setUp: readonly Replay[];
   /** The request with the index 1. Default: a copy of the first. */
   readonly second?: Replay | AwaitedRequest | undefined;
+  /** An earlier request of this run, which is repeated byte for byte with the index 0. The test's own then has the index 1. */
+  readonly repeated?: Position | undefined;
+  /** The jobs that take the places of the first request, or of both. Those requests are then only their triggers. */
+  readonly jobs?: readonly AwaitedJob[] | undefined;
+  /** Set if the first request triggers both jobs. */
+  readonly sharesTrigger?: boolean | undefined;
+  /** The fault that hits the first job at its hold. In a serial run, it follows the job, so that both runs have its side effects. */
+  readonly fault?: JobFault | undefined;
   readonly sequenceMove: SequenceMove;
   readonly script: Script;
   /** With two, each request goes to its own copy. A crashed copy then stays down if the other can take the retry. */
@@ -144,6 +162,10 @@ export interface Statement extends Access {
   /** The index of the request that was sent last, and whether its reply had already arrived. */
   readonly during: number | undefined;
   readonly isAfterReply: boolean;
+  /** Set if a job of the script has sent it. It is then labelled like a request's. */
+  readonly isOfJob?: true;
+  /** Present if it only serves the bookkeeping of a well-known queue. */
+  readonly queue?: QueueUse | undefined;
   /** Present for the SQL statements of a serial run that may write. */
   readonly interior?: StatementInterior;
 }
@@ -207,6 +229,8 @@ export interface Recording extends Pick<DataRules, 'idColumns'> {
     readonly nodes: readonly string[];
     /** Whether something wrote long after the test and never again, as a job does that is scheduled at the start. */
     readonly hasDelayedStart: boolean;
+    /** One statement for each site that has been sent outside a request, during the test or after it. */
+    readonly strayWork: readonly Statement[];
   };
 }
 
@@ -230,6 +254,7 @@ export interface Observation extends Outcome {
   /** The last line about an error that a node has logged during a traced experiment. */
   readonly loggedError?: string | undefined;
   readonly probeResults?: readonly ProbeResult[];
+  readonly interruption?: JobInterruption | undefined;
 }
 
 export interface TrialReport {
@@ -239,4 +264,8 @@ export interface TrialReport {
   readonly credentials?: readonly string[];
   readonly recording?: Recording;
   readonly observation?: Observation;
+  /** The result of the script `watch`. The changes include those of the request. */
+  readonly watched?: { readonly activity: Activity; readonly changes: readonly Change[] };
+  /** The index of a job of the experiment that has not started. */
+  readonly missingJob?: number;
 }

@@ -196,7 +196,7 @@ export function checkNumbers(spec: TestSpec): void {
     checkRange('rate', spec.rate, 0.0005, 1_000_000, 'ops per second');
   }
   checkRange('time limit', spec.timeLimitMs, 1, 86_400_000, 'ms');
-  checkRange('op timeout', spec.opTimeoutMs, 1, 3_600_000, 'ms');
+  if (spec.trial === undefined) checkRange('op timeout', spec.opTimeoutMs, 1, 3_600_000, 'ms');
   checkRange('nemesis interval', spec.nemesisIntervalMs, 1, 3_600_000, 'ms');
 }
 

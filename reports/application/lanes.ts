@@ -18,6 +18,8 @@ const filledSummariesMax = 1000;
 export interface ExplainedSteps {
   /** The title of each request's lane. */
   readonly titles: readonly string[];
+  /** Describes the lane of a node's remaining steps. */
+  readonly otherWork?: string;
   readonly steps: readonly ApplicationStep[];
   readonly cause: Cause | undefined;
   /** Selects the statements that are shown at first if there is no cause. */
@@ -27,13 +29,16 @@ export interface ExplainedSteps {
 export const titlesOf = (requests: readonly string[]): readonly string[] =>
   requests.map((name, index) => `Request ${index + 1}: ${name}`);
 
-export function laneTraceOf({ titles, steps, cause, isNotable }: ExplainedSteps, excerpts: Excerpts): LaneTrace {
+export function laneTraceOf(
+  { titles, steps, cause, isNotable, otherWork = 'no known request' }: ExplainedSteps,
+  excerpts: Excerpts,
+): LaneTrace {
   const lanes = [...titles];
   const otherLanes = new Map<string, number>();
   const laneOf = (step: ApplicationStep): number => {
     const { request = titles.length, kind, node } = step;
     if (request < titles.length) return request;
-    const title = isFault(step) && kind !== 'hold' && kind !== 'release' ? 'Faults' : `${node}, no known request`;
+    const title = isFault(step) && kind !== 'hold' && kind !== 'release' ? 'Faults' : `${node}, ${otherWork}`;
     return getOrInsert(otherLanes, title, () => lanes.push(title) - 1);
   };
   const transactions = transactionsIn(steps);

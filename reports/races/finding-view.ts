@@ -2,6 +2,7 @@
 
 import type { Json, Reply, Row, RowDifference, TableDifference } from '../../checkers/serial/outcome.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { forms } from '../../harness/races/forms.ts';
 import type { ReportedRace } from '../../harness/races/verdict.ts';
 import { displayText, plural, truncate } from '../../history/display.ts';
 import { causeView, withCodeSpans } from '../application/cause-view.ts';
@@ -26,7 +27,7 @@ export const detailsView = ({ details }: ReportedRace): Markup =>
 
 export function findingView(finding: ReportedRace, viewer: LaneView, isSimulated: boolean): Markup {
   const { headline, explanation, differences, form, cause } = finding;
-  const runName = { crash: 'With the crash', 'lost-response': 'With the loss' }[form as string] ?? 'Concurrent';
+  const { runName } = forms[form];
   return markup`<article class="race">${[
     markup`<h2>${displayText(headline)}</h2>`,
     detailsView(finding),
@@ -83,7 +84,8 @@ function replyView(reply: Reply | null | undefined): Part {
   return reply.status === undefined ? 'no reply' : markup`${reply.status} (${reply.kind}) ${valueView(reply.body)}`;
 }
 
-function repliesView({ form, replies, serialReplies }: ReportedRace, runName: string): Markup {
+function repliesView({ form, requests, jobs = [], replies, serialReplies }: ReportedRace, runName: string): Part {
+  if (jobs.length === requests.length) return null;
   const sent = (all: ReportedRace['replies']): Part =>
     all.map((reply) => reply && markup`<div>${replyView(reply)}</div>`);
   const rows =
@@ -91,7 +93,7 @@ function repliesView({ form, replies, serialReplies }: ReportedRace, runName: st
       ? [['Reply', sent(serialReplies), sent(replies)]]
       : replies.map((reply, index) => [`Request ${index + 1}`, replyView(serialReplies[index]), replyView(reply)]);
   const head = ['Request', 'Serial', form === 'crash' ? 'Retry after the crash' : runName];
-  return markup`<h4>Replies</h4><div class="race-replies">${table('Replies', head, rows)}</div>`;
+  return markup`<h4>Replies</h4><div class="race-replies">${table('Replies', head, rows.slice(jobs.length))}</div>`;
 }
 
 function describePosition({ scenario, recording, tests, requestNumbers }: ReportedRace): string {
@@ -102,12 +104,11 @@ function describePosition({ scenario, recording, tests, requestNumbers }: Report
 
 function originView(finding: ReportedRace, isSimulated: boolean): Markup {
   const { order, alsoWith, file, replay } = finding;
-  const rows: (readonly [string, Part])[] = [
-    ['position', describePosition(finding)],
-    ['copies of the application', order.copies],
-  ];
+  const rows: (readonly [string, Part])[] = [['position', describePosition(finding)]];
+  if (!finding.jobs) rows.push(['copies of the application', order.copies]);
   if (alsoWith.length > 0) rows.push(['also seen, unconfirmed', alsoWith.map(describeRequests).join('; ')]);
   rows.push(replay === null ? ['file for replay', markup`<code>${file}</code>`] : ['replay', commandView(replay)]);
-  if (replay !== null && isSimulated) rows.push(['with real processes', commandView(`${replay} --runtime process`)]);
+  if (replay !== null && isSimulated && !finding.jobs)
+    rows.push(['with real processes', commandView(`${replay} --runtime process`)]);
   return facts(rows);
 }

@@ -6,8 +6,17 @@ import { laneTraceOf, titlesOf } from '../application/lanes.ts';
 import { tablesWritten } from '../application/transactions.ts';
 import type { Excerpts, LaneTrace } from '../html/lane-trace.ts';
 
-export function traceOf({ steps, form, requests, differences, cause }: RaceFinding, excerpts: Excerpts): LaneTrace {
-  const titles = form === 'crash' ? [`Request: ${requests[0]}`, 'Retry'] : titlesOf(requests);
+function laneTitlesOf({ form, requests, jobs }: RaceFinding): readonly string[] {
+  if (jobs?.length === 2) return requests.map((name, index) => `Job ${index + 1}: ${name}`);
+  if (jobs !== undefined) return requests.map((name, index) => `${index === 0 ? 'Job' : 'Request'}: ${name}`);
+  if (form === 'webhook') return requests.map((name, index) => `Delivery ${index + 1}: ${name}`);
+  if (form === 'late-webhook') return [`Second delivery: ${requests[0]}`, `Request: ${requests[1]}`];
+  return form === 'crash' ? [`Request: ${requests[0]}`, 'Retry'] : titlesOf(requests);
+}
+
+export function traceOf(finding: RaceFinding, excerpts: Excerpts): LaneTrace {
+  const { steps, form, differences, cause, jobs } = finding;
+  const titles = laneTitlesOf(finding);
   const differs = (table: string): boolean => differences.some((each) => each.table === table);
   const heldWrites = form === 'job' ? (steps.find(({ kind }) => kind === 'hold')?.writes ?? []) : [];
   // The writes before a crash are the half-done work, even if their rows are right.
@@ -15,5 +24,5 @@ export function traceOf({ steps, form, requests, differences, cause }: RaceFindi
   const isNotable = (step: ApplicationStep): boolean =>
     tablesWritten(step).some((table) => differs(table) || isHalfDone(step)) ||
     (step.kind === 'statement' && heldWrites.some((table) => step.reads?.includes(table)));
-  return laneTraceOf({ titles, steps, cause, isNotable }, excerpts);
+  return laneTraceOf({ titles, steps, cause, isNotable, ...(jobs && { otherWork: 'other work' }) }, excerpts);
 }

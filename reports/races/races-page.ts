@@ -24,7 +24,7 @@ import type { StoredSearch } from '../store/stored-search.ts';
 import { groupsOf, prominentOf } from './finding-groups.ts';
 import { commandView, detailsView, findingView, kindBadge } from './finding-view.ts';
 import { traceOf } from './race-trace.ts';
-import { describeLeftOut, describeRequests, describeRoutes, describeStale, formerLimitsOf } from './races-text.ts';
+import { describeJobs, describeLeftOut, describeRequests, describeRoutes, describeStale, formerLimitsOf } from './races-text.ts';
 
 const pairsShownMax = 2000;
 const placesShownMax = 3;
@@ -112,9 +112,11 @@ function findingListView(all: readonly ReportedRace[]): Part {
 function limitsView(results: RaceResults): Part {
   const { gaps, interrupted }: Partial<RaceResults> = results;
   const [leftOut, routes] = [describeLeftOut(results), describeRoutes(results.counts)];
+  const jobs = describeJobs(results.counts);
   const sentences = [
     interrupted && 'The search was interrupted.',
     routes !== undefined && `Harvest: ${routes}.`,
+    jobs !== undefined && `Background work: ${jobs}.`,
     leftOut !== undefined && `Left out: ${leftOut}.`,
     ...(gaps === undefined ? formerLimitsOf(results) : []),
   ];

@@ -11,6 +11,7 @@ import { verdictSign, verdictWord } from '../explain/verdict.ts';
 import { limited, SummaryWriter, styleOf, type Terminal } from '../terminal/summary-writer.ts';
 import { groupsOf, prominentOf } from './finding-groups.ts';
 import {
+  describeJobs,
   describeLeftOut,
   describeRequestCounts,
   describeRequests,
@@ -103,6 +104,8 @@ function writeExtent(writer: SummaryWriter, results: RaceResults): void {
   const routes = describeRoutes(counts);
   if (routes !== undefined) writer.field('harvest', routes);
   writer.field('requests', describeRequestCounts(counts));
+  const jobs = describeJobs(counts);
+  if (jobs !== undefined) writer.field('jobs', jobs);
   const cost = `${plural(counts.runs, 'run')} in ${displayMs(wallMs)}${interrupted ? ', until the interrupt' : ''}`;
   writer.field('tested', `${describeTested(counts)}; ${cost}`);
   const leftOut = describeLeftOut(results);
@@ -136,7 +139,7 @@ function writeCommands(writer: SummaryWriter, results: RaceResults): void {
     return;
   }
   writer.unwrappedField('replay', asTyped(replay));
-  if (runtime === 'sim' && results.runsAsProcesses !== false)
+  if (runtime === 'sim' && results.runsAsProcesses !== false && !findings[0]?.jobs)
     writer.field('confirm', 'add --runtime process to that command, to use real processes');
   writer.field('keep', 'each finding has such a file: copy it into your repository, and replay it after the fix');
   writer.unwrappedField('accept', asTyped(`${reproduce} --accept`));

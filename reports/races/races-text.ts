@@ -18,6 +18,10 @@ export const describeRoutes = ({ routesHarvested, routesReplayed = 0 }: RaceCoun
     ? undefined
     : `${displayCount(routesReplayed)} of ${plural(routesHarvested, 'writing route')} replayed as in the tests`;
 
+/** Returns undefined unless the application has jobs. */
+export const describeJobs = ({ jobs, jobsTested = 0 }: RaceCounts): string | undefined =>
+  jobs === undefined ? undefined : `${displayCount(jobsTested)} of ${plural(jobs, 'job')} tested`;
+
 export const describeTested = ({ pairs, pairsTested, orders }: RaceCounts): string =>
   `${displayCount(pairsTested)} of ${plural(pairs, 'pair')}, in ${plural(orders, 'order')}`;
 

@@ -15,6 +15,7 @@ import { Application, decompressed } from '../user-tests/application.ts';
 import type { TestClient } from '../user-tests/test-client.ts';
 import type { DataWatch } from './data/data-watch.ts';
 import { forward } from './forward.ts';
+import { ActivityWatch } from './jobs/activity-watch.ts';
 import { ScriptRunner } from './script-runner.ts';
 import { moveSequences } from './sequence-moves.ts';
 import type { TrialSetting } from './setting.ts';
@@ -47,21 +48,59 @@ export class ExperimentRun {
   }
 
   async run(): Promise<TrialReport> {
-    const { position, setUp, second } = this.#experiment;
+    const { position, script, background, jobs, repeated } = this.#experiment;
     const sent = await this.#runTest();
     if (typeof sent === 'string') return { failure: sent };
     const [first, last] = [sent[0]!, sent.at(-1)!];
+    if (script.type === 'watch') {
+      const watch = new ActivityWatch(this.#setting, background, this.#data);
+      return { watched: await watch.run(() => this.#application.send(first), script.watchMs) };
+    }
     this.#exchanges.set(String(position), { request: first });
-    for (const [index, replay] of setUp.entries()) {
+    const runner = new ScriptRunner(this.#setting, this.#experiment, this.#application, this.#data);
+    if (jobs === undefined) await this.#setUp();
+    await runner.prepare();
+    const missingJob = jobs && (await this.#triggerJobs(runner, first));
+    if (missingJob !== undefined) return { missingJob };
+    const leading = repeated === undefined ? first : this.#exchanges.get(String(repeated))?.request;
+    if (leading === undefined) return { failure: 'the test does not send the webhook in every run' };
+    const observation = await this.#observe(runner, [leading, this.#secondOr(last)]);
+    return { observation: { ...observation, probeResults: await this.#probe(first, observation.changes) } };
+  }
+
+  #secondOr(own: HttpRequest): HttpRequest {
+    const { second } = this.#experiment;
+    return second !== undefined && 'request' in second ? this.#requestOf(second) : own;
+  }
+
+  async #setUp(): Promise<void> {
+    for (const [index, replay] of this.#experiment.setUp.entries()) {
       // Some requests have been left out, but later ones have the ids of the recording.
       await this.#data.advanceSequences(replay.sequences);
       const request = this.#requestOf(replay);
       await this.#note(replay.position, { request, response: await this.#application.send(request) });
       this.#reach(afterSetUp(this.#experiment, index + 1));
     }
-    const requests = [first, second !== undefined && 'request' in second ? this.#requestOf(second) : last];
-    const observation = await this.#observe(requests);
-    return { observation: { ...observation, probeResults: await this.#probe(first, observation.changes) } };
+  }
+
+  /** Resolves with the index of a job that has not come. */
+  async #triggerJobs(runner: ScriptRunner, trigger: HttpRequest): Promise<number | undefined> {
+    const { position, setUp, jobs, sharesTrigger } = this.#experiment;
+    const send = (request: HttpRequest, awaited: readonly number[], at?: Position): Promise<number | undefined> =>
+      runner.sendBefore(
+        request,
+        async () => {
+          this.#exchanges.set(String(at), { request, response: await this.#application.send(request) });
+        },
+        awaited,
+      );
+    const missing = await send(trigger, sharesTrigger ? [0, 1] : [0], position);
+    if (missing !== undefined || sharesTrigger) return missing;
+    for (const replay of setUp) {
+      await this.#data.advanceSequences(replay.sequences);
+      await send(this.#requestOf(replay), [], replay.position);
+    }
+    return jobs!.length === 1 ? undefined : send(this.#secondOr(trigger), [1]);
   }
 
   #reach(point: string): void {
@@ -82,10 +121,8 @@ export class ExperimentRun {
     return results;
   }
 
-  async #observe(requests: readonly HttpRequest[]): Promise<Observation> {
+  async #observe(runner: ScriptRunner, requests: readonly HttpRequest[]): Promise<Observation> {
     const { sequenceMove, background } = this.#experiment;
-    const runner = new ScriptRunner(this.#setting, this.#experiment, this.#application, this.#data);
-    await runner.prepare();
     const readIssued = await moveSequences(this.#data, sequenceMove, this.#setting.test.spec.seed);
     await this.#data.mark();
     const sentMs = Date.now();

@@ -57,6 +57,7 @@ export class Recorder {
   readonly #watch: StatementWatch;
   readonly #requests: RecordedRequest[] = [];
   readonly #startMs = Date.now();
+  readonly #strayWork = new Map<string, Statement>();
   #directStatements = 0;
   #restarts = 0;
   #hasReset = false;
@@ -121,13 +122,15 @@ export class Recorder {
       sequences = await this.#data.readSequences();
       this.#markedSequences = sequences;
     }
-    watch.statements.length = 0;
+    this.#noteStrayWork(watch.statements.splice(0));
     const startMs = performance.now();
     const result = await watch.beforeWorkers(() => watch.during(0, () => forward(request, client, this.#application)));
     const response = result === 'open' ? undefined : result;
     const durationMs = performance.now() - startMs;
     await untilQuiet(() => watch.progressMs, followUpMs.quiet, followUpMs.limit);
+    if (expected !== undefined && expected.status === response?.status) await this.#awaitWorkers(expected);
     const statements = watch.statements.splice(0);
+    this.#noteStrayWork(statements);
     const mayWrite = hasWrite(statements) || position[1] === 0;
     const effects = mayWrite && !truncates(statements) ? await this.#effects(sequences) : noEffects;
     const isReset = truncates(statements) || deletesAllData(request, statements, effects.changes);
@@ -155,6 +158,19 @@ export class Recorder {
     if (expected !== undefined && result === undefined) await this.#restart(this.#application.nodeFor(request).node);
     if (result !== 'open') client.respond(response);
   };
+
+  #noteStrayWork(statements: readonly Statement[]): void {
+    for (const each of statements) if (each.isAfterReply || each.isFromWorker) this.#strayWork.set(each.site, each);
+  }
+
+  /** A suite that runs its tasks inline has seen writes that the target's worker makes later. */
+  async #awaitWorkers(expected: HarvestedRequest): Promise<void> {
+    const { statements } = this.#watch;
+    const isComplete = (): boolean =>
+      deviationFromTest(expected, { status: expected.status, writes: resourcesOf(statements).writes }) === undefined;
+    if (!hasWrite(statements) || isComplete()) return;
+    for (let waitedMs = 0; waitedMs < pollMsMax && !isComplete(); waitedMs += idle.stepMs) await sleep(idle.stepMs);
+  }
 
   /** A harvested request may end or block a server that lacks its test's mocks. The other cases do not depend on it. */
   async #restart(node: string): Promise<void> {
@@ -194,8 +210,11 @@ export class Recorder {
       each.slice(1).map(({ atMs }, i) => atMs - (each[i]?.atMs ?? 0)),
     );
     const pollMs = Math.ceil(gapsMs.reduce((longest, ms) => (ms <= pollMsMax ? Math.max(longest, ms) : longest), 0));
+    this.#noteStrayWork(statements);
+    const roles = [...new Set(statements.map(({ from }) => this.#watch.roleOf(from)))];
     return {
-      background: { sites: [...bySite.keys()], pollMs, watchedMs },
+      background: { sites: [...bySite.keys()], pollMs, watchedMs, roles },
+      strayWork: [...this.#strayWork.values()],
       changes: await this.#data.changes(),
       nodes: [
         ...new Set(

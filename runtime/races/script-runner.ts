@@ -1,5 +1,5 @@
 /**
- * Sends the requests of an experiment in the order of its script.
+ * Sends the requests of an experiment, and starts its jobs, in the order of its script.
  *
  * Fault model: a statement or its response waits for at most a few seconds, perhaps inside its database, the node that sent it is killed and the statement is
  * lost, or its connection is reset and the response is lost. All can happen in production, so a verdict holds even if a hold stops another statement than intended.
@@ -9,18 +9,23 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
 import type { Reply } from '../../checkers/serial/outcome.ts';
 import { type HttpRequest, textOf } from '../../harness/races/http-messages.ts';
+import { takesLock } from '../../harness/races/jobs.ts';
 import { requestNameOf } from '../../harness/races/names.ts';
 import type { HoldPoint } from '../../harness/races/results.ts';
 import type { Experiment, Observation, SerialScript, Statement } from '../../harness/races/trial.ts';
+import type { ProgramStep } from '../../harness/recording/program-steps.ts';
 import { maskCredentials } from '../../harness/secrets/secrets.ts';
 import { descriptorOf } from '../../harness/systems/databases.ts';
 import { truncate } from '../../history/display.ts';
 import type { Application } from '../user-tests/application.ts';
 import type { DataWatch } from './data/data-watch.ts';
+import { withoutIdlePolls } from './jobs/idle-polls.ts';
+import type { JobRun } from './jobs/job-gate.ts';
+import { JobStage } from './jobs/job-stage.ts';
 import { Lockstep } from './lockstep.ts';
 import type { TrialSetting } from './setting.ts';
 import { StatementOverlap } from './statement-overlap.ts';
-import { followUpMs, type SeenStatement, StatementWatch, untilQuiet } from './statement-watch.ts';
+import { followUpMs, type SeenStatement, StatementWatch, settling, untilQuiet } from './statement-watch.ts';
 import { Timeline } from './timeline.ts';
 import { versionOfFiles } from './uncompared-data.ts';
 
@@ -28,17 +33,16 @@ import { versionOfFiles } from './uncompared-data.ts';
 const holdMsMax = 2500;
 /** A slow run starts in another second, and the first statements of each request take longer. */
 const slow = { startMs: 1100, statementMs: 10, statementsMax: 100 };
-/** Background work has ended if it sends nothing for this long after the polls have had their turn. */
-const settling = { quietMs: 300, limitMs: 30_000 };
 /** The time that a stand-in gets to execute a call whose response is then lost. */
 const serviceMs = 100;
 const restart = { attemptsMax: 60, pauseMs: 1000 };
 const bodyLengthMax = 2000;
-const lockingRead = /\bfor\s+(?:no\s+)?(?:key\s+)?(?:update|share)\b|\block\b|advisory/i;
+const jobReply: Reply = { kind: 'ok' };
 const errorLine = /error|exception|panic|\[E\]/i;
 
-/** A request that has been sent. */
+/** A request that has been sent, or a job that has been started. The end of a job counts as its reply. */
 interface Call {
+  readonly job?: JobRun;
   readonly index: number;
   readonly node: string;
   readonly replied: Promise<Reply>;
@@ -70,7 +74,11 @@ export class ScriptRunner {
   readonly #calls: Call[] = [];
   readonly #replies: (Reply | null)[] = [null, null];
   #requests: readonly HttpRequest[] = [];
+  readonly #stage: JobStage | undefined;
+  /** The node that serves a request which precedes the script. */
+  #preparingNode: string | undefined;
   #timeline: Timeline | undefined;
+  #endTrace: (() => readonly ProgramStep[]) | undefined;
   #trap: Trap | undefined;
   #holdsReached = 0;
   /** Set if a race had the same order as a serial run, although a statement was held. */
@@ -90,9 +98,12 @@ export class ScriptRunner {
     this.#backgroundSites = new Set(experiment.background.sites);
     this.#overlap = new StatementOverlap(data.barriers, experiment.writtenTables, experiment.stallMs);
     this.#watch = new StatementWatch(setting);
+    const { jobs, background } = experiment;
+    this.#stage = jobs && new JobStage(setting, jobs, background, this.#watch, (node) => this.#isServing(node));
     this.#watch.listener = {
+      intercept: jobs && ((seen) => this.#intercept(seen)),
       arrived: (seen) => this.#arrived(seen),
-      delivered: (seen) => this.#timeline?.addStatement('statement', seen),
+      delivered: (seen) => this.#delivered(seen),
     };
   }
 
@@ -102,19 +113,47 @@ export class ScriptRunner {
     await this.#settle();
     const { script } = this.#experiment;
     if (script.type === 'race' && script.holds[0]?.isInside) await this.#overlap.prepare();
+    // A job sends its first statement before the script begins.
+    if (this.#stage !== undefined) this.#beginTrace();
+  }
+
+  /** Sends a request that precedes the script, and waits for these jobs. Resolves with the index of one that has not come. */
+  async sendBefore(
+    request: HttpRequest,
+    send: () => Promise<void>,
+    jobs: readonly number[] = [],
+  ): Promise<number | undefined> {
+    const runs = this.#stage!.gate.runs.filter(({ index }) => jobs.includes(index));
+    const serve = async (): Promise<undefined> => {
+      this.#preparingNode = this.#application.nodeFor(request).node;
+      await send();
+      this.#preparingNode = undefined;
+    };
+    if (runs.length > 0) return (await this.#stage!.trigger(runs, serve))?.index;
+    await serve();
+    await this.#settle();
+    return undefined;
+  }
+
+  #beginTrace(): void {
+    if (!this.#experiment.isTraced) return;
+    this.#timeline ??= new Timeline();
+    this.#endTrace ??= this.#setting.scope.beginTrace?.();
+    this.#timeline.clear();
   }
 
   async run(requests: readonly HttpRequest[]): Promise<Omit<Observation, 'changes' | 'context'>> {
-    const { isTraced, isPatient, background } = this.#experiment;
+    const { isPatient, background } = this.#experiment;
     this.#requests = requests;
-    this.#timeline = isTraced ? new Timeline() : undefined;
-    const endTrace = isTraced ? this.#setting.scope.beginTrace?.() : undefined;
+    this.#beginTrace();
+    this.#stage?.begin();
     const startMs = performance.now();
     await this.#perform();
     const repliedMs = performance.now() - startMs;
     await this.#data.sample();
+    await this.#stage?.gate.open();
     await this.#settle();
-    const trace = endTrace?.() ?? [];
+    const trace = this.#endTrace?.() ?? [];
     const steps = this.#timeline?.stepsWith(trace).map((step) => this.#overlap.withoutOwnWait(step)) ?? [];
     const log = trace.findLast(({ kind, text }) => kind === 'log' && errorLine.test(text));
     const loggedError =
@@ -124,7 +163,8 @@ export class ScriptRunner {
     const settledMs = performance.now();
     if (isPatient) {
       await this.#data.sample();
-      await untilQuiet(() => this.#workedMs, background.watchedMs, 2 * background.watchedMs);
+      await (this.#stage?.awaitRepairs() ??
+        untilQuiet(() => this.#workedMs, background.watchedMs, 2 * background.watchedMs));
     }
     if ([...this.#seen.values()].some((seen) => this.#overlap.couldHaveNoticed(seen))) this.#holdsReached = 0;
     const hasLateWork = this.#workedMs > settledMs;
@@ -138,7 +178,8 @@ export class ScriptRunner {
       repliedMs,
       workedMs: Math.max(repliedMs, this.#workedMs - startMs),
       hasLateWork,
-      steps,
+      steps: this.#stage ? withoutIdlePolls(steps, this.#backgroundSites) : steps,
+      interruption: this.#stage?.interruption,
       loggedError,
     };
   }
@@ -152,11 +193,13 @@ export class ScriptRunner {
   }
 
   #perform(): Promise<void> {
-    const { script } = this.#experiment;
+    const { script, fault } = this.#experiment;
+    if (fault !== undefined) return this.#interruptJob();
     switch (script.type) {
       case 'serial':
         return this.#inOrder(script);
       case 'race':
+        if (this.#stage !== undefined) return this.#race(script.first, script.holds);
         return this.#watch.beforeWorkers(() => this.#race(script.first, script.holds), holdMsMax);
       case 'job':
         return this.#besideJob(script.holds[0]);
@@ -166,12 +209,25 @@ export class ScriptRunner {
         return this.#loseResponses(script.holds);
       case 'restart':
         return this.#restart(this.#application.nodeFor(this.#requests[0] as HttpRequest).node);
+      default:
+        throw new Error(`the script ${script.type} is not one of requests`);
     }
   }
 
-  async #inOrder({ order, jobs, isSlow }: SerialScript): Promise<void> {
+  async #interruptJob(): Promise<void> {
+    const { script, fault } = this.#experiment;
+    if (script.type === 'serial') await this.#inOrder(script);
+    else if ('holds' in script) {
+      const call = this.#send(0);
+      if (!(await this.#holdAt(call, script.holds[0], call.replied))) return;
+    }
+    await this.#stage!.interrupt(fault!, this.#calls[0]?.held, this.#timeline);
+  }
+
+  async #inOrder({ order, jobs = this.#stage && 'between', isSlow, waits }: SerialScript): Promise<void> {
     if (isSlow) await sleep(slow.startMs);
-    for (const group of jobs === 'last' ? [order] : order.map((index) => [index])) {
+    const groups = jobs === 'last' ? [order] : order.map((index) => [index]);
+    for (const group of groups) {
       await this.#watch.beforeWorkers(
         async () => {
           for (const index of group) await this.#sendAlone(index, isSlow);
@@ -179,6 +235,7 @@ export class ScriptRunner {
         jobs === 'last' || isSlow ? holdMsMax : 0,
       );
       await (jobs === 'between' ? this.#settle() : this.#followUps());
+      if (waits && group === groups[0]) await sleep(this.#experiment.background.watchedMs);
     }
   }
 
@@ -207,6 +264,9 @@ export class ScriptRunner {
       this.#wasSerial = false;
       await this.#runTogether(first.held, second.held, firstHold);
     }
+    // A request's own job may be the one that overtakes the held job.
+    if (first.job && !second.job && second.hasReplied)
+      await this.#settle(this.#experiment.background.pollMs + holdMsMax);
     this.#release(first);
     if (second.held !== undefined) await this.#finishedOrStalled(first);
     this.#release(second);
@@ -223,7 +283,7 @@ export class ScriptRunner {
   async #locksOut({ statement: held, gated }: SeenStatement, sentBefore: number): Promise<boolean> {
     const since = this.#watch.statements.slice(sentBefore);
     const isPlainRead = (statement: Statement): boolean =>
-      statement.writes.length === 0 && !lockingRead.test(this.#watch.sqlOf(statement)?.sql ?? '');
+      statement.writes.length === 0 && !takesLock(this.#watch.sqlOf(statement)?.sql ?? '');
     const isIsolated = [held, ...since].every(({ protocol }) => descriptorOf(protocol)?.hidesUncommittedWrites);
     if (held.transaction === undefined || !isIsolated) return false;
     return since.slice(0, -1).every(isPlainRead) && (await this.#data.barriers.get(gated.to)?.waiters())?.count === 1;
@@ -234,6 +294,7 @@ export class ScriptRunner {
     const isOver = (): boolean =>
       performance.now() >= endMs || (!held.statement.isAfterReply && (first.hasReplied || second.hasReplied));
     first.held = undefined;
+    first.job?.resume();
     this.#lockstep = new Lockstep(this.#watch, held);
     await this.#lockstep.runUntil(isOver, this.#experiment.stallMs);
     await Promise.all([first.replied, second.replied]);
@@ -332,6 +393,26 @@ export class ScriptRunner {
   }
 
   #send(index: number, copy = index % this.#experiment.copies): Call {
+    const job = this.#stage?.gate.runs[index];
+    const call = job === undefined ? this.#sendRequest(index, copy) : this.#startJob(job);
+    this.#calls.push(call);
+    return call;
+  }
+
+  #startJob(job: JobRun): Call {
+    const { index, node = '' } = job;
+    const replied = this.#watch
+      .during(index, () => this.#stage!.start(job))
+      .then(() => {
+        call.hasReplied = true;
+        return jobReply;
+      });
+    const call: Call = { job, index, node, replied, hasReplied: false };
+    this.#replies[index] = jobReply;
+    return call;
+  }
+
+  #sendRequest(index: number, copy: number): Call {
     const request = this.#requests[index] as HttpRequest;
     const endpoint = this.#application.nodeFor(request, copy);
     const place = { request: index, node: endpoint.node };
@@ -356,7 +437,6 @@ export class ScriptRunner {
         return reply;
       });
     const call: Call = { index, node: endpoint.node, replied, hasReplied: false };
-    this.#calls.push(call);
     return call;
   }
 
@@ -375,13 +455,31 @@ export class ScriptRunner {
     this.#timeline?.addStatement('release', call.held);
     this.#watch.finish(call.held, 'pass');
     call.held = undefined;
+    call.job?.resume();
+  }
+
+  #isServing(node: string): boolean {
+    const isActive = (call: Call): boolean => call.node === node && !call.job && !call.hasReplied && !call.held;
+    return node === this.#preparingNode || this.#calls.some(isActive);
+  }
+
+  #intercept(seen: SeenStatement): void {
+    this.#timeline?.arrived(seen, undefined);
+    this.#stage!.gate.receive(seen);
+  }
+
+  #delivered(seen: SeenStatement): void {
+    const { queue } = seen.statement;
+    const isBookkeeping = this.#stage !== undefined && queue !== undefined && queue.task === undefined;
+    this.#stage?.delivered(seen);
+    if (!isBookkeeping) this.#timeline?.addStatement('statement', seen);
   }
 
   #arrived(seen: SeenStatement): boolean {
     const { statement } = seen;
     const trap = this.#trap;
     this.#seen.set(statement, seen);
-    if (!this.#backgroundSites.has(statement.site)) this.#workedMs = performance.now();
+    if (statement.isOfJob || !this.#backgroundSites.has(statement.site)) this.#workedMs = performance.now();
     this.#timeline?.arrived(seen, this.#senderOf(statement));
     if (statement.isFromWorker) return false;
     if (this.#statementsToDelay > 0) {
@@ -391,7 +489,7 @@ export class ScriptRunner {
     }
     const usesData = statement.reads.length + statement.writes.length > 0;
     if (usesData && this.#isWork(statement) && this.#lockstep?.take(seen)) return true;
-    if (trap === undefined) return false;
+    if (trap === undefined || trap.call.job?.index !== (statement.isOfJob && statement.during)) return false;
     const isHeld = trap.site === statement.site && trap.skip-- === 0;
     const holdsResponse = isHeld && trap.isResponse && !trap.isInside;
     if (holdsResponse || (!isHeld && usesData)) trap.call.hasUsedData = true;
@@ -401,19 +499,21 @@ export class ScriptRunner {
     if (holdsResponse) this.#watch.finish(seen, 'hold-response');
     this.#timeline?.addStatement('hold', seen);
     trap.call.held = seen;
+    if (trap.call.job) trap.call.job.state = 'held';
     trap.onReached();
     return true;
   }
 
-  #isWork({ site, isFromWorker }: Statement): boolean {
-    return !isFromWorker && !this.#backgroundSites.has(site);
+  #isWork({ site, isFromWorker, isOfJob }: Statement): boolean {
+    return isOfJob ?? (!isFromWorker && !this.#backgroundSites.has(site));
   }
 
   /** Returns the index of the only request that can have sent the statement. */
   #senderOf(statement: Statement): number | undefined {
+    if (statement.isOfJob) return statement.during;
     const active = this.#calls.filter(
-      ({ node, held, hasReplied }) =>
-        node === statement.from && !held && (!hasReplied || this.#experiment.hasFollowUps),
+      ({ node, held, hasReplied, job }) =>
+        node === statement.from && !job && !held && (!hasReplied || this.#experiment.hasFollowUps),
     );
     return active.length === 1 && this.#isWork(statement) ? active[0]?.index : undefined;
   }
@@ -434,6 +534,8 @@ export class ScriptRunner {
   }
 
   #settle(limitMs = settling.limitMs): Promise<void> {
-    return untilQuiet(() => this.#workedMs, this.#experiment.background.pollMs + settling.quietMs, limitMs);
+    const { background, jobs = [] } = this.#experiment;
+    const gapMs = Math.max(0, ...jobs.map((job) => job.gapMs));
+    return untilQuiet(() => this.#workedMs, background.pollMs + gapMs + settling.quietMs, limitMs);
   }
 }

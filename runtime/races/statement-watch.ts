@@ -1,8 +1,9 @@
 /** Sees every statement that a node sends, and decides when it is delivered. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AccessReader } from '../../harness/races/access.ts';
+import { type Access, AccessReader } from '../../harness/races/access.ts';
 import { ownStatementTag } from '../../harness/races/own-statements.ts';
+import { type QueueUse, queueUseOf } from '../../harness/races/queues.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 import { scenarioSender } from '../../harness/scenarios/hold.ts';
 import type { SqlRequest } from '../../harness/statements/decoded-request.ts';
@@ -11,12 +12,15 @@ import type { Decision, GatedRequest } from '../holds/gates.ts';
 import type { TrialSetting } from './setting.ts';
 
 export interface SeenStatement {
-  readonly statement: Statement;
+  /** It gets its labels when it is admitted. */
+  statement: Statement;
   readonly gated: GatedRequest;
   isDelivered?: true;
 }
 
 export interface StatementListener {
+  /** Takes each statement before it counts as having arrived, and must call `admit` for that. */
+  intercept?: ((seen: SeenStatement) => void) | undefined;
   /** Returns true to keep the statement until `finish`. */
   arrived?(seen: SeenStatement): boolean;
   delivered?(seen: SeenStatement): void;
@@ -38,6 +42,8 @@ export class StatementWatch {
   readonly #workers: Set<string>;
   readonly #sites = new Set<string>();
   readonly #sql = new WeakMap<Statement, SqlRequest>();
+  /** The library of each open transaction that has used only a queue, and null for the others. */
+  readonly #transactionQueues = new Map<number, string | null>();
   #during: number | undefined;
   #isAfterReply = true;
   /** The workers' statements that wait. Undefined while workers may run. */
@@ -50,6 +56,11 @@ export class StatementWatch {
 
   start(): Promise<void> {
     return this.#setting.holds.takeOver((gated) => this.#receive(gated));
+  }
+
+  /** Empty for the node of a command. */
+  roleOf(node: string): string {
+    return this.#setting.nodes.find((each) => each.node === node)?.role ?? '';
   }
 
   sqlOf(statement: Statement): SqlRequest | undefined {
@@ -88,6 +99,16 @@ export class StatementWatch {
     this.listener.delivered?.(seen);
   }
 
+  #queueOf({ decoded }: GatedRequest, access: Access): QueueUse | undefined {
+    const { transaction, verb, reads, writes } = access;
+    const use = queueUseOf(decoded, access);
+    if (transaction === undefined) return use;
+    const library = this.#transactionQueues.get(transaction);
+    if (verb === 'commit' || verb === 'rollback') return library ? { library } : undefined;
+    if (reads.length + writes.length > 0 && library !== null) this.#transactionQueues.set(transaction, use?.library ?? null);
+    return use;
+  }
+
   #receive(gated: GatedRequest): void {
     const { from, to, text, connection, decoded } = gated;
     const { role = to, url } = this.#setting.nodes.find(({ node }) => node === to) ?? {};
@@ -95,14 +116,18 @@ export class StatementWatch {
     if (protocol === 'http') this.#workers.delete(to);
     // A database that the target has not declared counts as any other service.
     const isUndeclared = protocol === 'http' && decoded?.protocol !== 'http';
-    const describe = (): Statement => ({
-      ...this.#reader.read(role, `${from} ${connection}`, isUndeclared ? { text } : gated),
-      from,
-      protocol,
-      isFromWorker: this.#workers.has(from),
-      during: this.#during,
-      isAfterReply: this.#isAfterReply,
-    });
+    const describe = (): Statement => {
+      const access = this.#reader.read(role, `${from} ${connection}`, isUndeclared ? { text } : gated);
+      return {
+        ...access,
+        queue: this.#queueOf(gated, access),
+        from,
+        protocol,
+        isFromWorker: this.#workers.has(from),
+        during: this.#during,
+        isAfterReply: this.#isAfterReply,
+      };
+    };
     const { trial, credentials } = this.#setting;
     // Only these runs provide the names and statements that are shown.
     const isShown = trial.experiment === undefined || trial.experiment.isTraced;
@@ -112,8 +137,20 @@ export class StatementWatch {
       this.#setting.holds.decide(gated, 'pass');
       return;
     }
-    const statement = describe();
-    const seen = { statement, gated };
+    const seen = { statement: describe(), gated };
+    if (this.listener.intercept === undefined) this.admit(seen);
+    else this.listener.intercept(seen);
+  }
+
+  /** @param job The index of the job of the script that has sent it. */
+  admit(seen: SeenStatement, job?: number): void {
+    if (job !== undefined)
+      seen.statement = { ...seen.statement, during: job, isOfJob: true, isFromWorker: false, isAfterReply: false };
+    const {
+      statement,
+      gated: { decoded },
+    } = seen;
+    const { protocol } = statement;
     this.statements.push(statement);
     if (isSqlProtocol(protocol) && decoded !== undefined && 'sql' in decoded) this.#sql.set(statement, decoded);
     if (!this.#sites.has(statement.site)) this.progressMs = performance.now();
@@ -126,6 +163,9 @@ export class StatementWatch {
 
 /** The pause after a reply, in which work that the request has started at once shows itself. */
 export const followUpMs = { quiet: 30, limit: 500 };
+
+/** Background work has ended if it sends nothing for `quietMs` after the polls have had their turn. */
+export const settling = { quietMs: 300, limitMs: 30_000 };
 
 /** Waits until `quietMs` have passed since both the call and `lastMs()`, but no longer than `limitMs`. */
 export async function untilQuiet(lastMs: () => number, quietMs: number, limitMs: number): Promise<void> {

@@ -53,11 +53,7 @@ export class Timeline {
 
   /** Returns the steps with the responses and the source lines of a trace. They need `shownStep` before any output. */
   stepsWith(trace: readonly ProgramStep[]): readonly ApplicationStep[] {
-    // A gate may spell binary parameters differently than the trace.
-    const traced = new Map([
-      ...this.#match(trace, (text) => text.split(' [', 1)[0]!),
-      ...this.#match(trace, (text) => text),
-    ]);
+    const traced = this.recordedIn(trace);
     return this.#entries.map(({ step, seen }) => {
       const recorded = seen && traced.get(seen);
       const source = recorded ?? seen?.gated ?? step;
@@ -71,6 +67,17 @@ export class Timeline {
         ...(recorded && step.kind === 'statement' && outcomeOf(recorded)),
       };
     });
+  }
+
+  /** Returns the step of a trace for each statement that has arrived, as far as that is certain. */
+  recordedIn(trace: readonly ProgramStep[]): ReadonlyMap<SeenStatement, ProgramStep> {
+    // A gate may spell binary parameters differently than the trace.
+    return new Map([...this.#match(trace, (text) => text.split(' [', 1)[0]!), ...this.#match(trace, (text) => text)]);
+  }
+
+  /** Removes the steps so far. */
+  clear(): void {
+    this.#entries.length = 0;
   }
 
   #requestOf(seen: SeenStatement, recorded: ProgramStep | undefined): number | undefined {

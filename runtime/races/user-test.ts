@@ -18,6 +18,8 @@ const senders: { readonly [Kind in RequestSource['kind']]: Sender<Kind> } = {
   har: replayHar,
 };
 
+const testMsMax = 3_600_000;
+
 export class UserTest {
   /** Names the WebSockets and event streams that have passed unseen. */
   readonly streams = new Set<string>();
@@ -48,7 +50,12 @@ export class UserTest {
       },
     };
     const ended = send(source, { ...this.#setting, urls, observer, stopped: this.#stopped.signal, gaps: this.gaps });
-    const failure = await Promise.race([ended, this.#proxy.failure]);
+    let timer: NodeJS.Timeout | undefined;
+    const overdue = new Promise<never>((_, reject) => {
+      timer = setTimeout(() => reject(new Error('the test takes more than an hour, which is the limit')), testMsMax);
+    });
+    this.#stopped.signal.addEventListener('abort', () => clearTimeout(timer));
+    const failure = await Promise.race([ended, this.#proxy.failure, overdue]).finally(() => clearTimeout(timer));
     await this.#proxy.drain();
     return failure;
   }

@@ -21,6 +21,10 @@ export interface ScenarioScope {
   beginTrace?(): () => readonly ProgramStep[];
   /** Returns a text for each file that programs have written on a node, which changes with the file. Absent in real time. */
   fileVersionsOf?(node: string): ReadonlyMap<string, string> | undefined;
+  /** Stops the programs of these nodes until the returned function is called. It is not recorded as a fault. Absent in real time. */
+  freeze?(nodes: readonly string[]): () => void;
+  /** Whether a node runs a server that replaces a worker process which has been silent for a while. Absent in real time. */
+  hasWatchdog?(node: string): boolean;
   /** Gives the steps that follow from `send` this number as their `op`. */
   numbered?<Result>(index: number, send: () => Result): Result;
 }

@@ -1,6 +1,7 @@
 /** An incarnation that runs an unmodified Linux program, with its threads and child processes, under the supervisor. */
 
 import { constants } from 'node:os';
+import { orUndefined } from '../../../harness/support/or-undefined.ts';
 import { FileError } from '../../disk/disk.ts';
 import { refuse } from '../machine/escapes.ts';
 import { Incarnation } from '../machine/incarnation.ts';
@@ -9,7 +10,7 @@ import { recorderOf } from '../machine/network/traffic.ts';
 import { runAs } from '../machine/running.ts';
 import type { Streams } from '../machine/streams.ts';
 import { unmodelledFeaturesOf } from '../machine/unmodelled.ts';
-import { readFileSync } from './checkpoint/taped-files.ts';
+import { readdirSync, readFileSync } from './checkpoint/taped-files.ts';
 import { recordNativeCall } from './files/call-steps.ts';
 import type { NativeDisk } from './files/disk.ts';
 import { fileCalls } from './files/file-calls.ts';
@@ -65,6 +66,10 @@ export class NativeProgram extends Incarnation implements Supervised {
     this.processes = {
       afterStep: kernel.afterStep,
       titleOf: (pid) => readFileSync(`${kernel.root.path}/proc/${pid}/cmdline`, 'latin1'),
+      titles() {
+        const pids = readdirSync(`${kernel.root.path}/proc`).map(Number).filter(Number.isInteger);
+        return pids.flatMap((pid) => orUndefined(() => this.titleOf(pid)) ?? []);
+      },
     };
     this.#onExit = launch.exited;
     this.#id = kernel.allocateIds(4);

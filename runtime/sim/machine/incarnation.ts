@@ -38,6 +38,8 @@ export interface ProcessTable {
   readonly afterStep: Set<() => void>;
   /** Returns the command line that `ps` would show. Throws if the process has ended. */
   titleOf(pid: number): string;
+  /** Returns the command lines of all processes. */
+  titles(): readonly string[];
 }
 
 /** One process, from its start to its exit. Its code runs only in its own events. */

@@ -1,0 +1,170 @@
+/** Describes the units of work that change data as participants of pairs, like requests. */
+
+import { groupBy } from '../../../checkers/group-by.ts';
+import type { Change } from '../../../checkers/serial/outcome.ts';
+import { timePattern } from '../../../checkers/serial/times.ts';
+import { overlaps, resourcesOf } from '../../../harness/races/access.ts';
+import { mayBeginJob, takesLock } from '../../../harness/races/jobs.ts';
+import type { Statement } from '../../../harness/races/trial.ts';
+import { type JobFacts, type TestRequest, tablesOf } from '../test-requests.ts';
+import { nameOfUnit, taskNameOf, type WorkUnit } from './work-units.ts';
+
+/** A job has the position and the HTTP request of its trigger, but its own name, statements, and changes. */
+export interface TestJob extends TestRequest {
+  readonly job: JobFacts;
+}
+
+export interface WatchedRequest {
+  readonly trigger: TestRequest;
+  readonly units: readonly WorkUnit[];
+  readonly changes: readonly Change[];
+}
+
+export interface Surroundings {
+  readonly workerRoles: readonly string[];
+  readonly pollSites: readonly string[];
+  /** The sites that requests send before their replies. */
+  readonly requestSites: ReadonlySet<string>;
+}
+
+const time = new RegExp(timePattern, 'g');
+
+/** A job that has changed data at this many stops of a day is taken to do so in each of its runs. */
+const perpetualStopsMin = 40;
+
+/** A heartbeat only replaces one time with another. */
+const isRenewal = ({ before, after }: Change): boolean =>
+  JSON.stringify(before ?? 0).replace(time, '') === JSON.stringify(after ?? 1).replace(time, '');
+
+const ofApplication = (statements: readonly Statement[]): readonly Statement[] =>
+  statements.filter(({ queue }) => queue === undefined);
+
+function changesOf({ statements, inboxes }: WorkUnit, { changes, trigger }: WatchedRequest): readonly Change[] {
+  const { writes } = resourcesOf(ofApplication(statements));
+  // A function hides the tables that it writes.
+  const callsFunction = statements.some(
+    ({ writes, site }) => writes.some((name) => name.endsWith('()')) && !takesLock(site),
+  );
+  const isOwn = ({ table }: Change): boolean =>
+    overlaps([table], [...writes, ...inboxes]) || (callsFunction && !trigger.writes.includes(table));
+  return changes.filter((change) => isOwn(change) && !isRenewal(change));
+}
+
+const signatureOf = ({ role, command, entry, statements, inboxes }: WorkUnit): string =>
+  JSON.stringify([
+    role,
+    command,
+    entry,
+    [
+      ...new Set([
+        ...inboxes,
+        ...statements.flatMap(({ site, writes, verb }) => (writes.length > 0 && verb !== 'commit' ? site : [])),
+      ]),
+    ].sort(),
+  ]);
+
+const entryFieldsOf = (
+  statements: readonly Statement[],
+  skip: number,
+  { requestSites }: Pick<Surroundings, 'requestSites'>,
+) => {
+  const { site } = statements[0]!;
+  return {
+    entry: { site, skip },
+    entryCount: statements.filter((each) => each.site === site).length,
+    isEntryShared: requestSites.has(site),
+  };
+};
+
+function factsOf(runs: readonly WorkUnit[], { trigger, units }: WatchedRequest, surroundings: Surroundings): JobFacts {
+  const unit = runs[0]!;
+  const { role, command, entry, statements, isPeriodic, tasks, stop, arrivedMs, gapMs } = unit;
+  const isTask = tasks.length > 0 || (!isPeriodic && surroundings.workerRoles.includes(role));
+  const kind = isTask ? 'task' : isPeriodic ? 'tick' : 'follow-up';
+  const similar = units.filter((each) => each !== unit && each.role === role && each.entry === entry);
+  const idle = similar.findLast((each) => each.arrivedMs > 0 && each.endMs < arrivedMs);
+  return {
+    name: nameOfUnit(unit),
+    role,
+    command,
+    ...entryFieldsOf(statements, isPeriodic ? 0 : unit.skip, surroundings),
+    sites: [...new Set(statements.map(({ site }) => site))],
+    isPeriodic,
+    isPerpetual:
+      surroundings.pollSites.includes(entry) && new Set(runs.map((each) => each.stop)).size >= perpetualStopsMin,
+    isOnePerNode: kind === 'tick',
+    gapMs: Math.ceil(gapMs),
+    dueMs: Math.max(0, Math.ceil(arrivedMs)),
+    isDistant: stop > 0,
+    idleMs: isPeriodic && idle ? Math.ceil(idle.arrivedMs) : undefined,
+    trigger,
+    kind,
+    library: tasks[0]?.library,
+    hasTaskName: taskNameOf(unit) !== undefined,
+    hasTwin: similar.some((each) => each.stop === stop && each.skip > unit.skip),
+  };
+}
+
+/** Returns the first run of each distinct job after one request. */
+export function jobsAfter(watched: WatchedRequest, surroundings: Surroundings): readonly TestJob[] {
+  return [...groupBy(watched.units, signatureOf)].flatMap(([signature, runs]): TestJob[] => {
+    const { statements, startMs, endMs } = runs[0]!;
+    const changes = changesOf(runs[0]!, watched);
+    if (changes.length === 0) return [];
+    const job = factsOf(runs, watched, surroundings);
+    const places = tablesOf(changes);
+    const resources = resourcesOf([...ofApplication(statements), { reads: [], writes: places }]);
+    const behaviour = { statements, changes, places, touches: [], rewrites: [], reply: { kind: 'ok' } } as const;
+    const identity = { job, name: job.name, signature, codePath: signature };
+    return [
+      { ...watched.trigger, ...identity, ...behaviour, ...resources, isWriting: true, durationMs: endMs - startMs },
+    ];
+  });
+}
+
+export const renamed = (job: TestJob, name: string): TestJob => ({ ...job, name, job: { ...job.job, name } });
+
+/** Returns the tables in which a tick looks for work. */
+export function polledTablesOf({ statements, job }: TestJob): readonly string[] {
+  const tablesIn = ({ reads, writes }: Statement): readonly string[] =>
+    [...writes, ...reads].filter((name) => !name.endsWith('()'));
+  return job.kind === 'tick'
+    ? (statements
+        .filter(mayBeginJob)
+        .map(tablesIn)
+        .find(({ length }) => length > 0) ?? [])
+    : [];
+}
+
+/**
+ * Returns the part of a tick that follows its claim of some rows, or undefined if it claims none. That part is like a task: two
+ * workers run it for different rows, in either order.
+ */
+export function afterClaim(tick: TestJob): TestJob | undefined {
+  const { statements, job } = tick;
+  const polled = polledTablesOf(tick);
+  const start = statements.findIndex(
+    (each) =>
+      mayBeginJob(each) &&
+      each.reads.length + each.writes.length > 0 &&
+      !overlaps([...each.reads, ...each.writes], polled),
+  );
+  const claims = statements
+    .slice(0, Math.max(0, start))
+    .some(({ writes, site }) => writes.length > 0 || takesLock(site));
+  if (polled.length === 0 || !claims || job.isDistant || job.isPerpetual || job.command !== undefined) return undefined;
+  const rest = statements.slice(start);
+  const sentByTrigger = job.trigger.statements.filter(
+    ({ site, isFromWorker, isAfterReply }) => site === rest[0]!.site && !isFromWorker && !isAfterReply,
+  );
+  const skip = job.trigger.request.role === job.role ? sentByTrigger.length : 0;
+  const entry = entryFieldsOf(rest, skip, { requestSites: new Set([rest[0]!.site]) });
+  const signature = `claimed ${tick.signature}`;
+  const sites = [...new Set(rest.map(({ site }) => site))];
+  return {
+    ...tick,
+    signature,
+    codePath: signature,
+    job: { ...job, ...entry, sites, isPeriodic: false, hasTwin: false, idleMs: undefined },
+  };
+}

@@ -1,0 +1,59 @@
+/** Derives all orders of a pair from its form and its serial runs. */
+
+import { forms } from '../../harness/races/forms.ts';
+import type { HoldPoint } from '../../harness/races/results.ts';
+import type { Background } from '../../harness/races/trial.ts';
+import {
+  commitsOf,
+  interruptionsOf,
+  jobHoldsOf,
+  jobInterruptionsOf,
+  ordersOf,
+  type StagedOrder,
+  standInResponsesOf,
+} from './orders.ts';
+import type { Pair } from './pairs.ts';
+import type { SerialRuns } from './serial-runs.ts';
+
+const orderOf = (...holds: HoldPoint[]): StagedOrder => ({ stage: 'first-writes', first: 0, copies: 1, holds });
+
+async function interruptionOrders(
+  { form, first }: Pair,
+  serial: SerialRuns,
+  { sites }: Background,
+): Promise<readonly StagedOrder[]> {
+  if (first.job !== undefined) return jobInterruptionsOf({ ...first, job: first.job }).map((hold) => orderOf(hold));
+  const statements = (await serial.statementsOf(0)).filter(
+    ({ site }) => !sites.includes(site) || first.statements.some((each) => each.site === site),
+  );
+  if (form === 'lost-response') {
+    // Stripe's client for Node.js hides one reset by a safe retry, so the application's own retry needs two.
+    return standInResponsesOf(statements, first.changes).flatMap((hold) => [
+      orderOf(hold),
+      orderOf(hold, { ...hold, skip: 0 }),
+    ]);
+  }
+  const points = form === 'job' ? jobHoldsOf(statements) : interruptionsOf(statements);
+  return (points.length > 0 ? points : commitsOf(statements).slice(0, 1)).map((hold) => orderOf(hold));
+}
+
+async function interleavings({ form, expectsOnce }: Pair, serial: SerialRuns): Promise<readonly StagedOrder[]> {
+  const orders: StagedOrder[] = [];
+  for (const first of form === 'pair' ? [0, 1] : [0]) {
+    const { brokenRules } = await serial.inOrder([first, 1 - first]);
+    if (brokenRules !== undefined || expectsOnce) orders.unshift({ ...orderOf(), first });
+    orders.push(...ordersOf(first, await serial.statementsOf(first), await serial.statementsOf(1 - first)));
+  }
+  return orders;
+}
+
+/** An order without a hold runs the two one after the other. */
+export async function plannedOrdersOf(
+  pair: Pair,
+  serial: SerialRuns,
+  background: Background,
+): Promise<readonly StagedOrder[]> {
+  const { participants, isConcurrent } = forms[pair.form];
+  if (participants === 1) return interruptionOrders(pair, serial, background);
+  return isConcurrent ? interleavings(pair, serial) : [orderOf()];
+}

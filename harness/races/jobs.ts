@@ -1,0 +1,98 @@
+/**
+ * The parts of a trial that concern jobs. A job is a unit of background work that follows a request of the test, its trigger.
+ * An experiment sends the trigger, and keeps the job's first statement back. It can then start the job as it sends a request.
+ */
+
+import type { HoldPoint } from './results.ts';
+import type { Statement } from './trial.ts';
+
+/** A `reset` closes the job's connection, so that it fails with an error. */
+export type JobFault = 'crash' | 'pause' | 'reset';
+
+/** Tells an experiment how to recognize a job, and when to expect it. */
+export interface AwaitedJob {
+  readonly name: string;
+  /** The role of its node. Empty for a command. */
+  readonly role: string;
+  /** The entry of the target's `cron` that runs it. */
+  readonly command?: string | undefined;
+  /** Its first statement. `skip` counts from the trigger on. */
+  readonly entry: HoldPoint;
+  /** The number of times that one run of the job sends that statement. */
+  readonly entryCount: number;
+  /** Whether requests send that statement too. */
+  readonly isEntryShared: boolean;
+  readonly sites: readonly string[];
+  /** Whether it starts again and again, even if it has nothing to do. */
+  readonly isPeriodic: boolean;
+  /** Whether it changes data every few seconds. Only the runs that the script starts are then let through. */
+  readonly isPerpetual: boolean;
+  /** Whether two at once need two nodes. */
+  readonly isOnePerNode: boolean;
+  /** The longest pause between two of its statements. */
+  readonly gapMs: number;
+  /** The time from the trigger's reply until it starts, and whether time is skipped to get there. */
+  readonly dueMs: number;
+  readonly isDistant: boolean;
+  /** The latest time before that at which it has started without doing this work. */
+  readonly idleMs?: number | undefined;
+}
+
+/** Statements that one node has sent in quick succession, outside any request. Times count from the trigger's reply. */
+export interface Burst {
+  readonly node: string;
+  readonly role: string;
+  readonly command?: string | undefined;
+  /** The number of times that time has been skipped before it. */
+  readonly stop: number;
+  /** The arrival of its first statement, which may then have waited for other bursts. */
+  readonly arrivedMs: number;
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly connections: readonly number[];
+  /** The number of earlier statements of the role that have the site of its first. */
+  readonly skip: number;
+  /** A write that has changed nothing appears as a read. */
+  readonly statements: readonly Statement[];
+  /** Whether any statement has returned something. */
+  readonly hasResults: boolean;
+  /** The inboxes that have received mail from its start until the next burst. */
+  readonly inboxes: readonly string[];
+}
+
+export interface EnqueuedTask {
+  readonly name: string;
+  readonly library: string;
+  readonly atMs: number;
+  readonly stop: number;
+}
+
+/** The background work after one request. */
+export interface Activity {
+  readonly bursts: readonly Burst[];
+  readonly tasks: readonly EnqueuedTask[];
+  /** The queue libraries that any node has used. */
+  readonly libraries: readonly string[];
+  /** A clause for each command of `cron` that has failed, by its name. */
+  readonly failedCommands: Readonly<Record<string, string>>;
+}
+
+/** The state of a job at its fault, and what followed. */
+export interface JobInterruption {
+  /** The number of calls and mails that stand-ins had got since its last commit. */
+  readonly unrecordedCalls: number;
+  readonly hasCommitted: boolean;
+  /** The time that the application had to recover. */
+  readonly waitedMs: number;
+}
+
+const lock = /\bfor\s+(?:no\s+)?(?:key\s+)?(?:update|share)\b|\block\b|advisory|get_lock/i;
+const catalog = /\b(?:pg_(?:catalog|type|attribute|class|index|namespace)|information_schema)\b|^show /i;
+
+export const takesLock = (sql: string): boolean => lock.test(sql);
+
+export const readsCatalog = (sql: string): boolean => catalog.test(sql);
+
+/** Whether a job can begin with the statement. The set-up of a connection and a queue's bookkeeping are not a part of it. */
+export const mayBeginJob = ({ queue, reads, writes, site }: Statement): boolean =>
+  queue === undefined && (reads.length + writes.length > 0 || takesLock(site)) && !readsCatalog(site);

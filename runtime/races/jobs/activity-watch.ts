@@ -1,0 +1,229 @@
+/**
+ * Records the background work that follows one request. Work that starts at the same time is made to take turns, so that its
+ * statements can be told apart.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Change } from '../../../checkers/serial/outcome.ts';
+import { withoutWritesTo } from '../../../harness/races/access.ts';
+import { type Activity, type Burst, type EnqueuedTask, mayBeginJob } from '../../../harness/races/jobs.ts';
+import type { Background, Statement } from '../../../harness/races/trial.ts';
+import type { ProgramStep } from '../../../harness/recording/program-steps.ts';
+import type { DataWatch } from '../data/data-watch.ts';
+import type { TrialSetting } from '../setting.ts';
+import { followUpMs, type SeenStatement, StatementWatch, settling, untilQuiet } from '../statement-watch.ts';
+import { Timeline } from '../timeline.ts';
+import { runCommand } from './run-command.ts';
+import { daySteps, stopsOf, TimeSkips } from './time-skips.ts';
+
+/** A request's statements are delayed by this, so that one which it does not await is still pending at its reply. */
+const statementDelayMs = 10;
+const delayedStatementsMax = 200;
+/** The time in which work that has started together sends its first statements. */
+const gatheringMs = 15;
+const burstMsMax = 5000;
+/** A stop is extended by this after a new statement, because a job may wait for something else. */
+const newWorkMs = 2500;
+
+interface OpenBurst extends Pick<Burst, 'node' | 'command' | 'stop' | 'arrivedMs' | 'skip'> {
+  readonly seen: SeenStatement[];
+  readonly inboxes: string[];
+  startMs: number;
+  endMs: number;
+}
+
+const hasResult = ({ rows, result, response }: ProgramStep): boolean =>
+  rows === undefined ? result?.affectedRows !== 0 && response !== undefined : rows.count > 0;
+
+export class ActivityWatch {
+  readonly #setting: TrialSetting;
+  readonly #background: Background;
+  readonly #data: DataWatch;
+  readonly #watch: StatementWatch;
+  readonly #skips: TimeSkips;
+  readonly #bursts: OpenBurst[] = [];
+  readonly #waiting: OpenBurst[] = [];
+  readonly #tasks: EnqueuedTask[] = [];
+  readonly #failedCommands: Record<string, string> = {};
+  /** By role and site. */
+  readonly #counts = new Map<string, number>();
+  readonly #mailCounts = new Map<string, number>();
+  #timeline: Timeline | undefined;
+  #running: OpenBurst | undefined;
+  #command: { readonly name: string; readonly node: string } | undefined;
+  #isTakingTurns = false;
+  #stop = 0;
+  #sentMs = 0;
+  #repliedMs = Infinity;
+  #workedMs = 0;
+  #newSiteMs = -Infinity;
+
+  constructor(setting: TrialSetting, background: Background, data: DataWatch) {
+    this.#setting = setting;
+    this.#background = background;
+    this.#data = data;
+    this.#watch = new StatementWatch(setting);
+    this.#skips = new TimeSkips(setting, background.roles);
+    this.#watch.listener = { arrived: (seen) => this.#arrived(seen) };
+  }
+
+  /** @param watchMs The time for which the application runs before any time is skipped. */
+  async run(
+    send: () => Promise<unknown>,
+    watchMs: number,
+  ): Promise<{ activity: Activity; changes: readonly Change[] }> {
+    await this.#watch.start();
+    await untilQuiet(() => this.#workedMs, this.#background.pollMs + settling.quietMs, settling.limitMs);
+    await this.#data.mark();
+    this.#watch.statements.length = 0;
+    this.#timeline = new Timeline();
+    const endTrace = this.#setting.scope.beginTrace!();
+    this.#sentMs = performance.now();
+    await send();
+    this.#repliedMs = performance.now();
+    this.#noteMail();
+    const stops = stopsOf(daySteps, Date.now() + this.#background.watchedMs);
+    await sleep(watchMs);
+    const early = await this.#endPeriod();
+    await this.#data.mark();
+    await this.#skips.walk(
+      stops,
+      () => this.#awaitQuiet(),
+      () => this.#stop++,
+    );
+    const changes = [...early, ...(await this.#endPeriod())];
+    // A statement that is in flight would not match the trace.
+    const thaw = this.#setting.scope.freeze!(this.#setting.nodes.flatMap(({ node, url }) => (url ? [] : node)));
+    await sleep(followUpMs.limit);
+    const activity = this.#activityOf(this.#timeline.recordedIn(endTrace()));
+    this.#timeline = undefined;
+    thaw();
+    return { activity, changes };
+  }
+
+  async #endPeriod(): Promise<readonly Change[]> {
+    await this.#awaitQuiet();
+    for (const name of Object.keys(this.#setting.system.cron ?? {})) {
+      const { node, ended } = runCommand(this.#setting, name, 0);
+      this.#command = { name, node };
+      const failure = await ended;
+      if (failure !== undefined) this.#failedCommands[name] = failure;
+      await this.#awaitQuiet();
+    }
+    this.#noteMail();
+    return this.#data.changes();
+  }
+
+  /** A fast poller never pauses, so only the bursts that are longer than its polls extend a stop. */
+  #awaitQuiet(): Promise<void> {
+    return untilQuiet(() => Math.max(this.#workedMs, this.#newSiteMs + newWorkMs), settling.quietMs, settling.limitMs);
+  }
+
+  #arrived(seen: SeenStatement): boolean {
+    const { statement, gated } = seen;
+    const { queue, site, from, isFromWorker } = statement;
+    const isNew = queue === undefined && !this.#background.sites.includes(site);
+    this.#skips.wake(gated.to);
+    if (isNew) this.#workedMs = performance.now();
+    if (this.#timeline === undefined) return false;
+    this.#timeline.arrived(seen, undefined);
+    if (queue?.task !== undefined)
+      this.#tasks.push({ name: queue.task, library: queue.library, atMs: performance.now(), stop: this.#stop });
+    else if (queue !== undefined) return false;
+
+    const key = `${this.#watch.roleOf(from)} ${site}`;
+    const skip = this.#counts.get(key) ?? 0;
+    this.#counts.set(key, skip + 1);
+    if (isNew && skip === 0) this.#newSiteMs = performance.now();
+    if (isFromWorker || this.#hasReplied) return this.#take(seen, skip);
+    if (this.#watch.statements.length > delayedStatementsMax) return false;
+    setTimeout(() => {
+      if (!this.#hasReplied || !this.#take(seen, skip)) this.#watch.finish(seen, 'pass');
+    }, statementDelayMs);
+    return true;
+  }
+
+  get #hasReplied(): boolean {
+    return this.#repliedMs !== Infinity;
+  }
+
+  /** Returns true if the statement has to wait for its turn. */
+  #take(seen: SeenStatement, skip: number): boolean {
+    const { from: node } = seen.statement;
+    const nowMs = performance.now();
+    if (this.#running?.node === node) {
+      this.#running.seen.push(seen);
+      this.#running.endMs = nowMs;
+      return false;
+    }
+    if (!mayBeginJob(seen.statement)) return false;
+    const command = this.#command?.node === node ? this.#command.name : undefined;
+    const times = { arrivedMs: nowMs, startMs: nowMs, endMs: nowMs };
+    this.#waiting.push({ node, command, stop: this.#stop, skip, seen: [seen], inboxes: [], ...times });
+    if (!this.#isTakingTurns) void this.#takeTurns();
+    return true;
+  }
+
+  async #takeTurns(): Promise<void> {
+    this.#isTakingTurns = true;
+    // The request may be waiting for the job.
+    do await sleep(gatheringMs);
+    while (!this.#hasReplied && performance.now() < this.#sentMs + burstMsMax);
+    while (this.#waiting.length > 0) {
+      const burst = this.#waiting.shift()!;
+      this.#noteMail();
+      this.#bursts.push(burst);
+      this.#running = burst;
+      burst.startMs = performance.now();
+      burst.endMs = burst.startMs;
+      this.#watch.finish(burst.seen[0]!, 'pass');
+      await untilQuiet(() => burst.endMs, followUpMs.quiet, burstMsMax);
+      this.#running = undefined;
+    }
+    this.#isTakingTurns = false;
+  }
+
+  /** SMTP has no gate, so a mail counts for the latest burst. */
+  #noteMail(): void {
+    for (const { node, role = node, standIn } of this.#setting.nodes) {
+      const count = standIn?.mail.length ?? 0;
+      if (count > (this.#mailCounts.get(node) ?? count)) this.#bursts.at(-1)?.inboxes.push(role);
+      this.#mailCounts.set(node, count);
+    }
+  }
+
+  #activityOf(recorded: ReadonlyMap<SeenStatement, ProgramStep>): Activity {
+    const effectiveTransactions = new Set<number | undefined>();
+    const hasEffect = (seen: SeenStatement): boolean => {
+      const { verb, transaction, protocol, site } = seen.statement;
+      const { result } = recorded.get(seen) ?? {};
+      if (verb === 'commit') return effectiveTransactions.has(transaction);
+      if (result === undefined) return protocol === 'http' || !this.#background.sites.includes(site);
+      return result.error === undefined && result.affectedRows !== 0;
+    };
+    const statementOf = (seen: SeenStatement): Statement => {
+      const statement = { ...seen.statement, isFromWorker: false, isAfterReply: false };
+      if (statement.writes.length === 0 || !hasEffect(seen)) return withoutWritesTo(statement, statement.writes);
+      effectiveTransactions.add(statement.transaction);
+      return statement;
+    };
+    const bursts = this.#bursts.map(({ seen, ...burst }) => ({
+      ...burst,
+      role: burst.command === undefined ? this.#watch.roleOf(burst.node) : '',
+      arrivedMs: burst.arrivedMs - this.#repliedMs,
+      startMs: burst.startMs - this.#repliedMs,
+      endMs: burst.endMs - this.#repliedMs,
+      connections: [...new Set(seen.map(({ gated }) => gated.connection))],
+      statements: seen.map(statementOf),
+      hasResults: seen.some(
+        (each) => mayBeginJob(each.statement) && recorded.has(each) && hasResult(recorded.get(each)!),
+      ),
+    }));
+    return {
+      bursts,
+      tasks: this.#tasks.map((task) => ({ ...task, atMs: task.atMs - this.#repliedMs })),
+      libraries: [...new Set(this.#watch.statements.flatMap(({ queue }) => queue?.library ?? []))],
+      failedCommands: this.#failedCommands,
+    };
+  }
+}

@@ -1,0 +1,235 @@
+/**
+ * Brings the jobs of an experiment to their first statements, interrupts them, and gives the application time to recover.
+ *
+ * Fault model: a worker is killed and restarted, is frozen for hours, or loses one connection. ftest never delivers a job
+ * itself. Only a command of `cron` is run again, as cron would run it.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { AwaitedJob, JobFault, JobInterruption } from '../../../harness/races/jobs.ts';
+import type { Background } from '../../../harness/races/trial.ts';
+import type { TrialSetting } from '../setting.ts';
+import { followUpMs, type SeenStatement, type StatementWatch, settling, untilQuiet } from '../statement-watch.ts';
+import type { Timeline } from '../timeline.ts';
+import { JobGate, type JobRun } from './job-gate.ts';
+import { type CommandRun, commandMsMax, runCommand } from './run-command.ts';
+import { daySteps, leaseSteps, retrySteps, type Steps, stopsOf, TimeSkips } from './time-skips.ts';
+
+/** A job may start this much sooner or later than in the recording, apart from the phase of its polls. */
+const toleranceMs = 2000;
+/** A worker without a port counts as ready before it has started. */
+const restartMs = 5000;
+/** The time that a server gets to execute a statement whose response is held. */
+const executionMs = 100;
+const pollMs = 20;
+
+export class JobStage {
+  readonly gate: JobGate;
+  /** Undefined until the fault. */
+  interruption: JobInterruption | undefined;
+  readonly #setting: TrialSetting;
+  readonly #background: Background;
+  readonly #backgroundSites: ReadonlySet<string>;
+  readonly #watch: StatementWatch;
+  readonly #skips: TimeSkips;
+  readonly #commands = new Map<JobRun, CommandRun>();
+  /** The time of the latest statement other than a poll. */
+  #workedMs = 0;
+  #startMs = 0;
+  #recordedCalls = 0;
+  #hasCommitted = false;
+
+  constructor(
+    setting: TrialSetting,
+    jobs: readonly AwaitedJob[],
+    background: Background,
+    watch: StatementWatch,
+    isServing: (node: string) => boolean,
+  ) {
+    this.#setting = setting;
+    this.#background = background;
+    this.#backgroundSites = new Set(background.sites);
+    this.#watch = watch;
+    this.#skips = new TimeSkips(setting, background.roles);
+    this.gate = new JobGate(jobs, watch, this.#backgroundSites, isServing);
+  }
+
+  delivered({ statement, gated }: SeenStatement): void {
+    const { queue, site, isOfJob, commits, protocol } = statement;
+    this.#skips.wake(gated.to);
+    if (isOfJob || (queue === undefined && !this.#backgroundSites.has(site))) this.#workedMs = performance.now();
+    if (!isOfJob || !commits || protocol === 'http') return;
+    this.#recordedCalls = this.#countCalls();
+    this.#hasCommitted = true;
+  }
+
+  /** Sends a trigger. Resolves with the first of its jobs that has not come, or with undefined if all are ready. */
+  async trigger(runs: readonly JobRun[], send: () => Promise<unknown>): Promise<JobRun | undefined> {
+    const { dueMs, isDistant } = runs[0]!.job;
+    const early = runs.filter(({ job }) => job.idleMs === undefined && job.command === undefined);
+    const expect = (some: readonly JobRun[]): void => {
+      for (const run of some) if (run.state === 'unexpected') run.state = 'expected';
+    };
+    const haveCome = (): boolean => runs.every(({ first }) => first !== undefined);
+    // The other workers may wake up for the same task.
+    this.gate.admitsTasks = runs[0]!.index > 0;
+    expect(early);
+    await send();
+    const repliedMs = Date.now();
+    const idleUntilMs = repliedMs + Math.max(...runs.map(({ job }) => job.idleMs ?? 0));
+    if (isDistant) {
+      const stops = stopsOf([...daySteps, ...daySteps], repliedMs + this.#background.watchedMs);
+      const earliestMs = early.length === runs.length ? 0 : repliedMs + dueMs - toleranceMs;
+      const isWaitedFor = runs.some(({ job }) => job.command === undefined);
+      await this.#settle();
+      await this.#walk(stops.filter((stopMs) => stopMs <= idleUntilMs));
+      await this.#skips.walk(
+        stops.filter((stopMs) => stopMs > idleUntilMs && stopMs >= earliestMs),
+        () => this.#awaitQuiet().then(() => !isWaitedFor || runs.some(({ first }) => first !== undefined)),
+        () => expect(runs),
+      );
+    } else if (early.length < runs.length) {
+      await sleep(idleUntilMs + followUpMs.quiet - Date.now());
+      await this.#skips.walk(
+        [repliedMs + dueMs],
+        () => this.#awaitQuiet(),
+        () => expect(runs),
+      );
+    }
+    for (const run of runs) await this.#startCommand(run);
+    const hasLongPeriod = runs.some(({ job }) => job.isPeriodic || job.isOnePerNode);
+    const latestMs = repliedMs + Math.max(...runs.map(({ job }) => job.dueMs));
+    const phaseMs = hasLongPeriod ? this.#background.watchedMs : this.#background.pollMs;
+    await until(haveCome, (isDistant ? 0 : Math.max(0, latestMs - Date.now())) + phaseMs + toleranceMs);
+    await this.#settle();
+    this.gate.admitsTasks = true;
+    return runs.find(({ first }) => first === undefined);
+  }
+
+  /** Must be called just before the script. */
+  begin(): void {
+    this.#startMs = Date.now();
+    this.#recordedCalls = this.#countCalls();
+  }
+
+  /** Resolves once the job seems to have ended. */
+  async start(run: JobRun): Promise<void> {
+    // The caller sets its hold first.
+    await undefined;
+    this.gate.start(run);
+    await run.finished();
+  }
+
+  /**
+   * Applies a fault to the first job's node, and waits for longer than leases last.
+   *
+   * @param held The statement at which the job waits. Undefined if it has ended, or has not been started.
+   */
+  async interrupt(fault: JobFault, held: SeenStatement | undefined, timeline: Timeline | undefined): Promise<void> {
+    const run = this.gate.runs[0]!;
+    const node = run.node!;
+    const isUnstarted = run.state === 'ready';
+    const pending = isUnstarted ? run.first : held;
+    await (pending === undefined ? this.#settle() : sleep(executionMs + run.job.gapMs));
+    const steps = this.#background.hasDistantJobs ? [...leaseSteps, ...daySteps] : leaseSteps;
+    this.interruption = {
+      unrecordedCalls: this.#countCalls() - this.#recordedCalls,
+      hasCommitted: this.#hasCommitted,
+      waitedMs: stopsOf(steps, this.#startMs).at(-1)! - this.#startMs,
+    };
+    run.state = 'ended';
+    if (fault !== 'pause') {
+      if (fault === 'crash') await this.#restart(run, pending, timeline);
+      else if (pending !== undefined) this.#reset(pending, timeline);
+      return this.#recover(steps, 0);
+    }
+    timeline?.add({ kind: 'fault', node: '', text: `${node} is paused` });
+    const thaw = this.#setting.scope.freeze!([node]);
+    await this.#recover(steps, 1);
+    timeline?.add({ kind: 'fault', node: '', text: `${node} continues` });
+    this.gate.close();
+    thaw();
+    if (isUnstarted) this.gate.start(run);
+    else if (held !== undefined) {
+      run.resume();
+      this.#watch.finish(held, 'pass');
+    }
+    await run.finished();
+    await this.gate.open();
+    await this.#walk(stopsOf(retrySteps, Date.now()));
+  }
+
+  /** Waits until a job that has failed is retried, and until a periodic one has run again. */
+  async awaitRepairs(): Promise<void> {
+    if (this.interruption !== undefined || this.gate.runs.some(({ job }) => job.isPerpetual)) return;
+    const isDistant = this.gate.runs.some(({ job }) => job.isDistant && job.isPeriodic);
+    await this.#walk(stopsOf(isDistant ? daySteps : retrySteps, Date.now()));
+    for (const { job, index } of this.gate.runs)
+      if (job.command !== undefined) await runCommand(this.#setting, job.command, index === 0 ? 0 : 1).ended;
+  }
+
+  async #startCommand(run: JobRun): Promise<void> {
+    if (run.job.command === undefined) return;
+    const started = this.#setting.cron.start(run.job.command, run.index === 0 ? 0 : 1);
+    let hasEnded = false;
+    void started.ended.then(() => (hasEnded = true));
+    run.node = started.node;
+    this.#commands.set(run, started);
+    await until(() => hasEnded || run.first !== undefined, commandMsMax);
+  }
+
+  async #restart(run: JobRun, lost: SeenStatement | undefined, timeline: Timeline | undefined): Promise<void> {
+    const { inject } = this.#setting.context;
+    const node = run.node!;
+    const command = this.#commands.get(run);
+    timeline?.add({ kind: 'crash', node, text: `${node} is killed` });
+    await (command?.kill() ?? inject(`kill ${node}`));
+    if (lost !== undefined) this.#watch.finish(lost, 'drop');
+    this.gate.discard(node);
+    if (command !== undefined) return;
+    await this.gate.open();
+    await inject(`start ${node}`);
+    timeline?.add({ kind: 'restart', node, text: `${node} has started again` });
+    await sleep(restartMs);
+  }
+
+  #reset(lost: SeenStatement, timeline: Timeline | undefined): void {
+    timeline?.add({ kind: 'fault', node: '', text: `the connection to ${lost.gated.to} is reset` });
+    this.#watch.finish(lost, 'drop');
+  }
+
+  /** @param copy The copy of the job's command that is free. Any command may be the one that repairs the data. */
+  async #recover(steps: Steps, copy: 0 | 1): Promise<void> {
+    await this.gate.open();
+    await this.#settle();
+    await this.#walk(stopsOf(steps, this.#startMs));
+    for (const name of Object.keys(this.#setting.system.cron ?? {}))
+      await runCommand(this.#setting, name, name === this.gate.runs[0]!.job.command ? copy : 0).ended;
+    await this.#settle();
+  }
+
+  #walk(stops: readonly number[]): Promise<void> {
+    return this.#skips.walk(stops, () => this.#awaitQuiet());
+  }
+
+  #awaitQuiet(extraMs = 0): Promise<void> {
+    const gapMs = Math.max(...this.gate.runs.map(({ job }) => job.gapMs));
+    return untilQuiet(() => this.#workedMs, settling.quietMs + gapMs + extraMs, settling.limitMs);
+  }
+
+  #settle(): Promise<void> {
+    return this.#awaitQuiet(this.#background.pollMs);
+  }
+
+  #countCalls(): number {
+    return this.#setting.nodes.reduce(
+      (sum, { standIn }) => sum + (standIn ? standIn.calls.length + standIn.mail.length : 0),
+      0,
+    );
+  }
+}
+
+async function until(isDone: () => boolean, limitMs: number): Promise<void> {
+  const endMs = performance.now() + limitMs;
+  while (!isDone() && performance.now() < endMs) await sleep(Math.max(pollMs, limitMs / 200));
+}
