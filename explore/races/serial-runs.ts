@@ -128,8 +128,11 @@ export class SerialRuns {
     // A write that changes nothing by itself can still undo that of the other request.
     const touches =
       own.changes.length === 0 ? [] : own.touches.filter((table) => !tablesOf(other.changes).includes(table));
+    // Beside a job, the run has also waited for the request's own jobs.
+    const isLaterWork = (site: string): boolean =>
+      sites.includes(site) || (other.job !== undefined && !own.statements.some((each) => each.site === site));
     return statements
-      .filter(({ during, isAfterReply, site }) => during === first && !(isAfterReply && sites.includes(site)))
+      .filter(({ during, isAfterReply, site }) => during === first && !(isAfterReply && isLaterWork(site)))
       .map((statement) => withoutWritesTo(statement, touches));
   }
 

@@ -37,6 +37,8 @@ export interface ApplicationStep {
   readonly isDelayed?: true;
   /** The index of the request that it belongs to, if that is known. In `races`, a retry has the index 1. */
   readonly request?: number;
+  /** Set if that index is a job's, which any worker may run. @internal */
+  readonly isOfJob?: true;
   /** The node of the application. It is empty for a fault other than a crash. */
   readonly node: string;
   /** The receiver of a statement. */

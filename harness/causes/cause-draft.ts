@@ -63,7 +63,7 @@ export class CauseDraft {
   senderOf({ request, node, to, connection }: Step): string {
     if (request !== undefined) return this.#options.names?.[request] ?? `request ${request + 1}`;
     const isAmbiguous = this.#steps.some(
-      (other) => other.node === node && other.to === to && other.connection !== connection,
+      (other) => !other.isOfJob && other.node === node && other.to === to && other.connection !== connection,
     );
     return isAmbiguous ? `${node} #${connection}` : node;
   }
@@ -85,7 +85,7 @@ export class CauseDraft {
   #describeRequests(): readonly string[] {
     const titleOf = ({ text }: Step): string => truncate(maskCredentials(text.split(' ', 2).join(' ')), titleLength);
     const all = this.#run.steps.filter(({ kind }) => kind === 'request');
-    if (new Set(all.map(titleOf)).size < 2) return [];
+    if (this.#options.names !== undefined || new Set(all.map(titleOf)).size < 2) return [];
     const shown = all.filter(
       ({ request }) => request !== undefined && this.#steps.some((step) => step.request === request),
     );

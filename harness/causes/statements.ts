@@ -95,7 +95,7 @@ export const ranked = <Item>(items: readonly Item[], scoreOf: (item: Item) => nu
     .sort((a, b) => b.score - a.score)
     .map(({ item }) => item);
 
-const seriesOf = ({ request, node, site }: Step): string => `${request} ${node} ${site}`;
+const seriesOf = ({ request, node, site, isOfJob }: Step): string => `${request} ${isOfJob ?? node} ${site}`;
 
 export class Statements {
   readonly steps: readonly Step[];

@@ -45,6 +45,7 @@ export class Timeline {
         connection,
         text,
         ...accessOf(seen.statement),
+        ...(seen.statement.isOfJob && { isOfJob: true }),
         ...(kind !== 'statement' && seen.isDelivered && { isResponse: true }),
       },
       seen,
@@ -81,7 +82,7 @@ export class Timeline {
   }
 
   #requestOf(seen: SeenStatement, recorded: ProgramStep | undefined): number | undefined {
-    const followed = recorded?.isGuessed || seen.statement.isFromWorker ? undefined : recorded?.op;
+    const followed = recorded?.isGuessed || seen.statement.isFromWorker || seen.statement.isOfJob ? undefined : recorded?.op;
     return followed ?? this.#owners.get(seen) ?? this.#transactionOwners.get(seen.statement.transaction);
   }
 

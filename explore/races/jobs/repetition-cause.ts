@@ -115,7 +115,7 @@ export function causeOfRepetition(suspect: Suspect, form: RaceForm): Cause | und
   const between = earlier.findLast(({ request }) => request === 1);
   const draft = new CauseDraft(failing, [first, between, start, again], {
     places: suspect.places,
-    names: isJob ? ['job 1', 'job 2'] : form === 'webhook' ? ['delivery 1', 'delivery 2'] : undefined,
+    names: isJob ? ['job 1', 'job 2'] : form === 'webhook' ? ['delivery 1', 'delivery 2'] : ['delivery 2', 'the request'],
   });
   const subject = `second ${isJob ? "copy's run" : 'delivery'}`;
   const effect =

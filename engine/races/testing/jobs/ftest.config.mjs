@@ -44,6 +44,7 @@ const targetOf = (name, { workers, steps: _, ...fields }) =>
     roles: { app: { nodes: 1 }, ...(workers && { worker: { nodes: workers, clients: false } }) },
     databases: { db: { kind: 'postgres', schema: fixture('schema.sql') } },
     clientPorts: [3000],
+    clientPortsOf: (id) => (id.startsWith('worker') ? [] : [3000]),
     options: [{ name: 'fixed', values: ['no', 'yes'], summary: 'Removes the bug.' }],
     standIns: { 'mail.example.com': () => Response.json({}), 'bank.example.com': () => Response.json({}) },
     plan: ({ role, urls, options }) => ({

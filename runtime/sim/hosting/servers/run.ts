@@ -1,5 +1,6 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
+import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
 import { describeUnmodelled } from '../../../../harness/results/unmodelled.ts';
 import type { Completion, Execution, Session, StartFailure } from '../../../../harness/run/interfaces.ts';
@@ -142,6 +143,7 @@ async function start(
   } catch (error) {
     if (!(error instanceof RuntimeFailed)) throw error;
     const [listening = []] = nodeIds
+      .filter((id) => hostOfNode(system, id) === undefined)
       .map((id) => listeningHints(world, id, mainPortOf(system, id)))
       .filter((hints) => hints.length > 0);
     const unmodelled = describeUnmodelled(world.stateOf(unmodelledFeaturesOf).all);
