@@ -113,13 +113,16 @@ export class Comparison {
 
   async #confirm(suspect: Suspect): Promise<Suspect | undefined> {
     const { order, kind, differences, excused } = suspect;
-    const run = await this.#perform(order, 'confirming', { isPatient: true, isTraced: true });
+    // A fault of a job is always followed by a long wait, and no later run of a job takes a message back.
+    const { fault, expectsOnce, first } = this.#pair;
+    const isPatient = fault === undefined && !(expectsOnce && first.job);
+    const run = await this.#perform(order, 'confirming', { isPatient, isTraced: true });
     if (order.holds.length > 0 && run.holdsReached === 0)
       throw new Untestable(
         'runs-differ',
         'a difference appeared, but the request sent other statements after another boot',
       );
-    const mayChangeLate = this.#pair.fault === undefined && (run.hasLateWork || this.#test.background.sites.length > 0);
+    const mayChangeLate = isPatient && (run.hasLateWork || this.#test.background.sites.length > 0);
     const check = () =>
       this.#suspectOf(run, order, excused, mayChangeLate ? [{ copies: order.copies, isPatient: true }] : []);
     let again = await check();

@@ -76,7 +76,7 @@ export function interruptionsOf(statements: readonly Statement[]): readonly Hold
 
 /**
  * Returns the points between a job's lasting effects. A task's first is its delivery, and its last is its acknowledgement. A tick
- * is interrupted before its first too, because it may have read something that is stale by then.
+ * with a single effect is interrupted before that, because it may have taken its work in a way that ftest cannot see.
  */
 export function jobInterruptionsOf({ statements, job }: Pick<TestJob, 'statements' | 'job'>): readonly HoldPoint[] {
   const points = pointsOf(statements);
@@ -84,9 +84,22 @@ export function jobInterruptionsOf({ statements, job }: Pick<TestJob, 'statement
   const inner = commits.slice(1).filter(({ skip }) => skip < repeatsMax);
   if (job.kind === 'follow-up') return inner.map(holdAt);
   const first = commits[0] ?? points[0]!;
-  if (job.kind === 'tick') return [...inner, first].map(holdAt);
+  if (job.kind === 'tick') return (inner.length > 0 ? inner : [first]).map(holdAt);
   const last = commits.slice(-1).map((point) => ({ ...point, isResponse: true as const }));
   return [...inner, ...last, first].map(holdAt);
+}
+
+/** Returns the points before a job's effects at which it holds the fewest locks, because those would stop another worker. */
+export function pausesOf(statements: readonly Statement[]): readonly HoldPoint[] {
+  const accesses = accessesOf(statements);
+  const points = accesses
+    .filter(({ commits, skip }) => commits && skip < repeatsMax)
+    .flatMap((commit) => {
+      if (commit.transaction === undefined) return commit;
+      const own = accesses.filter(({ transaction }) => transaction === commit.transaction);
+      return [own.find(({ writes }) => writes.length > 0)!, own[0]!];
+    });
+  return (points.length > 0 ? [...new Set(points)] : accesses.slice(-1)).map(holdAt);
 }
 
 /** Returns the responses to the calls that are among a request's changes, which only those of stand-ins are. */

@@ -9,6 +9,7 @@ import {
   jobHoldsOf,
   jobInterruptionsOf,
   ordersOf,
+  pausesOf,
   type StagedOrder,
   standInResponsesOf,
 } from './orders.ts';
@@ -22,6 +23,7 @@ async function interruptionOrders(
   serial: SerialRuns,
   { sites }: Background,
 ): Promise<readonly StagedOrder[]> {
+  if (form === 'pause') return pausesOf(first.statements).map((hold) => orderOf(hold));
   if (first.job !== undefined) return jobInterruptionsOf({ ...first, job: first.job }).map((hold) => orderOf(hold));
   const statements = (await serial.statementsOf(0)).filter(
     ({ site }) => !sites.includes(site) || first.statements.some((each) => each.site === site),

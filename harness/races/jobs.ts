@@ -20,6 +20,8 @@ export interface AwaitedJob {
   readonly entry: HoldPoint;
   /** The number of times that one run of the job sends that statement. */
   readonly entryCount: number;
+  /** If the job is the rest of a tick after its claim, the site with which that tick begins. */
+  readonly pollSite?: string;
   /** Whether requests send that statement too. */
   readonly isEntryShared: boolean;
   readonly sites: readonly string[];

@@ -24,7 +24,14 @@ import type { StoredSearch } from '../store/stored-search.ts';
 import { groupsOf, prominentOf } from './finding-groups.ts';
 import { commandView, detailsView, findingView, kindBadge } from './finding-view.ts';
 import { traceOf } from './race-trace.ts';
-import { describeJobs, describeLeftOut, describeRequests, describeRoutes, describeStale, formerLimitsOf } from './races-text.ts';
+import {
+  describeJobs,
+  describeLeftOut,
+  describeRequests,
+  describeRoutes,
+  describeStale,
+  formerLimitsOf,
+} from './races-text.ts';
 
 const pairsShownMax = 2000;
 const placesShownMax = 3;

@@ -105,7 +105,8 @@ export class StatementWatch {
     if (transaction === undefined) return use;
     const library = this.#transactionQueues.get(transaction);
     if (verb === 'commit' || verb === 'rollback') return library ? { library } : undefined;
-    if (reads.length + writes.length > 0 && library !== null) this.#transactionQueues.set(transaction, use?.library ?? null);
+    if (reads.length + writes.length > 0 && library !== null)
+      this.#transactionQueues.set(transaction, use?.library ?? null);
     return use;
   }
 

@@ -82,7 +82,8 @@ export class Timeline {
   }
 
   #requestOf(seen: SeenStatement, recorded: ProgramStep | undefined): number | undefined {
-    const followed = recorded?.isGuessed || seen.statement.isFromWorker || seen.statement.isOfJob ? undefined : recorded?.op;
+    const followed =
+      recorded?.isGuessed || seen.statement.isFromWorker || seen.statement.isOfJob ? undefined : recorded?.op;
     return followed ?? this.#owners.get(seen) ?? this.#transactionOwners.get(seen.statement.transaction);
   }
 

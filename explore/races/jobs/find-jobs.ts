@@ -1,10 +1,10 @@
 /** Finds the jobs of a test, by sending single requests and watching the day after each. */
 
-import { mayWriteItself } from '../followers.ts';
 import { groupBy } from '../../../checkers/group-by.ts';
 import { conflicts, resourcesOf } from '../../../harness/races/access.ts';
 import { type Activity, mayBeginJob } from '../../../harness/races/jobs.ts';
 import type { Background } from '../../../harness/races/trial.ts';
+import { mayWriteItself } from '../followers.ts';
 import { runInOrder } from '../ordered-tasks.ts';
 import type { RecordedTest } from '../recorded-test.ts';
 import { needsColdRuns, type TestRequest } from '../test-requests.ts';

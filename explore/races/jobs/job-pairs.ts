@@ -1,9 +1,10 @@
 /** Chooses the faults of each job, and the jobs and requests with which it races. */
 
-import { conflicts } from '../../../harness/races/access.ts';
+import { conflicts, overlaps, resourcesOf } from '../../../harness/races/access.ts';
 import type { JobFault } from '../../../harness/races/jobs.ts';
 import { losesJobOnKill } from '../../../harness/races/queues.ts';
 import type { TestSpec } from '../../../harness/spec/spec.ts';
+import type { Resources } from '../../../harness/statements/footprint.ts';
 import { followersOf, mayWriteItself } from '../followers.ts';
 import { jobInterruptionsOf } from '../orders.ts';
 import type { Pair } from '../pairs.ts';
@@ -17,6 +18,12 @@ import { afterClaim, type TestJob } from './test-jobs.ts';
 const immediateMs = 30;
 
 export const isPartOfRequest = ({ job }: TestJob): boolean => job.kind === 'follow-up' && job.dueMs <= immediateMs;
+
+/** The recording of a request includes the work that a worker has done at the same time. */
+function ownResourcesOf(request: TestRequest): Resources {
+  const own = request.statements.filter(({ isFromWorker, queue }) => !isFromWorker && queue === undefined);
+  return own.length === request.statements.length || request.job ? request : resourcesOf(own);
+}
 
 class JobPairs {
   readonly #test: RecordedTest;
@@ -84,9 +91,12 @@ class JobPairs {
   #withOthers(first: TestJob, claimed: TestJob | undefined): readonly Pair[] {
     const { trigger, isDistant } = first.job;
     const { requests, jobs } = this.#test;
-    const usesSameData = (other: TestRequest): boolean => this.#keepsAll || conflicts(first, other);
+    const usesSameData = (other: TestRequest): boolean => this.#keepsAll || conflicts(first, ownResourcesOf(other));
     const jobsOf = (request: TestRequest): readonly TestJob[] => jobs.filter(({ job }) => job.trigger === request);
-    const updates = trigger.changes.some(({ before }) => before !== undefined) && !isPartOfRequest(first);
+    const updates =
+      trigger.changes.some(
+        ({ table, before }) => before !== undefined && overlaps([table], ownResourcesOf(trigger).writes),
+      ) && !isPartOfRequest(first);
     return [trigger, ...followersOf(trigger, requests, mayWriteItself)].flatMap((request) => {
       const isTrigger = request === trigger;
       const choices = isTrigger ? [[]] : this.#replays.setUpsAfter(trigger, request);

@@ -50,7 +50,9 @@ export function unavoidableCallsIn(
   const others = differences.filter((each) => !calls.includes(each));
   const rows = calls.flatMap((each) => each.rows);
   if (rows.length === 1 && rows[0]!.actual === null)
-    return hasCommitted && others.length === 0 ? { code: 'lost-call', services, rest: [] } : undefined;
+    return (hasCommitted || fault === 'pause') && others.length === 0
+      ? { code: 'lost-call', services, rest: [] }
+      : undefined;
   // A paused worker cannot know that its lease has expired since it last checked.
   const repeatsMax = fault === 'pause' ? Infinity : unrecordedCalls;
   const areRepeated = rows.every(({ serial }) => serial === null) && calls.every(({ inserted }) => inserted.serial > 0);

@@ -66,8 +66,10 @@ export function causeOfJobFault(suspect: Suspect, fault: JobFault): Cause | unde
       ? 'Confirmed: the difference disappears without the reset.'
       : `Confirmed: the difference disappears if the same ${fault} comes ${control}.`;
   const finish = (summary: string): Cause => draft.finish({ isConfirmed: true, summary, evidence });
-  const fewer = differences.some(({ inserted }) => inserted.actual < inserted.serial);
-  const isRepeated = again !== undefined && (again.text === own!.text || !fewer);
+  const ofTable = differences.filter(({ table }) => again && touches(again, [table]));
+  const fewer = ofTable.some(({ inserted }) => inserted.actual < inserted.serial);
+  const more = ofTable.some(({ inserted }) => inserted.actual > inserted.serial);
+  const isRepeated = again !== undefined && !fewer && (more || again.text === own!.text);
   if (isRepeated && fault === 'pause')
     return withFixes(
       finish(
@@ -115,7 +117,11 @@ export function causeOfRepetition(suspect: Suspect, form: RaceForm): Cause | und
   const between = earlier.findLast(({ request }) => request === 1);
   const draft = new CauseDraft(failing, [first, between, start, again], {
     places: suspect.places,
-    names: isJob ? ['job 1', 'job 2'] : form === 'webhook' ? ['delivery 1', 'delivery 2'] : ['delivery 2', 'the request'],
+    names: isJob
+      ? ['job 1', 'job 2']
+      : form === 'webhook'
+        ? ['delivery 1', 'delivery 2']
+        : ['delivery 2', 'the request'],
   });
   const subject = `second ${isJob ? "copy's run" : 'delivery'}`;
   const effect =

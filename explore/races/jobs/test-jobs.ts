@@ -165,6 +165,6 @@ export function afterClaim(tick: TestJob): TestJob | undefined {
     ...tick,
     signature,
     codePath: signature,
-    job: { ...job, ...entry, sites, isPeriodic: false, hasTwin: false, idleMs: undefined },
+    job: { ...job, ...entry, sites, pollSite: job.entry.site, isPeriodic: false, hasTwin: false, idleMs: undefined },
   };
 }

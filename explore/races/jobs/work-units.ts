@@ -101,7 +101,15 @@ class UnitBuilder {
 export function unitsOf(activity: Activity, background: Background): readonly WorkUnit[] {
   const builder = new UnitBuilder(activity, background);
   for (const burst of activity.bursts) builder.add(burst);
-  return builder.units;
+  const byEntry = groupBy(builder.units, ({ entry }) => entry);
+  const inner = groupBy(
+    builder.units.flatMap(({ statements }) => [...new Set(statements.slice(1).map(({ site }) => site))]),
+    String,
+  );
+  // A tick can be cut in two by the start of the watch, or by skipped time.
+  const isFragment = ({ entry, isPeriodic }: WorkUnit): boolean =>
+    isPeriodic && (inner.get(entry)?.length ?? 0) > 10 * byEntry.get(entry)!.length;
+  return builder.units.filter((unit) => !isFragment(unit));
 }
 
 /** Returns the task's name if it is certain. */

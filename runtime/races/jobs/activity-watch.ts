@@ -114,15 +114,17 @@ export class ActivityWatch {
     return this.#data.changes();
   }
 
-  /** A fast poller never pauses, so only the bursts that are longer than its polls extend a stop. */
-  #awaitQuiet(): Promise<void> {
-    return untilQuiet(() => Math.max(this.#workedMs, this.#newSiteMs + newWorkMs), settling.quietMs, settling.limitMs);
+  /** Polls do not extend a stop, because a fast poller never pauses. One that is in progress may finish. */
+  async #awaitQuiet(): Promise<void> {
+    await untilQuiet(() => Math.max(this.#workedMs, this.#newSiteMs + newWorkMs), settling.quietMs, settling.limitMs);
+    const endMs = performance.now() + followUpMs.limit;
+    while (this.#isTakingTurns && performance.now() < endMs) await sleep(gatheringMs);
   }
 
   #arrived(seen: SeenStatement): boolean {
     const { statement, gated } = seen;
     const { queue, site, from, isFromWorker } = statement;
-    const isNew = queue === undefined && !this.#background.sites.includes(site);
+    const isNew = mayBeginJob(statement) && !this.#background.sites.includes(site);
     this.#skips.wake(gated.to);
     if (isNew) this.#workedMs = performance.now();
     if (this.#timeline === undefined) return false;

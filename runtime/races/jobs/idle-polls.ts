@@ -1,7 +1,10 @@
 import type { ApplicationStep } from '../../../harness/causes/application-trace.ts';
+import { tablesOf } from '../../../harness/causes/statements.ts';
 
-const hasFoundWork = ({ rows, result, reads = [], writes = [] }: ApplicationStep): boolean =>
-  reads.length + writes.length > 0 && (rows?.count ?? result?.affectedRows ?? 0) > 0;
+const usesData = (step: ApplicationStep): boolean => tablesOf(step).length > 0;
+
+const hasFoundWork = (step: ApplicationStep): boolean =>
+  usesData(step) && (step.rows?.count ?? step.result?.affectedRows ?? 0) > 0;
 
 /** Removes the polls that have found nothing, of which hours of recovery have thousands. */
 export function withoutIdlePolls(
@@ -9,7 +12,9 @@ export function withoutIdlePolls(
   pollSites: ReadonlySet<string>,
 ): readonly ApplicationStep[] {
   const isWork = (step: ApplicationStep): boolean =>
-    step.request !== undefined || !pollSites.has(step.site ?? '') || hasFoundWork(step);
+    step.request !== undefined ||
+    step.kind !== 'statement' ||
+    (pollSites.has(step.site!) ? hasFoundWork(step) : usesData(step));
   const transactions = new Set(steps.filter(isWork).flatMap(({ transaction }) => transaction ?? []));
   return steps.filter((step) => isWork(step) || transactions.has(step.transaction ?? -1));
 }

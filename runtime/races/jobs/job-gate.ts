@@ -76,6 +76,11 @@ export class JobGate {
   /** Takes every statement, and admits it now or later. */
   receive(seen: SeenStatement): void {
     const { from, site } = seen.statement;
+    // The node would claim the work that is meant for the other one.
+    if (!this.#isOpen && this.runs.some(({ job, node }) => job.pollSite === site && node === from)) {
+      this.#kept.push(seen);
+      return;
+    }
     const begun = this.runs.filter((run) => this.#mayBegin(run, seen));
     const owner = this.#ownerOf(seen, begun);
     if (owner !== undefined) {

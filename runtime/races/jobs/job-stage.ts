@@ -6,7 +6,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { AwaitedJob, JobFault, JobInterruption } from '../../../harness/races/jobs.ts';
+import { type AwaitedJob, type JobFault, type JobInterruption, mayBeginJob } from '../../../harness/races/jobs.ts';
 import type { Background } from '../../../harness/races/trial.ts';
 import type { TrialSetting } from '../setting.ts';
 import { followUpMs, type SeenStatement, type StatementWatch, settling, untilQuiet } from '../statement-watch.ts';
@@ -55,9 +55,9 @@ export class JobStage {
   }
 
   delivered({ statement, gated }: SeenStatement): void {
-    const { queue, site, isOfJob, commits, protocol } = statement;
+    const { site, isOfJob, commits, protocol } = statement;
     this.#skips.wake(gated.to);
-    if (isOfJob || (queue === undefined && !this.#backgroundSites.has(site))) this.#workedMs = performance.now();
+    if (isOfJob || (mayBeginJob(statement) && !this.#backgroundSites.has(site))) this.#workedMs = performance.now();
     if (!isOfJob || !commits || protocol === 'http') return;
     this.#recordedCalls = this.#countCalls();
     this.#hasCommitted = true;

@@ -16,7 +16,9 @@ async function deliverEvents(post) {
   const { id } = await order(post);
   for (const type of ['order.paid', 'order.refunded', 'order.credited', 'order.billed']) {
     const [event, timestamp] = [{ id: `event-${type}`, type, order: id }, String(Date.now())];
-    const signature = createHmac('sha256', 'test').update(timestamp + JSON.stringify(event)).digest('hex');
+    const signature = createHmac('sha256', 'test')
+      .update(timestamp + JSON.stringify(event))
+      .digest('hex');
     await post('/hooks', event, { signature, timestamp });
   }
 }

@@ -56,7 +56,10 @@ async function billAll() {
 const ticks = {
   async unclaimed() {
     for (const { id } of await query('SELECT id FROM jobs WHERE NOT done')) {
-      const marked = await query(`UPDATE jobs SET done = true WHERE id = $1${isFixed ? ' AND NOT done' : ''} RETURNING id`, id);
+      const marked = await query(
+        `UPDATE jobs SET done = true WHERE id = $1${isFixed ? ' AND NOT done' : ''} RETURNING id`,
+        id,
+      );
       if (marked.length > 0) await mail({ id });
     }
   },
@@ -153,7 +156,9 @@ const routes = {
     setTimeout(reindex, 100);
   },
   '/hooks'(event, { signature, timestamp }) {
-    const expected = createHmac('sha256', 'test').update(timestamp + JSON.stringify(event)).digest('hex');
+    const expected = createHmac('sha256', 'test')
+      .update(timestamp + JSON.stringify(event))
+      .digest('hex');
     return signature === expected && Date.now() - timestamp < 300_000 ? receiveEvent(event) : 401;
   },
 };

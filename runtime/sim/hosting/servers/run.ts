@@ -1,6 +1,5 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
-import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
 import { describeUnmodelled } from '../../../../harness/results/unmodelled.ts';
 import type { Completion, Execution, Session, StartFailure } from '../../../../harness/run/interfaces.ts';
@@ -10,6 +9,7 @@ import { readAudit } from '../../../../harness/scenarios/audit-file.ts';
 import { FaultPeriod } from '../../../../harness/scenarios/fault-period.ts';
 import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/container-system.ts';
 import { databaseOfNode } from '../../../../harness/systems/databases.ts';
+import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import type { Op } from '../../../../history/op.ts';
 import { Observer } from '../../../cluster/observer.ts';
 import { PodCluster } from '../../../pods/cluster.ts';

@@ -9,6 +9,9 @@ import { idempotencyKeyOf, type KeyUse, keyUseOf, leavesKeyUnused, refusalOfReus
 /** Public services keep idle connections for longer than their clients do. */
 const keepAliveMs = 600_000;
 
+/** A request may be held for hours while its sender is paused. */
+const withoutTimeouts = { requestTimeout: 0, headersTimeout: 0, connectionsCheckingInterval: 86_400_000 };
+
 interface Answer {
   readonly status: number;
   readonly headers: readonly (readonly [string, string])[];
@@ -43,7 +46,7 @@ export class HttpStandIn {
 
   listen(port: number): void {
     const origin = `${implicitTlsPorts.includes(port) ? 'https' : 'http'}://${this.#state.host}`;
-    createServer({ keepAliveTimeout: keepAliveMs }, (incoming, outgoing) =>
+    createServer({ keepAliveTimeout: keepAliveMs, ...withoutTimeouts }, (incoming, outgoing) =>
       this.#serve(origin, incoming, outgoing).catch(this.#onError),
     ).listen(port);
   }
