@@ -119,7 +119,7 @@ export function checkRetried(actual: Outcome, serial: readonly Outcome[], rules:
   return isAsClose ? { kind: 'crash', ...once, closestPlaces: placesOf(closest.differences) } : closest;
 }
 
-/** Checks something that ran twice against the outcomes of running it once. The replies may differ, and all may be failures without effect. */
+/** Checks something that ran twice against the outcomes of running it once. The second may get any reply but an error, and both may fail without effect. */
 export function checkOnce(actual: Outcome, once: readonly Outcome[], rules: DataRules): Anomaly | undefined {
   const hasFailed = actual.replies.every((reply) => reply?.kind !== 'ok');
   if (hasFailed && differencesOf(actual, { ...actual, changes: [] }, rules).length === 0) return undefined;
@@ -127,7 +127,8 @@ export function checkOnce(actual: Outcome, once: readonly Outcome[], rules: Data
     'state',
     once.map((nearest) => ({ nearest, differences: differencesOf(actual, nearest, rules) })),
   );
-  return closest.differences.length === 0 ? undefined : closest;
+  if (closest.differences.length > 0) return closest;
+  return hasError(actual) && !once.some(hasError) ? { ...closest, kind: 'error' } : undefined;
 }
 
 /**

@@ -7,6 +7,7 @@ import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { resolveTest } from '../../harness/spec/resolved-test.ts';
 import { SpecError, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import { roleOfHost } from '../../harness/systems/stand-ins.ts';
 import type { Session } from '../progress.ts';
 import { type PreparedTest, prepareTest } from '../spec/prepare-test.ts';
 import { withRecording } from './har-source.ts';
@@ -34,8 +35,10 @@ export function racedTestOf({ spec: given, registry, test }: Prepared): RacedTes
       unlessRejected(() => resolveTest({ ...unnamed, nodes }, registry).spec)) ||
     spec;
   const hasCopies = roles?.some(({ hasClients, nodes }) => hasClients && nodes.length > 1);
-  const { webhooks, cron } = test.system as ContainerSystem;
+  const { webhooks, cron, databases = {}, standIns = {} } = test.system as ContainerSystem;
+  const services = [...Object.keys(databases), ...Object.keys(standIns).map(roleOfHost)];
   return {
+    workerRoles: (roles ?? []).flatMap(({ role, hasClients }) => (hasClients || services.includes(role) ? [] : role)),
     webhooks,
     cron,
     spec: withCopies(1),

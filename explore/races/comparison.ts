@@ -18,7 +18,7 @@ import type { Pair } from './pairs.ts';
 import { probesOf } from './probes.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import { type Deviation, ignoring, type Question, SerialCheck } from './serial-check.ts';
-import { hasWorkAfterReply, type SerialRuns, type Variation } from './serial-runs.ts';
+import { hasWorkAfterReply, mayRefuseSignature, type SerialRuns, type Variation } from './serial-runs.ts';
 import { type Boot, type Run, Untestable } from './trials.ts';
 
 /** A run that no serial run explains. */
@@ -82,6 +82,8 @@ export class Comparison {
   async #attempt(order: RaceOrder): ReturnType<Comparison['attempt']> {
     const run = await this.#perform(order, 'main');
     if (order.holds.length > 0 && run.holdsReached === 0) return 'missed';
+    if (this.#pair.expectsOnce && order.holds.length === 0 && run.replies.some(mayRefuseSignature))
+      this.#test.gaps.add('refused-delivery', [this.#pair.first.name]);
     this.hasShutOut ||= run.wasShutOut;
     if (run.wasLockedOut) this.lockedOutIn.add(order);
     this.#test.gaps.add('short-lived-keys', briefTablesOf([run]));
@@ -113,16 +115,15 @@ export class Comparison {
 
   async #confirm(suspect: Suspect): Promise<Suspect | undefined> {
     const { order, kind, differences, excused } = suspect;
-    // A fault of a job is always followed by a long wait, and no later run of a job takes a message back.
-    const { fault, expectsOnce, first } = this.#pair;
-    const isPatient = fault === undefined && !(expectsOnce && first.job);
+    const isPatient = this.#mayHeal(suspect);
     const run = await this.#perform(order, 'confirming', { isPatient, isTraced: true });
     if (order.holds.length > 0 && run.holdsReached === 0)
       throw new Untestable(
         'runs-differ',
         'a difference appeared, but the request sent other statements after another boot',
       );
-    const mayChangeLate = isPatient && (run.hasLateWork || this.#test.background.sites.length > 0);
+    const mayChangeLate =
+      isPatient && (this.#pair.first.job !== undefined || run.hasLateWork || this.#test.background.sites.length > 0);
     const check = () =>
       this.#suspectOf(run, order, excused, mayChangeLate ? [{ copies: order.copies, isPatient: true }] : []);
     let again = await check();
@@ -137,6 +138,13 @@ export class Comparison {
     if (again.kind === kind && (differences.length === 0 || sharesDifference(suspect, again, this.#serial.rules)))
       return again;
     throw new Untestable('runs-differ', `the runs do not repeat: they differ in ${again.places[0] ?? 'the replies'}`);
+  }
+
+  /** A fault of a job has had hours already, so only missing work gets a further day. No later job takes a message back. */
+  #mayHeal({ differences }: Suspect): boolean {
+    const { fault, expectsOnce, first } = this.#pair;
+    if (fault !== undefined) return !differences.some(({ inserted }) => inserted.actual > inserted.serial);
+    return !(expectsOnce && first.job);
   }
 
   /** Runs a suspect's order with another first hold. Only the simulator records the responses that an explanation needs. */
@@ -259,7 +267,11 @@ export class Comparison {
     const question = this.#questionOf(run, order, excused);
     const deviation = await this.#check.withAllowances({
       ...question,
-      variations: [...question.variations, ...further],
+      // Periodic jobs go on working while time is skipped, so only runs of the same length are comparable.
+      variations:
+        this.#pair.first.job && further.length > 0
+          ? question.variations.map((each) => ({ ...each, ...further[0] }))
+          : [...question.variations, ...further],
     });
     if (deviation === undefined) return undefined;
     const ruleNames = run.brokenRules?.names.map((name) => `rule ${name}`) ?? [];

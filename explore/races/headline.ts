@@ -11,7 +11,7 @@ function subjectOfJob({ requests: [first, second], form }: Label, { order, run }
   const timing = order.holds.length === 0 ? 'one after the other' : 'at once';
   if (form === 'twice') return `The ${first}, run twice ${timing},`;
   if (form === 'pair') return `The ${first} and ${second}, run ${timing},`;
-  if (form === 'pause') return `The ${first}, paused for longer than leases last,`;
+  if (form === 'pause') return `The ${first}, paused for several hours,`;
   const hasCrashed = run.steps.some(({ kind }) => kind === 'crash');
   return `The ${first}, interrupted by ${hasCrashed ? 'a crash' : 'a lost connection'},`;
 }

@@ -19,6 +19,7 @@ const testWith = (...requests) => ({
     rewrites: [],
     ...fields,
   })),
+  jobs: [],
   background: { sites: ['poll'] },
   trials: { test: { spec: {} }, source: { kind: 'command' } },
 });

@@ -5,9 +5,9 @@ import { conflicts, overlaps } from '../../harness/races/access.ts';
 import { Gaps } from '../../harness/races/gaps.ts';
 import type { JobFault } from '../../harness/races/jobs.ts';
 import type { RaceForm } from '../../harness/races/results.ts';
-import type { Replay } from '../../harness/races/trial.ts';
+import type { Experiment, Replay } from '../../harness/races/trial.ts';
 import { distanceMax, followersOf, mayWrite } from './followers.ts';
-import { jobPairsOf } from './jobs/job-pairs.ts';
+import { jobPairsOf, rivalsOfJobs } from './jobs/job-pairs.ts';
 import { interruptionsOf, jobHoldsOf, standInResponsesOf } from './orders.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import { changeSameRow, createsRowOf, Replays } from './replays.ts';
@@ -54,6 +54,7 @@ export interface Pair {
   readonly copies?: 1 | 2;
   readonly sharesTrigger?: boolean;
   readonly fault?: JobFault;
+  readonly pendingWork?: Experiment['pendingWork'];
 }
 
 /** At most this many requests with one name are sent twice because the next one is refused. */
@@ -141,6 +142,8 @@ export class PairChooser {
     for (const pair of pairs) this.#paired.add(namesOf(pair));
     this.#noteFarApart(writing);
     const ofJobs = jobPairsOf(test, this.#keepsAll).filter((pair) => this.#isNew(pair));
+    for (const pair of ofJobs) this.#paired.add(namesOf(pair));
+    for (const pair of rivalsOfJobs(test)) getOrInsert(this.#unpaired, namesOf(pair), () => 'far-apart' as const);
     return [
       ...withWebhooks(
         pairs.map((pair) => this.#postponeVariant(pair)),
@@ -151,9 +154,9 @@ export class PairChooser {
     ];
   }
 
-  #isNew({ form, first, second }: Pair): boolean {
+  #isNew({ form, first, second, expectsOnce }: Pair): boolean {
     const isOwnTrigger = second === first.job?.trigger;
-    const key = JSON.stringify([form, [first.signature, second.signature].sort(), isOwnTrigger]);
+    const key = JSON.stringify([form, [first.signature, second.signature].sort(), isOwnTrigger, expectsOnce]);
     return !this.#pairKeys.has(key) && Boolean(this.#pairKeys.add(key));
   }
 

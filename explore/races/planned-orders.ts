@@ -57,5 +57,5 @@ export async function plannedOrdersOf(
 ): Promise<readonly StagedOrder[]> {
   const { participants, isConcurrent } = forms[pair.form];
   if (participants === 1) return interruptionOrders(pair, serial, background);
-  return isConcurrent ? interleavings(pair, serial) : [orderOf()];
+  return isConcurrent && !(pair.expectsOnce && pair.first.job) ? interleavings(pair, serial) : [orderOf()];
 }

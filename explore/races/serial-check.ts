@@ -9,19 +9,12 @@ import {
 } from '../../checkers/serial/compare.ts';
 import { differencesOf } from '../../checkers/serial/differences.ts';
 import type { DataRules } from '../../checkers/serial/generated-values.ts';
-import {
-  type Effects,
-  isAboutData,
-  isWithin,
-  placesOf,
-  type RowDifference,
-  type TableDifference,
-} from '../../checkers/serial/outcome.ts';
+import { type Effects, isAboutData, isWithin, placesOf } from '../../checkers/serial/outcome.ts';
 import type { RaceFinding, RaceOrder } from '../../harness/races/results.ts';
 import type { Statement } from '../../harness/races/trial.ts';
 import { siteNamesOf } from '../../harness/recording/site-names.ts';
 import { hiddenRefusalNote, withHiddenRefusals } from './hidden-refusals.ts';
-import { unavoidableCallsIn } from './jobs/outside-calls.ts';
+import { checkInterruptedJob, checkSecondCopy, withSkippedJob } from './jobs/job-checks.ts';
 import type { Pair } from './pairs.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { SerialRuns, Variation } from './serial-runs.ts';
@@ -65,15 +58,6 @@ function repetitionIn(run: Run, serial: Run, site: string | undefined, rules: Da
   return isHarmless ? undefined : checkRepeated(run, serial, rules, repeated.writes);
 }
 
-/** A job that is repeated on the next day may store that day's date. */
-function withoutLaterDates(differences: readonly TableDifference[]): readonly TableDifference[] {
-  const isDate = (value: unknown): boolean => /^\d{4}-\d\d-\d\d$/.test(String(value));
-  const isLater = ({ columns, before, actual, serial }: RowDifference): boolean =>
-    columns.length > 0 &&
-    columns.every((column) => isDate(actual?.[column]) && isDate(serial?.[column]) && !isDate(before?.[column]));
-  return differences.filter(({ rows }) => !rows.every(isLater));
-}
-
 export class SerialCheck {
   readonly #test: RecordedTest;
   readonly #pair: Pair;
@@ -105,6 +89,8 @@ export class SerialCheck {
     const { form, fault, expectsOnce } = this.#pair;
     if (!concernsData(exact) || form === 'job' || form === 'lost-response' || fault || expectsOnce)
       return exact && { ...exact, counted: [], notes: [] };
+    const skipped = withSkippedJob(this.#pair, given.run);
+    if (skipped !== undefined && !concernsData(await this.exactly({ ...given, run: skipped }))) return undefined;
     const refused = await this.#withHiddenRefusals(given.run);
     const counted = await this.#countedAttempts(refused ?? given.run, given.rules);
     this.#test.gaps.add('counted-attempts', counted);
@@ -191,28 +177,20 @@ export class SerialCheck {
     ];
   }
 
-  /** The run in which the job ends before the fault comes first, and names the difference. */
-  #checkInterruptedJob(run: Run, serial: readonly Run[], rules: DataRules): Anomaly | undefined {
-    const { first, fault } = this.#pair;
-    const anomalies = serial.map((nearest): Anomaly => {
-      const differences = withoutLaterDates(differencesOf(run, nearest, rules));
-      const calls = unavoidableCallsIn(differences, fault!, run.interruption!);
-      if (calls !== undefined)
-        this.#test.gaps.add(
-          calls.code,
-          calls.services.map((name) => `${first.name} (${name})`),
-        );
-      return { kind: 'crash', nearest, differences: calls?.rest ?? differences };
-    });
-    return anomalies.some(({ differences }) => differences.length === 0) ? undefined : anomalies[0];
+  #compare(run: Run, serial: readonly Run[], rules: DataRules): Anomaly | undefined {
+    const { form, first, fault, expectsOnce } = this.#pair;
+    const { gaps } = this.#test;
+    if (fault !== undefined) return checkInterruptedJob(this.#pair, run, serial, rules, gaps);
+    if (expectsOnce && first.job) return checkSecondCopy(this.#pair, run, serial[0]!, rules, gaps);
+    if (expectsOnce) return checkOnce(run, serial, rules);
+    return (form === 'crash' ? checkRetried : checkConcurrent)(run, serial, rules);
   }
 
   #anomalyOf(run: Run, { holds }: RaceOrder, serial: readonly Run[], rules: DataRules): Anomaly | undefined {
     if (this.#pair.form === 'lost-response') return repetitionIn(run, serial[0] as Run, holds[0]?.site, rules);
-    const { form, fault, expectsOnce } = this.#pair;
+    const { form, fault } = this.#pair;
     const isCrash = form === 'crash' || form === 'pause';
-    const check = expectsOnce ? checkOnce : isCrash ? checkRetried : checkConcurrent;
-    const anomaly = fault === undefined ? check(run, serial, rules) : this.#checkInterruptedJob(run, serial, rules);
+    const anomaly = this.#compare(run, serial, rules);
     if (anomaly?.kind === 'state' || anomaly?.kind === 'crash') return anomaly;
     const sameData = { nearest: serial[0] as Run, differences: [] };
     if (run.brokenRules !== undefined) return { kind: isCrash ? 'crash' : 'state', ...sameData };

@@ -7,7 +7,7 @@ import { withReplies } from '../../checkers/serial/compare.ts';
 import { differencesOf } from '../../checkers/serial/differences.ts';
 import { type DataRules, matcherOf } from '../../checkers/serial/generated-values.ts';
 import { withLearnedValues } from '../../checkers/serial/learning.ts';
-import { type Outcome, placesOf, replyTable } from '../../checkers/serial/outcome.ts';
+import { type Outcome, placesOf, type Reply, replyTable } from '../../checkers/serial/outcome.ts';
 import { overlaps, resourcesOf, withoutWritesTo } from '../../harness/races/access.ts';
 import { writtenTablesOf } from '../../harness/races/statement-interior.ts';
 import type { Experiment, Script, SerialScript, Statement } from '../../harness/races/trial.ts';
@@ -29,6 +29,9 @@ const placesShownMax = 3;
 
 /** The statuses with which applications refuse a wrong signature. */
 const signatureStatuses = [400, 401, 403, 406, 422];
+
+export const mayRefuseSignature = (reply: Reply | null | undefined): boolean =>
+  signatureStatuses.includes(reply?.status ?? 0);
 
 /** The way in which the experiments of a pair get to their requests. */
 type Approach = Pick<Experiment, 'setUp' | 'second' | 'sequenceMove'>;
@@ -137,12 +140,13 @@ export class SerialRuns {
   }
 
   perform(script: Script, boot: Boot, variation: Omit<Variation, 'jobs' | 'waits'> = {}): Promise<Run> {
-    const { form, first, second, copies, fault, sharesTrigger } = this.#pair;
+    const { form, first, second, copies, fault, sharesTrigger, pendingWork } = this.#pair;
     const { position, name } = form === 'late-webhook' ? second : (first.job?.trigger ?? first);
     const jobs = (fault === undefined ? [first, second] : [first]).flatMap(({ job }) => job ?? []);
     const experiment: Experiment = {
       position,
       name,
+      pendingWork,
       ...(form === 'late-webhook' && { repeated: first.position }),
       ...(jobs.length > 0 && { jobs: jobs.map(({ trigger: _, ...job }) => job), fault, sharesTrigger }),
       ...this.#approach,
@@ -177,7 +181,7 @@ export class SerialRuns {
     if (first.job !== undefined) throw new Untestable('job-apart');
     if (form === 'pair') {
       const { replies } = await this.inOrder([0, 1]);
-      if (signatureStatuses.includes(replies[1]?.status ?? 0) && (await this.#letsTestMakeSecond())) return;
+      if (mayRefuseSignature(replies[1]) && (await this.#letsTestMakeSecond())) return;
       if (mayUseNewId(first, second, this.#test)) throw new Untestable('dependent-requests');
     }
     throw new Untestable('behaves-differently', deviation);

@@ -18,6 +18,8 @@ export interface RacedTest {
   readonly spec: TestSpec;
   /** The same test with two copies of the application. Absent if the target has only one. */
   readonly withTwoCopies?: TestSpec | undefined;
+  /** The roles that have no clients, and are neither databases nor stand-ins. */
+  readonly workerRoles?: readonly string[];
   readonly webhooks?: ContainerSystem['webhooks'];
   readonly cron?: ContainerSystem['cron'];
 }

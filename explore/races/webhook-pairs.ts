@@ -3,18 +3,24 @@
 import { conflicts } from '../../harness/races/access.ts';
 import { matchesWebhook } from '../../harness/races/webhooks.ts';
 import { followersOf } from './followers.ts';
+import { ownQueuesOf } from './jobs/bookkeeping.ts';
 import type { Pair } from './pairs.ts';
 import type { RecordedTest } from './recorded-test.ts';
 import type { TestRequest } from './test-requests.ts';
 
-/** A webhook is delivered again after at most this many different requests. */
-const followersMax = 5;
+/** The queue is not compared, so a job that a second delivery has enqueued must run. */
+function pendingWorkOf({ signature }: TestRequest, { jobs }: RecordedTest): Pair['pendingWork'] {
+  const own = jobs.filter(
+    (each) => each.job.trigger.signature === signature && (each.job.kind !== 'tick' || ownQueuesOf(each).length > 0),
+  );
+  if (own.length === 0) return undefined;
+  return own.some(({ job }) => job.isDistant) ? 'day' : 'minutes';
+}
 
 function lateDeliveriesOf(first: TestRequest, { requests }: RecordedTest, keepsAll: boolean): readonly Pair[] {
   const followers = followersOf(first, requests, (each) => each.isWriting && (keepsAll || conflicts(first, each)));
   return followers
     .filter((each, index) => followers.findIndex(({ signature }) => signature === each.signature) === index)
-    .slice(0, keepsAll ? undefined : followersMax)
     .map((second) => ({ form: 'late-webhook', first, second, setUps: [[]], rank: 'late-webhook', expectsOnce: true }));
 }
 
@@ -28,11 +34,12 @@ export function withWebhooks(pairs: readonly Pair[], test: RecordedTest, keepsAl
   return pairs.flatMap((pair): readonly Pair[] => {
     const { form, first } = pair;
     if (form !== 'twice' || !webhooks.some((route) => matchesWebhook(route, first.request))) return [pair];
-    return [
-      ...(keepsAll ? [pair] : []),
+    const repetitions: readonly Pair[] = [
       { ...pair, form: 'webhook', expectsOnce: true },
       ...lateDeliveriesOf(first, test, keepsAll),
     ];
+    const pendingWork = pendingWorkOf(first, test);
+    return [...(keepsAll ? [pair] : []), ...repetitions.map((each) => ({ ...each, pendingWork }))];
   });
 }
 

@@ -98,6 +98,10 @@ export const gapKinds = {
     reason: 'the background work of these nodes was neither held nor crashed',
     remedy: 'Run the search in the simulator.',
   },
+  'silent-workers': {
+    reason: 'these roles without clients showed no background work within a day',
+    remedy: "If they have jobs at fixed times, declare them in the target's cron.",
+  },
   'untested-jobs': {
     reason: 'these jobs were neither raced nor interrupted',
     remedy: 'See the gaps of their pairs, or add an audit and run ftest explore.',
@@ -135,11 +139,30 @@ export const gapKinds = {
     reason: 'these jobs repeat a mail or a call if they are interrupted before they can record it',
     remedy: 'Only the receiver can prevent that, with an idempotency key.',
   },
+  'repeated-batch': {
+    reason: 'these jobs repeat several mails or calls after an interruption, because they record none in between',
+    remedy: 'Record each one directly after sending it.',
+  },
+  'runs-on-each-node': {
+    reason: 'these scheduled jobs take effect again if a second node runs them directly after the first',
+    remedy: 'If they must run once, record each period under a unique key.',
+  },
+  'other-jobs-data': {
+    reason: "a rare job writes this data, so it was not compared after another job's fault",
+    remedy: useAudit,
+  },
+  'refused-delivery': {
+    reason: 'a later delivery of these webhooks was refused, as it would be if its signature had expired',
+    remedy: 'If that is the cause, let signatures last for five minutes.',
+  },
   'lost-call': {
     reason: 'these jobs lose one mail or call if they crash between recording it and sending it',
     remedy: 'If a repetition does less harm than a loss, send it first.',
   },
-  'queue-data': { reason: 'the bookkeeping of these queues was not compared for jobs and webhooks', remedy: useAudit },
+  'queue-data': {
+    reason: 'this bookkeeping of queues and deliveries was not compared',
+    remedy: useAudit,
+  },
   'unused-webhooks': {
     reason: 'no request that changes data matches these webhooks of the target',
     remedy: 'Correct the route, or add a test that delivers one.',
@@ -237,6 +260,9 @@ const warningCodes: readonly GapCode[] = [
   'replies-unconfirmed',
   'untested-jobs',
   'cron-failed',
+  'repeated-batch',
+  'runs-on-each-node',
+  'refused-delivery',
   'unused-webhooks',
   'hold-missed',
   'inside-statement',

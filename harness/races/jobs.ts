@@ -58,6 +58,8 @@ export interface Burst {
   readonly statements: readonly Statement[];
   /** Whether any statement has returned something. */
   readonly hasResults: boolean;
+  /** The names of the tasks in the responses to its node's polls of a queue, since that node's previous burst. */
+  readonly fetched: readonly string[];
   /** The inboxes that have received mail from its start until the next burst. */
   readonly inboxes: readonly string[];
 }

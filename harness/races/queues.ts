@@ -1,7 +1,9 @@
 /** Distinguishes the bookkeeping of well-known job queues from an application's own statements and data. */
 
+import { maskSecrets } from '../secrets/secrets.ts';
 import type { DecodedRequest, RedisRequest, SqlRequest } from '../statements/decoded-request.ts';
 import type { Footprint } from '../statements/footprint.ts';
+import { keyPatternOf } from './names.ts';
 import { isBlockingRead, redisCommandOf } from './queues/redis-command.ts';
 import { isAmbiguousBookkeeping, redisQueues } from './queues/redis-queues.ts';
 import { sqlQueueOf, sqlQueues } from './queues/sql-queues.ts';
@@ -13,7 +15,8 @@ export interface QueueUse {
   readonly task?: string;
 }
 
-const useOf = (library: string, task: string | undefined): QueueUse => (task ? { library, task } : { library });
+const useOf = (library: string, task: string | undefined): QueueUse =>
+  task ? { library, task: keyPatternOf(maskSecrets(task)) } : { library };
 
 function execUseOf({ writes }: Footprint): QueueUse | undefined {
   if (writes.length === 0) return undefined;

@@ -123,6 +123,8 @@ export interface Experiment {
   readonly second?: Replay | AwaitedRequest | undefined;
   /** An earlier request of this run, which is repeated byte for byte with the index 0. The test's own then has the index 1. */
   readonly repeated?: Position | undefined;
+  /** The time in which the jobs that the requests leave behind are due. The run ends only after it. */
+  readonly pendingWork?: 'minutes' | 'day' | undefined;
   /** The jobs that take the places of the first request, or of both. Those requests are then only their triggers. */
   readonly jobs?: readonly AwaitedJob[] | undefined;
   /** Set if the first request triggers both jobs. */

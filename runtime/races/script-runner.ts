@@ -19,9 +19,11 @@ import { descriptorOf } from '../../harness/systems/databases.ts';
 import { truncate } from '../../history/display.ts';
 import type { Application } from '../user-tests/application.ts';
 import type { DataWatch } from './data/data-watch.ts';
+import { BackgroundTime } from './jobs/background-time.ts';
 import { withoutIdlePolls } from './jobs/idle-polls.ts';
 import type { JobRun } from './jobs/job-gate.ts';
 import { JobStage } from './jobs/job-stage.ts';
+import { daySteps, retrySteps } from './jobs/time-skips.ts';
 import { Lockstep } from './lockstep.ts';
 import type { TrialSetting } from './setting.ts';
 import { StatementOverlap } from './statement-overlap.ts';
@@ -74,6 +76,7 @@ export class ScriptRunner {
   readonly #calls: Call[] = [];
   readonly #replies: (Reply | null)[] = [null, null];
   #requests: readonly HttpRequest[] = [];
+  readonly #time: BackgroundTime;
   readonly #stage: JobStage | undefined;
   /** The node that serves a request which precedes the script. */
   #preparingNode: string | undefined;
@@ -98,8 +101,9 @@ export class ScriptRunner {
     this.#backgroundSites = new Set(experiment.background.sites);
     this.#overlap = new StatementOverlap(data.barriers, experiment.writtenTables, experiment.stallMs);
     this.#watch = new StatementWatch(setting);
-    const { jobs, background } = experiment;
-    this.#stage = jobs && new JobStage(setting, jobs, background, this.#watch, (node) => this.#isServing(node));
+    const { jobs } = experiment;
+    this.#time = new BackgroundTime(setting, experiment);
+    this.#stage = jobs && new JobStage(setting, experiment, this.#watch, this.#time, (node) => this.#isServing(node));
     this.#watch.listener = {
       intercept: jobs && ((seen) => this.#intercept(seen)),
       arrived: (seen) => this.#arrived(seen),
@@ -143,7 +147,7 @@ export class ScriptRunner {
   }
 
   async run(requests: readonly HttpRequest[]): Promise<Omit<Observation, 'changes' | 'context'>> {
-    const { isPatient, background } = this.#experiment;
+    const { isPatient, background, pendingWork } = this.#experiment;
     this.#requests = requests;
     this.#beginTrace();
     this.#stage?.begin();
@@ -152,6 +156,7 @@ export class ScriptRunner {
     const repliedMs = performance.now() - startMs;
     await this.#data.sample();
     await this.#stage?.gate.open();
+    if (pendingWork !== undefined) await this.#time.catchUp(pendingWork === 'day' ? daySteps : retrySteps);
     await this.#settle();
     const trace = this.#endTrace?.() ?? [];
     const steps = this.#timeline?.stepsWith(trace).map((step) => this.#overlap.withoutOwnWait(step)) ?? [];
@@ -471,6 +476,7 @@ export class ScriptRunner {
   #delivered(seen: SeenStatement): void {
     const { queue } = seen.statement;
     const isBookkeeping = this.#stage !== undefined && queue !== undefined && queue.task === undefined;
+    this.#time.delivered(seen);
     this.#stage?.delivered(seen);
     if (!isBookkeeping) this.#timeline?.addStatement('statement', seen);
   }

@@ -22,7 +22,7 @@ import { sqlDrivers } from './sql/drivers.ts';
  * `onOp` before each op. Throws a SpecError if the database rejects a query or the login.
  */
 export async function withAudit(
-  { test, signal }: Pick<Session, 'test' | 'signal'>,
+  { test, signal, untilThawed }: Pick<Session, 'test' | 'signal'> & Pick<Audit, 'untilThawed'>,
   file: AuditFile | undefined,
   nodes: readonly NamedNode[],
   observer: Observer,
@@ -31,6 +31,7 @@ export async function withAudit(
   if (file === undefined) return { duration: await drive(() => {}) };
   const { stallMs, withinMs } = backlogLimitsOf(test.spec, test.system);
   const audit = new Audit(file, nodes, observer, capabilitiesOf(test.spec.runtime).virtualTime, stallMs);
+  audit.untilThawed = untilThawed;
   await audit.validate();
   const stop = new AbortController();
   const problem = audit.run(signal ? AbortSignal.any([signal, stop.signal]) : stop.signal);
@@ -52,6 +53,8 @@ const fastPolls = 200;
 class Audit {
   /** When the run ended. */
   endedMs = Number.POSITIVE_INFINITY;
+  /** Waits while a trial skips time, in which polls would only cost real time. */
+  untilThawed?: ((node: string) => Promise<void> | undefined) | undefined;
   readonly #file: AuditFile;
   readonly #database: SqlAddress;
   readonly #driver: SqlDriver;
@@ -113,6 +116,7 @@ class Audit {
         if (isFinal) return `${this.#place} failed: ${describeError(error)}`;
       }
       await sleep(pollMsMax);
+      await this.untilThawed?.(this.#database.node);
     }
     return 'interrupted';
   }
@@ -140,6 +144,7 @@ class Audit {
       if (isDone) return;
       this.#answeredMs = performance.now();
       await this.#wait();
+      await this.untilThawed?.(this.#database.node);
     }
   }
 

@@ -33,7 +33,9 @@ function withKnownNames(jobs: readonly TestJob[]): readonly TestJob[] {
 /** A fix may change the first statement of a job, as from `SELECT messages` to `UPDATE messages`. */
 function withStoredNames(jobs: readonly TestJob[], stored: readonly string[]): readonly TestJob[] {
   const withoutVerb = (name: string): string => name.replace(/^job [A-Z]+ /, 'job ');
-  const lost = stored.filter((name) => !jobs.some((job) => job.name === name));
+  const heirsOf = (name: string): ReadonlySet<string> =>
+    new Set(jobs.flatMap((job) => (withoutVerb(job.name) === withoutVerb(name) ? job.name : [])));
+  const lost = stored.filter((name) => heirsOf(name).size === 1);
   return jobs.map((job) => renamed(job, lost.find((name) => withoutVerb(name) === withoutVerb(job.name)) ?? job.name));
 }
 
@@ -44,15 +46,14 @@ class JobFinder {
   #background: Background;
 
   constructor(test: RecordedTest) {
-    const { roles = [] } = test.trials.test.spec;
     this.#test = test;
-    this.#workerRoles = roles.flatMap(({ role, hasClients }) => (hasClients ? [] : role));
+    this.#workerRoles = test.trials.test.workerRoles ?? [];
     this.#background = { ...test.background, roles: [...test.background.roles, ...this.#workerRoles] };
   }
 
   /** The first watch shows which data rare work uses. It is the only one for an application without jobs. */
   async watchAll(width: number): Promise<void> {
-    const { requests, gaps, strayWork } = this.#test;
+    const { requests, gaps, strayWork, queues } = this.#test;
     const usable = requests.filter((each) => each.exclusion === undefined && mayWriteItself(each));
     const last = usable.findLast(({ isWriting }) => isWriting) ?? usable.at(-1);
     if (last === undefined) return;
@@ -66,7 +67,10 @@ class JobFinder {
 
     const work = resourcesOf([...strayWork, ...bursts.flatMap(({ statements }) => statements)].filter(mayBeginJob));
     const hasWork = work.reads.length + work.writes.length > 0;
-    const hasOneOffWork = strayWork.some((each) => mayBeginJob(each) && !this.#background.sites.includes(each.site));
+    const ofRequests = requests.flatMap(({ statements }) => statements.filter(({ isAfterReply }) => isAfterReply));
+    const explained = new Set([...this.#background.sites, ...ofRequests.map(({ site }) => site)]);
+    const hasOneOffWork =
+      queues.length === 0 && strayWork.some((each) => mayBeginJob(each) && !explained.has(each.site));
     const isLikely = (request: TestRequest): boolean =>
       conflicts(request, work) ||
       request.statements.some((each) => each.queue || (each.isAfterReply && mayBeginJob(each)));
@@ -110,6 +114,11 @@ class JobFinder {
       storedNames,
     );
     const units = all.flatMap((watched) => watched.units);
+    const heard = [...this.#test.background.roles, ...units.map(({ role }) => role), ...resourcesOf(requests).writes];
+    this.#test.gaps.add(
+      'silent-workers',
+      this.#workerRoles.filter((role) => !heard.includes(role)),
+    );
     const frequent = new Set(units.flatMap(({ entry, stop, command }) => (stop === 0 || command ? entry : [])));
     return {
       ...this.#test,

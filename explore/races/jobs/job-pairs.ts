@@ -11,7 +11,6 @@ import type { Pair } from '../pairs.ts';
 import type { RecordedTest } from '../recorded-test.ts';
 import { Replays } from '../replays.ts';
 import type { TestRequest } from '../test-requests.ts';
-import { onlySendsMessages } from './outside-calls.ts';
 import { afterClaim, type TestJob } from './test-jobs.ts';
 
 /** Work that starts this soon after a reply is already held as a part of its request. */
@@ -72,20 +71,19 @@ class JobPairs {
     const copies = this.#copiesWithSecondWorker(first);
     if (copies === undefined && kind !== 'follow-up') this.#test.gaps.add('one-worker', [first.name]);
     if (isPartOfRequest(first) || (copies === undefined && isOnePerNode) || (isDistant && kind !== 'tick')) return [];
-    const expectsOnce = kind === 'tick' && first.job.command === undefined && onlySendsMessages(first);
     const sharesTrigger = isPeriodic || hasTwin;
-    return [
-      {
-        form: 'twice',
-        first,
-        second: first,
-        setUps: [[]],
-        rank: 'twice',
-        copies: copies ?? 1,
-        sharesTrigger,
-        expectsOnce,
-      },
-    ];
+    const pair: Pair = {
+      form: 'twice',
+      first,
+      second: first,
+      setUps: [[]],
+      rank: 'twice',
+      copies: copies ?? 1,
+      sharesTrigger,
+    };
+    const isScheduled =
+      isDistant && first.job.command === undefined && !this.#test.background.sites.includes(first.job.entry.site);
+    return isScheduled ? [pair, { ...pair, expectsOnce: true }] : [pair];
   }
 
   #withOthers(first: TestJob, claimed: TestJob | undefined): readonly Pair[] {
@@ -147,4 +145,19 @@ export function jobPairsOf(test: RecordedTest, keepsAll: boolean): readonly Pair
   return test.jobs
     .flatMap((job) => chooser.of(job))
     .sort((a, b) => distanceOf(a) - distanceOf(b) || Number(a.first.job!.isDistant) - Number(b.first.job!.isDistant));
+}
+
+/** Returns each job with the other jobs and requests that use its data, whether or not they can be paired. */
+export function rivalsOfJobs({ jobs, requests }: RecordedTest): readonly Pick<Pair, 'first' | 'second'>[] {
+  const distinct = <Each extends TestRequest>(all: readonly Each[]): readonly Each[] => [
+    ...new Map(all.map((each) => [each.signature, each])).values(),
+  ];
+  const separate = jobs.filter((each) => !isPartOfRequest(each));
+  const others = distinct([...separate, ...requests.filter((each) => each.isWriting && mayWriteItself(each))]);
+  return distinct(separate).flatMap((first) => {
+    const related = [first.name, ...jobs.flatMap(({ name, job }) => (name === first.name ? job.trigger.name : []))];
+    return others
+      .filter((each) => !related.includes(each.name) && conflicts(first, ownResourcesOf(each)))
+      .map((second) => ({ first, second }));
+  });
 }

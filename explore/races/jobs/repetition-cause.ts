@@ -1,9 +1,11 @@
 /** Explains work that is repeated or lost: by a job after a fault, or by a second delivery. */
 
+import type { TableDifference } from '../../../checkers/serial/outcome.ts';
 import type { ApplicationStep, Cause } from '../../../harness/causes/application-trace.ts';
 import { CauseDraft } from '../../../harness/causes/cause-draft.ts';
 import { mainWriteOf } from '../../../harness/causes/fault-cause.ts';
-import { hasEffect, isWrite, Statements, touches } from '../../../harness/causes/statements.ts';
+import { effectOf, hasEffect, isWrite, Statements, touches } from '../../../harness/causes/statements.ts';
+import { overlaps } from '../../../harness/races/access.ts';
 import type { JobFault } from '../../../harness/races/jobs.ts';
 import type { RaceForm } from '../../../harness/races/results.ts';
 import type { Suspect } from '../comparison.ts';
@@ -14,15 +16,21 @@ const hourMs = 3_600_000;
 
 const withFixes = (cause: Cause, anchor: string): Cause => ({ ...cause, fixes: `docs/guides/fixes.md#${anchor}` });
 
-/** Returns the writes to the tables that differ. A response that never arrived does not show whether one took effect. */
+/** Returns the writes to the places that differ. A response that never arrived does not show whether one took effect. */
 function writesOf(failing: Statements, { differences }: Suspect): readonly Step[] {
-  const tables = differences.map(({ table }) => table);
+  const mayCause = (step: Step, { table, rows }: TableDifference): boolean => {
+    const { verb, assigned } = (step.decoded && 'sql' in step.decoded && effectOf(step)) || {};
+    const setsColumn = rows.some(({ columns }) =>
+      columns.some((column) => assigned?.has(column) || assigned?.has(column.toLowerCase())),
+    );
+    return overlaps(step.writes!, [table]) && (verb !== 'update' || setsColumn);
+  };
   const isPermanent = (step: Step): boolean =>
     step.transaction === undefined || failing.transactionOf(step).at(-1)!.ends === 'commit';
   return failing.all.filter(
     (step) =>
       isWrite(step) &&
-      touches({ ...step, reads: [] }, tables) &&
+      differences.some((each) => mayCause(step, each)) &&
       (step.response === undefined || hasEffect(step)) &&
       isPermanent(step),
   );
@@ -85,7 +93,11 @@ export function causeOfJobFault(suspect: Suspect, fault: JobFault): Cause | unde
       'repeated-job',
     );
   const isAbandoned =
-    !held.isResponse && fault !== 'pause' && !failing.after(event).some(({ site }) => site === pending[0]!.site);
+    !held.isResponse &&
+    fault !== 'pause' &&
+    !run.statements
+      .slice(run.statements.findLastIndex(({ isOfJob }) => isOfJob) + 1)
+      .some(({ site }) => site === pending[0]!.site);
   const hours = Math.floor(run.interruption!.waitedMs / hourMs);
   if (isAbandoned)
     return withFixes(
@@ -96,7 +108,11 @@ export function causeOfJobFault(suspect: Suspect, fault: JobFault): Cause | unde
     );
   return withFixes(
     finish(`The difference appears if the ${fault} ${draft.refer(event)} interrupts the job here.`),
-    fault === 'pause' ? 'expired-lease' : 'repeated-job',
+    fault === 'pause'
+      ? 'expired-lease'
+      : differences.some(({ inserted }) => inserted.actual < inserted.serial)
+        ? 'lost-job'
+        : 'repeated-job',
   );
 }
 

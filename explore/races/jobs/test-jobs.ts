@@ -1,8 +1,8 @@
 /** Describes the units of work that change data as participants of pairs, like requests. */
 
 import { groupBy } from '../../../checkers/group-by.ts';
-import type { Change } from '../../../checkers/serial/outcome.ts';
-import { timePattern } from '../../../checkers/serial/times.ts';
+import type { Change, RunContext } from '../../../checkers/serial/outcome.ts';
+import { msOfTime, timePattern } from '../../../checkers/serial/times.ts';
 import { overlaps, resourcesOf } from '../../../harness/races/access.ts';
 import { mayBeginJob, takesLock } from '../../../harness/races/jobs.ts';
 import type { Statement } from '../../../harness/races/trial.ts';
@@ -32,9 +32,18 @@ const time = new RegExp(timePattern, 'g');
 /** A job that has changed data at this many stops of a day is taken to do so in each of its runs. */
 const perpetualStopsMin = 40;
 
-/** A heartbeat only replaces one time with another. */
-const isRenewal = ({ before, after }: Change): boolean =>
-  JSON.stringify(before ?? 0).replace(time, '') === JSON.stringify(after ?? 1).replace(time, '');
+/** The length of a watch, and of a lease that begins at its end. */
+const watchMsMax = 36 * 3_600_000;
+
+/** A heartbeat only replaces one time with another that is near the clock. */
+function isRenewal({ before, after }: Change, { endMs }: RunContext): boolean {
+  const [former, current] = [JSON.stringify(before ?? 0), JSON.stringify(after ?? 1)];
+  const newTimes = current.match(time)?.filter((each) => !former.includes(each)) ?? [];
+  return (
+    former.replace(time, '') === current.replace(time, '') &&
+    newTimes.every((each) => msOfTime(each, endMs) < endMs + watchMsMax)
+  );
+}
 
 const ofApplication = (statements: readonly Statement[]): readonly Statement[] =>
   statements.filter(({ queue }) => queue === undefined);
@@ -47,7 +56,7 @@ function changesOf({ statements, inboxes }: WorkUnit, { changes, trigger }: Watc
   );
   const isOwn = ({ table }: Change): boolean =>
     overlaps([table], [...writes, ...inboxes]) || (callsFunction && !trigger.writes.includes(table));
-  return changes.filter((change) => isOwn(change) && !isRenewal(change));
+  return changes.filter((change) => isOwn(change) && !isRenewal(change, trigger.context));
 }
 
 const signatureOf = ({ role, command, entry, statements, inboxes }: WorkUnit): string =>

@@ -51,7 +51,9 @@ class UnitBuilder {
   }
 
   add(burst: Burst): void {
-    const pending = this.#pendingFor(burst);
+    const all = this.#pendingFor(burst);
+    const fetched = burst.fetched.length === 1 ? all.filter(({ name }) => name === burst.fetched[0]) : [];
+    const pending = fetched.length > 0 ? fetched : all;
     const index = this.#indexOfStart(burst, pending.length > 0);
     if (index >= 0) {
       this.units[index] = joined(this.units[index]!, burst);
@@ -62,7 +64,7 @@ class UnitBuilder {
     const isPeriodic = burst.command !== undefined || burst.stop > 0 || this.#pollSites.has(entry) || recurs;
     // An earlier unit may have been any of its tasks, and this one any other.
     const rivals = this.units.flatMap(({ tasks }) => (tasks.some((task) => pending.includes(task)) ? tasks : []));
-    this.units.push({ ...burst, entry, gapMs: 0, isPeriodic, tasks: [...new Set([...pending, ...rivals])] });
+    this.units.push({ ...burst, entry, gapMs: 0, isPeriodic, tasks: [...new Set([...pending, ...(fetched.length > 0 ? [] : rivals)])] });
     if (pending[0] !== undefined) this.#begun.add(pending[0]);
   }
 

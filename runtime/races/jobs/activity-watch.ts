@@ -3,6 +3,8 @@
  * statements can be told apart.
  */
 
+import { getOrInsert } from '../../../checkers/group-by.ts';
+import { isSqlProtocol } from '../../../harness/systems/databases.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Change } from '../../../checkers/serial/outcome.ts';
 import { withoutWritesTo } from '../../../harness/races/access.ts';
@@ -27,6 +29,7 @@ const newWorkMs = 2500;
 
 interface OpenBurst extends Pick<Burst, 'node' | 'command' | 'stop' | 'arrivedMs' | 'skip'> {
   readonly seen: SeenStatement[];
+  readonly polls: readonly SeenStatement[];
   readonly inboxes: string[];
   startMs: number;
   endMs: number;
@@ -34,6 +37,19 @@ interface OpenBurst extends Pick<Burst, 'node' | 'command' | 'stop' | 'arrivedMs
 
 const hasResult = ({ rows, result, response }: ProgramStep): boolean =>
   rows === undefined ? result?.affectedRows !== 0 && response !== undefined : rows.count > 0;
+
+/** An empty poll may have come between a job's last statement and its mail. */
+function withMailOfWork(bursts: readonly Burst[], { sites }: Background): readonly Burst[] {
+  const isWork = ({ hasResults, statements }: Burst): boolean =>
+    hasResults || statements.some(({ site }) => !sites.includes(site));
+  const inboxes = bursts.map((): string[] => []);
+  let sender = -1;
+  for (const [index, burst] of bursts.entries()) {
+    if (isWork(burst)) sender = index;
+    inboxes[sender]?.push(...burst.inboxes);
+  }
+  return bursts.map((burst, index) => ({ ...burst, inboxes: inboxes[index]! }));
+}
 
 export class ActivityWatch {
   readonly #setting: TrialSetting;
@@ -48,6 +64,9 @@ export class ActivityWatch {
   /** By role and site. */
   readonly #counts = new Map<string, number>();
   readonly #mailCounts = new Map<string, number>();
+  /** Each node's polls of a queue since its latest burst, and those that wait for the end of a burst. */
+  readonly #polls = new Map<string, SeenStatement[]>();
+  readonly #delayedPolls: SeenStatement[] = [];
   #timeline: Timeline | undefined;
   #running: OpenBurst | undefined;
   #command: { readonly name: string; readonly node: string } | undefined;
@@ -131,7 +150,7 @@ export class ActivityWatch {
     this.#timeline.arrived(seen, undefined);
     if (queue?.task !== undefined)
       this.#tasks.push({ name: queue.task, library: queue.library, atMs: performance.now(), stop: this.#stop });
-    else if (queue !== undefined) return false;
+    else if (queue !== undefined) return this.#takeBookkeeping(seen);
 
     const key = `${this.#watch.roleOf(from)} ${site}`;
     const skip = this.#counts.get(key) ?? 0;
@@ -149,6 +168,16 @@ export class ActivityWatch {
     return this.#repliedMs !== Infinity;
   }
 
+  /** A task that is fetched during a burst would count as a part of it. Returns true if the statement has to wait. */
+  #takeBookkeeping(seen: SeenStatement): boolean {
+    const { from, site, protocol, ends } = seen.statement;
+    if (!this.#background.sites.includes(site) || ends !== undefined) return false;
+    getOrInsert(this.#polls, from, () => []).push(seen);
+    const waits = this.#isTakingTurns && isSqlProtocol(protocol);
+    if (waits) this.#delayedPolls.push(seen);
+    return waits;
+  }
+
   /** Returns true if the statement has to wait for its turn. */
   #take(seen: SeenStatement, skip: number): boolean {
     const { from: node } = seen.statement;
@@ -161,7 +190,7 @@ export class ActivityWatch {
     if (!mayBeginJob(seen.statement)) return false;
     const command = this.#command?.node === node ? this.#command.name : undefined;
     const times = { arrivedMs: nowMs, startMs: nowMs, endMs: nowMs };
-    this.#waiting.push({ node, command, stop: this.#stop, skip, seen: [seen], inboxes: [], ...times });
+    this.#waiting.push({ node, command, stop: this.#stop, skip, seen: [seen], polls: this.#polls.get(node)?.splice(0) ?? [], inboxes: [], ...times });
     if (!this.#isTakingTurns) void this.#takeTurns();
     return true;
   }
@@ -183,6 +212,7 @@ export class ActivityWatch {
       this.#running = undefined;
     }
     this.#isTakingTurns = false;
+    for (const seen of this.#delayedPolls.splice(0)) this.#watch.finish(seen, 'pass');
   }
 
   /** SMTP has no gate, so a mail counts for the latest burst. */
@@ -209,8 +239,13 @@ export class ActivityWatch {
       effectiveTransactions.add(statement.transaction);
       return statement;
     };
-    const bursts = this.#bursts.map(({ seen, ...burst }) => ({
+    const tasksIn = (polls: readonly SeenStatement[]): readonly string[] => {
+      const values = polls.flatMap((poll) => recorded.get(poll)?.rows?.values.flat() ?? []);
+      return [...new Set(this.#tasks.map(({ name }) => name))].filter((name) => values.includes(name));
+    };
+    const bursts = this.#bursts.map(({ seen, polls, ...burst }) => ({
       ...burst,
+      fetched: tasksIn(polls),
       role: burst.command === undefined ? this.#watch.roleOf(burst.node) : '',
       arrivedMs: burst.arrivedMs - this.#repliedMs,
       startMs: burst.startMs - this.#repliedMs,
@@ -222,7 +257,7 @@ export class ActivityWatch {
       ),
     }));
     return {
-      bursts,
+      bursts: withMailOfWork(bursts, this.#background),
       tasks: this.#tasks.map((task) => ({ ...task, atMs: task.atMs - this.#repliedMs })),
       libraries: [...new Set(this.#watch.statements.flatMap(({ queue }) => queue?.library ?? []))],
       failedCommands: this.#failedCommands,

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { AwaitedJob } from '../../../harness/races/jobs.ts';
+import { type AwaitedJob, mayBeginJob } from '../../../harness/races/jobs.ts';
 import { followUpMs, type SeenStatement, type StatementWatch, untilQuiet } from '../statement-watch.ts';
 
 const jobMsMax = 30_000;
@@ -140,6 +140,8 @@ export class JobGate {
       ({ last }) => transaction !== undefined && last?.statement.transaction === transaction,
     );
     if (queue !== undefined && queue.task === undefined) return undefined;
+    // Every poll may send the same BEGIN as the job.
+    if (queue === undefined && !mayBeginJob(statement) && this.#backgroundSites.has(site)) return inTransaction;
     const mayOwn = (run: JobRun): boolean => {
       const isKnown = run.job.sites.includes(site);
       if (run.job.command !== undefined) return true;

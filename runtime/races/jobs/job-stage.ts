@@ -6,14 +6,15 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type AwaitedJob, type JobFault, type JobInterruption, mayBeginJob } from '../../../harness/races/jobs.ts';
-import type { Background } from '../../../harness/races/trial.ts';
+import type { JobFault, JobInterruption } from '../../../harness/races/jobs.ts';
+import type { Background, Experiment } from '../../../harness/races/trial.ts';
 import type { TrialSetting } from '../setting.ts';
-import { followUpMs, type SeenStatement, type StatementWatch, settling, untilQuiet } from '../statement-watch.ts';
+import { followUpMs, type SeenStatement, type StatementWatch } from '../statement-watch.ts';
 import type { Timeline } from '../timeline.ts';
+import type { BackgroundTime } from './background-time.ts';
 import { JobGate, type JobRun } from './job-gate.ts';
-import { type CommandRun, commandMsMax, runCommand } from './run-command.ts';
-import { daySteps, leaseSteps, retrySteps, type Steps, stopsOf, TimeSkips } from './time-skips.ts';
+import { type CommandRun, commandMsMax } from './run-command.ts';
+import { daySteps, leaseSteps, retrySteps, type Steps, stopsOf } from './time-skips.ts';
 
 /** A job may start this much sooner or later than in the recording, apart from the phase of its polls. */
 const toleranceMs = 2000;
@@ -29,35 +30,30 @@ export class JobStage {
   interruption: JobInterruption | undefined;
   readonly #setting: TrialSetting;
   readonly #background: Background;
-  readonly #backgroundSites: ReadonlySet<string>;
+  readonly #isPatient: boolean;
   readonly #watch: StatementWatch;
-  readonly #skips: TimeSkips;
+  readonly #time: BackgroundTime;
   readonly #commands = new Map<JobRun, CommandRun>();
-  /** The time of the latest statement other than a poll. */
-  #workedMs = 0;
   #startMs = 0;
   #recordedCalls = 0;
   #hasCommitted = false;
 
   constructor(
     setting: TrialSetting,
-    jobs: readonly AwaitedJob[],
-    background: Background,
+    { jobs = [], background, isPatient = false }: Experiment,
     watch: StatementWatch,
+    time: BackgroundTime,
     isServing: (node: string) => boolean,
   ) {
     this.#setting = setting;
     this.#background = background;
-    this.#backgroundSites = new Set(background.sites);
+    this.#isPatient = isPatient;
     this.#watch = watch;
-    this.#skips = new TimeSkips(setting, background.roles);
-    this.gate = new JobGate(jobs, watch, this.#backgroundSites, isServing);
+    this.#time = time;
+    this.gate = new JobGate(jobs, watch, new Set(background.sites), isServing);
   }
 
-  delivered({ statement, gated }: SeenStatement): void {
-    const { site, isOfJob, commits, protocol } = statement;
-    this.#skips.wake(gated.to);
-    if (isOfJob || (mayBeginJob(statement) && !this.#backgroundSites.has(site))) this.#workedMs = performance.now();
+  delivered({ statement: { isOfJob, commits, protocol } }: SeenStatement): void {
     if (!isOfJob || !commits || protocol === 'http') return;
     this.#recordedCalls = this.#countCalls();
     this.#hasCommitted = true;
@@ -81,27 +77,23 @@ export class JobStage {
       const stops = stopsOf([...daySteps, ...daySteps], repliedMs + this.#background.watchedMs);
       const earliestMs = early.length === runs.length ? 0 : repliedMs + dueMs - toleranceMs;
       const isWaitedFor = runs.some(({ job }) => job.command === undefined);
-      await this.#settle();
-      await this.#walk(stops.filter((stopMs) => stopMs <= idleUntilMs));
-      await this.#skips.walk(
+      await this.#time.settle();
+      await this.#time.walk(stops.filter((stopMs) => stopMs <= idleUntilMs));
+      await this.#time.walk(
         stops.filter((stopMs) => stopMs > idleUntilMs && stopMs >= earliestMs),
-        () => this.#awaitQuiet().then(() => !isWaitedFor || runs.some(({ first }) => first !== undefined)),
         () => expect(runs),
+        () => !isWaitedFor || runs.some(({ first }) => first !== undefined),
       );
     } else if (early.length < runs.length) {
       await sleep(idleUntilMs + followUpMs.quiet - Date.now());
-      await this.#skips.walk(
-        [repliedMs + dueMs],
-        () => this.#awaitQuiet(),
-        () => expect(runs),
-      );
+      await this.#time.walk([repliedMs + dueMs], () => expect(runs));
     }
     for (const run of runs) await this.#startCommand(run);
     const hasLongPeriod = runs.some(({ job }) => job.isPeriodic || job.isOnePerNode);
     const latestMs = repliedMs + Math.max(...runs.map(({ job }) => job.dueMs));
     const phaseMs = hasLongPeriod ? this.#background.watchedMs : this.#background.pollMs;
     await until(haveCome, (isDistant ? 0 : Math.max(0, latestMs - Date.now())) + phaseMs + toleranceMs);
-    await this.#settle();
+    await this.#time.settle();
     this.gate.admitsTasks = true;
     return runs.find(({ first }) => first === undefined);
   }
@@ -130,8 +122,9 @@ export class JobStage {
     const node = run.node!;
     const isUnstarted = run.state === 'ready';
     const pending = isUnstarted ? run.first : held;
-    await (pending === undefined ? this.#settle() : sleep(executionMs + run.job.gapMs));
-    const steps = this.#background.hasDistantJobs ? [...leaseSteps, ...daySteps] : leaseSteps;
+    await (pending === undefined ? this.#time.settle() : sleep(executionMs + run.job.gapMs));
+    const { hasDistantJobs } = this.#background;
+    const steps = [...leaseSteps, ...(hasDistantJobs ? daySteps : []), ...(this.#isPatient ? daySteps : [])];
     this.interruption = {
       unrecordedCalls: this.#countCalls() - this.#recordedCalls,
       hasCommitted: this.#hasCommitted,
@@ -141,11 +134,11 @@ export class JobStage {
     if (fault !== 'pause') {
       if (fault === 'crash') await this.#restart(run, pending, timeline);
       else if (pending !== undefined) this.#reset(pending, timeline);
-      return this.#recover(steps, 0);
+      return this.#catchUp(steps, this.#startMs);
     }
     timeline?.add({ kind: 'fault', node: '', text: `${node} is paused` });
     const thaw = this.#setting.scope.freeze!([node]);
-    await this.#recover(steps, 1);
+    await this.#catchUp(steps, this.#startMs, run.job.command);
     timeline?.add({ kind: 'fault', node: '', text: `${node} continues` });
     this.gate.close();
     thaw();
@@ -155,17 +148,18 @@ export class JobStage {
       this.#watch.finish(held, 'pass');
     }
     await run.finished();
-    await this.gate.open();
-    await this.#walk(stopsOf(retrySteps, Date.now()));
+    await this.#commandEnded(run);
+    await this.#catchUp(hasDistantJobs ? daySteps : retrySteps);
   }
 
   /** Waits until a job that has failed is retried, and until a periodic one has run again. */
   async awaitRepairs(): Promise<void> {
     if (this.interruption !== undefined || this.gate.runs.some(({ job }) => job.isPerpetual)) return;
-    const isDistant = this.gate.runs.some(({ job }) => job.isDistant && job.isPeriodic);
-    await this.#walk(stopsOf(isDistant ? daySteps : retrySteps, Date.now()));
-    for (const { job, index } of this.gate.runs)
-      if (job.command !== undefined) await runCommand(this.#setting, job.command, index === 0 ? 0 : 1).ended;
+    const isRare = this.gate.runs.some(({ job }) => job.isDistant && !this.#background.sites.includes(job.entry.site));
+    // The comparison with one job alone leaves the other at its first statement.
+    const { job, state } = this.gate.runs[0]!;
+    for (const run of this.gate.runs) if (run.state !== 'ready') await this.#commandEnded(run);
+    await this.#catchUp(isRare ? daySteps : retrySteps, Date.now(), state === 'ready' ? job.command : undefined);
   }
 
   async #startCommand(run: JobRun): Promise<void> {
@@ -176,6 +170,14 @@ export class JobStage {
     run.node = started.node;
     this.#commands.set(run, started);
     await until(() => hasEnded || run.first !== undefined, commandMsMax);
+  }
+
+  /** A command may linger after its last statement, as it does until its idle connections close. */
+  async #commandEnded(run: JobRun): Promise<void> {
+    const command = this.#commands.get(run);
+    if (command === undefined) return;
+    await Promise.race([command.ended, sleep(commandMsMax)]);
+    await command.kill();
   }
 
   async #restart(run: JobRun, lost: SeenStatement | undefined, timeline: Timeline | undefined): Promise<void> {
@@ -198,27 +200,9 @@ export class JobStage {
     this.#watch.finish(lost, 'drop');
   }
 
-  /** @param copy The copy of the job's command that is free. Any command may be the one that repairs the data. */
-  async #recover(steps: Steps, copy: 0 | 1): Promise<void> {
+  async #catchUp(steps: Steps, fromMs?: number, pausedCommand?: string): Promise<void> {
     await this.gate.open();
-    await this.#settle();
-    await this.#walk(stopsOf(steps, this.#startMs));
-    for (const name of Object.keys(this.#setting.system.cron ?? {}))
-      await runCommand(this.#setting, name, name === this.gate.runs[0]!.job.command ? copy : 0).ended;
-    await this.#settle();
-  }
-
-  #walk(stops: readonly number[]): Promise<void> {
-    return this.#skips.walk(stops, () => this.#awaitQuiet());
-  }
-
-  #awaitQuiet(extraMs = 0): Promise<void> {
-    const gapMs = Math.max(...this.gate.runs.map(({ job }) => job.gapMs));
-    return untilQuiet(() => this.#workedMs, settling.quietMs + gapMs + extraMs, settling.limitMs);
-  }
-
-  #settle(): Promise<void> {
-    return this.#awaitQuiet(this.#background.pollMs);
+    await this.#time.catchUp(steps, fromMs, pausedCommand);
   }
 
   #countCalls(): number {

@@ -32,6 +32,11 @@ const designs = {
   'expired-lease': { workers: 2 },
   'deleted-first': { workers: 1 },
   digest: { workers: 2 },
+  'locked-report': { workers: 2 },
+  'queued-webhook': {
+    webhooks: ['/orders'],
+    cron: { bill: { command: ['node', fixture('server.mjs'), 'bill'], single: true } },
+  },
   meter: { workers: 1, steps: (post) => post('/deposit') },
   sweep: { workers: 1, steps: async (post) => post('/pay', await order(post)) },
   'after-reply': { steps: rename },

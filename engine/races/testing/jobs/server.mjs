@@ -116,10 +116,15 @@ const ticks = {
     const [{ balance }] = await query('SELECT balance FROM accounts WHERE id = 1');
     await query(`UPDATE accounts SET balance = ${isFixed ? 'balance' : balance} - 1 WHERE id = 1`);
   },
+  'locked-report': () =>
+    transaction(async (sql) => {
+      const [{ isMine }] = await sql('SELECT pg_try_advisory_xact_lock(1) AS "isMine"');
+      if (isMine) await bill(sql, (await sql('SELECT id FROM orders')).length);
+    }),
   sweep: expire,
 };
 
-const periodsMs = { unclaimed: 60_000, sweep: 86_400_000, digest: 3_600_000 };
+const periodsMs = { unclaimed: 60_000, sweep: 86_400_000, digest: 3_600_000, 'locked-report': 3_600_000 };
 
 async function reindex() {
   if (isFixed) return query('UPDATE accounts SET indexed_name = name WHERE id = 1');

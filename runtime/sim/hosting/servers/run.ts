@@ -24,6 +24,7 @@ import { unmodelledFeaturesOf } from '../../machine/unmodelled.ts';
 import type { World } from '../../machine/world.ts';
 import { driverTimeOf } from '../driver-time.ts';
 import { Boot } from './boot.ts';
+import { frozenNodesOf } from './frozen-nodes.ts';
 import { imitationWarnings } from './imitations.ts';
 import { intervenerOf } from './interventions.ts';
 import { SimulatedMachines } from './machines.ts';
@@ -78,7 +79,8 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       if (test.scenario !== undefined) period.record(op);
       journal.record(op);
     };
-    const driven = await withAudit(session, audit, hosting.namedNodes, observer, (onOp) => {
+    const untilThawed = (node: string) => world.stateOf(frozenNodesOf).untilThawed(node);
+    const driven = await withAudit({ test, signal, untilThawed }, audit, hosting.namedNodes, observer, (onOp) => {
       observer.begin();
       // A trial traces only its experiment.
       if (trial === undefined) traffic.begin(test.nodeIds, journal.messagesFromMs);

@@ -6,11 +6,11 @@ import { broadcast } from '../../../../harness/support/broadcast.ts';
 import type { TestedSystem } from '../../../../harness/systems/target-kind.ts';
 import type { ScenarioScope } from '../../../scenarios/scope.ts';
 import { disksByNode } from '../../machine/files/simulated-disk.ts';
-import type { Incarnation } from '../../machine/incarnation.ts';
 import { trafficOf } from '../../machine/network/traffic.ts';
 import { runAs } from '../../machine/running.ts';
 import type { World } from '../../machine/world.ts';
 import type { Boot } from './boot.ts';
+import { frozenNodesOf } from './frozen-nodes.ts';
 
 const serverWithWatchdog = /unicorn|puma: cluster|pitchfork/;
 
@@ -19,8 +19,6 @@ export function simulatedScope(world: World, system: TestedSystem, boot: Boot): 
   const isPolled = system.kind === 'server' && (system.status ?? system.version) !== undefined;
   const context = isPolled ? new AsyncLocalStorage<true>() : undefined;
   const isCurrent = (): boolean => context === undefined || context.getStore() === true;
-  const programsOn = (nodes: readonly string[]): readonly Incarnation[] =>
-    [...world.incarnations].filter(({ machine }) => nodes.includes(machine.id));
   return {
     isCurrent,
     random: world.randomStream('scenario'),
@@ -28,15 +26,10 @@ export function simulatedScope(world: World, system: TestedSystem, boot: Boot): 
     announce: (message) => runAs(undefined, () => broadcast('notice', message)),
     checkpoint: () => boot.passCheckpoint(),
     fileVersionsOf: (node) => world.stateOf(disksByNode).get(node)?.fileVersions(),
-    freeze(nodes) {
-      const running = programsOn(nodes).filter(({ backlog }) => backlog === undefined);
-      for (const program of running) program.pause();
-      return () => {
-        for (const program of running) program.resume();
-      };
-    },
+    freeze: (nodes) => world.stateOf(frozenNodesOf).freeze(nodes),
     hasWatchdog: (node) =>
-      programsOn([node])
+      [...world.incarnations]
+        .filter(({ machine }) => machine.id === node)
         .flatMap(({ processes }) => runAs(undefined, () => processes?.titles()) ?? [])
         .some((title) => serverWithWatchdog.test(title)),
     beginTrace() {
