@@ -1,13 +1,15 @@
 /** Tests how a database gets its schema, its migrations, and its settings. */
 
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { gunzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { isThorough } from '../../../dev/testing/cases.ts';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
 import { usingPostgres } from '../../../harness/sql/postgres-client.ts';
+import { cacheFolder } from '../../../harness/support/cache-folder.ts';
 import { extendTarget, replay, run } from '../../../index.ts';
 import { statementsToApply } from './migrations/statements.ts';
 import { applyFile } from './schema.ts';
@@ -54,6 +56,17 @@ describe.for(['sim', 'process'])('in the runtime %s', (runtime) => {
       };
       const read = async (probe) => [await probe('sql', 'TABLE t'), await probe('command', ['GET', 'a'])];
       expect(await probed({ ...both, db }, { runtime }, read)).toEqual([[['7']], null]);
+    });
+
+    test("is cached without its migration's command, which may have a secret", async () => {
+      vi.stubEnv('XDG_CACHE_HOME', folderWith({}));
+      process.chdir(folderWith({}));
+      const script = 'psql "$DATABASE_URL" -c "CREATE TABLE migrated_table ()"';
+      await rowsOf({ migrate: ['sh', '-c', script, 'private-argument'] }, 'TABLE migrated_table', { runtime });
+      const folder = cacheFolder('initial-data');
+      const entries = Buffer.concat(readdirSync(folder).map((name) => gunzipSync(readFileSync(join(folder, name)))));
+      expect(entries.includes('migrated_table')).toBe(true);
+      expect(entries.includes('private-argument')).toBe(false);
     });
 
     test.runIf(isThorough || runtime === 'sim')('is migrated again only if an input has changed', async () => {
