@@ -29,9 +29,12 @@ export function optimizeLater(): void {
   setFlags(['interrupt-budget'], { 'interrupt-budget': 2_000_000 });
 }
 
-/** Shortens that wait for a simulation without Node.js programs that is one of hundreds. */
+/**
+ * Shortens that wait for a simulation that is one of hundreds. Even the first of them must call it at its start, because a
+ * function keeps its budget until it has used that up.
+ */
 export function optimizeSooner(): void {
-  setFlags(['interrupt-budget'], { 'interrupt-budget': 300_000 });
+  setFlags(['interrupt-budget'], { 'interrupt-budget': 200_000 });
 }
 
 export function optimizeAsUsual(): void {

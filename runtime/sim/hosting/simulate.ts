@@ -3,7 +3,7 @@
 import { Writable } from 'node:stream';
 import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Execution, Journal, Session } from '../../../harness/run/interfaces.ts';
-import { optimizeAsUsual, optimizeLater } from '../../../harness/support/optimizer.ts';
+import { optimizeAsUsual, optimizeLater, optimizeSooner } from '../../../harness/support/optimizer.ts';
 import { LineSplitter } from '../../host/wire.ts';
 import { BootAgain } from '../linux/checkpoint/shared-boot.ts';
 import { type Kernels, kernelsOf } from '../linux/kernel.ts';
@@ -88,6 +88,7 @@ export async function simulateSession(
     supervision.afterBatch?.();
   };
   const main = async (world: World): Promise<Execution> => {
+    if (session.test.spec.trial !== undefined) optimizeSooner();
     kernels = world.stateOf(kernelsOf);
     world.stateOf(transcriptOf).isKept = session.test.spec.trial?.experiment === undefined;
     const controller = new AbortController();

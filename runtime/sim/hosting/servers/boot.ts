@@ -9,7 +9,6 @@ import { type RunCost, sourceFileCost } from '../../../../harness/run/boot-plan.
 import type { Completion } from '../../../../harness/run/interfaces.ts';
 import { isFaultOp } from '../../../../harness/spec/fault.ts';
 import type { TestSpec } from '../../../../harness/spec/spec.ts';
-import { optimizeSooner } from '../../../../harness/support/optimizer.ts';
 import type { Op } from '../../../../history/op.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { statOf } from '../../../disk/file-tree.ts';
@@ -32,7 +31,6 @@ export class Boot {
   readonly #kernels: Kernels;
   readonly #includesScenario: boolean;
   readonly #isRecording: boolean;
-  readonly #isExperiment: boolean;
   #isShared: boolean;
   /** The number of checkpoints that a trial has yet to pass. It is 0 for other runs. */
   #checkpointsLeft: number;
@@ -48,8 +46,7 @@ export class Boot {
     const { bootPrepare, bootRequests } = this.#options;
     this.#includesScenario = spec.isScenario === true && (bootPrepare === true || bootRequests !== undefined);
     this.#checkpointsLeft = spec.trial === undefined ? 0 : 1 + checkpointsOf(spec.trial).length;
-    this.#isExperiment = spec.trial?.experiment !== undefined;
-    this.#isRecording = spec.trial !== undefined && !this.#isExperiment;
+    this.#isRecording = spec.trial !== undefined && spec.trial.experiment === undefined;
     this.#isShared = this.#options.bootSeed !== undefined;
   }
 
@@ -82,7 +79,6 @@ export class Boot {
         (nodejsStarts[each.machine.id] ?? 0) + sourceFileCost * each.stateOf(loadedFiles).size;
       if (this.#isRecording) sourceBytes += runAs(undefined, () => sizeOfFiles(each.stateOf(loadedFiles)));
     }
-    if (this.#isExperiment && Object.keys(nodejsStarts).length === 0) optimizeSooner();
     const nativeStarts = Object.fromEntries(this.#kernels.all.map(({ machine, work }) => [machine.id, work]));
     this.#startCosts = { nativeStarts, nodejsStarts, ...(this.#isRecording && { sourceBytes }) };
     this.#kernels.takesShortSteps = this.#isShared;
