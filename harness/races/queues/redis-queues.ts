@@ -42,6 +42,8 @@ const celery: RedisQueue = {
     return isNew ? jsonFieldOf(message, 'task') : undefined;
   },
   recognizes(command) {
+    // A worker waits for all priorities of a queue, whose first key is only the queue's name.
+    if (command.name === 'brpop') return command.keys.some((key) => /\cF\cV\d$/.test(key));
     if (command.name.endsWith('push')) return isKombuMessage(lastValueOf(command));
     return keyOf(command) === 'unacked' && lastValueOf(command).includes('"delivery_tag"');
   },
@@ -49,7 +51,7 @@ const celery: RedisQueue = {
 
 const rq: RedisQueue = {
   library: 'RQ',
-  keys: /^rq:(?:job|queue|worker|wip|finished|failed|deferred|scheduled|scheduler|canceled|result|execution|clean_registries|suspended|pubsub|group|cron)s?\b/,
+  keys: /^rq:(?:job|queue|worker|wip|finished|failed|deferred|scheduled|scheduler|canceled|result|execution|ready|rl|clean_\w+|suspended|pubsub|group|cron\w*)s?\b/,
   places: ['rq:*'],
   taskOf({ name, keys, values }) {
     if (!/^hm?set$/.test(name) || !keys[0]?.startsWith('rq:job:')) return undefined;
@@ -108,11 +110,11 @@ const sidekiqProcess = /^[^:]+:\d+:[\da-f]{12}$/;
 const sidekiq: RedisQueue = {
   library: 'Sidekiq',
   transactions: /^(?:processes \S+:\*:\*|(?:stat:\S+ )*\S+:\*:\*:work(?:ers)?)$/,
-  // Since version 7, it also stores metrics for each minute.
-  keys: /^[^:]+:\d+:[\da-f]{12}(?::work|:workers|-signals)$|^j\|\d{6,8}\b|^(?:h\|)?[A-Z][\w:]*-\d\d?-\d\d?:\d\d?$/,
+  // Since version 7, it also stores metrics for each minute, and the cursors of iterable jobs.
+  keys: /^[^:]+:\d+:[\da-f]{12}(?::work|:workers|-signals)$|^it-[\da-f]{24}$|^j\|\d{6,8}\b|^(?:h\|)?[A-Z][\w:]*-\d\d?-\d\d?:\d\d?$/,
   places: [
     ...['queue:*', 'queues', 'schedule', 'retry', 'dead', 'stat:processed*', 'stat:failed*'],
-    ...['processes', 'process_cleanup', '*:*:*:work', '*:*:*:workers'],
+    ...['processes', 'process_cleanup', '*:*:*:work', '*:*:*:workers', 'j|*', 'h|*'],
   ],
   placeOfHost: (host) => `${host}:*:*`,
   losesJobOnKill: true,

@@ -39,6 +39,8 @@ function pgBossTaskOf({ sql, parameters }: SqlRequest): string | undefined {
 
 function graphileTaskOf(request: SqlRequest): string | undefined {
   if (/\badd_jobs\(/.test(request.sql)) return jsonFieldOf(parametersText(request), 'identifier') ?? 'task';
+  // Its cron passes the jobs that are due as JSON.
+  if (/\badd_job\(\s*specs\.task\b/.test(request.sql)) return jsonFieldOf(parametersText(request), 'task') ?? 'task';
   return argumentOf(request, /^add_job$/, 0);
 }
 
@@ -73,7 +75,9 @@ export const sqlQueues: readonly SqlQueue[] = [
   {
     library: 'Vendure',
     names: ['job_record', 'job_record_buffer', 'scheduled_task_record'],
-    evidence: /\b(?:queueName|settledAt|bufferId|taskId|lockedAt|JobRecord)\b|\b(?:progress|attempts)\b.*\bupdatedAt\b/,
+    // A worker claims a job by setting only its state.
+    evidence:
+      /\b(?:queueName|settledAt|bufferId|taskId|lockedAt|JobRecord|job_record_buffer)\b|\b(?:progress|attempts|SET ["`]state)\b.*\bupdatedAt\b/,
     taskOf: insertInto('job_record', 'queueName'),
   },
   {
@@ -92,7 +96,7 @@ export const sqlQueues: readonly SqlQueue[] = [
   {
     library: 'Que',
     names: ['que_jobs', 'que_lockers', 'que_values'],
-    signals: /\bque_(?:listener|state)/,
+    signals: /\bque_(?:listener|state)|\bpg_advisory_unlock\(v\.i\)/,
     taskOf: insertInto('que_jobs', 'job_class'),
   },
   {
