@@ -1,6 +1,7 @@
 /** Turns `--harvest COMMAND` into a source of requests. It runs the command unless its inputs are those of an earlier harvest. */
 
 import { type Harvest, omissions, routesOf, type TestSelection } from '../../harness/harvest/harvest.ts';
+import { hasWorkerRole } from '../../harness/harvest/workers.ts';
 import type { RequestSource } from '../../harness/races/request-source.ts';
 import { maskCredentials, registerCommand, registerEnvironment } from '../../harness/secrets/secrets.ts';
 import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
@@ -129,7 +130,10 @@ export async function harvestSourceOf(
   checkTarget(test, system);
   registerCommand(command);
   const notify = (message: string): void => void emit({ type: 'runtime', message });
-  const variables = variablesOf(test, system);
+  const variables = {
+    ...variablesOf(test, system),
+    ...(hasWorkerRole(test, system) && { FTEST_HARVEST_WORKERS: '1' }),
+  };
   const inputs = JSON.stringify([
     version,
     build,

@@ -3,9 +3,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { groupBy } from '../../checkers/group-by.ts';
 import type { Reply, RunContext } from '../../checkers/serial/outcome.ts';
-import { deviationFromTest } from '../../harness/harvest/deviation.ts';
+import { deviationFromTest, missingWrites } from '../../harness/harvest/deviation.ts';
 import type { HarvestedRequest, ReadingRequest } from '../../harness/harvest/harvest.ts';
+import { hasWorkerRole } from '../../harness/harvest/workers.ts';
 import { resourcesOf } from '../../harness/races/access.ts';
+import { mayBeginJob } from '../../harness/races/jobs.ts';
 import { lookupsOf } from '../../harness/races/lookups.ts';
 import type {
   RecordedRequest,
@@ -38,23 +40,25 @@ const idle = { simulatedMs: 65_000, msMin: 6000, statementsMax: 1000, stepMs: 50
 /** Ordinary runs do not wait for slower polls. */
 const pollMsMax = 5500;
 
+/** A task is taken to have ended after this time without a write or a new statement. */
+const taskQuietMs = 1000;
+
 const keptBodyBytesMax = 16 * 1024;
 
 const noEffects = { changes: [], sequences: {} };
 
 const hasWrite = (statements: readonly Statement[]): boolean => statements.some(({ writes }) => writes.length > 0);
 
-const originOf = (expected: HarvestedRequest, { status }: Reply, statements: readonly Statement[]): RequestOrigin => ({
-  test: expected.test,
-  route: expected.route,
-  deviation: deviationFromTest(expected, { status, writes: resourcesOf(statements).writes }),
-});
+const tasksOf = (statements: readonly Statement[]): readonly string[] => [
+  ...new Set(statements.flatMap(({ queue, isFromWorker }) => (isFromWorker ? [] : (queue?.task ?? [])))),
+];
 
 export class Recorder {
   readonly #setting: TrialSetting;
   readonly #data: DataWatch;
   readonly #application: Application;
   readonly #watch: StatementWatch;
+  readonly #hasWorkers: boolean;
   readonly #requests: RecordedRequest[] = [];
   readonly #startMs = Date.now();
   readonly #strayWork = new Map<string, Statement>();
@@ -71,6 +75,7 @@ export class Recorder {
     this.#setting = setting;
     this.#data = data;
     this.#application = new Application(setting.system, setting.nodes, setting.credentials);
+    this.#hasWorkers = hasWorkerRole(setting.test, setting.system);
     this.#watch = new StatementWatch(setting);
     this.#watch.listener = { sentByTest: (statement) => this.#noteDirect(statement) };
   }
@@ -128,7 +133,8 @@ export class Recorder {
     const response = result === 'open' ? undefined : result;
     const durationMs = performance.now() - startMs;
     await untilQuiet(() => watch.progressMs, followUpMs.quiet, followUpMs.limit);
-    if (expected !== undefined && expected.status === response?.status) await this.#awaitWorkers(expected);
+    if (this.#hasWorkers && expected !== undefined && expected.status === response?.status)
+      await this.#awaitWorkers(expected);
     const statements = watch.statements.splice(0);
     this.#noteStrayWork(statements);
     const mayWrite = hasWrite(statements) || position[1] === 0;
@@ -136,7 +142,7 @@ export class Recorder {
     const isReset = truncates(statements) || deletesAllData(request, statements, effects.changes);
     this.#hasReset ||= isReset;
     const { body, ...reply } = this.#application.replyOf(request, response);
-    const origin = expected && originOf(expected, reply, statements);
+    const origin = expected && this.#originOf(expected, reply, statements);
     const exclusion = origin?.deviation ? 'not-replayed' : isReset ? 'reset' : result === 'open' ? 'stream' : undefined;
     const isKept = mayWrite && response !== undefined && response.body.length <= keptBodyBytesMax;
     this.#requests.push({
@@ -163,13 +169,34 @@ export class Recorder {
     for (const each of statements) if (each.isAfterReply || each.isFromWorker) this.#strayWork.set(each.site, each);
   }
 
-  /** A suite that runs its tasks inline has seen writes that the target's worker makes later. */
+  #originOf(expected: HarvestedRequest, { status }: Reply, statements: readonly Statement[]): RequestOrigin {
+    const actual = { status, writes: resourcesOf(statements).writes, tasks: tasksOf(statements) };
+    const deviation = deviationFromTest(expected, actual, this.#hasWorkers);
+    return { test: expected.test, route: expected.route, deviation };
+  }
+
+  /**
+   * A suite that runs its tasks inline has seen writes that the target's worker makes later. The task must also end before the
+   * next case replaces its data.
+   */
   async #awaitWorkers(expected: HarvestedRequest): Promise<void> {
     const { statements } = this.#watch;
-    const isComplete = (): boolean =>
-      deviationFromTest(expected, { status: expected.status, writes: resourcesOf(statements).writes }) === undefined;
-    if (!hasWrite(statements) || isComplete()) return;
-    for (let waitedMs = 0; waitedMs < pollMsMax && !isComplete(); waitedMs += idle.stepMs) await sleep(idle.stepMs);
+    const isComplete = (some: readonly Statement[]): boolean =>
+      missingWrites(expected, resourcesOf(some).writes).length === 0;
+    const own = statements.filter(({ isFromWorker }) => !isFromWorker);
+    if (isComplete(own) && tasksOf(own).length === 0) return;
+
+    const work = (): readonly Statement[] => statements.filter((each) => each.isFromWorker && mayBeginJob(each));
+    for (let waitedMs = 0; waitedMs < pollMsMax; waitedMs += idle.stepMs) {
+      if (work().length > 0 && isComplete(statements)) break;
+      await sleep(idle.stepMs);
+    }
+    for (let waitedMs = 0; waitedMs < pollMsMax; waitedMs += taskQuietMs) {
+      const earlierCount = work().length;
+      const { progressMs } = this.#watch;
+      await sleep(taskQuietMs);
+      if (this.#watch.progressMs === progressMs && !hasWrite(work().slice(earlierCount))) break;
+    }
   }
 
   /** A harvested request may end or block a server that lacks its test's mocks. The other cases do not depend on it. */

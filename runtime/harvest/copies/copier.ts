@@ -7,7 +7,7 @@ export type TextQuery = (sql: string) => Promise<readonly string[]>;
 export interface Copier {
   /** @param query Runs on the test's own connection, which also sees what its transaction has not committed. */
   read(url: string, query?: TextQuery): Promise<DatabaseCopy>;
-  /** Replaces the rows of the tables that both the copy and the server have, except for the history of migrations. */
+  /** Replaces the rows of the tables that both the copy and the server have, except for migrations and workers' registrations. */
   load(url: string, copy: DatabaseCopy, signal: AbortSignal): Promise<void>;
   /** Prepares a temporary server for a suite, and resolves with a function that gets the first bytes of each connection. */
   admitter?(url: string): Promise<Admit>;
@@ -23,7 +23,22 @@ export const rowsReadMax = harvestLimits.rowsOfTable + 1;
  * Whether a table lists the applied migrations. The server keeps its own, because it may check them when it restarts, and a
  * suite may skip its migrations or run them from other files.
  */
-export const isMigrationHistory = (table: string): boolean =>
+const isMigrationHistory = (table: string): boolean =>
   /(?:^|\.)"?(?:(?:knex|django|schema|_prisma|__drizzle|mikro_orm)_migrations|pgmigrations|alembic_version|SequelizeMeta)"?$/.test(
     table,
   );
+
+/** The tables in which a running worker has registered itself, its queues, or its schedules. It does so only at its start. */
+const workerRegistries: readonly RegExp[] = [
+  /^pgboss\.(?:version|queue|schedule|subscription)$/,
+  // Its jobs refer to their tasks by ids that a worker remembers.
+  /^graphile_worker\./,
+  /^solid_queue_(?:processes|recurring_tasks)$/,
+  /^(?:good_job_processes|que_lockers|procrastinate_workers|scheduled_task_record)$/,
+];
+
+/** Whether loading a case leaves a table, or the sequence of its ids, as it is. */
+export function isKeptByServer(name: string): boolean {
+  const table = name.replace(/^public\.|_id_seq$/g, '');
+  return isMigrationHistory(table) || workerRegistries.some((pattern) => pattern.test(table));
+}

@@ -6,7 +6,7 @@ import type { DatabaseCopy, TableCopy } from '../../../harness/harvest/harvest.t
 import { keyLogPrefix, ownStatementTag } from '../../../harness/races/own-statements.ts';
 import { type MysqlClient, usingMysql } from '../../../harness/sql/mysql-client.ts';
 import { quotedName } from '../../../harness/sql/mysql-syntax.ts';
-import { type Copier, isMigrationHistory, rowsReadMax, type TextQuery } from './copier.ts';
+import { type Copier, isKeptByServer, rowsReadMax, type TextQuery } from './copier.ts';
 
 interface Column {
   readonly table: string;
@@ -99,7 +99,7 @@ async function load(client: MysqlClient, { tables }: DatabaseCopy): Promise<void
   );
   const hasTriggers = ({ name }: TableCopy): number => Number(withTriggers.includes(name));
   const replacements = tables
-    .filter(({ name }) => targets.has(name) && !isMigrationHistory(name))
+    .filter(({ name }) => targets.has(name) && !isKeptByServer(name))
     .sort((a, b) => hasTriggers(b) - hasTriggers(a))
     .flatMap((table) => [`DELETE FROM ${quotedName(table.name)}`, ...insertionOf(table, targets.get(table.name)!)]);
   const settings = "SET foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO'";

@@ -4,7 +4,7 @@ import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { DatabaseCopy, TableCopy } from '../../../harness/harvest/harvest.ts';
 import { ownStatementTag } from '../../../harness/races/own-statements.ts';
 import { type PostgresClient, usingPostgres } from '../../../harness/sql/postgres-client.ts';
-import { type Admit, type Copier, isMigrationHistory, rowsReadMax, type TextQuery } from './copier.ts';
+import { type Admit, type Copier, isKeptByServer, rowsReadMax, type TextQuery } from './copier.ts';
 
 /** All names are quoted. */
 interface Table {
@@ -80,13 +80,14 @@ async function load(client: PostgresClient, { tables, sequences }: DatabaseCopy)
   const targets = new Map((await tablesOf(queryOn(client))).map((table) => [table.name, table]));
   const replacements = tables.flatMap((table) => {
     const target = targets.get(table.name);
-    if (target === undefined || isMigrationHistory(table.name)) return [];
+    if (target === undefined || isKeptByServer(table.name)) return [];
     return [...(target.hasPages ? [`DELETE FROM ONLY ${table.name}`] : []), ...insertionOf(table, target, client)];
   });
+  const lastValues = Object.fromEntries(Object.entries(sequences).filter(([name]) => !isKeptByServer(name)));
   const statements = [
     `/* ${ownStatementTag} */ SET session_replication_role = replica`,
     ...replacements,
-    `SELECT setval(to_regclass(key), value::int8) FROM json_each_text(${client.escapeLiteral(JSON.stringify(sequences))})`,
+    `SELECT setval(to_regclass(key), value::int8) FROM json_each_text(${client.escapeLiteral(JSON.stringify(lastValues))})`,
   ];
   await client.query(statements.join(';\n'));
 }

@@ -23,12 +23,29 @@ for number in redis.call('INFO', 'keyspace'):gmatch('db(%d+):') do
 end
 return '[' .. table.concat(rows, ',') .. ']'`;
 
+/** The keys in which a running worker has registered itself, its queues, or its schedules. It does so only at its start. */
+const workerRegistries: readonly string[] = ['_kombu.binding*', 'redbeat:*', 'rq:worker:*', 'rq:workers*'];
+
 const loadScript = `-- ${ownStatementTag}
 local function bytes(hex) return (hex:gsub('..', function(pair) return string.char(tonumber(pair, 16)) end)) end
+local kept = {}
+for number in redis.call('INFO', 'keyspace'):gmatch('db(%d+):') do
+  redis.call('SELECT', number)
+  for _, pattern in ipairs(cjson.decode(ARGV[2])) do
+    for _, key in ipairs(redis.call('KEYS', pattern)) do
+      local lifetime = string.format('%d', math.max(0, redis.call('PTTL', key)))
+      kept[#kept + 1] = { number = number, key = key, lifetime = lifetime, dump = redis.call('DUMP', key) }
+    end
+  end
+end
 redis.call('FLUSHALL')
 for _, database in ipairs(cjson.decode(ARGV[1])) do
   redis.call('SELECT', database.name)
   for _, row in ipairs(database.rows) do redis.call('RESTORE', bytes(row[1]), row[2], bytes(row[3])) end
+end
+for _, each in ipairs(kept) do
+  redis.call('SELECT', each.number)
+  redis.call('RESTORE', each.key, each.lifetime, each.dump, 'REPLACE')
 end
 return ''`;
 
@@ -57,6 +74,6 @@ export const redisCopier: Copier = {
     return { tables, sequences: {} };
   },
   async load(url, { tables }) {
-    await evaluate(url, loadScript, JSON.stringify(tables));
+    await evaluate(url, loadScript, JSON.stringify(tables), JSON.stringify(workerRegistries));
   },
 };

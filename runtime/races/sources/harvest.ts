@@ -4,6 +4,7 @@ import { request as startRequest } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { caseAt, isWarm, startOfCase, warmUpCases } from '../../../harness/harvest/case-positions.ts';
 import type { DataCopy, HarvestedRequest } from '../../../harness/harvest/harvest.ts';
+import { hasWorkerRole } from '../../../harness/harvest/workers.ts';
 import { protocolOfUrl } from '../../../harness/systems/databases.ts';
 import { contextHeader } from '../../harvest/adapter-files.ts';
 import { copiers } from '../../harvest/copies/copiers.ts';
@@ -59,6 +60,7 @@ export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
   const { cases, readers } = readHarvest(folder);
   const wanted = trial.experiment && caseAt(trial.experiment.position);
   const warmsUp = trial.experiment !== undefined && isWarm(trial.experiment);
+  const hasWorkers = hasWorkerRole(setting.test, setting.system);
   observer.offer(readers);
   for (const [index, { data, requests }] of cases.entries()) {
     if (warmsUp && index === warmUpCases) {
@@ -75,6 +77,7 @@ export const sendHarvest: Sender<'harvest'> = async ({ folder }, setting) => {
         observer.expect(request);
         await send(url, request);
       }
+      if (warmsUp && hasWorkers && index < warmUpCases) await sleep(trial.experiment.background.pollMs + warmUpJobsMs);
     } catch (error) {
       if (stopped.aborted) return undefined;
       if (isOwnDefect(error)) throw error;

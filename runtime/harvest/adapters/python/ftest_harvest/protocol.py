@@ -10,11 +10,15 @@ import urllib.parse
 # A test may clear the environment.
 _LOGS = os.environ.get("FTEST_HARVEST_LOGS")
 _CONTEXTS = os.environ.get("FTEST_HARVEST_CONTEXTS")
+_HAS_WORKERS = "FTEST_HARVEST_WORKERS" in os.environ
 WANTED_TESTS = json.loads(os.environ.get("FTEST_HARVEST_TESTS", "[]"))
 
 # A setting with the address of one of the suite's databases would be wrong in a server.
 _ADDRESS = re.compile(r"\b(postgres|mysql|mariadb|redis|valkey)[\w+]*://|127\.0\.0\.1")
 _OF_CLIENTS = ("ALLOWED_HOSTS", "CSRF_TRUSTED_ORIGINS", "INTERNAL_IPS")
+
+# These settings of a suite could keep a server's tasks from reaching its workers.
+_OF_QUEUES = re.compile(r"^(CELERY|DRAMATIQ|HUEY|RQ)(_|$)|^(Q_CLUSTER|TASKS)$|ALWAYS_EAGER")
 
 _ids = itertools.count(1)
 _advice = set()
@@ -88,6 +92,7 @@ def portable_settings(settings, excluded):
         for name, value in sorted(settings.items())
         if name.isupper()
         and not re.search(excluded, name)
+        and not (_HAS_WORKERS and _OF_QUEUES.search(name))
         and is_plain(value)
         and (name in _OF_CLIENTS or not _ADDRESS.search(json.dumps(value)))
         and not (re.search(r"(ROOT|DIR|FOLDER|PATH)$", name) and str(value).startswith("/"))
