@@ -22,6 +22,8 @@ export const ranks = {
   rivals: 1,
   neighboursOnRow: 2,
   job: 3,
+  jobCrash: 2,
+  /** A job and the next request that uses its data. */
   jobAndRequest: 3,
   'late-webhook': 3,
   'lost-response': 3,

@@ -132,8 +132,7 @@ export class SerialRuns {
     const touches =
       own.changes.length === 0 ? [] : own.touches.filter((table) => !tablesOf(other.changes).includes(table));
     // Beside a job, the run has also waited for the request's own jobs.
-    const isLaterWork = (site: string): boolean =>
-      sites.includes(site) || (other.job !== undefined && !own.statements.some((each) => each.site === site));
+    const isLaterWork = (site: string): boolean => other.job !== undefined || sites.includes(site);
     return statements
       .filter(({ during, isAfterReply, site }) => during === first && !(isAfterReply && isLaterWork(site)))
       .map((statement) => withoutWritesTo(statement, touches));

@@ -20,8 +20,12 @@ function isId(part: string): boolean {
   return part.length >= 12 && part.replace(/[^A-Z]/g, '').length > part.length / 4 && !/^[A-Z]+_[A-Z_]+$/.test(part);
 }
 
+/** Sidekiq 7 and 8 name these after the minute. Their pattern would otherwise be `*:*`. */
+const sidekiqMetrics = /^j\|\d{6,8}\b|^(?:h\|)?[A-Z][\w:]*-\d\d?-\d\d?:\d\d?$/;
+
 /** Returns a pattern such as `session:*`. */
 export function keyPatternOf(key: string): string {
+  if (sidekiqMetrics.test(key)) return 'j|*';
   const parts = key.replace(new RegExp(uuidPattern, 'gi'), '*').split(/([:/.])/);
   return truncate(parts.map((part) => (isId(part) ? '*' : part)).join(''), nameLengthMax);
 }

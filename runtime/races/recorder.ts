@@ -231,7 +231,8 @@ export class Recorder {
     await this.#data.mark();
     const visits: { readonly statement: Statement; readonly atMs: number }[] = [];
     this.#watch.listener = { delivered: ({ statement }) => visits.push({ statement, atMs: performance.now() }) };
-    await sleep(watchedMs);
+    // An application that has shown no work at all has none that is frequent enough to disturb a comparison.
+    if (statements.length + this.#strayWork.size > 0) await sleep(watchedMs);
     const bySite = groupBy(visits, ({ statement }) => statement.site);
     const gapsMs = [...bySite.values()].flatMap((each) =>
       each.slice(1).map(({ atMs }, i) => atMs - (each[i]?.atMs ?? 0)),

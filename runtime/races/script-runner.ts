@@ -410,6 +410,8 @@ export class ScriptRunner {
       .during(index, () => this.#stage!.start(job))
       .then(() => {
         call.hasReplied = true;
+        // It cannot be waiting for a lock unless the other is in progress.
+        if (job.state === 'quiet' && this.#calls.every(({ hasReplied, held }) => hasReplied && !held)) job.state = 'ended';
         return jobReply;
       });
     const call: Call = { job, index, node, replied, hasReplied: false };

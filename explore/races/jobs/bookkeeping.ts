@@ -3,12 +3,12 @@
  * the application's own design, names are the only evidence.
  */
 
-import type { TestRequest } from '../test-requests.ts';
 import type { DataRules } from '../../../checkers/serial/generated-values.ts';
 import { overlaps, resourcesOf } from '../../../harness/races/access.ts';
 import { queuePlacesOf } from '../../../harness/races/queues.ts';
 import type { Pair } from '../pairs.ts';
 import type { RecordedTest } from '../recorded-test.ts';
+import type { TestRequest } from '../test-requests.ts';
 import { polledTablesOf, type TestJob } from './test-jobs.ts';
 
 /** These match a name in snake case. */
@@ -62,7 +62,8 @@ function seesAllTasks({ jobs, idleJobs, background }: RecordedTest, { first, sec
   const tasks = jobs.filter(({ job }) => job.library !== undefined);
   const late = tasks.filter(({ job }) => job.dueMs > background.pollMs + promptMs);
   const unseen = [...idleJobs, ...late.map(({ name }) => name)];
-  const hasUnseen = ({ statements }: TestRequest): boolean => statements.some(({ queue }) => queue?.task && unseen.includes(`job ${queue.task}`));
+  const hasUnseen = ({ statements }: TestRequest): boolean =>
+    statements.some(({ queue }) => queue?.task && unseen.includes(`job ${queue.task}`));
   return tasks.length > 0 && ![first, second].some(hasUnseen);
 }
 

@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../../checkers/group-by.ts';
 import { conflicts, resourcesOf } from '../../../harness/races/access.ts';
-import { type Activity, mayBeginJob } from '../../../harness/races/jobs.ts';
+import { mayBeginJob } from '../../../harness/races/jobs.ts';
 import type { Background } from '../../../harness/races/trial.ts';
 import { mayWriteItself } from '../followers.ts';
 import { runInOrder } from '../ordered-tasks.ts';
@@ -13,10 +13,6 @@ import { jobsAfter, renamed, type TestJob, type WatchedRequest } from './test-jo
 import { nameOfUnit, unitsOf } from './work-units.ts';
 
 const triggersMax = 40;
-
-interface Watched extends WatchedRequest {
-  readonly activity: Activity;
-}
 
 /** A request that enqueues two tasks does not show which is which, but another request may. */
 function withKnownNames(jobs: readonly TestJob[]): readonly TestJob[] {
@@ -42,7 +38,7 @@ function withStoredNames(jobs: readonly TestJob[], stored: readonly string[]): r
 class JobFinder {
   readonly #test: RecordedTest;
   readonly #workerRoles: readonly string[];
-  readonly #watched = new Map<TestRequest, Watched>();
+  readonly #watched = new Map<TestRequest, WatchedRequest>();
   #background: Background;
 
   constructor(test: RecordedTest) {
@@ -130,7 +126,7 @@ class JobFinder {
   }
 
   /** Returns the names of the tasks, pollers, and commands that have changed nothing. */
-  #idleJobsOf(all: readonly Watched[], jobs: readonly TestJob[]): readonly string[] {
+  #idleJobsOf(all: readonly WatchedRequest[], jobs: readonly TestJob[]): readonly string[] {
     const sites = new Set(jobs.flatMap(({ job }) => job.sites));
     const units = all.flatMap((watched) => watched.units);
     const mayHaveWorked = new Set(

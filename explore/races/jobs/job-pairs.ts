@@ -24,6 +24,9 @@ function ownResourcesOf(request: TestRequest): Resources {
   return own.length === request.statements.length || request.job ? request : resourcesOf(own);
 }
 
+/** The order of two jobs of one trigger must not depend on the seed, because a finding's file refers to it. */
+const comesLater = (one: TestJob, other: TestJob): boolean => one.name + one.signature > other.name + other.signature;
+
 class JobPairs {
   readonly #test: RecordedTest;
   readonly #replays: Replays;
@@ -60,7 +63,7 @@ class JobPairs {
     if (isPerpetual || jobInterruptionsOf(first).length === 0) return [];
     const fault: JobFault = library !== undefined && losesJobOnKill(library) ? 'reset' : 'crash';
     if (fault === 'reset') this.#test.gaps.add('no-redelivery', [first.name]);
-    const crash: Pair = { form: 'crash', first, second: first, setUps: [[]], rank: 'crash', fault, copies: 1 };
+    const crash: Pair = { form: 'crash', first, second: first, setUps: [[]], rank: 'jobCrash', fault, copies: 1 };
     const copies = this.#copiesWithSecondWorker(first);
     if (copies === undefined || kind === 'follow-up' || fault === 'reset') return [crash];
     return [crash, { ...crash, form: 'pause', rank: 'pause', fault: 'pause', copies }];
@@ -95,7 +98,9 @@ class JobPairs {
       trigger.changes.some(
         ({ table, before }) => before !== undefined && overlaps([table], ownResourcesOf(trigger).writes),
       ) && !isPartOfRequest(first);
-    return [trigger, ...followersOf(trigger, requests, mayWriteItself)].flatMap((request) => {
+    const followers = followersOf(trigger, requests, mayWriteItself);
+    const nearest = followers.find(usesSameData);
+    return [trigger, ...followers].flatMap((request) => {
       const isTrigger = request === trigger;
       const choices = isTrigger ? [[]] : this.#replays.setUpsAfter(trigger, request);
       const base = {
@@ -107,7 +112,7 @@ class JobPairs {
       } as const;
       const pairs: Pair[] = [];
       if (usesSameData(request) && (!isTrigger || updates)) {
-        pairs.push({ ...base, second: request, rank: isTrigger ? 'sameTable' : 'jobAndRequest' });
+        pairs.push({ ...base, second: request, rank: request === nearest ? 'jobAndRequest' : 'sameTable' });
         // Another worker can then run the request's own job during the hold.
         if (claimed && request.signature === trigger.signature && !isTrigger)
           pairs.push({
@@ -118,7 +123,7 @@ class JobPairs {
             rank: 'sameTable',
           });
       }
-      const others = isTrigger ? jobsOf(request).slice(jobsOf(request).indexOf(first) + 1) : jobsOf(request);
+      const others = isTrigger ? jobsOf(request).filter((each) => comesLater(each, first)) : jobsOf(request);
       for (const second of others.filter((each) => each.signature !== first.signature && usesSameData(each))) {
         const canMeet =
           isTrigger && isDistant ? Math.abs(first.job.dueMs - second.job.dueMs) < 1000 : !second.job.isDistant;
@@ -153,6 +158,7 @@ export function rivalsOfJobs({ jobs, requests }: RecordedTest): readonly Pick<Pa
     ...new Map(all.map((each) => [each.signature, each])).values(),
   ];
   const separate = jobs.filter((each) => !isPartOfRequest(each));
+  if (separate.length === 0) return [];
   const others = distinct([...separate, ...requests.filter((each) => each.isWriting && mayWriteItself(each))]);
   return distinct(separate).flatMap((first) => {
     const related = [first.name, ...jobs.flatMap(({ name, job }) => (name === first.name ? job.trigger.name : []))];

@@ -4,7 +4,7 @@ import type { TableDifference } from '../../../checkers/serial/outcome.ts';
 import type { ApplicationStep, Cause } from '../../../harness/causes/application-trace.ts';
 import { CauseDraft } from '../../../harness/causes/cause-draft.ts';
 import { mainWriteOf } from '../../../harness/causes/fault-cause.ts';
-import { effectOf, hasEffect, isWrite, Statements, touches } from '../../../harness/causes/statements.ts';
+import { compareRows, effectOf, hasEffect, isWrite, Statements, touches } from '../../../harness/causes/statements.ts';
 import { overlaps } from '../../../harness/races/access.ts';
 import type { JobFault } from '../../../harness/races/jobs.ts';
 import type { RaceForm } from '../../../harness/races/results.ts';
@@ -47,6 +47,14 @@ function repetitionAmong(some: readonly Step[], others: readonly Step[]): readon
   return [];
 }
 
+/** Whether a second such write changes a differing column again, as an increment does. Setting the same value twice is harmless. */
+function accumulates(first: Step, again: Step, differences: readonly TableDifference[]): boolean {
+  if (first.decoded?.protocol === 'redis') return first.text === again.text && /^[hz]?(?:incr|decr)/i.test(first.text);
+  const [one, other] = [effectOf(first)?.assigned, effectOf(again)?.assigned];
+  const columns = differences.flatMap(({ rows }) => rows).flatMap(({ columns }) => columns);
+  return compareRows(first, again) !== 'different' && columns.some((name) => one?.has(name) && (one.get(name) === undefined || one.get(name) !== other?.get(name)));
+}
+
 /** The serial run is the experiment: it has the same fault, but after the job. */
 export function causeOfJobFault(suspect: Suspect, fault: JobFault): Cause | undefined {
   const { run, places, differences, nearest } = suspect;
@@ -77,7 +85,7 @@ export function causeOfJobFault(suspect: Suspect, fault: JobFault): Cause | unde
   const ofTable = differences.filter(({ table }) => again && touches(again, [table]));
   const fewer = ofTable.some(({ inserted }) => inserted.actual < inserted.serial);
   const more = ofTable.some(({ inserted }) => inserted.actual > inserted.serial);
-  const isRepeated = again !== undefined && !fewer && (more || again.text === own!.text);
+  const isRepeated = again !== undefined && !fewer && (more || accumulates(own!, again, ofTable));
   if (isRepeated && fault === 'pause')
     return withFixes(
       finish(
@@ -106,14 +114,9 @@ export function causeOfJobFault(suspect: Suspect, fault: JobFault): Cause | unde
       ),
       'lost-job',
     );
-  return withFixes(
-    finish(`The difference appears if the ${fault} ${draft.refer(event)} interrupts the job here.`),
-    fault === 'pause'
-      ? 'expired-lease'
-      : differences.some(({ inserted }) => inserted.actual < inserted.serial)
-        ? 'lost-job'
-        : 'repeated-job',
-  );
+  const hasMore = differences.some(({ inserted }) => inserted.actual > inserted.serial);
+  const anchor = fault === 'pause' ? 'expired-lease' : hasMore ? 'repeated-job' : 'lost-job';
+  return withFixes(finish(`The difference appears if the ${fault} ${draft.refer(event)} interrupts the job here.`), anchor);
 }
 
 /** The serial run is the experiment: it lacks only the second delivery, or the second copy's run of the job. */

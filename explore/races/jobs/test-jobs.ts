@@ -4,7 +4,7 @@ import { groupBy } from '../../../checkers/group-by.ts';
 import type { Change, RunContext } from '../../../checkers/serial/outcome.ts';
 import { msOfTime, timePattern } from '../../../checkers/serial/times.ts';
 import { overlaps, resourcesOf } from '../../../harness/races/access.ts';
-import { mayBeginJob, takesLock } from '../../../harness/races/jobs.ts';
+import { type Activity, mayBeginJob, takesLock } from '../../../harness/races/jobs.ts';
 import type { Statement } from '../../../harness/races/trial.ts';
 import { type JobFacts, type TestRequest, tablesOf } from '../test-requests.ts';
 import { nameOfUnit, taskNameOf, type WorkUnit } from './work-units.ts';
@@ -16,6 +16,7 @@ export interface TestJob extends TestRequest {
 
 export interface WatchedRequest {
   readonly trigger: TestRequest;
+  readonly activity: Activity;
   readonly units: readonly WorkUnit[];
   readonly changes: readonly Change[];
 }
@@ -85,10 +86,16 @@ const entryFieldsOf = (
   };
 };
 
-function factsOf(runs: readonly WorkUnit[], { trigger, units }: WatchedRequest, surroundings: Surroundings): JobFacts {
+function factsOf(
+  runs: readonly WorkUnit[],
+  { trigger, units, activity }: WatchedRequest,
+  surroundings: Surroundings,
+): JobFacts {
   const unit = runs[0]!;
   const { role, command, entry, statements, isPeriodic, tasks, stop, arrivedMs, gapMs } = unit;
-  const isTask = tasks.length > 0 || (!isPeriodic && surroundings.workerRoles.includes(role));
+  const isPopped =
+    activity.libraries.includes('Redis') && trigger.statements.some(({ site }) => /^(?:[lr]push|xadd) /i.test(site));
+  const isTask = tasks.length > 0 || (!isPeriodic && (surroundings.workerRoles.includes(role) || isPopped));
   const kind = isTask ? 'task' : isPeriodic ? 'tick' : 'follow-up';
   const similar = units.filter((each) => each !== unit && each.role === role && each.entry === entry);
   const idle = similar.findLast((each) => each.arrivedMs > 0 && each.endMs < arrivedMs);

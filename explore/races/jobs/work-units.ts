@@ -64,7 +64,13 @@ class UnitBuilder {
     const isPeriodic = burst.command !== undefined || burst.stop > 0 || this.#pollSites.has(entry) || recurs;
     // An earlier unit may have been any of its tasks, and this one any other.
     const rivals = this.units.flatMap(({ tasks }) => (tasks.some((task) => pending.includes(task)) ? tasks : []));
-    this.units.push({ ...burst, entry, gapMs: 0, isPeriodic, tasks: [...new Set([...pending, ...(fetched.length > 0 ? [] : rivals)])] });
+    this.units.push({
+      ...burst,
+      entry,
+      gapMs: 0,
+      isPeriodic,
+      tasks: [...new Set([...pending, ...(fetched.length > 0 ? [] : rivals)])],
+    });
     if (pending[0] !== undefined) this.#begun.add(pending[0]);
   }
 

@@ -99,7 +99,9 @@ const bullMq: RedisQueue = {
   places: ['bull:*:*', '{bull}:*:*'],
   taskOf: bullQueueOf,
   // Some scripts pass a job's id as a key.
-  recognizes: ({ name, keys }) => name === 'eval' && keys.some((key) => bullMq.keys.test(key)),
+  recognizes: ({ name, keys }) =>
+    name === 'eval' &&
+    keys.some((key) => bullMq.keys.test(key) || /:.+:(?:stalled|stalled-check|prioritized)$/.test(key)),
 };
 
 const isSidekiqJob = (text: string): boolean => /"jid":"[\da-f]{24}"/.test(text);
@@ -114,7 +116,7 @@ const sidekiq: RedisQueue = {
   keys: /^[^:]+:\d+:[\da-f]{12}(?::work|:workers|-signals)$|^it-[\da-f]{24}$|^j\|\d{6,8}\b|^(?:h\|)?[A-Z][\w:]*-\d\d?-\d\d?:\d\d?$/,
   places: [
     ...['queue:*', 'queues', 'schedule', 'retry', 'dead', 'stat:processed*', 'stat:failed*'],
-    ...['processes', 'process_cleanup', '*:*:*:work', '*:*:*:workers', 'j|*', 'h|*'],
+    ...['processes', 'process_cleanup', '*:*:*:work', '*:*:*:workers', 'j|*'],
   ],
   placeOfHost: (host) => `${host}:*:*`,
   losesJobOnKill: true,

@@ -3,14 +3,14 @@
  * statements can be told apart.
  */
 
-import { getOrInsert } from '../../../checkers/group-by.ts';
-import { isSqlProtocol } from '../../../harness/systems/databases.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { Change } from '../../../checkers/serial/outcome.ts';
 import { withoutWritesTo } from '../../../harness/races/access.ts';
 import { type Activity, type Burst, type EnqueuedTask, mayBeginJob } from '../../../harness/races/jobs.ts';
 import type { Background, Statement } from '../../../harness/races/trial.ts';
 import type { ProgramStep } from '../../../harness/recording/program-steps.ts';
+import { isSqlProtocol } from '../../../harness/systems/databases.ts';
 import type { DataWatch } from '../data/data-watch.ts';
 import type { TrialSetting } from '../setting.ts';
 import { followUpMs, type SeenStatement, StatementWatch, settling, untilQuiet } from '../statement-watch.ts';
@@ -64,9 +64,9 @@ export class ActivityWatch {
   /** By role and site. */
   readonly #counts = new Map<string, number>();
   readonly #mailCounts = new Map<string, number>();
-  /** Each node's polls of a queue since its latest burst, and those that wait for the end of a burst. */
+  /** Each node's polls of a queue since its latest burst. */
   readonly #polls = new Map<string, SeenStatement[]>();
-  readonly #delayedPolls: SeenStatement[] = [];
+  #polledMs = 0;
   #timeline: Timeline | undefined;
   #running: OpenBurst | undefined;
   #command: { readonly name: string; readonly node: string } | undefined;
@@ -168,14 +168,20 @@ export class ActivityWatch {
     return this.#repliedMs !== Infinity;
   }
 
-  /** A task that is fetched during a burst would count as a part of it. Returns true if the statement has to wait. */
+  /** Spreads the polls of a queue, so that each task has its own burst. Returns true if the statement has to wait. */
   #takeBookkeeping(seen: SeenStatement): boolean {
     const { from, site, protocol, ends } = seen.statement;
     if (!this.#background.sites.includes(site) || ends !== undefined) return false;
+    if (!isSqlProtocol(protocol) || this.#tasks.length === 0) return false;
+    const nowMs = performance.now();
+    const mayFetch = nowMs < this.#tasks.at(-1)!.atMs + this.#background.pollMs + burstMsMax;
+    if (mayFetch && (this.#isTakingTurns || nowMs < this.#polledMs + followUpMs.quiet)) {
+      setTimeout(() => this.#takeBookkeeping(seen) || this.#watch.finish(seen, 'pass'), gatheringMs);
+      return true;
+    }
+    this.#polledMs = nowMs;
     getOrInsert(this.#polls, from, () => []).push(seen);
-    const waits = this.#isTakingTurns && isSqlProtocol(protocol);
-    if (waits) this.#delayedPolls.push(seen);
-    return waits;
+    return false;
   }
 
   /** Returns true if the statement has to wait for its turn. */
@@ -190,7 +196,16 @@ export class ActivityWatch {
     if (!mayBeginJob(seen.statement)) return false;
     const command = this.#command?.node === node ? this.#command.name : undefined;
     const times = { arrivedMs: nowMs, startMs: nowMs, endMs: nowMs };
-    this.#waiting.push({ node, command, stop: this.#stop, skip, seen: [seen], polls: this.#polls.get(node)?.splice(0) ?? [], inboxes: [], ...times });
+    this.#waiting.push({
+      node,
+      command,
+      stop: this.#stop,
+      skip,
+      seen: [seen],
+      polls: this.#polls.get(node)?.splice(0) ?? [],
+      inboxes: [],
+      ...times,
+    });
     if (!this.#isTakingTurns) void this.#takeTurns();
     return true;
   }
@@ -212,7 +227,6 @@ export class ActivityWatch {
       this.#running = undefined;
     }
     this.#isTakingTurns = false;
-    for (const seen of this.#delayedPolls.splice(0)) this.#watch.finish(seen, 'pass');
   }
 
   /** SMTP has no gate, so a mail counts for the latest burst. */
@@ -228,10 +242,12 @@ export class ActivityWatch {
     const effectiveTransactions = new Set<number | undefined>();
     const hasEffect = (seen: SeenStatement): boolean => {
       const { verb, transaction, protocol, site } = seen.statement;
-      const { result } = recorded.get(seen) ?? {};
+      const { result, rows } = recorded.get(seen) ?? {};
       if (verb === 'commit') return effectiveTransactions.has(transaction);
-      if (result === undefined) return protocol === 'http' || !this.#background.sites.includes(site);
-      return result.error === undefined && result.affectedRows !== 0;
+      const isPoll = this.#background.sites.includes(site);
+      if (result === undefined) return protocol === 'http' || !isPoll;
+      // PostgreSQL does not count the writes inside WITH.
+      return result.error === undefined && (result.affectedRows ?? (isPoll ? rows?.count : undefined)) !== 0;
     };
     const statementOf = (seen: SeenStatement): Statement => {
       const statement = { ...seen.statement, isFromWorker: false, isAfterReply: false };

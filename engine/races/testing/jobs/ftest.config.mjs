@@ -37,6 +37,7 @@ const designs = {
     webhooks: ['/orders'],
     cron: { bill: { command: ['node', fixture('server.mjs'), 'bill'], single: true } },
   },
+  'two-jobs': { workers: 1 },
   meter: { workers: 1, steps: (post) => post('/deposit') },
   sweep: { workers: 1, steps: async (post) => post('/pay', await order(post)) },
   'after-reply': { steps: rename },

@@ -53,6 +53,15 @@ async function billAll() {
   }
 }
 
+const addFor = (table, column, from, to) =>
+  transaction(async (sql) => {
+    for (const { id } of await sql(`SELECT id FROM ${table} WHERE ${column} = $1`, from)) {
+      const [{ balance }] = await sql(`SELECT balance FROM accounts WHERE id = 1${isFixed ? ' FOR UPDATE' : ''}`);
+      await sql('UPDATE accounts SET balance = $1 WHERE id = 1', balance + 10);
+      await sql(`UPDATE ${table} SET ${column} = $2 WHERE id = $1`, id, to);
+    }
+  });
+
 const ticks = {
   async unclaimed() {
     for (const { id } of await query('SELECT id FROM jobs WHERE NOT done')) {
@@ -121,6 +130,7 @@ const ticks = {
       const [{ isMine }] = await sql('SELECT pg_try_advisory_xact_lock(1) AS "isMine"');
       if (isMine) await bill(sql, (await sql('SELECT id FROM orders')).length);
     }),
+  'two-jobs': () => Promise.all([addFor('jobs', 'done', 'false', 'true'), addFor('orders', 'state', 'new', 'seen')]),
   sweep: expire,
 };
 
