@@ -165,6 +165,9 @@ export class StatementWatch {
 /** The pause after a reply, in which work that the request has started at once shows itself. */
 export const followUpMs = { quiet: 30, limit: 500 };
 
+/** The simulator's longest time from one statement to the next, if nothing else delays them. */
+export const roundTripMsMax = 70;
+
 /** Background work has ended if it sends nothing for `quietMs` after the polls have had their turn. */
 export const settling = { quietMs: 300, limitMs: 30_000 };
 

@@ -13,7 +13,7 @@ import type { ProgramStep } from '../../../harness/recording/program-steps.ts';
 import { isSqlProtocol } from '../../../harness/systems/databases.ts';
 import type { DataWatch } from '../data/data-watch.ts';
 import type { TrialSetting } from '../setting.ts';
-import { followUpMs, type SeenStatement, StatementWatch, settling, untilQuiet } from '../statement-watch.ts';
+import { followUpMs, roundTripMsMax, type SeenStatement, StatementWatch, settling, untilQuiet } from '../statement-watch.ts';
 import { Timeline } from '../timeline.ts';
 import { runCommand } from './run-command.ts';
 import { daySteps, stopsOf, TimeSkips } from './time-skips.ts';
@@ -22,7 +22,7 @@ import { daySteps, stopsOf, TimeSkips } from './time-skips.ts';
 const statementDelayMs = 10;
 const delayedStatementsMax = 200;
 /** The time in which work that has started together sends its first statements. */
-const gatheringMs = 15;
+const gatheringMs = roundTripMsMax / 2;
 const burstMsMax = 5000;
 /** A stop is extended by this after a new statement, because a job may wait for something else. */
 const newWorkMs = 2500;
@@ -188,9 +188,10 @@ export class ActivityWatch {
   #take(seen: SeenStatement, skip: number): boolean {
     const { from: node } = seen.statement;
     const nowMs = performance.now();
-    if (this.#running?.node === node) {
+    if (this.#running?.node === node && !this.#isNextPoll(seen.statement, this.#running)) {
       this.#running.seen.push(seen);
-      this.#running.endMs = nowMs;
+      // Every poll may send the same BEGIN as the job.
+      if (mayBeginJob(seen.statement) || !this.#background.sites.includes(seen.statement.site)) this.#running.endMs = nowMs;
       return false;
     }
     if (!mayBeginJob(seen.statement)) return false;
@@ -210,6 +211,12 @@ export class ActivityWatch {
     return true;
   }
 
+  #isNextPoll({ site, transaction }: Statement, { seen, endMs }: OpenBurst): boolean {
+    const isInTransaction = transaction !== undefined && transaction === seen[0]!.statement.transaction;
+    const hasPaused = performance.now() - endMs > followUpMs.quiet;
+    return hasPaused && !isInTransaction && site === seen[0]!.statement.site && this.#background.sites.includes(site);
+  }
+
   async #takeTurns(): Promise<void> {
     this.#isTakingTurns = true;
     // The request may be waiting for the job.
@@ -223,7 +230,7 @@ export class ActivityWatch {
       burst.startMs = performance.now();
       burst.endMs = burst.startMs;
       this.#watch.finish(burst.seen[0]!, 'pass');
-      await untilQuiet(() => burst.endMs, followUpMs.quiet, burstMsMax);
+      await untilQuiet(() => burst.endMs, roundTripMsMax, burstMsMax);
       this.#running = undefined;
     }
     this.#isTakingTurns = false;

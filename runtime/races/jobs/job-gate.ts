@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AwaitedJob, mayBeginJob } from '../../../harness/races/jobs.ts';
-import { followUpMs, type SeenStatement, type StatementWatch, untilQuiet } from '../statement-watch.ts';
+import { roundTripMsMax, type SeenStatement, type StatementWatch, untilQuiet } from '../statement-watch.ts';
 
 const jobMsMax = 30_000;
 
@@ -32,7 +32,7 @@ export class JobRun {
   }
 
   get quietMs(): number {
-    return 2 * followUpMs.quiet + 1.5 * this.job.gapMs;
+    return 2 * roundTripMsMax + 1.5 * this.job.gapMs;
   }
 
   resume(): void {
@@ -117,7 +117,7 @@ export class JobGate {
   }
 
   get #quietMs(): number {
-    return Math.max(...this.runs.map(({ quietMs }) => quietMs));
+    return Math.max(...this.runs.map(({ quietMs }) => quietMs)) - roundTripMsMax;
   }
 
   #admitFor(run: JobRun, seen: SeenStatement): void {

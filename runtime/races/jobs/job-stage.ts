@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { JobFault, JobInterruption } from '../../../harness/races/jobs.ts';
 import type { Background, Experiment } from '../../../harness/races/trial.ts';
 import type { TrialSetting } from '../setting.ts';
-import { followUpMs, type SeenStatement, type StatementWatch } from '../statement-watch.ts';
+import { roundTripMsMax, type SeenStatement, type StatementWatch } from '../statement-watch.ts';
 import type { Timeline } from '../timeline.ts';
 import type { BackgroundTime } from './background-time.ts';
 import { JobGate, type JobRun } from './job-gate.ts';
@@ -85,7 +85,7 @@ export class JobStage {
         () => !isWaitedFor || runs.some(({ first }) => first !== undefined),
       );
     } else if (early.length < runs.length) {
-      await sleep(idleUntilMs + followUpMs.quiet - Date.now());
+      await sleep(idleUntilMs + roundTripMsMax - Date.now());
       await this.#time.walk([repliedMs + dueMs], () => expect(runs));
     }
     for (const run of runs) await this.#startCommand(run);

@@ -4,6 +4,7 @@
  * Fault model: the whole cluster is suspended while it is idle. At each stop, every timer that has come due fires once.
  */
 
+import { roundTripMsMax } from '../statement-watch.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TrialSetting } from '../setting.ts';
 
@@ -31,8 +32,8 @@ export const leaseSteps: Steps = [
   [8, 30 * minuteMs],
 ];
 
-/** Databases run for this long before and after the other nodes, so that no response is late. */
-const marginMs = 20;
+/** Databases continue this long before the other nodes, so that the responses to blocking commands are on time. */
+const marginMs = roundTripMsMax / 2;
 
 /** Returns wall times. Each is a multiple of its step, because some schedulers drop a run whose second has passed. */
 export function stopsOf(steps: Steps, fromMs: number): readonly number[] {
@@ -87,7 +88,7 @@ export class TimeSkips {
     const freeze = (areDatabases: boolean): (() => void) =>
       scope.freeze!(nodes.flatMap(({ node, url, standIn }) => (!standIn && Boolean(url) === areDatabases ? node : [])));
     const thawOthers = freeze(false);
-    await sleep(marginMs);
+    await sleep(roundTripMsMax);
     const thawDatabases = freeze(true);
     await sleep(Math.max(0, stopMs - Date.now()));
     thawDatabases();
