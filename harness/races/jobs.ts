@@ -25,6 +25,8 @@ export interface AwaitedJob {
   /** Whether requests send that statement too. */
   readonly isEntryShared: boolean;
   readonly sites: readonly string[];
+  /** The site of its last statement that uses data. */
+  readonly lastSite: string;
   /** Whether it starts again and again, even if it has nothing to do. */
   readonly isPeriodic: boolean;
   /** Whether it changes data every few seconds. Only the runs that the script starts are then let through. */

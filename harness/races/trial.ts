@@ -266,7 +266,7 @@ export interface TrialReport {
   readonly credentials?: readonly string[];
   readonly recording?: Recording;
   readonly observation?: Observation;
-  /** The result of the script `watch`. The changes include those of the request. */
+  /** The result of the script `watch`. The changes are those after the request's reply. */
   readonly watched?: { readonly activity: Activity; readonly changes: readonly Change[] };
   /** The index of a job of the experiment that has not started. */
   readonly missingJob?: number;

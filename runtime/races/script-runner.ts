@@ -411,7 +411,8 @@ export class ScriptRunner {
       .then(() => {
         call.hasReplied = true;
         // It cannot be waiting for a lock unless the other is in progress.
-        if (job.state === 'quiet' && this.#calls.every(({ hasReplied, held }) => hasReplied && !held)) job.state = 'ended';
+        if (job.state === 'quiet' && this.#calls.every(({ hasReplied, held }) => hasReplied && !held))
+          job.state = 'ended';
         return jobReply;
       });
     const call: Call = { job, index, node, replied, hasReplied: false };

@@ -130,7 +130,7 @@ class JobFinder {
     const sites = new Set(jobs.flatMap(({ job }) => job.sites));
     const units = all.flatMap((watched) => watched.units);
     const mayHaveWorked = new Set(
-      units.flatMap(({ entry, tasks }) => (sites.has(entry) && tasks.length > 1 ? tasks : [])).map(({ name }) => name),
+      units.flatMap(({ entry, tasks }) => (sites.has(entry) ? tasks : [])).map(({ name }) => name),
     );
     const enqueued = [
       ...all.flatMap(({ activity }) => activity.tasks.map(({ name }) => name)),

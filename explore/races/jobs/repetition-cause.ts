@@ -52,7 +52,10 @@ function accumulates(first: Step, again: Step, differences: readonly TableDiffer
   if (first.decoded?.protocol === 'redis') return first.text === again.text && /^[hz]?(?:incr|decr)/i.test(first.text);
   const [one, other] = [effectOf(first)?.assigned, effectOf(again)?.assigned];
   const columns = differences.flatMap(({ rows }) => rows).flatMap(({ columns }) => columns);
-  return compareRows(first, again) !== 'different' && columns.some((name) => one?.has(name) && (one.get(name) === undefined || one.get(name) !== other?.get(name)));
+  return (
+    compareRows(first, again) !== 'different' &&
+    columns.some((name) => one?.has(name) && (one.get(name) === undefined || one.get(name) !== other?.get(name)))
+  );
 }
 
 /** The serial run is the experiment: it has the same fault, but after the job. */
@@ -116,7 +119,10 @@ export function causeOfJobFault(suspect: Suspect, fault: JobFault): Cause | unde
     );
   const hasMore = differences.some(({ inserted }) => inserted.actual > inserted.serial);
   const anchor = fault === 'pause' ? 'expired-lease' : hasMore ? 'repeated-job' : 'lost-job';
-  return withFixes(finish(`The difference appears if the ${fault} ${draft.refer(event)} interrupts the job here.`), anchor);
+  return withFixes(
+    finish(`The difference appears if the ${fault} ${draft.refer(event)} interrupts the job here.`),
+    anchor,
+  );
 }
 
 /** The serial run is the experiment: it lacks only the second delivery, or the second copy's run of the job. */

@@ -1,10 +1,12 @@
 /** Describes the units of work that change data as participants of pairs, like requests. */
 
 import { groupBy } from '../../../checkers/group-by.ts';
+import { matcherOf } from '../../../checkers/serial/generated-values.ts';
 import type { Change, RunContext } from '../../../checkers/serial/outcome.ts';
 import { msOfTime, timePattern } from '../../../checkers/serial/times.ts';
 import { overlaps, resourcesOf } from '../../../harness/races/access.ts';
 import { type Activity, mayBeginJob, takesLock } from '../../../harness/races/jobs.ts';
+import { queuePlacesOf } from '../../../harness/races/queues.ts';
 import type { Statement } from '../../../harness/races/trial.ts';
 import { type JobFacts, type TestRequest, tablesOf } from '../test-requests.ts';
 import { nameOfUnit, taskNameOf, type WorkUnit } from './work-units.ts';
@@ -49,15 +51,19 @@ function isRenewal({ before, after }: Change, { endMs }: RunContext): boolean {
 const ofApplication = (statements: readonly Statement[]): readonly Statement[] =>
   statements.filter(({ queue }) => queue === undefined);
 
-function changesOf({ statements, inboxes }: WorkUnit, { changes, trigger }: WatchedRequest): readonly Change[] {
+function changesOf(
+  { statements, inboxes }: WorkUnit,
+  { changes, trigger, activity }: WatchedRequest,
+): readonly Change[] {
   const { writes } = resourcesOf(ofApplication(statements));
-  // A function hides the tables that it writes.
-  const callsFunction = statements.some(
-    ({ writes, site }) => writes.some((name) => name.endsWith('()')) && !takesLock(site),
+  const isBookkeeping = matcherOf(queuePlacesOf(activity.libraries));
+  const all = changes.filter((change) => !isBookkeeping(change.table) && !isRenewal(change, trigger.context));
+  const own = all.filter(({ table }) => overlaps([table], [...writes, ...inboxes]));
+  // A function hides the tables that it writes, and a scheduler may take effect only through the tasks that it enqueues.
+  const isIndirect = statements.some(
+    ({ writes, site, queue }) => queue?.task || (writes.some((name) => name.endsWith('()')) && !takesLock(site)),
   );
-  const isOwn = ({ table }: Change): boolean =>
-    overlaps([table], [...writes, ...inboxes]) || (callsFunction && !trigger.writes.includes(table));
-  return changes.filter((change) => isOwn(change) && !isRenewal(change, trigger.context));
+  return isIndirect && own.length === 0 ? all : own;
 }
 
 const signatureOf = ({ role, command, entry, statements, inboxes }: WorkUnit): string =>
@@ -105,6 +111,7 @@ function factsOf(
     command,
     ...entryFieldsOf(statements, isPeriodic ? 0 : unit.skip, surroundings),
     sites: [...new Set(statements.map(({ site }) => site))],
+    lastSite: statements.findLast(mayBeginJob)!.site,
     isPeriodic,
     isPerpetual:
       surroundings.pollSites.includes(entry) && new Set(runs.map((each) => each.stop)).size >= perpetualStopsMin,

@@ -43,3 +43,10 @@ test("two pending tasks name their units only if the queue's responses tell them
     'job index (1)',
   ]);
 });
+
+test('a tick that a slow connection has cut in two is one unit', () => {
+  const [settings, poll] = [burst('SELECT settings', 0), burst('SELECT jobs', 200)];
+  const statements = [...settings.statements, ...poll.statements];
+  const whole = [1, 2, 3, 4, 5].map((stop) => ({ ...settings, stop, statements }));
+  expect(namesOf([settings, poll, ...whole])).toEqual(Array(6).fill('job SELECT settings (2)'));
+});

@@ -31,10 +31,22 @@ function joined(unit: WorkUnit, burst: Burst): WorkUnit {
   };
 }
 
+/** Returns the sites that usually come later in a burst. A slow connection or skipped time can cut a tick in two before one. */
+function innerSitesOf(bursts: readonly Burst[]): ReadonlySet<string> {
+  const byEntry = groupBy(bursts, entryOf);
+  const later = bursts.flatMap(({ statements }) => [...new Set(statements.map(({ site }) => site))].slice(1));
+  return new Set(
+    [...groupBy(later, String)].flatMap(([site, { length }]) =>
+      length > 2 * (1 + (byEntry.get(site)?.length ?? 0)) ? site : [],
+    ),
+  );
+}
+
 class UnitBuilder {
   readonly units: WorkUnit[] = [];
   readonly #tasks: readonly EnqueuedTask[];
   readonly #pollSites: ReadonlySet<string>;
+  readonly #innerSites: ReadonlySet<string>;
   readonly #consumers: readonly string[];
   readonly #laterBursts: ReadonlyMap<string, readonly Burst[]>;
   /** The tasks for which a unit is known. If several were pending, the oldest is taken. */
@@ -43,6 +55,7 @@ class UnitBuilder {
   constructor({ bursts, tasks }: Activity, { sites, roles }: Background) {
     this.#tasks = tasks;
     this.#pollSites = new Set(sites);
+    this.#innerSites = innerSitesOf(bursts);
     this.#consumers = roles;
     this.#laterBursts = groupBy(
       bursts.filter(({ stop }) => stop > 0),
@@ -60,6 +73,13 @@ class UnitBuilder {
       return;
     }
     const entry = entryOf(burst);
+    if (
+      this.#innerSites.has(entry) &&
+      pending.length === 0 &&
+      burst.command === undefined &&
+      this.#pollSites.has(entry)
+    )
+      return;
     const recurs = pending.length === 0 && (this.#laterBursts.get(entry)?.length ?? 0) > 1;
     const isPeriodic = burst.command !== undefined || burst.stop > 0 || this.#pollSites.has(entry) || recurs;
     // An earlier unit may have been any of its tasks, and this one any other.
@@ -93,7 +113,9 @@ class UnitBuilder {
     const isCertain = ({ statements }: WorkUnit): boolean =>
       burst.command !== undefined || (transaction !== undefined && statements.at(-1)!.transaction === transaction);
     const certain = this.units.findLastIndex((unit) => isNear(unit) && isCertain(unit));
-    if (certain >= 0 || mayBeTask || this.#pollSites.has(entryOf(burst))) return certain;
+    if (certain >= 0 || mayBeTask) return certain;
+    if (this.#pollSites.has(entryOf(burst)))
+      return this.#innerSites.has(entryOf(burst)) ? this.units.findLastIndex(isNear) : -1;
     const mayContinue = (unit: WorkUnit): boolean =>
       isNear(unit) &&
       unit.endMs < burst.arrivedMs &&
@@ -109,21 +131,13 @@ class UnitBuilder {
 export function unitsOf(activity: Activity, background: Background): readonly WorkUnit[] {
   const builder = new UnitBuilder(activity, background);
   for (const burst of activity.bursts) builder.add(burst);
-  const byEntry = groupBy(builder.units, ({ entry }) => entry);
-  const inner = groupBy(
-    builder.units.flatMap(({ statements }) => [...new Set(statements.slice(1).map(({ site }) => site))]),
-    String,
-  );
-  // A tick can be cut in two by the start of the watch, or by skipped time.
-  const isFragment = ({ entry, isPeriodic }: WorkUnit): boolean =>
-    isPeriodic && (inner.get(entry)?.length ?? 0) > 10 * byEntry.get(entry)!.length;
-  return builder.units.filter((unit) => !isFragment(unit));
+  return builder.units;
 }
 
-/** Returns the task's name if it is certain. */
+/** Returns the task's name if it is certain. `task` stands for one that could not be read. */
 export function taskNameOf({ tasks }: WorkUnit): string | undefined {
   const names = new Set(tasks.map(({ name }) => name));
-  return names.size === 1 ? tasks[0]!.name : undefined;
+  return names.size === 1 && !names.has('task') ? tasks[0]!.name : undefined;
 }
 
 /** Returns a name such as `job mail.send`, `cron sweep`, or `job SELECT messages`. A source line would change with every edit. */

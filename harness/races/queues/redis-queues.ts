@@ -72,6 +72,14 @@ const dramatiq: RedisQueue = {
       : undefined,
 };
 
+/** Its messages are signed and encoded, so a task's name is not read. */
+const djangoQ: RedisQueue = {
+  library: 'Django Q',
+  keys: /^(?::\d+:)?django_q:/,
+  places: ['*django_q:*'],
+  taskOf: (command) => (command.name === 'rpush' && keyOf(command).startsWith('django_q:') ? 'task' : undefined),
+};
+
 const huey: RedisQueue = {
   library: 'Huey',
   keys: /^huey\.[a-z]+\./,
@@ -135,7 +143,7 @@ const sidekiq: RedisQueue = {
   },
 };
 
-export const redisQueues: readonly RedisQueue[] = [celery, rq, dramatiq, huey, bullMq, sidekiq];
+export const redisQueues: readonly RedisQueue[] = [celery, rq, dramatiq, djangoQ, huey, bullMq, sidekiq];
 
 /** The first is Celery's, and the others are Sidekiq's. */
 const ambiguousCommands: readonly RegExp[] = [

@@ -63,6 +63,11 @@ export const sqlQueues: readonly SqlQueue[] = [
     library: 'Celery',
     names: ['django_celery_beat_*', 'django_celery_results_*', 'celery_taskmeta', 'celery_tasksetmeta', 'kombu_*'],
   },
+  {
+    library: 'Django Q',
+    names: ['django_q_task', 'django_q_ormq'],
+    taskOf: ({ sql }) => (/^insert into \W?django_q_ormq/i.test(sql) ? 'task' : undefined),
+  },
   { library: 'Dramatiq', names: ['django_dramatiq_task'] },
   { library: 'Procrastinate', names: ['procrastinate_*'], signals: /\bprocrastinate_/, taskOf: procrastinateTaskOf },
   { library: 'pg-boss', names: ['pgboss.*'], signals: /\bpgboss\./, taskOf: pgBossTaskOf },

@@ -13,7 +13,14 @@ import type { ProgramStep } from '../../../harness/recording/program-steps.ts';
 import { isSqlProtocol } from '../../../harness/systems/databases.ts';
 import type { DataWatch } from '../data/data-watch.ts';
 import type { TrialSetting } from '../setting.ts';
-import { followUpMs, roundTripMsMax, type SeenStatement, StatementWatch, settling, untilQuiet } from '../statement-watch.ts';
+import {
+  followUpMs,
+  roundTripMsMax,
+  type SeenStatement,
+  StatementWatch,
+  settling,
+  untilQuiet,
+} from '../statement-watch.ts';
 import { Timeline } from '../timeline.ts';
 import { runCommand } from './run-command.ts';
 import { daySteps, stopsOf, TimeSkips } from './time-skips.ts';
@@ -71,6 +78,8 @@ export class ActivityWatch {
   #running: OpenBurst | undefined;
   #command: { readonly name: string; readonly node: string } | undefined;
   #isTakingTurns = false;
+  /** Whether the data after the request is known, so that jobs may change it. */
+  #isMarked = false;
   #stop = 0;
   #sentMs = 0;
   #repliedMs = Infinity;
@@ -93,13 +102,14 @@ export class ActivityWatch {
   ): Promise<{ activity: Activity; changes: readonly Change[] }> {
     await this.#watch.start();
     await untilQuiet(() => this.#workedMs, this.#background.pollMs + settling.quietMs, settling.limitMs);
-    await this.#data.mark();
     this.#watch.statements.length = 0;
     this.#timeline = new Timeline();
     const endTrace = this.#setting.scope.beginTrace!();
     this.#sentMs = performance.now();
     await send();
     this.#repliedMs = performance.now();
+    await this.#data.mark();
+    this.#isMarked = true;
     this.#noteMail();
     const stops = stopsOf(daySteps, Date.now() + this.#background.watchedMs);
     await sleep(watchMs);
@@ -191,7 +201,8 @@ export class ActivityWatch {
     if (this.#running?.node === node && !this.#isNextPoll(seen.statement, this.#running)) {
       this.#running.seen.push(seen);
       // Every poll may send the same BEGIN as the job.
-      if (mayBeginJob(seen.statement) || !this.#background.sites.includes(seen.statement.site)) this.#running.endMs = nowMs;
+      if (mayBeginJob(seen.statement) || !this.#background.sites.includes(seen.statement.site))
+        this.#running.endMs = nowMs;
       return false;
     }
     if (!mayBeginJob(seen.statement)) return false;
@@ -221,7 +232,7 @@ export class ActivityWatch {
     this.#isTakingTurns = true;
     // The request may be waiting for the job.
     do await sleep(gatheringMs);
-    while (!this.#hasReplied && performance.now() < this.#sentMs + burstMsMax);
+    while (!this.#isMarked && performance.now() < this.#sentMs + burstMsMax);
     while (this.#waiting.length > 0) {
       const burst = this.#waiting.shift()!;
       this.#noteMail();

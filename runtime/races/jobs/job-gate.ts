@@ -7,6 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type AwaitedJob, mayBeginJob } from '../../../harness/races/jobs.ts';
 import { roundTripMsMax, type SeenStatement, type StatementWatch, untilQuiet } from '../statement-watch.ts';
 
+/** A job that has not come to its usual end may be opening a connection, which no gate sees. */
+const connectingMs = 500;
 const jobMsMax = 30_000;
 
 /** One job of the script. */
@@ -20,6 +22,7 @@ export class JobRun {
   first: SeenStatement | undefined;
   last: SeenStatement | undefined;
   activeMs = 0;
+  hasSentLast = false;
   /** The number of statements with the site of its entry that must pass before it, and that it may still send itself. */
   skip: number;
   entriesLeft: number;
@@ -42,7 +45,12 @@ export class JobRun {
 
   /** Resolves once it is not held, and has sent nothing for longer than it ever did in the recording. */
   async finished(): Promise<void> {
-    await untilQuiet(() => (this.state === 'held' ? performance.now() : this.activeMs), this.quietMs, jobMsMax);
+    const busyUntilMs = (): number => this.activeMs + (this.hasSentLast ? 0 : connectingMs);
+    await untilQuiet(
+      () => (this.state === 'held' ? performance.now() : Math.min(performance.now(), busyUntilMs())),
+      this.quietMs,
+      jobMsMax,
+    );
     if (this.state === 'running') this.state = 'quiet';
   }
 }
@@ -122,6 +130,7 @@ export class JobGate {
 
   #admitFor(run: JobRun, seen: SeenStatement): void {
     run.last = seen;
+    if (mayBeginJob(seen.statement)) run.hasSentLast = seen.statement.site === run.job.lastSite;
     run.activeMs = performance.now();
     this.#watch.admit(seen, run.index);
   }

@@ -4,9 +4,9 @@
  * Fault model: the whole cluster is suspended while it is idle. At each stop, every timer that has come due fires once.
  */
 
-import { roundTripMsMax } from '../statement-watch.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TrialSetting } from '../setting.ts';
+import { roundTripMsMax } from '../statement-watch.ts';
 
 /** Series of equally long steps. Their number does not depend on the clock, so periodic work runs equally often in all runs. */
 export type Steps = readonly (readonly [count: number, stepMs: number])[];

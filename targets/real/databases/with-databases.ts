@@ -123,7 +123,12 @@ export function withDatabases<System extends ContainerSystem>(system: System): S
     ...(system.clientRouting !== 'cluster' && {
       balancedPorts: system.balancedPorts ?? Object.fromEntries(ownPorts.map((port) => [port, {}])),
     }),
-    ...(standInRoles.length > 0 && { operations: [...operations, ...refusalOperations.filter(({ name }) => !operations.some((each) => each.name === name))] }),
+    ...(standInRoles.length > 0 && {
+      operations: [
+        ...operations,
+        ...refusalOperations.filter(({ name }) => !operations.some((each) => each.name === name)),
+      ],
+    }),
     clientPortsOf(id) {
       if (hostOfNode(system, id) !== undefined) return [];
       const database = databaseOfNode(system, id);
