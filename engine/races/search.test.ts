@@ -65,14 +65,16 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     const { findings } = await search((post) => post('/orders'), {
       roles: { app: { nodes: 1 }, worker: { nodes: 1, clients: false } },
     });
-    expect(findings).toMatchObject([{ kind: 'state', form: 'job', places: ['orders.is_confirmed'] }]);
+    expect(findings).toMatchObject([{ kind: 'state', form: 'job', places: ['orders.is_confirmed'] },
+// BLPOP removes the task before it is done.
+{ form: 'crash', jobs: [{ kind: 'task' }], places: ['orders.is_confirmed'] }]);
   });
 
   test('allows both jobs to run after both requests', async () => {
     const { pairs } = await search((post) => post('/reset').then(() => post('/take-and-report')), {
       roles: { app: { nodes: 1 }, worker: { nodes: 1, clients: false } },
     });
-    expect(pairs.map(({ form, status }) => `${form} ${status}`)).toEqual([
+    expect(pairs.filter(({ jobs }) => !jobs).map(({ form, status }) => `${form} ${status}`)).toEqual([
       'twice passed',
       'crash finding',
       'job passed',
@@ -176,6 +178,7 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     ['search', 'state', 'search_index'],
     ['invoices', 'state', 'redis last-invoice.value'],
     ['signup', 'crash', 'emails'],
+    ['thumbnails', 'crash', 'redis thumbnails'],
     ['logins', 'crash', 'redis attempts:ann.expires'],
   ];
 

@@ -220,6 +220,8 @@ export class SerialRuns {
     const { first, second, replay } = this.#pair;
     const hasWorked = first !== second || overlaps(tablesOf(run.changes), first.writes);
     if (!hasWorked || deviationOf(first, 0, run) !== undefined) throw new Untestable('job-varies');
+    if (second.job === undefined && (await this.inOrder([1, 0])).replies[1]?.status === undefined)
+      return 'waits for the connection of the job';
     if (replay === undefined) return undefined;
     return deviationOf(second, 1, run) && deviationOf(second, 1, await this.inOrder([1, 0]));
   }

@@ -32,8 +32,8 @@ export interface Surroundings {
 
 const time = new RegExp(timePattern, 'g');
 
-/** A job that has changed data at this many stops of a day is taken to do so in each of its runs. */
-const perpetualStopsMin = 40;
+/** A job that has changed data at this share of the stops of a day is taken to do so in each of its runs. */
+const perpetualShareMin = 2 / 3;
 
 /** The length of a watch, and of a lease that begins at its end. */
 const watchMsMax = 36 * 3_600_000;
@@ -114,7 +114,7 @@ function factsOf(
     lastSite: statements.findLast(mayBeginJob)!.site,
     isPeriodic,
     isPerpetual:
-      surroundings.pollSites.includes(entry) && new Set(runs.map((each) => each.stop)).size >= perpetualStopsMin,
+      surroundings.pollSites.includes(entry) && new Set(runs.map((each) => each.stop)).size > Math.max(2, perpetualShareMin * units.at(-1)!.stop),
     isOnePerNode: kind === 'tick',
     gapMs: Math.ceil(gapMs),
     dueMs: Math.max(0, Math.ceil(arrivedMs)),

@@ -1,6 +1,6 @@
 /**
  * Records the background work that follows one request. Work that starts at the same time is made to take turns, so that its
- * statements can be told apart.
+ * statements can be distinguished.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,7 +10,7 @@ import { withoutWritesTo } from '../../../harness/races/access.ts';
 import { type Activity, type Burst, type EnqueuedTask, mayBeginJob } from '../../../harness/races/jobs.ts';
 import type { Background, Statement } from '../../../harness/races/trial.ts';
 import type { ProgramStep } from '../../../harness/recording/program-steps.ts';
-import { isSqlProtocol } from '../../../harness/systems/databases.ts';
+import { descriptorOf, isSqlProtocol } from '../../../harness/systems/databases.ts';
 import type { DataWatch } from '../data/data-watch.ts';
 import type { TrialSetting } from '../setting.ts';
 import {
@@ -33,6 +33,10 @@ const gatheringMs = roundTripMsMax / 2;
 const burstMsMax = 5000;
 /** A stop is extended by this after a new statement, because a job may wait for something else. */
 const newWorkMs = 2500;
+
+/** The idle watch is this short if the application sends more than 100 statements a second. It then gets only some stops. */
+const busyWatchMsMax = 10_000;
+const busyStride = 8;
 
 interface OpenBurst extends Pick<Burst, 'node' | 'command' | 'stop' | 'arrivedMs' | 'skip'> {
   readonly seen: SeenStatement[];
@@ -115,8 +119,9 @@ export class ActivityWatch {
     await sleep(watchMs);
     const early = await this.#endPeriod();
     await this.#data.mark();
+    const isBusy = this.#background.watchedMs < busyWatchMsMax;
     await this.#skips.walk(
-      stops,
+      stops.filter((_, index) => !isBusy || (stops.length - 1 - index) % busyStride === 0),
       () => this.#awaitQuiet(),
       () => this.#stop++,
     );
@@ -234,7 +239,9 @@ export class ActivityWatch {
     do await sleep(gatheringMs);
     while (!this.#isMarked && performance.now() < this.#sentMs + burstMsMax);
     while (this.#waiting.length > 0) {
-      const burst = this.#waiting.shift()!;
+      // A command that waits on a shared connection would stop the other work in its middle.
+      const blocking = this.#waiting.findIndex(({ seen }) => descriptorOf(seen[0]!.statement.protocol)?.sharesConnections);
+      const burst = this.#waiting.splice(Math.max(0, blocking), 1)[0]!;
       this.#noteMail();
       this.#bursts.push(burst);
       this.#running = burst;
