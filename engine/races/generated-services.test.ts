@@ -62,6 +62,6 @@ describe.skipIf(!canSimulate)('generated services', () => {
     };
     const { findings, counts } = await search(design, isolation, 1, 600_000);
     expect(findings).toMatchObject(expected);
-    expect(counts.pairsTested).toBe(1);
+    expect(counts).toMatchObject({ pairsTested: 2, jobsTested: 1 });
   });
 });

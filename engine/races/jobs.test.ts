@@ -29,6 +29,7 @@ describe.skipIf(!canSimulate)('jobs', () => {
     ['unclaimed', ['job SELECT jobs twice: mail-example-com #job-on-two-workers'], ['lost-call']],
     ['skip-locked', ['job SELECT jobs twice: accounts.balance #lost-update'], []],
     ['payment', ['job UPDATE jobs with a crash: bank-example-com #repeated-job'], ['one-worker']],
+    ['long-batch', ['job SELECT jobs with a crash: bank-example-com #repeated-job'], []],
     ['deleted-first', ['job DELETE jobs with a crash: invoices #lost-job'], []],
     ['digest', ['job SELECT orders twice: mail-example-com #job-on-two-workers'], []],
     ['meter', ['job SELECT accounts and POST /deposit: accounts.balance #job-with-stale-data'], ['constant-jobs']],

@@ -82,7 +82,10 @@ describe.skipIf(!canSimulate)('a search finds', () => {
 
   test('a race beside a job on another row, and names one on the same row', async () => {
     const results = await search(sending('/deposit', ['/deposit', { id: 2 }]), { environment: { BILLS: 'yes' } });
-    expect(results.findings.map(({ requests, places }) => `${requests} ${places}`).sort()).toEqual(['POST /deposit,POST /deposit accounts.balance', 'job SELECT accounts,POST /deposit accounts.balance']);
+    expect(results.findings.map(({ requests, places }) => `${requests} ${places}`).sort()).toEqual([
+      'POST /deposit,POST /deposit accounts.balance',
+      'job SELECT accounts,POST /deposit accounts.balance',
+    ]);
     expect(results.pairs).toContainEqual(
       expect.objectContaining({ requestNumbers: [2, 2], code: 'hidden-difference' }),
     );

@@ -65,9 +65,11 @@ describe.skipIf(!canSimulate)('a search for races', () => {
     const { findings } = await search((post) => post('/orders'), {
       roles: { app: { nodes: 1 }, worker: { nodes: 1, clients: false } },
     });
-    expect(findings).toMatchObject([{ kind: 'state', form: 'job', places: ['orders.is_confirmed'] },
-// BLPOP removes the task before it is done.
-{ form: 'crash', jobs: [{ kind: 'task' }], places: ['orders.is_confirmed'] }]);
+    expect(findings).toMatchObject([
+      { kind: 'state', form: 'job', places: ['orders.is_confirmed'] },
+      // BLPOP removes the task before it is done.
+      { form: 'crash', jobs: [{ kind: 'task' }], places: ['orders.is_confirmed'] },
+    ]);
   });
 
   test('allows both jobs to run after both requests', async () => {

@@ -7,7 +7,8 @@ import type { Suspect } from './comparison.ts';
 
 type Label = Pick<RaceFinding, 'requests' | 'form' | 'jobs'>;
 
-function subjectOfJob({ requests: [first, second], form }: Label, { order, run }: Suspect): string {
+function subjectOfJob({ requests: [name, second], form }: Label, { order, run }: Suspect): string {
+  const first = name!.replace(/^cron /, 'cron command ');
   const timing = order.holds.length === 0 ? 'one after the other' : 'at once';
   if (form === 'twice') return `The ${first}, run twice ${timing},`;
   if (form === 'pair') return `The ${first} and ${second}, run ${timing},`;

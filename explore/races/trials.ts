@@ -160,6 +160,8 @@ export class Trials {
     if (missingJob !== undefined) throw new Untestable(missingJob === 0 ? 'job-varies' : 'job-apart');
     if (observation === undefined || failure !== undefined)
       throw new Untestable('test-varies', failure?.split('\n')[0]);
+    if (observation.isUnfinished)
+      throw new Untestable('job-varies', 'the background work had not ended when the run did');
     return { ...observation, ...violations };
   }
 

@@ -82,7 +82,7 @@ export const gapKinds = {
     remedy: 'If they can change data, add a test in which they do.',
   },
   'far-apart': {
-    reason: 'these requests use the same data, but are too far apart in the test to be paired',
+    reason: 'these requests or jobs use the same data, but are too far apart in the test to be paired',
     remedy: 'Add a test that sends them directly after each other.',
   },
   'separate-tests': {
@@ -108,10 +108,10 @@ export const gapKinds = {
   },
   'idle-jobs': {
     reason: 'these jobs changed no data after any request, so they were not tested',
-    remedy: 'Give the target their worker, and add a test that gives them work.',
+    remedy: 'Check that their worker or command runs, and add a test that gives them work.',
   },
   'unwatched-requests': {
-    reason: 'ftest did not look for the jobs that follow these requests',
+    reason: 'the jobs that follow these requests were not looked for',
     remedy: 'Send them in a shorter test.',
   },
   'cron-failed': {
@@ -121,7 +121,7 @@ export const gapKinds = {
   'job-varies': { reason: 'a job did not start, or did not do its work, in every run', remedy: useScenario },
   'job-apart': {
     reason: 'the second request or job of these pairs did not run as recorded while the first job was pending',
-    remedy: 'If they can meet, give the target a second worker, or send the requests directly after each other.',
+    remedy: 'If they can meet in production, write a scenario with hold.',
   },
   'one-worker': {
     reason: 'the target has only one worker for these jobs, so no second one raced them or took them over',

@@ -79,6 +79,8 @@ export interface Activity {
   readonly tasks: readonly EnqueuedTask[];
   /** The queue libraries that any node has used. */
   readonly libraries: readonly string[];
+  /** The roles that have sent any statement. */
+  readonly roles: readonly string[];
   /** A clause for each command of `cron` that has failed, by its name. */
   readonly failedCommands: Readonly<Record<string, string>>;
 }
@@ -91,6 +93,9 @@ export interface JobInterruption {
   /** The time that the application had to recover. */
   readonly waitedMs: number;
 }
+
+/** The longest time for which a job is followed. */
+export const jobMsMax = 600_000;
 
 const lock = /\bfor\s+(?:no\s+)?(?:key\s+)?(?:update|share)\b|\block\b|advisory|get_lock/i;
 const catalog = /\b(?:pg_(?:catalog|type|attribute|class|index|namespace)|information_schema)\b|^show /i;

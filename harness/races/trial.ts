@@ -111,6 +111,11 @@ export interface Background {
   readonly roles: readonly string[];
   /** Whether some work is so rare that only a whole day shows it. */
   readonly hasDistantJobs?: boolean;
+  /** Whether it uses a scheduler that drops a late run, so that skipped time needs more stops. */
+  readonly hasStrictScheduler?: boolean;
+  /** The longest pause within any job, and the longest time for which jobs have been at work. */
+  readonly gapMs?: number;
+  readonly workMs?: number;
 }
 
 export interface Experiment {
@@ -256,6 +261,8 @@ export interface Observation extends Outcome {
   /** The last line about an error that a node has logged during a traced experiment. */
   readonly loggedError?: string | undefined;
   readonly probeResults?: readonly ProbeResult[];
+  /** Set if background work was still going on when the data was read. */
+  readonly isUnfinished?: boolean;
   readonly interruption?: JobInterruption | undefined;
 }
 

@@ -2,13 +2,14 @@
 
 import type { ApplicationStep } from '../../harness/causes/application-trace.ts';
 import type { RaceFinding } from '../../harness/races/results.ts';
+import { capitalize } from '../../history/display.ts';
 import { laneTraceOf, titlesOf } from '../application/lanes.ts';
 import { tablesWritten } from '../application/transactions.ts';
 import type { Excerpts, LaneTrace } from '../html/lane-trace.ts';
 
 function laneTitlesOf({ form, requests, jobs }: RaceFinding): readonly string[] {
-  if (jobs?.length === 2) return requests.map((name, index) => `Job ${index + 1}: ${name}`);
-  if (jobs !== undefined) return requests.map((name, index) => `${index === 0 ? 'Job' : 'Request'}: ${name}`);
+  if (jobs?.length === 2) return requests.map((name, index) => `Job ${index + 1}: ${name.replace(/^job /, '')}`);
+  if (jobs !== undefined) return requests.map((name, index) => (index === 0 ? capitalize(name) : `Request: ${name}`));
   if (form === 'webhook') return requests.map((name, index) => `Delivery ${index + 1}: ${name}`);
   if (form === 'late-webhook') return [`Second delivery: ${requests[0]}`, `Request: ${requests[1]}`];
   return form === 'crash' ? [`Request: ${requests[0]}`, 'Retry'] : titlesOf(requests);

@@ -1,7 +1,6 @@
 /** Records a test's requests with what each reads and writes, and then what the application does by itself. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { groupBy } from '../../checkers/group-by.ts';
 import type { Reply, RunContext } from '../../checkers/serial/outcome.ts';
 import { deviationFromTest, missingWrites } from '../../harness/harvest/deviation.ts';
 import type { HarvestedRequest, ReadingRequest } from '../../harness/harvest/harvest.ts';
@@ -18,11 +17,11 @@ import type {
   TrialReport,
 } from '../../harness/races/trial.ts';
 import { valuesOf } from '../../harness/races/values.ts';
-import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { Application, decompressed } from '../user-tests/application.ts';
 import type { RequestHandler } from '../user-tests/test-proxy.ts';
 import type { DataWatch } from './data/data-watch.ts';
 import { forward } from './forward.ts';
+import { pollMsMax, watchIdle } from './idle-watch.ts';
 import { deletesAllData, truncates } from './resets.ts';
 import { advancedSequences } from './sequence-moves.ts';
 import type { TrialSetting } from './setting.ts';
@@ -34,11 +33,7 @@ import { UserTest } from './user-test.ts';
 const requestsMax = 20_000;
 const restartsMax = 20;
 
-/** The watch covers jobs that run once a minute. It ends sooner in real time, and if the application is busy. */
-const idle = { simulatedMs: 65_000, msMin: 6000, statementsMax: 1000, stepMs: 500 };
-
-/** Ordinary runs do not wait for slower polls. */
-const pollMsMax = 5500;
+const workerCheckMs = 500;
 
 /** A task is taken to have ended after this time without a write or a new statement. */
 const taskQuietMs = 1000;
@@ -187,9 +182,9 @@ export class Recorder {
     if (isComplete(own) && tasksOf(own).length === 0) return;
 
     const work = (): readonly Statement[] => statements.filter((each) => each.isFromWorker && mayBeginJob(each));
-    for (let waitedMs = 0; waitedMs < pollMsMax; waitedMs += idle.stepMs) {
+    for (let waitedMs = 0; waitedMs < pollMsMax; waitedMs += workerCheckMs) {
       if (work().length > 0 && isComplete(statements)) break;
-      await sleep(idle.stepMs);
+      await sleep(workerCheckMs);
     }
     for (let waitedMs = 0; waitedMs < pollMsMax; waitedMs += taskQuietMs) {
       const earlierCount = work().length;
@@ -214,42 +209,9 @@ export class Recorder {
     };
   }
 
-  /** The first of two equal periods lets the work of the last requests finish. */
   async #watchIdle(): Promise<NonNullable<Recording['idle']>> {
-    const limitMs = capabilitiesOf(this.#setting.test.spec.runtime).virtualTime ? idle.simulatedMs : idle.msMin;
-    const { statements } = this.#watch;
-    const endedMs = performance.now();
-    const lateWrites = new Set<string>();
-    this.#watch.listener = {
-      delivered({ statement: { site, writes } }) {
-        if (writes.length > 0 && performance.now() - endedMs > pollMsMax) lateWrites.add(site);
-      },
-    };
-    let watchedMs = 0;
-    for (; watchedMs < (statements.length < idle.statementsMax ? limitMs : idle.msMin); watchedMs += idle.stepMs)
-      await sleep(idle.stepMs);
-    await this.#data.mark();
-    const visits: { readonly statement: Statement; readonly atMs: number }[] = [];
-    this.#watch.listener = { delivered: ({ statement }) => visits.push({ statement, atMs: performance.now() }) };
-    // An application that has shown no work at all has none that is frequent enough to disturb a comparison.
-    if (statements.length + this.#strayWork.size > 0) await sleep(watchedMs);
-    const bySite = groupBy(visits, ({ statement }) => statement.site);
-    const gapsMs = [...bySite.values()].flatMap((each) =>
-      each.slice(1).map(({ atMs }, i) => atMs - (each[i]?.atMs ?? 0)),
-    );
-    const pollMs = Math.ceil(gapsMs.reduce((longest, ms) => (ms <= pollMsMax ? Math.max(longest, ms) : longest), 0));
-    this.#noteStrayWork(statements);
-    const roles = [...new Set(statements.map(({ from }) => this.#watch.roleOf(from)))];
-    return {
-      background: { sites: [...bySite.keys()], pollMs, watchedMs, roles },
-      strayWork: [...this.#strayWork.values()],
-      changes: await this.#data.changes(),
-      nodes: [
-        ...new Set(
-          visits.flatMap(({ statement: { from, reads, writes } }) => (reads.length + writes.length > 0 ? from : [])),
-        ),
-      ],
-      hasDelayedStart: [...lateWrites].some((site) => !bySite.has(site)),
-    };
+    const idle = await watchIdle(this.#setting, this.#watch, this.#data, this.#strayWork.size > 0);
+    this.#noteStrayWork(this.#watch.statements);
+    return { ...idle, strayWork: [...this.#strayWork.values()] };
   }
 }

@@ -102,7 +102,7 @@ export class ScriptRunner {
     this.#overlap = new StatementOverlap(data.barriers, experiment.writtenTables, experiment.stallMs);
     this.#watch = new StatementWatch(setting);
     const { jobs } = experiment;
-    this.#time = new BackgroundTime(setting, experiment);
+    this.#time = new BackgroundTime(setting, experiment.background);
     this.#stage = jobs && new JobStage(setting, experiment, this.#watch, this.#time, (node) => this.#isServing(node));
     this.#watch.listener = {
       intercept: jobs && ((seen) => this.#intercept(seen)),
@@ -158,6 +158,7 @@ export class ScriptRunner {
     await this.#stage?.gate.open();
     if (pendingWork !== undefined) await this.#time.catchUp(pendingWork === 'day' ? daySteps : retrySteps);
     await this.#settle();
+    const isUnfinished = this.#stage !== undefined && this.#time.isBusy;
     const trace = this.#endTrace?.() ?? [];
     const steps = this.#timeline?.stepsWith(trace).map((step) => this.#overlap.withoutOwnWait(step)) ?? [];
     const log = trace.findLast(({ kind, text }) => kind === 'log' && errorLine.test(text));
@@ -183,6 +184,7 @@ export class ScriptRunner {
       repliedMs,
       workedMs: Math.max(repliedMs, this.#workedMs - startMs),
       hasLateWork,
+      isUnfinished,
       steps: this.#stage ? withoutIdlePolls(steps, this.#backgroundSites) : steps,
       interruption: this.#stage?.interruption,
       loggedError,
@@ -542,9 +544,8 @@ export class ScriptRunner {
     return untilQuiet(() => this.#workedMs, followUpMs.quiet, followUpMs.limit);
   }
 
-  #settle(limitMs = settling.limitMs): Promise<void> {
-    const { background, jobs = [] } = this.#experiment;
-    const gapMs = Math.max(0, ...jobs.map((job) => job.gapMs));
-    return untilQuiet(() => this.#workedMs, background.pollMs + gapMs + settling.quietMs, limitMs);
+  #settle(limitMs = this.#time.limitMs): Promise<void> {
+    const { pollMs, gapMs = 0 } = this.#experiment.background;
+    return untilQuiet(() => this.#workedMs, pollMs + gapMs + settling.quietMs, limitMs);
   }
 }

@@ -25,6 +25,8 @@ export interface ScenarioScope {
   freeze?(nodes: readonly string[]): () => void;
   /** Whether a node runs a server that replaces a worker process which has been silent for a while. Absent in real time. */
   hasWatchdog?(node: string): boolean;
+  /** Whether a Node.js program outside the supervisor has loaded such a file. Absent in real time. */
+  hasLoaded?(path: RegExp): boolean;
   /** Gives the steps that follow from `send` this number as their `op`. */
   numbered?<Result>(index: number, send: () => Result): Result;
 }

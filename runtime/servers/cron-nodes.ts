@@ -9,6 +9,8 @@ import type { Sandbox } from '../pods/sandbox.ts';
 import type { CronCommands, CronRun } from '../races/setting.ts';
 
 const lineLengthMax = 200;
+/** The frames of a stack trace may follow it. */
+const errorLine = /^\S*(?:error|exception)\b|^fatal\b/i;
 
 /** Returns a plan that runs a command with the variables, files, and working folder of a node's plan. */
 export function cronPlanOf(plan: ContainerPlan, command: readonly string[]): ContainerPlan {
@@ -44,7 +46,7 @@ export class CronNodes implements CronCommands {
     let hasEnded = false;
     const onLine = (line: string): void => {
       this.#log(node, line);
-      lastLine = line.trim() || lastLine;
+      if (errorLine.test(line) || !errorLine.test(lastLine)) lastLine = line.trim() || lastLine;
     };
     const started = sandbox.attach(onLine).then(() => sandbox.start());
     const ended = started.then(async () => {

@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../../checkers/group-by.ts';
 import { conflicts, resourcesOf } from '../../../harness/races/access.ts';
-import { mayBeginJob } from '../../../harness/races/jobs.ts';
+import { jobMsMax, mayBeginJob } from '../../../harness/races/jobs.ts';
 import type { Background } from '../../../harness/races/trial.ts';
 import { mayWriteItself } from '../followers.ts';
 import { runInOrder } from '../ordered-tasks.ts';
@@ -10,7 +10,7 @@ import type { RecordedTest } from '../recorded-test.ts';
 import { needsColdRuns, type TestRequest } from '../test-requests.ts';
 import { Untestable } from '../trials.ts';
 import { jobsAfter, renamed, type TestJob, type WatchedRequest } from './test-jobs.ts';
-import { nameOfUnit, unitsOf } from './work-units.ts';
+import { nameOfUnit, unitsOf, type WorkUnit } from './work-units.ts';
 
 const triggersMax = 40;
 
@@ -33,6 +33,14 @@ function withStoredNames(jobs: readonly TestJob[], stored: readonly string[]): r
     new Set(jobs.flatMap((job) => (withoutVerb(job.name) === withoutVerb(name) ? job.name : [])));
   const lost = stored.filter((name) => heirsOf(name).size === 1);
   return jobs.map((job) => renamed(job, lost.find((name) => withoutVerb(name) === withoutVerb(job.name)) ?? job.name));
+}
+
+/** Returns the longest time that the units of one stop have taken together. */
+function workMsOf(units: readonly WorkUnit[]): number {
+  const sums = [...groupBy(units, ({ stop }) => stop).values()].map((some) =>
+    some.reduce((sum, { startMs, endMs }) => sum + endMs - startMs, 0),
+  );
+  return Math.min(jobMsMax, Math.max(0, ...sums));
 }
 
 class JobFinder {
@@ -110,7 +118,11 @@ class JobFinder {
       storedNames,
     );
     const units = all.flatMap((watched) => watched.units);
-    const heard = [...this.#test.background.roles, ...units.map(({ role }) => role), ...resourcesOf(requests).writes];
+    const heard = [
+      ...this.#test.background.roles,
+      ...all.flatMap(({ activity }) => activity.roles),
+      ...resourcesOf(requests).writes,
+    ];
     this.#test.gaps.add(
       'silent-workers',
       this.#workerRoles.filter((role) => !heard.includes(role)),
@@ -121,7 +133,12 @@ class JobFinder {
       jobs,
       idleJobs: this.#idleJobsOf(all, jobs),
       queues: [...new Set([...this.#test.queues, ...all.flatMap(({ activity }) => activity.libraries)])],
-      background: { ...this.#background, hasDistantJobs: units.some(({ entry }) => !frequent.has(entry)) },
+      background: {
+        ...this.#background,
+        gapMs: Math.max(0, ...jobs.map(({ job }) => job.gapMs)),
+        workMs: Math.ceil(Math.max(0, ...all.map(({ units }) => workMsOf(units)))),
+        hasDistantJobs: units.some(({ entry }) => !frequent.has(entry)),
+      },
     };
   }
 

@@ -74,9 +74,12 @@ export function checkSecondCopy(
   return undefined;
 }
 
-/** Whether a periodic job has ended early without its work, as one does that finds a lock taken. */
+/** Whether a periodic job has ended early without its work, as one does that finds a lock taken, or loses a deadlock. */
 function hasSkipped({ job, statements, changes }: TestRequest, index: number, run: Run): boolean {
-  const sent = run.statements.filter((each) => each.isOfJob && each.during === index && mayBeginJob(each));
+  const own = run.statements.filter(({ isOfJob, during }) => isOfJob && during === index);
+  const sent = own.filter(mayBeginJob);
+  const hasGivenUp = own.some(({ writes }) => writes.length > 0) && !own.some(({ commits }) => commits);
+  if (job?.isPerpetual && hasGivenUp) return true;
   const lasting = changes.flatMap(({ table, expires }) => (expires ? [] : table));
   // The first statement may be the attempt to take the lock.
   const hasWritten = sent.slice(1).some(({ writes, verb }) => verb !== 'commit' && overlaps(writes, lasting));
@@ -87,5 +90,7 @@ function hasSkipped({ job, statements, changes }: TestRequest, index: number, ru
 export function withSkippedJob({ first, second }: Pair, run: Run): Run | undefined {
   const skipped = [first, second].flatMap((each, index) => (each.job && hasSkipped(each, index, run) ? index : []));
   const refusal: Reply = { kind: 'refused' };
-  return skipped.length === 1 && second.job ? { ...run, replies: run.replies.with(skipped[0]!, refusal) } : undefined;
+  return skipped.length === 1 && (second.job || first.job!.isPerpetual)
+    ? { ...run, replies: run.replies.with(skipped[0]!, refusal) }
+    : undefined;
 }

@@ -114,7 +114,8 @@ function factsOf(
     lastSite: statements.findLast(mayBeginJob)!.site,
     isPeriodic,
     isPerpetual:
-      surroundings.pollSites.includes(entry) && new Set(runs.map((each) => each.stop)).size > Math.max(2, perpetualShareMin * units.at(-1)!.stop),
+      surroundings.pollSites.includes(entry) &&
+      new Set(runs.map((each) => each.stop)).size > Math.max(2, perpetualShareMin * units.at(-1)!.stop),
     isOnePerNode: kind === 'tick',
     gapMs: Math.ceil(gapMs),
     dueMs: Math.max(0, Math.ceil(arrivedMs)),

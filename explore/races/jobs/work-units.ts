@@ -111,7 +111,9 @@ class UnitBuilder {
     const isNear = ({ node, stop, endMs }: WorkUnit): boolean =>
       node === burst.node && stop === burst.stop && (burst.command !== undefined || burst.arrivedMs - endMs < gapMsMax);
     const isCertain = ({ statements }: WorkUnit): boolean =>
-      burst.command !== undefined || (transaction !== undefined && statements.at(-1)!.transaction === transaction);
+      burst.command !== undefined ||
+      (transaction !== undefined &&
+        statements.findLast((each) => each.transaction !== undefined)?.transaction === transaction);
     const certain = this.units.findLastIndex((unit) => isNear(unit) && isCertain(unit));
     if (certain >= 0 || mayBeTask) return certain;
     if (this.#pollSites.has(entryOf(burst)))

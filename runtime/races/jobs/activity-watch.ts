@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { Change } from '../../../checkers/serial/outcome.ts';
 import { withoutWritesTo } from '../../../harness/races/access.ts';
-import { type Activity, type Burst, type EnqueuedTask, mayBeginJob } from '../../../harness/races/jobs.ts';
+import { type Activity, type Burst, type EnqueuedTask, jobMsMax, mayBeginJob } from '../../../harness/races/jobs.ts';
 import type { Background, Statement } from '../../../harness/races/trial.ts';
 import type { ProgramStep } from '../../../harness/recording/program-steps.ts';
 import { descriptorOf, isSqlProtocol } from '../../../harness/systems/databases.ts';
@@ -31,8 +31,10 @@ const delayedStatementsMax = 200;
 /** The time in which work that has started together sends its first statements. */
 const gatheringMs = roundTripMsMax / 2;
 const burstMsMax = 5000;
-/** A stop is extended by this after a new statement, because a job may wait for something else. */
+/** A stop is extended by this after a new statement or a write, because a job may wait for something else. */
 const newWorkMs = 2500;
+/** Beyond this, work that never ends no longer extends the stops. */
+const statementsMax = 20_000;
 
 /** The idle watch is this short if the application sends more than 100 statements a second. It then gets only some stops. */
 const busyWatchMsMax = 10_000;
@@ -105,7 +107,7 @@ export class ActivityWatch {
     watchMs: number,
   ): Promise<{ activity: Activity; changes: readonly Change[] }> {
     await this.#watch.start();
-    await untilQuiet(() => this.#workedMs, this.#background.pollMs + settling.quietMs, settling.limitMs);
+    await untilQuiet(() => this.#workedMs, this.#background.pollMs + settling.quietMs, jobMsMax);
     this.#watch.statements.length = 0;
     this.#timeline = new Timeline();
     const endTrace = this.#setting.scope.beginTrace!();
@@ -115,7 +117,7 @@ export class ActivityWatch {
     await this.#data.mark();
     this.#isMarked = true;
     this.#noteMail();
-    const stops = stopsOf(daySteps, Date.now() + this.#background.watchedMs);
+    const stops = stopsOf(daySteps, Date.now() + this.#background.watchedMs, this.#background);
     await sleep(watchMs);
     const early = await this.#endPeriod();
     await this.#data.mark();
@@ -150,7 +152,7 @@ export class ActivityWatch {
 
   /** Polls do not extend a stop, because a fast poller never pauses. One that is in progress may finish. */
   async #awaitQuiet(): Promise<void> {
-    await untilQuiet(() => Math.max(this.#workedMs, this.#newSiteMs + newWorkMs), settling.quietMs, settling.limitMs);
+    await untilQuiet(() => Math.max(this.#workedMs, this.#newSiteMs + newWorkMs), settling.quietMs, jobMsMax);
     const endMs = performance.now() + followUpMs.limit;
     while (this.#isTakingTurns && performance.now() < endMs) await sleep(gatheringMs);
   }
@@ -160,7 +162,9 @@ export class ActivityWatch {
     const { queue, site, from, isFromWorker } = statement;
     const isNew = mayBeginJob(statement) && !this.#background.sites.includes(site);
     this.#skips.wake(gated.to);
-    if (isNew) this.#workedMs = performance.now();
+    const mayPause = this.#stop === 0 || statement.protocol === 'http' || statement.writes.length > 0;
+    if (isNew && this.#watch.statements.length < statementsMax)
+      this.#workedMs = Math.max(this.#workedMs, performance.now() + (mayPause ? newWorkMs : 0));
     if (this.#timeline === undefined) return false;
     this.#timeline.arrived(seen, undefined);
     if (queue?.task !== undefined)
@@ -240,7 +244,9 @@ export class ActivityWatch {
     while (!this.#isMarked && performance.now() < this.#sentMs + burstMsMax);
     while (this.#waiting.length > 0) {
       // A command that waits on a shared connection would stop the other work in its middle.
-      const blocking = this.#waiting.findIndex(({ seen }) => descriptorOf(seen[0]!.statement.protocol)?.sharesConnections);
+      const blocking = this.#waiting.findIndex(
+        ({ seen }) => descriptorOf(seen[0]!.statement.protocol)?.sharesConnections,
+      );
       const burst = this.#waiting.splice(Math.max(0, blocking), 1)[0]!;
       this.#noteMail();
       this.#bursts.push(burst);
@@ -301,6 +307,7 @@ export class ActivityWatch {
       bursts: withMailOfWork(bursts, this.#background),
       tasks: this.#tasks.map((task) => ({ ...task, atMs: task.atMs - this.#repliedMs })),
       libraries: [...new Set(this.#watch.statements.flatMap(({ queue }) => queue?.library ?? []))],
+      roles: [...new Set(this.#watch.statements.map(({ from }) => this.#watch.roleOf(from)))],
       failedCommands: this.#failedCommands,
     };
   }

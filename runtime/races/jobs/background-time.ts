@@ -1,9 +1,9 @@
 /** Gives background work its time: it waits for what is running, skips to later work, and runs the commands of `cron`. */
 
 import { mayBeginJob } from '../../../harness/races/jobs.ts';
-import type { Experiment } from '../../../harness/races/trial.ts';
+import type { Background } from '../../../harness/races/trial.ts';
 import type { TrialSetting } from '../setting.ts';
-import { type SeenStatement, settling, untilQuiet } from '../statement-watch.ts';
+import { roundTripMsMax, type SeenStatement, settling, untilQuiet } from '../statement-watch.ts';
 import { runCommand } from './run-command.ts';
 import { retrySteps, type Steps, stopsOf, TimeSkips } from './time-skips.ts';
 
@@ -11,20 +11,23 @@ import { retrySteps, type Steps, stopsOf, TimeSkips } from './time-skips.ts';
 const commandRounds = 2;
 
 export class BackgroundTime {
+  /** The longest wait for work to end. It covers the jobs of two triggers. */
+  readonly limitMs: number;
   readonly #setting: TrialSetting;
   readonly #skips: TimeSkips;
   readonly #pollSites: ReadonlySet<string>;
-  readonly #pollMs: number;
+  readonly #background: Background;
   readonly #quietMs: number;
   /** The time of the latest statement other than a poll. */
   #workedMs = 0;
 
-  constructor(setting: TrialSetting, { background, jobs = [] }: Experiment) {
+  constructor(setting: TrialSetting, background: Background) {
     this.#setting = setting;
     this.#skips = new TimeSkips(setting, background.roles);
     this.#pollSites = new Set(background.sites);
-    this.#pollMs = background.pollMs;
-    this.#quietMs = settling.quietMs + Math.max(0, ...jobs.map(({ gapMs }) => gapMs));
+    this.#background = background;
+    this.#quietMs = settling.quietMs + (background.gapMs ?? 0);
+    this.limitMs = settling.limitMs + 3 * (background.workMs ?? 0);
   }
 
   delivered({ statement, gated }: SeenStatement): void {
@@ -33,14 +36,17 @@ export class BackgroundTime {
       this.#workedMs = performance.now();
   }
 
+  get isBusy(): boolean {
+    return performance.now() < this.#workedMs + this.#quietMs - roundTripMsMax;
+  }
+
   settle(): Promise<void> {
-    return untilQuiet(() => this.#workedMs, this.#quietMs + this.#pollMs, settling.limitMs);
+    return untilQuiet(() => this.#workedMs, this.#quietMs + this.#background.pollMs, this.limitMs);
   }
 
   /** A stop need not wait for polls, because the next one makes them due. */
   walk(stops: readonly number[], beforeStop?: () => void, isDone = (): boolean => false): Promise<void> {
-    const atStop = (): Promise<boolean> =>
-      untilQuiet(() => this.#workedMs, this.#quietMs, settling.limitMs).then(isDone);
+    const atStop = (): Promise<boolean> => untilQuiet(() => this.#workedMs, this.#quietMs, this.limitMs).then(isDone);
     return this.#skips.walk(stops, atStop, beforeStop);
   }
 
@@ -48,10 +54,10 @@ export class BackgroundTime {
   async catchUp(steps: Steps, fromMs = Date.now(), pausedCommand?: string): Promise<void> {
     const commands = Object.keys(this.#setting.system.cron ?? {});
     await this.settle();
-    await this.walk(stopsOf(steps, fromMs));
+    await this.walk(stopsOf(steps, fromMs, this.#background));
     for (let round = 0; commands.length > 0 && round < commandRounds; round++) {
       for (const name of commands) await runCommand(this.#setting, name, name === pausedCommand ? 1 : 0).ended;
-      await this.walk(stopsOf(retrySteps, Date.now()));
+      await this.walk(stopsOf(retrySteps, Date.now(), this.#background));
     }
     await this.settle();
   }

@@ -4,12 +4,13 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type AwaitedJob, mayBeginJob } from '../../../harness/races/jobs.ts';
+import { type AwaitedJob, jobMsMax, mayBeginJob } from '../../../harness/races/jobs.ts';
 import { roundTripMsMax, type SeenStatement, type StatementWatch, untilQuiet } from '../statement-watch.ts';
 
 /** A job that has not come to its usual end may be opening a connection, which no gate sees. */
 const connectingMs = 500;
-const jobMsMax = 30_000;
+/** A job that has rolled back its writes may begin again within this time. */
+const retryMsMax = 1000;
 
 /** One job of the script. */
 export class JobRun {
@@ -23,6 +24,9 @@ export class JobRun {
   last: SeenStatement | undefined;
   activeMs = 0;
   hasSentLast = false;
+  /** Whether its latest transaction has tried to write, and the time at which that was rolled back. */
+  hasWritten = false;
+  failedMs = -Infinity;
   /** The number of statements with the site of its entry that must pass before it, and that it may still send itself. */
   skip: number;
   entriesLeft: number;
@@ -36,6 +40,23 @@ export class JobRun {
 
   get quietMs(): number {
     return 2 * roundTripMsMax + 1.5 * this.job.gapMs;
+  }
+
+  get mayRetry(): boolean {
+    return performance.now() < this.failedMs + retryMsMax;
+  }
+
+  /** A rollback after a commit that has failed is outside any transaction, so the connection identifies it. */
+  noteRollback({ statement: { verb, from }, gated }: SeenStatement): void {
+    if (
+      verb !== 'rollback' ||
+      !this.hasWritten ||
+      from !== this.node ||
+      gated.connection !== this.last?.gated.connection
+    )
+      return;
+    this.failedMs = performance.now();
+    this.hasSentLast = false;
   }
 
   resume(): void {
@@ -89,10 +110,12 @@ export class JobGate {
       this.#kept.push(seen);
       return;
     }
+    for (const run of this.runs) run.noteRollback(seen);
     const begun = this.runs.filter((run) => this.#mayBegin(run, seen));
     const owner = this.#ownerOf(seen, begun);
     if (owner !== undefined) {
-      if (begun.includes(owner)) owner.entriesLeft--;
+      if (begun.includes(owner) && owner.mayRetry) owner.failedMs = -Infinity;
+      else if (begun.includes(owner)) owner.entriesLeft--;
       this.#admitFor(owner, seen);
     } else if (begun.length > 0) this.#receiveEntry(seen, begun);
     else {
@@ -129,6 +152,8 @@ export class JobGate {
   }
 
   #admitFor(run: JobRun, seen: SeenStatement): void {
+    const { transaction, writes } = seen.statement;
+    run.hasWritten = writes.length > 0 || (run.hasWritten && transaction === run.last?.statement.transaction);
     run.last = seen;
     if (mayBeginJob(seen.statement)) run.hasSentLast = seen.statement.site === run.job.lastSite;
     run.activeMs = performance.now();
@@ -154,7 +179,7 @@ export class JobGate {
     const mayOwn = (run: JobRun): boolean => {
       const isKnown = run.job.sites.includes(site);
       if (run.job.command !== undefined) return true;
-      if (begun.includes(run)) return run.state === 'running' && run.entriesLeft > 0;
+      if (begun.includes(run)) return run.mayRetry || (run.state === 'running' && run.entriesLeft > 0);
       if (this.#isServing(from)) return run.state === 'running' && isKnown;
       return isKnown || (run.state === 'running' && begun.length === 0 && !this.#backgroundSites.has(site));
     };

@@ -74,7 +74,7 @@ export class JobStage {
     const repliedMs = Date.now();
     const idleUntilMs = repliedMs + Math.max(...runs.map(({ job }) => job.idleMs ?? 0));
     if (isDistant) {
-      const stops = stopsOf([...daySteps, ...daySteps], repliedMs + this.#background.watchedMs);
+      const stops = stopsOf([...daySteps, ...daySteps], repliedMs + this.#background.watchedMs, this.#background);
       const earliestMs = early.length === runs.length ? 0 : repliedMs + dueMs - toleranceMs;
       const isWaitedFor = runs.some(({ job }) => job.command === undefined);
       await this.#time.settle();
@@ -128,7 +128,7 @@ export class JobStage {
     this.interruption = {
       unrecordedCalls: this.#countCalls() - this.#recordedCalls,
       hasCommitted: this.#hasCommitted,
-      waitedMs: stopsOf(steps, this.#startMs).at(-1)! - this.#startMs,
+      waitedMs: stopsOf(steps, this.#startMs, this.#background).at(-1)! - this.#startMs,
     };
     run.state = 'ended';
     if (fault !== 'pause') {

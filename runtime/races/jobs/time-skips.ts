@@ -5,6 +5,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Background } from '../../../harness/races/trial.ts';
 import type { TrialSetting } from '../setting.ts';
 import { roundTripMsMax } from '../statement-watch.ts';
 
@@ -36,9 +37,11 @@ export const leaseSteps: Steps = [
 const marginMs = roundTripMsMax / 2;
 
 /** Returns wall times. Each is a multiple of its step, because some schedulers drop a run whose second has passed. */
-export function stopsOf(steps: Steps, fromMs: number): readonly number[] {
+export function stopsOf(steps: Steps, fromMs: number, { hasStrictScheduler }: Background): readonly number[] {
   const stops: number[] = [];
-  for (const [count, stepMs] of steps) {
+  for (const [givenCount, givenMs] of steps) {
+    const stepMs = hasStrictScheduler ? Math.min(givenMs, 5 * minuteMs) : givenMs;
+    const count = (givenCount * givenMs) / stepMs;
     const passed = Math.floor((stops.at(-1) ?? fromMs) / stepMs);
     for (let step = 1; step <= count; step++) stops.push((passed + step) * stepMs);
   }

@@ -38,6 +38,7 @@ const designs = {
     cron: { bill: { command: ['node', fixture('server.mjs'), 'bill'], single: true } },
   },
   'two-jobs': { workers: 1 },
+  'long-batch': { workers: 1, steps: (post) => post('/batch') },
   meter: { workers: 1, steps: (post) => post('/deposit') },
   sweep: { workers: 1, steps: async (post) => post('/pay', await order(post)) },
   'after-reply': { steps: rename },

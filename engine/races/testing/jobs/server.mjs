@@ -134,6 +134,15 @@ const ticks = {
   sweep: expire,
 };
 
+const chargeOne = () =>
+  transaction(async (sql) => {
+    const [job] = await sql('SELECT id FROM jobs WHERE NOT done ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED');
+    if (job === undefined) return false;
+    await call('http://bank.example.com/charges', job, isFixed ? { 'idempotency-key': `job-${job.id}` } : {});
+    await sleep(2000);
+    return finish(sql, job.id);
+  });
+
 const periodsMs = { unclaimed: 60_000, sweep: 86_400_000, digest: 3_600_000, 'locked-report': 3_600_000 };
 
 async function reindex() {
@@ -165,6 +174,7 @@ const routes = {
       if (paid.length === 0) return 409;
       await bill(sql, id);
     }),
+  '/batch': () => query('INSERT INTO jobs (order_id) SELECT generate_series(1, 40)'),
   '/deposit': () => query('UPDATE accounts SET balance = balance + 1000 WHERE id = 1'),
   async '/rename'({ name }) {
     await query('UPDATE accounts SET name = $1 WHERE id = 1', name);
@@ -181,6 +191,8 @@ const routes = {
 if (process.argv[2] === 'bill') {
   await billAll();
   await pool.end();
+} else if (ROLE === 'worker' && DESIGN === 'long-batch') {
+  for (;;) if (!(await chargeOne())) await sleep(5000);
 } else if (ROLE === 'worker') {
   setInterval(ticks[DESIGN], periodsMs[DESIGN] ?? 2000);
 } else {

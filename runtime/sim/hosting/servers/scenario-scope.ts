@@ -8,6 +8,7 @@ import type { ScenarioScope } from '../../../scenarios/scope.ts';
 import { disksByNode } from '../../machine/files/simulated-disk.ts';
 import { trafficOf } from '../../machine/network/traffic.ts';
 import { runAs } from '../../machine/running.ts';
+import { loadedFiles } from '../../machine/stack-traces.ts';
 import type { World } from '../../machine/world.ts';
 import type { Boot } from './boot.ts';
 import { frozenNodesOf } from './frozen-nodes.ts';
@@ -32,6 +33,8 @@ export function simulatedScope(world: World, system: TestedSystem, boot: Boot): 
         .filter(({ machine }) => machine.id === node)
         .flatMap(({ processes }) => runAs(undefined, () => processes?.titles()) ?? [])
         .some((title) => serverWithWatchdog.test(title)),
+    hasLoaded: (path) =>
+      [...world.incarnations].some((each) => [...each.stateOf(loadedFiles)].some((file) => path.test(file))),
     beginTrace() {
       const { recorder } = world.stateOf(trafficOf);
       recorder?.begin(world.now);
