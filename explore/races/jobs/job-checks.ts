@@ -7,6 +7,7 @@ import type { Reply, RowDifference, TableDifference } from '../../../checkers/se
 import { overlaps } from '../../../harness/races/access.ts';
 import type { Gaps } from '../../../harness/races/gaps.ts';
 import { mayBeginJob, takesLock } from '../../../harness/races/jobs.ts';
+import { isSqlProtocol } from '../../../harness/systems/databases.ts';
 import type { Pair } from '../pairs.ts';
 import type { TestRequest } from '../test-requests.ts';
 import type { Run } from '../trials.ts';
@@ -62,8 +63,9 @@ export function checkSecondCopy(
   const isDoubled = differences.every(
     ({ inserted, rows }) => inserted.actual === 2 * inserted.serial && rows.every(({ before }) => before === null),
   );
+  // Any write of a key may take a lock.
   const hasLock = first.statements.some(
-    ({ site, protocol, commits }) => takesLock(site) || (protocol === 'redis' && commits),
+    ({ site, protocol, commits }) => takesLock(site) || (commits && protocol !== 'http' && !isSqlProtocol(protocol)),
   );
   const readsData = first.statements.some(({ protocol }) => protocol !== 'http');
   if (repeatsCall && isDoubled && readsData && !hasLock) return { kind: 'state', nearest: once, differences };
