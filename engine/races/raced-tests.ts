@@ -22,12 +22,12 @@ export interface PreparedRaces extends Prepared {
   readonly notice?: string | undefined;
 }
 
-/** A whole trial is one step of a scenario, and may skip several days. */
-const trialMsMax = 7 * 86_400_000;
+/** A whole test is one step of a scenario. */
+const testMsMax = 3_600_000;
 
 /** Most orders need only one copy of the application, which halves the cost of a boot and of a restore. */
 export function racedTestOf({ spec: given, registry, test }: Prepared): RacedTest {
-  const spec = { ...given, opTimeoutMs: trialMsMax };
+  const spec = { ...given, opTimeoutMs: testMsMax };
   const { nodeNames: _, roles, ...unnamed } = spec;
   const withCopies = (nodes: number): TestSpec =>
     (!roles?.[0]?.hasQuorum &&

@@ -36,6 +36,9 @@ const seedOffsets = { main: 0, other: 1, confirming: 2 };
 /** The clocks of `other` differ in their minutes and seconds. Webhooks commonly refuse a signature that is five minutes off. */
 const clockShiftMs = 197_300;
 
+/** A whole trial is one step of a scenario, and may skip several days. */
+const trialMsMax = 7 * 86_400_000;
+
 /** The results of the checks that apply to every run. */
 interface Violations {
   /** The names of the audit's rules and the application's assertions that were violated, and a description. */
@@ -192,6 +195,7 @@ export class Trials {
     const spec = {
       ...base,
       seed,
+      opTimeoutMs: trialMsMax,
       trial: { source: this.source, testSeed: base.seed, ...(boot === 'other' && { clockShiftMs }), ...fields },
     };
     const isShared = capabilitiesOf(spec.runtime).deterministic && typeof boot === 'string';
