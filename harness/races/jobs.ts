@@ -87,7 +87,7 @@ export interface Activity {
 
 /** The state of a job at its fault, and what followed. */
 export interface JobInterruption {
-  /** The number of calls and mails that stand-ins had got since its last commit. */
+  /** The number of calls and mails that it had sent since its last commit. */
   readonly unrecordedCalls: number;
   readonly hasCommitted: boolean;
   /** The time that the application had to recover. */
