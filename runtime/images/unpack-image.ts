@@ -1,4 +1,5 @@
 /** Unpacks and verifies the layers of an image. */
+import { rm } from 'node:fs/promises';
 import type { ImageConfig } from '../../harness/systems/unpacked-image.ts';
 import { plural } from '../../history/display.ts';
 import type { Manifest } from './catalog.ts';
@@ -10,10 +11,11 @@ import { parseConfig } from './image-config.ts';
 import { checkLimit, damaged } from './image-errors.ts';
 import { findBlob, type ImageFiles, readDocument } from './image-files.ts';
 import { asFields, asList, parseJson } from './json-fields.ts';
-import { Layer } from './layer.ts';
+import { isWhiteout, LateWhiteout, Layer } from './layer.ts';
 import { limits } from './limits.ts';
 import { ownersTable } from './owners-table.ts';
 import type { Progress } from './progress.ts';
+import type { TarEntry } from './tar-header.ts';
 import { TarReader } from './tar-reader.ts';
 
 export interface UnpackResult {
@@ -31,6 +33,13 @@ interface StoredLayer {
   readonly diffId: string;
 }
 
+/** Selects the entries to apply in one pass over a layer. */
+type Pass = (entry: TarEntry) => boolean;
+
+const inOrder: readonly Pass[] = [() => true];
+/** The order that the specification defines. It reads each layer twice, and rarely gives another result. */
+const whiteoutsFirst: readonly Pass[] = [isWhiteout, (entry) => !isWhiteout(entry)];
+
 const diskBlockBytes = 4096;
 
 /** Creates the folder `root`, which the caller must remove after an error. */
@@ -44,28 +53,50 @@ export async function unpackImage(
   const document = asFields(parseJson(content, manifest.config.name), 'the configuration');
   const config = parseConfig(asFields(document.config, 'config'));
   const layers = findLayers(files, manifest, asList(asFields(document.rootfs, 'rootfs').diff_ids, 'diff_ids'));
+  const tree = await applyLayers(layers, inOrder, root, progress).catch(async (error: unknown) => {
+    if (!(error instanceof LateWhiteout)) throw error;
+    await rm(root, { recursive: true });
+    return applyLayers(layers, whiteoutsFirst, root, progress);
+  });
+  return { config, owners: ownersTable(tree), sizeBytes: sizeOnDisk(tree) };
+}
+
+async function applyLayers(
+  layers: readonly StoredLayer[],
+  passes: readonly Pass[],
+  root: string,
+  progress: Progress,
+): Promise<FileTree> {
   const storedBytes = layers.reduce((sum, { range }) => sum + range.size, 0);
-  const advance = progress.start('unpacking', storedBytes);
+  const advance = progress.start('unpacking', storedBytes * passes.length);
   const tree = new FileTree(root);
   let bytes = 0;
+  const apply = async (stored: StoredLayer, includes: Pass): Promise<void> => {
+    const layer = new Layer(tree);
+    const reader = new TarReader((entry) => {
+      checkLimit(entry.size, limits.bytes, 'bytes');
+      try {
+        return includes(entry) ? layer.apply(entry) : undefined;
+      } catch (error) {
+        // The entry may be valid once a later whiteout has removed one of those links.
+        throw passes === inOrder && layer.hasFollowedLowerLinks ? new LateWhiteout() : error;
+      }
+    });
+    for await (const chunk of verifiedContent(stored, advance)) {
+      bytes += chunk.length;
+      checkLimit(bytes / passes.length, limits.bytes, 'bytes');
+      reader.write(chunk);
+    }
+    reader.end();
+  };
   try {
     for (const stored of layers) {
-      const layer = new Layer(tree);
-      const reader = new TarReader((entry) => {
-        checkLimit(entry.size, limits.bytes, 'bytes');
-        return layer.apply(entry);
-      });
-      for await (const chunk of verifiedContent(stored, advance)) {
-        bytes += chunk.length;
-        checkLimit(bytes, limits.bytes, 'bytes');
-        reader.write(chunk);
-      }
-      reader.end();
+      for (const pass of passes) await apply(stored, pass);
     }
   } finally {
     tree.close();
   }
-  return { config, owners: ownersTable(tree), sizeBytes: sizeOnDisk(tree) };
+  return tree;
 }
 
 function findLayers(files: ImageFiles, { layers }: Manifest, diffIds: readonly unknown[]): StoredLayer[] {
