@@ -16,7 +16,7 @@ interface Resolved {
   readonly missing: readonly string[];
 }
 
-/** A whiteout comes after entries that followed a link of a lower layer, which it should have hidden from them. */
+/** A whiteout comes after entries that followed a link of a lower layer, which it may have to hide from them. */
 export class LateWhiteout extends Error {}
 
 export const isWhiteout = ({ name }: TarEntry): boolean => splitPath(name).at(-1)?.startsWith(whiteoutPrefix) ?? false;
@@ -25,15 +25,14 @@ export class Layer {
   readonly #tree: FileTree;
   /** The names that this layer has written in each folder. Its own whiteouts do not hide them. */
   readonly #written = new Map<Folder, Set<string>>();
-  /** The names of the links of lower layers that entries have followed, in each folder. */
-  readonly #followed = new Map<Folder, Set<string>>();
+  #hasFollowedLowerLinks = false;
 
   constructor(tree: FileTree) {
     this.#tree = tree;
   }
 
   get hasFollowedLowerLinks(): boolean {
-    return this.#followed.size > 0;
+    return this.#hasFollowedLowerLinks;
   }
 
   apply(entry: TarEntry): ContentSink | undefined {
@@ -51,7 +50,7 @@ export class Layer {
   }
 
   #add(parent: Folder, name: string, entry: TarEntry): ContentSink | undefined {
-    addName(this.#written, parent, name);
+    this.#written.set(parent, (this.#written.get(parent) ?? new Set<string>()).add(name));
     const existing = parent.children.get(name);
     if (entry.type === 'hard-link') this.#addHardLink(parent, name, entry);
     else if (entry.type !== 'folder') return this.#tree.addLeaf(parent, name, entry.type, entry);
@@ -74,6 +73,7 @@ export class Layer {
   }
 
   #applyWhiteout(parents: readonly string[], name: string): void {
+    if (this.#hasFollowedLowerLinks) throw new LateWhiteout();
     // If this layer has replaced a folder by a link, whiteouts of the folder's files must not hit the link's target.
     const { folder, missing } = this.#resolve(parents, 'lower');
     if (missing.length > 0) return;
@@ -83,7 +83,6 @@ export class Layer {
 
   /** Removes everything that lower layers have contributed at a name and below it. */
   #hide(parent: Folder, name: string): void {
-    if (this.#followed.get(parent)?.has(name)) throw new LateWhiteout();
     const inode = parent.children.get(name);
     if (inode?.type === 'folder') {
       for (const child of inode.children.keys()) this.#hide(inode, child);
@@ -119,17 +118,13 @@ export class Layer {
       } else if (inode?.type === 'folder') folder = inode;
       else if (inode?.type === 'symlink' && (layers === 'all' || !this.#hasWritten(folder, name))) {
         if (++links > linksMax) throw damaged(`${quotedName(path.join('/'))} has a loop of symbolic links`);
-        if (layers === 'all' && !this.#hasWritten(folder, name)) addName(this.#followed, folder, name);
+        if (layers === 'all' && !this.#hasWritten(folder, name)) this.#hasFollowedLowerLinks = true;
         if (inode.target.startsWith('/')) folder = this.#tree.root;
         pending.push(...namesIn(inode.target).reverse());
       } else missing.push(name);
     }
     return { folder, missing };
   }
-}
-
-function addName(names: Map<Folder, Set<string>>, folder: Folder, name: string): void {
-  names.set(folder, (names.get(folder) ?? new Set<string>()).add(name));
 }
 
 const namesIn = (path: string): string[] => path.split('/').filter((name) => name !== '' && name !== '.');
