@@ -9,7 +9,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { isThorough } from '../dev/testing/cases.ts';
 import { mentioning } from '../dev/testing/error-with.ts';
 import { expectValid, reasonsOf } from '../dev/testing/verdicts.ts';
-import { findCompose } from '../runtime/real/compose/command.ts';
+import { findCompose } from '../runtime/compose/command.ts';
 import { connectEngine } from '../runtime/real/docker/engine.ts';
 import { ensureNodeImage } from '../runtime/real/docker/images.ts';
 import { runsOf, whyNoDocker } from '../runtime/testing/docker.ts';

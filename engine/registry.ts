@@ -96,7 +96,7 @@ const runtimesOf = (keep: boolean, isLocal: boolean): Registry['runtimes'] =>
           diskProgram: cliPath('disks.js'),
           abandon: cleanUpDetached,
           prepareStack: async (...args) =>
-            (await import('../runtime/real/compose/stack-nodes.ts')).prepareStack(...args),
+            (await import('../runtime/real/compose/docker-stack.ts')).prepareStack(...args),
           kept: keep ? announce : undefined,
           announce,
         }),

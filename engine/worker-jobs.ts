@@ -12,6 +12,6 @@ export { runUnstored } from './runs/unstored-run.ts';
 let registry: Promise<Registry> | undefined;
 
 export async function answerSearch(request: WorkerRequest, spec: TestSpec): Promise<JobReport | RecordedSchedule> {
-  registry ??= registryOf(spec);
+  registry ??= registryOf(spec, 'inherited');
   return answer(request, await registry);
 }

@@ -30,12 +30,13 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
     summary: "find an application's races from its ordinary tests",
     description:
       'Records the HTTP requests of a sequential test. Then sends the requests that touch the same data concurrently, and crashes the application between their writes. Reports data and replies that no serial order of the requests gives.',
-    arguments: [['<target>', 'an application from the config file']],
+    arguments: [['[target]', 'an application from the config file; omit it with --compose']],
     examples: [
       ["ftest races shop --harvest 'pytest'", 'race the requests of an unchanged test suite'],
       ['ftest races shop', "race the requests of the target's scenarios"],
       ["ftest races shop --test 'pytest tests/api'", 'race the requests of existing tests, in any language'],
       ['ftest races shop --har checkout.har', 'race the requests that a browser has sent'],
+      ['ftest races --compose compose.yml --har checkout.har', 'do that with the images of a Compose file'],
       ['ftest races shop --accept', 'accept the current findings, so that only new ones fail'],
     ],
   },

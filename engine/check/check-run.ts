@@ -11,7 +11,7 @@ import type { History } from '../../history/history.ts';
 import { limitToProven } from '../../history-check/run-checkers.ts';
 import type { RecordedRun } from '../../reports/store/recorded-run.ts';
 import { workloads } from '../../workloads/index.ts';
-import { registryOf } from '../config/config.ts';
+import { partsOf } from '../config/config.ts';
 import { createRegistry } from '../registry.ts';
 
 export const availabilityOfRun = ({ spec }: RecordedRun): Checker =>
@@ -48,7 +48,7 @@ async function workloadOf({ spec, path }: RecordedRun): Promise<Workload> {
   // All scenarios have the same checker, so a run that was downloaded from CI needs no config.
   if (spec.isScenario) return defineScenario('stored', () => {});
   const builtIn = spec.program === undefined ? workloads.get(spec.workload) : undefined;
-  const workload = builtIn ?? (await registryOf(spec)).workloads.get(spec.workload);
+  const workload = builtIn ?? (await partsOf(spec)).workloads.get(spec.workload);
   if (workload !== undefined) return workload;
   throw BadInput.unknownName(
     `${path} uses the unknown workload ${spec.workload}: pass --workload, or --config with the file that defines it`,

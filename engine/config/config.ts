@@ -1,17 +1,23 @@
 /** Finds, loads, and validates ftest.config.ts. */
+
 import { existsSync, statSync } from 'node:fs';
 import module, { createRequire } from 'node:module';
 import { resolve } from 'node:path';
+import { getOrInsert } from '../../checkers/group-by.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { locationOf, reasonOf } from '../../harness/diagnostics/error-location.ts';
+import { specOptions } from '../../harness/options/spec-options.ts';
 import { debugging } from '../../harness/run/step-limit.ts';
 import { setSecretNames } from '../../harness/secrets/credential-names.ts';
 import type { Registry } from '../../harness/spec/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
 import { orUndefined } from '../../harness/support/or-undefined.ts';
+import { upgradedSpecsOf } from '../../harness/systems/versions.ts';
 import { exampleHint } from '../example-hint.ts';
 import { createRegistry } from '../registry.ts';
+import type { Freshness } from '../spec/shared-inputs.ts';
 import { withStack } from '../spec/stack-target.ts';
+import { withImages } from '../spec/test-images.ts';
 import { type Config, defineConfig } from './define-config.ts';
 import { sharedTransform } from './shared-translations.ts';
 
@@ -29,20 +35,34 @@ export async function findConfig(explicitPath: string | undefined): Promise<Load
   return path === undefined ? undefined : load(path);
 }
 
-/** Creates the registry that a spec needs. Throws a BadInput if its config file cannot be loaded. */
-export async function registryOf(spec: TestSpec): Promise<Registry> {
-  const { config, program } = spec;
+/** Creates a registry with the parts that a spec may name. Throws a BadInput if its config file cannot be loaded. */
+export async function partsOf({ config, program }: TestSpec): Promise<Registry> {
   if (program !== undefined) return createRegistry({ isProgram: true });
-  return withStack(createRegistry(config === undefined ? {} : { custom: await load(config) }), spec);
+  return createRegistry(config === undefined ? {} : { custom: await load(config) });
 }
 
-const registries = new Map<string | boolean, Promise<Registry>>();
+/** Gives the spec's target its stack and its images. */
+export const withInputs = async (parts: Registry, spec: TestSpec, freshness: Freshness): Promise<Registry> =>
+  withImages(await withStack(parts, spec, freshness), spec, freshness);
 
-/** Like `registryOf`, but loads each config file only once. */
-export function cachedRegistryOf(spec: TestSpec): Promise<Registry> {
-  const key = spec.config ?? spec.program !== undefined;
-  if (!registries.has(key)) registries.set(key, registryOf(spec));
-  return registries.get(key)!;
+/** Creates the registry with which a spec can run. */
+export const registryOf = async (spec: TestSpec, freshness: Freshness = 'fresh'): Promise<Registry> =>
+  withInputs(await partsOf(spec), spec, freshness);
+
+const loadedParts = new Map<string | boolean, Promise<Registry>>();
+const registries = new Map<string, Promise<Registry>>();
+
+/** Like `registryOf`, for a worker. It loads each config file only once. */
+export async function cachedRegistryOf(spec: TestSpec): Promise<Registry> {
+  const parts = await getOrInsert(loadedParts, spec.config ?? spec.program !== undefined, () => partsOf(spec));
+  const { compose, service, profile, imageArchive } = specOptions(spec);
+  if (compose === undefined && parts.targets.get(spec.target)?.kind !== 'server') return parts;
+  const versions = [spec, ...upgradedSpecsOf(spec)]
+    .map(specOptions)
+    .map((each) => [each.image, each.dockerfile, each.targetOption, each.programDir]);
+  const target = [spec.config, spec.target, spec.runtime, spec.nodes, spec.trial !== undefined];
+  const key = JSON.stringify([target, versions, compose, service, profile, imageArchive]);
+  return getOrInsert(registries, key, () => withInputs(parts, spec, 'inherited'));
 }
 
 /** Throws a BadInput that names the file and, if possible, the line. */

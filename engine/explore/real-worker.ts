@@ -16,7 +16,7 @@ function finish(reply: WorkerReply<JobReport>): void {
 async function work(job: Job): Promise<JobReport> {
   // A client library may throw outside any op. The runtimes clean up on exit.
   process.on('uncaughtException', (error) => finish({ answer: failedJob(job.spec, String(error)) }));
-  const registry = await registryOf(job.spec);
+  const registry = await registryOf(job.spec, 'inherited');
   return runRealJob(job, (spec, journal) => {
     stopped.signal.throwIfAborted();
     return performUnwatched(spec, registry, journal, stopped.signal);

@@ -33,6 +33,9 @@ const needsWorkload =
 const needsDocker = ({ runtime }: TestSpec): string | undefined =>
   runtime === 'docker' ? undefined : 'applies to containers: add --runtime docker';
 
+const needsContainers: Misuse = (spec, system) =>
+  spec.runtime === 'sim' && system?.kind === 'server' ? undefined : needsDocker(spec);
+
 const transactional = ['list-append', 'rw-register'];
 const defaults = defaultSpec('', '', 0);
 const programNodesMax = 1000;
@@ -45,7 +48,7 @@ const transactionOption = {
   misuse: needsWorkload('transactions', transactional),
 } as const;
 
-const stackOption = { group: 'Target', commands: ['test', 'explore'] } as const;
+const stackOption = { group: 'Target', commands: ['test', 'explore', 'races'] } as const;
 
 const faultOption = { group: 'Faults', commands: ['test', 'bin', 'explore'] } as const;
 
@@ -103,23 +106,25 @@ const rows = {
     ...stackOption,
     flags: '--compose <files>',
     help: 'test this Docker Compose stack instead of a target: files separated by commas, or a folder',
-    commands: ['test', 'explore', 'init'],
+    commands: ['test', 'explore', 'races', 'init'],
     variants: { init: { help: 'the Compose files of the stack, separated by commas (default: those in this folder)' } },
   },
   service: {
     ...stackOption,
     flags: '--service <names>',
     help: 'the services of the stack that clients call, each as name or name:port',
-    commands: ['test', 'explore', 'init'],
+    commands: ['test', 'explore', 'races', 'init'],
   },
   profile: { ...stackOption, flags: '--profile <names>', help: 'the Compose profiles to enable' },
   variables: {
     ...stackOption,
+    commands: ['test', 'explore'],
     flags: '--variables <names>',
     help: 'the variables that the Compose files must get from the shell or .env (default: those that are set)',
   },
   allowNetwork: {
     ...stackOption,
+    commands: ['test', 'explore'],
     flags: '--allow-network',
     help: "let the stack's containers connect to outside addresses",
   },
@@ -316,15 +321,23 @@ const rows = {
     flags: '--image <name>',
     group: 'Target',
     help: 'the container image for the nodes; reference targets need node on its PATH',
-    commands: ['test', 'explore'],
-    misuse: needsDocker,
+    commands: ['test', 'explore', 'races'],
+    misuse: needsContainers,
   },
   dockerfile: {
     flags: '--dockerfile <file>',
     group: 'Target',
     help: 'build the image from this Dockerfile, with its folder as the build context',
-    commands: ['test', 'explore'],
-    misuse: needsDocker,
+    commands: ['test', 'explore', 'races'],
+    misuse: needsContainers,
+  },
+  imageArchive: {
+    flags: '--image-archive <paths>',
+    group: 'Target',
+    help: 'OCI layouts or archives of docker save, in which the simulator looks for images before it asks Docker',
+    commands: ['test', 'explore', 'races'],
+    misuse: ({ runtime }, system) =>
+      runtime === 'sim' && system?.kind === 'server' ? undefined : 'applies to servers and stacks with --runtime sim',
   },
   tls: {
     flags: '--tls',

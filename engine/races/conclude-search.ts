@@ -14,6 +14,7 @@ import {
 } from '../../harness/races/verdict.ts';
 import { maskSecrets } from '../../harness/secrets/secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
+import { unnamedStack } from '../../harness/systems/stack.ts';
 import { locationsIn, readExcerpts } from '../../reports/explain/source-excerpts.ts';
 import { renderRacesJunit } from '../../reports/races/races-junit.ts';
 import { replaceFile } from '../../reports/store/store.ts';
@@ -25,13 +26,12 @@ import { type AcceptedRaces, addAccepted, defaultAcceptedFile, staleEntries } fr
 import { fileNamesOf, formatFindingFile, sourceOptionsOf, testOptionsIn } from './finding-file.ts';
 
 /** The input of a search. */
-export interface SearchOrigin {
+export interface SearchOrigin extends Pick<RaceResults, 'runsAsProcesses' | 'runsInDocker' | 'images'> {
   readonly spec: Pick<TestSpec, 'target' | 'runtime' | 'seed'>;
   readonly given: GivenOptions<'races'>;
   readonly accepted: AcceptedRaces;
   /** Whether a part of the test was passed by value, so that no command line can name it. */
   readonly isByValue: boolean;
-  readonly runsAsProcesses: boolean;
   readonly startedAt: Date;
 }
 
@@ -92,6 +92,7 @@ function resultsOf(found: RaceSearchResults, origin: SearchOrigin, folder: strin
     seed: spec.seed,
     ...search,
     runsAsProcesses: origin.runsAsProcesses,
+    ...(origin.images && { runsInDocker: origin.runsInDocker, images: origin.images }),
     acceptedFile: given.acceptedFile ?? defaultAcceptedFile,
     stale: staleEntries(accepted.entries, found, isComplete),
     ignored: accepted.ignore,
@@ -112,7 +113,11 @@ function searchCommandOf({ spec, given }: SearchOrigin): string {
   const floor = given.minTested === undefined ? [] : [`--min-tested ${given.minTested}`];
   const stages = given.stages === undefined ? [] : [`--stages ${given.stages}`];
   const flags = [...flagsOf(given), ...limit, ...stages, ...floor, `--seed ${spec.seed}`];
-  return ['ftest races', shellWord(spec.target), ...flags].join(' ');
+  return [
+    'ftest races',
+    ...(spec.target === unnamedStack && given.compose ? [] : [shellWord(spec.target)]),
+    ...flags,
+  ].join(' ');
 }
 
 export const replayCommandOf = (file: string, options: GivenOptions<'races'>): string =>

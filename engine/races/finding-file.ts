@@ -17,6 +17,12 @@ const nameLengthMax = 80;
 /** The options that decide what a search tests. The others control its extent and its output. */
 const testFields = [
   'config',
+  'compose',
+  'service',
+  'profile',
+  'image',
+  'dockerfile',
+  'imageArchive',
   'workload',
   'test',
   'harvest',

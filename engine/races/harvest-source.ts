@@ -46,7 +46,11 @@ function variablesOf({ roles = [], nodeIds, targetOptions }: Test, system: Conta
   return Object.fromEntries([...usual.reverse(), ...own]);
 }
 
-function checkTarget({ spec }: Test, { databases = {} }: ContainerSystem): void {
+function checkTarget({ spec }: Test, { databases = {}, stack }: ContainerSystem): void {
+  if (stack !== undefined || Object.values(databases).some(({ image }) => image !== undefined))
+    throw SpecError.unsupported(
+      '--harvest runs the suite with installed databases, not with images: use --test or --har',
+    );
   if (!capabilitiesOf(spec.runtime).deterministic)
     throw SpecError.unsupported(
       `--harvest needs the simulator, because a request without its test's mocks could call a real service: remove --runtime ${spec.runtime}`,

@@ -3,6 +3,7 @@
 import type { RacedTest } from '../../explore/races/trials.ts';
 import type { TestSelection } from '../../harness/harvest/harvest.ts';
 import { withOptions } from '../../harness/options/spec-options.ts';
+import type { RaceResults } from '../../harness/races/verdict.ts';
 import { commandWorkload } from '../../harness/scenarios/scenario.ts';
 import { resolveTest } from '../../harness/spec/resolved-test.ts';
 import { SpecError, type TestSpec, unlessRejected } from '../../harness/spec/spec.ts';
@@ -10,6 +11,7 @@ import type { ContainerSystem } from '../../harness/systems/container-system.ts'
 import { roleOfHost } from '../../harness/systems/stand-ins.ts';
 import type { Session } from '../progress.ts';
 import { type PreparedTest, prepareTest } from '../spec/prepare-test.ts';
+import { imageDigestsIn } from '../spec/test-images.ts';
 import { withRecording } from './har-source.ts';
 
 type Prepared = PreparedTest<'races'>;
@@ -29,13 +31,14 @@ const testMsMax = 3_600_000;
 export function racedTestOf({ spec: given, registry, test }: Prepared): RacedTest {
   const spec = { ...given, opTimeoutMs: testMsMax };
   const { nodeNames: _, roles, ...unnamed } = spec;
+  const { webhooks, cron, stack, databases = {}, standIns = {} } = test.system as ContainerSystem;
   const withCopies = (nodes: number): TestSpec =>
-    (!roles?.[0]?.hasQuorum &&
+    (stack === undefined &&
+      !roles?.[0]?.hasQuorum &&
       roles?.[0]?.hasClients !== false &&
       unlessRejected(() => resolveTest({ ...unnamed, nodes }, registry).spec)) ||
     spec;
   const hasCopies = roles?.some(({ hasClients, nodes }) => hasClients && nodes.length > 1);
-  const { webhooks, cron, databases = {}, standIns = {} } = test.system as ContainerSystem;
   const services = [...Object.keys(databases), ...Object.keys(standIns).map(roleOfHost)];
   return {
     workerRoles: (roles ?? []).flatMap(({ role, hasClients }) => (hasClients || services.includes(role) ? [] : role)),
@@ -46,10 +49,16 @@ export function racedTestOf({ spec: given, registry, test }: Prepared): RacedTes
   };
 }
 
-export const runsAsProcesses = ({ spec, registry }: Prepared): boolean =>
-  unlessRejected(() =>
-    resolveTest(withOptions({ ...spec, runtime: 'process' }, { supervised: undefined }), registry),
-  ) !== undefined;
+const runsIn = (runtime: TestSpec['runtime'], { spec, registry }: Prepared): boolean =>
+  unlessRejected(() => resolveTest(withOptions({ ...spec, runtime }, { supervised: undefined }), registry)) !==
+  undefined;
+
+export const runsAsProcesses = (prepared: Prepared): boolean => runsIn('process', prepared);
+
+export function imageFactsOf(prepared: Prepared): Pick<RaceResults, 'images' | 'runsInDocker'> {
+  const images = imageDigestsIn(prepared.test.system);
+  return Object.keys(images).length === 0 ? {} : { images, runsInDocker: runsIn('docker', prepared) };
+}
 
 /** Returns the scenarios that the target lists. Without a list, it has those that no other target names. */
 function scenariosOf({ registry, test: { system } }: Prepared): readonly string[] {

@@ -7,6 +7,7 @@ import { registerCommand } from '../../harness/secrets/secrets.ts';
 import { SpecError, type TestSpec } from '../../harness/spec/spec.ts';
 import type { Workload } from '../../harness/spec/test-parts.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import { unnamedStack } from '../../harness/systems/stack.ts';
 import { readOptions } from '../options/read-options.ts';
 import { type GivenOptions, type LibraryOptions, withDefaults } from '../options/table.ts';
 import { type Controls, type ProgressEvent, splitControls } from '../progress.ts';
@@ -17,7 +18,7 @@ import { defaultAcceptedFile, isAcceptedBy, readAccepted } from './accepted-file
 
 /** The options of `ftest races`. */
 export interface RacesOptions extends Omit<LibraryOptions<'races'>, 'workload'>, Controls {
-  /** The name of a target in the config file, or the result of defineTarget. */
+  /** The name of a target in the config file, or the result of defineTarget or defineStack. With `compose`, it is `stack`. */
   readonly target: string | ContainerSystem;
   /** The name of a scenario, or the result of defineScenario. Default: all of the target's scenarios. */
   readonly workload?: string | Workload | undefined;
@@ -29,9 +30,10 @@ export interface RacesOptions extends Omit<LibraryOptions<'races'>, 'workload'>,
  */
 export async function races(input: RacesOptions): Promise<RaceResults> {
   const startedAt = new Date();
-  const [session, { target, workload, ...fields }] = splitControls(input);
+  const [session, { target = input.compose && unnamedStack, workload, ...fields }] = splitControls(input);
   const { names, byValue } = splitParts({ target, workload });
-  if (names.target === undefined) throw SpecError.missingValue('target is missing: name an application');
+  if (names.target === undefined)
+    throw SpecError.missingValue('target is missing: name an application, or a stack with --compose');
   const given = readOptions('races', { ...fields, workload: names.workload }, ['target']);
   checkOptions(given);
   registerCommand(given.test ?? '');
@@ -57,14 +59,27 @@ export async function races(input: RacesOptions): Promise<RaceResults> {
     import('./conclude-search.ts'),
   ]);
   try {
-    const { spec, runsAsProcesses, ...found } = await searchRaces({ ...given, target, workload }, settings, {
-      ...session,
-      emit,
-    });
+    const { spec, runsAsProcesses, images, runsInDocker, ...found } = await searchRaces(
+      { ...given, target, workload },
+      settings,
+      {
+        ...session,
+        emit,
+      },
+    );
     const moved = { ...given, supervised: specOptions(spec).supervised };
     return await concludeSearch(
       found,
-      { spec, given: moved, accepted, isByValue: byValue !== undefined, runsAsProcesses, startedAt },
+      {
+        spec,
+        given: moved,
+        accepted,
+        isByValue: byValue !== undefined,
+        runsAsProcesses,
+        images,
+        runsInDocker,
+        startedAt,
+      },
       session,
     );
   } catch (error) {

@@ -2,6 +2,7 @@
 
 import { RaceSearch } from '../../explore/races/race-search.ts';
 import type { RaceSearchResults, RaceSettings } from '../../harness/races/results.ts';
+import type { RaceResults } from '../../harness/races/verdict.ts';
 import { registerCredentials } from '../../harness/secrets/known-credentials.ts';
 import { maskSecrets, withOutputMasked } from '../../harness/secrets/secrets.ts';
 import type { TestSpec } from '../../harness/spec/spec.ts';
@@ -13,7 +14,7 @@ import type { Session } from '../progress.ts';
 import { withCheckpoints } from '../simulator/checkpoints.ts';
 import { withSupervisorIfNeeded } from '../simulator/move-to-supervisor.ts';
 import { OrderFile } from './order-file.ts';
-import { prepareRaces, runsAsProcesses } from './raced-tests.ts';
+import { imageFactsOf, prepareRaces, runsAsProcesses } from './raced-tests.ts';
 import { startSearchPool } from './search-pool.ts';
 
 const progressEveryMs = 250;
@@ -26,7 +27,9 @@ async function searchOnce(
   input: object & Pick<GivenOptions<'races'>, 'test' | 'harvest'>,
   settings: RaceSettings,
   session: Session,
-): Promise<RaceSearchResults & { readonly spec: TestSpec; readonly runsAsProcesses: boolean }> {
+): Promise<
+  RaceSearchResults & Pick<RaceResults, 'runsAsProcesses' | 'runsInDocker' | 'images'> & { readonly spec: TestSpec }
+> {
   const prepared = await prepareRaces(input, session, settings.selection);
   const { tests, registry, options, skippedScenarios } = prepared;
   const { trial: _, ...spec } = prepared.spec;
@@ -80,6 +83,11 @@ async function searchOnce(
     }
     orderFile?.add(search.orderUpdate);
     const hasHarvest = tests.some((test) => test.spec.trial?.source.kind === 'harvest');
-    return { ...withOutputMasked(search.results), spec, runsAsProcesses: !hasHarvest && runsAsProcesses(prepared) };
+    return {
+      ...withOutputMasked(search.results),
+      spec,
+      runsAsProcesses: !hasHarvest && runsAsProcesses(prepared),
+      ...imageFactsOf(prepared),
+    };
   });
 }

@@ -37,6 +37,7 @@ export async function replayRace(
     config: config ?? options.config,
     runtime: runtime ?? options.runtime,
     supervised: (runtime ?? 'sim') === 'sim' ? options.supervised : undefined,
+    imageArchive: (runtime ?? 'sim') === 'sim' ? options.imageArchive : undefined,
     test,
     harvest,
     forMs,

@@ -30,6 +30,7 @@ import { perform } from '../runs/perform.ts';
 import { scheduledTestOf } from '../runs/run-schedule.ts';
 import { withSupervisedSpecIfNeeded } from '../simulator/move-to-supervisor.ts';
 import { openRun, requiredPath, type StoredRunInput, type Subject, withGivenCommand } from '../spec/parts.ts';
+import { imageDigestsIn } from '../spec/test-images.ts';
 import { build, version } from '../version.ts';
 import { prepareSchedule, type ReplayedSchedules, replaySchedules } from './replay-schedules.ts';
 
@@ -61,6 +62,8 @@ export interface ReplayResults {
   readonly processors?: { readonly recorded: string; readonly replaying: string };
   /** The files and listings that the programs used and that have changed. Absent if the run did not record them. */
   readonly changedInputs?: readonly ChangedInput[];
+  /** The names of the images that have another digest now. Present only if the run had images. */
+  readonly changedImages?: readonly string[];
   /** The versions of the servers in both runs. Present only if a server reported one. */
   readonly servers?: { readonly recorded: readonly string[]; readonly replaying: readonly string[] };
 }
@@ -77,7 +80,7 @@ export interface ReplayOptions<State, Config, B extends Body, D extends Descript
   readonly test?: string | undefined;
   /** The suite's command, if the finding was harvested. The stored command is never run. */
   readonly harvest?: string | undefined;
-  /** The runtime for findings of `races`. `process` confirms them with real processes. */
+  /** The runtime for findings of `races`. `process` confirms them with real processes, and `docker` with containers. */
   readonly runtime?: RuntimeName | undefined;
   /** The time limit for each finding of `races`. Default: ten minutes. */
   readonly forMs?: number | undefined;
@@ -141,6 +144,12 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
   const changedInputs = inputs && changedInputsOf(inputs);
   // The notices come first, because a program may no longer start.
   for (const message of describeChanges(changedInputs ?? [])) await session.emit({ type: 'notice', message });
+  const digests = imageDigestsIn(registry.targets.get(spec.target));
+  const changedImages = Object.entries(run.results?.images ?? {}).filter(([name, digest]) => digests[name] !== digest);
+  for (const [name, digest] of changedImages) {
+    const message = displayText(`since the run was stored, the image ${name} has changed; it was ${digest}`);
+    await session.emit({ type: 'notice', message });
+  }
   const { results, transcript, comparison } = await withSupervisedSpecIfNeeded(session, spec, async (_, each) => {
     const journal = new Comparison(stored);
     const repeated = inspect
@@ -169,6 +178,7 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
     // The builds that did not store the processor ran native programs only on x86-64.
     ...(transcript && { processors: { recorded: run.processor ?? 'x64', replaying: process.arch } }),
     ...(changedInputs && { changedInputs }),
+    ...(run.results?.images && { changedImages: changedImages.map(([name]) => name) }),
     ...(servers &&
       run.results?.servers && {
         servers: { recorded: versionsOf(run.results.servers), replaying: versionsOf(servers) },

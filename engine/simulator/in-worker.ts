@@ -12,6 +12,7 @@ import { maskSecrets, registerSecret } from '../../harness/secrets/secrets.ts';
 import { unpackError, workerLimits } from '../../harness/support/worker-pool.ts';
 import { currentImageFolder } from '../../runtime/sim/linux/checkpoint/image-folder.ts';
 import { builtFile } from '../built-file.ts';
+import { sharedInputs } from '../spec/shared-inputs.ts';
 import { progressSlots, type Reply, type Request } from './messages.ts';
 import { checkEveryMs, cpuMsOf, stepTimer } from './stall.ts';
 
@@ -38,7 +39,14 @@ const busy = new Map<Simulator, string>();
  */
 function reuseKeyOf({ test: { spec }, journal }: Session): string {
   const configModifiedMs = spec.config && statSync(spec.config, { throwIfNoEntry: false })?.mtimeMs;
-  return JSON.stringify([process.cwd(), process.env, spec.config, configModifiedMs, journal.covered !== undefined]);
+  return JSON.stringify([
+    process.cwd(),
+    process.env,
+    spec.config,
+    configModifiedMs,
+    sharedInputs().revision,
+    journal.covered !== undefined,
+  ]);
 }
 
 function acquireSimulator(key: string): Simulator {

@@ -46,7 +46,7 @@ export async function createSpec(source: SpecSource, options: SpecOptions): Prom
   if (image !== undefined && dockerfile !== undefined) {
     throw SpecError.conflict('--image and --dockerfile cannot be combined');
   }
-  if (dockerfile !== undefined && base.runtime === 'docker' && !existsSync(dockerfile)) {
+  if (dockerfile !== undefined && (base.runtime === 'docker' || system.kind === 'server') && !existsSync(dockerfile)) {
     throw BadInput.fileAccess(`--dockerfile ${dockerfile} does not exist`);
   }
   const spec = {

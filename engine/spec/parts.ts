@@ -15,9 +15,8 @@ import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { type RecordedRun, readRun } from '../../reports/store/recorded-run.ts';
-import { findConfig, registryOf } from '../config/config.ts';
+import { findConfig, registryOf, withInputs } from '../config/config.ts';
 import { createRegistry } from '../registry.ts';
-import { withStack } from './stack-target.ts';
 
 export interface Parts<State = unknown, Config = unknown, B extends Body = Body, D extends Description = Description> {
   /**
@@ -113,7 +112,9 @@ export async function openRun(
   const needsConfig = byValue?.targets.length === 0 && spec.config !== undefined;
   const custom = mergeParts(needsConfig ? await findConfig(spec.config) : undefined, byValue);
   const registry =
-    byValue === undefined ? await registryOf(spec) : await withStack(createRegistry({ custom, isLocal: true }), spec);
+    byValue === undefined
+      ? await registryOf(spec)
+      : await withInputs(createRegistry({ custom, isLocal: true }), spec, 'fresh');
   return { run, spec, registry, isLocal: byValue !== undefined };
 }
 

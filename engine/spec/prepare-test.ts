@@ -16,6 +16,7 @@ import {
   type TestSpec,
 } from '../../harness/spec/spec.ts';
 import { defaultNodeCountOf } from '../../harness/systems/container-system.ts';
+import { allDescriptors, anyTitleOf } from '../../harness/systems/databases.ts';
 import { runsOnlyNode, runsScript } from '../../harness/systems/node-command.ts';
 import { checkProgramDir } from '../../harness/systems/program-dir.ts';
 import { recordedVariables, unnamedStack } from '../../harness/systems/stack.ts';
@@ -33,6 +34,7 @@ import { createSpec, type SpecOptions, textOptionsOf } from './create-spec.ts';
 import { mergeParts, type Parts, type Subject, splitParts } from './parts.ts';
 import { isJavaScript } from './program-spec.ts';
 import { withStack } from './stack-target.ts';
+import { withImages } from './test-images.ts';
 
 /** Races in a single server, or in a stack with one replica, need more than two clients. */
 const contendingClients = 10;
@@ -135,6 +137,7 @@ export async function prepareTest<Command extends TestCommand>(
   }
   const needsConfig = loadsDefaultConfig || options.config !== undefined || !isBuiltIn(targetName, options, byValue);
   const config = bin === undefined && needsConfig ? await findConfig(options.config) : undefined;
+  const callsFront = command === 'races' || options.test !== undefined;
   const registry = await withStack(
     createRegistry({
       keep: options.keep === true,
@@ -142,7 +145,7 @@ export async function prepareTest<Command extends TestCommand>(
       isLocal: byValue !== undefined,
       isProgram: bin !== undefined,
     }),
-    { target: targetName, options: textOptionsOf(options), nodes: given.nodes },
+    { target: targetName, options: textOptionsOf(options), nodes: given.nodes, runtime: options.runtime, callsFront },
   );
   const system = registry.targets.get(fullTargetName(targetName));
   const needsContention =
@@ -153,16 +156,13 @@ export async function prepareTest<Command extends TestCommand>(
   const mayBeSimulated = programSpec === undefined ? system && prefersSimulator(system) : isJavaScript(programSpec);
   const needsRealTime = ['client', 'image', 'dockerfile', 'programDir'].some((field) => field in given);
   const simulated = command === 'explore' && mayBeSimulated && !needsRealTime && { runtime: options.runtime ?? 'sim' };
+  const service = callsFront && system?.kind === 'server' && system.stack?.service;
   const created = await createSpec(
     { target: targetName, program: programSpec, registry, seed: seeds.first },
-    { ...options, ...clients, ...simulated },
+    { ...options, ...clients, ...simulated, ...(service && { service: [service].flat() }) },
   );
-  const hasData = system?.kind === 'server' && Object.keys({ ...system.databases, ...system.standIns }).length > 0;
-  if (command === 'races' && !hasData) {
-    throw SpecError.unsupported(
-      `races compares the data of an application, but the target ${created.target} has no field databases: add one, or use explore`,
-    );
-  }
+  // Only its images reveal the databases of a stack.
+  if (command === 'races' && !(system?.kind === 'server' && system.stack)) checkHasData(system);
   checkHosting(created, config, byValue);
   checkOptionsApply(created, system, options, (field) => field in fromText.known && !(field in fields));
 
@@ -190,15 +190,26 @@ export async function prepareTest<Command extends TestCommand>(
   checkProgramDir(test.system, test.spec);
   readAudit(test.spec);
   for (const to of test.versions ?? []) checkProgramDir(test.system, withVersion(test, to).spec);
+  const completed = await withImages(registry, test.spec, 'fresh', options.quiet ? () => {} : undefined);
+  if (command === 'races') checkHasData(completed.targets.get(spec.target));
   return {
     spec: test.spec,
-    test,
-    registry,
+    test: completed === registry ? test : resolveTest(spec, completed),
+    registry: completed,
     isLocal: byValue !== undefined,
     given,
     options,
     seeds,
   } as PreparedTest<Command>;
+}
+
+function checkHasData(system: RegisteredSystem | undefined): void {
+  if (system?.kind === 'server' && Object.keys({ ...system.databases, ...system.standIns }).length > 0) return;
+  const problem =
+    system?.kind === 'server' && system.stack
+      ? `no service of the stack runs a single server of ${anyTitleOf(allDescriptors)}`
+      : `the target ${system?.name} has no field databases`;
+  throw SpecError.unsupported(`races compares the data of an application, but ${problem}: add one, or use explore`);
 }
 
 const sourceOf = (workload: string): RequestSource =>

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { SpecError } from '../../harness/spec/spec.ts';
-import { declaredPorts, type Service } from '../../runtime/real/compose/project.ts';
+import { declaredPorts, type Service } from '../../runtime/compose/project.ts';
 
 export interface StackServices {
   /** The services that keep running. The most likely entry point of the application comes first. */
@@ -17,7 +17,7 @@ const backingPorts = [1433, 2181, 2379, 3306, 4222, 5432, 5672, 6379, 9042, 9092
 
 /** Throws a SpecError if the Compose files are missing or invalid. */
 export async function readStackServices(compose: readonly string[]): Promise<StackServices> {
-  const { containersOf, readStack } = await import('../../runtime/real/compose/stack.ts');
+  const { containersOf, readStack } = await import('../../runtime/compose/stack.ts');
   const { project } = await readStack({ compose });
   const nodes = containersOf(project, [], undefined, []).filter(({ isNode }) => isNode);
   const ports = new Map<string, readonly number[]>();

@@ -45,6 +45,7 @@ export const specOptionTypes = {
   programDir: types.text,
   image: types.text,
   dockerfile: types.text,
+  imageArchive: types.names,
   tls: types.flag,
   bootSeed: types.integer('a seed', 0, 0xffffffff),
   bootPrepare: types.flag,

@@ -47,6 +47,10 @@ export interface RaceResults extends RaceSearchResults {
   readonly minTested?: number;
   /** Whether a finding can be replayed with real processes. A target with stand-ins cannot, and nor can a harvest. */
   readonly runsAsProcesses: boolean;
+  /** Whether a finding can be replayed in Docker. Present only with `images`. */
+  readonly runsInDocker?: boolean | undefined;
+  /** The digest of each of the target's images, by its name. */
+  readonly images?: Readonly<Record<string, string>> | undefined;
   /** The path of the accepted file, which need not exist. */
   readonly acceptedFile: string;
   /** The number of findings that `accept` has added to that file. */

@@ -143,6 +143,8 @@ export interface Results {
   readonly trial?: TrialReport;
   /** The settings of language runtimes that the simulator added, by node. Absent if there are none. */
   readonly runtimeDefaults?: Readonly<Record<string, readonly string[]>>;
+  /** The digest of each image that the simulator ran, by its name. */
+  readonly images?: Readonly<Record<string, string>>;
   /** Present if the run continued from a checkpoint. Repeating it needs these options as well as `seed`. */
   readonly boot?: BootOptions;
   /** The errors, other than timeouts, that clients threw after the first successful op and before any fault. Absent if none. */
@@ -306,6 +308,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...(warnings.length === 0 ? {} : { warnings }),
     ...(errors.length === 0 ? {} : { errorsWithoutFaults: errors }),
     ...(halfOpenConnections.length === 0 ? {} : { halfOpenConnections }),
+    ...(execution.images && { images: execution.images }),
     ...(execution.runtimeDefaults && { runtimeDefaults: execution.runtimeDefaults }),
     ...(boot && { boot }),
     ...(execution.scenario?.trial && { trial: execution.scenario.trial }),

@@ -245,6 +245,8 @@ export interface Execution {
   readonly cost?: RunCost;
   /** The settings of language runtimes that the simulator added, by node. Absent if there are none. */
   readonly runtimeDefaults?: Readonly<Record<string, readonly string[]>>;
+  /** The digest of each image that the simulator ran, by its name. */
+  readonly images?: Readonly<Record<string, string>>;
   /** Present if the workload is a scenario. */
   readonly scenario?: ScenarioActivity | undefined;
   /** Nanoseconds from the first event to the last, in the runtime's own time. */

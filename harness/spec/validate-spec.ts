@@ -27,7 +27,7 @@ export function checkCombination(
   { system, workload, nemeses }: Parts,
   workloads: Iterable<Workload>,
 ): void {
-  checkImage(spec);
+  checkImage(spec, system);
   checkTls(system, spec);
   const exclusive = nemeses.find((each) => each.alone);
   if (exclusive !== undefined && nemeses.length + (spec.schedule?.faults.length ?? 0) > 1) {
@@ -93,11 +93,11 @@ function checkBudget(system: TestedSystem, spec: TestSpec, nemeses: readonly Nem
   }
 }
 
-/** Rejects image options outside Docker, because they would be ignored. */
-function checkImage(spec: TestSpec): void {
+/** Rejects image options that would be ignored. */
+function checkImage(spec: TestSpec, { kind }: TestedSystem): void {
   const { runtime } = spec;
   const option = firstFlagSet(spec, 'image', 'dockerfile');
-  if (option === undefined || runtime === 'docker') return;
+  if (option === undefined || runtime === 'docker' || (runtime === 'sim' && kind === 'server')) return;
   throw SpecError.conflict(`--${option} has no effect in the ${runtime} runtime: remove it, or use --runtime docker`);
 }
 
@@ -137,11 +137,6 @@ function checkRuntimeAndSize(system: OfKind<'server' | 'existing-cluster'>, spec
   const hasImage = namedImage(spec) !== undefined;
   if (!runtimes.includes(runtime) && !(runtime === 'docker' && hasImage)) {
     const phrases = [...new Set(runtimes.map((each) => runtimePhrases[each]))];
-    if (runtime === 'sim' && system.kind === 'server' && system.stack === undefined) {
-      throw SpecError.unsupported(
-        `${name} cannot run in the simulator, which runs the programs of this machine instead of images: select an installation with --program-dir, or use --runtime ${orList(runtimes)}`,
-      );
-    }
     if (runtime === 'process' && runtimes.includes('namespace')) {
       throw SpecError.unsupported(
         `${name} cannot run in the process runtime, in which all nodes share one network: make its plan use the ports and folder of each placement, or add --runtime ${orList(runtimes)}`,

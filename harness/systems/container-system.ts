@@ -1,6 +1,6 @@
 /**
  * The definition of a third-party server: how to start each node, in a container or as a local process, and how to talk
- * to it. The simulator can run such a target too, unless it needs a container image.
+ * to it. The simulator can run such a target too.
  */
 
 import type { ReplicaDigest } from '../../checkers/properties/convergence.ts';
@@ -8,6 +8,7 @@ import type { Outcome, ServiceName, ServiceOp } from '../../node-contract/servic
 import type { Guarantee, NodeSystem, Target, TargetOption, TuningParameter } from '../../node-contract/system.ts';
 import { specOptions } from '../options/spec-options.ts';
 import type { TestSpec } from '../spec/spec.ts';
+import type { ContainerSettings, UnpackedImages } from './container-settings.ts';
 import type { Database, PreparedData } from './databases.ts';
 import type { ExternalCluster } from './external-cluster.ts';
 import type { Reach } from './reach.ts';
@@ -18,7 +19,7 @@ import type { Credentials, TlsFiles } from './tls.ts';
 
 /** The source of a node's container image. */
 export type ImageSource =
-  /** An image name. Docker pulls the image if it is not present locally. */
+  /** An image name. Docker pulls the image if it is not present locally. The simulator also takes the path of an archive, such as `./app.tar`. */
   | { readonly image: string }
   /** A Dockerfile to build. `context` defaults to its folder. Relative paths start at the working directory. */
   | { readonly dockerfile: string; readonly context?: string | undefined }
@@ -184,9 +185,12 @@ export interface ContainerPlan {
   readonly preparation?: Preparation;
   /**
    * With `native`, the simulator runs a Node.js program under its supervisor, as it runs any other program. That is
-   * slower, but allows worker threads, child processes, and native addons.
+   * slower, but allows worker threads, child processes, and native addons. With `image`, it runs the plan's image instead of the
+   * project's files, as it does for any other program.
    */
-  readonly simulator?: 'native';
+  readonly simulator?: 'native' | 'image';
+  /** Set once the simulator has the plan's image. @internal */
+  readonly container?: ContainerSettings;
   /** Restarts the node one second after it exits unexpectedly. The exit still counts as a crash; see `mayExitWithout`. */
   readonly restart?: 'always';
   /** Makes the node ready at the first matching line of its log after each start, instead of by its port or by `ready`. */
@@ -516,6 +520,8 @@ export interface ContainerSystem extends ThirdPartySystem {
   watcherOf?(
     role: string | undefined,
   ): Pick<ContainerSystem, 'clientPorts' | 'ready' | 'status' | 'version' | 'versionInLog'> | undefined;
+  /** Set once the images of a simulated test have been unpacked. @internal */
+  readonly images?: UnpackedImages;
   /** Set by `defineStack`. Compose then starts the nodes, and `plan` is not used. */
   readonly stack?: StackSettings;
   /** Returns the plan for starting one node. It is also called with sample placements for validation. */

@@ -12,6 +12,8 @@ interface DatabaseSettings {
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /** The folder in which the server is installed. Relative paths start at the working directory. */
   readonly programDir?: string;
+  /** A container image with the server on its PATH, such as `pgvector/pgvector:pg17`, in place of an installed server. */
+  readonly image?: string;
 }
 
 interface SqlDatabaseSettings extends DatabaseSettings {
@@ -71,7 +73,7 @@ export const isDatabaseProtocol = (name: string | undefined): name is DatabasePr
 export const descriptorOf = (protocol: string | undefined): Descriptor | undefined =>
   isDatabaseProtocol(protocol) ? descriptors[protocol] : undefined;
 
-export const descriptorOfKind = ({ kind }: Database): Descriptor =>
+export const descriptorOfKind = ({ kind }: Pick<Database, 'kind'>): Descriptor =>
   allDescriptors.find(({ products }) => kind in products)!;
 
 export const isSqlProtocol = (name: string | undefined): name is SqlProtocol => descriptorOf(name)?.isSql === true;
@@ -126,6 +128,7 @@ export interface PreparedData {
 
 interface HasDatabases {
   readonly databases?: Readonly<Record<string, Database>>;
+  readonly stack?: unknown;
 }
 
 /** Returns the database that a role stands for, if any. */
@@ -134,7 +137,7 @@ export const databaseOf = ({ databases = {} }: HasDatabases, role = ''): Databas
 
 /** Returns the database that a node runs, if any. Its role has one node. */
 export const databaseOfNode = (system: HasDatabases, id: string): Database | undefined =>
-  databaseOf(system, id.replace(/1$/, ''));
+  databaseOf(system, system.stack === undefined ? id.replace(/1$/, '') : id);
 
 /** Returns the URL of each database among the members, by name. */
 export const urlsOf = (

@@ -30,7 +30,10 @@ export interface StackSettings {
 }
 
 /** The argument of `defineStack`. Without `clients`, the stack runs its test commands, or takes `--client`. */
-export interface StackDefinition extends StackSettings, Partial<Omit<ThirdPartySystem, 'name'>> {
+export interface StackDefinition
+  extends StackSettings,
+    Partial<Omit<ThirdPartySystem, 'name'>>,
+    Pick<ContainerSystem, 'standIns' | 'webhooks' | 'isRefusal'> {
   /** The target's name. */
   readonly name: string;
 }
@@ -51,6 +54,9 @@ const stackFields: Fields<StackDefinition> = {
   profile: true,
   quorums: true,
   allowNetwork: true,
+  standIns: true,
+  webhooks: true,
+  isRefusal: true,
 };
 
 /** Returns a target without nodes or ports. They are added when a test resolves the Compose files. */

@@ -74,6 +74,8 @@ export function withVersion<Of extends VersionedTest>(test: Of, to: string): Of 
   const { system, service, spec } = test;
   const version = versionOf(system, specOf(spec, to), service.name);
   if (system.kind === 'server') checkUpgrade(system, spec, version.spec);
+  else if (spec.runtime === 'sim' && specOptions(version.spec).image !== undefined)
+    throw SpecError.conflict(`an upgrade to ${to} needs containers: use --runtime docker`);
   return { ...test, ...version };
 }
 
@@ -87,8 +89,8 @@ function withOverride(spec: TestSpec, name: string, value: string): TestSpec {
   }
   if (name === 'bug') return { ...spec, bug: value === noBug ? null : value };
   if (name === 'image') {
-    if (spec.runtime !== 'docker')
-      throw SpecError.conflict(`an upgrade to image=${value} needs containers: use --runtime docker`);
+    if (spec.runtime !== 'docker' && spec.runtime !== 'sim')
+      throw SpecError.conflict(`an upgrade to image=${value} needs containers: use --runtime docker or sim`);
     return value === initialRelease ? spec : withOptions(spec, { dockerfile: undefined, image: value });
   }
   if (name === 'program-dir') return value === initialRelease ? spec : withOptions(spec, { programDir: value });
@@ -120,6 +122,13 @@ export function versionsOf(test: VersionedTest): readonly [before: string, after
   if (after === undefined) return undefined;
   withVersion(test, after);
   return [versionBefore(system, spec, after), after];
+}
+
+/** Returns the specs of the versions that `--upgrade-to` and the schedule name. */
+export function upgradedSpecsOf(spec: TestSpec): readonly TestSpec[] {
+  const upgrades = (spec.schedule?.faults ?? []).filter((line) => /\bupgrade\b/.test(line));
+  const scheduled = upgrades.flatMap((line) => line.split(/\s+/)).filter((word) => /^[\w.-]+=./.test(word));
+  return [specOptions(spec).upgradeTo ?? [], scheduled].flat().map((to) => specOf(spec, to));
 }
 
 /** Returns the enabled bug, even if only an upgrade enables it on some nodes. Returns null if there is none. */

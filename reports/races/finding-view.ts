@@ -10,6 +10,7 @@ import type { LaneView } from '../html/lane-view.ts';
 import { type Markup, markup, type Part } from '../html/markup.ts';
 import { scrollable, table } from '../html/page.ts';
 import { facts } from '../html/shell.ts';
+import type { Confirmation } from './confirmation.ts';
 import { describeRequests } from './races-text.ts';
 
 const valueLengthMax = 2000;
@@ -25,7 +26,7 @@ export const detailsView = ({ details }: ReportedRace): Markup =>
     ({ subject, text }) => markup`<dt><code>${displayText(subject)}</code></dt><dd>${displayText(text)}</dd>`,
   )}</dl>`;
 
-export function findingView(finding: ReportedRace, viewer: LaneView, isSimulated: boolean): Markup {
+export function findingView(finding: ReportedRace, viewer: LaneView, confirmation: Confirmation | undefined): Markup {
   const { headline, explanation, differences, form, cause } = finding;
   const { runName } = forms[form];
   return markup`<article class="race">${[
@@ -39,7 +40,7 @@ export function findingView(finding: ReportedRace, viewer: LaneView, isSimulated
     differences.map((difference) => differenceView(difference, runName)),
     repliesView(finding, runName),
     markup`<h3>Check it again</h3>`,
-    originView(finding, isSimulated),
+    originView(finding, confirmation),
   ]}</article>`;
 }
 
@@ -102,13 +103,13 @@ function describePosition({ scenario, recording, tests, requestNumbers }: Report
   return `request ${[...new Set(requestNumbers)].join(' and ')} of ${source}`;
 }
 
-function originView(finding: ReportedRace, isSimulated: boolean): Markup {
+function originView(finding: ReportedRace, confirmation: Confirmation | undefined): Markup {
   const { order, alsoWith, file, replay } = finding;
   const rows: (readonly [string, Part])[] = [['position', describePosition(finding)]];
   if (!finding.jobs) rows.push(['copies of the application', order.copies]);
   if (alsoWith.length > 0) rows.push(['also seen, unconfirmed', alsoWith.map(describeRequests).join('; ')]);
   rows.push(replay === null ? ['file for replay', markup`<code>${file}</code>`] : ['replay', commandView(replay)]);
-  if (replay !== null && isSimulated && !finding.jobs)
-    rows.push(['with real processes', commandView(`${replay} --runtime process`)]);
+  if (replay !== null && confirmation && !finding.jobs)
+    rows.push([`with ${confirmation.means}`, commandView(`${replay} ${confirmation.flag}`)]);
   return facts(rows);
 }

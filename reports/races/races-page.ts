@@ -21,6 +21,7 @@ import {
 import { facts, panes, renderShell, withCount } from '../html/shell.ts';
 import { figures } from '../html/summary.ts';
 import type { StoredSearch } from '../store/stored-search.ts';
+import { confirmationOf } from './confirmation.ts';
 import { groupsOf, prominentOf } from './finding-groups.ts';
 import { commandView, detailsView, findingView, kindBadge } from './finding-view.ts';
 import { traceOf } from './race-trace.ts';
@@ -48,12 +49,12 @@ const statuses: Readonly<Record<RacePair['status'], readonly [label: string, ton
 
 export function renderRacesPage(search: StoredSearch, assets: PageAssets = builtAssets()): string {
   const { results, excerpts } = search;
-  const { valid, target, seed, runtime, findings } = results;
+  const { valid, target, seed, findings } = results;
   const lanes = findings.map((finding, index) => laneView(`steps-${index + 1}`, traceOf(finding, excerpts)));
   const findingPanes = findings.map((finding, index) => ({
     id: `finding-${index + 1}`,
     label: markup`${index + 1} ${kindBadge(finding)}`,
-    content: findingView(finding, lanes[index]!, runtime === 'sim' && results.runsAsProcesses !== false),
+    content: findingView(finding, lanes[index]!, confirmationOf(results)),
   }));
   const findingsView = {
     id: 'findings',

@@ -9,6 +9,7 @@ import { displayMs, displayText, plural, truncate, wrap } from '../../history/di
 import { causeLines, screenLines } from '../application/cause-text.ts';
 import { verdictSign, verdictWord } from '../explain/verdict.ts';
 import { limited, SummaryWriter, styleOf, type Terminal } from '../terminal/summary-writer.ts';
+import { confirmationOf } from './confirmation.ts';
 import { groupsOf, prominentOf } from './finding-groups.ts';
 import {
   describeJobs,
@@ -130,7 +131,7 @@ function writeAccepted(writer: SummaryWriter, results: RaceResults): void {
 }
 
 function writeCommands(writer: SummaryWriter, results: RaceResults): void {
-  const { report, store, reproduce, findings, runtime, newlyAccepted } = results;
+  const { report, store, reproduce, findings, newlyAccepted } = results;
   writer.unwrappedField(report === null ? 'store' : 'report', report ?? store);
   if (reproduce === null) return;
   const replay = findings[0]?.replay;
@@ -139,8 +140,9 @@ function writeCommands(writer: SummaryWriter, results: RaceResults): void {
     return;
   }
   writer.unwrappedField('replay', asTyped(replay));
-  if (runtime === 'sim' && results.runsAsProcesses !== false && !findings[0]?.jobs)
-    writer.field('confirm', 'add --runtime process to that command, to use real processes');
+  const confirmation = confirmationOf(results);
+  if (confirmation !== undefined && !findings[0]?.jobs)
+    writer.field('confirm', `add ${confirmation.flag} to that command, to use ${confirmation.means}`);
   writer.field('keep', 'each finding has such a file: copy it into your repository, and replay it after the fix');
   writer.unwrappedField('accept', asTyped(`${reproduce} --accept`));
 }

@@ -181,9 +181,10 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     this.#throwIfStopped();
     onDatabasesReady?.();
     const waitMs = this.#hosting.startsCold ? 0 : undefined;
-    steps.push(
-      ...nodes.filter((node) => !first.includes(node) && !without?.includes(node.id)).map((node) => node.start(waitMs)),
-    );
+    const start = (node: PodNode): Promise<boolean> =>
+      this.#hosting.untilStartable?.(node.id).then(() => node.start(waitMs)) ?? node.start(waitMs);
+    steps.push(...nodes.filter((node) => !first.includes(node) && !without?.includes(node.id)).map(start));
+    if (this.#hosting.startOthers !== undefined) steps.push(this.#hosting.startOthers());
     // Report a failure immediately, because the other nodes may take a minute to become ready.
     await settleAll(steps.map((step) => step.catch((error) => this.#failStart(error))));
     this.#throwIfStopped();

@@ -43,6 +43,10 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
   readonly namedNodes?: readonly NamedNode[];
   /** Whether the node must be ready before the others start for the first time. */
   startsFirst?(id: string): boolean;
+  /** Resolves when one of the other nodes may start for the first time. */
+  untilStartable?(id: string): Promise<void>;
+  /** Runs beside the first start of those nodes, and resolves when all else that the run needs has started. */
+  startOthers?(): Promise<void>;
   /** Whether the run begins before the other nodes are ready. */
   readonly startsCold?: boolean;
   /** Creates the nodes. Called once. */

@@ -13,6 +13,7 @@ import { capabilitiesOf } from '../../harness/spec/capabilities.ts';
 import { type Fault, isClockFault } from '../../harness/spec/fault.ts';
 import type { Test } from '../../harness/spec/resolved-test.ts';
 import { SpecError } from '../../harness/spec/spec.ts';
+import { withNamedImage, withUnpackedImage } from '../../harness/systems/container-settings.ts';
 import {
   type ContainerPlan,
   type ContainerSystem,
@@ -21,7 +22,6 @@ import {
   type Endpoint,
   identityPorts,
   type Member,
-  namedImage,
   type Placement,
 } from '../../harness/systems/container-system.ts';
 import { databaseOf, superuserUrlOf, urlOf, urlsOf } from '../../harness/systems/databases.ts';
@@ -151,6 +151,11 @@ export class SystemNodes implements Hosting {
     });
   }
 
+  /** Aborts when the run ends. */
+  protected get closed(): AbortSignal {
+    return this.#closing.signal;
+  }
+
   get sendsToDownNodes(): boolean {
     return clientsFindNodes(this.#system) || this.#test.scenario !== undefined;
   }
@@ -194,7 +199,7 @@ export class SystemNodes implements Hosting {
     const needsProxies = this.holds.needsGates || (this.#test.faults?.some(needsProxy) ?? false);
     this.proxies = this.#maker.proxies ?? (needsProxies ? await this.#startProxies(parts) : undefined);
     if (this.holds.needsGates) await this.holds.install((options) => this.proxies!.installGates!(options));
-    if (needsProxies && this.#system.stack) {
+    if (needsProxies && this.#system.stack && this.#maker.proxies === undefined) {
       this.#endBypass = await bypassClosedPorts([...parts.pods.values()], this.#system.peerPorts, this.#closing.signal);
     }
     this.#nodes = await settleAll(
@@ -434,17 +439,18 @@ export class SystemNodes implements Hosting {
       urls: urlsOf(this.#system, placement.members),
     };
     const planned = this.#system.plan(fullSetting);
-    checkPlan(this.#system.name, planned);
+    // Compose has validated a stack.
+    if (this.#system.stack === undefined) checkPlan(this.#system.name, planned);
     registerSecretsOf(planned);
     // The options that select a release apply to the target's own nodes, not to its databases.
     const isOwn = databaseOf(this.#system, placement.role) === undefined;
+    const imaged = withUnpackedImage(isOwn ? withNamedImage(planned, spec) : planned, this.#system.images);
     const source = spec.trial?.source;
-    const adapted = source?.kind === 'harvest' && isOwn ? withReplayAdapters(planned, source.folder) : planned;
+    const adapted = source?.kind === 'harvest' && isOwn ? withReplayAdapters(imaged, source.folder) : imaged;
     const plan = isOwn ? withProgramDir(adapted, fullSetting.programDir) : adapted;
-    const image = isOwn && namedImage(spec);
     const files = credentials && { ...plan.files, ...credentialFilesOf(tls, credentials) };
     const environment = { ...plan.environment, ...assertionsToStderr };
-    return { ...plan, environment, ...(image && { image }), ...(files && { files }) };
+    return { ...plan, environment, ...(files && { files }) };
   }
 
   async #createNode({ pods, callbacks }: ClusterParts, placement: NodePlacement): Promise<SystemNode> {

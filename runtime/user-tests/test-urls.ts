@@ -38,7 +38,12 @@ export async function listenForTest(proxy: TestProxy, { nodes, system, test }: R
   for (const node of nodes.toSorted((a, b) => hasClients(b) - hasClients(a))) {
     const { role = defaultRole, url } = node;
     if (urls.has(role)) continue;
-    for (const port of system.clientPortsOf?.(node.node) ?? system.clientPorts) {
+    const declared = system.clientPortsOf?.(node.node) ?? system.clientPorts;
+    // The database of a stack has no clients.
+    const databasePorts = Object.keys(node.ports)
+      .map(Number)
+      .filter((port) => node.superuserUrl && node.address.endsWith(`:${node.ports[port]}`));
+    for (const port of declared.length > 0 ? declared : databasePorts) {
       const isFree = hasOwnMachine && !takenPorts.has(port);
       takenPorts.add(port);
       const localPort = isFree ? port : 0;

@@ -10,7 +10,7 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { isThorough } from '../../../dev/testing/cases.ts';
 import { mentioning } from '../../../dev/testing/error-with.ts';
-import { findCompose } from '../../../runtime/real/compose/command.ts';
+import { findCompose } from '../../../runtime/compose/command.ts';
 import { temporaryFolder } from '../../testing/ftest.ts';
 import { ftestHere, rejection } from '../../testing/here.ts';
 import { initStack } from './init-stack.ts';

@@ -6,7 +6,7 @@ import type { Options } from '../../../engine/options/table.ts';
 import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import { findCompose } from '../../../runtime/real/compose/command.ts';
+import { findCompose } from '../../../runtime/compose/command.ts';
 import { type ExitCode, exitCodes } from '../../exit.ts';
 import { whyUnrecognized } from './app-summary.ts';
 import { initApp } from './init-app.ts';

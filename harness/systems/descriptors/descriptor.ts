@@ -25,10 +25,31 @@ export interface DatabaseDescriptor<Definition extends { readonly kind: string }
   urlOf(database: Definition, address: string): string;
   /** Absent if the application's URL has all privileges. */
   superuserUrlOf?(address: string): string;
-  /**
-   * Returns the URL of a container of the official image. Absent if ftest never queries such a container.
-   *
-   * @param variable Returns one of the container's variables, encoded for a URL.
-   */
-  imageUrlOf?(variable: (name: string) => string | undefined, address: string): string;
+  /** The conventions of its official images. */
+  readonly container: {
+    /** The names of the server's program. */
+    readonly programs: readonly string[];
+    /** Returns undefined if the server is not one that holds an application's data, as a replica is not. */
+    recognize(server: ServerContainer): RecognizedServer<Definition['kind']> | undefined;
+    /** Returns the URL with the most privileges, given `host:port`. */
+    urlOf(server: ServerContainer, address: string): string;
+  };
+}
+
+/** The configuration of a container that runs a database. */
+export interface ServerContainer {
+  /** Returns a variable unless it is empty, or else the content of the file in the variable with the suffix `_FILE`. */
+  variable(name: string): string | undefined;
+  /** Returns an option from the command, or from a configuration file that the command names. */
+  setting(name: string): string | undefined;
+}
+
+interface RecognizedServer<Kind> {
+  readonly kind: Kind;
+  /** Undefined for the usual port. */
+  readonly port: string | undefined;
+  /** The variables to change, so that ftest can log in. */
+  readonly environment?: Readonly<Record<string, string>>;
+  /** The options that the runs of `races` add. */
+  readonly raceArguments?: readonly string[];
 }

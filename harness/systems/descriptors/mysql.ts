@@ -1,5 +1,15 @@
 import type { MysqlDatabase } from '../databases.ts';
-import type { DatabaseDescriptor } from './descriptor.ts';
+import type { DatabaseDescriptor, ServerContainer } from './descriptor.ts';
+
+const variableOf = ({ variable }: ServerContainer, name: string): string =>
+  variable(`MARIADB_${name}`) ?? variable(`MYSQL_${name}`) ?? '';
+
+/** Nothing can depend on a random password, so a known one may replace it. */
+const knownRootPassword = {
+  MYSQL_RANDOM_ROOT_PASSWORD: '',
+  MARIADB_RANDOM_ROOT_PASSWORD: '',
+  MYSQL_ROOT_PASSWORD: 'root',
+};
 
 export const mysql: DatabaseDescriptor<MysqlDatabase> = {
   title: 'MySQL',
@@ -14,10 +24,24 @@ export const mysql: DatabaseDescriptor<MysqlDatabase> = {
   // Debian has no MySQL, and the kind `mysql` falls back to MariaDB.
   debianServer: { name: 'MariaDB', debianPackage: 'mariadb-server' },
   urlOf: ({ database = 'app' }, address) => `mysql://root:root@${address}/${database}`,
-  imageUrlOf(variable, address) {
-    const read = (name: string): string => variable(`MARIADB_${name}`) ?? variable(`MYSQL_${name}`) ?? '';
-    const isRoot = read('ROOT_PASSWORD') !== '' || read('USER') === '';
-    const login = isRoot ? `root:${read('ROOT_PASSWORD')}` : `${read('USER')}:${read('PASSWORD')}`;
-    return `mysql://${login}@${address}/${read('DATABASE')}`;
+  container: {
+    programs: ['mysqld', 'mariadbd'],
+    recognize(server) {
+      const isMariadb = server.variable('MARIADB_VERSION') !== undefined;
+      return {
+        kind: isMariadb ? 'mariadb' : 'mysql',
+        port: server.setting('port') ?? server.variable('MYSQL_TCP_PORT'),
+        ...(variableOf(server, 'RANDOM_ROOT_PASSWORD') !== '' && { environment: knownRootPassword }),
+        // Clients prefer TLS if the server offers it, and holds could not read that.
+        raceArguments: [isMariadb ? '--skip-ssl' : '--loose-auto-generate-certs=OFF'],
+      };
+    },
+    urlOf(server, address) {
+      const read = (name: string): string => encodeURIComponent(variableOf(server, name));
+      const isRoot =
+        ['ROOT_PASSWORD', 'ALLOW_EMPTY_PASSWORD', 'ALLOW_EMPTY_ROOT_PASSWORD'].some(read) || read('USER') === '';
+      const login = isRoot ? `root:${read('ROOT_PASSWORD')}` : `${read('USER')}:${read('PASSWORD')}`;
+      return `mysql://${login}@${address}/${read('DATABASE')}`;
+    },
   },
 };

@@ -6,6 +6,16 @@ export const superuser = 'postgres';
 const urlOfRole = (role: string, address: string): string =>
   `postgres://${encodeURIComponent(role)}:postgres@${address}/postgres`;
 
+/** A search for races needs neither durability nor maintenance, and each of its runs restores every process. */
+export const raceDefaults = {
+  fsync: 'off',
+  full_page_writes: 'off',
+  autovacuum: 'off',
+  max_logical_replication_workers: 0,
+  bgwriter_delay: '10s',
+  wal_writer_delay: '10s',
+};
+
 export const postgres: DatabaseDescriptor<PostgresDatabase> = {
   title: 'PostgreSQL',
   products: { postgres: 'PostgreSQL' },
@@ -21,8 +31,19 @@ export const postgres: DatabaseDescriptor<PostgresDatabase> = {
   debianServer: { name: 'PostgreSQL', debianPackage: 'postgresql' },
   urlOf: ({ role = superuser }, address) => urlOfRole(role, address),
   superuserUrlOf: (address) => urlOfRole(superuser, address),
-  imageUrlOf(variable, address) {
-    const user = variable('POSTGRES_USER') || superuser;
-    return `postgres://${user}:${variable('POSTGRES_PASSWORD') ?? ''}@${address}/${variable('POSTGRES_DB') || user}`;
+  container: {
+    programs: ['postgres'],
+    recognize: ({ variable, setting }) => ({
+      kind: 'postgres',
+      port: setting('port') ?? setting('p') ?? variable('PGPORT'),
+      raceArguments: Object.entries(raceDefaults).flatMap(([name, value]) =>
+        setting(name) === undefined ? ['-c', `${name}=${value}`] : [],
+      ),
+    }),
+    urlOf({ variable }, address) {
+      const read = (name: string): string => encodeURIComponent(variable(`POSTGRES_${name}`) ?? '');
+      const user = read('USER') || superuser;
+      return `postgres://${user}:${read('PASSWORD')}@${address}/${read('DB') || user}`;
+    },
   },
 };

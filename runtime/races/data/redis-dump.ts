@@ -45,12 +45,17 @@ function textOf(latin1: string): string {
   return latin1.replace(/[^ -~]|\\/g, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
 }
 
-export async function dumpRedis(name: string, { hostname, port }: URL): Promise<readonly DumpedRow[]> {
+const encodeCommand = (...words: readonly string[]): string =>
+  `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join('')}`;
+
+export async function dumpRedis(name: string, { hostname, port, password }: URL): Promise<readonly DumpedRow[]> {
   const socket = connect({ host: hostname, port: Number(port) });
-  socket.write(`*3\r\n$4\r\nEVAL\r\n$${dumpScript.length}\r\n${dumpScript}\r\n$1\r\n0\r\n*1\r\n$4\r\nQUIT\r\n`);
+  const login = password === '' ? '' : encodeCommand('AUTH', decodeURIComponent(password));
+  socket.write(login + encodeCommand('EVAL', dumpScript, '0') + encodeCommand('QUIT'));
   const [status = '', json = ''] = Buffer.concat(await socket.toArray())
     .toString('latin1')
-    .split('\r\n');
+    .split('\r\n')
+    .slice(login === '' ? 0 : 1);
   if (!status.startsWith('$')) throw new Error(`cannot read the data of ${name}: ${status.slice(1)}`);
   if (!/[\x80-\xff]/.test(json)) return JSON.parse(json);
   return JSON.parse(json, (_, value) => (typeof value === 'string' ? textOf(value) : value));

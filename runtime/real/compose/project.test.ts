@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../../../cli/testing/ftest.ts';
 import { errorWith, mentioning } from '../../../dev/testing/error-with.ts';
+import { archiveOfRoots, obstaclesToCopying, rootsToCopy } from '../../compose/bind-mounts.ts';
+import { hazardsOf } from '../../compose/hazards.ts';
+import { restartsAfter } from '../../compose/project.ts';
+import { containersOf, hostNamesOf, withImagePorts, withResolvedStack } from '../../compose/stack.ts';
 import { eachFile } from '../docker/tar.ts';
-import { archiveOfRoots, obstaclesToCopying, rootsToCopy } from './bind-mounts.ts';
-import { hazardsOf } from './hazards.ts';
-import { restartsAfter } from './project.ts';
 import { buildProjectOf, podSettingsOf, runProjectOf } from './run-project.ts';
-import { containersOf, hostNamesOf, withImagePorts, withResolvedStack } from './stack.ts';
 
 const folder = realpathSync(temporaryFolder());
 const labels = { 'ftest.run': 'r1' };

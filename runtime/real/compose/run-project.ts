@@ -3,11 +3,20 @@
  * joins its pod's network. Nothing keeps a name, port, tag, or label that the user's own copy of the stack has.
  */
 import type Docker from 'dockerode';
+import { pathInCopy } from '../../compose/bind-mounts.ts';
+import {
+  extraHostsOf,
+  type Mount,
+  type Project,
+  type Resource,
+  type Service,
+  serviceIn,
+  unescaped,
+} from '../../compose/project.ts';
+import { outputEnvironment } from '../../compose/sdk-output.ts';
+import type { Stack, StackContainer } from '../../compose/stack.ts';
 import { type Labels, runLabel } from '../../os/labels.ts';
-import { pathInCopy } from './bind-mounts.ts';
-import { type Mount, type Project, type Resource, type Service, serviceIn, unescaped } from './project.ts';
-import { outputEnvironment, outputFolder } from './sdk-output.ts';
-import type { Stack, StackContainer } from './stack.ts';
+import { outputFolder } from './output-volume.ts';
 
 /** The resources of a run that its project refers to. */
 export interface RunResources {
@@ -52,11 +61,11 @@ function imageInRun(project: Project, image: string, labels: Labels): string {
 }
 
 /** Returns the project for `docker compose build`. It keeps the services' names, which build contexts may refer to. */
-export function buildProjectOf(project: Project, labels: Labels): Project {
+export function buildProjectOf(project: Project, labels: Labels, imageLabels = labels): Project {
   const services = mapValues(project.services, ({ build, platform }, name) => ({
     image: imageOf(project, name, labels),
     ...(platform && { platform }),
-    ...(build && { build: { ...without(build, ['tags', 'cache_to']), labels: { ...build.labels, ...labels } } }),
+    ...(build && { build: { ...without(build, ['tags', 'cache_to']), labels: { ...build.labels, ...imageLabels } } }),
   }));
   return { name: nameInRun(labels), services, secrets: project.secrets ?? {} };
 }
@@ -130,7 +139,7 @@ function serviceOf({ id, name, service }: StackContainer, stack: Stack, resource
     volumes_from: (service.volumes_from ?? []).map((from) => from.replace(/^[^:]+/, firstReplicaOf)),
     deploy: without(service.deploy ?? {}, ['replicas', 'labels']),
     sysctls: sysctlsOf(service, false),
-    environment: { ...service.environment, ...outputEnvironment(id) },
+    environment: { ...service.environment, ...outputEnvironment(`${outputFolder}/${id}`) },
     volumes: [...mountsOf(service), { type: 'volume', source: outputVolume, target: outputFolder }],
     logging: { driver: 'json-file', options: { 'max-size': '100m' } },
     // A terminal would merge the output streams. An open stdin is enough to keep an idle shell running.
@@ -156,15 +165,12 @@ const sysctlsOf = ({ sysctls = {} }: Service, isNetwork: boolean): Record<string
 
 /** Returns the settings of a service that Docker accepts only on the container that owns the network. */
 export function podSettingsOf(service: Service): Docker.ContainerCreateOptions {
-  const { hostname, domainname, extra_hosts: hosts = [], dns = [], dns_search = [], dns_opt = [] } = service;
-  const pairs = Array.isArray(hosts)
-    ? hosts
-    : Object.entries(hosts).flatMap(([host, addresses]) => [addresses].flat().map((address) => `${host}=${address}`));
+  const { hostname, domainname, dns = [], dns_search = [], dns_opt = [] } = service;
   return {
     ...(hostname && { Hostname: unescaped(hostname) }),
     ...(domainname && { Domainname: domainname }),
     HostConfig: {
-      ExtraHosts: pairs.map((pair) => pair.replace('=', ':')),
+      ExtraHosts: extraHostsOf(service).map((pair) => pair.join(':')),
       Dns: [...dns],
       DnsSearch: [...dns_search],
       DnsOptions: [...dns_opt],

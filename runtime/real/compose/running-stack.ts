@@ -7,6 +7,10 @@ import { LogTail, quoteLog } from '../../../harness/diagnostics/log-tail.ts';
 import type { Announce } from '../../../harness/run/interfaces.ts';
 import { displayMs } from '../../../history/display.ts';
 import type { Observer } from '../../cluster/observer.ts';
+import { runCompose } from '../../compose/command.ts';
+import { restartsAfter } from '../../compose/project.ts';
+import { describeVoidstar, SdkOutput, voidstarPath } from '../../compose/sdk-output.ts';
+import { describeFixedAddresses, type Stack, startTimeoutMs } from '../../compose/stack.ts';
 import { settleAll, unlessAborted } from '../../interruption.ts';
 import type { Labels } from '../../os/labels.ts';
 import type { Pod } from '../../pods/pod.ts';
@@ -16,12 +20,9 @@ import { dockerRequest } from '../docker/engine.ts';
 import { podProgramFolder } from '../docker/images.ts';
 import { projectLabel } from '../docker/leftovers.ts';
 import { runOnce } from '../docker/run-once.ts';
-import { archiveOfRoots } from './bind-mounts.ts';
-import { runCompose } from './command.ts';
-import { restartsAfter } from './project.ts';
+import { archiveOfRoots } from './bind-archive.ts';
+import { foldersInVolume, outputFolder } from './output-volume.ts';
 import { containerName, nameInRun, runProjectOf } from './run-project.ts';
-import { outputFolder, SdkOutput } from './sdk-output.ts';
-import type { Stack } from './stack.ts';
 
 export interface StackOptions {
   readonly docker: Docker;
@@ -31,10 +32,7 @@ export interface StackOptions {
   readonly observer: Observer;
 }
 
-/** The time limit for dependencies, one-shot services, and health checks together. */
-const startTimeoutMs = 600_000;
 const copyTimeoutMs = 600_000;
-const voidstarPath = '/usr/lib/libvoidstar.so';
 const inspectEveryMs = 250;
 /** The number of lines that are stored from each log if the stack does not start. */
 const storedLinesMax = 10_000;
@@ -52,11 +50,8 @@ export class RunningStack {
   constructor(stack: Stack, options: StackOptions) {
     this.stack = stack;
     this.options = options;
-    const fixed = Object.entries(stack.project.services).filter(([, { networks = {} }]) =>
-      Object.values(networks).some((network) => network?.ipv4_address),
-    );
-    if (fixed.length === 0) return;
-    options.announce(`ignoring the fixed addresses of ${fixed.map(([name]) => name).join(', ')}: use service names\n`);
+    const fixed = describeFixedAddresses(stack);
+    if (fixed !== undefined) options.announce(`${fixed}\n`);
   }
 
   /** Available once `up` has resolved. */
@@ -103,9 +98,7 @@ export class RunningStack {
         () => false,
       );
       if (!(await dockerRequest(`inspect ${id}`, isFound))) continue;
-      this.remarks.push(
-        `The assertions of ${id} may be lost, because the SDKs send them to ${voidstarPath} instead of to ftest. Remove that file from the image.`,
-      );
+      this.remarks.push(describeVoidstar(id));
     }
   }
 
@@ -142,7 +135,7 @@ export class RunningStack {
       }),
     );
     await this.#copyBindMounts(volumeHolder, signal);
-    this.#output = new SdkOutput(volumeHolder, observer.assertions, () => observer.now());
+    this.#output = new SdkOutput(foldersInVolume(volumeHolder), observer.assertions, () => observer.now());
     for (const { id } of this.stack.containers) await this.#output.open(id, { node: id });
     return { copies: await this.#pathOf(copyVolume), outputVolume };
   }

@@ -2,8 +2,8 @@ import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { mentioning } from '../../../dev/testing/error-with.ts';
 import { AssertionLog } from '../../../harness/results/assertions.ts';
+import { SdkOutput } from '../../compose/sdk-output.ts';
 import { eachFile, tarOf } from '../docker/tar.ts';
-import { SdkOutput } from './sdk-output.ts';
 
 const violation = '{"antithesis_assert":{"message":"m","assert_type":"always","hit":true,"condition":false}}\n';
 

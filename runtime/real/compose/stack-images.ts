@@ -1,13 +1,14 @@
 /** Builds and pulls the images of a stack. */
 
+import { runCompose } from '../../compose/command.ts';
+import type { Stack } from '../../compose/stack.ts';
 import { unlessAborted } from '../../interruption.ts';
+import { runLabel } from '../../os/labels.ts';
 import { dockerRequest } from '../docker/engine.ts';
 import { ensureImageOf } from '../docker/image-sources.ts';
 import { exists, withNotice } from '../docker/images.ts';
-import { runCompose } from './command.ts';
 import { buildProjectOf, imageOf } from './run-project.ts';
 import type { StackOptions } from './running-stack.ts';
-import type { Stack } from './stack.ts';
 
 /** Returns the TCP ports that each service's image exposes. */
 export async function prepareImages(
@@ -29,6 +30,36 @@ export async function prepareImages(
     ports.set(name, await exposedPortsOf(docker, image));
   }
   return ports;
+}
+
+/**
+ * Builds the images that some services need for the simulator, and returns a function that names the image of a service. They have
+ * no labels of a run and stay in Docker, so that an unchanged context keeps its digest.
+ *
+ * @param key Identifies the project in the tags.
+ */
+export async function buildLastingImages(
+  { compose, folder, project }: Stack,
+  services: readonly string[],
+  key: string,
+  announce: StackOptions['announce'],
+): Promise<(service: string) => string> {
+  const labels = { [runLabel]: key };
+  const tagOf = (service: string): string => imageOf(project, service, labels);
+  const built = Object.keys(project.services).filter(
+    (name) => project.services[name]!.build !== undefined && services.map(tagOf).includes(tagOf(name)),
+  );
+  if (built.length > 0) {
+    const { signal } = new AbortController();
+    const building = runCompose(
+      compose,
+      { folder, project: buildProjectOf(project, labels, {}) },
+      ['build', ...built],
+      signal,
+    );
+    await withNotice(announce, `building the images of ${built.join(', ')}`, building);
+  }
+  return tagOf;
 }
 
 /** Returns the TCP ports of a local image in ascending order. Throws a DockerFailed if the image is missing. */

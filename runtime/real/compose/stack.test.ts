@@ -6,8 +6,8 @@ import { temporaryFolder } from '../../../cli/testing/ftest.ts';
 import { mentioning } from '../../../dev/testing/error-with.ts';
 import { maskSecrets } from '../../../harness/secrets/secrets.ts';
 import { describeMissingVariables, recordedVariables } from '../../../harness/systems/stack.ts';
-import { describeOutput, findCompose } from './command.ts';
-import { readStack } from './stack.ts';
+import { describeOutput, findCompose } from '../../compose/command.ts';
+import { readStack } from '../../compose/stack.ts';
 
 const root = temporaryFolder();
 const hasCompose = await findCompose().then(Boolean, () => false);

@@ -12,7 +12,7 @@ import { runAs } from '../machine/running.ts';
 import { startMs } from '../machine/wall-clock.ts';
 import { runMaelstromProgram } from './maelstrom/run.ts';
 import { fromCheckpoint } from './servers/checkpoints.ts';
-import { freshTarget } from './servers/fresh-target.ts';
+import { freshTarget, withResolvedParts } from './servers/fresh-target.ts';
 import { runServers } from './servers/run.ts';
 import { checkSnapshotsAgain, SnapshotMissing } from './servers/snapshots.ts';
 import { type Supervision, simulateSession } from './simulate.ts';
@@ -72,7 +72,11 @@ function executeOnce(outer: Session, options: ExecuteOptions, sharedBoot?: Share
       const { config } = spec;
       const fresh = config === undefined || !ftest ? {} : await freshTarget(world, config, session.test, ftest);
       const test = { ...session.test, ...(fresh.scenario && { scenario: fresh.scenario }) };
-      return runServers({ ...session, test }, fresh.system ?? system, world);
+      return runServers(
+        { ...session, test },
+        fresh.system === undefined ? system : withResolvedParts(fresh.system, system),
+        world,
+      );
     },
     supervision,
   );

@@ -12,8 +12,27 @@ export const commands = [
   'reportPaths',
   /** The payload has pairs of a source and a target. The supervisor replies. */
   'mount',
-  /** The payload has a real folder, and the folder of its overlay's layers. The reply is 0 or a negated error number. */
+  /**
+   * The payload has a real folder, the folder of its overlay's layers, the path at which programs will see it, and an image's
+   * `ownersFile` or nothing. The reply is 0 or a negated error number.
+   */
   'mountProject',
+  /** The payload has the path of a mount. The supervisor replies. */
+  'makeReadOnly',
+
+  /** Makes users, owners, and inode numbers virtual. The next five commands need that. */
+  'becomeContainer',
+  /** The payload has the folder of an overlay's layers. The supervisor replies. */
+  'enterImage',
+  /** The payload has the `first_credentials` of the programs that start afterwards. */
+  'setUser',
+  /** The payload has pairs of a path and a text like the reply to `describeFile`. The supervisor replies. */
+  'setOwners',
+  /** The payload has a path. The reply has the fields of a FileStatus as decimal numbers. */
+  'describeFile',
+  /** The payload has the paths for the event `sharedUse`. */
+  'sharePaths',
+
   /** The payload has the path of a log file. */
   'follow',
   /** Gives a new file the times of a former one. The payload has the former inode number in 64 bits, and the path. */
@@ -22,6 +41,8 @@ export const commands = [
   'start',
   /** A program. The supervisor replies once it has gone. */
   'kill',
+  /** A program, and a signal for its first process. */
+  'signal',
   /** A program, and whether it is paused. */
   'pause',
   // These four take a stream. `close` adds an error number, and `throttle` a flag.
@@ -52,7 +73,9 @@ export const commands = [
   'isStreamOpen',
   /** A thread, or 0 for the caller. The reply has a `thread_description`. */
   'describeThread',
-  /** Such a thread, the index of a setting, and its value. */
+  /** A thread of a container. The reply has lines for /proc/PID/status. */
+  'describeCredentials',
+  /** A thread or 0, the index of a setting, and its value. */
   'changeThreadSetting',
   'return',
   'proceed',
@@ -87,10 +110,14 @@ export const events = [
   'usedPaths',
   /** Zero, and an error number or 0. The payload has a line with a feature, and one with the name of a process. */
   'unmodelled',
+  /** The index in `sharedUses`, and the offset of a write or -1. The payload has one or two paths. */
+  'sharedUse',
 ] as const;
 
 /** See `enum leak` in supervisor/processor.h. */
 export const leakCodes = [undefined, 'hardware-random', 'timer-register'] as const;
+
+export const sharedUses = ['changed', 'renamed', 'linked', 'coordinated', 'mapped'] as const;
 
 export const pathUses = ['tested', 'opened', 'listed'] as const;
 

@@ -18,8 +18,10 @@ import { unmodelledFeaturesOf } from '../machine/unmodelled.ts';
 import { wallOffsetUs } from '../machine/wall-clock.ts';
 import type { World } from '../machine/world.ts';
 import type { SharedBoot } from './checkpoint/shared-boot.ts';
-import { RootFolder } from './files/root-folder.ts';
-import { type Command, type Ending, endings, type Frame, nullTerminated, pathUses, type Values } from './frames.ts';
+import { ImageRoot } from './containers/image-root.ts';
+import { HostRoot } from './files/host-root.ts';
+import type { RootFolder } from './files/root-folder.ts';
+import { type Command, type Ending, endings, type Frame, pathUses, sharedUses, type Values } from './frames.ts';
 import { callNames, Supervisor } from './supervisor.ts';
 import { type Channel, type Outcome, SystemCall } from './system-call.ts';
 import { transcriptOf } from './transcript.ts';
@@ -41,6 +43,16 @@ export interface Stream {
   congested?(isCongested: boolean): void;
   /** Called after a clock fault. */
   clockChanged?(): void;
+}
+
+/** A call on a file that other machines share. */
+export interface SharedUse {
+  readonly kind: (typeof sharedUses)[number];
+  readonly path: string;
+  /** The new name of a rename, or the existing one of a link. */
+  readonly otherPath: string | undefined;
+  /** Present for a write. */
+  readonly offset: number | undefined;
 }
 
 /** A program with all of its processes. */
@@ -85,6 +97,8 @@ export class Kernel implements Channel {
   readonly programs = new Map<number, Supervised>();
   /** Called after a step that has written to a log. */
   onLogged = (): void => {};
+  /** Called after the step in which the call was made. */
+  onSharedUse = (_: SharedUse): void => {};
   /** Observers that are called after each step. */
   readonly afterStep = new Set<() => void>();
   readonly #kernels: Kernels;
@@ -94,6 +108,7 @@ export class Kernel implements Channel {
   readonly #owner: Incarnation;
   /** The times of the events that are queued, the earliest last. */
   readonly #alarms: number[] = [];
+  readonly #sharedUses: SharedUse[] = [];
   #nextStepAt = Number.POSITIVE_INFINITY;
   #busyNs = 0;
   #lastId = 0;
@@ -102,7 +117,7 @@ export class Kernel implements Channel {
   #onPath: ((path: string, use: PathUse) => void) | undefined;
 
   /** Must be called outside the simulation. */
-  constructor(machine: Machine, forwardsFileChanges: boolean) {
+  constructor(machine: Machine, forwardsFileChanges: boolean, isContainer: boolean) {
     this.machine = machine;
     this.#kernels = machine.world.stateOf(kernelsOf);
     this.#forwardsFileChanges = forwardsFileChanges;
@@ -118,10 +133,7 @@ export class Kernel implements Channel {
     this.#kernels.all.push(this);
     this.#kernels.sharedBoot?.add(machine.world, machine.id, this.#supervisor);
     this.#configure();
-    this.root = new RootFolder(
-      this.#supervisor.root,
-      (command, paths) => this.request(command, [], nullTerminated(...paths)).values[0],
-    );
+    this.root = new (isContainer ? ImageRoot : HostRoot)(this.#supervisor.root, this);
     this.#onPath = machine.world.stateOf(pathObserverOf).onPath;
     if (this.#onPath !== undefined) this.#supervisor.send('reportPaths');
   }
@@ -237,6 +249,7 @@ export class Kernel implements Channel {
     this.#nextStepAt = Number.POSITIVE_INFINITY;
     if (this.#supervisor.hasQueuedCommands) this.wake();
     else if (next !== -1) this.#scheduleStep(Math.max(this.#owner.now, this.#worldTimeOf(next)));
+    for (const use of this.#sharedUses.splice(0)) this.onSharedUse(use);
     for (const observe of this.afterStep) observe();
   }
 
@@ -274,6 +287,7 @@ export class Kernel implements Channel {
     if (type === 'ended' && endings[value] !== 'shutDown') this.streams.delete(id);
     if (type === 'exited') this.programs.get(id)?.exited(value);
     else if (type === 'usedPaths') this.#reportPaths(payload);
+    else if (type === 'sharedUse') this.#noteSharedUse(id, value, payload);
     else if (type === 'unmodelled') this.#reportUnmodelled(payload, value);
     else if (stream?.owner.isAlive !== true) return;
     else if (stream.owner === this.#beingKilled) {
@@ -281,6 +295,11 @@ export class Kernel implements Channel {
     } else if (type === 'received') stream.written?.(payload, this.streams.get(value));
     else if (type === 'ended') stream.ended?.(endings[value] as Ending);
     else stream.congested?.(value === 1);
+  }
+
+  #noteSharedUse(index: number, offset: number, payload: Buffer): void {
+    const [path = '', otherPath] = payload.toString().split('\0');
+    this.#sharedUses.push({ kind: sharedUses[index]!, path, otherPath, offset: offset < 0 ? undefined : offset });
   }
 
   #reportPaths(payload: Buffer): void {

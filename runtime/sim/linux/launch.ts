@@ -8,16 +8,19 @@ import { runsOnlyNode } from '../../../harness/systems/node-command.ts';
 import { checkPrograms, findProgram, interpreterOf } from '../../installed.ts';
 import { user } from '../machine/facts.ts';
 import { storeEntriesOf } from '../machine/files/store-entries.ts';
+import { mixedVersions } from './containers/container.ts';
 import type { NativeDisk } from './files/disk.ts';
+import { HostRoot } from './files/host-root.ts';
 import type { NativeLaunch } from './program.ts';
-import { runtimeDefaultsOf, withRuntimeDefaults } from './runtime-defaults.ts';
+import { withRuntimeDefaults } from './runtime-defaults.ts';
 
 const systemFolders = ['/usr/local/bin', '/usr/bin', '/bin'];
 
 /** Python's cache would be lost after each run, and writing it would fill the traces. */
 const defaultEnvironment = { HOME: user.home, TZ: 'UTC', PYTHONDONTWRITEBYTECODE: '1' };
 
-export const needsSupervisor = (plan: ContainerPlan): boolean => plan.simulator === 'native' || !runsOnlyNode(plan);
+export const needsSupervisor = (plan: ContainerPlan): boolean =>
+  plan.simulator === 'native' || plan.container !== undefined || !runsOnlyNode(plan);
 
 /**
  * The program does not inherit ftest's environment, because a replay would depend on it. Its PATH has only the folders
@@ -27,6 +30,7 @@ export function nativeLaunchOf({ machine, kernel }: NativeDisk, plan: ContainerP
   const { image, entrypoint = [], command = [], environment = {}, workingFolder = '.', volumes = [] } = plan;
   const [name = '', ...args] = [...entrypoint, ...command];
   const cwd = resolve(workingFolder);
+  if (!(kernel.root instanceof HostRoot)) throw mixedVersions(machine.id);
   checkPrograms(plan);
   const folders = name.includes('/') ? [''] : [...(environment.PATH?.split(delimiter) ?? []), 'node_modules/.bin'];
   const isPlanned = (path: string): boolean => existsSync(path) || plan.files?.[path] !== undefined;
@@ -50,8 +54,5 @@ export function nativeLaunchOf({ machine, kernel }: NativeDisk, plan: ContainerP
   kernel.root.exposeMentioned([process.cwd(), cwd, ...targets, JSON.stringify([listed.files, plan.files])].join(' '));
   for (const project of [process.cwd(), cwd]) kernel.root.addProject(project, machine.world.stateOf(storeEntriesOf));
   const env = { HOSTNAME: machine.id, PATH, ...defaultEnvironment, ...environment };
-  const [launch, settings] = withRuntimeDefaults({ file, args, cwd, env }, kernel.root);
-  const recorded = machine.world.stateOf(runtimeDefaultsOf);
-  if (settings.length > 0) recorded.set(machine.id, [...new Set([...(recorded.get(machine.id) ?? []), ...settings])]);
-  return launch;
+  return withRuntimeDefaults({ file, args, cwd, env }, kernel);
 }

@@ -29,7 +29,14 @@ export const systemFiles: Readonly<Record<string, string>> = Object.fromEntries(
 ]);
 
 function uname(call: SystemCall, { machine }: NativeProgram): Outcome {
-  const fields = ['Linux', machine.id, kernelVersion.release, kernelVersion.build, os.machine(), '(none)'];
+  const fields = [
+    'Linux',
+    machine.hostName.slice(0, 64),
+    kernelVersion.release,
+    kernelVersion.build,
+    os.machine(),
+    '(none)',
+  ];
   return call.write(call.args[0], Buffer.from(fields.map((field) => field.padEnd(65, '\0')).join('')));
 }
 

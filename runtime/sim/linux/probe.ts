@@ -1,4 +1,4 @@
-import { RootFolder } from './files/root-folder.ts';
+import { HostRoot } from './files/host-root.ts';
 import { nullTerminated } from './frames.ts';
 import { setUpAdvice } from './launcher.ts';
 import { Supervisor } from './supervisor.ts';
@@ -13,7 +13,7 @@ export function probeSupervisor(): Pick<Supervisor, 'leak'> {
   };
   try {
     supervisor.send('configure', [1, 1000, 10], Buffer.of(0));
-    new RootFolder(supervisor.root, (command, paths) => request(command, [], nullTerminated(...paths)).values[0]);
+    new HostRoot(supervisor.root, { request, send: (...command) => supervisor.send(...command) });
     supervisor.send('start', [1, 1, 1], nullTerminated('/', '/bin/true', 'true'));
     let frame = request('run', [0, 1e9]);
     while (frame.type !== 'exited' && frame.type !== 'idle' && frame.type !== 'call') frame = supervisor.receive();

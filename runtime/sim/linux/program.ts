@@ -26,12 +26,16 @@ import { socketCalls } from './sockets/socket-calls.ts';
 import { type ErrorName, failure, type Outcome, type SystemCall } from './system-call.ts';
 import { timerCalls } from './timers.ts';
 
-/** The paths in a launch are absolute. */
+/** Only a container's `file` may be relative. */
 export interface NativeLaunch {
   readonly file: string;
+  /** The program's first argument. Default: `file`. */
+  readonly name?: string;
   readonly args: readonly string[];
   readonly cwd: string;
   readonly env: Readonly<Record<string, string>>;
+  /** The payload of `setUser`, in a container. */
+  readonly credentials?: Buffer;
 }
 
 /** Returns undefined to leave the call to the next table. */
@@ -53,7 +57,7 @@ export class NativeProgram extends Incarnation implements Supervised {
 
   constructor(disk: NativeDisk, launch: NativeLaunch & Streams) {
     const { kernel } = disk;
-    const { cwd, file, args } = launch;
+    const { cwd, file, name = file, args, credentials } = launch;
     const { hasStandIns } = kernel.machine.world.stateOf(linksOf);
     const env = {
       ...(kernel.leak === 'hardware-random' && withoutHardwareRandom),
@@ -83,8 +87,9 @@ export class NativeProgram extends Incarnation implements Supervised {
     for (const fd of [1, 2] as const) {
       kernel.streams.set(this.#id + 1 + fd, { owner: this, written: (bytes) => launch.output(fd, bytes) });
     }
-    const words = [cwd, file, file, ...args, ...Object.entries(env).map(([name, value]) => `${name}=${value}`)];
+    const words = [cwd, file, name, ...args, ...Object.entries(env).map((pair) => pair.join('='))];
     runAs(undefined, () => disk.prepareFor(words));
+    if (credentials !== undefined) kernel.send('setUser', [], credentials);
     kernel.send('start', [this.#id, this.#id + 1, args.length + 1], nullTerminated(...words));
   }
 
@@ -108,6 +113,11 @@ export class NativeProgram extends Incarnation implements Supervised {
       this.exited(128 + constants.signals.SIGKILL);
       this.kernel.wake();
     }
+  }
+
+  /** Sends a signal that the first process may handle. */
+  deliverSignal(number: number): void {
+    this.kernel.send('signal', [this.#id, number]);
   }
 
   override pause(): void {

@@ -3,13 +3,14 @@
  * time, so a compiler thread starves while the program computes, and a run is too short to repay expensive optimization.
  */
 
-import { readFileSync } from 'node:fs';
-import { basename, delimiter } from 'node:path';
+import { basename, delimiter, resolve } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import { orUndefined } from '../../../harness/support/or-undefined.ts';
-import { statOf } from '../../disk/file-tree.ts';
 import { interpreterOf } from '../../installed.ts';
+import { readFileSync, statOf, taped } from './checkpoint/taped-files.ts';
+import { HostRoot } from './files/host-root.ts';
 import type { RootFolder } from './files/root-folder.ts';
+import type { Kernel } from './kernel.ts';
 import type { NativeLaunch } from './program.ts';
 import { pythonCacheFor } from './python-cache.ts';
 
@@ -63,21 +64,29 @@ const defaults: readonly RuntimeDefault[] = [
     setting: `PYTHONPYCACHEPREFIX=${pythonFolder}`,
     apply: withPythonCache,
   },
+  // Installed programs always get this variable.
+  { program: /\bpython/, choice: /PYTHONDONTWRITEBYTECODE/, setting: 'PYTHONDONTWRITEBYTECODE=1', apply: withVariable },
 ];
 
 /** The settings that each node of a run has been given. */
 export const runtimeDefaultsOf = (): Map<string, readonly string[]> => new Map();
 
-/** Returns the changed launch, and the settings that were added. */
+/**
+ * Returns the changed launch, and records the settings that were added.
+ *
+ * @param installed Programs that the command may start although it does not name them.
+ */
 export function withRuntimeDefaults(
   launch: NativeLaunch,
-  root: RootFolder,
-): readonly [NativeLaunch, readonly string[]] {
+  { root, machine }: Kernel,
+  installed: readonly string[] = [],
+): NativeLaunch {
   const { file, args, env } = launch;
-  const [interpreter = file] = orUndefined(() => interpreterOf(file)) ?? [];
+  const place = root.placeOfProgram(resolve(launch.cwd, file));
+  const [interpreter = file] = orUndefined(() => taped(interpreterOf)(place)) ?? [];
   const isShell = /^(?:ba|da)?sh$|^env$/.test(basename(interpreter));
-  const script = isShell && interpreter !== file ? readFileSync(file, 'utf8') : '';
-  const commands = [basename(file), basename(interpreter), ...(isShell ? args : []), script].join('\n');
+  const script = isShell && interpreter !== file ? readFileSync(place, 'utf8') : '';
+  const commands = [basename(file), basename(interpreter), ...(isShell ? args : []), script, ...installed].join('\n');
   const choices = [...args, script, ...Object.entries(env).flat()].join('\n');
   const settings: string[] = [];
   let changed = launch;
@@ -87,7 +96,9 @@ export function withRuntimeDefaults(
     changed = next;
     settings.push(setting, ...implied);
   }
-  return [changed, settings];
+  const recorded = machine.world.stateOf(runtimeDefaultsOf);
+  if (settings.length > 0) recorded.set(machine.id, [...new Set([...(recorded.get(machine.id) ?? []), ...settings])]);
+  return changed;
 }
 
 function withVariable(launch: NativeLaunch, assignment: string): NativeLaunch {
@@ -117,16 +128,19 @@ function withNodeOption(launch: NativeLaunch, option: string, root: RootFolder):
   const hiding = `process.execArgv = process.execArgv.filter((each) => !${JSON.stringify(options)}.includes(each));\n`;
   root.write(`${nodeFolder}/hide-options.cjs`, hiding + laterOptimizationCode);
   if (basename(file) === 'node') return { ...launch, args: [...options, ...args] };
+  const isFile = (path: string): boolean => statOf(root.placeOfProgram(path))?.isFile() ?? false;
   const node = env.PATH?.split(delimiter)
     .map((folder) => `${folder}/node`)
-    .find((path) => statOf(path)?.isFile());
+    .find(isFile);
   // The wrapper's shell would drop a variable whose name is not an identifier.
-  if (node === undefined || Object.keys(env).some((name) => !/^\w+$/.test(name))) return undefined;
+  if (node === undefined || !isFile('/bin/sh') || Object.keys(env).some((name) => !/^\w+$/.test(name)))
+    return undefined;
   root.write(`${nodeFolder}/node`, `#!/bin/sh\nexec ${shellWord(node)} ${options.join(' ')} "$@"\n`, 0o755);
   return withVariable(launch, `PATH=${nodeFolder}${delimiter}${env.PATH}`);
 }
 
 function withPythonCache(launch: NativeLaunch, assignment: string, root: RootFolder): NativeLaunch | undefined {
+  if (!(root instanceof HostRoot)) return undefined;
   const cache = pythonCacheFor(launch.file);
   if (cache === undefined) return undefined;
   root.showRealFolder(cache, pythonFolder);

@@ -14,6 +14,8 @@ export class Machine {
   readonly world: World;
   readonly id: string;
   readonly address: string;
+  /** The name that native programs find with uname(2). */
+  hostName: string;
   readonly clock = new NodeClock(0, 0);
   /** A machine without power neither answers nor resets connections. */
   hasPower = true;
@@ -22,11 +24,13 @@ export class Machine {
   onClockChange: (() => void) | undefined;
   /** Set if the machine replaces an outside service. */
   standIn: { readonly host: string; readonly protocol: 'http' | 'smtp' } | undefined;
+  /** Set in a container. Returns the real path of the file of which one of its own is a copy. */
+  projectFileOf: ((path: string) => string | undefined) | undefined;
   starts = 0;
 
   constructor(world: World, id: string, address: string) {
     this.world = world;
-    this.id = id;
+    this.id = this.hostName = id;
     this.address = address;
     this.clock.bump(world.clockShiftMs);
   }

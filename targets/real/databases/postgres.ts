@@ -10,6 +10,7 @@ import {
   type Placement,
 } from '../../../harness/systems/container-system.ts';
 import { databasePorts, type PostgresDatabase, unprivilegedUser, urlOf } from '../../../harness/systems/databases.ts';
+import { raceDefaults } from '../../../harness/systems/descriptors/postgres.ts';
 import { addToPath, machineImage } from '../postgres/installation.ts';
 import { embeddedInstallation, serverIn } from './installations.ts';
 import { preparePostgres } from './postgres-preparation.ts';
@@ -25,16 +26,6 @@ const defaults = {
   jit: 'off',
   // Shared memory could survive a kill.
   dynamic_shared_memory_type: 'mmap',
-};
-
-/** A search for races needs neither durability nor maintenance, and each of its runs restores every process. */
-const raceDefaults = {
-  fsync: 'off',
-  full_page_writes: 'off',
-  autovacuum: 'off',
-  max_logical_replication_workers: 0,
-  bgwriter_delay: '10s',
-  wal_writer_delay: '10s',
 };
 
 /** Small log segments keep the prepared data small. */
@@ -83,7 +74,8 @@ export const postgresKind: DatabaseKind<PostgresDatabase> = {
 /** The image and the PATH of each installation. Finding them takes longer than a short simulated run. */
 const installations = new Map<string, { readonly image: ReturnType<typeof machineImage>; readonly path: string }>();
 
-function installationOf({ programDir, locale }: PostgresDatabase) {
+function installationOf({ programDir, locale, image: named }: PostgresDatabase) {
+  if (named !== undefined) return { image: { image: named }, path: '' };
   const key = `${process.cwd()} ${programDir} ${locale}`;
   if (!installations.has(key)) {
     const home = programDir === undefined ? embeddedInstallation() : dirname(serverIn(programDir, 'postgres'));

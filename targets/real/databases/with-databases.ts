@@ -50,6 +50,7 @@ const commonFields: DatabaseKind<Database>['fields'] = {
   kind: ['a name', () => true],
   settings: ['an object of strings, numbers, and booleans', isSettings],
   programDir: ['a path', (value) => typeof value === 'string'],
+  image: ['the name of an image', (value) => typeof value === 'string' && value !== ''],
 };
 
 const appNodesDefault = 2;
@@ -69,6 +70,8 @@ function checkDatabase(name: string, database: Database): void {
     if (value === undefined || isValid(value)) continue;
     throw SpecError.invalidDefinition(`${subject} has an invalid ${field}: expected ${type}, got ${asJson(value)}`);
   }
+  if (database.image !== undefined && database.programDir !== undefined)
+    throw SpecError.invalidDefinition(`${subject} has both image and programDir: remove one`);
   for (const [setting, value] of Object.entries(database.settings ?? {})) {
     const reason = kindOf(database).refusalOf(setting.toLowerCase(), String(value));
     if (reason !== undefined)
@@ -138,9 +141,9 @@ export function withDatabases<System extends ContainerSystem>(system: System): S
       // The simulator serves a stand-in itself.
       if (hostOfNode(system, placement.id) !== undefined) return { command: ['node', 'stand-in'] };
       const database = databaseOf(system, placement.role);
-      return database === undefined
-        ? system.plan(placement)
-        : kindOf(database).plan(database, placement, scratchDatabasesOf(databases));
+      if (database === undefined) return system.plan(placement);
+      const plan = kindOf(database).plan(database, placement, scratchDatabasesOf(databases));
+      return database.image === undefined ? plan : { ...plan, image: { image: database.image }, simulator: 'image' };
     },
     watcherOf(role) {
       if (standInRoles.includes(role ?? '')) return { clientPorts: ownPorts };

@@ -19,8 +19,17 @@ const digestOf = (value: unknown): string => createHash('sha1').update(JSON.stri
 /** Returns a key for each of the run's checkpoints, from what usually changes a boot. That need not be complete, because playback notices any difference. */
 function keysOf({ test, journal }: Session, points: readonly TrialCheckpoint[]): readonly string[] {
   const { spec } = test;
-  const { bootSeed, bootPrepare, bootRequests, targetOption, tls, audit, warmUpMs } = specOptions(spec);
-  const system = [spec.target, test.nodeIds, targetOption, tls, isSupervised(spec), warmUpMs, needsDiskModel(test)];
+  const { bootSeed, bootPrepare, bootRequests, targetOption, tls, audit, warmUpMs, image } = specOptions(spec);
+  const system = [
+    spec.target,
+    image,
+    test.nodeIds,
+    targetOption,
+    tls,
+    isSupervised(spec),
+    warmUpMs,
+    needsDiskModel(test),
+  ];
   const scenario = bootPrepare || bootRequests !== undefined ? [spec.workload, bootRequests, audit] : [];
   const harvest = spec.trial?.source.kind === 'harvest' && spec.trial.source.folder;
   const trial = [spec.trial?.testSeed, harvest, spec.trial?.experiment?.hasStackTags === true];

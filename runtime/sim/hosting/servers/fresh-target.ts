@@ -39,3 +39,10 @@ export async function freshTarget(
     rule.isTolerated = false;
   }
 }
+
+/** Gives a fresh target what has been added to the loaded one: its images, or the services of its stack. */
+export function withResolvedParts(fresh: ContainerSystem, loaded: ContainerSystem): ContainerSystem {
+  if (loaded.stack === undefined) return { ...fresh, ...(loaded.images && { images: loaded.images }) };
+  const { plan, clientPorts, peerPorts, stack } = loaded;
+  return { ...loaded, ...fresh, plan, clientPorts, peerPorts, stack };
+}

@@ -1,6 +1,6 @@
 /** Provides simulated machines in place of pods, so that the cluster code of the real runtimes runs unchanged. */
 
-import { diskModelOf, isSupervised } from '../../../../harness/options/spec-options.ts';
+import { diskModelOf, isSupervised, specOptions } from '../../../../harness/options/spec-options.ts';
 import type { Test } from '../../../../harness/spec/resolved-test.ts';
 import type { ContainerPlan, ContainerSystem } from '../../../../harness/systems/container-system.ts';
 import { databaseOfNode, descriptorOfKind } from '../../../../harness/systems/databases.ts';
@@ -104,16 +104,22 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     if (host !== undefined)
       return { ...standInSandboxOf(machine, host, this.#system.standIns![host]!), clock: clockOf(machine) };
     const isNative = needsSupervisor(plan) || isSupervised(this.#test.spec);
-    const disk = isNative ? new NativeDisk(machine, needsDiskModel(this.#test)) : diskOf(machine);
+    const disk = isNative
+      ? new NativeDisk(machine, needsDiskModel(this.#test), plan.container !== undefined)
+      : diskOf(machine);
     const sandboxFor = (each: ContainerPlan) =>
       sandboxForPlan(each, (programPlan) => new SimulatedSandbox(disk, programPlan));
     disk.disk.model = diskModelOf(this.#test.spec);
     const { hasStackTags } = this.#test.spec.trial?.experiment ?? {};
-    let latest = sandboxFor(
-      isNative && hasStackTags ? withAdapters(withStackTags(plan), { FTEST_STACK_TAGS: '1' }) : plan,
-    );
     const database = databaseOfNode(this.#system, id);
-    const sharesVolumes = this.#test.spec.trial && database && descriptorOfKind(database).hasUnusedFiles;
+    let latest = sandboxFor(
+      isNative && hasStackTags && database === undefined
+        ? withAdapters(withStackTags(plan), { FTEST_STACK_TAGS: '1' })
+        : plan,
+    );
+    // The programs of a container cannot see that shared files have other inode numbers in each command.
+    const mayShare = this.#test.spec.trial ?? (plan.container && specOptions(this.#test.spec).bootSeed !== undefined);
+    const sharesVolumes = mayShare && database && descriptorOfKind(database).hasUnusedFiles;
     const imageFolder = sharesVolumes ? this.#world.stateOf(kernelsOf).imageFolder : undefined;
     return {
       sandbox: latest.sandbox,
@@ -123,7 +129,7 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
       },
       source: () => latest.first.file,
       async initialize() {
-        return disk instanceof NativeDisk && plan.initialize !== undefined
+        return disk instanceof NativeDisk && (plan.initialize ?? plan.container?.firstStartPort) !== undefined
           ? restoreSnapshot(disk, plan, imageFolder)
           : undefined;
       },

@@ -1,19 +1,23 @@
 /** Explains the two usual reasons why a server does not work in the simulator: a wrong port, and a missing database. */
+
 import type { ContainerSystem } from '../../../../harness/systems/container-system.ts';
 import { allDescriptors, anyTitleOf, databasePorts } from '../../../../harness/systems/databases.ts';
+import type { Machine } from '../../machine/incarnation.ts';
 import { listenersOf } from '../../machine/network/connection.ts';
 import type { World } from '../../machine/world.ts';
 
 /** Returns a sentence if a node called a local port on which nothing ever listened. */
-export function missingServerHints(world: World, { databases = {} }: ContainerSystem): readonly string[] {
+export function missingServerHints(world: World, { databases = {}, stack }: ContainerSystem): readonly string[] {
   const [first] = world.stateOf(listenersOf).neverBound.values();
   if (first === undefined) return [];
   const { machine, port } = first;
   const name = Object.keys(databases).find((each) => databasePorts[databases[each]!.kind] === port);
   const advice =
-    name === undefined
-      ? `Declare ${anyTitleOf(allDescriptors)} in the target's databases, and any other server as a role.`
-      : `The database ${name} is another node: pass urls.${name} to the program in its plan.`;
+    stack !== undefined
+      ? 'Other services are reached by their names.'
+      : name === undefined
+        ? `Declare ${anyTitleOf(allDescriptors)} in the target's databases, and any other server as a role.`
+        : `The database ${name} is another node: pass urls.${name} to the program in its plan.`;
   const address = typeof port === 'number' ? `localhost:${port}` : port;
   return [`${machine.id} tried to connect to ${address}, where nothing listens. ${advice}`];
 }
@@ -25,6 +29,13 @@ export function listeningHints(world: World, id: string, port: number): readonly
   if (machine === undefined || [...bound].some((address) => reachable.includes(address))) return [];
   const addresses = [...bound].map((address) => address.replace(/^(?:::|0\.0\.0\.0):/, 'port ')).join(', ');
   return [
-    `${id} listens on ${addresses}, but clients connect to ${machine.address}:${port}: listen on 0.0.0.0 and on the port in clientPorts.`,
+    `${id} listens on ${addresses}, but clients connect to ${machine.address}:${port}: listen on 0.0.0.0 and on the port in clientPorts or --service.`,
   ];
 }
+
+/** Returns the ports on which a machine has listened for other machines. */
+export const openPortsOf = (machine: Machine): readonly number[] =>
+  [...(machine.world.stateOf(listenersOf).everBound.get(machine) ?? [])].flatMap((bound) => {
+    const [address = '', port] = bound.split(/:(?=\d+$)/);
+    return ['::', '0.0.0.0', machine.address].includes(address) ? Number(port) : [];
+  });

@@ -12,9 +12,11 @@ import { databaseOfNode } from '../../../../harness/systems/databases.ts';
 import { hostOfNode } from '../../../../harness/systems/stand-ins.ts';
 import type { Op } from '../../../../history/op.ts';
 import { Observer } from '../../../cluster/observer.ts';
+import type { StackSystem } from '../../../compose/stack.ts';
 import { PodCluster } from '../../../pods/cluster.ts';
 import { withAudit } from '../../../scenarios/audit.ts';
 import { SystemNodes } from '../../../servers/system-nodes.ts';
+import { imageDigestsOf } from '../../linux/containers/container.ts';
 import { ConnectionEnd } from '../../machine/network/connection.ts';
 import { trafficOf } from '../../machine/network/traffic.ts';
 import { unknownHostHints } from '../../machine/network/unknown-hosts.ts';
@@ -23,6 +25,7 @@ import { runAs } from '../../machine/running.ts';
 import { unmodelledFeaturesOf } from '../../machine/unmodelled.ts';
 import type { World } from '../../machine/world.ts';
 import { driverTimeOf } from '../driver-time.ts';
+import { SimulatedStackNodes } from '../stacks/stack-nodes.ts';
 import { Boot } from './boot.ts';
 import { frozenNodesOf } from './frozen-nodes.ts';
 import { imitationWarnings } from './imitations.ts';
@@ -37,7 +40,10 @@ export async function runServers(session: Session, system: ContainerSystem, worl
   const observer = new Observer(journal);
   const boot = new Boot(world, test.spec);
   const machines = new SimulatedMachines(world, test, system, boot);
-  const hosting = new SystemNodes(system, test, machines);
+  const hosting =
+    system.stack === undefined
+      ? new SystemNodes(system, test, machines)
+      : new SimulatedStackNodes(system as StackSystem, test, machines, observer, signal!);
   const cluster = new PodCluster(test, machines, hosting, observer);
   const traffic = world.stateOf(trafficOf);
   const siteTriggers = siteTriggersOf(cluster.triggers);
@@ -102,11 +108,13 @@ export async function runServers(session: Session, system: ContainerSystem, worl
     const holds = hosting.holds.conclude();
     const { remarks = [], ...hosted } = await hosting.observed();
     cluster.check();
+    const images = world.stateOf(imageDigestsOf);
     return {
       ...driven,
       ...holds,
-      ...hosted,
       ...observer.observed(),
+      ...hosted,
+      ...(images.size > 0 && { images: Object.fromEntries(images) }),
       ...traffic.observed(),
       ...(journal.visited && { sites: sites.sitesBetween(period.startNs, period.endNs ?? Number.POSITIVE_INFINITY) }),
       cost: { ...boot.cost, ...(hosting.scenarioActivity?.hasFixedPrepare && { hasFixedPrepare: true }) },
@@ -145,7 +153,9 @@ async function start(
   } catch (error) {
     if (!(error instanceof RuntimeFailed)) throw error;
     const [listening = []] = nodeIds
-      .filter((id) => hostOfNode(system, id) === undefined)
+      .filter(
+        (id) => hostOfNode(system, id) === undefined && !(system.stack && system.clientPortsOf?.(id).length === 0),
+      )
       .map((id) => listeningHints(world, id, mainPortOf(system, id)))
       .filter((hints) => hints.length > 0);
     const unmodelled = describeUnmodelled(world.stateOf(unmodelledFeaturesOf).all);

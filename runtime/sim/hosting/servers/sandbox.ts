@@ -3,11 +3,13 @@
 import { PostgresLogMask } from '../../../../harness/secrets/sql-secrets.ts';
 import type { DamagedFile, FileDamage } from '../../../../harness/spec/fault.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import type { CommandEnding, RunningCommand } from '../../../compose/command-runner.ts';
 import { LineSplitter } from '../../../host/wire.ts';
 import { serverOf } from '../../../installed.ts';
 import type { Attach } from '../../../os/shell.ts';
 import type { Sandbox, SandboxState } from '../../../pods/sandbox.ts';
 import { filesToWrite } from '../../../servers/planned-files.ts';
+import { Container } from '../../linux/containers/container.ts';
 import { NativeDisk } from '../../linux/files/disk.ts';
 import { nativeLaunchOf } from '../../linux/launch.ts';
 import { NativeProgram } from '../../linux/program.ts';
@@ -22,10 +24,18 @@ import { launchOf } from './launch.ts';
 
 const logLineLengthMax = 1024 * 1024;
 
+/** A shell exits with this code if it cannot find a program. */
+const notFoundCode = 127;
+
 export class SimulatedSandbox implements Sandbox {
-  /** The file that runs. */
+  /** The file or the image that runs. */
   readonly file: string;
-  readonly #machine: Machine;
+  readonly machine: Machine;
+  /** Present if the plan has an image. */
+  readonly container: Container | undefined;
+  watcher: { started(): void; logged(line: string): void } | undefined;
+  /** The further programs that run in the container, which end and pause with its command. */
+  readonly #guests = new Set<NativeProgram>();
   readonly #disk: SimulatedDisk;
   readonly #plan: ContainerPlan;
   readonly #startProgram: (streams: Streams) => Program | NativeProgram;
@@ -36,10 +46,20 @@ export class SimulatedSandbox implements Sandbox {
   /** The kind of disk decides whether the program runs under the supervisor. */
   constructor(disk: SimulatedDisk, plan: ContainerPlan) {
     const { machine } = disk;
-    this.#machine = machine;
+    this.machine = machine;
     this.#disk = disk;
     this.#plan = plan;
-    if (disk instanceof NativeDisk) {
+    if (disk instanceof NativeDisk && plan.container !== undefined) {
+      const { image, keepsInputOpen } = plan.container;
+      const container = new Container(disk, plan, plan.container);
+      this.container = container;
+      this.file = `the image ${image.name}`;
+      this.#startProgram = (streams) => {
+        const program = new NativeProgram(disk, { ...runAs(undefined, () => container.prepareStart()), ...streams });
+        if (!keepsInputOpen) program.closeInput();
+        return program;
+      };
+    } else if (disk instanceof NativeDisk) {
       const launch = runAs(undefined, () => nativeLaunchOf(disk, plan));
       this.file = serverOf(plan) ?? launch.file;
       this.#startProgram = (streams) => {
@@ -54,10 +74,16 @@ export class SimulatedSandbox implements Sandbox {
     }
   }
 
+  /** The work of the machine's native programs so far. */
+  get work(): number {
+    return this.#disk instanceof NativeDisk ? this.#disk.kernel.work : 0;
+  }
+
   async create(): Promise<void> {
     const disk = this.#disk;
     // The caller expects a new sandbox to run at full speed, even if an upgrade replaces a slowed one.
-    this.#machine.speedPercent = 100;
+    this.machine.speedPercent = 100;
+    runAs(undefined, () => this.container?.create());
     for (const volume of this.#plan.volumes ?? []) disk.addVolume(volume);
     disk.onPowerFailure.add(() => void this.kill());
   }
@@ -66,13 +92,14 @@ export class SimulatedSandbox implements Sandbox {
 
   /** Like `attach`, for a caller that distinguishes stdout from stderr. */
   async attachToStreams(line: (text: string, isStderr: boolean) => void): ReturnType<Attach> {
-    const { world } = this.#machine;
+    const { world } = this.machine;
     const { harness } = world;
     const isNative = this.#disk instanceof NativeDisk;
     const logMask = new PostgresLogMask();
     const log = (text: string, isStderr: boolean): void => {
       const filtered = withoutSimulatorFrames(text);
       if (filtered === '' && text !== '') return;
+      this.watcher?.logged(filtered);
       if (this.#program !== undefined) recorderOf(this.#program)?.logged(this.#program, logMask.mask(filtered));
       // A native program's line arrives during a step, in which a trigger could not kill it.
       if (isNative) world.at((this.#program as NativeProgram).now, harness, () => line(filtered, isStderr));
@@ -82,7 +109,8 @@ export class SimulatedSandbox implements Sandbox {
     this.#exited = new Promise((resolve) => {
       this.#streams = {
         output: (fd, bytes) => splitters[fd - 1]?.push(bytes),
-        exited(code) {
+        exited: (code) => {
+          this.#killGuests();
           for (const splitter of splitters) splitter.end();
           if (isNative) harness.after(0, () => resolve(code));
           else resolve(code);
@@ -96,12 +124,65 @@ export class SimulatedSandbox implements Sandbox {
     for (const { path, text, secret } of filesToWrite(this.#plan, this.#program === undefined)) {
       this.#disk.writeDurably(path, Buffer.from(text), secret && 0o600);
     }
-    this.#machine.hasPower = true;
+    this.machine.hasPower = true;
     this.#program = this.#startProgram(this.#streams as Streams);
+    this.watcher?.started();
+  }
+
+  /** Runs a further program in the container, like `docker exec`. */
+  execute(
+    command: readonly string[],
+    variables: Readonly<Record<string, string>>,
+    onLine: (line: string) => void,
+  ): RunningCommand {
+    const main = this.#program;
+    const endedWith = (ending: CommandEnding): RunningCommand => ({
+      ended: Promise.resolve(ending),
+      kill: async () => {},
+    });
+    if (!main?.isAlive || main.backlog !== undefined) return endedWith('not-started');
+    const launch = runAs(undefined, () => this.container?.launchOf(command, variables));
+    if (launch === undefined) {
+      onLine(`cannot find ${command[0]} in ${this.file}`);
+      return endedWith(notFoundCode);
+    }
+
+    const { world } = this.machine;
+    const lines = new LineSplitter((line) => world.at(guest.now, world.harness, () => onLine(line)), logLineLengthMax);
+    let onEnd: (ending: CommandEnding) => void;
+    const ended = new Promise<CommandEnding>((resolve) => (onEnd = resolve));
+    const guest: NativeProgram = new NativeProgram(this.#disk as NativeDisk, {
+      ...launch,
+      output: (_, bytes) => lines.push(bytes),
+      exited: (code) => {
+        this.#guests.delete(guest);
+        lines.end();
+        world.harness.after(0, () => onEnd(code === 0 || main.isAlive ? code : 'killed'));
+      },
+    });
+    guest.closeInput();
+    this.#guests.add(guest);
+    return {
+      ended,
+      kill() {
+        guest.signal('SIGKILL');
+        return ended;
+      },
+    };
+  }
+
+  /** Sends a signal that a native program may handle. */
+  deliverSignal(number: number): void {
+    if (this.#program instanceof NativeProgram) this.#program.deliverSignal(number);
+  }
+
+  #killGuests(): void {
+    for (const guest of this.#guests) guest.signal('SIGKILL');
   }
 
   async kill(): Promise<void> {
     this.#program?.signal('SIGKILL');
+    this.#killGuests();
   }
 
   wait(): Promise<number> {
@@ -110,10 +191,12 @@ export class SimulatedSandbox implements Sandbox {
 
   async pause(): Promise<void> {
     if (this.#program?.isAlive) this.#program.pause();
+    for (const guest of this.#guests) guest.signal('SIGSTOP');
   }
 
   async resume(): Promise<void> {
     this.#program?.resume();
+    for (const guest of this.#guests) guest.signal('SIGCONT');
   }
 
   async state(): Promise<SandboxState> {
@@ -123,7 +206,7 @@ export class SimulatedSandbox implements Sandbox {
   }
 
   async limitCpu(percent: number): Promise<void> {
-    this.#machine.speedPercent = percent;
+    this.machine.speedPercent = percent;
   }
 
   async damage(fault: FileDamage): Promise<DamagedFile | undefined> {

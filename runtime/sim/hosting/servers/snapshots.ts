@@ -1,9 +1,10 @@
 /**
- * The volumes that a native plan's `initialize` command fills. They are prepared in a simulation of their own, with a
+ * The volumes that a native plan's `initialize` command or a container's first start fills. They are prepared in a simulation of their own, with a
  * fixed seed, so that a run is the same whether or not it finds them in the cache.
  */
 
 import type { Announce } from '../../../../harness/run/interfaces.ts';
+import type { Ownership } from '../../../../harness/systems/container-settings.ts';
 import type { ContainerPlan, ScratchServer } from '../../../../harness/systems/container-system.ts';
 import { databasePorts, type PreparedData } from '../../../../harness/systems/databases.ts';
 import manifest from '../../../../package.json' with { type: 'json' };
@@ -21,6 +22,7 @@ import {
   withCommand,
 } from '../../../servers/initial-data.ts';
 import { withTimeout } from '../../../with-timeout.ts';
+import { ImageRoot } from '../../linux/containers/image-root.ts';
 import { supervisorExecutable } from '../../linux/executable.ts';
 import { NativeDisk } from '../../linux/files/disk.ts';
 import { Machine } from '../../machine/incarnation.ts';
@@ -28,13 +30,16 @@ import { linksOf } from '../../machine/network/links.ts';
 import { runAs } from '../../machine/running.ts';
 import type { World } from '../../machine/world.ts';
 import { type Supervision, simulate } from '../simulate.ts';
+import { runFirstStart } from './first-start.ts';
 import { type Read, ReadRecorder, ReadSet } from './read-set.ts';
 import { SimulatedSandbox } from './sandbox.ts';
 import { sharedVolumeOf } from './shared-volumes.ts';
 
 interface Snapshot {
-  /** The contents of each volume. */
+  /** The contents of each volume. There are none if a first start cannot be cached. */
   readonly volumes: readonly (readonly TreeEntry[])[];
+  /** The owner of each of those files, if they are a container's. */
+  readonly owners?: readonly (readonly [path: string, ownership: Ownership])[];
   readonly prepared: PreparedData | undefined;
   /** The snapshot is valid while these reads of its migration would have the same results. */
   readonly reads: readonly Read[];
@@ -108,27 +113,33 @@ export function checkSnapshotsAgain(search?: string): void {
  */
 export function restoreSnapshot(disk: NativeDisk, plan: ContainerPlan, imageFolder?: string): PreparedData | undefined {
   const key = runAs(undefined, () => {
+    const simulator = [supervisorExecutable(), manifest.version];
+    const { container, entrypoint, command, preparation } = plan;
+    if (container !== undefined)
+      return initialDataKey(
+        plan,
+        JSON.stringify([container.image.digest, preparation ? [] : [entrypoint, command], simulator]),
+        true,
+      );
     const image = JSON.stringify(plan.image);
     if (!installations.has(image)) installations.set(image, `sim ${fingerprintOf(plan)}`);
     // A plan need not list its programs, and the simulator decides the order of the command's work.
     const files = (plan.initialize ?? []).flatMap((word) => [word, findProgram(word) ?? word]).map(statOf);
     const stamps = files.map((stats) => stats?.isFile() && [stats.size, stats.mtimeMs]);
-    return initialDataKey(
-      plan,
-      JSON.stringify([installations.get(image), stamps, supervisorExecutable(), manifest.version]),
-      true,
-    );
+    return initialDataKey(plan, JSON.stringify([installations.get(image), stamps, ...simulator]), true);
   });
   const snapshot = snapshots.get(key);
   if (snapshot === undefined) throw new SnapshotMissing(plan, key);
-  const { volumes, readSet, isFresh } = snapshot;
+  const { volumes, owners = [], readSet, isFresh } = snapshot;
   const prepared = withCommand(snapshot.prepared, plan.preparation?.migrate);
   if (!isFresh && runAs(undefined, () => readSet.changedPath()) !== undefined) throw new SnapshotMissing(plan, key);
   snapshot.isFresh = true;
   for (const [i, volume] of (plan.volumes ?? []).entries()) {
-    const entries = volumes[i] ?? [];
+    const entries = volumes[i];
+    if (entries === undefined) continue;
     disk.unpack(volume, entries, imageFolder && runAs(undefined, () => sharedVolumeOf(entries, imageFolder)));
   }
+  if (disk.kernel.root instanceof ImageRoot) disk.kernel.root.setOwners(owners);
   if (prepared?.origin.migrate === undefined) return prepared;
   return { ...prepared, origin: { ...prepared.origin, migrateFiles: readSet.openedFiles } };
 }
@@ -145,15 +156,29 @@ async function startScratchServer(disk: NativeDisk, { command, readyLine }: Scra
   await withTimeout(initializeTimeoutMs, () => Promise.race([ready, ended]));
 }
 
+function packVolumes(disk: NativeDisk, { volumes: folders = [] }: ContainerPlan): Pick<Snapshot, 'volumes' | 'owners'> {
+  const { root } = disk.kernel;
+  const volumes = folders.map((folder) => disk.pack(folder));
+  if (!(root instanceof ImageRoot)) return { volumes };
+  const paths = folders.flatMap((folder, i) => [`${folder}/`, ...volumes[i]!.map(({ path }) => `${folder}/${path}`)]);
+  return { volumes, owners: paths.map((path) => [path, root.statusOf(path)!]) };
+}
+
 async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> {
   const recorder = runAs(undefined, () => new ReadRecorder());
-  const diskFor = (id: string, address: string): NativeDisk => {
+  const diskFor = (id: string, address: string, isContainer = false): NativeDisk => {
     const machine = new Machine(world, id, address);
     machine.clock.bump(-ageMs);
     world.stateOf(linksOf).add(machine, []);
-    return new NativeDisk(machine, false);
+    return new NativeDisk(machine, false, isContainer);
   };
-  const disk = diskFor('initialize', '10.0.0.1');
+  const disk = diskFor('initialize', '10.0.0.1', plan.container !== undefined);
+  const port = plan.container?.firstStartPort;
+  if (port !== undefined) {
+    disk.kernel.watchPaths((path, use) => recorder.add(path, use));
+    const isComplete = await runFirstStart(disk, plan, port);
+    return { ...(isComplete ? packVolumes(disk, plan) : { volumes: [] }), prepared: undefined, reads: recorder.reads };
+  }
   const execute: Execute = async (command, environment, scratchServers) => {
     const output = runAs(undefined, newCommandOutput);
     const commandDisk = diskFor('migrate', '10.0.0.2');
@@ -175,7 +200,7 @@ async function initialize(world: World, plan: ContainerPlan): Promise<Snapshot> 
     execute,
   );
   return {
-    volumes: (plan.volumes ?? []).map((volume) => disk.pack(volume)),
+    ...packVolumes(disk, plan),
     prepared: withCommand(prepared, undefined),
     reads: recorder.reads,
   };

@@ -57,6 +57,7 @@ export const mkdirSync = taped(fs.mkdirSync);
 export const readdirSync = taped(fs.readdirSync);
 export const readFileSync = taped(fs.readFileSync);
 export const readlinkSync = taped(fs.readlinkSync);
+export const renameSync = taped(fs.renameSync);
 export const rmSync = taped(fs.rmSync);
 export const statSync = taped(fs.statSync);
 export const symlinkSync = taped(fs.symlinkSync);

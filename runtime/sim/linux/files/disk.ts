@@ -10,15 +10,16 @@ import { user } from '../../machine/facts.ts';
 import { memoryFolder, SimulatedDisk } from '../../machine/files/simulated-disk.ts';
 import type { Machine } from '../../machine/incarnation.ts';
 import { linksOf } from '../../machine/network/links.ts';
+import { nameServer } from '../../machine/network/name-server.ts';
 import { runAs } from '../../machine/running.ts';
 import { existsSync, readdirSync, readTree, statSync, writeTree } from '../checkpoint/taped-files.ts';
 import { nullTerminated } from '../frames.ts';
 import { Kernel } from '../kernel.ts';
 import { systemFiles } from '../machine-facts.ts';
-import { nameServer } from '../sockets/message-sockets.ts';
 import type { SystemCall } from '../system-call.ts';
 import { readRange, removeEntry } from './file-access.ts';
 import { FileMirror } from './file-mirror.ts';
+import { HostRoot } from './host-root.ts';
 import { SyncOverlaps } from './sync-overlaps.ts';
 import { trustFiles } from './trust-stores.ts';
 
@@ -37,9 +38,9 @@ export class NativeDisk extends SimulatedDisk {
   readonly #followedBytes = new Map<string, number>();
   #hasStarted = false;
 
-  constructor(machine: Machine, isModelled: boolean) {
+  constructor(machine: Machine, isModelled: boolean, isContainer = false) {
     super(machine);
-    this.kernel = runAs(undefined, () => new Kernel(machine, isModelled));
+    this.kernel = runAs(undefined, () => new Kernel(machine, isModelled, isContainer));
     if (isModelled) this.mirror = new FileMirror(this.disk, this.kernel.root);
     this.kernel.onLogged = () => this.#followLogs();
   }
@@ -49,7 +50,7 @@ export class NativeDisk extends SimulatedDisk {
   }
 
   writeDurably(path: string, bytes: Buffer, mode?: number): void {
-    const content = path === '/etc/passwd' ? `${bytes}\n${nobody}` : bytes;
+    const content = path === '/etc/passwd' && this.kernel.root instanceof HostRoot ? `${bytes}\n${nobody}` : bytes;
     runAs(undefined, () => {
       this.kernel.root.write(path, content, mode);
       const file = this.#hasStarted && this.mirror?.entryAt(this.kernel.root.resolve(path, false))?.node;
@@ -60,15 +61,23 @@ export class NativeDisk extends SimulatedDisk {
   /** Called outside the simulation before a program starts, with the words of its command and environment. */
   prepareFor(words: readonly string[]): void {
     const { root } = this.kernel;
-    root.exposeMentioned(words.join('\n'));
-    if (this.#hasStarted) return;
+    const isFirst = !this.#hasStarted;
     this.#hasStarted = true;
-    const { hostNames, hasStandIns } = this.machine.world.stateOf(linksOf);
-    const hosts = [['localhost', { address: '127.0.0.1' }] as const, ...hostNames];
-    root.write('/etc/hosts', hosts.map(([name, { address }]) => `${address} ${name}\n`).join(''));
-    root.write('/etc/resolv.conf', `nameserver ${nameServer.address}\n`);
-    for (const [path, text] of Object.entries({ ...systemFiles, ...(hasStandIns && trustFiles()) }))
-      root.write(path, text);
+    if (!(root instanceof HostRoot)) return;
+    root.exposeMentioned(words.join('\n'));
+    if (!isFirst) return;
+    const hosts = [['localhost', { address: '127.0.0.1' }] as const, ...this.machine.world.stateOf(linksOf).hostNames];
+    this.writeSystemFiles({
+      '/etc/hosts': hosts.map(([name, { address }]) => `${address} ${name}\n`).join(''),
+      '/etc/resolv.conf': `nameserver ${nameServer.address}\n`,
+    });
+  }
+
+  /** Writes these files, and those that every machine has. Must be called outside the simulation. */
+  writeSystemFiles(files: Readonly<Record<string, string>>): void {
+    const { hasStandIns } = this.machine.world.stateOf(linksOf);
+    for (const [path, text] of Object.entries({ ...files, ...systemFiles, ...(hasStandIns && trustFiles()) }))
+      this.kernel.root.write(path, text);
   }
 
   /** Resolves a path as the calling process would. */
@@ -89,7 +98,7 @@ export class NativeDisk extends SimulatedDisk {
   }
 
   #placeOf(path: string): string {
-    return this.kernel.root.path + this.kernel.root.resolve(path);
+    return this.kernel.root.placeOf(path);
   }
 
   /** Returns the contents of a volume. */
@@ -102,7 +111,7 @@ export class NativeDisk extends SimulatedDisk {
   }
 
   /**
-   * Fills an empty volume before the first start.
+   * Fills a volume before the first start.
    *
    * @param realFolder Has the same entries, which then need not be copied.
    */
@@ -110,7 +119,11 @@ export class NativeDisk extends SimulatedDisk {
     const { root } = this.kernel;
     runAs(undefined, () => {
       const isShown = realFolder !== undefined && root.addOverlay(realFolder, root.resolve(volume));
-      if (!isShown) writeTree(this.#placeOf(volume), entries);
+      if (isShown) return;
+      const place = this.#placeOf(volume);
+      // The volume of a container starts with the files of its image.
+      for (const name of readdirSync(place)) removeEntry(place, name);
+      writeTree(place, entries);
     });
   }
 

@@ -51,6 +51,12 @@ function readRangeDirectly(place: string, offset: number, length: number): Buffe
   return withOpenFile(place, 'r', (fd) => bytes.subarray(0, readSync(fd, bytes, 0, length, offset)));
 }
 
+export const writeRange = taped(writeRangeDirectly);
+
+function writeRangeDirectly(place: string, offset: number, bytes: Buffer): void {
+  withOpenFile(place, 'r+', (fd) => writeSync(fd, bytes, 0, bytes.length, offset));
+}
+
 const zeroChunk = Buffer.alloc(16 * pageBytes);
 
 /** Reads a file, but may omit whole pages of zeros at its end. A preallocated log, such as etcd's of 64 MB, has little else. */

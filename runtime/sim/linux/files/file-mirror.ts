@@ -10,7 +10,7 @@ import { posix } from 'node:path';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import { type Attributes, type Disk, File, Folder, type Node, Special } from '../../../disk/disk.ts';
 import { type ByteRange, FileContent, pageBytes } from '../../../disk/file-content.ts';
-import { addDurableEntry, attributesOf, isOnDisk } from '../../machine/files/simulated-disk.ts';
+import { addDurableEntry, attributesOf } from '../../machine/files/simulated-disk.ts';
 import { lstatSync, readdirSync, readlinkSync, statSync } from '../checkpoint/taped-files.ts';
 import { patchFile, readRange, readUsedPart, withAccess } from './file-access.ts';
 import { Rollback } from './rollback.ts';
@@ -55,7 +55,7 @@ export class FileMirror {
 
   /** Call this before the entry changes. Returns undefined if its folder does not exist or is not on the disk. */
   entryAt(path: string): MirroredEntry | undefined {
-    const folder = path !== '/' && isOnDisk(path) ? this.#nodeAt(posix.dirname(path)) : undefined;
+    const folder = path !== '/' && this.#files.isOnDisk(path) ? this.#nodeAt(posix.dirname(path)) : undefined;
     if (!(folder instanceof Folder)) return undefined;
     const [place, name] = [this.#files.path + path, posix.basename(path)];
     return { place, folder, name, node: this.#childOf(folder, name, place) };
@@ -68,7 +68,7 @@ export class FileMirror {
     const known = this.#filesByInode.get(this.#files.identityOf(stats));
     if (known !== undefined) return known;
     const path = readlinkSync(link);
-    if (!isOnDisk(path) || path.startsWith('/memfd:')) return undefined;
+    if (!this.#files.isOnDisk(path) || path.startsWith('/memfd:')) return undefined;
     // A file from O_TMPFILE has no name yet.
     const node = stats.nlink > 0 ? this.#nodeAt(path) : this.nodeFor(link, stats);
     if (node instanceof File) this.#filesByInode.set(this.#files.identityOf(stats), node);

@@ -3,6 +3,7 @@
 import { processors } from '../../machine/facts.ts';
 import type { ProcessFacts } from '../../machine/proc/process-files.ts';
 import { existsSync, readdirSync, readFileSync } from '../checkpoint/taped-files.ts';
+import { ImageRoot } from '../containers/image-root.ts';
 import type { Kernel } from '../kernel.ts';
 
 /** The supervisor only stores these. They start at 0, and a new thread inherits those of its creator. */
@@ -48,6 +49,8 @@ export function processFactsOf(kernel: Kernel, id: number, scope: 'process' | 't
   const text = (name: string): string => new RegExp(`^${name}:\t(.*)`, 'm').exec(status)?.[1] ?? '';
   const number = (name: string): number => Number.parseInt(text(name), 10);
   const unsupervisedState = text('State').startsWith('Z') ? 'Z' : 'S';
+  const stableLines = id === 1 ? [] : (status.match(stableStatusLines) ?? []);
+  const isContainer = kernel.root instanceof ImageRoot;
   return {
     id: number('Pid'),
     pid: number('Tgid'),
@@ -64,6 +67,12 @@ export function processFactsOf(kernel: Kernel, id: number, scope: 'process' | 't
     policy: info.policy,
     processorIds: processorIdsOf(info),
     pageBytes: kernel.pageBytes,
-    statusLines: id === 1 ? [] : (status.match(stableStatusLines) ?? []),
+    statusLines: isContainer ? stableLines.filter((line) => !line.startsWith('Cap')) : stableLines,
+    ...(isContainer && {
+      credentialLines: kernel
+        .request('describeCredentials', [id || info.id])
+        .payload.toString()
+        .split('\n'),
+    }),
   };
 }

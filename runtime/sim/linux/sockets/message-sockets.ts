@@ -3,7 +3,7 @@
 import { constants } from 'node:os';
 import type { Address } from '../../machine/network/connection.ts';
 import { DatagramSocket, isBroadcast } from '../../machine/network/datagrams.ts';
-import { noteDnsQuery } from '../../machine/network/unknown-hosts.ts';
+import { answerQuery, nameServer } from '../../machine/network/name-server.ts';
 import type { NativeProgram } from '../program.ts';
 import { type ErrorName, failure, type Outcome, type SystemCall } from '../system-call.ts';
 import { transcriptOf } from '../transcript.ts';
@@ -45,12 +45,6 @@ export abstract class MessageSocket extends Socket {
     this.signalReadable();
   }
 }
-
-/** Every node is in /etc/hosts, so the name server at this address knows no names. */
-export const nameServer = { address: '127.0.0.53', port: 53 };
-
-/** The flags of a DNS response that says that the name does not exist. */
-const noSuchName = 0x8183;
 
 /** A program that does not read loses further datagrams. */
 const inboxLengthMax = 256;
@@ -138,10 +132,8 @@ export class UdpSocket extends MessageSocket {
   }
 
   #answerQuery(query: Buffer): number {
-    noteDnsQuery(this.owner, query);
-    const response = Buffer.concat([query], Math.max(4, query.length));
-    response.writeUInt16BE(noSuchName, 2);
-    this.#receive(response, nameServer);
+    const response = answerQuery(this.owner, query);
+    if (response !== undefined) this.#receive(response, nameServer);
     return query.length;
   }
 

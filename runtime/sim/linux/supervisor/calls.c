@@ -171,17 +171,17 @@ static const struct special_case special_cases[] = {
   {SYS_madvise, 2, ~0U, MADV_WIPEONFORK, detach_from_image},
 };
 
-static bool matches(const struct special_case *special, const struct call *call) {
+bool is_special_case(const struct special_case *special, const struct call *call) {
   return special->number == call->number && (call->arguments[special->index] & special->mask) == special->value;
 }
 
 /* Returns NULL if the call has no handler. */
 handler *handler_of(const struct call *call) {
   for (size_t i = 0; i < COUNT(special_cases); i++) {
-    if (matches(&special_cases[i], call)) return special_cases[i].handle;
+    if (is_special_case(&special_cases[i], call)) return special_cases[i].handle;
   }
   const struct special_case *special = special_case_of_processor();
-  return special != NULL && matches(special, call) ? special->handle : traced_call_of(call->number).handle;
+  return special != NULL && is_special_case(special, call) ? special->handle : traced_call_of(call->number).handle;
 }
 
 #define PATH(index) {NO_ARGUMENT, index}
@@ -259,6 +259,7 @@ void install_filter(bool has_image_pages) {
     if (special_cases[i].handle != detach_from_image || has_image_pages) filter_special_case(&special_cases[i]);
   }
   if (special_case_of_processor() != NULL) filter_special_case(special_case_of_processor());
+  if (is_container) filter_container_calls();
   filter_by_arguments();
   for (size_t i = 0; stops_at_all_paths && i < COUNT(path_calls); i++) {
     filter_calls(&path_calls[i].number, 1, SECCOMP_RET_TRACE);

@@ -44,6 +44,10 @@ static void reply(long value, const void *payload, size_t length) {
   flush_events();
 }
 
+static void reply_with_text(const char *text) {
+  reply(0, text, strlen(text));
+}
+
 static void mount_all(const char *paths, size_t length) {
   for (const char *source = paths; source < paths + length;) {
     const char *target = source + strlen(source) + 1;
@@ -62,8 +66,10 @@ static size_t mount_command_count;
 /* Returns 0 or a negated error number. */
 static long apply_mount_command(const struct mount_command *command) {
   const char *paths = command->payload;
-  if (command->type == MOUNT_PROJECT) return mount_project(paths, paths + strlen(paths) + 1);
-  mount_all(paths, command->length);
+  if (command->type == MOUNT_PROJECT) return mount_project(paths);
+  if (command->type == ENTER_IMAGE) enter_image(paths);
+  else if (command->type == MAKE_READ_ONLY) make_read_only(paths);
+  else mount_all(paths, command->length);
   return 0;
 }
 
@@ -92,7 +98,25 @@ _Noreturn void serve_commands(void) {
     switch (frame.type) {
       case MOUNT:
       case MOUNT_PROJECT:
+      case MAKE_READ_ONLY:
+      case ENTER_IMAGE:
         reply(add_mounts(&frame, payload), NULL, 0);
+        break;
+      case BECOME_CONTAINER:
+        is_container = true;
+        break;
+      case SET_USER:
+        set_next_credentials(payload);
+        break;
+      case SET_OWNERS:
+        set_owners(payload, frame.length);
+        reply(0, NULL, 0);
+        break;
+      case DESCRIBE_FILE:
+        reply_with_text(describe_file(payload));
+        break;
+      case SHARE_PATHS:
+        share_paths(payload, frame.length);
         break;
       case INHERIT_TIMES:
         inherit_times(payload);
@@ -108,6 +132,9 @@ _Noreturn void serve_commands(void) {
         kill_program(first);
         notice_signals(0);
         reply(0, NULL, 0);
+        break;
+      case SIGNAL:
+        signal_program(first, second);
         break;
       case PAUSE:
         pause_program(first, second);
@@ -216,7 +243,7 @@ static void reply_with_thread(pid_t id) {
 }
 
 /* With a payload, the argument becomes a pointer to a copy of it. */
-static uint64_t replacement_argument(int64_t value, const char *payload, size_t length) {
+uint64_t replacement_argument(int64_t value, const char *payload, size_t length) {
   if (length == 0 || length > sizeof shared->replaced_argument) return value;
   memcpy(shared->replaced_argument, payload, length);
   return shared_page_address() + (shared->replaced_argument - (char *)shared);
@@ -268,6 +295,9 @@ static bool apply_call_command(struct thread *thread, struct call *call, int cop
       return false;
     case DESCRIBE_THREAD:
       reply_with_thread(first == 0 ? thread->id : first);
+      return false;
+    case DESCRIBE_CREDENTIALS:
+      reply_with_text(describe_credentials(first));
       return false;
     case CHANGE_THREAD_SETTING:
       change_thread_setting(first == 0 ? thread->id : first, second, third);

@@ -10,13 +10,17 @@ struct named_file {
 };
 
 /* Returns one of the arguments that follow the call's file. */
-static uint64_t detail(const struct thread *thread, const struct file_call *call, int index) {
+uint64_t call_detail(const struct thread *thread, const struct file_call *call, int index) {
   int last = call->file.path == NO_ARGUMENT ? call->file.descriptor : call->file.path;
   return thread->call.arguments[last + 1 + index];
 }
 
-static bool follows_link(const struct thread *thread, const struct file_call *call) {
-  if (call->effect == OPENS) return (detail(thread, call, 0) & O_NOFOLLOW) == 0;
+int open_flags_of(const struct thread *thread, const struct file_call *call) {
+  return call->effect == OPENS ? (int)call_detail(thread, call, 0) : O_WRONLY | O_CREAT | O_TRUNC;
+}
+
+bool follows_link(const struct thread *thread, const struct file_call *call) {
+  if (call->effect == OPENS) return (call_detail(thread, call, 0) & O_NOFOLLOW) == 0;
   if (call->link_flags == 0) return call->follows_link;
   return (thread->call.arguments[call->link_flags] & AT_SYMLINK_NOFOLLOW) == 0;
 }
@@ -48,9 +52,14 @@ static void touch_existing(const struct named_file *before, const struct named_f
   if (!before->exists || !read_status(after, &status)) return;
   keep_times(&before->status, &status);
   touch_file(&status, which);
+  if (!is_container) return;
+  keep_inode_number(after->place, &status);
+  char target[PATH_MAX];
+  if (before != after || which == 0 || !has_shared_folders) return;
+  note_shared_use(CHANGED, after->lookup_flags == 0 && realpath(after->place, target) != NULL ? target : after->place, NULL);
 }
 
-static void touch_created(struct named_file *file) {
+static void touch_created(const struct thread *thread, struct named_file *file) {
   char target[PATH_MAX];
   struct stat status;
   if (lstat(file->place, &status) < 0) return;
@@ -62,6 +71,8 @@ static void touch_created(struct named_file *file) {
   }
   touch_file(&status, ALL_TIMES);
   touch_folder_of(file);
+  if (is_container) adopt_file(thread, file->place, &status, &file->folder_status);
+  note_shared_use(CHANGED, file->place, NULL);
   has_named_pipes |= S_ISFIFO(status.st_mode);
 }
 
@@ -80,18 +91,21 @@ static bool perform(struct thread *thread, const struct named_file *file, bool i
 static void touch_opened(struct thread *thread, struct named_file *file, int flags) {
   if ((flags & O_TMPFILE) == O_TMPFILE) {
     snprintf(file->place, sizeof file->place, "/proc/%d/fd/%ld", thread->id, result_in_registers(thread));
-    if (stat(file->place, &file->status) == 0) touch_file(&file->status, ALL_TIMES);
+    struct stat folder = file->status;
+    if (stat(file->place, &file->status) < 0) return;
+    touch_file(&file->status, ALL_TIMES);
+    if (is_container) adopt_file(thread, file->place, &file->status, &folder);
   } else if (file->exists) {
     touch_existing(file, file, flags & O_TRUNC ? CONTENT_TIMES : 0);
   } else {
-    touch_created(file);
+    touch_created(thread, file);
   }
 }
 
 /* Most opens change nothing, and need no second stop. */
 void handle_open(struct thread *thread) {
   const struct file_call *call = file_call_of(thread->call.number);
-  int flags = call->effect == OPENS ? (int)detail(thread, call, 0) : O_WRONLY | O_CREAT | O_TRUNC;
+  int flags = open_flags_of(thread, call);
   bool may_change = flags & (O_ACCMODE | O_CREAT | O_TRUNC);
   if (thread->pipe_opening.inode != 0) return await_pipe_partner(thread);
   if (flags & O_PATH || !(may_change || has_named_pipes)) return proceed(thread);
@@ -126,6 +140,7 @@ static void rename_file(struct thread *thread, const struct file_call *call, con
     if (to.exists) touch_file(&to.status, CHANGE_TIME);
     touch_folder_of(from);
     touch_folder_of(&to);
+    note_shared_use(RENAMED, from->place, to.place);
   }
 }
 
@@ -134,6 +149,7 @@ static void link_file(struct thread *thread, const struct file_call *call, const
   look_up(thread, call->new_name, false, &link);
   if (!perform(thread, &link, forwards_file_changes)) return;
   touch_folder_of(&link);
+  note_shared_use(LINKED, link.place, source->place);
   if (!read_status(&link, &link.status)) return;
   // The modes differ if the call has followed a symbolic link.
   if (source->exists && source->status.st_mode == link.status.st_mode) {
@@ -146,7 +162,7 @@ static void link_file(struct thread *thread, const struct file_call *call, const
 /* The kernel has checked and converted the explicit times. Only utimensat(2) treats the two separately. */
 static void set_times(struct thread *thread, const struct file_call *call, struct named_file *file) {
   static const enum file_time order[] = {ACCESS_TIME, MODIFICATION_TIME};
-  uint64_t address = detail(thread, call, 0);
+  uint64_t address = call_detail(thread, call, 0);
   struct timespec requested[2] = {0};
   if (call->number == SYS_utimensat) read_memory(thread, address, requested, sizeof requested);
   if (!perform(thread, file, false)) return;
@@ -165,7 +181,7 @@ static bool is_other_id(uid_t id) {
 
 /* The kernel calls other ids invalid, because the machine has only one user. An unprivileged program expects EPERM. */
 static void change_owner(struct thread *thread, const struct file_call *call, const struct named_file *file) {
-  if (file->exists && (is_other_id(detail(thread, call, 0)) || is_other_id(detail(thread, call, 1)))) {
+  if (file->exists && (is_other_id(call_detail(thread, call, 0)) || is_other_id(call_detail(thread, call, 1)))) {
     report_unmodelled(thread, "chown to another user or group", EPERM);
     finish_call(thread, -EPERM);
   } else if (perform(thread, file, false)) {
@@ -181,11 +197,12 @@ void handle_file_call(struct thread *thread) {
   switch (call->effect) {
     case CREATES:
     case CREATES_NODE:
-      if (perform(thread, &file, forwards_file_changes && call->effect == CREATES)) touch_created(&file);
+      if (perform(thread, &file, forwards_file_changes && call->effect == CREATES)) touch_created(thread, &file);
       return;
     case REMOVES:
       if (!perform(thread, &file, forwards_file_changes)) return;
       if (file.exists) touch_file(&file.status, CHANGE_TIME);
+      note_shared_use(CHANGED, file.place, NULL);
       return touch_folder_of(&file);
     case RESIZES:
     case ALLOCATES:

@@ -10,6 +10,8 @@ struct file_times {
   /* The result of `private_inode`, or 0 in a free slot. */
   uint64_t inode;
   struct timespec accessed, modified, changed;
+  /* Used only in a container. It must survive the same changes of the inode number as the times. */
+  struct ownership ownership;
 };
 
 /* A hash table with linear probing. Entries are never removed, because the kernel does not reuse these inode numbers. */
@@ -49,6 +51,8 @@ static void grow_table(void) {
 
 /* A real file keeps the time of its last change, because Python compares it with that of the compiled module. */
 static struct timespec initial_time(const struct stat *status) {
+  // A container must not depend on the time of a checkout, and the simulator prepares its files before the clock starts.
+  if (is_container && (!has_real_origin(status) || owner_table_of(status) == NULL)) return fixed_time;
   if (private_inode(status) != 0 && !has_real_origin(status)) return first_start;
   return S_ISREG(status->st_mode) && status->st_size > 0 && status->st_nlink > 0 ? status->st_mtim : fixed_time;
 }
@@ -57,7 +61,7 @@ static struct timespec initial_time(const struct stat *status) {
 static struct file_times *times_of(const struct stat *status) {
   static struct file_times unrecorded;
   struct timespec time = initial_time(status);
-  unrecorded = (struct file_times){private_inode(status), time, time, time};
+  unrecorded = (struct file_times){private_inode(status), time, time, time, {.is_unrestricted = true}};
   // A real time may be in the machine's future, and no read would then update it.
   if (has_real_origin(status)) unrecorded.accessed = fixed_time;
   if (unrecorded.inode == 0) return &unrecorded;
@@ -65,9 +69,15 @@ static struct file_times *times_of(const struct stat *status) {
   struct file_times *slot = slot_of(unrecorded.inode);
   if (slot->inode == 0) {
     *slot = unrecorded;
+    if (is_container) slot->ownership = initial_ownership(status);
     count++;
   }
   return slot;
+}
+
+/* Like `times_of`. */
+struct ownership *ownership_of(const struct stat *status) {
+  return &times_of(status)->ownership;
 }
 
 /* Replaces the kernel's times in a status. */
@@ -96,6 +106,8 @@ void accept_times(const struct stat *status, enum file_time which) {
 /* Preserves the times of a project's file across a call that may have copied it, which can change its inode number. */
 void keep_times(const struct stat *before, const struct stat *after) {
   struct file_times times = *times_of(before);
+  bool is_separated = times.inode != private_inode(after) && S_ISREG(before->st_mode) && before->st_nlink > after->st_nlink;
+  if (is_separated) times.ownership.number = 0;
   times.inode = private_inode(after);
   *times_of(after) = times;
 }
@@ -115,8 +127,8 @@ static bool is_later(struct timespec first, struct timespec second) {
 
 /* Whether the simulator has created the file, and no call has changed it since. */
 bool is_pristine(const struct stat *status) {
-  struct timespec changed = times_of(status)->changed;
-  return changed.tv_sec == first_start.tv_sec && changed.tv_nsec == first_start.tv_nsec;
+  struct timespec changed = times_of(status)->changed, prepared = is_container ? fixed_time : first_start;
+  return changed.tv_sec == prepared.tv_sec && changed.tv_nsec == prepared.tv_nsec;
 }
 
 /* Whether a read updates the time of access, by the rule of `relatime` in mount(8). */

@@ -13,7 +13,7 @@ enum { FOLDER_BYTES = 4096, BLOCK_BYTES = 512 };
 
 static dev_t private_device(void) {
   static struct stat root;
-  if (root.st_dev == 0) check(stat("/", &root), "inspect the root folder");
+  if (root.st_dev == 0) check(fstat(first_root, &root), "inspect the root folder");
   return root.st_dev;
 }
 
@@ -34,6 +34,7 @@ bool is_private_file(const struct stat *status) {
 void write_to_file(struct thread *thread, const struct stat *status, bool may_sync) {
   touch_file(status, CONTENT_TIMES);
   notice_write(status);
+  note_shared_write(thread, status);
   if (may_sync || forwards_file_changes) forward_call(thread);
   else proceed(thread);
 }
@@ -144,7 +145,9 @@ void handle_stat(struct thread *thread) {
     if (result == 0) read_memory(thread, address, &status, sizeof status);
   }
   if (result == 0) {
+    struct stat real = status;
     make_repeatable(&status);
+    if (is_container) show_ownership(thread, &real, &status);
     // Unlike the thread's own call, a write from outside cannot grow its stack.
     bool is_written = write_memory(thread, address, &status, sizeof status) == sizeof status;
     if (!is_written && (result = execute_call(thread, &thread->call)) == 0) write_memory(thread, address, &status, sizeof status);
@@ -169,7 +172,6 @@ void handle_pwrite(struct thread *thread) {
 }
 
 void transfer_file_identities(void) {
-  transfer_file_times();
   TRANSFER_ARRAY(seen, count);
   for (size_t i = 0; i < count && !is_saving; i++) seen[i] = restored_inode(seen[i]);
 }

@@ -15,6 +15,8 @@ struct mount_attributes {
 };
 enum { READ_ONLY = 1, NO_SETUID = 2, NO_DEVICES = 4, RECURSIVE = 0x8000 };
 
+int first_root;
+
 static void write_setting(const char *path, const char *text) {
   int fd = open(path, O_WRONLY);
   check(fd, "configure a user namespace");
@@ -47,12 +49,18 @@ static void restrict_mounts(const char *path, uint64_t restrictions) {
   check(syscall(SYS_mount_setattr, AT_FDCWD, path, RECURSIVE, &attributes, sizeof attributes), "restrict a mount");
 }
 
+/* The mounts below the path stay as they are. */
+void make_read_only(const char *path) {
+  struct mount_attributes attributes = {.set = READ_ONLY};
+  check(syscall(SYS_mount_setattr, AT_FDCWD, path, 0, &attributes, sizeof attributes), "make a mount read-only");
+}
+
 static void add_device(const char *path) {
   char source[64];
   snprintf(source, sizeof source, "/.host%s", path);
   check(mknod(path, S_IFREG | 0666, 0), "create a device");
   bind_mount(source, path);
-  restrict_mounts(path, READ_ONLY);
+  make_read_only(path);
 }
 
 void build_root(void) {
@@ -70,4 +78,5 @@ void build_root(void) {
   // A link to this device hides a real file in an overlay. The simulator cannot create devices.
   check(mknod(WHITEOUT, S_IFCHR, 0), "create a whiteout");
   restrict_mounts("/.host", READ_ONLY | NO_SETUID | NO_DEVICES);
+  check(first_root = open("/", O_PATH | O_CLOEXEC), "open the root folder");
 }

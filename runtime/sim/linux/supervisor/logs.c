@@ -4,7 +4,6 @@
 /* The mode that distinguishes the pipes of standard output and standard error from all others. */
 enum { OUTPUT_MODE = 0620 };
 
-bool has_logged;
 
 static char **log_paths;
 static size_t log_count;
@@ -22,9 +21,9 @@ void follow_file(const char *path) {
 /* Called before each write, with the status of its descriptor. */
 void notice_write(const struct stat *status) {
   struct stat log;
-  has_logged |= status->st_mode == (S_IFIFO | OUTPUT_MODE);
+  ends_step |= status->st_mode == (S_IFIFO | OUTPUT_MODE);
   for (size_t i = 0; i < log_count && is_private_file(status); i++) {
-    has_logged |= stat(log_paths[i], &log) == 0 && log.st_ino == status->st_ino;
+    ends_step |= stat(log_paths[i], &log) == 0 && log.st_ino == status->st_ino;
   }
 }
 

@@ -14,7 +14,7 @@ static const char *const own_names[][2] = {
   {"/dev/stdin", "fd/0"}, {"/dev/stdout", "fd/1"},    {"/dev/stderr", "fd/2"},
 };
 
-static void locate_absolute(const struct thread *thread, const char *name, char place[PLACE_BYTES]) {
+void locate_absolute(const struct thread *thread, const char *name, char place[PLACE_BYTES]) {
   strcpy(place, name);
   for (size_t i = 0; i < COUNT(own_names); i++) {
     size_t length = strlen(own_names[i][0]);
@@ -30,12 +30,18 @@ static void read_name(const struct thread *thread, uint64_t address, char name[P
   if (length > 0 && memchr(name, 0, length) == NULL) read_memory(thread, address, name, PATH_MAX - 1);
 }
 
+/* Reads the name of a call's file, which may be empty. Returns the descriptor at which a relative name starts. */
+int read_operand(const struct thread *thread, struct operand operand, char name[PATH_MAX]) {
+  const uint64_t *arguments = thread->call.arguments;
+  memset(name, 0, PATH_MAX);
+  if (operand.path != NO_ARGUMENT) read_name(thread, arguments[operand.path], name);
+  return operand.descriptor == NO_ARGUMENT ? AT_FDCWD : (int)arguments[operand.descriptor];
+}
+
 /* Writes the path under which the supervisor reaches a call's file. Returns false if only a descriptor names the file. */
 bool locate(const struct thread *thread, struct operand operand, char place[PLACE_BYTES]) {
-  const uint64_t *arguments = thread->call.arguments;
-  char name[PATH_MAX] = "";
-  int descriptor = operand.descriptor == NO_ARGUMENT ? AT_FDCWD : (int)arguments[operand.descriptor];
-  if (operand.path != NO_ARGUMENT) read_name(thread, arguments[operand.path], name);
+  char name[PATH_MAX];
+  int descriptor = read_operand(thread, operand, name);
   for (size_t length = strlen(name); length > 1 && name[length - 1] == '/';) name[--length] = '\0';
   const char *separator = name[0] == '\0' ? "" : "/";
   if (name[0] == '/') locate_absolute(thread, name, place);

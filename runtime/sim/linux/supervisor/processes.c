@@ -113,6 +113,14 @@ void report_exits(void) {
   }
 }
 
+/* Sends a signal to the first process of a program. */
+void signal_program(int program, int signal_number) {
+  for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
+    if (thread->program == program && thread->is_first_process) kill(thread->id, signal_number);
+  }
+  notice_signals(0);
+}
+
 void pause_program(int program, bool is_paused) {
   for (struct thread *thread = threads; thread != NULL; thread = thread->next) {
     if (thread->program == program) thread->is_paused = is_paused;
@@ -134,11 +142,14 @@ void reset_process(void) {
 static _Noreturn void become_program(char **words, int argument_count, int pipes[3][2]) {
   char go;
   if (read(pipes[0][0], &go, 1) != 1) _exit(126);
-  setpgid(0, 0);
+  if (is_container) setsid();
+  else setpgid(0, 0);
   reset_process();
   for (int fd = 0; fd < 3; fd++) dup2(pipes[fd][fd == 0 ? 0 : 1], fd);
-  install_filter(false);
-  if (chdir(words[0]) == 0) execve(words[1], words + 2, words + argument_count + 3);
+  if (chdir(words[0]) == 0) {
+    install_filter(false);
+    execve(words[1], words + 2, words + argument_count + 3);
+  }
   dprintf(STDERR_FILENO, "cannot run %s in %s: %s\n", words[1], words[0], strerror(errno));
   _exit(127);
 }
@@ -169,7 +180,9 @@ void start_program(int program, int first_stream, int argument_count, char *text
   check(id, "start a process");
   if (id == 0) become_program(split_words(text, length, argument_count), argument_count, pipes);
   seize_process(id);
-  add_thread(id, program, NULL)->is_first_process = true;
+  struct thread *thread = add_thread(id, program, NULL);
+  thread->is_first_process = true;
+  thread->credentials = next_credentials;
   TRACE(PTRACE_INTERRUPT, id, 0, 0);
   await_stop(id);
   check(write(pipes[0][1], "", 1), "release a new process");
@@ -186,6 +199,7 @@ void adopt_child(struct thread *parent, int event) {
   bool is_sibling = syscall(SYS_tgkill, parent->leader->id, id, 0) == 0;
   struct thread *child = add_thread(id, parent->program, is_sibling ? parent->leader : NULL);
   memcpy(child->settings, parent->settings, sizeof child->settings);
+  child->credentials = parent->credentials;
   parent->has_forked |= !is_sibling;
   await_first_stop(id);
   if (event != PTRACE_EVENT_VFORK) return;
@@ -203,6 +217,8 @@ static uint64_t word_at(const struct thread *thread, uint64_t address) {
 void prepare_new_image(struct thread *thread) {
   report_executable(thread->leader);
   struct thread *leader = thread->leader;
+  leader->credentials = thread->credentials;
+  if (is_container) apply_set_id_bits(leader);
   if (thread != leader) remove_thread(thread, 0);
   wake(leader);
   leader->is_in_call = leader->has_changed_registers = false;
@@ -223,6 +239,7 @@ void prepare_new_image(struct thread *thread) {
     if (type == AT_RANDOM) write_random(leader, value, 16);
     if (type == AT_SYSINFO_EHDR) vdso = value;
     uint64_t visible = visible_auxiliary_value(leader, type, value);
+    if (is_container) visible = auxiliary_credential(leader, type, visible);
     if (visible != value) write_memory(leader, entry + 8, &visible, sizeof visible);
   }
   virtualize_processor(leader, vdso);

@@ -1,9 +1,10 @@
 /*
- * Project folders. Each is an overlay file system: it shows a real folder, and keeps all changes in the machine's root
+ * Project folders, images, and bind mounts. Each is an overlay file system: it shows a real folder, and keeps all changes in the machine's root
  * folder. Nothing is copied until it is changed. See Documentation/filesystems/overlayfs.rst in Linux.
  */
 #include "supervisor.h"
 #include <dirent.h>
+#include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/xattr.h>
 
@@ -14,6 +15,8 @@ static struct project {
   int mount_error;
   /* Without extended attributes, the overlay cannot record that a real folder has been replaced. */
   bool has_attributes;
+  bool is_from_image;
+  struct owner_table owners;
 } *projects;
 static size_t project_count;
 
@@ -26,34 +29,66 @@ static struct joined_link {
 } *joined_links;
 static size_t joined_link_count;
 
+/* Opens a file of the real machine, even if an image covers the root folder. */
+static int open_real(const char *path) {
+  char relative[PLACE_BYTES];
+  snprintf(relative, sizeof relative, ".host%s", path);
+  return openat(first_root, relative, O_RDONLY | O_CLOEXEC);
+}
+
+static struct owner_table map_owners(const char *path) {
+  struct stat status;
+  int fd = open_real(path);
+  if (fd < 0 || fstat(fd, &status) < 0) fail("read the owners of an image");
+  struct owner_table table = {NULL, status.st_size / sizeof *table.records};
+  if (table.count > 0) table.records = mmap(NULL, status.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+  if (table.records == MAP_FAILED) fail("read the owners of an image");
+  close(fd);
+  return table;
+}
+
 /*
  * Mounts the overlay of a real folder at `layers`/merged. Returns 0 or a negated error number. Without `xino`, the inode
  * numbers of folders would come from a counter of the real machine.
  */
-long mount_project(const char *path, const char *layers) {
-  char real[PATH_MAX], merged[64], options[256];
+long mount_project(const char *words) {
+  const char *real = words, *layers = real + strlen(real) + 1, *path = layers + strlen(layers) + 1, *owners = path + strlen(path) + 1;
+  char merged[64], options[256];
   struct stat status;
   projects = resize(projects, (project_count + 1) * sizeof *projects);
   struct project *project = &projects[project_count++];
   *project = (struct project){.has_attributes = getxattr(layers, "user.absent", NULL, 0) < 0 && errno == ENODATA};
   snprintf(project->path, sizeof project->path, "%s/", strcmp(path, "/") == 0 ? "" : path);
   snprintf(project->layers, sizeof project->layers, "%s", layers);
-  snprintf(real, sizeof real, "/.host%s", path);
+  project->is_from_image = owners[0] != '\0';
+  if (project->is_from_image) project->owners = map_owners(owners);
   snprintf(merged, sizeof merged, "%s/merged", layers);
   // The real path is not among the options, because it may contain their separators.
   snprintf(options, sizeof options, "lowerdir=.,upperdir=%s/upper,workdir=%s/work,userxattr,xino=on", layers, layers);
-  bool is_mounted = chdir(real) == 0 && mount("overlay", merged, "overlay", MS_NOSUID | MS_NODEV, options) == 0;
+  int lower = open_real(real);
+  bool is_mounted = lower >= 0 && fchdir(lower) == 0 && mount("overlay", merged, "overlay", MS_NOSUID | MS_NODEV, options) == 0;
   if (is_mounted && stat(merged, &status) == 0) project->device = status.st_dev;
   else project->mount_error = errno;
+  if (lower >= 0) close(lower);
   check(chdir("/"), "enter the root folder");
   return -project->mount_error;
 }
 
-bool is_in_project(const struct stat *status) {
+static const struct project *overlay_of(const struct stat *status) {
   for (size_t i = 0; i < project_count; i++) {
-    if (projects[i].device == status->st_dev) return true;
+    if (projects[i].device == status->st_dev) return &projects[i];
   }
-  return false;
+  return NULL;
+}
+
+bool is_in_project(const struct stat *status) {
+  return overlay_of(status) != NULL;
+}
+
+/* Returns NULL unless the file is in an overlay of an image. */
+const struct owner_table *owner_table_of(const struct stat *status) {
+  const struct project *project = overlay_of(status);
+  return project != NULL && project->is_from_image ? &project->owners : NULL;
 }
 
 /* Whether a project's file came from the real folder. The overlay puts the layer into the top bits of inode numbers. */
@@ -63,7 +98,9 @@ bool has_real_origin(const struct stat *status) {
 
 /* Returns the `private_inode` of a project's file. */
 uint64_t project_inode(const struct stat *status) {
-  if (has_real_origin(status)) return status->st_ino % REAL_INODE_BIT + REAL_INODE_BIT;
+  // The overlays of a container may show the same real file, or different file systems.
+  uint64_t offset = is_container ? (uint64_t)(overlay_of(status) - projects) << 40 : 0;
+  if (has_real_origin(status)) return status->st_ino % REAL_INODE_BIT + REAL_INODE_BIT + offset;
   for (size_t i = 0; i < joined_link_count; i++) {
     if (joined_links[i].copy == status->st_ino) return joined_links[i].real;
   }
@@ -111,9 +148,15 @@ static bool move_entries(const char *from, const char *to) {
     char source[PLACE_BYTES], target[PLACE_BYTES];
     snprintf(source, sizeof source, "%s/%s", from, entries[i]->d_name);
     snprintf(target, sizeof target, "%s/%s", to, entries[i]->d_name);
+    struct stat before, after;
     if (has_moved) detach_folder(source);
+    has_moved = has_moved && lstat(source, &before) == 0;
     // The overlay copies a real file first, which a tick of the supervisor's timer can interrupt.
     has_moved = has_moved && TEMP_FAILURE_RETRY(rename(source, target)) == 0;
+    if (has_moved && is_container && lstat(target, &after) == 0) {
+      keep_times(&before, &after);
+      keep_inode_number(target, &after);
+    }
     free(entries[i]);
   }
   free(entries);

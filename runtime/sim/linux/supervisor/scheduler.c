@@ -24,6 +24,9 @@ enum {
 
 SAVED int stall_one_in;
 
+/* Set by a write to a log or to a shared file, to which the simulator must react before the next call. */
+bool ends_step;
+
 /* The time of the simulator's next event, up to which the machine can run without hearing from it. */
 static int64_t horizon;
 
@@ -99,6 +102,7 @@ static void dispatch_call(struct thread *thread) {
     report_path(thread, path_call);
     if (handle == NULL && stops_at_all_paths) handle = proceed;
   }
+  if (is_container && !thread->is_retry && answer_for_container(thread)) return;
   if (!thread->is_retry && answer_for_proc(thread)) return;
   int yields = thread->consecutive_yields;
   // Before a call such as bind, the simulator must know of every socket that was closed.
@@ -144,7 +148,7 @@ static void take_turn(struct thread *thread) {
   switch_cpu_clocks(thread);
   while (thread->id != 0 && thread->wait == NOT_WAITING && !thread->is_stopped) {
     if (thread->is_in_call) dispatch_call(thread);
-    else if (!advance(thread) || has_logged) break;
+    else if (!advance(thread) || ends_step) break;
   }
   thread->has_next_turn = false;
   switch_cpu_clocks(NULL);
@@ -197,7 +201,7 @@ static int64_t run_quantum(void) {
     int64_t next = expire_timers();
     if (polls) poll_waiting_threads();
     struct thread *thread = choose_thread(&next);
-    bool runs = thread != NULL && shared->now < end && !has_logged;
+    bool runs = thread != NULL && shared->now < end && !ends_step;
     if (!runs && polls) return next;
     int64_t turn_start = shared->now;
     if (runs) take_turn(thread);
@@ -215,10 +219,10 @@ void run_until(int64_t next_event) {
   horizon = next_event;
   call_count = 0;
   busy_time = 0;
-  has_logged = false;
+  ends_step = false;
   report_exits();
-  while ((next = run_quantum()) < horizon && !has_events() && !has_logged) shared->now = next;
+  while ((next = run_quantum()) < horizon && !has_events() && !ends_step) shared->now = next;
   send_used_paths();
-  send_event(IDLE, shared->now, next == NEVER ? -1 : next, busy_time << 1 | has_logged, call_log, call_count * sizeof *call_log);
+  send_event(IDLE, shared->now, next == NEVER ? -1 : next, busy_time << 1 | ends_step, call_log, call_count * sizeof *call_log);
   flush_events();
 }

@@ -55,7 +55,19 @@ struct call {
   uint64_t arguments[6];
 };
 
-enum { THREAD_SETTINGS = 4 };
+enum { THREAD_SETTINGS = 4, GROUPS_MAX = 64 };
+
+/* The virtual identity of a thread in a container. */
+struct credentials {
+  struct ids {
+    uint32_t real, effective, saved, file;
+  } user, group;
+  uint32_t group_count, groups[GROUPS_MAX];
+  /* The sets of capabilities. */
+  uint64_t permitted, effective, inheritable, bounding, ambient;
+  uint32_t secure_bits;
+  bool gains_no_privileges;
+};
 
 struct thread {
   pid_t id;
@@ -76,6 +88,7 @@ struct thread {
   int64_t started_at, cpu_time;
   /* The priority and similar values, which only the simulator interprets. */
   int settings[THREAD_SETTINGS];
+  struct credentials credentials;
 
   register_values registers;
   bool has_changed_registers;
@@ -124,15 +137,18 @@ struct thread {
   struct thread *next;
 };
 
-/* The values of these three enumerations are the indexes in ../frames.ts, which describes each frame. */
+/* The values of these four enumerations are the indexes in ../frames.ts, which describes each frame. */
 enum command {
-  BEGIN, CONFIGURE, REPORT_PATHS, MOUNT, MOUNT_PROJECT, FOLLOW, INHERIT_TIMES, START, KILL, PAUSE, SEND, SHUT_DOWN, CLOSE,
+  BEGIN, CONFIGURE, REPORT_PATHS, MOUNT, MOUNT_PROJECT, MAKE_READ_ONLY,
+  BECOME_CONTAINER, ENTER_IMAGE, SET_USER, SET_OWNERS, DESCRIBE_FILE, SHARE_PATHS,
+  FOLLOW, INHERIT_TIMES, START, KILL, SIGNAL, PAUSE, SEND, SHUT_DOWN, CLOSE,
   THROTTLE, SET_STREAM_STATE, RUN, SAVE, RESTORE, END,
   READ_MEMORY, WRITE_MEMORY, SET_ARGUMENT, EXECUTE, OPEN_STREAM, CONSUME, ATTACH_STREAM, REPLACE_STREAM,
-  TAKE_STREAM_ERROR, IS_STREAM_OPEN, DESCRIBE_THREAD, CHANGE_THREAD_SETTING, RETURN, PROCEED, WAIT
+  TAKE_STREAM_ERROR, IS_STREAM_OPEN, DESCRIBE_THREAD, DESCRIBE_CREDENTIALS, CHANGE_THREAD_SETTING, RETURN, PROCEED, WAIT
 };
-enum event { READY, IDLE, CALL, REPLY, FAILED, HUNG, RECEIVED, ENDED, CONGESTED, EXITED, USED_PATHS, UNMODELLED };
+enum event { READY, IDLE, CALL, REPLY, FAILED, HUNG, RECEIVED, ENDED, CONGESTED, EXITED, USED_PATHS, UNMODELLED, SHARED_USE };
 enum stream_state { UNCONNECTED, LISTENING, CONNECTING, CONNECTED, FORWARDED };
+enum shared_use { CHANGED, RENAMED, LINKED, COORDINATED, MAPPED };
 
 struct frame {
   uint32_t type;
@@ -161,6 +177,7 @@ struct special_case {
 };
 struct traced_call traced_call_of(long number);
 const struct path_call *path_call_of(long number);
+bool is_special_case(const struct special_case *special, const struct call *call);
 handler *handler_of(const struct call *call);
 const struct file_call *file_call_of(long number);
 void install_filter(bool has_image_pages);
@@ -193,6 +210,7 @@ void transfer_file_identities(void);
 void transfer_final_times(void);
 void transfer_logs(void);
 void transfer_mounts(void);
+void transfer_shared_paths(void);
 void transfer_streams(void);
 void transfer_threads(void);
 void transfer_timers(void);
@@ -200,8 +218,46 @@ void transfer_timers(void);
 /* commands.c */
 _Noreturn void serve_commands(void);
 handler forward_call;
+uint64_t replacement_argument(int64_t value, const char *payload, size_t length);
 void report_unmodelled(const struct thread *thread, const char *feature, int error);
 void forward_proc_call(struct thread *thread, const char *proc_path);
+
+/* container/ */
+struct ownership {
+  uint32_t user, group;
+  /* The inode number that programs see, or 0 until one has. */
+  uint32_t number;
+  uint16_t mode;
+  /* Whether every user has the rights of the owner, and may read and write the file. */
+  bool is_unrestricted;
+  bool is_kept_open;
+};
+/* The `ownersFile` of an unpacked image. */
+struct owner_table {
+  const struct owner_record {
+    uint64_t inode;
+    uint32_t user, group, mode, padding;
+  } *records;
+  size_t count;
+};
+extern bool is_container, has_shared_folders;
+extern struct credentials next_credentials;
+void enter_image(const char *layers);
+void filter_container_calls(void);
+bool answer_for_container(struct thread *thread);
+void set_next_credentials(const char *payload);
+void apply_set_id_bits(struct thread *leader);
+uint64_t auxiliary_credential(const struct thread *thread, uint64_t type, uint64_t value);
+const char *describe_credentials(pid_t id);
+struct ownership initial_ownership(const struct stat *status);
+void show_ownership(const struct thread *thread, const struct stat *real, struct stat *visible);
+void adopt_file(const struct thread *thread, const char *place, const struct stat *status, const struct stat *folder);
+void keep_inode_number(const char *place, const struct stat *status);
+const char *describe_file(const char *path);
+void set_owners(const char *payload, size_t length);
+void share_paths(const char *paths, size_t length);
+void note_shared_use(enum shared_use use, const char *place, const char *new_place);
+void note_shared_write(const struct thread *thread, const struct stat *status);
 
 /* cpu-time.c */
 void update_cpu_time(void);
@@ -250,6 +306,9 @@ struct file_call {
   /* The index of the argument that may have AT_SYMLINK_NOFOLLOW, or 0 if `follows_link` decides. */
   int link_flags;
 };
+uint64_t call_detail(const struct thread *thread, const struct file_call *call, int index);
+bool follows_link(const struct thread *thread, const struct file_call *call);
+int open_flags_of(const struct thread *thread, const struct file_call *call);
 handler handle_open, handle_file_call;
 
 /* file-controls.c */
@@ -262,6 +321,7 @@ enum file_time {
 };
 void transfer_file_times(void);
 void start_file_times(void);
+struct ownership *ownership_of(const struct stat *status);
 void show_times(struct stat *status);
 void touch_file(const struct stat *status, enum file_time which);
 void accept_times(const struct stat *status, enum file_time which);
@@ -296,6 +356,8 @@ struct path_call {
 enum { PLACE_BYTES = PATH_MAX + 64 };
 extern bool reports_paths, stops_at_all_paths;
 bool answer_for_proc(struct thread *thread);
+int read_operand(const struct thread *thread, struct operand operand, char name[PATH_MAX]);
+void locate_absolute(const struct thread *thread, const char *name, char place[PLACE_BYTES]);
 bool locate(const struct thread *thread, struct operand operand, char place[PLACE_BYTES]);
 void report_executable(const struct thread *thread);
 void send_used_paths(void);
@@ -316,6 +378,9 @@ long inject_call(struct thread *thread, struct call call);
 void virtualize_processor(struct thread *thread, uint64_t vdso);
 
 /* isolation.c */
+/* The root folder in memory, which an image may cover. */
+extern int first_root;
+void make_read_only(const char *path);
 void enter_namespaces(void);
 void build_root(void);
 void bind_mount(const char *source, const char *target);
@@ -328,7 +393,6 @@ void stop_process(struct thread *stopped);
 void continue_process(const struct thread *leader);
 
 /* logs.c */
-extern bool has_logged;
 void follow_pipe(int fd);
 void follow_file(const char *path);
 void notice_write(const struct stat *status);
@@ -354,6 +418,7 @@ void start_program(int program, int first_stream, int argument_count, char *word
 void reset_process(void);
 void seize_process(pid_t id);
 void kill_program(int program);
+void signal_program(int program, int signal_number);
 void pause_program(int program, bool is_paused);
 struct thread *find_thread(pid_t id);
 bool has_siblings(const struct thread *thread);
@@ -369,7 +434,8 @@ handler handle_exit, handle_wait4, handle_waitid;
 /* Set in the `private_inode` of a project's real files. */
 #define REAL_INODE_BIT (1UL << 48)
 #define WHITEOUT "/.ftest/whiteout"
-long mount_project(const char *path, const char *layers);
+long mount_project(const char *words);
+const struct owner_table *owner_table_of(const struct stat *status);
 bool is_in_project(const struct stat *status);
 bool has_real_origin(const struct stat *status);
 uint64_t project_inode(const struct stat *status);
@@ -388,6 +454,7 @@ handler handle_getrandom;
 
 /* scheduler.c */
 extern int stall_one_in;
+extern bool ends_step;
 void run_until(int64_t horizon);
 void end_step_soon(void);
 void suspend(struct thread *thread, enum wait_kind wait, int64_t wakes_at);

@@ -97,7 +97,9 @@ export class Links implements PodNetwork, Proxies {
   readonly silenced = new Set<() => void>();
   gates: SimulatedGates | undefined;
   readonly #world: World;
-  readonly #byName = new Map<string, Machine>();
+  readonly #byId = new Map<string, Machine>();
+  /** The replicas of a service share its name. */
+  readonly #byName = new Map<string, readonly Machine[]>();
   readonly #links = new Map<Machine, Map<Machine, OneWayLink>>();
   #hits: Record<string, number> = {};
 
@@ -112,14 +114,21 @@ export class Links implements PodNetwork, Proxies {
   }
 
   add(machine: Machine, hostNames: readonly string[]): void {
-    for (const name of [machine.id, machine.address, ...hostNames]) this.#byName.set(name.toLowerCase(), machine);
+    const names = new Set([machine.id, machine.address, ...hostNames].map((name) => name.toLowerCase()));
+    for (const name of names) this.#byName.set(name, [...this.allNamed(name), machine]);
+    this.#byId.set(machine.id.toLowerCase(), machine);
     this.#links.set(machine, new Map());
+  }
+
+  /** Returns the machines that have an address, or a name in lower case. */
+  allNamed(name: string): readonly Machine[] {
+    return this.#byName.get(name) ?? [];
   }
 
   /** Returns the machine that `from` reaches under a name or address, or undefined if it is outside the cluster. */
   resolve(from: Machine, host: string): Machine | undefined {
     const name = host.toLowerCase().replace(/^::ffff:|\.$/g, '');
-    return isLoopback(name) ? from : this.#byName.get(name);
+    return isLoopback(name) ? from : this.allNamed(name).at(-1);
   }
 
   /** Like `resolve`, but a host outside the cluster ends the run. */
@@ -129,7 +138,9 @@ export class Links implements PodNetwork, Proxies {
 
   /** The names of all machines, for /etc/hosts. */
   get hostNames(): readonly (readonly [string, Machine])[] {
-    return [...this.#byName].filter(([name, { address }]) => name !== address);
+    return [...this.#byName]
+      .map(([name, machines]) => [name, machines.at(-1)!] as const)
+      .filter(([name, { address }]) => name !== address);
   }
 
   get hasStandIns(): boolean {
@@ -197,7 +208,7 @@ export class Links implements PodNetwork, Proxies {
   async apply(): Promise<void> {}
 
   #lookUp(links: readonly Link[]): readonly OneWayLink[] {
-    const machine = (id: string): Machine => this.#byName.get(id.toLowerCase()) as Machine;
+    const machine = (id: string): Machine => this.#byId.get(id.toLowerCase()) as Machine;
     return links.filter(({ from, to }) => from !== to).map(({ from, to }) => this.between(machine(from), machine(to)));
   }
 

@@ -22,6 +22,8 @@ export interface ProcessFacts {
   readonly pageBytes: number;
   /** Further lines for `status`, such as the signal masks. */
   readonly statusLines: readonly string[];
+  /** The lines about its user. Default: those of the machine's only user. */
+  readonly credentialLines?: readonly string[];
 }
 
 const stateNames = { R: 'running', S: 'sleeping', T: 'stopped', Z: 'zombie' };
@@ -63,6 +65,8 @@ function stat(facts: ProcessFacts): string {
   return Array.from({ length: statFieldCount }, (_, i) => fields[i + 1] ?? 0).join(' ');
 }
 
+const onlyUserLines = [...['Uid', 'Gid'].map((name) => `${name}:${`\t${user.id}`.repeat(4)}`), 'Groups:\t'];
+
 const status = (facts: ProcessFacts): readonly string[] => [
   `Name:\t${facts.name}`,
   `State:\t${facts.state} (${stateNames[facts.state]})`,
@@ -70,8 +74,7 @@ const status = (facts: ProcessFacts): readonly string[] => [
   `Pid:\t${facts.id}`,
   `PPid:\t${facts.parent}`,
   'TracerPid:\t0',
-  ...['Uid', 'Gid'].map((name) => `${name}:${`\t${user.id}`.repeat(4)}`),
-  'Groups:\t',
+  ...(facts.credentialLines ?? onlyUserLines),
   ...['VmPeak', 'VmSize', 'VmHWM', 'VmRSS', 'RssAnon', 'VmData'].map((name) => `${name}:\t${residentSize}`),
   ...['RssFile', 'RssShmem', 'VmSwap'].map((name) => `${name}:\t0 kB`),
   `Threads:\t${facts.threadCount}`,

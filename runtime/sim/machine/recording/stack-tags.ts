@@ -10,6 +10,7 @@ import type { CallingFrame } from '../../../../harness/causes/application-trace.
 import { frameAt, framesMax, isDataAccessFile, stackTag } from '../../../../harness/causes/calling-frames.ts';
 import { orUndefined } from '../../../../harness/support/or-undefined.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import type { Machine } from '../incarnation.ts';
 import { sourceMapOf } from '../source-maps.ts';
 
 const scriptPath = '/etc/ftest-stack-tags.cjs';
@@ -80,18 +81,23 @@ export const withStackTags = (plan: ContainerPlan): ContainerPlan => ({
 type TaggedFrame = readonly [url: string, line: number, column: number, name: string | null];
 
 export class StackTagReader {
+  readonly #projectFiles = new Map<string, string>();
   readonly #sourceMaps = new Map<string, ReturnType<typeof sourceMapOf>>();
 
   /** Returns undefined if the statement has no such comment. Must be called outside the simulation. */
-  framesOf(statement: string): readonly CallingFrame[] | undefined {
+  framesOf(statement: string, machine?: Machine): readonly CallingFrame[] | undefined {
     const [, encoded] = stackTag.exec(statement) ?? [];
     if (encoded === undefined) return undefined;
     const frames: readonly TaggedFrame[] = orUndefined(() => JSON.parse(Buffer.from(encoded, 'hex').toString())) ?? [];
-    return frames.flatMap((frame) => this.#describe(frame) ?? []).slice(0, framesMax);
+    return frames.flatMap((frame) => this.#describe(frame, machine) ?? []).slice(0, framesMax);
   }
 
-  #describe([url, line, column, name]: TaggedFrame): CallingFrame | undefined {
-    const file = url.replace('file://', '');
+  #describe([url, line, column, name]: TaggedFrame, machine: Machine | undefined): CallingFrame | undefined {
+    const path = url.replace('file://', '');
+    const { id, projectFileOf = () => path } = machine ?? {};
+    const file = getOrInsert(this.#projectFiles, `${id} ${path}`, () => projectFileOf(path) ?? '');
+    // The real machine may have another file at that path.
+    if (file === '') return isDataAccessFile(path) ? undefined : frameAt(`image:${path}:${line}`, name);
     const source = file.includes('node_modules')
       ? { file, line }
       : getOrInsert(this.#sourceMaps, file, () => sourceMapOf(file))(line, column);

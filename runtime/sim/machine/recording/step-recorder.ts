@@ -12,6 +12,7 @@ import { type AddStep, Conversation, type OpenStep, type Side } from '../../../p
 import { payloadText } from '../../../protocols/decoder.ts';
 import { isMysqlGreeting } from '../../../protocols/mysql/packets.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
+import { linksOf } from '../network/links.ts';
 import { runAs } from '../running.ts';
 import { handsOver } from '../stack-traces.ts';
 import type { World } from '../world.ts';
@@ -229,7 +230,8 @@ export class StepRecorder {
 
   /** Returns the frames that the program itself has written into a log entry or a statement. */
   #reportedFramesOf(step: OpenStep): readonly CallingFrame[] | undefined {
-    return this.#logEntries.get(step)?.frames ?? runAs(undefined, () => this.#stackTags.framesOf(step.text));
+    const [machine] = this.#harness.world.stateOf(linksOf).allNamed(step.from.toLowerCase());
+    return this.#logEntries.get(step)?.frames ?? runAs(undefined, () => this.#stackTags.framesOf(step.text, machine));
   }
 
   #unmarkStepsInFlight(): void {

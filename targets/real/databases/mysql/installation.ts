@@ -55,15 +55,16 @@ function mariadbAt(server: string | undefined): MysqlInstallation {
   };
 }
 
-const mysqlAt = (server: string): MysqlInstallation => ({
+const mysqlAt = (server: string, image: ImageSource = mysqlImageOf(server)): MysqlInstallation => ({
   product: 'mysql',
-  image: mysqlImageOf(server),
+  image,
   server: shellWord(server),
   createData: (flags, scratchFolder) =>
     `echo ${shellWord(rootOfMysql)} > ${scratchFolder}/root.sql && ${shellWord(server)} ${flags} --initialize-insecure --init-file=${scratchFolder}/root.sql`,
 });
 
-function locate({ kind, programDir }: MysqlDatabase): MysqlInstallation {
+function locate({ kind, programDir, image }: MysqlDatabase): MysqlInstallation {
+  if (image !== undefined) return kind === 'mysql' ? mysqlAt('mysqld', { image }) : mariadbAt(undefined);
   const names = kind === 'mysql' ? ['mysqld', 'mariadbd'] : ['mariadbd'];
   const found =
     programDir === undefined
@@ -78,7 +79,7 @@ const installations = new Map<string, MysqlInstallation>();
 
 /** The kind `mysql` falls back to MariaDB, which is the only one of the two in Debian. */
 export function installationOf(database: MysqlDatabase): MysqlInstallation {
-  const key = `${process.cwd()} ${database.kind} ${database.programDir}`;
+  const key = `${process.cwd()} ${database.kind} ${database.programDir} ${database.image}`;
   if (!installations.has(key)) installations.set(key, locate(database));
   return installations.get(key)!;
 }

@@ -102,6 +102,7 @@ int list_open_file(int fd);
 void save_open_files(void);
 void transfer_open_files(void);
 int descriptor_of_open_file(int index);
+void restore_signal_owners(void);
 void close_open_files(void);
 
 /* process-tree.c */

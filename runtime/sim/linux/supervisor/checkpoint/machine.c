@@ -9,6 +9,7 @@ static void transfer_supervisor(void) {
   transfer(__start_saved_variables, __stop_saved_variables - __start_saved_variables);
   TRANSFER(*shared);
   transfer_logs();
+  transfer_shared_paths();
   transfer_streams();
   transfer_threads();
   transfer_timers();
@@ -23,6 +24,7 @@ static void transfer_kernel(void) {
   transfer_tree();
   transfer_mounts();
   transfer_joined_links();
+  transfer_file_times();
   transfer_shared_memory();
   transfer_open_files();
   transfer_earlier_images();
@@ -37,7 +39,6 @@ void save_machine(const char *path) {
   create_image(path);
   for (const struct thread *thread = threads; thread != NULL; thread = thread->next) {
     if (thread->is_stopped) refuse_state("a process that a signal has stopped");
-    if (thread->expects_io_signals) refuse_state("a process that has asked for SIGIO or a controlling terminal");
   }
   open_tree_for_transfer();
   transfer_supervisor();
@@ -58,6 +59,7 @@ void restore_machine(const char *path) {
   resume_streams();
   close_earlier_images();
   close_mapped_files();
+  restore_signal_owners();
   close_open_files();
   finish_shared_memory();
   finish_tree();

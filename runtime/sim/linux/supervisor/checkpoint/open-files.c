@@ -14,6 +14,8 @@ struct open_file {
   dev_t device;
   ino_t inode, new_inode, lasting_inode;
   off_t position;
+  /* The receiver of SIGIO, if its id is not 0. */
+  struct f_owner_ex signal_owner;
   struct timespec modified;
   /* Empty for an unnamed pipe. */
   struct blob path;
@@ -66,6 +68,7 @@ static void save_named_file(struct open_file *file, const char *path, const stru
   if (strncmp(path, "/proc/", strlen("/proc/")) == 0) file->kind = FILE_IN_PROC;
   else if (strstr(path, " (deleted)") != NULL) path = save_deleted_file(file->fd);
   file->path = store_text(path);
+  if (is_container && file->kind != FILE_IN_PROC) return;
   // A position among the entries of a folder would mean another entry after a restore.
   char entries[4096];
   if (S_ISDIR(status->st_mode) && file->position != 0 && syscall(SYS_getdents64, file->fd, entries, sizeof entries) > 0) {
@@ -109,9 +112,13 @@ static void save_state(struct open_file *file) {
   file->modified = status.st_mtim;
   file->flags = CHECKED(fcntl(file->fd, F_GETFL));
   file->position = number_after(info, "pos:", 10);
-  if (file->flags & O_ASYNC) refuse_state("a descriptor with O_ASYNC");
   if (name[0] == '/') save_named_file(file, name, &status);
   if (file->flags & O_PATH) return;
+  CHECKED(fcntl(file->fd, F_GETOWN_EX, &file->signal_owner));
+  // The kernel does not reveal the events of F_NOTIFY, and a signal from F_SETSIG would name the supervisor's descriptor.
+  if (file->signal_owner.pid != 0 && (S_ISDIR(status.st_mode) || fcntl(file->fd, F_GETSIG) != 0)) {
+    refuse_state("a descriptor with F_NOTIFY or F_SETSIG");
+  }
   if (S_ISFIFO(status.st_mode)) {
     save_pipe(file);
   } else if (S_ISSOCK(status.st_mode)) {
@@ -157,7 +164,7 @@ static int open_again(const struct open_file *file, const char *path) {
   int fd = checked(open(path, flags), format_text("open %s", path));
   char entries[4096];
   if (file->position == 0) return fd;
-  if (!S_ISDIR(file->mode)) CHECKED(lseek(fd, file->position, SEEK_SET));
+  if (!S_ISDIR(file->mode) || (is_container && file->kind != FILE_IN_PROC)) CHECKED(lseek(fd, file->position, SEEK_SET));
   else while (CHECKED(syscall(SYS_getdents64, fd, entries, sizeof entries)) > 0) continue;
   return fd;
 }
@@ -232,6 +239,13 @@ ino_t restored_inode(ino_t saved) {
     if (file->inode == saved && file->path.length == 0 && (file->kind == PIPE || file->kind == SOCKET)) return file->new_inode;
   }
   return 0;
+}
+
+/* Called once the processes exist. */
+void restore_signal_owners(void) {
+  FOR_EACH(file, files) {
+    if (file->fd >= 0 && file->signal_owner.pid != 0) CHECKED(fcntl(file->fd, F_SETOWN_EX, &file->signal_owner));
+  }
 }
 
 void close_open_files(void) {

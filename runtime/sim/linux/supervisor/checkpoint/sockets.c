@@ -24,7 +24,7 @@ struct unix_socket {
   /* The inode numbers of the socket, of its peer, and of the file that it is bound to. */
   ino_t inode, peer, file;
   int type, state, backlog, error;
-  bool is_connected;
+  bool is_connected, is_in_overlay;
   /* 1 for receiving, plus 2 for sending. */
   int closed_directions;
   struct sockaddr_un name;
@@ -41,12 +41,16 @@ struct unread_message {
 };
 TRANSIENT static LIST(struct unread_message) messages;
 
-/* A restore binds sockets before it mounts the overlays, and a path through an overlay would not lead to them. */
-static ino_t bound_inode(const struct unix_diag_vfs *file, const char *name) {
+/* A socket in an overlay must be bound through the overlay, after a restore has created all files. */
+static void save_bound_file(struct unix_socket *saved, const struct unix_diag_vfs *file) {
   enum { MINOR_NUMBERS = 1 << 20 };
   struct stat status = {.st_dev = makedev(file->udiag_vfs_dev / MINOR_NUMBERS, file->udiag_vfs_dev % MINOR_NUMBERS)};
-  if (is_in_project(&status)) refuse_state(format_text("a Unix socket in the project folder (move %.108s to /tmp)", name));
-  return file->udiag_vfs_ino;
+  const char *name = saved->name.sun_path;
+  saved->file = file->udiag_vfs_ino;
+  saved->is_in_overlay = is_in_project(&status);
+  if (!saved->is_in_overlay) return;
+  if (!is_container) refuse_state(format_text("a Unix socket in the project folder (move %.108s to /tmp)", name));
+  if (name[0] != '/') refuse_state(format_text("a Unix socket with the relative path %.108s", name));
 }
 
 static void diagnose(struct unix_socket *saved) {
@@ -75,7 +79,7 @@ static void diagnose(struct unix_socket *saved) {
       saved->is_connected = true;
       saved->peer = *(uint32_t *)RTA_DATA(each);
     } else if (each->rta_type == UNIX_DIAG_VFS) {
-      saved->file = bound_inode(RTA_DATA(each), saved->name.sun_path);
+      save_bound_file(saved, RTA_DATA(each));
     } else if (each->rta_type == UNIX_DIAG_SHUTDOWN) {
       saved->closed_directions = *(uint8_t *)RTA_DATA(each);
     } else if (each->rta_type == UNIX_DIAG_RQLEN && saved->state == TCP_LISTEN) {
@@ -160,7 +164,7 @@ static void bind_in_folder(const struct unix_socket *saved, int folder, const ch
 /* Creates the file of a socket, and the socket that is bound to it, if any. */
 int create_socket_file(ino_t inode, int folder, const char *name) {
   FOR_EACH(saved, sockets) {
-    if (saved->file != inode || saved->is_connected) continue;
+    if (saved->file != inode || saved->is_connected || saved->is_in_overlay) continue;
     saved->fd = move_to_spare(CHECKED(socket(AF_UNIX, saved->type, 0)));
     bind_in_folder(saved, folder, name);
     return 0;
@@ -207,8 +211,20 @@ static void create_connection(struct unix_socket *saved) {
   close(ends[1]);
 }
 
+/* Replaces the restored file of a socket. The programs of a container do not see that its inode number changes. */
+static void bind_in_overlay(const struct unix_socket *saved) {
+  const char *path = format_text("%.108s", saved->name.sun_path);
+  struct stat before, after;
+  if (lstat(path, &before) < 0 || before.st_ino != saved->file) refuse_state(format_text("the Unix socket %s, whose file has gone", path));
+  CHECKED(unlink(path));
+  bind_name(saved->fd, saved);
+  CHECKED(lstat(path, &after));
+  keep_times(&before, &after);
+}
+
 static void create_unconnected_socket(struct unix_socket *saved) {
   saved->fd = CHECKED(socket(AF_UNIX, saved->type, 0));
+  if (saved->is_in_overlay) return bind_in_overlay(saved);
   if (saved->file != 0) refuse_state(format_text("the Unix socket %s, whose file has gone", saved->name.sun_path));
   if (saved->name_length > offsetof(struct sockaddr_un, sun_path)) bind_name(saved->fd, saved);
 }

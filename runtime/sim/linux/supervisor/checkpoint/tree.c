@@ -48,7 +48,7 @@ static dev_t own_device;
 
 void open_tree_for_transfer(void) {
   struct stat status;
-  bare_root = CHECKED(syscall(SYS_open_tree, AT_FDCWD, "/", OPEN_TREE_CLONE | O_CLOEXEC));
+  bare_root = CHECKED(syscall(SYS_open_tree, first_root, ".", OPEN_TREE_CLONE | O_CLOEXEC));
   CHECKED(fstat(bare_root, &status));
   own_device = status.st_dev;
 }
@@ -97,12 +97,18 @@ static struct inode *save_inode(const char *path, const struct stat *status) {
   return inode;
 }
 
+/* Whether a file is stored in the machine's memory. A new file in an overlay has the inode number of its upper layer. */
+static bool is_own_file(dev_t device, ino_t inode) {
+  struct stat status = {.st_dev = device, .st_ino = inode};
+  return device == own_device || (is_container && is_in_project(&status) && !has_real_origin(&status));
+}
+
 /* Returns the path that an open but deleted file has during a restore. */
 const char *save_deleted_file(int fd) {
   struct stat status;
   const char *link = format_text("/proc/self/fd/%d", fd);
   CHECKED(fstat(fd, &status));
-  if (status.st_dev != own_device) {
+  if (!is_own_file(status.st_dev, status.st_ino)) {
     refuse_state(format_text("the open file %s (keep temporary files in /tmp)", read_link_at(AT_FDCWD, link)));
   }
   save_inode(link, &status)->stays_staged = true;
@@ -111,7 +117,7 @@ const char *save_deleted_file(int fd) {
 
 /* Like `save_deleted_file`, for a mapping. Returns NULL if the file has neither another name nor a descriptor. */
 const char *saved_path_of(dev_t device, ino_t inode) {
-  if (device != own_device || inode >= inodes.count || inodes.items[inode].mode == 0) return NULL;
+  if (!is_own_file(device, inode) || inode >= inodes.count || inodes.items[inode].mode == 0) return NULL;
   inodes.items[inode].stays_staged = true;
   return staging_path_of(inode);
 }

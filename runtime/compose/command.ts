@@ -2,9 +2,9 @@
 
 import { execa } from 'execa';
 import { parse } from 'yaml';
-import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
-import { Reaper } from '../../os/reaper.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
+import { SpecError } from '../../harness/spec/spec.ts';
+import { Reaper } from '../os/reaper.ts';
 import type { Project } from './project.ts';
 
 export interface Compose {

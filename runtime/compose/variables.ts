@@ -1,9 +1,9 @@
 /** Finds the variables that a stack's Compose files take from the shell or from `.env`, and its secrets. */
 
 import { readFileSync, statSync } from 'node:fs';
-import { registerCommand, registerEnvironment, registerSecret } from '../../../harness/secrets/secrets.ts';
-import { orUndefined } from '../../../harness/support/or-undefined.ts';
-import type { Variables } from '../../../harness/systems/stack.ts';
+import { registerCommand, registerEnvironment, registerSecret } from '../../harness/secrets/secrets.ts';
+import { orUndefined } from '../../harness/support/or-undefined.ts';
+import type { Variables } from '../../harness/systems/stack.ts';
 import type { Config } from './command.ts';
 import { type Environment, type Project, unescaped } from './project.ts';
 
@@ -17,14 +17,16 @@ export async function readVariables(config: Config): Promise<Variables> {
     config('--environment'),
   ]);
   if (files.failed) return {};
-  const { services = {}, secrets = {} } = JSON.parse(files.stdout);
+  const { services = {}, secrets = {}, configs = {} } = JSON.parse(files.stdout);
   const interpolated = [...files.stdout.matchAll(/\$(?:\$|\{?([A-Za-z_]\w*))/g)].flatMap(([, name]) => name ?? []);
   const passed = Object.values<Uninterpolated>(services).flatMap(({ environment }) =>
     Array.isArray(environment)
       ? environment.filter((entry) => !entry.includes('='))
       : Object.entries(environment ?? {}).flatMap(([name, value]) => (value === null ? name : [])),
   );
-  const secretNames = Object.values<{ environment?: string }>(secrets).flatMap(({ environment }) => environment ?? []);
+  const secretNames = [secrets, configs]
+    .flatMap(Object.values<{ environment?: string }>)
+    .flatMap(({ environment }) => environment ?? []);
   const names = [...interpolated, ...passed, ...secretNames].sort();
   const known = new Map([...environment.stdout.matchAll(/^(\w+)=(.*)$/gm)].map(([, name, value]) => [name, value]));
   return Object.fromEntries(names.map((name) => [name, process.env[name] ?? known.get(name)]));
@@ -56,7 +58,7 @@ const literal = (environment: Environment = {}): Environment =>
   Object.fromEntries(Object.entries(environment).map(([name, value]) => [name, value && unescaped(value)]));
 
 /** Returns undefined if the file cannot be read. Compose reports that, if a service uses it. */
-function contentOf(path: string): string | undefined {
+export function contentOf(path: string): string | undefined {
   const stats = orUndefined(() => statSync(path));
   return stats?.isFile() && stats.size <= fileBytesMax ? orUndefined(() => readFileSync(path, 'utf8')) : undefined;
 }

@@ -1,19 +1,17 @@
-/** Copies the bind mounts that a stack could write to, so that a run never changes the user's files. */
+/** Chooses the bind mounts that Docker gets copies of, so that a run never changes the user's files. */
 import { accessSync, constants, existsSync, lstatSync, readdirSync, realpathSync, type Stats } from 'node:fs';
 import { isAbsolute, join, posix, relative, sep } from 'node:path';
-import { type Pack, pack } from 'tar-stream';
-import { addToArchive, archivedMode } from '../docker/tar.ts';
 import { type Mount, type Project, unescaped } from './project.ts';
 
 const copiedBytesMax = 1e9;
 const copiedFilesMax = 200_000;
 
-const isWithin = (path: string, folder: string): boolean => {
+export const isWithin = (path: string, folder: string): boolean => {
   const rest = relative(folder, path);
   return rest.split(sep)[0] !== '..' && !isAbsolute(rest);
 };
 
-function sourceOf({ source = '' }: Mount): string {
+export function sourceOf({ source = '' }: Mount): string {
   const path = unescaped(source);
   return existsSync(path) ? realpathSync(path) : path;
 }
@@ -57,7 +55,7 @@ function childrenOf(folder: string): readonly string[] {
   }
 }
 
-function* entriesBelow(path: string, name: string): Generator<{ path: string; name: string; stats: Stats }> {
+export function* entriesBelow(path: string, name: string): Generator<{ path: string; name: string; stats: Stats }> {
   const stats = lstatSync(path, { throwIfNoEntry: false });
   if (stats === undefined) return;
   yield { path, name, stats };
@@ -85,25 +83,4 @@ export function obstaclesToCopying(roots: readonly string[]): readonly string[] 
     }
   }
   return [];
-}
-
-/** Streams a tar archive in which root i is named `i`. Owners and modes are kept. Sockets and pipes are skipped. */
-export function archiveOfRoots(roots: readonly string[]): NodeJS.ReadableStream {
-  const archive = pack();
-  fill(archive, roots).catch((error) => archive.destroy(error));
-  return archive;
-}
-
-async function fill(archive: Pack, roots: readonly string[]): Promise<void> {
-  for (const [index, root] of roots.entries()) {
-    for (const { path, name, stats } of entriesBelow(root, String(index))) {
-      await addToArchive(archive, path, stats, {
-        name,
-        mode: archivedMode(stats.mode, 0o777),
-        uid: stats.uid,
-        gid: stats.gid,
-      });
-    }
-  }
-  archive.finalize();
 }

@@ -2,13 +2,13 @@
  * Accounts for a stack's checks that the history does not show: the last commands that run beside a client, those that
  * cannot run, and those that the seed has not selected.
  */
-import type { Verdict } from '../../../checkers/checker.ts';
-import { commandExits } from '../../../checkers/properties/command-exits.ts';
-import type { TestCommand } from '../../../harness/generators/generator.ts';
-import type { Completion } from '../../../harness/run/interfaces.ts';
-import { isFinalCommand, isLoadCommand, selectCommands } from '../../../harness/systems/command-selection.ts';
-import { History } from '../../../history/history.ts';
-import type { Op } from '../../../history/op.ts';
+import type { Verdict } from '../../checkers/checker.ts';
+import { commandExits } from '../../checkers/properties/command-exits.ts';
+import type { TestCommand } from '../../harness/generators/generator.ts';
+import type { Completion } from '../../harness/run/interfaces.ts';
+import { isFinalCommand, isLoadCommand, selectCommands } from '../../harness/systems/command-selection.ts';
+import { History } from '../../history/history.ts';
+import type { Op } from '../../history/op.ts';
 
 export interface FoundCommand extends TestCommand {
   /** The reason why it cannot run. Absent if it can. */

@@ -1,25 +1,41 @@
 /**
  * Collects the assertions that the Antithesis SDKs write. Every service and every execution of a test command gets its
- * own folder in a shared volume, because older SDKs truncate their file when they start. Processes that share a folder can
+ * own folder, because older SDKs truncate their file when they start. Processes that share a folder can
  * still erase each other's assertions. A pipe would not prevent that, because the Go SDK writes nothing if it cannot
  * truncate. Each file therefore starts with a marker, whose absence reveals a truncation.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type Docker from 'dockerode';
-import { type AssertionLog, assertionsVariable, type Origin } from '../../../harness/results/assertions.ts';
-import { displayList } from '../../../history/display.ts';
-import { LineSplitter } from '../../host/wire.ts';
-import { dockerRequest } from '../docker/engine.ts';
-import { archiveOf, eachFile, folderEntry } from '../docker/tar.ts';
+import { type AssertionLog, assertionsVariable, type Origin } from '../../harness/results/assertions.ts';
+import { displayList } from '../../history/display.ts';
+import { LineSplitter } from '../host/wire.ts';
 
-export const outputFolder = '/ftest-output';
+/** A folder for one writer, in the container of a node. */
+type OutputFolder = Readonly<Record<'name' | 'node', string>>;
+
+/** A runtime's storage for the folders. */
+export interface OutputFolders {
+  /** Their parent, as containers see it. */
+  readonly path: string;
+  /** Creates a folder and files that every user can write to. */
+  create(folder: OutputFolder, files: readonly string[], content: Buffer): Promise<void>;
+  read(
+    folder: OutputFolder,
+    readerOf: (file: string) => { onData(piece: Buffer): unknown; end(): void },
+  ): Promise<void>;
+}
 
 /** Some SDKs read only the first variable, and some only the second. The third is for `ftest/assert`. */
-export const outputEnvironment = (name: string): Readonly<Record<string, string>> => ({
-  ANTITHESIS_SDK_LOCAL_OUTPUT: `${outputFolder}/${name}/local.jsonl`,
-  ANTITHESIS_OUTPUT_DIR: `${outputFolder}/${name}`,
-  [assertionsVariable]: `${outputFolder}/${name}/ftest.jsonl`,
+export const outputEnvironment = (folder: string): Readonly<Record<string, string>> => ({
+  ANTITHESIS_SDK_LOCAL_OUTPUT: `${folder}/local.jsonl`,
+  ANTITHESIS_OUTPUT_DIR: folder,
+  [assertionsVariable]: `${folder}/ftest.jsonl`,
 });
+
+/** The SDKs prefer this library of Antithesis to the file that ftest reads. */
+export const voidstarPath = '/usr/lib/libvoidstar.so';
+
+export const describeVoidstar = (id: string): string =>
+  `The assertions of ${id} may be lost, because the SDKs send them to ${voidstarPath} instead of to ftest. Remove that file from the image.`;
 
 const sdkFiles = ['local.jsonl', 'sdk.jsonl'];
 const marker = '{"ftest_marker":null}';
@@ -31,16 +47,15 @@ const lineLengthMax = 10_000_000;
 
 export class SdkOutput {
   readonly log: AssertionLog;
-  /** A stopped container that mounts the volume. Docker can copy files to and from it. */
-  readonly #volumeHolder: Docker.Container;
+  readonly #folders: OutputFolders;
   readonly #now: () => number;
   readonly #origins = new Map<string, Origin>();
   /** The commands and services that have truncated a file. */
   readonly #truncating = new Set<string>();
 
-  constructor(volumeHolder: Docker.Container, log: AssertionLog, now: () => number) {
+  constructor(folders: OutputFolders, log: AssertionLog, now: () => number) {
     this.log = log;
-    this.#volumeHolder = volumeHolder;
+    this.#folders = folders;
     this.#now = now;
   }
 
@@ -52,15 +67,13 @@ export class SdkOutput {
     ];
   }
 
+  environmentOf(name: string): Readonly<Record<string, string>> {
+    return outputEnvironment(`${this.#folders.path}/${name}`);
+  }
+
   /** Creates a folder that every user can write to, and polls it until it is closed. */
   async open(name: string, origin: Origin): Promise<void> {
-    const content = Buffer.from(`${marker}\n`);
-    const files = sdkFiles.map((file) => ({ header: { name: `${name}/${file}`, mode: 0o666 }, content }));
-    const archive = await archiveOf([folderEntry(name, { uid: 0, gid: 0 }, 0o777), ...files]);
-    await dockerRequest(
-      'create a folder for assertions',
-      this.#volumeHolder.putArchive(archive, { path: outputFolder }),
-    );
+    await this.#folders.create({ name, node: origin.node }, sdkFiles, Buffer.from(`${marker}\n`));
     this.#origins.set(name, origin);
   }
 
@@ -68,12 +81,7 @@ export class SdkOutput {
   async read(name: string): Promise<void> {
     const origin = this.#origins.get(name);
     if (origin === undefined) return;
-    const archive = await dockerRequest(
-      'read assertions',
-      this.#volumeHolder.getArchive({ path: `${outputFolder}/${name}` }),
-    );
-    await eachFile(archive, ({ name: path }) => {
-      const file = path.slice(name.length + 1);
+    await this.#folders.read({ name, node: origin.node }, (file) => {
       const isOutput = sdkFiles.includes(file) || file === 'ftest.jsonl';
       let first: string | undefined;
       const lines = new LineSplitter((line) => {

@@ -1,15 +1,19 @@
 /** Resolves a stack's Compose files into containers, nodes, and ports. */
+
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
-import { SpecError } from '../../../harness/spec/spec.ts';
-import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
-import type { StackSettings, Variables } from '../../../harness/systems/stack.ts';
-import { isPort } from '../../../harness/systems/validate-target.ts';
+import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import { SpecError } from '../../harness/spec/spec.ts';
+import type { ContainerPlan, ContainerSystem } from '../../harness/systems/container-system.ts';
+import { databasePorts } from '../../harness/systems/databases.ts';
+import type { StackSettings, Variables } from '../../harness/systems/stack.ts';
+import { isPort } from '../../harness/systems/validate-target.ts';
 import { obstaclesToCopying, rootsToCopy } from './bind-mounts.ts';
-import { type Compose, configOf, findCompose, readProject } from './command.ts';
+import type { Compose } from './command.ts';
+import type { ServiceDatabase } from './databases.ts';
 import { hazardsOf } from './hazards.ts';
 import { declaredPorts, type Project, type Service, serviceIn } from './project.ts';
+import { unsimulatedSettingsOf } from './unsimulated.ts';
 import { readVariables, registerSecretsOf } from './variables.ts';
 
 /** One replica of a service. */
@@ -37,21 +41,31 @@ export interface Stack {
   /** The sources of bind mounts that each run copies. */
   readonly copied: readonly string[];
   readonly allowsNetwork: boolean;
+  /** The ports of each service's image, once they are known. */
+  readonly exposed?: ReadonlyMap<string, readonly number[]>;
+  /** Both are by container, and present if the images have been unpacked. */
+  readonly databases?: ReadonlyMap<string, ServiceDatabase>;
+  readonly plans?: ReadonlyMap<string, ContainerPlan>;
 }
+
+export type StackFiles = Pick<Stack, 'compose' | 'folder' | 'project' | 'variables'>;
+
+/** The time limit for dependencies, one-shot services, and health checks together. */
+export const startTimeoutMs = 600_000;
 
 export type StackSystem = ContainerSystem & { readonly resolved: Stack };
 
 const nodesMax = 99;
 
 /** Resolves the files with Compose. Throws a SpecError if they are missing or invalid. */
-export async function readStack(
-  settings: StackSettings,
-): Promise<Pick<Stack, 'compose' | 'folder' | 'project' | 'variables'>> {
+export async function readStack(settings: StackSettings): Promise<StackFiles> {
   const paths = [settings.compose].flat();
   const missing = paths.find((path) => statSync(path, { throwIfNoEntry: false }) === undefined);
   if (missing !== undefined) throw SpecError.fileAccess(`cannot find the Compose file ${missing}`);
   const files = paths.length === 1 && statSync(paths[0]!).isDirectory() ? [] : paths.map((path) => resolve(path));
   const folder = files.length === 0 ? resolve(paths[0]!) : dirname(files[0]!);
+  // Simulator threads import this module too, and execa takes a tenth of a second to load.
+  const { configOf, findCompose, readProject } = await import('./command.ts');
   const compose = await findCompose();
   const config = configOf(compose, folder, files, [settings.profile ?? []].flat());
   const [project, variables] = await Promise.all([readProject(config), readVariables(config)]);
@@ -60,19 +74,22 @@ export async function readStack(
 }
 
 /**
- * Reads the files and lists the containers. Throws a SpecError that lists everything that prevents a run.
+ * Lists the containers. Throws a SpecError that lists everything that prevents a run.
  *
  * @param replicas replaces the number of replicas of the first service
  */
-export async function resolveStack(settings: StackSettings, replicas?: number): Promise<Stack> {
+export function resolveStack(read: StackFiles, settings: StackSettings, replicas?: number, isSimulated = false): Stack {
   const paths = [settings.compose].flat();
-  const read = await readStack(settings);
   const { project } = read;
   const problems = [...hazardsOf(project)];
-  const copied = rootsToCopy(project);
+  const copied = isSimulated ? [] : rootsToCopy(project);
   // A refused mount, such as /, could take long to measure.
   if (!problems.some((problem) => problem.includes(' mounts /'))) problems.push(...obstaclesToCopying(copied));
   const isRefused = problems.length > 0;
+  const unsimulated = isSimulated ? [...unsimulatedSettingsOf(project)] : [];
+  if (isSimulated && settings.allowNetwork)
+    unsimulated.push('--allow-network needs --runtime docker: use stand-ins instead');
+  problems.push(...unsimulated);
   const containers = containersOf(project, [settings.service ?? []].flat(), replicas, problems);
   if (problems.length === 0) {
     return { ...read, containers, copied, allowsNetwork: settings.allowNetwork === true };
@@ -81,7 +98,7 @@ export async function resolveStack(settings: StackSettings, replicas?: number): 
     ? `\nA test must not reach your data or your machine. Override these settings in a second file: --compose ${paths.join(',')},test.yml`
     : '';
   throw new SpecError(`cannot test ${paths.join(', ')}:\n${problems.map((each) => `- ${each}`).join('\n')}${advice}`, {
-    code: isRefused ? 'unsupported' : 'invalid-value',
+    code: isRefused || unsimulated.length > 0 ? 'unsupported' : 'invalid-value',
   });
 }
 
@@ -149,7 +166,7 @@ export function withImagePorts(stack: Stack, exposed: ReadonlyMap<string, readon
       `neither the service ${name} nor its image declares a port: name one, as in ${name}:8080`,
     );
   });
-  return { ...stack, containers };
+  return { ...stack, containers, exposed };
 }
 
 /** Adds a resolved stack's nodes and ports to its target. Each service is a role. */
@@ -176,6 +193,7 @@ export function withResolvedStack(system: ContainerSystem, stack: Stack): StackS
     clientPortsOf: portsOf,
     peerPorts: peerPortsOf(stack.project),
     hostNames: (id) => hostNamesOf(stack, id),
+    plan: (placement) => stack.plans?.get(placement.id) ?? system.plan(placement),
   };
 }
 
@@ -203,8 +221,26 @@ export function hostNamesOf(stack: Stack, id: string): readonly string[] {
     `${project.name}-${id === name ? `${id}-1` : id}`,
     service.container_name,
     service.hostname,
+    service.domainname && `${service.hostname ?? id}.${service.domainname}`,
     ...Object.values(service.networks ?? {}).flatMap((network) => network?.aliases),
     ...linked,
   ];
   return [...new Set(names)].filter((each): each is string => each !== undefined && each !== id);
+}
+
+/** Returns a phrase if the stack has fixed addresses. */
+export function describeFixedAddresses({ project }: Stack): string | undefined {
+  const fixed = Object.entries(project.services).flatMap(([name, { networks = {} }]) =>
+    Object.values(networks).some((network) => network?.ipv4_address) ? name : [],
+  );
+  return fixed.length === 0 ? undefined : `ignoring the fixed addresses of ${fixed.join(', ')}: use service names`;
+}
+
+/** Returns the only service that publishes a port, apart from databases and from those that such a service depends on. */
+export function frontServiceOf({ services }: Project): string | undefined {
+  const published = Object.entries(services).filter(([, { ports = [] }]) =>
+    ports.some(({ target }) => !Object.values(databasePorts).includes(target)),
+  );
+  const front = published.filter(([name]) => !published.some(([, { depends_on = {} }]) => name in depends_on));
+  return front.length === 1 ? front[0]![0] : undefined;
 }

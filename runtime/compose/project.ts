@@ -3,11 +3,24 @@
  * Only the fields that ftest reads are declared. A literal `$` stays escaped as `$$`.
  */
 
+import type { ServerContainer } from '../../harness/systems/descriptors/descriptor.ts';
+
 export interface Mount {
   readonly type: string;
   readonly source?: string;
   readonly target: string;
   readonly read_only?: boolean;
+  readonly volume?: { readonly nocopy?: boolean; readonly subpath?: string };
+  readonly tmpfs?: { readonly mode?: number | string };
+}
+
+/** A service's use of a secret or a config. */
+export interface FileReference {
+  readonly source: string;
+  readonly target?: string;
+  readonly uid?: string;
+  readonly gid?: string;
+  readonly mode?: number | string;
 }
 
 /** A value is null if the variable is passed through from an environment that lacks it. */
@@ -24,11 +37,23 @@ export interface Service {
     readonly labels?: Readonly<Record<string, string>>;
   };
   readonly platform?: string;
+  readonly entrypoint?: readonly string[] | null;
+  readonly command?: readonly string[] | null;
+  readonly user?: string;
+  readonly group_add?: readonly (string | number)[];
+  readonly working_dir?: string;
+  readonly healthcheck?: Readonly<
+    Partial<Record<'interval' | 'timeout' | 'start_period' | 'start_interval', string>>
+  > & {
+    readonly test?: readonly string[];
+    readonly retries?: number;
+    readonly disable?: boolean;
+  };
   readonly container_name?: string;
   readonly hostname?: string;
   readonly domainname?: string;
   readonly environment?: Environment;
-  readonly depends_on?: Readonly<Record<string, { readonly condition?: string }>>;
+  readonly depends_on?: Readonly<Record<string, { readonly condition?: string; readonly required?: boolean }>>;
   readonly restart?: string;
   readonly scale?: number;
   readonly deploy?: {
@@ -50,9 +75,14 @@ export interface Service {
   readonly sysctls?: Readonly<Record<string, string>>;
   readonly volumes?: readonly Mount[];
   readonly volumes_from?: readonly string[];
+  readonly tmpfs?: string | readonly string[];
+  readonly secrets?: readonly FileReference[];
+  readonly configs?: readonly FileReference[];
   readonly pid?: string;
   readonly ipc?: string;
   readonly cap_add?: readonly string[];
+  readonly cap_drop?: readonly string[];
+  readonly security_opt?: readonly string[];
   /** A hook has some of a service's fields. Unlike the other hooks, each of these runs in a container of its own. */
   readonly pre_start?: readonly Service[];
   readonly post_start?: readonly Service[];
@@ -65,13 +95,15 @@ export interface Resource {
   readonly driver_opts?: Readonly<Record<string, string>>;
 }
 
+type FileResource = Resource & Readonly<Partial<Record<'file' | 'environment' | 'content', string>>>;
+
 export interface Project {
   readonly name: string;
   readonly services: Readonly<Record<string, Service>>;
   readonly volumes?: Readonly<Record<string, Resource>>;
   readonly networks?: Readonly<Record<string, Resource>>;
-  readonly secrets?: Readonly<Record<string, Resource & { readonly file?: string; readonly environment?: string }>>;
-  readonly configs?: Readonly<Record<string, Resource>>;
+  readonly secrets?: Readonly<Record<string, FileResource>>;
+  readonly configs?: Readonly<Record<string, FileResource>>;
 }
 
 export const unescaped = (text: string): string => text.replaceAll('$$', '$');
@@ -94,10 +126,17 @@ export function restartsAfter({ restart, deploy }: Service, code: number): boole
   return policy.startsWith('on-failure') ? code !== 0 : policy !== 'no' && policy !== 'none';
 }
 
-/** Returns a function that reads one of the service's variables, encoded for a URL. */
-export const urlPartReaderOf =
-  ({ environment = {} }: Service) =>
-  (name: string): string | undefined => {
-    const value = environment[name];
-    return typeof value === 'string' ? encodeURIComponent(unescaped(value)) : undefined;
-  };
+/** Describes a service whose image is unknown, so that only its variables can be read. */
+export const serverOfService = ({ environment = {} }: Service): ServerContainer => ({
+  variable: (name) => unescaped(environment[name] ?? '') || undefined,
+  setting: () => undefined,
+});
+
+export function extraHostsOf({
+  extra_hosts: hosts = [],
+}: Service): readonly (readonly [name: string, address: string])[] {
+  if (Array.isArray(hosts)) return hosts.map((pair) => pair.split(/[=:](.*)/, 2));
+  return Object.entries(hosts).flatMap(([name, addresses]) =>
+    [addresses].flat().map((address) => [name, address] as const),
+  );
+}

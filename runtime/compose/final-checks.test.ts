@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { mentioning } from '../../../dev/testing/error-with.ts';
-import { commandKinds } from '../../../harness/generators/generator.ts';
-import { onRunningNodes } from '../../../harness/systems/command-selection.ts';
+import { mentioning } from '../../dev/testing/error-with.ts';
+import { commandKinds } from '../../harness/generators/generator.ts';
+import { onRunningNodes } from '../../harness/systems/command-selection.ts';
 import { FinalChecks } from './final-checks.ts';
 
 function commandOf(name, more = {}) {

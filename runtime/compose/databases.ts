@@ -1,0 +1,81 @@
+/** Recognizes the services that run a known database, and finds their credentials. */
+import { basename } from 'node:path';
+import type { ContainerPlan } from '../../harness/systems/container-system.ts';
+import { allDescriptors, type Database } from '../../harness/systems/databases.ts';
+import type { ServerContainer } from '../../harness/systems/descriptors/descriptor.ts';
+import { contentOf } from './variables.ts';
+
+export interface ServiceDatabase {
+  readonly kind: Database['kind'];
+  readonly port: number;
+  /** Returns the URL with the most privileges that the files reveal, given `host:port`. */
+  urlAt(address: string): string;
+  /** The variables that make such a URL possible. */
+  readonly environment: Readonly<Record<string, string>>;
+  /** The options for the server in the runs of `races`. Empty if a script starts it, which would not pass them on. */
+  readonly raceArguments: readonly string[];
+}
+
+/** Reads a secret, a config, or a file of a bind mount. */
+function mountedTextOf({ container }: ContainerPlan, path: string): string | undefined {
+  const mount = container?.mounts.findLast(({ target }) => `${path}/`.startsWith(`${target}/`));
+  if (mount?.kind === 'text') return mount.text;
+  return mount?.kind === 'bind' ? contentOf(mount.source + path.slice(mount.target.length)) : undefined;
+}
+
+/** Splits a script into words too, and fills in its variables. */
+function wordsOf({ entrypoint = [], command = [], environment = {} }: ContainerPlan): readonly string[] {
+  const words = [...entrypoint, ...command];
+  const scriptAt = words.findIndex((_, i) => /^-\w*c$/.test(words[i - 1] ?? '') && /sh$/.test(words[i - 2] ?? ''));
+  if (scriptAt < 0) return words;
+  return [...words[scriptAt]!.matchAll(/'([^']*)'|"([^"]*)"|([^\s;&]+)|[;&\n]/g)].map(
+    ([separator, literal, quoted, plain]) =>
+      literal ?? (quoted ?? plain ?? separator).replace(/\$\{?(\w+)\}?/g, (_, name: string) => environment[name] ?? ''),
+  );
+}
+
+function describe(plan: ContainerPlan, environment: ServiceDatabase['environment']): ServerContainer {
+  const words = wordsOf(plan);
+  const files = words.flatMap((word) => (word.endsWith('.conf') ? (mountedTextOf(plan, word) ?? []) : []));
+  const lines = files.flatMap((text) => text.split(/\r?\n/)).map((line) => line.trim().split(/\s+(.*)/));
+  return {
+    variable: (name) =>
+      environment[name] || mountedTextOf(plan, environment[`${name}_FILE`] ?? '')?.replace(/\n+$/, ''),
+    setting(name) {
+      const pattern = new RegExp(`^(?:--?${name}(?:[= ]|$)|${name}=)`);
+      const at = words.findLastIndex((word) => pattern.test(word));
+      if (at >= 0) return words[at]!.replace(pattern, '') || (words[at + 1] ?? '');
+      return lines.findLast(([key]) => key === name)?.[1]?.replace(/^(["'])(.*)\1$/, '$2');
+    },
+  };
+}
+
+/** Returns the programs that a container starts. The entry scripts of servers take a command that has only options or a file. */
+function programsOf(plan: ContainerPlan): readonly string[] {
+  const { command: [first = ''] = [], container } = plan;
+  const words = wordsOf(plan);
+  const implied = /^-|\.conf$/.test(first) ? container?.image.config.command[0] : first;
+  const isProgram = (_: string, i: number): boolean =>
+    i === 0 || /^(?:exec|[;&\n])$|entrypoint\.sh$/.test(words[i - 1]!);
+  return [implied ?? '', ...words.filter(isProgram)].map((word) => basename(word));
+}
+
+/** Returns undefined unless the plan starts a server that has all of its data, unlike a replica or a shard. */
+export function databaseOfPlan(plan: ContainerPlan): ServiceDatabase | undefined {
+  const programs = programsOf(plan);
+  const descriptor = allDescriptors.find(({ container }) => container.programs.some((name) => programs.includes(name)));
+  if (descriptor === undefined) return undefined;
+  const given = describe(plan, plan.environment ?? {});
+  const found = descriptor.container.recognize(given);
+  if (found === undefined) return undefined;
+  const { kind, port, environment = {}, raceArguments = [] } = found;
+  const server = describe(plan, { ...plan.environment, ...environment });
+  const isDirect = descriptor.container.programs.includes(programs[0]!);
+  return {
+    kind,
+    port: Number(port) || descriptor.port,
+    urlAt: (address) => descriptor.container.urlOf(server, address),
+    environment,
+    raceArguments: isDirect ? raceArguments : [],
+  };
+}

@@ -1,0 +1,43 @@
+/** Runs the first start of a database's container, in which its entry script creates the data, and stops it cleanly. */
+import { constants } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import { initializeTimeoutMs } from '../../../servers/initial-data.ts';
+import { withTimeout } from '../../../with-timeout.ts';
+import type { NativeDisk } from '../../linux/files/disk.ts';
+import { isAtOrBelow } from '../../linux/files/resolve-path.ts';
+import { openPortsOf } from './port-hints.ts';
+import { SimulatedSandbox } from './sandbox.ts';
+
+const pollMs = 100;
+
+/** A server may not handle signals yet when it opens its port. */
+const stopDelayMs = 1000;
+
+/** A second start does not depend on the files in these. */
+const transientFolders = ['/tmp', '/var/tmp', '/run', '/var/run', '/var/log', '/var/cache'];
+
+function signalNumberOf(name = 'SIGTERM'): number {
+  const signals: Readonly<Record<string, number>> = constants.signals;
+  return Number(name) || (signals[name] ?? signals[`SIG${name}`] ?? constants.signals.SIGTERM);
+}
+
+/** Returns whether the volumes now have all that the start has left. If not, each run must repeat it, and reports any failure. */
+export async function runFirstStart(disk: NativeDisk, plan: ContainerPlan, port: number): Promise<boolean> {
+  const sandbox = new SimulatedSandbox(disk, plan);
+  await sandbox.create();
+  await sandbox.attach(() => {});
+  await sandbox.start();
+  const before = disk.fileVersions();
+  for (let waitedMs = 0; !openPortsOf(disk.machine).includes(port); waitedMs += pollMs) {
+    if (waitedMs >= initializeTimeoutMs || !(await sandbox.state()).running) return false;
+    await sleep(pollMs);
+  }
+  await sleep(stopDelayMs);
+  sandbox.deliverSignal(signalNumberOf(plan.container?.image.config.stopSignal));
+  const code = await withTimeout(initializeTimeoutMs, () => sandbox.wait()).catch(() => undefined);
+
+  const folders = [...(plan.volumes ?? []), ...transientFolders];
+  const changed = [...disk.fileVersions()].filter(([path, version]) => before.get(path) !== version);
+  return code === 0 && changed.every(([path]) => folders.some((folder) => isAtOrBelow(path, folder)));
+}
