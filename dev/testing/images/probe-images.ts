@@ -68,7 +68,7 @@ function fixtures(probe: Content): Layer {
     .file('/fixtures/staff-only', 'staff', 0o660, 0, staff)
     .file('/fixtures/others-only', 'others', 0o006, alice, staff)
     .file('/fixtures/no-access', 'none', 0o4000, bob)
-    .file('/fixtures/large-ids', 'large', 0o644, 200_000, 300_000)
+    .file('/fixtures/large-ids', 'large', 0o644, 200_000, 250_000)
     .file('/fixtures/twin-1', 'twin', 0o640, bob, staff)
     .hardLink('/fixtures/twin-2', '/fixtures/twin-1')
     .folder('/fixtures/private', 0o700, alice)
