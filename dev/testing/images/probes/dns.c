@@ -48,12 +48,13 @@ static void say_response(const char *name, int type) {
   say("flags=%02x%02x answers=%d echoed=%d", response[2], response[3], response[7], is_echoed);
 }
 
-// Omits the domain, because it contains the name of the project.
+// Checks that the name of an address resolves to that address. The name itself contains the project's name.
 static void say_reverse(const char *name) {
   struct addrinfo *found = resolve(name, AF_INET);
   char host[256];
   int error = getnameinfo(found->ai_addr, found->ai_addrlen, host, sizeof host, NULL, 0, NI_NAMEREQD);
-  say("%s", error == 0 ? strtok(host, ".") : "none");
+  if (error != 0) return say("none");
+  say_same(name, host);
 }
 
 void ask_dns(void) {

@@ -1,4 +1,5 @@
 // Usage: /probe [quiet | identity]. A quiet probe only listens, and `identity` prints the ids of the process.
+#include <poll.h>
 #include <sys/socket.h>
 
 #include "probe.h"
@@ -32,5 +33,10 @@ int main(int argc, char **argv) {
     perror("cannot listen on port 8000");
     return 1;
   }
-  for (;;) close(accept(listener, NULL, NULL));
+  for (;;) {
+    // ftest does not consider a service ready if it closes connections at once.
+    struct pollfd client = {.fd = accept(listener, NULL, NULL), .events = POLLIN};
+    poll(&client, 1, 2000);
+    close(client.fd);
+  }
 }
