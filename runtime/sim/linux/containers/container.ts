@@ -6,7 +6,7 @@ import type { ContainerSettings } from '../../../../harness/systems/container-se
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import { storeEntriesOf } from '../../machine/files/store-entries.ts';
 import { nameServer } from '../../machine/network/name-server.ts';
-import { readFileSync } from '../checkpoint/taped-files.ts';
+import { readFileSync, symlinkSync } from '../checkpoint/taped-files.ts';
 import type { NativeDisk } from '../files/disk.ts';
 import { lstatOf } from '../files/resolve-path.ts';
 import type { NativeLaunch } from '../program.ts';
@@ -51,11 +51,13 @@ export class Container {
     machine.hostName = hostName;
     machine.projectFileOf = (path) => projectFileOf(this.#settings, path);
     this.#disk.writeSystemFiles({
-      '/.dockerenv': '',
       '/etc/hostname': `${hostName}\n`,
       '/etc/hosts': this.#hostsFile(),
       '/etc/resolv.conf': `nameserver ${nameServer.address}\noptions ndots:0\n`,
     });
+    root.write('/.dockerenv', '', 0o755);
+    const mountTable = root.path + root.resolve('/etc/mtab', false);
+    if (lstatOf(mountTable) === undefined) symlinkSync('/proc/mounts', mountTable);
     root.addMounts(mounts, machine.world.stateOf(storeEntriesOf));
     root.createFolder(root.resolve(this.#workingFolder));
     machine.world.stateOf(sharedFilesOf).add(kernel, root);

@@ -50,7 +50,8 @@ export function processFactsOf(kernel: Kernel, id: number, scope: 'process' | 't
   const number = (name: string): number => Number.parseInt(text(name), 10);
   const unsupervisedState = text('State').startsWith('Z') ? 'Z' : 'S';
   const stableLines = id === 1 ? [] : (status.match(stableStatusLines) ?? []);
-  const isContainer = kernel.root instanceof ImageRoot;
+  const { root } = kernel;
+  const isContainer = root instanceof ImageRoot;
   return {
     id: number('Pid'),
     pid: number('Tgid'),
@@ -69,6 +70,7 @@ export function processFactsOf(kernel: Kernel, id: number, scope: 'process' | 't
     pageBytes: kernel.pageBytes,
     statusLines: isContainer ? stableLines.filter((line) => !line.startsWith('Cap')) : stableLines,
     ...(isContainer && {
+      mounts: root.mounts.map(({ path, mount }) => ({ path, isInMemory: mount.kind === 'memory', isReadOnly: mount.isReadOnly ?? false })),
       credentialLines: kernel
         .request('describeCredentials', [id || info.id])
         .payload.toString()

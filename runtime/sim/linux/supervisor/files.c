@@ -34,7 +34,7 @@ bool is_private_file(const struct stat *status) {
 void write_to_file(struct thread *thread, const struct stat *status, bool may_sync) {
   touch_file(status, CONTENT_TIMES);
   notice_write(status);
-  note_shared_write(thread, status);
+  if (is_container) notice_container_write(thread, status);
   if (may_sync || forwards_file_changes) forward_call(thread);
   else proceed(thread);
 }

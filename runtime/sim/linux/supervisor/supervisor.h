@@ -257,7 +257,7 @@ const char *describe_file(const char *path);
 void set_owners(const char *payload, size_t length);
 void share_paths(const char *paths, size_t length);
 void note_shared_use(enum shared_use use, const char *place, const char *new_place);
-void note_shared_write(const struct thread *thread, const struct stat *status);
+void notice_container_write(const struct thread *thread, const struct stat *status);
 
 /* cpu-time.c */
 void update_cpu_time(void);

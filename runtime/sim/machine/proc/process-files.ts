@@ -24,6 +24,8 @@ export interface ProcessFacts {
   readonly statusLines: readonly string[];
   /** The lines about its user. Default: those of the machine's only user. */
   readonly credentialLines?: readonly string[];
+  /** The mounts of a container. */
+  readonly mounts?: readonly { readonly path: string; readonly isInMemory: boolean; readonly isReadOnly: boolean }[];
 }
 
 const stateNames = { R: 'running', S: 'sleeping', T: 'stopped', Z: 'zombie' };
@@ -31,9 +33,15 @@ const stateNames = { R: 'running', S: 'sleeping', T: 'stopped', Z: 'zombie' };
 const residentPagesOf = ({ pageBytes }: ProcessFacts): number => memory.residentBytes / pageBytes;
 const residentSize = `${memory.residentBytes / 1024} kB`;
 
-const mounts = [
+const mountsOf = ({ mounts = [] }: ProcessFacts) => [
   { source: '/dev/root', path: '/', type: 'ext4', access: 'rw', device: '240:0' },
   { source: 'proc', path: '/proc', type: 'proc', access: 'ro', device: '0:1' },
+  ...mounts.map(({ path, isInMemory, isReadOnly }) => ({
+    ...(isInMemory ? { source: 'tmpfs', type: 'tmpfs' } : { source: '/dev/root', type: 'ext4' }),
+    path: path.replaceAll(' ', '\\040'),
+    access: isReadOnly ? 'ro' : 'rw',
+    device: '240:0',
+  })),
 ];
 
 const statFieldCount = 52;
@@ -92,12 +100,12 @@ export const processFiles: Readonly<Record<string, (facts: ProcessFacts) => read
   cgroup: () => ['0::/'],
   cpuset: () => ['/'],
   io: () => ioCounters.map((name) => `${name}: 0`),
-  mountinfo: () =>
-    mounts.map(
+  mountinfo: (facts) =>
+    mountsOf(facts).map(
       ({ source, path, type, access, device }, i) =>
-        `${i + 2} ${i + 1} ${device} / ${path} ${access} - ${type} ${source} ${access}`,
+        `${i + 2} ${i === 0 ? 1 : 2} ${device} / ${path} ${access} - ${type} ${source} ${access}`,
     ),
-  mounts: () => mounts.map(({ source, path, type, access }) => `${source} ${path} ${type} ${access} 0 0`),
+  mounts: (facts) => mountsOf(facts).map(({ source, path, type, access }) => `${source} ${path} ${type} ${access} 0 0`),
   oom_score_adj: () => ['0'],
   stat: (facts) => [stat(facts)],
   statm: (facts) => [`${residentPagesOf(facts)} ${residentPagesOf(facts)} 0 0 0 0 0`],

@@ -54,4 +54,5 @@ handler handle_chmod, handle_chown;
 handler check_open, check_stat, check_access, check_execution, check_file_call, check_setxattr, check_bind, check_connect;
 
 /* shared-folders.c */
+void note_shared_write(const struct thread *thread, const struct stat *status);
 handler note_lock, note_mapping;

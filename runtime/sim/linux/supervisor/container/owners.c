@@ -110,6 +110,16 @@ void handle_chmod(struct thread *thread) {
   finish_call(thread, 0);
 }
 
+static void clear_set_id_bits(struct ownership *file) {
+  file->mode &= file->mode & S_IXGRP ? ~(S_ISUID | S_ISGID) : ~S_ISUID;
+}
+
+/* Called before a write to a file. */
+void notice_container_write(const struct thread *thread, const struct stat *status) {
+  if (!is_capable(&thread->credentials, CAP_FSETID)) clear_set_id_bits(ownership_of(status));
+  note_shared_write(thread, status);
+}
+
 static bool may_give_away(const struct credentials *credentials, const struct ownership *file, uint32_t user, uint32_t group) {
   if (is_capable(credentials, CAP_CHOWN) || (user == UNCHANGED_ID && group == UNCHANGED_ID)) return true;
   bool is_own_user = user == UNCHANGED_ID || user == credentials->user.file;
@@ -126,7 +136,7 @@ void handle_chown(struct thread *thread) {
   if (!may_give_away(&thread->credentials, file, user, group)) return finish_call(thread, -EPERM);
   if (user != UNCHANGED_ID) file->user = user;
   if (group != UNCHANGED_ID) file->group = group;
-  if (!S_ISDIR(found.status.st_mode)) file->mode &= file->mode & S_IXGRP ? ~(S_ISUID | S_ISGID) : ~S_ISUID;
+  if (!S_ISDIR(found.status.st_mode)) clear_set_id_bits(file);
   touch_file(&found.status, CHANGE_TIME);
   note_shared_use(CHANGED, found.place, NULL);
   finish_call(thread, 0);
