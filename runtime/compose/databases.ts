@@ -12,8 +12,8 @@ export interface ServiceDatabase {
   urlAt(address: string): string;
   /** The variables that make such a URL possible. */
   readonly environment: Readonly<Record<string, string>>;
-  /** The options for the server in the runs of `races`. Empty if a script starts it, which would not pass them on. */
-  readonly raceArguments: readonly string[];
+  /** The options to add to the command. Empty if a script starts it, which would not pass them on. */
+  readonly arguments: readonly string[];
 }
 
 /** Reads a secret, a config, or a file of a bind mount. */
@@ -42,7 +42,8 @@ function describe(plan: ContainerPlan, environment: ServiceDatabase['environment
     variable: (name) =>
       environment[name] || mountedTextOf(plan, environment[`${name}_FILE`] ?? '')?.replace(/\n+$/, ''),
     setting(name) {
-      const pattern = new RegExp(`^(?:--?${name}(?:[= ]|$)|${name}=)`);
+      const spellings = name.replace(/[-_]/g, '[-_]');
+      const pattern = new RegExp(`^(?:--?${spellings}(?:[= ]|$)|${spellings}=)`);
       const at = words.findLastIndex((word) => pattern.test(word));
       if (at >= 0) return words[at]!.replace(pattern, '') || (words[at + 1] ?? '');
       return lines.findLast(([key]) => key === name)?.[1]?.replace(/^(["'])(.*)\1$/, '$2');
@@ -61,7 +62,7 @@ function programsOf(plan: ContainerPlan): readonly string[] {
 }
 
 /** Returns undefined unless the plan starts a server that has all of its data, unlike a replica or a shard. */
-export function databaseOfPlan(plan: ContainerPlan): ServiceDatabase | undefined {
+export function databaseOfPlan(plan: ContainerPlan, isRaceSearch: boolean): ServiceDatabase | undefined {
   const programs = programsOf(plan);
   const descriptor = allDescriptors.find(({ container }) => container.programs.some((name) => programs.includes(name)));
   if (descriptor === undefined) return undefined;
@@ -76,6 +77,6 @@ export function databaseOfPlan(plan: ContainerPlan): ServiceDatabase | undefined
     port: Number(port) || descriptor.port,
     urlAt: (address) => descriptor.container.urlOf(server, address),
     environment,
-    raceArguments: isDirect ? raceArguments : [],
+    arguments: isDirect ? [...(found.arguments ?? []), ...(isRaceSearch ? raceArguments : [])] : [],
   };
 }

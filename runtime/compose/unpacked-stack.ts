@@ -10,11 +10,11 @@ type Plans = ReadonlyMap<string, ContainerPlan>;
 const escaped = (text: string): string => text.replaceAll('$', () => '$$');
 
 /** A service that clients call is the system under test, rather than its database. */
-function databasesOf({ containers }: Stack, plans: Plans): ReadonlyMap<string, ServiceDatabase> {
+function databasesOf({ containers }: Stack, plans: Plans, isRaceSearch: boolean): ReadonlyMap<string, ServiceDatabase> {
   const candidates = containers.filter(({ id, name, isNode, isCalled }) => isNode && !isCalled && id === name);
   return new Map(
     candidates.flatMap(({ id }) => {
-      const database = databaseOfPlan(plans.get(id)!);
+      const database = databaseOfPlan(plans.get(id)!, isRaceSearch);
       return database === undefined ? [] : [[id, database]];
     }),
   );
@@ -25,10 +25,9 @@ function withAccess(
   container: StackContainer,
   database: ServiceDatabase,
   plan: ContainerPlan,
-  isRaceSearch: boolean,
 ): StackContainer {
   const { service } = container;
-  const command = isRaceSearch && { command: [...(plan.command ?? []), ...database.raceArguments].map(escaped) };
+  const command = database.arguments.length > 0 && { command: [...(plan.command ?? []), ...database.arguments].map(escaped) };
   return {
     ...container,
     service: { ...service, ...command, environment: { ...service.environment, ...database.environment } },
@@ -62,10 +61,10 @@ export function withStackImages(system: StackSystem, images: StackImages, isRace
   const exposed = new Map(Object.entries(images).map(([name, { config }]) => [name, config.ports]));
   const declared = withImagePorts(system.resolved, exposed);
   const declaredPlans = plansOfStack(declared, images);
-  const databases = databasesOf(declared, declaredPlans);
+  const databases = databasesOf(declared, declaredPlans, isRaceSearch);
   const containers = declared.containers.map((each) => {
     const database = databases.get(each.id);
-    return database === undefined ? each : withAccess(each, database, declaredPlans.get(each.id)!, isRaceSearch);
+    return database === undefined ? each : withAccess(each, database, declaredPlans.get(each.id)!);
   });
   const stack = { ...declared, containers, databases };
   const plans = plansOfStack(stack, images);

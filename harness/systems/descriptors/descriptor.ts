@@ -50,6 +50,8 @@ interface RecognizedServer<Kind> {
   readonly port: string | undefined;
   /** The variables to change, so that ftest can log in. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** The options that the runs of `races` add. */
+  /** The options that make the server faster in the simulator. */
+  readonly arguments?: readonly string[];
+  /** The options that the runs of `races` add to those. */
   readonly raceArguments?: readonly string[];
 }

@@ -11,6 +11,12 @@ const knownRootPassword = {
   MYSQL_ROOT_PASSWORD: 'root',
 };
 
+/** Every run copies the logs, and MySQL's log writers wait in loops. */
+const fasterSettings = {
+  mysql: { 'innodb-log-writer-threads': 'OFF', 'innodb-redo-log-capacity': '8M', 'innodb-log-buffer-size': '2M', 'performance-schema': 'OFF' },
+  mariadb: { 'innodb-log-file-size': '8M', 'innodb-log-buffer-size': '2M' },
+};
+
 export const mysql: DatabaseDescriptor<MysqlDatabase> = {
   title: 'MySQL',
   products: { mysql: 'MySQL', mariadb: 'MariaDB' },
@@ -27,13 +33,15 @@ export const mysql: DatabaseDescriptor<MysqlDatabase> = {
   container: {
     programs: ['mysqld', 'mariadbd'],
     recognize(server) {
-      const isMariadb = server.variable('MARIADB_VERSION') !== undefined;
+      const kind = server.variable('MARIADB_VERSION') === undefined ? 'mysql' : 'mariadb';
+      const unset = Object.entries(fasterSettings[kind]).filter(([name]) => server.setting(name) === undefined);
       return {
-        kind: isMariadb ? 'mariadb' : 'mysql',
+        kind,
         port: server.setting('port') ?? server.variable('MYSQL_TCP_PORT'),
         ...(variableOf(server, 'RANDOM_ROOT_PASSWORD') !== '' && { environment: knownRootPassword }),
+        arguments: unset.map(([name, value]) => `--loose-${name}=${value}`),
         // Clients prefer TLS if the server offers it, and holds could not read that.
-        raceArguments: [isMariadb ? '--skip-ssl' : '--loose-auto-generate-certs=OFF'],
+        raceArguments: [kind === 'mariadb' ? '--skip-ssl' : '--loose-auto-generate-certs=OFF'],
       };
     },
     urlOf(server, address) {

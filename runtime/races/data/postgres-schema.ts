@@ -35,10 +35,12 @@ const idColumnsQuery = `SELECT ${nameOf('conrelid')} || '.' || attname AS place,
 
 const versionQuery = `SELECT sum(oid::int8 + relnamespace::int8 + hashname(relname)) AS version FROM ${userTables}`;
 
+// Every server has the database `postgres`, even if nothing uses it.
 const omittedQuery = `SELECT ${nameOf('oid')} AS name, CASE relkind WHEN 'm' THEN 'materialized-view' ELSE 'foreign-table' END AS reason
     FROM pg_class WHERE relkind IN ('m', 'f')
   UNION ALL SELECT 'pg_largeobject', 'large-objects' WHERE EXISTS (SELECT FROM pg_largeobject_metadata)
   UNION ALL SELECT datname, 'other-database' FROM pg_database WHERE NOT datistemplate AND datname <> current_database()
+    AND (datname <> 'postgres' OR pg_stat_get_db_numbackends(oid) + pg_stat_get_db_tuples_inserted(oid) > 0)
   ORDER BY 2, 1`;
 
 /** Resolves with `known` if that is still current. */

@@ -46,7 +46,9 @@ void handle_fcntl(struct thread *thread) {
 
 /* Many file systems lack these, so programs expect them to fail. The answer must not depend on the real one. */
 static bool is_optional_request(unsigned request) {
-  enum { FIEMAP_NUMBER = 11 };
+  // MySQL asks every disk for the atomic writes of Fusion-io's file system.
+  enum { FIEMAP_NUMBER = 11, FUSION_IO_TYPE = 0x95 };
+  if (_IOC_TYPE(request) == FUSION_IO_TYPE) return true;
   bool maps_extents = _IOC_TYPE(request) == 'f' && _IOC_NR(request) == FIEMAP_NUMBER;
   return maps_extents || request == FICLONE || request == FICLONERANGE || request == FIDEDUPERANGE;
 }
