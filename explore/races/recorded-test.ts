@@ -27,6 +27,7 @@ export interface RecordedTest {
   readonly queues: readonly string[];
   /** One statement for each site that was sent outside a request. */
   readonly strayWork: readonly Statement[];
+  readonly backendRoles: Recording['backendRoles'];
   readonly readers: Recording['readers'];
   readonly rules: DataRules;
   readonly background: Background;
@@ -156,6 +157,7 @@ export async function recordTest(trials: Trials, ignored: readonly string[]): Pr
     idleJobs: [],
     queues: [...new Set(statements.flatMap(({ queue }) => queue?.library ?? []))],
     strayWork,
+    backendRoles: first.backendRoles,
     readers: first.readers,
     rules,
     background: first.idle.background,

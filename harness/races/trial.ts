@@ -225,6 +225,8 @@ export interface Recording extends Pick<DataRules, 'idColumns'> {
   readonly readers: readonly ReadingRequest[];
   /** The parts of the databases that are not compared. */
   readonly omitted: readonly string[];
+  /** The roles to which a proxy passes the test's requests. */
+  readonly backendRoles: readonly string[];
   /** The links whose traffic ftest cannot read. */
   readonly unreadableLinks: readonly string[];
   /** Empty unless the trial watches the idle application. */

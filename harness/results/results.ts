@@ -452,6 +452,7 @@ export function optionsOf(spec: TestSpec): readonly (readonly [name: string, val
   add('nemesis-interval', spec.nemesisIntervalMs / 1000, hasInterval);
   if (spec.bug !== null) options.push(['bug', spec.bug]);
   const stated = hasDefaultFaultPeriod ? withOptions(spec, { faultsUntil: undefined }) : spec;
-  for (const [option, value] of Object.entries(stated.options)) options.push([option, value === 'true' && !['test', 'client'].includes(option) ? true : value]);
+  for (const [option, value] of Object.entries(stated.options))
+    options.push([option, value === 'true' && !['test', 'client'].includes(option) ? true : value]);
   return [...options, ['seed', spec.seed]];
 }

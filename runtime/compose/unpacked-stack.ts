@@ -21,13 +21,11 @@ function databasesOf({ containers }: Stack, plans: Plans, isRaceSearch: boolean)
 }
 
 /** The service itself changes, so that Docker confirms a finding with the same settings. */
-function withAccess(
-  container: StackContainer,
-  database: ServiceDatabase,
-  plan: ContainerPlan,
-): StackContainer {
+function withAccess(container: StackContainer, database: ServiceDatabase, plan: ContainerPlan): StackContainer {
   const { service } = container;
-  const command = database.arguments.length > 0 && { command: [...(plan.command ?? []), ...database.arguments].map(escaped) };
+  const command = database.arguments.length > 0 && {
+    command: [...(plan.command ?? []), ...database.arguments].map(escaped),
+  };
   return {
     ...container,
     service: { ...service, ...command, environment: { ...service.environment, ...database.environment } },

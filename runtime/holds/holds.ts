@@ -85,6 +85,11 @@ export class Holds implements HoldOwner {
     return [...this.#encryptedLinks, ...this.#unknownLinks].filter((link) => !link.startsWith(`${scenarioSender} `));
   }
 
+  /** Returns the nodes that have such a link to a node. */
+  unreadableCallersOf(node: string): readonly string[] {
+    return this.unreadableLinks.map((link) => link.split(' → ')).flatMap(([from, to]) => (to === node ? from! : []));
+  }
+
   /** Sets a hold, which needs `watch`. Throws a SpecError if it names an unknown node. */
   add(plan: HoldPlan): RequestHold {
     const hold = new RequestHold(plan, this);

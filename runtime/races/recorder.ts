@@ -93,6 +93,7 @@ export class Recorder {
       idColumns: this.#data.idColumns,
       omitted: (await this.#data.omitted()).map(({ name, reason }) => `${name} (${reason.replace('-', ' ')})`),
       directStatements: this.#directStatements,
+      backendRoles: this.#watch.calls.backends.map((node) => this.#watch.roleOf(node)),
       unreadableLinks: this.#setting.holds.unreadableLinks,
       uncompared: outside?.conclude(this.#requests.flatMap(({ statements }) => statements)) ?? [],
       ...(watchesIdle && { idle: await this.#watchIdle() }),

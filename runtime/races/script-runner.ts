@@ -469,8 +469,9 @@ export class ScriptRunner {
   }
 
   #isServing(node: string): boolean {
-    const isActive = (call: Call): boolean => call.node === node && !call.job && !call.hasReplied && !call.held;
-    return node === this.#preparingNode || this.#calls.some(isActive);
+    const active = this.#calls.filter((call) => !call.job && !call.hasReplied && !call.held);
+    const entries = [this.#preparingNode ?? [], active.map((call) => call.node)].flat();
+    return entries.some((entry) => this.#watch.calls.isBehind(node, entry));
   }
 
   #intercept(seen: SeenStatement): void {
@@ -524,7 +525,10 @@ export class ScriptRunner {
     if (statement.isOfJob) return statement.during;
     const active = this.#calls.filter(
       ({ node, held, hasReplied, job }) =>
-        node === statement.from && !job && !held && (!hasReplied || this.#experiment.hasFollowUps),
+        !job &&
+        !held &&
+        (!hasReplied || this.#experiment.hasFollowUps) &&
+        this.#watch.calls.isBehind(statement.from, node),
     );
     return active.length === 1 && this.#isWork(statement) ? active[0]?.index : undefined;
   }

@@ -8,7 +8,9 @@ import type { Statement } from '../../harness/races/trial.ts';
 import { scenarioSender } from '../../harness/scenarios/hold.ts';
 import type { SqlRequest } from '../../harness/statements/decoded-request.ts';
 import { isSqlProtocol, protocolOfUrl } from '../../harness/systems/databases.ts';
+import { roleOf } from '../../harness/systems/roles.ts';
 import type { Decision, GatedRequest } from '../holds/gates.ts';
+import { CallGraph } from './call-graph.ts';
 import type { TrialSetting } from './setting.ts';
 
 export interface SeenStatement {
@@ -37,9 +39,9 @@ export class StatementWatch {
   readonly statements: Statement[] = [];
   /** The time at which a site was last seen for the first time since the latest request began. */
   progressMs = 0;
+  readonly calls: CallGraph;
   readonly #setting: TrialSetting;
   readonly #reader = new AccessReader();
-  readonly #workers: Set<string>;
   readonly #sites = new Set<string>();
   readonly #sql = new WeakMap<Statement, SqlRequest>();
   /** The library of each open transaction that has used only a queue, and null for the others. */
@@ -51,7 +53,7 @@ export class StatementWatch {
 
   constructor(setting: TrialSetting) {
     this.#setting = setting;
-    this.#workers = new Set(setting.test.roles?.flatMap(({ nodes, hasClients }) => (hasClients ? [] : nodes)));
+    this.calls = new CallGraph(setting);
   }
 
   start(): Promise<void> {
@@ -60,7 +62,8 @@ export class StatementWatch {
 
   /** Empty for the node of a command. */
   roleOf(node: string): string {
-    return this.#setting.nodes.find((each) => each.node === node)?.role ?? '';
+    const { nodes, test } = this.#setting;
+    return (nodes.find((each) => each.node === node) ?? roleOf(node, test.roles)).role ?? '';
   }
 
   sqlOf(statement: Statement): SqlRequest | undefined {
@@ -112,9 +115,10 @@ export class StatementWatch {
 
   #receive(gated: GatedRequest): void {
     const { from, to, text, connection, decoded } = gated;
-    const { role = to, url } = this.#setting.nodes.find(({ node }) => node === to) ?? {};
+    const role = this.roleOf(to) || to;
+    const url = this.#setting.nodes.find(({ node }) => node === to)?.url;
     const protocol = protocolOfUrl(url) ?? 'http';
-    if (protocol === 'http') this.#workers.delete(to);
+    const isPassedOn = protocol === 'http' && this.calls.add(gated);
     // A database that the target has not declared counts as any other service.
     const isUndeclared = protocol === 'http' && decoded?.protocol !== 'http';
     const describe = (): Statement => {
@@ -124,7 +128,7 @@ export class StatementWatch {
         queue: this.#queueOf(gated, access),
         from,
         protocol,
-        isFromWorker: this.#workers.has(from),
+        isFromWorker: this.calls.isWorker(from),
         during: this.#during,
         isAfterReply: this.#isAfterReply,
       };
@@ -133,7 +137,7 @@ export class StatementWatch {
     // Only these runs provide the names and statements that are shown.
     const isShown = trial.experiment === undefined || trial.experiment.isTraced;
     if (isShown && !text.includes(ownStatementTag)) credentials.addRequest(decoded);
-    if (from === scenarioSender) {
+    if (from === scenarioSender || isPassedOn) {
       if (protocol !== 'http' && !text.includes(ownStatementTag)) this.listener.sentByTest?.(describe());
       this.#setting.holds.decide(gated, 'pass');
       return;

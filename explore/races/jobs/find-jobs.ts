@@ -51,7 +51,7 @@ class JobFinder {
 
   constructor(test: RecordedTest) {
     this.#test = test;
-    this.#workerRoles = test.trials.test.workerRoles ?? [];
+    this.#workerRoles = (test.trials.test.workerRoles ?? []).filter((role) => !test.backendRoles.includes(role));
     this.#background = { ...test.background, roles: [...test.background.roles, ...this.#workerRoles] };
   }
 
@@ -121,6 +121,7 @@ class JobFinder {
     const heard = [
       ...this.#test.background.roles,
       ...all.flatMap(({ activity }) => activity.roles),
+      ...resourcesOf(requests).reads,
       ...resourcesOf(requests).writes,
     ];
     this.#test.gaps.add(

@@ -13,7 +13,12 @@ const knownRootPassword = {
 
 /** Every run copies the logs, and MySQL's log writers wait in loops. */
 const fasterSettings = {
-  mysql: { 'innodb-log-writer-threads': 'OFF', 'innodb-redo-log-capacity': '8M', 'innodb-log-buffer-size': '2M', 'performance-schema': 'OFF' },
+  mysql: {
+    'innodb-log-writer-threads': 'OFF',
+    'innodb-redo-log-capacity': '8M',
+    'innodb-log-buffer-size': '2M',
+    'performance-schema': 'OFF',
+  },
   mariadb: { 'innodb-log-file-size': '8M', 'innodb-log-buffer-size': '2M' },
 };
 

@@ -22,7 +22,13 @@ import { isBelow, lstatOf, resolveBelow } from './resolve-path.ts';
 /** The supervisor creates the first three. The real contents of the others would differ between runs. */
 export const ownFolders = ['/proc', '/dev', '/.ftest', '/sys', '/tmp', '/run', '/dev/shm'];
 
-const devices = { fd: '/proc/self/fd', stdin: '/proc/self/fd/0', stdout: '/proc/self/fd/1', stderr: '/proc/self/fd/2', ptmx: 'pts/ptmx' };
+const devices = {
+  fd: '/proc/self/fd',
+  stdin: '/proc/self/fd/0',
+  stdout: '/proc/self/fd/1',
+  stderr: '/proc/self/fd/2',
+  ptmx: 'pts/ptmx',
+};
 
 /** Each project uses this many inode numbers for the folders above a store, whether or not it has one. */
 const reservedFolders = 4;

@@ -70,7 +70,11 @@ export function processFactsOf(kernel: Kernel, id: number, scope: 'process' | 't
     pageBytes: kernel.pageBytes,
     statusLines: isContainer ? stableLines.filter((line) => !line.startsWith('Cap')) : stableLines,
     ...(isContainer && {
-      mounts: root.mounts.map(({ path, mount }) => ({ path, isInMemory: mount.kind === 'memory', isReadOnly: mount.isReadOnly ?? false })),
+      mounts: root.mounts.map(({ path, mount }) => ({
+        path,
+        isInMemory: mount.kind === 'memory',
+        isReadOnly: mount.isReadOnly ?? false,
+      })),
       credentialLines: kernel
         .request('describeCredentials', [id || info.id])
         .payload.toString()
